@@ -17,13 +17,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 // Limits of what a client may ask.
 const (
-	maxBody       = 8 << 20        // bytes of a request: a configuration of thousands of resources
+	maxBody       = limits.MaxRequest
 	maxWait       = 24 * time.Hour // of one wait
 	headerTimeout = 10 * time.Second
 	idleTimeout   = 2 * time.Minute

@@ -60,6 +60,7 @@ func statement(name, help, example string, apply func(*line) error) Command {
 		if l.ID != "" && l.exists(l.ID) {
 			return &ExistsError{l.ID}
 		}
+		l.notes = append(l.notes, l.Notes...)
 		return apply(l)
 	}}
 }

@@ -14,11 +14,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -34,6 +36,9 @@ type candidate struct {
 // engine says of it. Values of variables become part of the documents, so that
 // what is stored says it all.
 func (s *Service) read(ctx context.Context, c *candidate) (*config.Decoded, config.Diagnostics, error) {
+	if found := s.tooLarge(c, nil); found.HasErrors() {
+		return nil, nil, &apitypes.Error{Kind: apitypes.Invalid, Message: found[0].Text, Diagnostics: found}
+	}
 	set := apitypes.SetOf(c.Documents)
 	if len(c.Variables) > 0 {
 		fixed, err := config.FixVariables(set, c.Variables)
@@ -43,6 +48,7 @@ func (s *Service) read(ctx context.Context, c *candidate) (*config.Decoded, conf
 		set, c.Documents, c.Variables = fixed, apitypes.Documents(fixed), nil
 	}
 	dec, diags := s.decode(set, c)
+	diags = append(diags, s.tooLarge(c, dec.Policy)...)
 	if !diags.HasErrors() {
 		diags = append(diags, config.Problems(set, s.problems(c, dec.Policy))...)
 	}
@@ -85,14 +91,8 @@ func (s *Service) problems(c *candidate, next *policy.Config) []policy.Problem {
 // command is the change that a candidate asks for.
 func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *config.Decoded, config.Diagnostics, error) {
 	now := s.backend.State().Config
-	if err := tooLarge(len(c.Documents), 0, &now); err != nil { // before anything is read
-		return state.Command{}, nil, nil, err
-	}
 	dec, diags, err := s.read(ctx, c)
 	if err != nil {
-		return state.Command{}, nil, nil, err
-	}
-	if err := tooLarge(0, countResources(dec.Policy.Resources), &now); err != nil {
 		return state.Command{}, nil, nil, err
 	}
 	if err := diags.Err(); err != nil {
@@ -138,30 +138,14 @@ func withMembers(c *policy.Config, members []string) *policy.Config {
 	return &all
 }
 
-// What a cluster may be asked to bear: docs/measurements.md has the figures behind it.
-const (
-	maxDocuments = 1000
-	maxResources = 10000 // groups, clones and what is in them included
-)
-
-// tooLarge refuses a configuration that no cluster was ever measured with. One that is in force
-// may be larger: then it may be changed as long as it does not grow.
-func tooLarge(documents, resources int, now *state.Config) error {
-	if documents > max(maxDocuments, len(now.Documents)) {
-		return apitypes.Errorf(apitypes.Invalid, "the configuration has %d documents; at most %d are taken: put some together", documents, maxDocuments)
+// tooLarge reports the limits that a candidate passes. next is nil while it has not been read.
+func (s *Service) tooLarge(c *candidate, next *policy.Config) config.Diagnostics {
+	now := s.backend.State().Config
+	size := limits.Of(next, len(c.Documents))
+	if c.restored { // earlier versions did not count the node blocks
+		size.Nodes = 0
 	}
-	if resources > maxResources && resources > countResources(now.Policy.Resources) {
-		return apitypes.Errorf(apitypes.Invalid, "the configuration has %d resources; at most %d are taken: divide them among several clusters", resources, maxResources)
-	}
-	return nil
-}
-
-func countResources(list []policy.Resource) int {
-	n := len(list)
-	for i := range list {
-		n += countResources(list[i].Children)
-	}
-	return n
+	return lists.Map(size.Excess(limits.Of(now.Policy, len(now.Documents))), func(f finding.Finding) config.Diagnostic { return config.Diagnose(limits.Title, f) })
 }
 
 // whatIf is the plan for a candidate's imagined events, after its change if it has one. It does not promise a

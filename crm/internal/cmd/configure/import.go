@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -78,15 +79,15 @@ be read; 78 when the result has errors that you must correct.`,
 const nativeHelp = "import addresses, file systems and services with the built-in agents"
 
 func importFiles(a *console.App, paths []string, form string, opt importer.Options) error {
-	var files []importer.File
+	in := &sources{}
 	for _, name := range paths {
-		f, err := readImport(a, name)
+		f, err := in.read(a, name)
 		if err != nil {
 			return err
 		}
-		files = append(files, f)
+		in.files = append(in.files, f)
 	}
-	r, err := translate(files, opt)
+	r, err := in.translate(opt)
 	if err != nil {
 		return err
 	}
@@ -103,8 +104,29 @@ func importFiles(a *console.App, paths []string, form string, opt importer.Optio
 	return cmp.Or(err, usable(r, strings.Join(paths, ", ")))
 }
 
-// readImport reads a file as UTF-8, up to the size of the largest CIB.
-func readImport(a *console.App, name string) (importer.File, error) {
+// sources are the files of an import.
+type sources struct {
+	files   []importer.File
+	remarks []importer.Remark // on their encodings
+}
+
+// asUTF8 converts a file. One that is no Unicode does not say what it is, so that gets a remark.
+func (s *sources) asUTF8(name string, text []byte) []byte {
+	line, wide := 0, bytes.IndexByte(text[:min(len(text), 8)], 0) >= 0
+	for l := range bytes.Lines(text) {
+		if line++; !wide && !utf8.Valid(l) {
+			s.remarks = append(s.remarks, importer.Remark{
+				Pos: policy.Pos{File: name, Line: line}, Text: "this is not UTF-8, so the file is read as Windows-1252; if it has another encoding, convert it first:",
+				Write: "iconv -f ENCODING -t UTF-8 FILE",
+			})
+			break
+		}
+	}
+	return console.AsWritten(text)
+}
+
+// read reads a file as UTF-8, up to the size of the largest CIB.
+func (s *sources) read(a *console.App, name string) (importer.File, error) {
 	in := a.In
 	if name == "-" {
 		name = "standard input"
@@ -123,13 +145,13 @@ func readImport(a *console.App, name string) (importer.File, error) {
 	case len(text) > cib.MaxSize:
 		return importer.File{}, exit.Errorf(exit.Data, "%s: larger than %d MiB: this is not a cluster's configuration", name, cib.MaxSize>>20)
 	case !importer.Compressed(text):
-		text = console.AsWritten(text)
+		text = s.asUTF8(name, text)
 	}
 	return importer.File{Name: name, Text: text}, nil
 }
 
-// readIncluded reads the files that a line of keepalived.conf includes.
-func readIncluded(pattern string) (files []keepalived.File, err error) {
+// included reads the files that a line of keepalived.conf includes.
+func (s *sources) included(pattern string) (files []keepalived.File, err error) {
 	names, err := filepath.Glob(pattern)
 	if err != nil {
 		return nil, err
@@ -146,23 +168,24 @@ func readIncluded(pattern string) (files []keepalived.File, err error) {
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, keepalived.File{Name: name, Text: console.AsWritten(text)})
+		files = append(files, keepalived.File{Name: name, Text: s.asUTF8(name, text)})
 	}
 	return files, nil
 }
 
 // translate imports files with the help of this machine's agents.
-func translate(files []importer.File, opt importer.Options) (r *importer.Result, err error) {
+func (s *sources) translate(opt importer.Options) (r *importer.Result, err error) {
 	local, err := daemon.Agents(daemon.DefaultConfig())
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, local.Close()) }()
-	opt.Include = readIncluded
+	opt.Include = s.included
 	opt.Agents = &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
-	if r, err = importer.Import(files, opt); err != nil {
+	if r, err = importer.Import(s.files, opt); err != nil {
 		return nil, exit.Errorf(exit.Data, "%w", err)
 	}
+	r.Remark(s.remarks...)
 	return r, nil
 }
 

@@ -52,7 +52,7 @@ and alerts other than scripts.`,
 			if err != nil {
 				return err
 			}
-			if len(foreign) > 0 {
+			if len(foreign.files) > 0 {
 				opt.Variables = vars
 				return loadForeign(cmd.Context(), app, args[0], comment, foreign, opt)
 			}
@@ -184,37 +184,38 @@ func updateWith(a *console.App, set, base config.Set, present *config.Decoded, d
 
 // readLoad reads the files of "configure load": those of a Pacemaker cluster, or
 // else HCL documents.
-func readLoad(a *console.App, paths []string) (foreign []importer.File, docs []config.Document, err error) {
+func readLoad(a *console.App, paths []string) (foreign *sources, docs []config.Document, err error) {
+	foreign = &sources{}
 	texts := map[string][]byte{} // a pipe can be read only once
 	for _, name := range paths {
 		if info, err := os.Stat(name); err == nil && info.IsDir() {
 			continue
 		}
-		f, err := readImport(a, name)
+		f, err := foreign.read(a, name)
 		switch {
 		case err != nil:
 			return nil, nil, err
 		case importer.Recognize(f.Text).Foreign():
-			foreign = append(foreign, f)
+			foreign.files = append(foreign.files, f)
 		default:
 			if texts[name], err = console.Bounded(bytes.NewReader(f.Text), f.Name); err != nil {
 				return nil, nil, err
 			}
 		}
 	}
-	switch len(foreign) {
+	switch len(foreign.files) {
 	case 0:
 		docs, err = documentsIn(a, paths, texts)
 	case len(paths):
 	default:
-		err = exit.Errorf(exit.Data, "%s needs translating, and other files do not: load them separately", foreign[0].Name)
+		err = exit.Errorf(exit.Data, "%s needs translating, and other files do not: load them separately", foreign.files[0].Name)
 	}
 	return foreign, docs, err
 }
 
 // loadForeign translates files and loads the result. Like typed lines, new objects go into
 // the document that no applied file replaces, unless --as names another.
-func loadForeign(ctx context.Context, a *console.App, how, comment string, files []importer.File, opt importer.Options) error {
+func loadForeign(ctx context.Context, a *console.App, how, comment string, in *sources, opt importer.Options) error {
 	document := cmp.Or(a.As, config.CommandDocument)
 	if filepath.Base(document) != document {
 		return exit.Errorf(exit.Usage, "--as names a document: a name without a folder")
@@ -227,12 +228,12 @@ func loadForeign(ctx context.Context, a *console.App, how, comment string, files
 	if opt.Existing = []string{}; how == "update" {
 		opt.Existing = append(opt.Existing, slices.Concat(names.Resources, names.Fences, names.Templates, names.Tags)...)
 	}
-	r, err := translate(files, opt)
+	r, err := in.translate(opt)
 	if err != nil {
 		return err
 	}
 	printRemarks(a, r.Remarks)
-	if err := usable(r, files[0].Name); err != nil {
+	if err := usable(r, in.files[0].Name); err != nil {
 		printRemarks(a, r.Findings)
 		return err
 	}

@@ -2,6 +2,7 @@ package configure
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -85,6 +87,15 @@ func validateAlone(ctx context.Context, a *console.App, set config.Set, vars map
 	defer func() { err = errors.Join(err, local.Close()) }()
 	here := &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
 	dec, found := config.Decode(set, config.Options{Agents: here, Variables: vars, ToRun: true, Force: a.Force})
+	request, err := json.Marshal(api.Documents(set))
+	if err != nil {
+		return nil, err
+	}
+	size := limits.Of(dec.Policy, len(set.Documents))
+	size.Bytes = len(request)
+	for _, f := range size.Excess(limits.Size{}) {
+		found = append(found, config.Diagnose(limits.Title, f))
+	}
 	if !found.HasErrors() {
 		found = append(found, config.Problems(set, policy.Check(dec.Policy))...)
 	}

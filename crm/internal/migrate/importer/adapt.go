@@ -16,12 +16,12 @@ import (
 func adapt(c *model.Cluster, opt Options) {
 	trailing := c.Pending
 	c.Pending = nil
+	dropObsolete(c)
+	remarkDoubles(c)
 	inlineFenceTemplates(c)
 	for _, r := range c.Resources() {
 		c.At = r.Pos
-		switch {
-		case r.Kind == policy.Clone:
-			remarkCloneParams(c, r)
+		switch remarkMisplaced(c, r); {
 		case r.Kind != policy.Primitive:
 		case r.Class == model.FenceClass:
 			liftDevice(c, r)
@@ -109,8 +109,7 @@ func liftDevice(c *model.Cluster, device *model.Resource) {
 // dissolve removes a resource. If constraints name it, a tag takes over its name.
 func dissolve(c *model.Cluster, r *model.Resource, successors []string) {
 	c.Dissolve(r)
-	named := slices.ContainsFunc(c.Config.Constraints, func(k policy.Constraint) bool { return slices.Contains(model.Named(k), r.ID) })
-	if named && len(successors) > 0 {
+	if len(c.ConstraintsOn(r.ID)) > 0 && len(successors) > 0 {
 		c.Config.Tags = append(c.Config.Tags, policy.Tag{ID: r.ID, Members: successors})
 	}
 }
@@ -160,14 +159,4 @@ func remarkLeftovers(c *model.Cluster) {
 
 func originOf(c *model.Cluster, key string) model.Origin {
 	return *cmp.Or(c.Origins[key], &model.Origin{Sequence: len(c.Origins)})
-}
-
-// remarkCloneParams finds the options of a clone among its parameters, where old
-// guides put them.
-func remarkCloneParams(c *model.Cluster, r *model.Resource) {
-	for _, name := range []string{"clone-max", "master-max", "notify", "interleave", "globally-unique"} {
-		if value, ok := model.Value(r.Params, name); ok {
-			c.Remark(r.ID, name+" is passed to the agent, and has no effect on the clone; outside the params block, write:", name+" = "+value)
-		}
-	}
 }

@@ -7,7 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/paste"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/pcs"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/script"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -21,11 +24,18 @@ var (
 	wrappers = []string{"sudo", "doas", "command", "exec", "env", "nice", "nohup", "timeout"}
 
 	// embedded matches a configuring command among the arguments of another command.
-	embedded = model.Pattern(`(?m)(^|[\s/])((pcs|\?) .*\b(resource|stonith|constraint|property) \S+ \S|(crm|\?) .*\bconfigure \S|primitive \S+ \S)`)
+	embedded = model.Pattern(`(?m)(^|[\s/])(\? .*\b((resource|stonith|constraint|property) \S+ \S|configure \S)|primitive \S+ \S)`)
+
+	// embeddedCall matches pcs or crm there, with its words.
+	embeddedCall = model.Pattern(`(?:^|[\s/'"(;&|` + "`" + `])(pcs|crm)[ \t]+([^\n;&|)]*)`)
+
+	shells     = []string{"sh", "bash", "dash", "ksh", "zsh"}
+	scriptFile = model.Pattern(`^\.\.?/|\.(sh|bash)$`)
 )
 
 func (in *reader) readScript(file, text string) error {
 	changes := 0
+	text = in.mended(file, text, paste.Script, paste.Punctuation)
 	_, err := script.Read(in.cluster, file, text, in.variables, func(c script.Command) (bool, error) {
 		changed, err := in.command(c)
 		if changed {
@@ -54,13 +64,41 @@ func (in *reader) command(c script.Command) (changed bool, err error) {
 		return false, fmt.Errorf("%q is no command: is a backslash missing at the end of the line before?", secretive.Remark(words[0]))
 	case slices.Contains(lowLevel, program):
 		in.cluster.Remark("", program+" is not translated; if it changes the configuration, import the cluster's CIB instead:", "cibadmin --query | crm import -")
-	case program != "echo" && program != "printf" && embedded().MatchString(strings.Join(words, " ")+"\n"+c.Input):
+	case program != "echo" && program != "printf" && configures(strings.Join(words, " ")+"\n"+c.Input):
 		if program == "?" {
 			return false, c.Unknown
 		}
 		in.cluster.Remark("", "the configuration commands given to "+program+" are left out: put them on lines of their own", "")
+	case program == "." || program == "source":
+		in.cluster.Remark("", "the file that the script reads here is left out, with its commands and variables; put its lines in the place of this one", "")
+	case program == "?":
+		in.cluster.Remark("", "the script alone does not tell which command this is, so it is left out", "")
+	case runsScript(words, c.InputLine > 0):
+		in.cluster.Remark("", "the script that is run here is left out; if it configures the cluster, import it too:", "crm import "+in.cluster.At.File+" FILE")
 	}
 	return false, nil
+}
+
+// configures reports whether the arguments or the input of another program have a command that changes a cluster.
+func configures(text string) bool {
+	return embedded().MatchString(text) || slices.ContainsFunc(embeddedCall().FindAllStringSubmatch(text, -1), func(m []string) bool {
+		words := strings.Fields(strings.NewReplacer(`"`, "", "'", "").Replace(m[2]))
+		if m[1] == "pcs" {
+			return pcs.Changes(words)
+		}
+		return crmtext.Changes(words)
+	})
+}
+
+// runsScript reports whether a command runs another shell script, from a file or a pipe, here or on another machine.
+func runsScript(words []string, hasText bool) bool {
+	if program := path.Base(words[0]); program == "ssh" || program == "su" {
+		words = strings.Fields(strings.Join(words[1:], " "))
+		return slices.ContainsFunc(words, func(word string) bool {
+			return scriptFile().MatchString(word) || slices.Contains(shells, word) && !hasText
+		})
+	}
+	return scriptFile().MatchString(words[0]) || slices.Contains(shells, path.Base(words[0])) && !hasText && (!slices.Contains(words, "-c") || slices.Contains(words, "?"))
 }
 
 // crm takes a call of crmsh: one command, or a here-document of them.
@@ -90,7 +128,7 @@ func (in *reader) crm(w model.Words, c script.Command) (changed bool, err error)
 // unwrapped drops sudo and its like from a command, with their options, variables
 // and time limits.
 func unwrapped(words []string) []string {
-	if !slices.Contains(wrappers, words[0]) {
+	if !slices.Contains(wrappers, path.Base(words[0])) || words[0] == "command" && slices.Index(words, "-v") == 1 {
 		return words
 	}
 	for i := 1; i < len(words); i++ {

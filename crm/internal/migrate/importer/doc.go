@@ -6,7 +6,7 @@
 //	corosync.conf ─ corosync ──┘
 //	keepalived.conf ─ keepalived ─ check
 //
-// The format of a file is recognised by its content. Malformed input gives one
+// Package paste first undoes what copying has done to a text. The format of a file is recognised by its content. Malformed input gives one
 // error with its file and line. Whatever is changed or left out gives a remark.
 // The HCL is decoded again and compared with what was read, so a translation that
 // alters the meaning is noticed.

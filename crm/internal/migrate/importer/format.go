@@ -7,8 +7,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/paste"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/script"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Format is the kind of a file, as messages name it.
@@ -57,11 +59,13 @@ func Recognize(text []byte) Format {
 		return Corosync
 	case hclStart().MatchString(first) && word != "function" && word != "alert" || strings.HasPrefix(first, `alert "`):
 		return HCL
-	case crmtext.Begins(word) && !strings.HasPrefix(first, word+` "`), crmtext.Prompt().MatchString(first):
+	case paste.HasPrompts(aroundListing().ReplaceAllString(string(text), "")):
+		return Script
+	case crmtext.Begins(word) && !strings.HasPrefix(first, word+` "`):
 		return Crmsh
 	case aroundListing().MatchString(first) && crmshLine().Match(text):
 		return Crmsh
-	case script.Configures(string(text)):
+	case isScript(string(text)):
 		return Script
 	case crmshLine().Match(text):
 		return Crmsh
@@ -75,9 +79,25 @@ func Recognize(text []byte) Format {
 	return ""
 }
 
+func isScript(text string) bool {
+	text, _ = paste.Script("", text)
+	text, _ = paste.Punctuation("", text)
+	return paste.HasTool(text) || script.WritesCrmsh(text)
+}
+
 // aroundListing matches the lines that get pasted together with crmsh's output: the
 // command, crmsh's messages, and the next prompt.
-var aroundListing = model.Pattern(`(?m)^((.*[#$] ?)?(sudo )?crm conf\w*( show| edit)?|(INFO|WARNING): .*|(\[.*\]|\S+[@:]\S+) ?[#$])[ \t]*$`)
+var aroundListing = model.Pattern(`(?m)^((.*[#$] ?)?(sudo )?crm conf\w*( show| edit)?|(INFO|WARNING): .*|(\[.*\]|\S+[@:]\S+) ?[#$]|` + "```\\w*" + `)[ \t]*$`)
+
+// withoutCommands removes those lines.
+func withoutCommands(file, text string) (string, []Remark) {
+	at := aroundListing().FindStringIndex(text)
+	if at == nil {
+		return text, nil
+	}
+	first := policy.Pos{File: file, Line: 1 + strings.Count(text[:at[0]], "\n")}
+	return aroundListing().ReplaceAllString(text, ""), []Remark{{Pos: first, Text: "the command, prompts and messages around this listing are left out"}}
+}
 
 // firstStatement is the start of the first line that is neither blank nor a
 // comment, with single spaces between its words.

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/corosync"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/paste"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/pcs"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/script"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -25,6 +25,21 @@ const MaxText = 8 << 20
 type File struct {
 	Name string
 	Text []byte
+}
+
+// printed takes the prompts from around a file that was copied from a terminal. Scripts and crmsh text keep theirs
+// until they are read.
+func printed(files []File) (out []File, remarks []Remark) {
+	for _, f := range files {
+		if !isXML(f.Text) && len(f.Text) <= MaxText {
+			text, said := paste.Printed(f.Name, string(f.Text))
+			if len(said) > 0 && slices.Contains([]Format{CIB, Corosync, Keepalived, SBD}, Recognize([]byte(text))) {
+				f.Text, remarks = []byte(text), append(remarks, said...)
+			}
+		}
+		out = append(out, f)
+	}
+	return out, remarks
 }
 
 // Options adjust an import.
@@ -64,6 +79,18 @@ type Result struct {
 // Import translates files into one document. CIBs are read first, so that the
 // commands in other files can change what they define.
 func Import(files []File, opt Options) (*Result, error) {
+	files, remarks := printed(files)
+	r, err := translate(files, opt)
+	if err == nil {
+		r.Remark(remarks...)
+	}
+	return r, err
+}
+
+// Remark adds remarks in their places.
+func (r *Result) Remark(more ...Remark) { r.Remarks = sorted(slices.Concat(r.Remarks, more)) }
+
+func translate(files []File, opt Options) (*Result, error) {
 	if slices.ContainsFunc(files, isKeepalived) {
 		return importKeepalived(files, opt)
 	}
@@ -125,15 +152,16 @@ func (in *reader) read(f File) error {
 		return err
 	}
 	text := strings.TrimRight(lineEnds.Replace(colour().ReplaceAllString(string(f.Text), "")), "\x1a\x00")
+	text = in.mended(f.Name, text, paste.Spaces)
 	switch Recognize([]byte(text)) {
 	case Crmsh:
-		return in.crmsh.Read(aroundListing().ReplaceAllString(text, ""), policy.Pos{File: f.Name, Line: 1})
+		return in.crmsh.Read(in.mended(f.Name, text, withoutCommands, paste.Punctuation), policy.Pos{File: f.Name, Line: 1})
 	case Script:
 		return in.readScript(f.Name, text)
 	case Corosync:
-		return corosync.Read(in.cluster, f.Name, text)
+		return corosync.Read(in.cluster, f.Name, in.mended(f.Name, text, paste.Punctuation))
 	case SBD:
-		return in.readSBD(f.Name, text)
+		return in.readSBD(f.Name, in.mended(f.Name, text, paste.Punctuation))
 	case HCL:
 		return fmt.Errorf("%s is HCL already, and needs no import: use 'crm apply'", f.Name)
 	}
@@ -144,6 +172,16 @@ func (in *reader) read(f File) error {
 		return fmt.Errorf("%s:1: this is a listing of 'pcs config', which is not complete enough to import: use the output of 'pcs cluster cib'", f.Name)
 	}
 	return fmt.Errorf("%s:1: this is not a CIB, crmsh text, a script of pcs or crm commands, a corosync.conf or a keepalived.conf", f.Name)
+}
+
+// mended passes a text through repairs, and keeps their remarks.
+func (in *reader) mended(file, text string, repairs ...func(file, text string) (string, []Remark)) string {
+	for _, repair := range repairs {
+		var remarks []Remark
+		text, remarks = repair(file, text)
+		in.cluster.Remarks = append(in.cluster.Remarks, remarks...)
+	}
+	return text
 }
 
 func withinLimit(f File) error {
@@ -187,7 +225,7 @@ func importKeepalived(files []File, opt Options) (*Result, error) {
 	if r.Invalid = found.HasErrors(); r.Invalid {
 		found = found.Errors()
 	}
-	entries, _ := hclindex.Of(r.Text) // without entries, the findings have no source line
+	entries := entriesFor(r.Text, found)
 	for _, d := range found {
 		e := entryAt(entries, d)
 		f := finding(model.New(), e, d)

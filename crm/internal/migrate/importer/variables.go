@@ -42,7 +42,7 @@ func withVariables(files []File, opt Options, err error) (*Result, error) {
 	opt.Variables = given
 	for err != nil {
 		name := script.Missing(err)
-		if name == "" && open != nil {
+		if name == "" && script.Placeholders().MatchString(err.Error()) {
 			return nil, blame(open, err.Error())
 		}
 		if _, tried := given[name]; tried || name == "" || len(open) == maxOpen {

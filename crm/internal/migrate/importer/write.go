@@ -6,11 +6,13 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"sort"
 	"strings"
 	"unicode"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
@@ -41,7 +43,20 @@ func write(c *model.Cluster, opt Options, reorder bool) *Result {
 }
 
 func decode(text []byte, catalog config.AgentCatalog) (*config.Decoded, config.Diagnostics) {
-	return config.Decode(config.NewSet(config.Document{Name: documentName, Text: text}), config.Options{NoLints: true, Agents: catalog})
+	d, found := config.Decode(config.NewSet(config.Document{Name: documentName, Text: text}), config.Options{NoLints: true, Agents: catalog})
+	for _, f := range limits.Of(d.Policy, 1).Excess(limits.Size{}) {
+		found = append(found, config.Diagnose(limits.Title, f))
+	}
+	return d, found
+}
+
+// entriesFor indexes a text if there are diagnostics to place in it. Without entries they have no source line.
+func entriesFor(text []byte, found config.Diagnostics) []hclindex.Entry {
+	if len(found) == 0 {
+		return nil
+	}
+	entries, _ := hclindex.Of(text)
+	return entries
 }
 
 func check(text []byte, c *model.Cluster, want *config.Decoded) *Result {
@@ -55,7 +70,7 @@ func check(text []byte, c *model.Cluster, want *config.Decoded) *Result {
 	} else {
 		found = withRefusals(found, r.Decoded.Policy)
 	}
-	entries, _ := hclindex.Of(r.Text) // without entries, the findings have no source line
+	entries := entriesFor(r.Text, found)
 	for _, d := range found {
 		e := entryAt(entries, d)
 		explained := d.Code == syntax.AgentNotChecked && slices.ContainsFunc(r.Remarks, func(o Remark) bool { return o.Object == e.Name })
@@ -85,8 +100,9 @@ func finding(c *model.Cluster, e hclindex.Entry, d config.Diagnostic) Remark {
 
 // entryAt is the innermost object around a diagnostic.
 func entryAt(entries []hclindex.Entry, d config.Diagnostic) hclindex.Entry {
-	for _, e := range slices.Backward(entries) {
-		if e.Range.Start.Line <= d.Start.Line && d.Start.Line <= e.Range.End.Line {
+	after := sort.Search(len(entries), func(i int) bool { return entries[i].Range.Start.Line > d.Start.Line })
+	for _, e := range slices.Backward(entries[:after]) {
+		if d.Start.Line <= e.Range.End.Line {
 			return e
 		}
 	}
@@ -97,8 +113,8 @@ func entryAt(entries []hclindex.Entry, d config.Diagnostic) hclindex.Entry {
 // Pacemaker passes on parameters that an agent does not declare, and agents do read
 // some. Such a resource gets a literal label, so that it is accepted as it ran.
 func askAgents(text []byte, c *model.Cluster, catalog config.AgentCatalog) []byte {
-	entries, _ := hclindex.Of(text)
 	_, found := decode(text, catalog)
+	entries := entriesFor(text, found.Errors())
 	var edits []hclindex.Edit
 	for _, d := range found.Errors() {
 		e := entryAt(entries, d)

@@ -57,6 +57,7 @@ func Read(c *model.Cluster, file, text string) error {
 	if err != nil {
 		return err
 	}
+	asCorosyncReads(c, file, root, map[string]*entry{})
 	for _, section := range slices.Concat(root.all("totem"), root.all("quorum")) {
 		if err := options(c, file, section); err != nil {
 			return err
@@ -81,6 +82,39 @@ func Read(c *model.Cluster, file, text string) error {
 		}
 	}
 	return nil
+}
+
+// homes are the sections of the options that the import reads.
+var homes = map[string]string{
+	"cluster_name": "totem", "token": "totem", "knet_link_priority": "interface", "name": "node", "quorum_votes": "node",
+	"last_man_standing": "quorum", "two_node": "quorum", "auto_tie_breaker": "quorum",
+}
+
+// asCorosyncReads removes the options that Corosync ignores: one in the wrong section, and all but the last of
+// one name. seen has the options of the sections that count as one with this.
+func asCorosyncReads(c *model.Cluster, file string, section *entry, seen map[string]*entry) {
+	for _, e := range section.children {
+		home, earlier := homes[e.name], seen[e.name]
+		if strings.HasPrefix(e.name, "ring") && strings.HasSuffix(e.name, "_addr") {
+			home = "node"
+		}
+		c.At = policy.Pos{File: file, Line: e.line}
+		switch {
+		case e.children != nil && section.name == "":
+			asCorosyncReads(c, file, e, seen)
+		case e.children != nil:
+			asCorosyncReads(c, file, e, map[string]*entry{})
+		case home == "" || e.name == "name" && section.name != home: // other sections have names too
+		case home != section.name:
+			c.Remark(e.name, "is left out: Corosync reads it only in the section "+home, "")
+			e.name = ""
+		case earlier != nil:
+			c.Remark(e.name, fmt.Sprintf("is given twice: as in Corosync, this line counts, and line %d does not", earlier.line), "")
+			earlier.name, seen[e.name] = "", e
+		default:
+			seen[e.name] = e
+		}
+	}
 }
 
 // options reads the totem or quorum section. The comments of options that have no
@@ -148,7 +182,7 @@ func parse(file, text string) (*entry, error) {
 	}
 	open := []*entry{{}}
 	var comments []string
-	text = braceBelow().ReplaceAllString(strings.ReplaceAll(text, "\u00a0", " "), "$1 {$2")
+	text = braceBelow().ReplaceAllString(text, "$1 {$2")
 	for i, rest := range strings.Split(text, "\n") {
 		for rest = strings.TrimSpace(rest); rest != ""; {
 			m := token().FindStringSubmatch(rest)

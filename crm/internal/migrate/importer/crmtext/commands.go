@@ -14,7 +14,7 @@ import (
 // passive are the commands that leave the configuration as it is, by level.
 var passive = map[string][]string{
 	"": {
-		"commit", "verify", "show", "status", "end", "up", "cd", "back", "quit", "exit", "bye", "help", "save", "ptest", "simulate", "refresh",
+		"commit", "verify", "show", "status", "end", "up", "cd", "back", "quit", "exit", "bye", "help", "save", "ptest", "simulate", "refresh", "ls",
 		"cib", "ra", "options", "history", "report", "cluster", "corosync", "get_property", "schema", "upgrade", "graph",
 	},
 	"resource": {"status", "show", "list", "locate", "cleanup", "refresh", "reprobe", "restart", "failcount", "scores", "constraints", "trace", "untrace"},
@@ -27,10 +27,27 @@ func Begins(word string) bool {
 	return ok || slices.Contains([]string{"configure", "cib", "xml", "erase"}, word)
 }
 
+func isPassive(w model.Words) bool {
+	return !w.More() || w.At(passive[""]...) || len(w) > 1 && slices.Contains(passive[w[0]], w[1])
+}
+
+// Changes reports whether the words after "crm" may change a configuration.
+func Changes(w model.Words) bool {
+	for strings.HasPrefix(w.Peek(), "-") {
+		if w.Next() == "-f" {
+			return true
+		}
+	}
+	if w.Take("configure", "config", "conf") {
+		return !w.More() || !isPassive(w)
+	}
+	return len(w) > 1 && w.At("resource", "node", "maintenance") && !isPassive(w)
+}
+
 // Command reads the words of one command, with or without "configure" before them.
 func (r *Reader) Command(w model.Words) error {
 	w.Take("configure", "config", "conf")
-	if !w.More() || w.At(passive[""]...) || len(w) > 1 && slices.Contains(passive[w[0]], w[1]) {
+	if isPassive(w) {
 		return nil
 	}
 	r.Changes++
@@ -42,7 +59,7 @@ func (r *Reader) Command(w model.Words) error {
 		}
 		return r.change(w)
 	}
-	s, err := Parse(w)
+	s, err := parse(w, false)
 	if _, known := Keyword(first); err != nil && known {
 		return fmt.Errorf("%s: %w", first, err)
 	} else if err != nil {

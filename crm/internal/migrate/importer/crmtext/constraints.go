@@ -113,6 +113,10 @@ func (p *parser) colocation() (err error) {
 func (p *parser) order() (err error) {
 	o := &policy.Order{ID: p.ID}
 	p.Constraint = &policy.Constraint{Order: o}
+	_, isKind := model.OrderKind(p.Peek())
+	if _, isScore := model.Score(p.Peek()); (isKind || isScore) && len(p.Words) > 2 { // its colon is missing
+		p.Words[0] += ":"
+	}
 	if word, ok := p.label(); ok && word != "" {
 		score, isScore := model.Score(word)
 		switch kind, isKind := model.OrderKind(word); {

@@ -3,10 +3,12 @@ package crmtext
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,6 +16,10 @@ import (
 func section(key string) func(*parser) error {
 	return func(p *parser) (err error) {
 		p.Section = key
+		if len(p.Words) > 1 && !p.typed && !p.At("rule") && parameterName().MatchString(p.Peek()) && (strings.Contains(p.Words[1], "=") || p.Words[1] == "rule") {
+			p.Notes = append(p.Notes, fmt.Sprintf("%s is read as the name of the set, although no colon follows it", p.Peek()))
+			p.Words[0] += ":"
+		}
 		p.Set, err = p.set(false)
 		if err == nil && len(p.Set.Pairs) == 0 && p.Set.ID+p.Set.IDRef == "" {
 			return errIncomplete
@@ -115,7 +121,13 @@ func (p *parser) alertSets(description *string, params, meta *map[string]string)
 		if *to == nil {
 			*to = map[string]string{}
 		}
-		maps.Copy(*to, model.Map(p.Pairs()))
+		pairs := p.Pairs()
+		slices.Reverse(pairs) // within a set the first one counts
+		for _, name := range mapkeys.Sorted(*to) {
+			pairs = slices.Insert(pairs, 0, policy.Pair{Name: name, Value: (*to)[name]})
+		}
+		p.Notes = append(p.Notes, model.Twice(pairs)...)
+		maps.Copy(*to, model.Map(pairs))
 	}
 }
 

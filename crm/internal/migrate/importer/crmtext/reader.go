@@ -83,6 +83,11 @@ func (r *Reader) line(text string) error {
 // define adds the object of a statement.
 func (r *Reader) define(s *Statement) error {
 	c := r.Cluster
+	defer func() {
+		for _, note := range s.Notes {
+			c.Remark(s.ID, note, "")
+		}
+	}()
 	switch {
 	case s.Resource != nil:
 		return r.resource(s)
@@ -93,7 +98,7 @@ func (r *Reader) define(s *Statement) error {
 	case s.Node != nil:
 		r.node(s)
 	case s.Section != "":
-		c.Set(s.Section, s.Set)
+		s.Notes = append(s.Notes, c.Set(s.Section, s.Set)...)
 	case s.Alert != nil:
 		c.Alerts = append(c.Alerts, *s.Alert)
 	case s.Role != nil:
@@ -169,11 +174,17 @@ func (r *Reader) node(s *Statement) {
 	n := r.Cluster.Node(s.Node.Name)
 	n.Type = cmp.Or(s.Node.Type, n.Type)
 	merge := func(to *[]policy.NVSet, sets []policy.NVSet) {
+		first := len(*to) == 0 // a later statement updates the node
 		for _, set := range sets {
-			if model.Plain(set) && set.ID == "" {
-				model.Update(to, set.Pairs...)
-			} else {
+			if first || !model.Plain(set) || set.ID != "" {
 				*to = append(*to, set)
+				continue
+			}
+			for _, p := range set.Pairs {
+				if old, ok := model.Value(*to, p.Name); ok && old != p.Value {
+					s.Notes = append(s.Notes, model.Overruled(p.Name, p.Value, old))
+				}
+				model.Update(to, p)
 			}
 		}
 	}

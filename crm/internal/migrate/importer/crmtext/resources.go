@@ -48,7 +48,11 @@ func (p *parser) collective() error {
 	if len(p.Members) == 0 || r.Kind == policy.Clone && len(p.Members) > 1 {
 		return errIncomplete
 	}
-	if err := p.body(&r.Meta); err != nil {
+	implicit := &r.Params // as in crmsh, where such pairs have no effect
+	if p.typed {
+		implicit = &r.Meta
+	}
+	if err := p.body(implicit); err != nil {
 		return err
 	}
 	if value, _ := model.Value(r.Meta, "promotable"); r.Kind == policy.Clone && (p.Keyword == "ms" || policy.IsTrue(value)) {
@@ -93,7 +97,19 @@ func (p *parser) op() (err error) {
 	if p.Peek() == "" || p.AtPair() {
 		return errIncomplete
 	}
-	op := model.Op(p.Next(), p.Pairs())
+	name, pairs := p.Next(), p.Pairs()
+	var own []policy.Pair
+	for i, pair := range pairs {
+		if p.typed && (pair.Name == "on_fail" || pair.Name == "start_delay") {
+			pairs[i].Name = strings.ReplaceAll(pair.Name, "_", "-")
+			p.Notes = append(p.Notes, pair.Name+" is read as "+pairs[i].Name+", although crmsh passes it to the agent")
+		}
+		if model.IsOpAttribute(pairs[i].Name) {
+			own = append(own, pairs[i])
+		}
+	}
+	p.Notes = append(p.Notes, model.Twice(own)...)
+	op := model.Op(name, pairs)
 	for err == nil && p.At("op_params", "op_meta") {
 		sets := &op.Params
 		if strings.EqualFold(p.Next(), "op_meta") {
@@ -105,18 +121,24 @@ func (p *parser) op() (err error) {
 	return err
 }
 
-// addSet reads a set and appends it. Consecutive plain sets become one.
+// addSet reads a set and appends it. Consecutive plain sets become one unless they share a name: of two
+// sets the later one counts, and within a set the first pair.
 func (p *parser) addSet(sets *[]policy.NVSet, valueless bool) error {
 	s, err := p.set(valueless)
 	last := len(*sets) - 1
 	switch {
 	case len(s.Pairs) == 0 && s.IDRef == "":
-	case last >= 0 && model.Plain(s) && model.Plain((*sets)[last]) && s.ID+(*sets)[last].ID == "":
+	case last >= 0 && model.Plain(s) && model.Plain((*sets)[last]) && s.ID+(*sets)[last].ID == "" && !shareName(s, (*sets)[last]):
 		(*sets)[last].Pairs = append((*sets)[last].Pairs, s.Pairs...)
 	default:
 		*sets = append(*sets, s)
 	}
 	return err
+}
+
+func shareName(a, b policy.NVSet) bool {
+	names := model.Map(a.Pairs)
+	return slices.ContainsFunc(b.Pairs, func(p policy.Pair) bool { _, ok := names[p.Name]; return ok })
 }
 
 // set reads "[$id=ID | ID:] [SCORE:] [rule …] NAME=VALUE…" or "$id-ref=ID".

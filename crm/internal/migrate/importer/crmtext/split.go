@@ -77,9 +77,6 @@ type line struct {
 	repair string // what was guessed in joining it, if anything
 }
 
-// Prompt matches the prompt of crmsh in a pasted session.
-var Prompt = model.Pattern(`(?m)^[ \t]*crm\([^)\n]*\)[\w ]*# *`)
-
 var (
 	// clause matches a line that can only continue a statement, even if the
 	// backslash before it has been lost.
@@ -103,7 +100,7 @@ type joiner struct {
 // lines joins continuation lines. A comment inside a statement comes before it.
 func lines(text string) (out []line, complete bool) {
 	j := &joiner{}
-	for i, raw := range strings.Split(strings.TrimRight(Prompt().ReplaceAllString(text, ""), " \t\n"), "\n") {
+	for i, raw := range strings.Split(strings.TrimRight(text, " \t\n"), "\n") {
 		j.add(i, raw)
 	}
 	j.flush()
@@ -149,12 +146,16 @@ func (j *joiner) add(number int, raw string) {
 
 func indentOf(text string) int { return len(text) - len(strings.TrimLeftFunc(text, unicode.IsSpace)) }
 
+// unmistakable matches the beginnings of lines that can continue no statement.
+var unmistakable = model.Pattern(`^((commit|verify|show|end|up|quit|exit|bye)(\s+(force|replace|changed))?$|(primitive|property|rsc_defaults|op_defaults|fencing_topology|colocation|location|order|group|clone|ms|delete)\s+\S)`)
+
 // beginsStatement recognises the statement after one whose last line was deleted, so that a
-// backslash is left over: it has a keyword, and is back at the margin after indented lines.
+// backslash is left over: it is at the margin, and has a keyword that comes after indented lines or is unmistakable.
 func (j *joiner) beginsStatement(raw string) bool {
 	words, margin := strings.Fields(raw), indentOf(j.parts[0])
 	_, known := Keyword(words[0])
-	return known && len(words) > 1 && indentOf(raw) == margin && indentOf(j.parts[len(j.parts)-1]) > margin
+	afterIndented := known && len(words) > 1 && indentOf(j.parts[len(j.parts)-1]) > margin
+	return indentOf(raw) <= margin && (afterIndented || unmistakable().MatchString(strings.TrimSpace(raw)))
 }
 
 // endsBrokenWord recognises the rest of NAME=VALUE after a terminal has wrapped a long line

@@ -34,6 +34,8 @@ type Statement struct {
 	Alert       *config.Alert
 	Role        *config.ACLRole
 	User        *config.ACLSubject
+
+	Notes []string // on words that are not read as they seem
 }
 
 type parser struct {
@@ -41,6 +43,7 @@ type parser struct {
 	Statement
 
 	kinds map[string]kind // the table below, which its own entries cannot name
+	typed bool            // the line is meant for Holdfast, and has never been read by crmsh
 }
 
 // errIncomplete is replaced by the usage of the statement.
@@ -90,9 +93,11 @@ func Keyword(word string) (string, bool) {
 // Usage describes the words after a keyword.
 func Usage(keyword string) string { return kinds[keyword].usage }
 
-// Parse reads one statement, keyword first.
-func Parse(words []string) (*Statement, error) {
-	p := &parser{Words: slices.Clone(words), kinds: kinds}
+// Parse reads one statement that is typed, keyword first.
+func Parse(words []string) (*Statement, error) { return parse(words, true) }
+
+func parse(words []string, typed bool) (*Statement, error) {
+	p := &parser{Words: slices.Clone(words), kinds: kinds, typed: typed}
 	keyword, ok := Keyword(p.Next())
 	if !ok {
 		return nil, unknown(keyword)
@@ -113,6 +118,10 @@ func Parse(words []string) (*Statement, error) {
 		return nil, err
 	case p.More():
 		return nil, fmt.Errorf("%w; %w", p.Done(), usage)
+	}
+	if k := p.Constraint; k != nil && len(k.Sets()) == 0 && (k.Location == nil || len(k.Location.Rules) == 0) {
+		options := model.Words(slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Index(word, "=") < 1 }))
+		p.Notes = append(p.Notes, model.Twice(options.Pairs())...)
 	}
 	return &p.Statement, nil
 }

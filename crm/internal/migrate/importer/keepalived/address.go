@@ -21,13 +21,14 @@ type holder struct {
 // instance is a vrrp_instance while its addresses are translated.
 type instance struct {
 	*statement
-	device *statement // its interface; may be nil
-	vmac   *statement // use_vmac; may be nil
-	macs   int        // given out so far
+	device    *statement // its interface; may be nil
+	vmac      *statement // use_vmac; may be nil
+	namespace *statement // of its node; may be nil
+	macs      int        // given out so far
 }
 
-func (t *translator) instance(s *statement) *instance {
-	return &instance{statement: s, device: cmp.Or(s.last("interface"), t.global.last("default_interface")), vmac: s.last("use_vmac")}
+func (t *translator) instance(s *statement, node string) *instance {
+	return &instance{statement: s, device: cmp.Or(s.last("interface"), t.global.last("default_interface")), vmac: s.last("use_vmac"), namespace: t.namespaces[node]}
 }
 
 func (in *instance) lines() []*statement {
@@ -36,7 +37,7 @@ func (in *instance) lines() []*statement {
 
 // addresses adds a vip for each address of an instance.
 func (t *translator) addresses(g *group, s *statement) {
-	in := t.instance(s)
+	in := t.instance(s, t.owners[s][0])
 	lines := in.lines()
 	for i, line := range lines {
 		name := s.word(1) + "_ip"
@@ -84,16 +85,16 @@ func (t *translator) vipOf(b *block, g *group, in *instance, line *statement, fi
 	return ip
 }
 
-// ownInterfaces lets a node keep its names of interfaces, and its routes and rules, for address i of an instance.
+// ownInterfaces lets a node keep its namespace, names of interfaces, routes and rules, for address i of an instance.
 func (t *translator) ownInterfaces(b *block, g *group, in *instance, w *twin, i int) {
-	other := t.instance(w.statement)
+	other := t.instance(w.statement, w.node)
 	ours, theirs := in.lines(), other.lines()
 	keywords := []string{"interface", "track_interface", "virtual_routes", "virtual_rules"}
 	if slices.EqualFunc(ours, theirs, func(a, b *statement) bool { return a.keyword() == b.keyword() }) {
 		keywords = append(keywords, "virtual_ipaddress", "virtual_ipaddress_excluded")
 	}
 	keywords = slices.DeleteFunc(keywords, func(k string) bool { return !w.differs(in.statement, k) })
-	if len(keywords) == 0 {
+	if len(keywords) == 0 && in.namespace.word(1) == other.namespace.word(1) {
 		return
 	}
 	line := ours[i]
@@ -102,7 +103,9 @@ func (t *translator) ownInterfaces(b *block, g *group, in *instance, w *twin, i 
 	}
 	own := newBlock("params")
 	t.vipOf(own, g, other, line, i == 0, i == len(ours)-1)
-	w.keepOwn(b, own, "interface", "label", "track-interfaces", "routes", "rules")
+	names := []string{"interface", "label", "track-interfaces", "routes", "rules", "namespace"}
+	own.withEmpty(names...)
+	w.keepOwn(b, own, names...)
 	w.carried = append(w.carried, keywords...)
 }
 
@@ -134,8 +137,7 @@ func (t *translator) vip(b *block, in *instance, line *statement) netip.Addr {
 	if every := cmp.Or(in.last("garp_master_refresh"), t.global.last("vrrp_garp_master_refresh")); t.seconds(every, 0) > 0 {
 		b.setText("announce-every", duration(t.seconds(every, 0)), every)
 	}
-	namespace := t.global.last("net_namespace")
-	b.setText("namespace", t.value(namespace), namespace)
+	b.setText("namespace", t.value(in.namespace), in.namespace)
 	return ip
 }
 

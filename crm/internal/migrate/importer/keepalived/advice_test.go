@@ -8,7 +8,7 @@ import (
 )
 
 func tracked(lines string) string {
-	return instanceWith(" track_script { s }\n") + "vrrp_script s {\n" + lines + "\n}\n"
+	return "vrrp_script s {\n" + lines + "\n}\n" + instanceWith(" track_script { s }\n")
 }
 
 func balanced(lines string, perServer ...string) string {
@@ -40,7 +40,7 @@ func TestEachScriptHasItsOwnPathAndItsUser(t *testing.T) {
 		instanceWith(" notify_master /bin/true mon\n notify " + secret + "\"\n"): {"-o mon SCRIPT a_notify"},
 		balanced("", misc("1", "user mon"), misc("2", "user mon")):               {"-o mon SCRIPT " + check, "-o mon SCRIPT " + check + "_2"},
 		balanced("", misc("1", ""), misc("1", "")):                               {"SCRIPT " + check},
-		instanceWith(" track_script {\n s.1\n s_1\n }\n") + "vrrp_script s.1 {\n script " + secret + "1\"\n}\nvrrp_script s_1 {\n script " + secret + "2\"\n}\n": {"SCRIPT s_1", "SCRIPT s_1_2"},
+		"vrrp_script s.1 {\n script " + secret + "1\"\n}\nvrrp_script s_1 {\n script " + secret + "2\"\n}\n" + instanceWith(" track_script {\n s.1\n s_1\n }\n"): {"SCRIPT s_1", "SCRIPT s_1_2"},
 	} {
 		r := translated(t, text)
 		var got []string
@@ -116,7 +116,7 @@ func TestASimplerCheckHasTheTimesOfTheFirstServer(t *testing.T) {
 
 func TestEachNodeKeepsItsOwnScriptsAndInterfaces(t *testing.T) {
 	file := func(node, device string) File {
-		text := instanceWith(" track_script { s }\n notify_master \"/bin/up "+node+"\"\n") + "vrrp_script s {\n script \"/bin/ask " + node + "\"\n}\n"
+		text := "vrrp_script s {\n script \"/bin/ask " + node + "\"\n}\n" + instanceWith(" track_script { s }\n notify_master \"/bin/up "+node+"\"\n")
 		return File{node + ".conf", []byte(strings.ReplaceAll(text, "eth0", device))}
 	}
 	r, err := Translate([]File{file("a1", "eth0"), file("a2", "ens3")}, nil)

@@ -47,14 +47,21 @@ func (t *translator) checker(c checker) (blocks []*block) {
 		b := newBlock("check", string(kind))
 		t.target(b, c)
 		t.question(b, c, part)
-		timeout := cmp.Or(c.last("misc_timeout"), c.inherited("connect_timeout"))
-		t.timing(b, t.seconds(c.inherited("delay_loop"), time.Minute), t.seconds(timeout, 5*time.Second), t.retries(c)+1, 1)
+		t.timing(b, t.seconds(c.inherited("delay_loop"), time.Minute), t.timeout(c), t.retries(c)+1, 1)
 		t.validate(b, kind, part)
 		b.comments = takeComments(part)
 		blocks = append(blocks, b)
 	}
 	blocks[0].comments = append(takeComments(c.statement), blocks[0].comments...)
 	return blocks
+}
+
+// timeout is how long a checker may take. A program has no connect_timeout: by default it has the delay_loop of its virtual server.
+func (t *translator) timeout(c checker) time.Duration {
+	if c.is("MISC_CHECK") {
+		return t.seconds(c.last("misc_timeout"), t.seconds(c.service.last("delay_loop"), time.Minute))
+	}
+	return t.seconds(c.inherited("connect_timeout"), 5*time.Second)
 }
 
 func (t *translator) retries(c checker) int {

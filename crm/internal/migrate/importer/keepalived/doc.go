@@ -1,6 +1,6 @@
 // Package keepalived translates keepalived.conf(5) into HCL.
 //
-//	file ─ expand ─ parse ─ statements of a node ─ merge ─ groups, virtual servers, alert ─ HCL
+//	file ─ expand ─ parse ─ drop what keepalived ignores ─ merge ─ groups, virtual servers, alert ─ HCL
 //
 // Each file is the configuration of one node, or of several if it has lines with @ID. An object
 // that several nodes define is taken from the first; their priorities become preferences.

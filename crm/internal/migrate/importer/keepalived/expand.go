@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/paste"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -38,6 +40,7 @@ type expander struct {
 	lines   []line
 	ids     []string // all that were mentioned
 	remarks []model.Remark
+	missing error // of the first include that found nothing
 }
 
 var (
@@ -53,7 +56,10 @@ var (
 func (e *expander) file(f File) error {
 	e.open = append(e.open, filepath.Clean(f.Name))
 	defer func() { e.open = e.open[:len(e.open)-1] }()
-	texts := lineEnd().Split(strings.TrimRight(string(f.Text), "\x1a\x00"), -1)
+	text, spaces := paste.Spaces(f.Name, lineEnd().ReplaceAllString(strings.TrimRight(string(f.Text), "\x1a\x00"), "\n"))
+	text, punctuation := paste.Punctuation(f.Name, text)
+	e.remarks = append(append(e.remarks, spaces...), punctuation...)
+	texts := strings.Split(text, "\n")
 	for i := 0; i < len(texts); i++ {
 		l := line{policy.Pos{File: f.Name, Line: i + 1}, cleanLine(texts[i])}
 		if definition().MatchString(condition().ReplaceAllString(l.text, "")) {
@@ -238,11 +244,15 @@ func (e *expander) includeFiles(pos policy.Pos, pattern string) error {
 		files = append(files, found...)
 	}
 	if len(files) == 0 {
-		e.remarks = append(e.remarks, model.Remark{Pos: pos, Text: fmt.Sprintf("include %s: no such file was found; if the node has some, copy them along with this one", pattern)})
+		missing := model.Remark{Pos: pos, Text: fmt.Sprintf("include %s: no such file was found; if the node has some, copy them along with this one", pattern)}
+		e.remarks, e.missing = append(e.remarks, missing), cmp.Or(e.missing, errorAt(pos, "%s", missing.Text))
 	}
 	for _, f := range files {
-		if slices.Contains(e.open, filepath.Clean(f.Name)) || len(e.open) > maxDepth {
+		if slices.Contains(e.open, filepath.Clean(f.Name)) {
 			return errorAt(pos, "include %s: %s includes itself", pattern, f.Name)
+		}
+		if len(e.open) > maxDepth {
+			return errorAt(pos, "include %s: includes are nested more than %d levels deep, which is the limit", pattern, maxDepth)
 		}
 		if err := e.file(f); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -111,23 +112,37 @@ const notifyLoop = `/bin/sh -c 'leave() { eval "$BACKUP"; exit; }; trap leave TE
 func (t *translator) notifications(g *group) {
 	for _, s := range g.sources() {
 		parameters, first := t.notifier(s, s)
-		if first == nil {
-			continue
-		}
-		name := t.name(s.word(1)+"_notify", s)
-		b := newBlock("resource", "process", name)
-		b.arguments = parameters.arguments
-		for _, w := range t.twins[s] {
+		b := &block{arguments: parameters.arguments}
+		for _, w := range t.otherNodes(g, s) {
 			if w.differs(s, notifyKeywords...) {
-				own, _ := t.notifier(s, w.statement)
+				own, script := t.notifier(s, w.statement)
+				if first = cmp.Or(first, script); own.values()["user"] == "" && b.values()["user"] != "" {
+					own.setText("user", "root")
+				}
 				w.keepOwn(b, own, "environment", "user")
 				w.carried = append(w.carried, notifyKeywords...)
 			}
 		}
+		if first == nil {
+			continue
+		}
+		name := t.name(s.word(1)+"_notify", s)
+		b.head = newBlock("resource", "process", name).head
 		b.add(monitor())
 		g.add(b)
 		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only where the addresses come or go, and ignores their results. If they start a service, put that into the group:", name)
 	}
+}
+
+// otherNodes are the twins of a source, and an empty one for each node that has the group's instances and not its sync group.
+func (t *translator) otherNodes(g *group, s *statement) []*twin {
+	twins := slices.Clone(t.twins[s])
+	for _, node := range t.owners[g.instances[0]] {
+		if s == g.sync && !slices.Contains(t.owners[s], node) {
+			twins = append(twins, &twin{statement: &statement{}, node: node})
+		}
+	}
+	return twins
 }
 
 // notifyKeywords are those that such a process stands for.
@@ -143,15 +158,15 @@ func (t *translator) notifier(owner, s *statement) (parameters *block, first *st
 	}
 	b := newBlock("params")
 	scripts := slices.DeleteFunc([]*statement{up, down, both}, func(s *statement) bool { return s == nil })
-	if len(scripts) == 0 {
-		return b, nil
+	user := ""
+	if len(scripts) > 0 {
+		first, user = scripts[0], t.notifyUser(scripts)
 	}
-	user := t.notifyUser(scripts)
 	onStart, onStop := t.notifyCommands(owner, up, both, "MASTER", user), t.notifyCommands(owner, down, both, "BACKUP", user)
 	b.setText("command", notifyLoop)
 	b.setText("environment", "MASTER="+shellQuote(strings.TrimSuffix(onStart, "; "))+" BACKUP="+shellQuote(strings.TrimSuffix(onStop, "; ")), scripts...)
 	b.setText("user", user)
-	return b, scripts[0]
+	return b, first
 }
 
 // notifyCommands are the commands for one state, each followed by a semicolon.

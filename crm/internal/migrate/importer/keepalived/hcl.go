@@ -55,6 +55,15 @@ func (b *block) setText(name, text string, from ...*statement) {
 	}
 }
 
+// withEmpty adds an empty text for each of the arguments that a block lacks.
+func (b *block) withEmpty(names ...string) {
+	for _, name := range names {
+		if b.values()[name] == "" {
+			b.arguments = append(b.arguments, argument{name: name, value: `""`})
+		}
+	}
+}
+
 // setList adds a list of texts unless it is empty.
 func (b *block) setList(name string, texts []string, from ...*statement) {
 	quoted := make([]string, len(texts))

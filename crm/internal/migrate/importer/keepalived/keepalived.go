@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,6 +57,7 @@ type translator struct {
 	global      *statement   // all global_defs in one
 	ranks       map[*statement][]rank
 	nodes       []string                 // one for each file, or for each @ID in it
+	namespaces  map[string]*statement    // net_namespace, by node
 	owners      map[*statement][]string  // the nodes that have a statement of top
 	twins       map[*statement][]*twin   // of a statement of top
 	trackedOn   map[*statement][]string  // the nodes on which a group needs a script or process
@@ -67,6 +69,7 @@ type translator struct {
 	scriptPaths map[string]bool
 	origins     map[string]policy.Pos
 	remarks     []model.Remark
+	missing     error // of the first include that found nothing
 	err         error
 }
 
@@ -77,6 +80,7 @@ func Translate(files []File, include Include) (*Result, error) {
 		owners: map[*statement][]string{}, trackedOn: map[*statement][]string{}, slower: map[*statement]bool{},
 		holders: map[string]holder{}, attributes: map[*statement]string{}, origins: map[string]policy.Pos{},
 		scripts: map[hiddenCommand]string{}, scriptPaths: map[string]bool{}, twins: map[*statement][]*twin{},
+		namespaces: map[string]*statement{},
 	}
 	nodes, err := t.read(files, include)
 	if err != nil {
@@ -90,19 +94,12 @@ func Translate(files []File, include Include) (*Result, error) {
 		return nil, t.err
 	}
 	if len(t.origins) == 0 && !slices.ContainsFunc(t.top, func(s *statement) bool { return s.is("vrrp_instance", "virtual_server") }) {
-		return nil, t.nothingToImport(files[0].Name)
+		return nil, cmp.Or(t.missing, fmt.Errorf("%s:1: there is no vrrp_instance and no virtual_server to import", files[0].Name))
 	}
 	t.leftovers()
 	t.lostDifferences()
 	t.aboutTheCluster()
 	return &Result{Text: t.document(), Remarks: t.remarks, Origins: t.origins}, nil
-}
-
-func (t *translator) nothingToImport(file string) error {
-	if len(t.remarks) > 0 { // an include that found nothing
-		return errorAt(t.remarks[0].Pos, "%s", t.remarks[0].Text)
-	}
-	return fmt.Errorf("%s:1: there is no vrrp_instance and no virtual_server to import", file)
 }
 
 func errorAt(pos policy.Pos, format string, args ...any) error {

@@ -13,7 +13,7 @@ var needless = model.Pattern(`^(virtual_router_id|advert_int|authentication|unic
 	`vmac_\w+|promote_secondaries|(vrrp_)?(garp|gna)_\w+|(vrrp_)?(lower|higher)_prio_\w+|(vrrp_)?(skip_check_adv_addr|check_unicast_src|down_timer_adverts)|` +
 	`vrrp_(version|mcast_group[46]|iptables|ipsets|startup_delay|min_garp|rx_bufs_\w+)|(vrrp|checker|bfd)_(priority|no_swap|rt_priority|rlimit_rt+ime|cpu_affinity)|` +
 	`(max|min)_auto_priority\w*|\w*process_names?|\w+_rcv_bufs(_force)?|nftables\w*|enable_script_security|script_user|dynamic_interfaces|linkbeat_\w+|use_pid_dir|` +
-	`instance|smtp_connect_timeout|smtp_helo_name|global_tracking|sync_group_tracking_weight|lvs_flush\w*|lvs_sync_daemon\w*|` +
+	`instance|smtp_connect_timeout|smtp_helo_name|global_tracking|sync_group_tracking_weight|lvs_flush\w*|` +
 	`omega|warmup|ha_suspend|nat_mask|delay_loop|delay_before_retry|fast_recovery|http_protocol|\w*log_all_failures|[sm]h-fallback)$`)
 
 // advice is what to do about the keywords that are left out and matter.
@@ -24,6 +24,7 @@ var advice = []struct{ keywords, text, write string }{
 		"notify_up notify_down quorum_up quorum_down notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script",
 		"an alert can call a script, with CRM_alert_* variables in place of arguments", `alert "script" "NAME" { path = "/PATH" }`,
 	},
+	{"lvs_sync_daemon lvs_sync_daemon_interface", "no other node knows the connections of a virtual server now, so they end at each change of director", ""},
 	{"preempt_delay", "the addresses return to the preferred node as soon as it is ready. To keep them where they are, add to the group", "meta { resource-stickiness = 1000 }"},
 	{"vrrp_strict strict_mode no_accept", "packets to the addresses are always accepted; use the firewall if they must not be", ""},
 	{"digest", "a check compares no digest. Name a text that the page has", `body = "TEXT"`},

@@ -49,6 +49,8 @@ func (t *translator) read(files []File, include Include) (nodes []node, err erro
 			if err != nil {
 				return nil, err
 			}
+			t.missing = cmp.Or(t.missing, e.missing)
+			t.dropIgnored(root)
 			nodes, t.remarks = append(nodes, node{id, f.Name, root}), append(t.remarks, e.remarks...)
 		}
 	}
@@ -103,6 +105,10 @@ func (t *translator) merge(nodes []node) {
 	for i, name := range t.nodes {
 		own := map[string]*statement{}
 		for _, s := range nodes[i].root.children {
+			if s.is("net_namespace") {
+				s.used, t.namespaces[name], t.top = true, s, append(t.top, s)
+				continue
+			}
 			key := identity(s)
 			if earlier := own[key]; earlier != nil && s.is(topLevel[1:]...) {
 				t.fail(s, "%s is already defined at %s", s, earlier.pos)
@@ -132,11 +138,12 @@ func (t *translator) merge(nodes []node) {
 
 func (t *translator) gatherGlobals() {
 	for _, s := range t.top {
-		switch {
-		case s.is("global_defs"):
-			s.used, t.global.children = true, append(t.global.children, s.children...)
-		case s.is("net_namespace"):
-			t.global.children = append(t.global.children, s)
+		if !s.is("global_defs") {
+			continue
+		}
+		s.used, t.global.children = true, append(t.global.children, s.children...)
+		if len(t.owners[s]) < len(t.nodes) && len(s.children) > 0 {
+			t.remark(s, "", "global_defs: not every node has this block; a cluster has one configuration, so it counts for all")
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (s *statement) all(keywords ...string) (found []*statement) {
 	return found
 }
 
-// last is the child that counts where several say the same. It is nil if there is none.
+// last is the last child with one of the keywords, or nil. Doubled ones are gone by then: see dropIgnored.
 func (s *statement) last(keywords ...string) *statement {
 	if found := s.all(keywords...); len(found) > 0 {
 		return found[len(found)-1]

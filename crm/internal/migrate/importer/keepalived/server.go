@@ -39,6 +39,9 @@ func (t *translator) virtualServers() {
 			s.dismiss()
 			continue
 		}
+		if s.last("protocol") == nil {
+			t.remark(s, "protocol UDP", "%s names no protocol, and is read as TCP. keepalived 2 takes UDP: if that is meant, import again with:", s)
+		}
 		for _, listen := range listeners {
 			key := protocol + " " + listen.String()
 			if earlier := defined[key]; earlier != nil {
@@ -145,7 +148,7 @@ func (t *translator) virtualServer(s service, protocol string) {
 	b.add(checks...)
 	b.add(monitor())
 	b.comments = takeComments(s.statement)
-	if t.global.last("net_namespace") != nil {
+	if len(t.namespaces) > 0 {
 		t.remark(s.statement, "", "%s: a virtual server works in the node's own network namespace, and not in that of net_namespace", s)
 	}
 	if g != nil {
@@ -218,7 +221,7 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 func (t *translator) realServers(s service, weighted bool) (servers []realServer) {
 	defined := map[netip.AddrPort]*statement{}
 	for _, rs := range s.all("real_server") {
-		server := realServer{rs, t.endpoint(rs), t.number(rs.last("weight"), 1, 0, balance.MaxWeight)}
+		server := realServer{rs, t.endpoint(rs), t.weight(s, rs)}
 		if earlier := defined[s.destination(server.address)]; earlier != nil {
 			t.fail(rs, "the server %s is already defined at %s", hostPort(server.address), earlier.pos)
 		}
@@ -229,6 +232,11 @@ func (t *translator) realServers(s service, weighted bool) (servers []realServer
 		servers = append(servers, server)
 	}
 	return servers
+}
+
+// weight is that of a real server, or else the one that its virtual server has for all.
+func (t *translator) weight(s service, server *statement) int {
+	return t.number(cmp.Or(server.last("weight"), s.last("weight")), 1, 0, balance.MaxWeight)
 }
 
 // destination is where packets for a server go. Only NAT can change the port.
@@ -266,7 +274,7 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 	if wanted := t.number(quorum, 1, 0, 1<<30); wanted > 1 {
 		var weights []int
 		for _, server := range servers {
-			weights = append(weights, t.number(server.last("weight"), 1, 0, balance.MaxWeight))
+			weights = append(weights, t.weight(s, server.statement))
 		}
 		slices.Sort(weights)
 		count := 0

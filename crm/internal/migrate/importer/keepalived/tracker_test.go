@@ -58,7 +58,7 @@ func TestWhatAScriptTestsIsProposed(t *testing.T) {
 		"/opt/web-check":                    "web",
 		"curl -f https://localhost/":        "443 web",
 	} {
-		text := instanceWith(" track_script { chk_web }\n") + "vrrp_script chk_web {\n script \"" + script + "\"\n}\n"
+		text := "vrrp_script chk_web {\n script \"" + script + "\"\n}\n" + instanceWith(" track_script { chk_web }\n")
 		if got := argumentOf(t, text, "tests"); got != want {
 			t.Errorf("%s: got %q, want %q", script, got, want)
 		}

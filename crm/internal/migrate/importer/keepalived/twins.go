@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 )
 
 // twin is a later node's definition of an object that was taken from an earlier one.
@@ -24,10 +26,10 @@ func (t *translator) on(node string, taken *statement, keyword string) *statemen
 	return taken
 }
 
-// differs reports whether a twin has one of the keywords, and not as the definition that was taken.
+// differs reports whether a twin and the definition that was taken differ in one of the keywords.
 func (w *twin) differs(taken *statement, keywords ...string) bool {
 	ours, theirs := contents(taken), contents(w.statement)
-	return slices.ContainsFunc(keywords, func(k string) bool { return theirs[k] != "" && theirs[k] != ours[k] })
+	return slices.ContainsFunc(keywords, func(k string) bool { return theirs[k] != ours[k] })
 }
 
 // keepOwn adds to a resource those of the named parameters that the twin's translation has with another value.
@@ -36,7 +38,7 @@ func (w *twin) keepOwn(resource, own *block, names ...string) {
 	set.set("score", 1)
 	for _, a := range own.arguments {
 		if slices.Contains(names, a.name) && a.text != resource.values()[a.name] {
-			set.setText(a.name, a.text)
+			set.arguments = append(set.arguments, argument{name: a.name, value: hclformat.Quote(a.text), text: a.text})
 		}
 	}
 	if len(set.arguments) > 1 {

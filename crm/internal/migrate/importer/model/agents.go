@@ -51,13 +51,21 @@ func Spec(r policy.Resource) agents.Spec {
 // opAttributes belong to an operation itself; other names are agent parameters.
 var opAttributes = []string{"timeout", "on-fail", "role", "enabled", "start-delay", "record-pending", "interval-origin", "requires", "description"}
 
-// Op makes an operation from the pairs that follow its name.
+// IsOpAttribute reports whether a name belongs to an operation itself.
+func IsOpAttribute(name string) bool {
+	return name == "interval" || slices.Contains(opAttributes, name)
+}
+
+// CloneOptions are the meta-attributes that have an effect only on a clone.
+var CloneOptions = []string{
+	"clone-max", "clone-min", "clone-node-max", "master-max", "master-node-max", "promoted-max", "promoted-node-max",
+	"promotable", "globally-unique", "interleave", "notify", "ordered",
+}
+
+// Op makes an operation from the pairs that follow its name. Of two equal attributes the last one stays.
 func Op(name string, pairs []policy.Pair) policy.Op {
 	op := policy.Op{Name: name}
 	for _, p := range pairs {
-		if p.Name == "on_fail" || p.Name == "start_delay" {
-			p.Name = strings.ReplaceAll(p.Name, "_", "-")
-		}
 		p.Value = withUnit(p)
 		switch {
 		case p.Name == "interval":
@@ -69,8 +77,11 @@ func Op(name string, pairs []policy.Pair) policy.Op {
 				p.Value = Role(p.Value)
 			}
 			op.Attributes = append(slices.DeleteFunc(op.Attributes, func(o policy.Pair) bool { return o.Name == p.Name }), p)
+		case p.Value == "":
+		case op.Params == nil:
+			op.Params = []policy.NVSet{{Pairs: []policy.Pair{p}}}
 		default:
-			Update(&op.Params, p)
+			op.Params[0].Pairs = append(op.Params[0].Pairs, p)
 		}
 	}
 	return op

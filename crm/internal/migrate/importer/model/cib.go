@@ -31,6 +31,7 @@ func (c *Cluster) AddCIB(doc *cib.Document) {
 	for _, k := range from.Constraints {
 		c.At = ConstraintPos(k)
 		c.claim(k.ID())
+		c.addConstraint(k)
 	}
 	for _, t := range from.Tags {
 		c.At = t.Pos
@@ -45,7 +46,7 @@ func (c *Cluster) AddCIB(doc *cib.Document) {
 		c.claim(r.Name)
 	}
 	to.FencingLevels = append(to.FencingLevels, from.FencingLevels...)
-	to.Constraints, to.Tags = append(to.Constraints, from.Constraints...), append(to.Tags, from.Tags...)
+	to.Tags = append(to.Tags, from.Tags...)
 	c.Alerts, c.Roles, c.Users = append(c.Alerts, doc.Alerts...), append(c.Roles, doc.Roles...), append(c.Users, doc.Users...)
 }
 

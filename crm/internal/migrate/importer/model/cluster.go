@@ -36,6 +36,8 @@ type Cluster struct {
 	defined   map[string]policy.Pos
 	resources []*Resource // members included, in the order of definition
 	byID      map[string]*Resource
+	naming    map[string][]policy.Constraint // by the resources that they name, deleted ones included
+	deleted   map[policy.Constraint]bool
 }
 
 // Origin is where an object comes from.
@@ -95,7 +97,10 @@ func PosOf(err error) policy.Pos {
 
 // New returns an empty cluster.
 func New() *Cluster {
-	return &Cluster{repeated: map[string]*repeatedRemark{}, Origins: map[string]*Origin{}, defined: map[string]policy.Pos{}, byID: map[string]*Resource{}}
+	return &Cluster{
+		repeated: map[string]*repeatedRemark{}, Origins: map[string]*Origin{}, defined: map[string]policy.Pos{}, byID: map[string]*Resource{},
+		naming: map[string][]policy.Constraint{}, deleted: map[policy.Constraint]bool{},
+	}
 }
 
 // Remark records a remark about the current statement.
@@ -185,7 +190,7 @@ func (c *Cluster) Node(name string) *policy.Node {
 
 // AddConstraint adds a constraint under its own name.
 func (c *Cluster) AddConstraint(k policy.Constraint) error {
-	c.Config.Constraints = append(c.Config.Constraints, k)
+	c.addConstraint(k)
 	return c.Define(k.ID())
 }
 

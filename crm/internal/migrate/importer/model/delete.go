@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -57,6 +58,7 @@ func (c *Cluster) DeleteConstraints(match func(policy.Constraint) bool) {
 	c.Config.Constraints = slices.DeleteFunc(c.Config.Constraints, func(k policy.Constraint) bool {
 		gone := match(k)
 		if gone {
+			c.deleted[k] = true
 			delete(c.defined, k.ID())
 		}
 		return gone
@@ -66,9 +68,9 @@ func (c *Cluster) DeleteConstraints(match func(policy.Constraint) bool) {
 // DropMember takes a resource out of the sets of a constraint, and reports whether
 // the constraint has lost its meaning.
 func DropMember(k policy.Constraint, id string) bool {
-	names, sets := subjects(k)
+	_, sets := subjects(k)
 	if len(*sets) == 0 {
-		return slices.Contains(names, id)
+		return slices.Contains(Named(k), id)
 	}
 	for i, s := range *sets {
 		(*sets)[i].Resources = slices.DeleteFunc(s.Resources, func(name string) bool { return name == id })
@@ -77,23 +79,56 @@ func DropMember(k policy.Constraint, id string) bool {
 	return len(*sets) == 0
 }
 
+// Rename makes the constraints on a resource name another one, and reports whether one with sets did.
+func (c *Cluster) Rename(from, to string) (inSet bool) {
+	for _, k := range c.ConstraintsOn(from) {
+		names, sets := subjects(k)
+		for _, name := range names {
+			if *name == from {
+				*name = to
+			}
+		}
+		for _, s := range *sets {
+			if i := slices.Index(s.Resources, from); i >= 0 {
+				s.Resources[i], inSet = to, true
+			}
+		}
+		c.naming[to] = append(c.naming[to], k)
+	}
+	delete(c.naming, from)
+	return inSet
+}
+
+// ConstraintsOn lists the constraints that name a resource.
+func (c *Cluster) ConstraintsOn(id string) []policy.Constraint {
+	return slices.DeleteFunc(slices.Clone(c.naming[id]), func(k policy.Constraint) bool { return c.deleted[k] })
+}
+
+func (c *Cluster) addConstraint(k policy.Constraint) {
+	c.Config.Constraints = append(c.Config.Constraints, k)
+	for _, id := range Named(k) {
+		c.naming[id] = append(c.naming[id], k)
+	}
+}
+
 // Named lists the resources, tags and templates that a constraint names.
 func Named(k policy.Constraint) []string {
-	names, sets := subjects(k)
+	fields, sets := subjects(k)
+	names := lists.Map(fields, func(name *string) string { return *name })
 	for _, s := range *sets {
 		names = append(names, s.Resources...)
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
-func subjects(k policy.Constraint) ([]string, *[]policy.ResourceSet) {
+func subjects(k policy.Constraint) ([]*string, *[]policy.ResourceSet) {
 	switch {
 	case k.Location != nil:
-		return []string{k.Location.Resource}, &k.Location.Sets
+		return []*string{&k.Location.Resource}, &k.Location.Sets
 	case k.Colocation != nil:
-		return []string{k.Colocation.Resource, k.Colocation.With}, &k.Colocation.Sets
+		return []*string{&k.Colocation.Resource, &k.Colocation.With}, &k.Colocation.Sets
 	case k.Order != nil:
-		return []string{k.Order.First, k.Order.Then}, &k.Order.Sets
+		return []*string{&k.Order.First, &k.Order.Then}, &k.Order.Sets
 	}
-	return []string{k.Ticket.Resource}, &k.Ticket.Sets
+	return []*string{&k.Ticket.Resource}, &k.Ticket.Sets
 }

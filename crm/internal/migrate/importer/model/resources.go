@@ -123,6 +123,9 @@ func (c *Cluster) Resource(id string) (*Resource, error) {
 	return nil, fmt.Errorf("the input defines no resource %q", id)
 }
 
+// Find is the resource of a name, or nil.
+func (c *Cluster) Find(id string) *Resource { return c.byID[id] }
+
 // Resources lists all resources and templates, members included.
 func (c *Cluster) Resources() []*Resource {
 	return slices.DeleteFunc(slices.Clone(c.resources), func(r *Resource) bool { return r.removed })
@@ -150,12 +153,17 @@ func (c *Cluster) SetMeta(ids []string, name, value string) error {
 // Enable removes the target role of resources, of their members and of their parents.
 func (c *Cluster) Enable(ids []string) error {
 	role := policy.Pair{Name: "target-role"}
-	for _, r := range c.Resources() {
-		for p := r.Parent; p != nil; p = p.Parent {
-			if slices.Contains(ids, p.ID) {
-				Update(&r.Meta, role)
-			}
-			if slices.Contains(ids, r.ID) {
+	var below func(*Resource)
+	below = func(r *Resource) {
+		for _, m := range r.Members {
+			Update(&m.Meta, role)
+			below(m)
+		}
+	}
+	for _, id := range ids {
+		if r := c.byID[id]; r != nil {
+			below(r)
+			for p := r.Parent; p != nil; p = p.Parent {
 				Update(&p.Meta, role)
 			}
 		}
@@ -178,12 +186,16 @@ func (r *Resource) AddOps(ops ...policy.Op) error {
 // configuration, and only a name that resembles a defined one counts as a mistake.
 func (c *Cluster) CheckReferences(outside []string) error {
 	var defined []string
+	known := map[string]bool{} // outside, or unlike all others
+	for _, id := range outside {
+		known[id] = true
+	}
 	for _, k := range c.Config.Constraints {
 		if ConstraintPos(k).Line > 0 {
 			continue // from a CIB, which is taken as it stands
 		}
 		for _, id := range Named(k) {
-			if c.Has(id) || slices.Contains(outside, id) {
+			if c.Has(id) || known[id] {
 				continue
 			}
 			if defined == nil {
@@ -193,6 +205,7 @@ func (c *Cluster) CheckReferences(outside []string) error {
 			if near := nearest.Name(id, defined); near != "" && nearest.Distance(id, near) <= 2 {
 				err = fmt.Errorf("%w: did you mean %q?", err, near)
 			} else if outside == nil {
+				known[id] = true
 				continue
 			}
 			return ErrorAt(c.defined[k.ID()], err)

@@ -1,55 +1,76 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Plain reports whether a set always applies, with the default precedence.
 func Plain(s policy.NVSet) bool { return len(s.Rules) == 0 && s.Score == "" && s.IDRef == "" }
 
-// Value is the value of a name in the sets that have no rule.
-func Value(sets []policy.NVSet, name string) (string, bool) {
-	for _, s := range sets {
-		for _, p := range s.Pairs {
-			if p.Name == name && len(s.Rules) == 0 {
-				return p.Value, true
-			}
-		}
-	}
-	return "", false
-}
+// Value is the value of a name that counts among the sets that have no rule.
+func Value(sets []policy.NVSet, name string) (string, bool) { return static.Value(sets, name) }
 
-// Update sets pairs where a plain set has them already, or else in the first plain
+// Update sets pairs wherever a plain set has them already, or else in the first plain
 // set. An empty value removes the name.
 func Update(sets *[]policy.NVSet, pairs ...policy.Pair) {
 	for _, p := range pairs {
-		same := func(o policy.Pair) bool { return o.Name == p.Name }
-		i := slices.IndexFunc(*sets, func(s policy.NVSet) bool { return Plain(s) && slices.ContainsFunc(s.Pairs, same) })
-		if i < 0 {
-			i = slices.IndexFunc(*sets, Plain)
+		found := false
+		for i, s := range slices.Backward(*sets) {
+			if Plain(s) && slices.ContainsFunc(s.Pairs, func(o policy.Pair) bool { return o.Name == p.Name }) {
+				found = true
+				updateAt(sets, i, p)
+			}
 		}
-		if i < 0 {
-			i, *sets = len(*sets), append(*sets, policy.NVSet{})
-		}
-		s := &(*sets)[i]
-		switch at := slices.IndexFunc(s.Pairs, same); {
-		case p.Value == "":
-			s.Pairs = slices.DeleteFunc(s.Pairs, same)
-		case at >= 0:
-			s.Pairs[at].Value = p.Value
-		default:
-			s.Pairs = append(s.Pairs, p)
-		}
-		if len(s.Pairs) == 0 {
-			*sets = slices.Delete(*sets, i, i+1)
+		if !found {
+			i := slices.IndexFunc(*sets, Plain)
+			if i < 0 {
+				i, *sets = len(*sets), append(*sets, policy.NVSet{})
+			}
+			updateAt(sets, i, p)
 		}
 	}
+}
+
+// updateAt sets or removes a pair in one set, and removes the set if that empties it.
+func updateAt(sets *[]policy.NVSet, i int, p policy.Pair) {
+	s, same := &(*sets)[i], func(o policy.Pair) bool { return o.Name == p.Name }
+	switch at := slices.IndexFunc(s.Pairs, same); {
+	case p.Value == "":
+		s.Pairs = slices.DeleteFunc(s.Pairs, same)
+	case at >= 0:
+		s.Pairs[at].Value = p.Value
+		s.Pairs = append(s.Pairs[:at+1], slices.DeleteFunc(s.Pairs[at+1:], same)...)
+	default:
+		s.Pairs = append(s.Pairs, p)
+	}
+	if len(s.Pairs) == 0 {
+		*sets = slices.Delete(*sets, i, i+1)
+	}
+}
+
+// Twice describes each name that a list of pairs gives again with another value. The last one counts.
+func Twice(pairs []policy.Pair) (texts []string) {
+	last := Map(pairs)
+	for _, p := range pairs {
+		if p.Value != last[p.Name] {
+			texts = append(texts, Overruled(p.Name, last[p.Name], p.Value))
+		}
+	}
+	return texts
+}
+
+// Overruled says which of two values counts. It shows no secret.
+func Overruled(name, winner, loser string) string {
+	return fmt.Sprintf("%s is given twice: %s counts, not %s", name, secretive.Remark(name+"="+winner), secretive.Remark(name+"="+loser))
 }
 
 // Map turns pairs into a map, which is nil if there are none.
@@ -75,20 +96,46 @@ func (c *Cluster) Section(name string) *[]policy.NVSet {
 	return &c.Config.Options
 }
 
-// Set adds cluster options or defaults. A plain set updates what is there.
-func (c *Cluster) Set(section string, s policy.NVSet) {
+// MainOptions is the set of options that Pacemaker takes before all others, whatever their order and score.
+const MainOptions = "cib-bootstrap-options"
+
+// usualSets are the ids of the sets for which a command names none.
+var usualSets = map[string]string{hclindex.Options: MainOptions, hclindex.ResourceDefaults: "rsc-options", hclindex.OpDefaults: "op-options"}
+
+// Set adds cluster options or defaults. A plain set updates the one with its id. Set describes the values that it replaces.
+func (c *Cluster) Set(section string, s policy.NVSet) (replaced []string) {
+	sets := c.Section(section)
 	if !Plain(s) {
 		c.Touch(section)
-		sets := c.Section(section)
 		*sets = append(*sets, s)
-		return
+		return nil
 	}
 	for _, p := range s.Pairs {
-		to, p := Current(section, p)
-		c.Touch(hclindex.PairKey(to, p.Name))
-		c.Touch(to)
-		Update(c.Section(to), p)
+		to, current := Current(section, p)
+		c.Touch(hclindex.PairKey(to, current.Name))
+		if c.Touch(to); to == section {
+			p = current
+		}
+		i := setFor(sets, s.ID, usualSets[section])
+		if old, ok := Value((*sets)[i:i+1], p.Name); ok && old != p.Value && p.Value != "" {
+			replaced = append(replaced, Overruled(p.Name, p.Value, old))
+		}
+		p.Pos = c.At
+		updateAt(sets, i, p)
 	}
+	return replaced
+}
+
+// setFor finds or adds the plain set with an id. Without an id, it is the usual one, or else the first of a CIB.
+func setFor(sets *[]policy.NVSet, id, usual string) int {
+	i := slices.IndexFunc(*sets, func(s policy.NVSet) bool { return Plain(s) && s.ID == cmp.Or(id, usual) })
+	if i < 0 && id == "" {
+		i = slices.IndexFunc(*sets, func(s policy.NVSet) bool { return Plain(s) && s.Pos.Line > 0 })
+	}
+	if i < 0 {
+		i, *sets = len(*sets), append(*sets, policy.NVSet{ID: cmp.Or(id, usual)})
+	}
+	return i
 }
 
 // Current translates the cluster options of Pacemaker 1 that have moved or changed

@@ -41,7 +41,7 @@ func (c *call) addNodes() error {
 		if len(names) > 1 {
 			addresses = names
 		}
-		for _, p := range c.Pairs("addr", "watchdog", "device") {
+		for _, p := range c.Words.Pairs("addr", "watchdog", "device") {
 			if p.Name == "addr" {
 				addresses = append(addresses, p.Value)
 			}
@@ -126,7 +126,7 @@ func (c *call) addLevel() error {
 
 func (c *call) enableSBD() error {
 	devices := model.List(c.flags["device"])
-	for _, p := range c.Pairs() {
+	for _, p := range c.Words.Pairs() {
 		if device, _, _ := strings.Cut(p.Value, "@"); p.Name == "device" && !slices.Contains(devices, device) {
 			devices = append(devices, device)
 		}

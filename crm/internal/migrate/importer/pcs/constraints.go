@@ -59,10 +59,13 @@ func (c *call) location() error {
 			l.Score = strings.TrimPrefix("-"+strings.TrimPrefix(l.Score, "+"), "--")
 		}
 		// It replaces what was said of this resource and node before.
-		c.Cluster.DeleteConstraints(func(k policy.Constraint) bool {
+		same := func(k policy.Constraint) bool {
 			o := k.Location
 			return o != nil && o.Resource == l.Resource && o.Pattern == l.Pattern && o.Node == l.Node
-		})
+		}
+		if l.Pattern != "" || slices.ContainsFunc(c.Cluster.ConstraintsOn(l.Resource), same) {
+			c.Cluster.DeleteConstraints(same)
+		}
 		l.ID = c.Cluster.FreeID("location", l.Resource+l.Pattern, l.Node, l.Score)
 		if err := c.Cluster.AddConstraint(policy.Constraint{Location: &l}); err != nil {
 			return err
@@ -182,7 +185,9 @@ func (c *call) order() error {
 	}
 	c.options(&o.Score, orderFields(o))
 	c.Take("setoptions") // ignored by pcs 0.9
-	c.Fill(orderFields(o))
+	for c.Fill(orderFields(o)); c.skipStray(); {
+		c.Fill(orderFields(o))
+	}
 	if o.Kind, _ = model.OrderKind(o.Kind); o.Kind != "" {
 		o.Score = ""
 	}

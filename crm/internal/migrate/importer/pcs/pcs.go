@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -23,6 +24,8 @@ type Reader struct {
 	// Agents supplies the default operations that pcs takes from an agent's
 	// metadata. It may be nil.
 	Agents config.AgentCatalog
+
+	files map[string]bool // the working files that the commands have named
 }
 
 // call is one command after the words that name it.
@@ -124,7 +127,7 @@ func (r *Reader) Command(args []string) (changed bool, err error) {
 	words, flags, err := splitFlags(args)
 	c := &call{Reader: r, flags: flags, typed: "pcs " + secretive.Command(words)}
 	line := strings.Join(words, " ") + " "
-	if len(words) == 0 || c.has("help") || c.has("simulate") || passive().MatchString(line) && !strings.HasPrefix(line, "cluster config update ") {
+	if c.workingFiles(words); isPassive(words, flags) {
 		return false, nil
 	}
 	if err != nil && !strings.HasPrefix(line, "cluster setup ") { // pcs 0.9 has a flag for each option of Corosync
@@ -142,6 +145,63 @@ func (r *Reader) Command(args []string) (changed bool, err error) {
 		}
 	}
 	return true, unknown(words)
+}
+
+func isPassive(words []string, flags map[string]string) bool {
+	c, line := call{flags: flags}, strings.Join(words, " ")+" "
+	return len(words) == 0 || c.has("help") || c.has("simulate") || passive().MatchString(line) && !strings.HasPrefix(line, "cluster config update ")
+}
+
+// Changes reports whether the words after "pcs" are a command that changes a configuration.
+func Changes(args []string) bool {
+	words, flags, _ := splitFlags(args)
+	for n := min(3, len(words)); n > 0 && !isPassive(words, flags); n-- {
+		if find(strings.Join(words[:n], " ")) != nil {
+			return true
+		}
+	}
+	return len(words) > 1 && words[0] == "cluster" && words[1] == "cib-push"
+}
+
+// workingFiles remarks on a CIB that is pushed without having been made by the script.
+func (c *call) workingFiles(words model.Words) {
+	if c.files == nil {
+		c.files = map[string]bool{}
+	}
+	c.files[path.Base(c.flags["f"])] = true
+	if !words.Take("cluster") {
+		return
+	}
+	if words.Take("cib") {
+		c.files[path.Base(words.Peek())] = true
+	} else if words.Take("cib-push") && !slices.ContainsFunc(words, func(word string) bool { return c.files[path.Base(word)] }) {
+		c.Cluster.Remark("", "no pcs command of the script has made the file that is pushed here, so it is left out; import it too:", "crm import FILE "+c.Cluster.At.File)
+	}
+}
+
+// Pairs consumes NAME=VALUE words. pcs 0.9 takes the last of two values, and later versions refuse them.
+func (c *call) Pairs(names ...string) []policy.Pair {
+	pairs := c.Words.Pairs(names...)
+	for _, text := range model.Twice(pairs) {
+		c.Cluster.Remark("", text, "")
+	}
+	return pairs
+}
+
+// Fill consumes NAME=VALUE words as long as their names are among the fields.
+func (c *call) Fill(fields model.Fields) {
+	for _, p := range c.Pairs(slices.Collect(maps.Keys(fields))...) {
+		*fields[p.Name] = p.Value
+	}
+}
+
+// skipStray skips a word that is no NAME=VALUE, as pcs does after some commands. It reports whether there was one.
+func (c *call) skipStray() bool {
+	if !c.More() || c.AtPair() {
+		return false
+	}
+	c.Cluster.Remark("", fmt.Sprintf("the word %q is skipped, as pcs does here: it is no NAME=VALUE", secretive.Remark(c.Next())), "")
+	return true
 }
 
 func find(name string) func(*call) error {
@@ -191,7 +251,7 @@ func splitFlags(args model.Words) (words []string, flags map[string]string, err 
 		case score || !strings.HasPrefix(arg, "-"):
 			words = append(words, arg)
 		case arg == "--clone" || arg == "--master":
-			words = append(words, name)
+			words, flags[name] = append(words, name), ""
 		case slices.Contains(valueFlags, name) && !joined:
 			flags[name] = args.Next()
 		default:

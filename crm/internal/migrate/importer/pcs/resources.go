@@ -34,6 +34,9 @@ func (c *call) create() error {
 		return err
 	}
 	clone := c.createClauses(r)
+	if c.has("master") {
+		c.moveToMaster(r, &clone)
+	}
 	c.defaultOps(r)
 	outer := r
 	switch {
@@ -48,6 +51,17 @@ func (c *call) create() error {
 	return err
 }
 
+// moveToMaster gives a master the options that stand in the meta of its primitive, as pcs up to 0.9.152 does.
+func (c *call) moveToMaster(r *model.Resource, master *wrapper) {
+	for _, name := range model.CloneOptions {
+		if value, ok := model.Value(r.Meta, name); ok {
+			master.meta = slices.Insert(master.meta, 0, policy.Pair{Name: name, Value: value})
+			model.Update(&r.Meta, policy.Pair{Name: name})
+			c.Cluster.Remark(r.ID, name+" is given to the master, as by pcs up to 0.9.152; later versions left it on the primitive, without effect", "")
+		}
+	}
+}
+
 func (c *call) createClauses(r *model.Resource) (clone wrapper) {
 	c.Take("params") // tolerated by pcs 0.9
 	model.Update(&r.Params, c.Pairs()...)
@@ -60,7 +74,12 @@ func (c *call) createClauses(r *model.Resource) (clone wrapper) {
 			// primitive, where the options of a clone have no effect.
 			clone.meta = append(clone.meta, c.Pairs()...)
 		case c.Take("meta"):
-			model.Update(&r.Meta, c.Pairs()...)
+			for _, p := range c.Pairs() {
+				if old, ok := model.Value(r.Meta, p.Name); ok && old != p.Value {
+					c.Cluster.Remark(r.ID, model.Overruled(p.Name, p.Value, old), "")
+				}
+				model.Update(&r.Meta, p)
+			}
 		case c.At("clone", "promotable", "master"):
 			clone = c.wrapper(strings.ToLower(c.Next()))
 		case c.At("group", "before", "after"):
@@ -102,6 +121,9 @@ func (c *call) wrap(r *model.Resource, w wrapper) (*model.Resource, error) {
 		model.Update(&clone.Meta, model.Promotable())
 	}
 	model.Update(&clone.Meta, w.meta...)
+	if c.Cluster.Rename(r.ID, clone.ID) { // pcs points the other constraints at the clone itself
+		c.Cluster.Remark(r.ID, "the resource sets that name it now name its clone "+clone.ID+", although pcs leaves them as they are", "")
+	}
 	return clone, clone.Insert(0, r)
 }
 
@@ -141,17 +163,18 @@ func (c *call) update() error {
 	if err != nil {
 		return err
 	}
+	sets := &r.Meta
 	if r.Kind == policy.Primitive {
-		model.Update(&r.Params, c.Pairs()...)
+		sets = &r.Params
 	}
-	for err == nil {
+	for err == nil && c.More() {
 		switch {
 		case c.Take("op"):
 			err = replaceOps(r, c.ops())
-		case c.Take("meta"), c.AtPair():
-			model.Update(&r.Meta, c.Pairs()...)
-		default:
-			return nil
+		case c.Take("meta"):
+			sets = &r.Meta
+		case !c.skipStray():
+			model.Update(sets, c.Pairs()...)
 		}
 	}
 	return err
@@ -159,7 +182,7 @@ func (c *call) update() error {
 
 func (c *call) meta() error {
 	r, err := c.Cluster.Resource(c.Next())
-	if err == nil {
+	for more := err == nil; more; more = c.skipStray() {
 		model.Update(&r.Meta, c.Pairs()...)
 	}
 	return err
@@ -190,9 +213,13 @@ func (c *call) enable() error {
 		}
 	}
 	ids := slices.Clone(named)
-	for _, r := range c.Cluster.Resources() {
-		if p := r.Parent; p != nil && p.Kind == policy.Clone && (slices.Contains(named, r.ID) || slices.Contains(named, p.ID)) {
-			ids = append(ids, r.ID, p.ID)
+	for _, id := range named {
+		switch r := c.Cluster.Find(id); {
+		case r == nil:
+		case r.Kind == policy.Clone && len(r.Members) > 0:
+			ids = append(ids, r.Members[0].ID)
+		case r.Parent != nil && r.Parent.Kind == policy.Clone:
+			ids = append(ids, r.Parent.ID)
 		}
 	}
 	return c.Cluster.SetMeta(ids, "target-role", "")

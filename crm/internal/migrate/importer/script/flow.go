@@ -34,8 +34,9 @@ func (w *walker) branches(branches ...[]*syntax.Stmt) error {
 			return err
 		}
 		for _, name := range w.assigned[first:] {
-			w.variables.forget(name)
+			w.forget(name, nil)
 		}
+		w.assigned = w.assigned[:first]
 	}
 	if taken > 0 && w.conditional == 1 {
 		w.cluster.At = at
@@ -90,12 +91,18 @@ func (w *walker) binary(c *syntax.BinaryCmd) error {
 		next.Redirs = slices.Concat(c.X.Redirs, next.Redirs)
 		return w.statement(&next)
 	}
+	if piped {
+		if err := w.subshell(func() error { return w.statement(c.X) }); err != nil {
+			return err
+		}
+		return w.subshell(func() error { return w.statement(c.Y) })
+	}
 	before := w.changes
 	if err := w.statement(c.X); err != nil {
 		return err
 	}
 	switch succeeded := w.changes > before; {
-	case piped, succeeded && c.Op == syntax.AndStmt:
+	case succeeded && c.Op == syntax.AndStmt:
 		return w.statement(c.Y)
 	case succeeded:
 		return nil
@@ -103,23 +110,76 @@ func (w *walker) binary(c *syntax.BinaryCmd) error {
 	return w.branches([]*syntax.Stmt{c.Y})
 }
 
+// enterLoop notes that variables may change from turn to turn, until the function that it returns is called.
+func (w *walker) enterLoop() (leave func()) {
+	looped, mayLeave := w.looped, w.mayLeave
+	if w.mayLeave = 0; looped == nil {
+		w.looped = map[string]bool{}
+	}
+	return func() { w.looped, w.mayLeave = looped, mayLeave }
+}
+
 func (w *walker) loop(c *syntax.ForClause) error {
+	defer w.enterLoop()()
 	each, ok := c.Loop.(*syntax.WordIter)
 	if !ok {
-		w.forgetAll(c.Loop)
-		return w.undecidedLoop(c.Do)
+		return w.countingLoop(c.Loop.(*syntax.CStyleLoop), c.Do)
 	}
 	values, unknown := w.fields(each.Items)
-	if unknown != nil || openIn(strings.Join(values, " ")) != nil || !each.InPos.IsValid() {
-		w.variables.forget(each.Name.Value)
+	if all := w.variables["@"]; !each.InPos.IsValid() && all.Set { // the arguments
+		values = all.List
+	} else if unknown = cmp.Or(unknown, openIn(strings.Join(values, " "))); unknown != nil || !each.InPos.IsValid() || c.Select {
+		w.forget(each.Name.Value, unknown)
 		return w.undecidedLoop(c.Do)
 	}
-	defer func(outer int) { w.mayLeave = outer }(w.mayLeave)
-	w.mayLeave = 0
+	return w.turns(c.Do, func(turn int) (bool, error) {
+		if turn < len(values) {
+			w.set(each.Name.Value, text(values[turn]))
+		}
+		return turn < len(values), nil
+	})
+}
+
+// countingLoop follows for ((…; …; …)). One with a break mostly counts attempts, and is followed once.
+func (w *walker) countingLoop(head *syntax.CStyleLoop, body []*syntax.Stmt) error {
+	_, unknown := w.calculate(head.Init)
+	if head.Cond != nil && unknown == nil {
+		unknown = w.knowable(&syntax.Word{Parts: []syntax.WordPart{&syntax.ArithmExp{X: head.Cond}}})
+	}
+	if unknown != nil || head.Cond == nil || breaks(body) {
+		w.forgetAssigned(head, unknown)
+		return w.undecidedLoop(body)
+	}
+	return w.turns(body, func(turn int) (bool, error) {
+		if turn > 0 {
+			if _, err := w.calculate(head.Post); err != nil {
+				return false, err
+			}
+		}
+		n, err := w.calculate(head.Cond)
+		return n != 0, err
+	})
+}
+
+func breaks(body []*syntax.Stmt) (found bool) {
+	syntax.Walk(&syntax.Block{Stmts: body}, func(n syntax.Node) bool {
+		call, ok := n.(*syntax.CallExpr)
+		found = found || ok && len(call.Args) > 0 && call.Args[0].Lit() == "break"
+		return !found
+	})
+	return found
+}
+
+// turns follows the body of a loop as long as begin says that there is another turn.
+func (w *walker) turns(body []*syntax.Stmt, begin func(turn int) (bool, error)) error {
 	before := w.changes
-	for _, value := range values {
-		w.variables[each.Name.Value] = text(value)
-		if err := w.list(c.Do); err != nil {
+	for turn := 0; w.leaving == "" && len(body) > 0; turn++ {
+		if more, err := begin(turn); err != nil {
+			return err
+		} else if !more {
+			break
+		}
+		if err := w.list(body); err != nil {
 			return err
 		}
 		if w.leaving == "continue" {
@@ -132,51 +192,46 @@ func (w *walker) loop(c *syntax.ForClause) error {
 	if w.mayLeave > 0 && w.changes > before {
 		return fmt.Errorf("line %d may skip a part of this loop, and the import cannot tell when: write the commands out", w.mayLeave)
 	}
+	if w.mayLeave > 0 {
+		w.forgetAssigned(&syntax.Block{Stmts: body}, nil)
+	}
 	return nil
 }
 
 // undecidedLoop follows a loop once. Variables that it sets are unknown from its start.
 func (w *walker) undecidedLoop(body []*syntax.Stmt) error {
-	defer func(outer int) { w.mayLeave = outer }(w.mayLeave)
-	for _, s := range body {
-		syntax.Walk(s, func(n syntax.Node) bool {
-			switch n := n.(type) {
-			case *syntax.Assign:
-				if n.Name != nil {
-					w.variables.forget(n.Name.Value)
-				}
-			case *syntax.ArithmCmd, *syntax.LetClause:
-				w.forgetAll(n)
-			}
-			return true
-		})
-	}
+	w.forgetAssigned(&syntax.Block{Stmts: body}, nil)
 	return w.branches(body)
 }
 
-func (w *walker) function(body *syntax.Stmt, c Command) error {
-	outer := maps.Clone(w.variables)
+// function follows a call. Its arguments, the assignments before its name and its local variables end with it.
+func (w *walker) function(f *function, c Command, before []*syntax.Assign) error {
+	outer, own := maps.Clone(w.variables), slices.Clone(before)
+	f.called = true
+	w.assign(before...)
 	w.variables.arguments(c.Words[1:], c.Unknown == nil)
 	defer func(outer *Command) { w.caller = outer }(w.caller)
 	if w.caller = nil; c.Unknown != nil {
 		w.caller = &c
 	}
-	err := w.statement(body)
-	for _, name := range strings.Split("@*123456789", "") {
+	err := w.statement(f.body)
+	syntax.Walk(f.body, func(n syntax.Node) bool {
+		if d, ok := n.(*syntax.DeclClause); ok && slices.Contains([]string{"local", "declare", "typeset"}, d.Variant.Value) && !strings.Contains(flagsOf(d), "g") {
+			own = append(own, d.Args...)
+		}
+		return true
+	})
+	names := slices.Clone(argumentNames)
+	for _, a := range own {
+		if a.Name != nil {
+			names = append(names, a.Name.Value)
+		}
+	}
+	for _, name := range names {
 		if w.variables[name] = outer[name]; !outer.has(name) {
 			delete(w.variables, name)
 		}
 	}
-	syntax.Walk(body, func(n syntax.Node) bool {
-		if d, ok := n.(*syntax.DeclClause); ok && d.Variant.Value == "local" {
-			for _, a := range d.Args {
-				if a.Name != nil {
-					w.variables[a.Name.Value] = outer[a.Name.Value]
-				}
-			}
-		}
-		return true
-	})
 	if w.leaving == "return" {
 		w.leaving = ""
 	}

@@ -49,3 +49,15 @@ func copies(p *syntax.ParamExp) bool {
 	required := p.Exp != nil && (p.Exp.Op == syntax.ErrorUnset || p.Exp.Op == syntax.ErrorUnsetOrNull)
 	return !p.Excl && !p.Length && !p.Width && p.Index == nil && p.Slice == nil && p.Repl == nil && (p.Exp == nil || required)
 }
+
+// openOutsideValues fails if an open variable is in a word, and not in the value of NAME=VALUE. What the
+// command does would depend on it.
+func openOutsideValues(words []string) error {
+	for _, word := range words {
+		name, _, _ := strings.Cut(word, "=")
+		if err := openIn(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,8 +1,8 @@
 package script
 
 import (
+	"cmp"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -39,11 +39,14 @@ type walker struct {
 	given     map[string]string
 	handle    Handler
 	variables variables
-	functions map[string]*syntax.Stmt
-	written   []writtenText    // not loaded yet
-	caller    *Command         // of the enclosing function, if some of its arguments are unknown
-	reasons   map[string]error // why variables are unknown, where an assignment says so
-	opened    map[string]bool  // the variables that have been given their placeholder
+	histories map[string]*history
+	functions map[string]*function
+	aliases   map[string][]string
+	written   []writtenText   // not loaded yet
+	caller    *Command        // of the enclosing function, if some of its arguments are unknown
+	looped    map[string]bool // the variables that have become unknown in the enclosing loops; nil outside of loops
+	looking   bool            // the command only tests or prints its words
+	evalLine  int             // of the enclosing eval
 
 	steps, depth, bytes int
 	changes             int
@@ -53,6 +56,12 @@ type walker struct {
 	mayLeave            int      // line of a conditional break or continue in this loop
 }
 
+type function struct {
+	body   *syntax.Stmt
+	line   int
+	called bool
+}
+
 // Read passes each command of a script to handle, with the position and comments
 // set in the cluster. given supplies the variables that would be unknown otherwise.
 // It returns the variables whose final values are known.
@@ -60,20 +69,23 @@ func Read(c *model.Cluster, file, text string, given map[string]string, handle H
 	if line := tooDeep(text); line > 0 {
 		return nil, model.ErrorAt(policy.Pos{File: file, Line: line}, errors.New("brackets are nested too deep"))
 	}
-	text = withoutPrompts(text)
 	parsed, err := parse(text)
 	if mistake, ok := errors.AsType[syntax.ParseError](err); ok {
 		return nil, model.ErrorAt(policy.Pos{File: file, Line: int(mistake.Pos.Line())}, errors.New("shell syntax: "+mistake.Text))
 	} else if err != nil {
 		return nil, model.ErrorAt(policy.Pos{File: file}, err)
 	}
-	w := &walker{cluster: c, file: file, lines: strings.Split(text, "\n"), given: given, handle: handle, variables: variables{}, reasons: map[string]error{}, opened: map[string]bool{}, functions: map[string]*syntax.Stmt{}}
+	w := &walker{
+		cluster: c, file: file, lines: strings.Split(text, "\n"), given: given, handle: handle,
+		variables: variables{}, histories: map[string]*history{}, functions: map[string]*function{}, aliases: map[string][]string{},
+	}
 	if err := w.list(parsed.Stmts); err != nil {
 		return nil, err
 	}
 	if err := w.unloaded(); err != nil {
 		return nil, err
 	}
+	w.uncalled()
 	w.comments(parsed.Last)
 	return w.variables.known(), nil
 }
@@ -136,7 +148,7 @@ func (w *walker) statement(s *syntax.Stmt) error {
 	if w.leaving != "" {
 		return nil
 	}
-	at := policy.Pos{File: w.file, Line: int(s.Pos().Line())}
+	at := policy.Pos{File: w.file, Line: w.lineOf(s)}
 	w.steps++
 	w.depth++
 	defer func() { w.depth-- }()
@@ -146,7 +158,12 @@ func (w *walker) statement(s *syntax.Stmt) error {
 	w.cluster.At = at
 	before := len(w.cluster.Pending)
 	w.comments(s.Comments)
-	err := w.command(s)
+	err := w.substitutions(s)
+	if err == nil && s.Background {
+		err = w.subshell(func() error { return w.command(s) })
+	} else if err == nil {
+		err = w.command(s)
+	}
 	if w.steps > 1 && len(w.cluster.Pending) > before {
 		// No object took the comments, so they were about something else. Those
 		// before the first statement describe the whole script, and stay.
@@ -160,16 +177,17 @@ func (w *walker) command(s *syntax.Stmt) error {
 	case *syntax.CallExpr:
 		return w.call(c, s.Redirs)
 	case *syntax.DeclClause:
-		w.assign(c.Args)
+		w.declare(c)
 	case *syntax.FuncDecl:
 		if c.Name != nil {
-			w.functions[c.Name.Value] = c.Body
+			w.functions[c.Name.Value] = &function{body: c.Body, line: w.lineOf(c)}
 		}
 	case *syntax.Block:
 		return w.list(c.Stmts)
 	case *syntax.Subshell:
-		defer func(outer variables) { w.variables, w.leaving = outer, "" }(maps.Clone(w.variables))
-		return w.list(c.Stmts)
+		return w.subshell(func() error { return w.list(c.Stmts) })
+	case *syntax.CoprocClause:
+		return w.subshell(func() error { return w.statement(c.Stmt) })
 	case *syntax.TimeClause:
 		if c.Stmt != nil {
 			return w.statement(c.Stmt)
@@ -179,25 +197,37 @@ func (w *walker) command(s *syntax.Stmt) error {
 	case *syntax.ForClause:
 		return w.loop(c)
 	case *syntax.WhileClause:
+		defer w.enterLoop()()
 		return w.undecidedLoop(slices.Concat(c.Cond, c.Do))
 	case *syntax.IfClause:
 		return w.choice(c)
 	case *syntax.CaseClause:
 		return w.selection(c)
-	case *syntax.ArithmCmd, *syntax.LetClause:
-		w.forgetAll(c)
+	case *syntax.ArithmCmd:
+		_, _ = w.calculate(c.X) // a failure matters where its variables are used
+	case *syntax.LetClause:
+		for _, e := range c.Exprs {
+			_, _ = w.calculate(e)
+		}
+	case *syntax.TestClause:
+		w.forgetAssigned(c, nil)
 	}
 	return nil
 }
 
 func (w *walker) call(call *syntax.CallExpr, redirects []*syntax.Redirect) error {
 	if len(call.Args) == 0 {
-		w.assign(call.Assigns)
+		w.assign(call.Assigns...)
 		return nil
 	}
 	var c Command
-	if c.Words, c.Unknown = w.fields(call.Args); len(c.Words) == 0 {
+	w.looking = slices.Contains([]string{"[", "test", "echo"}, call.Args[0].Lit())
+	c.Words, c.Unknown = w.fields(call.Args)
+	if w.looking = false; len(c.Words) == 0 {
 		return nil
+	}
+	if alias := w.aliases[call.Args[0].Lit()]; alias != nil {
+		c.Words = slices.Concat(alias, c.Words[1:])
 	}
 	if w.caller != nil && passesOn(call.Args[len(call.Args)-1]) { // a wrapper, such as run() { "$@"; }
 		c.Words, c.Unknown = slices.Concat(c.Words[:len(c.Words)-1], w.caller.Words[1:]), w.caller.Unknown
@@ -205,19 +235,16 @@ func (w *walker) call(call *syntax.CallExpr, redirects []*syntax.Redirect) error
 	w.input(&c, redirects)
 	switch name := c.Words[0]; {
 	case w.functions[name] != nil:
-		return w.function(w.functions[name], c)
+		return w.function(w.functions[name], c, call.Assigns)
 	case slices.Contains([]string{"exit", "return", "break", "continue"}, name):
 		w.leave(name)
 		return nil
-	case name == "read" || name == "unset":
-		w.forgetAll(call)
+	case name == "eval":
+		return w.eval(c)
+	case name == "alias":
+		w.defineAliases(c.Words[1:])
 		return nil
-	case name == "shift":
-		rest := w.variables["@"]
-		w.caller = nil
-		w.variables.arguments(rest.List[min(1, len(rest.List)):], rest.Set && len(c.Words) == 1)
-		return nil
-	case w.remember(c, redirects):
+	case w.setsVariables(c), w.remember(c, redirects):
 		return nil
 	}
 	commands := w.loaded(c, redirects)
@@ -238,8 +265,8 @@ func (w *walker) run(c Command) error {
 	if changed {
 		w.changes++
 	}
-	if c.Unknown != nil && (changed || err != nil) {
-		return c.Unknown
+	if changed || err != nil {
+		return cmp.Or(c.Unknown, openOutsideValues(c.Words), err)
 	}
-	return err
+	return nil
 }

@@ -18,21 +18,26 @@ import (
 // value is present, with Set false.
 type variables map[string]expand.Variable
 
+// environment gives package expand the variables.
+type environment struct{ *walker }
+
+func (w *walker) config() *expand.Config { return &expand.Config{Env: environment{w}} }
+
 // Get implements expand.Environ.
-func (v variables) Get(name string) expand.Variable { return v[name] }
+func (e environment) Get(name string) expand.Variable { return e.variables[name] }
 
 // Each implements expand.Environ.
-func (v variables) Each(visit func(string, expand.Variable) bool) {
-	for name, value := range v {
+func (e environment) Each(visit func(string, expand.Variable) bool) {
+	for name, value := range e.variables {
 		if !visit(name, value) {
 			return
 		}
 	}
 }
 
-// Set implements expand.WriteEnviron, for ${NAME:=VALUE}.
-func (v variables) Set(name string, value expand.Variable) error {
-	v[name] = value
+// Set implements expand.WriteEnviron, for ${NAME:=VALUE} and arithmetic.
+func (e environment) Set(name string, value expand.Variable) error {
+	e.set(name, value)
 	return nil
 }
 
@@ -68,52 +73,6 @@ func (v variables) arguments(words []string, known bool) {
 
 func text(s string) expand.Variable { return expand.Variable{Set: true, Kind: expand.String, Str: s} }
 
-// forgetAll makes every variable unknown that is named in a piece of syntax.
-func (w *walker) forgetAll(node syntax.Node) {
-	syntax.Walk(node, func(n syntax.Node) bool {
-		if word, ok := n.(*syntax.Lit); ok {
-			w.variables.forget(word.Value)
-		}
-		return true
-	})
-}
-
-func (w *walker) assign(list []*syntax.Assign) {
-	for _, a := range list {
-		if a.Name == nil || a.Naked {
-			continue
-		}
-		name := a.Name.Value
-		if w.conditional > 0 {
-			w.assigned = append(w.assigned, name)
-		}
-		value, err := w.value(a)
-		if old, assigned := w.variables[name]; a.Append && assigned {
-			value.Set, value.Str, value.List = old.Set, old.Str+value.Str, slices.Concat(old.List, value.List)
-		}
-		w.variables[name], w.reasons[name] = value, err
-		if err != nil || a.Index != nil {
-			w.variables.forget(name)
-		}
-	}
-}
-
-func (w *walker) value(a *syntax.Assign) (expand.Variable, error) {
-	if a.Array == nil {
-		value, err := w.expand(a.Value, expand.Literal)
-		return text(value), err
-	}
-	var words []*syntax.Word
-	for _, e := range a.Array.Elems {
-		if e.Index != nil || e.Value == nil {
-			return expand.Variable{}, errors.ErrUnsupported
-		}
-		words = append(words, e.Value)
-	}
-	list, err := w.fields(words)
-	return expand.Variable{Set: true, Kind: expand.Indexed, List: list}, err
-}
-
 // fields expands words. A word that cannot be expanded becomes "?", and the first
 // reason is returned.
 func (w *walker) fields(words []*syntax.Word) (out []string, unknown error) {
@@ -121,7 +80,7 @@ func (w *walker) fields(words []*syntax.Word) (out []string, unknown error) {
 		var list []string
 		err := w.knowable(word)
 		if err == nil {
-			list, err = expand.Fields(&expand.Config{Env: w.variables}, word)
+			list, err = expand.Fields(w.config(), word)
 		}
 		if err != nil {
 			list, unknown = []string{"?"}, cmp.Or(unknown, err)
@@ -138,7 +97,7 @@ func (w *walker) expand(word *syntax.Word, how func(*expand.Config, *syntax.Word
 	if err := w.knowable(word); err != nil {
 		return "", err
 	}
-	return how(&expand.Config{Env: w.variables}, word)
+	return how(w.config(), word)
 }
 
 // input finds a command's here-document. Text such as ip=<address> parses as two
@@ -148,11 +107,14 @@ func (w *walker) input(c *Command, redirects []*syntax.Redirect) {
 		var err error
 		switch {
 		case r.Hdoc != nil && r.Word.Lit() == "": // quoted: nothing is expanded
-			c.Input, c.InputLine = r.Hdoc.Lit(), int(r.Hdoc.Pos().Line())
+			c.Input, c.InputLine = r.Hdoc.Lit(), w.lineOf(r.Hdoc)
 		case r.Hdoc != nil:
-			c.InputLine = int(r.Hdoc.Pos().Line())
+			c.InputLine = w.lineOf(r.Hdoc)
 			c.Input, err = w.expand(w.withKeywords(r.Hdoc), expand.Document)
 			c.Input = w.realign(c.Input, c.InputLine)
+		case r.Op == syntax.WordHdoc:
+			c.InputLine = w.lineOf(r)
+			c.Input, err = w.expand(r.Word, expand.Literal)
 		case r.Op == syntax.RdrIn && i+1 < len(redirects) && redirects[i+1].OpPos == r.End():
 			err = fmt.Errorf("<%s> is a placeholder: write the value", r.Word.Lit())
 		}
@@ -193,15 +155,13 @@ func (w *walker) knowable(word *syntax.Word) (err error) {
 				}
 			}
 		case *syntax.ArithmExp:
-			syntax.Walk(n, func(n syntax.Node) bool {
-				if name, ok := n.(*syntax.Lit); ok && syntax.ValidName(name.Value) {
-					err = cmp.Or(err, w.use(name.Value, false), w.closed(name.Value))
-				}
-				return true
-			})
+			err = cmp.Or(err, w.computable(n))
 		}
 		return err == nil
 	})
+	if err != nil { // as in $((n++)), which is not carried out
+		w.forgetAssigned(word, err)
+	}
 	if first, ok := word.Parts[0].(*syntax.Lit); ok {
 		err = cmp.Or(err, model.CheckQuotes(first.Value))
 	}
@@ -218,15 +178,14 @@ func (name unknownVariable) Error() string {
 
 // use checks one reference to a variable.
 func (w *walker) use(name string, hasDefault bool) error {
-	if value, ok := w.given[name]; ok && !w.variables[name].Set {
-		// A variable that the script has set anew may have another value, and one placeholder cannot stand for both.
-		if w.opened[name] {
-			return unknownVariable(name)
-		}
-		w.variables[name], w.opened[name] = text(value), value == Placeholder(name)
+	h := w.historyOf(name)
+	changes := h.again || w.looped[name]
+	if value, ok := w.given[name]; ok && !w.variables[name].Set && !(changes && w.variables.has(name)) {
+		w.variables[name], h.given = text(value), true
 	}
+	h.spent = h.spent || h.given && !w.looking
 	value, assigned := w.variables[name]
-	source, _ := errors.AsType[unknownVariable](w.reasons[name])
+	source, _ := errors.AsType[unknownVariable](h.reason)
 	w.bytes += len(value.Str) + 16*len(value.List)
 	switch {
 	case w.bytes > maxBytes:
@@ -235,6 +194,8 @@ func (w *walker) use(name string, hasDefault bool) error {
 		w.cluster.Remark("$"+name, "is not set in the script: its default is used", "")
 	case !value.Set && syntax.ValidName(string(source)):
 		return source // giving that one serves all that are made of it
+	case !value.Set && changes && assigned:
+		return fmt.Errorf("the script alone does not tell the value of $%s, and that changes as it runs: write the commands out with their values", name)
 	case !value.Set:
 		return unknownVariable(name)
 	}

@@ -2,6 +2,7 @@ package script
 
 import (
 	"slices"
+	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
 
@@ -20,6 +21,11 @@ var (
 	// writesCrmsh matches a script that has such a here-document.
 	writesCrmsh = model.Pattern(`(?m)^[^#\n]*\b(cat|tee) [^\n]*<<(?s:.*)^\s*primitive\s+\S+\s+\S`)
 )
+
+// WritesCrmsh reports whether a script writes crmsh text to a file.
+func WritesCrmsh(text string) bool {
+	return strings.Contains(text, "<<") && writesCrmsh().MatchString(text)
+}
 
 // remember notes a command that writes crmsh text to a file, and reports whether it is one.
 func (w *walker) remember(c Command, redirects []*syntax.Redirect) bool {
