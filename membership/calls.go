@@ -87,6 +87,12 @@ func (m *Member) Propose(ctx context.Context, data []byte) (Outcome, error) {
 	return m.propose(ctx, core.Propose{Data: data})
 }
 
+// ProposeData is Propose through the data lane, for a [DataApplication]. A member makes one such
+// call at a time. core.ErrLaneClosed: some member's program is too old.
+func (m *Member) ProposeData(ctx context.Context, data []byte) (Outcome, error) {
+	return m.propose(ctx, core.Propose{Data: data, Lane: true})
+}
+
 // ProposeAsLeader is Propose for a leader that acts on what it believes: it is
 // refused with core.ErrNotLeader unless this member leads in exactly this
 // term, and is never forwarded. ErrNotLeader is certain: the proposal is not

@@ -24,6 +24,17 @@ type Application interface {
 	Restore([]byte) error
 }
 
+// DataApplication is an Application that also takes entries of the data lane, which its Apply
+// should only queue. Its state may be large.
+type DataApplication interface {
+	Application
+	// ApplyData is Apply for an entry of the data lane. With own, a caller on this node waits for the answer.
+	ApplyData(e core.Entry, own bool) any
+	// Freeze replaces Snapshot. It returns at once; the function is called on another goroutine,
+	// and renders the state as it was at Freeze.
+	Freeze() func() ([]byte, error)
+}
+
 // Config is what Open needs. Take DefaultConfig and fill in the rest.
 type Config struct {
 	// Dir holds this member's files: log, snapshots, counters. Required.

@@ -221,7 +221,7 @@ func (m *Member) carryOut(what any) core.Input {
 		m.view.Store(&e)
 		m.publish(e)
 	case core.Apply:
-		value := m.cfg.App.Apply(e.Entry)
+		value := m.apply(e)
 		m.resolve(e.Key, reply{Outcome: Outcome{Index: e.Entry.Index, Term: e.Entry.Term, Value: value}})
 	case core.Resolved:
 		m.resolve(e.Key, reply{Outcome: Outcome{Index: e.Index, Term: e.Term, Value: e.Value}, err: e.Err})
@@ -252,14 +252,6 @@ func (m *Member) keepSelf(self core.Peer) {
 			m.logger.Error("this node's new addresses and keys could not be stored; it would start with the old ones", "error", err)
 		}
 	})
-}
-
-func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
-	data, err := m.cfg.App.Snapshot()
-	if err != nil {
-		m.logger.Error("the application made no snapshot; the log grows until it does", "index", e.Index, "error", err)
-	}
-	return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
 }
 
 // resolve answers the caller that waits for key; 0 is nobody.

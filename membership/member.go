@@ -33,9 +33,9 @@ type Member struct {
 
 	arrivals chan core.Input // datagrams and messages
 	requests chan request
-	gone     *queue[uint64] // keys nobody waits for any more
-	writes   *queue[func()] // for the storage goroutine
-	written  *queue[core.Persisted]
+	gone     *queue[uint64]     // keys nobody waits for any more
+	writes   *queue[func()]     // for the storage goroutine
+	written  *queue[core.Input] // what the disk and the rendering of snapshots answer
 	events   *queue[core.Event]
 	eventsCh chan core.Event
 
@@ -113,7 +113,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, disk: d, transport: cfg.Transport, node: node, id: id, stored: stored.HardState.GetCommit(),
 		arrivals: make(chan core.Input, 4096), requests: make(chan request), gone: newQueue[uint64](),
-		writes: newQueue[func()](), written: newQueue[core.Persisted](), events: newQueue[core.Event](),
+		writes: newQueue[func()](), written: newQueue[core.Input](), events: newQueue[core.Event](),
 		eventsCh: make(chan core.Event), waiters: map[uint64]chan<- reply{}, watchers: map[chan core.View]struct{}{},
 		stop: make(chan struct{}), done: make(chan struct{}), storageD: make(chan struct{}),
 	}

@@ -28,7 +28,7 @@ const (
 
 // write is one raft Ready in progress: it is written to disk, then its responses are sent,
 // then its committed entries are applied. This order gives rule R0: an entry takes effect
-// only after a commit index that covers it is on disk.
+// only after a commit index that covers it is on disk. Data is exempt, see spareCommit.
 type write struct {
 	seq       uint64
 	at        time.Time
@@ -37,6 +37,7 @@ type write struct {
 	w         Write
 	own       bool // our own snapshot, not from raft's Ready
 	era       bool // a recovery's
+	forced    bool // it goes to the disk even if it only commits data
 	responses []*raftpb.Message
 	apply     *raftpb.Message
 }
@@ -74,6 +75,7 @@ func (n *Node) drain() {
 // enqueue starts a write. One without anything for the disk still waits for
 // those before it, because its answers and entries rest on them.
 func (n *Node) enqueue(w *write) {
+	n.spareCommit(w)
 	w.toDisk = w.w.Snapshot != nil || len(w.w.Entries) > 0 || !raft.IsEmptyHardState(w.w.HardState)
 	if !w.toDisk && len(w.responses) == 0 && w.apply == nil {
 		return
@@ -304,7 +306,11 @@ func (n *Node) raftMessage(from ID, boot uint64, body []byte) {
 	n.trustOnlyVoter(m)
 	// Errors mean "not for me, or not now": a dropped proposal, an unknown
 	// peer. The sender tries again.
-	_ = n.rn.Step(m)
+	if m.GetType() == raftpb.MsgProp {
+		_ = n.stepProposal(m)
+	} else {
+		_ = n.rn.Step(m)
+	}
 	n.noteAnswer(m)
 }
 
@@ -332,6 +338,7 @@ func (n *Node) softState() {
 		n.leaderAt = n.now
 	}
 	n.term, n.leader = term, leader
+	n.lane.open, n.lane.putOff = 0, nil
 	if leader != 0 {
 		n.standing = 0
 	}

@@ -17,7 +17,10 @@ func (n *Node) applyEntry(e *raftpb.Entry) error {
 	n.applied = e.GetIndex()
 	newTerm := e.GetTerm() > n.appliedTerm
 	n.appliedTerm = e.GetTerm()
-	n.snap.bytes += uint64(len(e.GetData()))
+	n.snap.count(e)
+	if isData(e) {
+		n.laneApplied(e)
+	}
 	var err error
 	switch {
 	case e.GetType() != raftpb.EntryNormal:
@@ -54,7 +57,7 @@ func (n *Node) applyProposal(e *raftpb.Entry) error {
 	if m == nil || !n.once.first(env) {
 		return nil
 	}
-	if !m.Worked && n.roster.format() >= WitnessFormat {
+	if !m.Worked && env.kind != kindData && n.roster.format() >= WitnessFormat {
 		m.Worked = true
 		n.peersChanged()
 	}
@@ -63,9 +66,9 @@ func (n *Node) applyProposal(e *raftpb.Entry) error {
 		key = env.seq
 	}
 	switch env.kind {
-	case kindApp:
+	case kindApp, kindData:
 		n.hasApp = true
-		n.emit(Apply{Entry: Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: env.data}, Key: key})
+		n.emit(Apply{Entry: Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: env.data, Lane: env.kind == kindData, Era: len(n.roster.Eras)}, Key: key})
 	case kindCommand:
 		n.applyCommand(e, env, key)
 	default:

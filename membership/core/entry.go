@@ -9,6 +9,8 @@ import (
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
+	Lane        bool // it is of the data lane, see lane.go
+	Era         int  // the number of recoveries before it, each of which may have lost acknowledged entries
 }
 
 // entryKind is the first byte of every log entry that we propose.
@@ -19,6 +21,7 @@ const (
 	kindCommand entryKind = 2 // a membership command, see Command
 	kindFormat  entryKind = 3 // from here on the log uses a newer format, see Format
 	kindBarrier entryKind = 4 // gives two voters the right to take over, see takeoverright.go
+	kindData    entryKind = 5 // a batch of the data lane, see lane.go
 )
 
 // envelope is the form of a proposal in the log. Proposer, Incarnation and Seq

@@ -87,6 +87,7 @@ type Node struct {
 	writes   []*write // under way, oldest first
 	lastSeq  uint64
 
+	lane         lane
 	proposals    []*proposal // by key
 	reads        []*read
 	confAt       time.Time // when a configuration change was last proposed
@@ -184,6 +185,7 @@ func (n *Node) load(s Stored) error {
 	if c := s.HardState.GetCommit(); c > last || (c < n.applied && c != 0) {
 		return fmt.Errorf("log: commit index %d lies outside of what is on disk (%d to %d): the log lost its end; remove this node from the cluster and join it again", c, n.applied, last)
 	}
+	n.lane.lastCommand = last
 	return n.log.Append(s.Entries)
 }
 
@@ -201,7 +203,7 @@ func (n *Node) restore(s *raftpb.Snapshot) error {
 	n.conf = s.GetMetadata().GetConfState()
 	n.applied, n.appliedTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
 	n.log.confIndex, n.rosterIndex = n.applied, n.applied
-	n.snap.since, n.snap.bytes, n.snap.busy = n.applied, 0, false
+	n.snap = snapshotting{size: uint64(len(s.GetData()))}
 	if hasApp {
 		n.emit(Restore{Data: app})
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 )
 
 // proposal is one that this member waits for.
@@ -33,7 +34,13 @@ func (n *Node) propose(in Propose) {
 		}
 		p.kind, p.data = kindCommand, b
 	}
+	if in.Lane {
+		p.kind = kindData
+	}
 	switch {
+	case in.Lane && n.roster.format() < LaneFormat:
+		n.emit(Resolved{Key: in.Key, Err: ErrLaneClosed})
+		return
 	case len(p.data) > MaxData:
 		n.emit(Resolved{Key: in.Key, Err: fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, len(p.data), MaxData)})
 		return
@@ -63,7 +70,7 @@ func (n *Node) findProposal(key uint64) (int, bool) {
 // there is no leader.
 func (n *Node) try(p *proposal) {
 	env := envelope{kind: p.kind, proposer: n.self.ID, incarnation: n.inc, seq: p.key, low: n.lowest(), data: p.data}
-	err := n.rn.Propose(env.encode())
+	err := n.stepProposal(&raftpb.Message{Type: raftpb.MsgProp.Enum(), From: new(uint64(n.self.ID)), Entries: []*raftpb.Entry{{Data: env.encode()}}})
 	switch {
 	case err == nil:
 		p.tried = n.now

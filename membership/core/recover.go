@@ -156,7 +156,7 @@ func (n *Node) beginEra(s *raftpb.Snapshot) error {
 	}
 	n.roster, n.conf, n.rosterIndex = r.Roster, s.GetMetadata().GetConfState(), n.applied
 	n.era, n.disks = lastEra(n.roster.Eras), map[ID]diskRecord{}
-	n.snap, n.sending, n.receive = snapshotting{since: n.applied}, nil, receiving{}
+	n.snap, n.sending, n.receive = snapshotting{size: uint64(len(s.GetData()))}, nil, receiving{}
 	n.right, n.takeoverRequest, n.proxy, n.confirmedOff = right{}, TakeoverRequest{}, proxy{}, nil
 	if n.rn, err = raft.NewRawNode(n.raftConfig()); err != nil {
 		return fmt.Errorf("raft: %w", err)

@@ -101,7 +101,7 @@ type machine struct {
 func simConfig() Config {
 	c := DefaultConfig()
 	c.FailureTimeout = time.Second
-	c.SnapshotEntries, c.KeepEntries, c.SnapshotChunk = 40, 5, 1024
+	c.SnapshotEntries, c.SnapshotBytes, c.KeepEntries, c.SnapshotChunk = 40, 8<<10, 5, 1024
 	return c
 }
 
@@ -321,9 +321,12 @@ func (h *machine) propose(in Input) uint64 {
 	return key
 }
 
-func (h *machine) say(data string) {
+func (h *machine) say(data string) { h.sayIn(false, data) }
+
+// sayIn proposes a command, or data through the lane.
+func (h *machine) sayIn(lane bool, data string) {
 	h.asked[h.life<<32|h.key+1] = data
-	h.propose(Propose{Data: []byte(data)})
+	h.propose(Propose{Data: []byte(data), Lane: lane})
 }
 
 func (h *machine) step(in Input) {
@@ -441,6 +444,9 @@ func (h *machine) write(wr Write) {
 		if old := d.Snapshot.GetMetadata().GetIndex(); index < old {
 			h.w.fail("%s writes snapshot %d after %d", h.self.Name, index, old)
 		}
+		if c := d.HardState.GetCommit(); !wr.Install && c < index && !h.w.bent.r0 {
+			h.w.fail("%s writes snapshot %d, but its disk knows only %d as committed", h.self.Name, index, c)
+		}
 		keep := slices.DeleteFunc(slices.Clone(d.Entries), func(e *raftpb.Entry) bool { return e.GetIndex() <= index })
 		if wr.Install {
 			keep = nil
@@ -476,7 +482,7 @@ func (h *machine) apply(e Apply) {
 		w.fail("%s applied %q twice", h.self.Name, data)
 	}
 	// R0: what takes effect rests on a commit index that is on disk.
-	if c := h.disk.HardState.GetCommit(); c < e.Entry.Index && !w.bent.r0 {
+	if c := h.disk.HardState.GetCommit(); c < e.Entry.Index && !e.Entry.Lane && !w.bent.r0 {
 		w.fail("%s applied %d, but its disk knows only %d as committed", h.self.Name, e.Entry.Index, c)
 	}
 	h.app = append(h.app, data)

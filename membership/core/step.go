@@ -36,6 +36,8 @@ type (
 		// LeaderTerm, if not zero, binds the proposal to this member leading
 		// in exactly that term: it is never forwarded nor sent again.
 		LeaderTerm uint64
+		// Lane sends Data through the data lane. A member proposes one such entry at a time.
+		Lane bool
 	}
 	// Abandon ends the wait for a proposal, a read or a transfer.
 	Abandon struct{ Key uint64 }
@@ -78,6 +80,8 @@ type (
 		Index uint64
 		Data  []byte
 		Err   error
+		// Whole, if set, is what the effect's Frame has made of Data.
+		Whole *raftpb.Snapshot
 	}
 )
 
@@ -138,9 +142,12 @@ type (
 	// Restore replaces the application's state by a snapshot.
 	Restore struct{ Data []byte }
 	// TakeSnapshot asks the application for a snapshot of its state as it is
-	// after the Apply effects so far; answered by SnapshotTaken before the
-	// next entry is applied.
-	TakeSnapshot struct{ Index uint64 }
+	// after the Apply effects so far; answered by SnapshotTaken. Later entries
+	// may be applied while it is rendered.
+	TakeSnapshot struct {
+		Index uint64
+		Frame *Frame // nil in a recovery
+	}
 	// Resolved ends a wait: of a membership command (Value is its answer), of
 	// a read, a transfer, or of a proposal that failed. A wait for application
 	// data that succeeds ends with its Apply instead.

@@ -53,7 +53,7 @@ func (w *world) client() {
 		return
 	}
 	w.made++
-	h.say(fmt.Sprintf("v%d", w.made))
+	h.sayIn(w.made%8 > 3, fmt.Sprintf("v%d", w.made))
 }
 
 // storm runs a cluster through faults and load, heals everything, and checks
@@ -89,7 +89,7 @@ func (w *world) settle() {
 // Machines that were removed do not count; nobody else may have stopped.
 func (w *world) calm() bool {
 	l := w.leader()
-	if l == nil {
+	if l == nil || l.node.appliedTerm != l.node.term { // it has yet to learn what was committed, as a read would wait for
 		return false
 	}
 	for _, h := range w.members() {

@@ -16,14 +16,35 @@ const maxSnapshot = 512 << 20
 
 // snapshotting is the state of taking our own snapshots.
 type snapshotting struct {
-	since uint64 // index of the last snapshot or attempt
-	bytes uint64 // applied since then
-	busy  bool
+	entries uint64 // applied since the last snapshot or attempt, without those of the data lane
+	bytes   uint64 // applied since then
+	size    uint64 // of the last snapshot
+	busy    bool
+	frame   *Frame
+}
+
+func (s *snapshotting) count(e *raftpb.Entry) {
+	s.bytes += uint64(len(e.GetData()))
+	if isData(e) {
+		s.bytes += laneEntryCost
+	} else {
+		s.entries++
+	}
+}
+
+// Frame is all of a snapshot but the application's part. It does not change, so a large
+// snapshot can be put together outside of Step.
+type Frame struct {
 	index uint64
-	term  uint64
 	conf  *raftpb.ConfState
 	state replicated
 	app   bool
+}
+
+// Around returns the snapshot with the application's part.
+func (f *Frame) Around(app []byte) (*raftpb.Snapshot, error) {
+	data, err := encodeSnapshot(f.state, app, f.app)
+	return &raftpb.Snapshot{Data: data, Metadata: &raftpb.SnapshotMetadata{Index: new(f.index), Term: new(f.state.Term), ConfState: f.conf}}, err
 }
 
 // store is raft's in-memory log. It gives out a snapshot only if that knows
@@ -44,18 +65,18 @@ func (s *store) Snapshot() (*raftpb.Snapshot, error) {
 	return snap, err
 }
 
-// maybeSnapshot asks the application for a snapshot when enough was applied
-// since the last one.
+// maybeSnapshot asks the application for a snapshot when enough was applied since the last one.
+// A large state waits for as many bytes as it has, so snapshots at most double what is written.
 func (n *Node) maybeSnapshot() {
 	s := &n.snap
-	due := n.applied-s.since >= n.cfg.SnapshotEntries || s.bytes >= n.cfg.SnapshotBytes || n.log.wanted
+	due := s.entries >= n.cfg.SnapshotEntries || s.bytes >= max(n.cfg.SnapshotBytes, s.size) || n.log.wanted
 	if s.busy || !due || n.applied == 0 || n.recovery.then.Key != 0 {
 		return
 	}
 	n.log.wanted = false
 	state := replicated{Roster: n.roster.Clone(), Once: n.once.clone(), Term: n.appliedTerm}
-	*s = snapshotting{since: n.applied, busy: true, index: n.applied, term: n.appliedTerm, conf: n.conf, state: state, app: n.hasApp}
-	n.emit(TakeSnapshot{Index: n.applied})
+	*s = snapshotting{size: s.size, busy: true, frame: &Frame{index: n.applied, conf: n.conf, state: state, app: n.hasApp}}
+	n.emit(TakeSnapshot{Index: n.applied, Frame: s.frame})
 }
 
 func (o *once) clone() once {
@@ -69,27 +90,27 @@ func (o *once) clone() once {
 // snapshotTaken writes the snapshot to disk. If the application could not
 // make one, the log just stays longer and we ask again later.
 func (n *Node) snapshotTaken(in SnapshotTaken) {
-	if n.recovery.index != 0 {
+	if n.recovery.index != 0 && in.Index == n.recovery.index {
 		n.recoverWith(in)
 		return
 	}
 	s := &n.snap
-	if !s.busy || in.Index != s.index {
+	if !s.busy || in.Index != s.frame.index {
 		return
 	}
 	if in.Err != nil || n.installing() {
 		s.busy = false
 		return
 	}
-	data, err := encodeSnapshot(s.state, in.Data, s.app)
+	snap, err := in.Whole, error(nil)
+	if snap == nil {
+		snap, err = s.frame.Around(in.Data)
+	}
 	if err != nil {
 		n.fatal(err)
 		return
 	}
-	snap := &raftpb.Snapshot{
-		Data:     data,
-		Metadata: &raftpb.SnapshotMetadata{Index: new(s.index), Term: new(s.term), ConfState: s.conf},
-	}
+	s.size = uint64(len(snap.GetData()))
 	n.enqueue(&write{at: n.now, own: true, w: Write{Snapshot: snap}})
 }
 

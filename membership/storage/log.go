@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"weak"
 
 	"github.com/hashicorp/go-hclog"
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
@@ -33,6 +34,10 @@ type Log struct {
 	failed error
 	state  *raftpb.HardState // the last one written, marked
 	snaps  []uint64          // indices of the snapshots on disk, oldest first
+
+	oneStage sync.Mutex
+	staging  sync.Mutex                    // guards staged and its file
+	staged   weak.Pointer[raftpb.Snapshot] // whose file Stage has written
 }
 
 func logDir(dir string) string  { return filepath.Join(dir, "log") }
@@ -199,7 +204,7 @@ func (l *Log) write(w core.Write) error {
 		return fmt.Errorf("snapshot %d comes after snapshot %d", w.Snapshot.GetMetadata().GetIndex(), l.snaps[n-1])
 	}
 	if w.Snapshot != nil {
-		if err := writeSnapshot(l.dir, w.Snapshot); err != nil {
+		if err := l.putSnapshot(w.Snapshot); err != nil {
 			return err
 		}
 		m := w.Snapshot.GetMetadata()

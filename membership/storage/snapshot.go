@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"weak"
 
 	"github.com/google/renameio/v2"
 	"go.etcd.io/raft/v3/raftpb"
@@ -27,18 +28,57 @@ func snapName(dir string, index uint64) string {
 	return filepath.Join(snapDir(dir), fmt.Sprintf("%016x.snap", index))
 }
 
-// writeSnapshot makes a snapshot file durable: content, name and all.
+// stagedName is the file of a snapshot that the log does not mention yet.
+func stagedName(dir string) string { return filepath.Join(snapDir(dir), "next.staged") }
+
+// Stage writes the file of a snapshot ahead of the Write that brings the same value, which then
+// only renames it. It may be called from any goroutine.
+func (l *Log) Stage(s *raftpb.Snapshot) error {
+	l.oneStage.Lock()
+	defer l.oneStage.Unlock()
+	l.staging.Lock()
+	l.staged = weak.Pointer[raftpb.Snapshot]{}
+	l.staging.Unlock()
+	if err := writeSnapshotFile(stagedName(l.dir), s); err != nil {
+		return err
+	}
+	l.staging.Lock()
+	defer l.staging.Unlock()
+	l.staged = weak.Make(s)
+	return nil
+}
+
+// putSnapshot makes a snapshot file durable: content, name and all.
+func (l *Log) putSnapshot(s *raftpb.Snapshot) error {
+	l.staging.Lock()
+	defer l.staging.Unlock()
+	if l.staged.Value() != s {
+		return writeSnapshot(l.dir, s)
+	}
+	if err := os.Rename(stagedName(l.dir), snapName(l.dir, s.GetMetadata().GetIndex())); err != nil {
+		return fmt.Errorf("snapshot: %w", err)
+	}
+	return SyncDir(snapDir(l.dir))
+}
+
 func writeSnapshot(dir string, s *raftpb.Snapshot) error {
-	body, err := proto.Marshal(s)
+	if err := writeSnapshotFile(snapName(dir, s.GetMetadata().GetIndex()), s); err != nil {
+		return err
+	}
+	return SyncDir(snapDir(dir))
+}
+
+func writeSnapshotFile(name string, s *raftpb.Snapshot) error {
+	head := len(snapMagic) + 4
+	b, err := proto.MarshalOptions{}.MarshalAppend(binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), 0), s)
 	if err != nil {
 		return fmt.Errorf("snapshot %d: %w", s.GetMetadata().GetIndex(), err)
 	}
-	b := binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), crc32.Checksum(body, castagnoli))
-	name := snapName(dir, s.GetMetadata().GetIndex())
-	if err := renameio.WriteFile(name, append(b, body...), 0o600, renameio.WithTempDir(snapDir(dir))); err != nil {
+	binary.LittleEndian.PutUint32(b[len(snapMagic):], crc32.Checksum(b[head:], castagnoli))
+	if err := renameio.WriteFile(name, b, 0o600, renameio.WithTempDir(filepath.Dir(name))); err != nil {
 		return fmt.Errorf("snapshot: %w", err)
 	}
-	return SyncDir(snapDir(dir))
+	return nil
 }
 
 // SyncDir makes the names in a folder durable.

@@ -1,0 +1,57 @@
+package membership
+
+import (
+	"errors"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// apply hands an entry to the application.
+func (m *Member) apply(e core.Apply) any {
+	if !e.Entry.Lane {
+		return m.cfg.App.Apply(e.Entry)
+	}
+	app, ok := m.cfg.App.(DataApplication)
+	if !ok { // its snapshots would lack the data, and others may get them
+		m.fail(errors.New("membership: the log has entries of the data lane, and the application takes none"))
+		return nil
+	}
+	return app.ApplyData(e.Entry, e.Key != 0)
+}
+
+// stager is a disk that can write a snapshot's file beside its other writes.
+type stager interface{ Stage(*raftpb.Snapshot) error }
+
+// takeSnapshot answers at once, or for a DataApplication later. Rendering and writing a large
+// snapshot then holds up neither the heartbeats nor the log.
+func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
+	app, ok := m.cfg.App.(DataApplication)
+	if !ok {
+		return m.render(e, m.cfg.App.Snapshot)
+	}
+	frozen := app.Freeze()
+	m.workers.Go(func() {
+		taken := m.render(e, frozen)
+		if taken.Err == nil && e.Frame != nil {
+			taken.Whole, taken.Err = e.Frame.Around(taken.Data)
+			taken.Data = nil
+		}
+		if d, ok := m.disk.(stager); ok && taken.Err == nil && taken.Whole != nil {
+			if taken.Err = d.Stage(taken.Whole); taken.Err != nil {
+				m.logger.Error("a snapshot could not be written; the log grows until one can", "index", e.Index, "error", taken.Err)
+			}
+		}
+		m.written.put(taken)
+	})
+	return nil
+}
+
+func (m *Member) render(e core.TakeSnapshot, snapshot func() ([]byte, error)) core.SnapshotTaken {
+	data, err := snapshot()
+	if err != nil {
+		m.logger.Error("the application made no snapshot; the log grows until it does", "index", e.Index, "error", err)
+	}
+	return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
+}
