@@ -84,7 +84,7 @@ func (s *Server) Confirm(ctx context.Context, c Confirmation, idempotent bool, a
 // for a certificate and the tokens made with it.
 func keyOwner(ctx context.Context) string {
 	p, _ := PersonOf(ctx)
-	if c := credentialOf(ctx); c.Certificate != "" {
+	if c := CredentialOf(ctx); c.Certificate != "" {
 		return c.Who + " (certificate)"
 	}
 	return cmp.Or(p.User, p.Name)

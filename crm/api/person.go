@@ -34,7 +34,8 @@ func WithCredential(ctx context.Context, c Credential) context.Context {
 	return context.WithValue(ctx, credentialKey{}, c)
 }
 
-func credentialOf(ctx context.Context) Credential {
+// CredentialOf returns what [WithCredential] has noted.
+func CredentialOf(ctx context.Context) Credential {
 	c, _ := ctx.Value(credentialKey{}).(Credential)
 	return c
 }

@@ -130,7 +130,7 @@ func parseReportQuery(v url.Values) (q ReportQuery, err error) {
 func (s *Server) request(r *http.Request) *ops.Request {
 	ctx := r.Context()
 	req := &ops.Request{
-		Service: s.ops, Ctx: ctx, By: author(ctx), Credential: credentialOf(ctx), Root: s.caller(ctx) == RootCaller,
+		Service: s.ops, Ctx: ctx, By: author(ctx), Credential: CredentialOf(ctx), Root: s.caller(ctx) == RootCaller,
 		DryRun: dryRun(r), Hurried: r.Header.Get("Prefer") == RespondAsync, Keyed: r.Header.Get(keyHeader) != "",
 	}
 	req.Person, _ = PersonOf(ctx)

@@ -84,6 +84,9 @@ func (s *service) open(self string, table []route, log hclog.Logger) {
 		MaxHeaderBytes:    64 << 10,
 		ErrorLog:          log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
+	s.http.Protocols = new(http.Protocols)
+	s.http.Protocols.SetHTTP1(true)
+	s.http.Protocols.SetUnencryptedHTTP2(true) // gRPC on the control socket
 	s.http.RegisterOnShutdown(func() { close(s.ended) })
 }
 

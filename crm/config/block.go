@@ -127,7 +127,11 @@ func orKnown(given string, known []string) string {
 	if len(known) == 0 {
 		return ""
 	}
-	return " Known: " + listed(known)
+	few := listed(known)
+	for n := 11; len(few) > 120 && n > 0; n-- { // the whole message has two lines
+		few = plain.Few(known, n)
+	}
+	return " Known: " + few
 }
 
 // article is a block type in a sentence: "a resource", "an order".
@@ -136,7 +140,7 @@ func article(typ string) string {
 	case "a", "e", "i", "o":
 		return "an " + typ
 	}
-	if typ == "options" || typ == "defaults" || typ == "params" || typ == "locals" {
+	if typ == "options" || typ == "defaults" || typ == "params" || typ == "locals" || typ == "coordination" {
 		return typ
 	}
 	return "a " + typ

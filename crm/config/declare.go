@@ -46,7 +46,7 @@ var shapes = map[string][]string{
 	"clone": {"NAME"}, "master": {"NAME"}, "bundle": {"NAME"}, "template": {"AGENT", "NAME"},
 	"location": {"NAME"}, "colocation": {"NAME"}, "order": {"NAME"}, "spread": {"NAME"}, "ticket": {"NAME"},
 	"tag": {"NAME"}, "alert": {"script|mail|webhook|otlp", "NAME"},
-	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"},
+	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"}, "coordination": {},
 }
 
 // BlockTypes lists the kinds of blocks that a document can have.
@@ -83,7 +83,7 @@ func (d *decoder) declareBlock(b *block) {
 // declareInstance enters the names of one object; false when it has none.
 func (d *decoder) declareInstance(in instance) bool {
 	switch in.Type {
-	case "cluster", "options", "defaults":
+	case "cluster", "options", "defaults", "coordination":
 		return true
 	case "node":
 		return d.declareNode(in)

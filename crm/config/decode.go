@@ -133,7 +133,7 @@ var readers = map[string]func(*decoder, instance){
 	"clone": (*decoder).topResource, "master": (*decoder).topResource, "bundle": (*decoder).topResource, "template": (*decoder).template,
 	"location": (*decoder).location, "colocation": (*decoder).colocation, "order": (*decoder).order, "spread": (*decoder).spread,
 	"ticket": (*decoder).ticket, "tag": (*decoder).tag, "alert": (*decoder).alert, "acl_role": (*decoder).aclRole,
-	"acl_user": (*decoder).aclSubject, "acl_group": (*decoder).aclSubject,
+	"acl_user": (*decoder).aclSubject, "acl_group": (*decoder).aclSubject, "coordination": (*decoder).coordination,
 }
 
 // finishNames fills in the words for completion.

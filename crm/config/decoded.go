@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -41,6 +42,9 @@ type Cluster struct {
 	RemoteNames    []string      `json:"remote-names,omitempty"`     // further host names and addresses for that HTTPS
 	Members        []Member      `json:"members,omitempty"`          // the node blocks, in document order
 	Pos            policy.Pos    `json:"pos,omitzero"`
+
+	Coordination    *settings.Coordination `json:"coordination,omitempty"` // nil: there is no such block
+	CoordinationPos policy.Pos             `json:"coordination-pos,omitzero"`
 }
 
 // Network is one link between the nodes.

@@ -56,6 +56,7 @@ func newWriter(d *Decoded, cfg *policy.Config) *writer {
 func (w *writer) document(d *Decoded) []byte {
 	cfg := w.cfg
 	w.cluster(d.Cluster)
+	w.coordination(d.Cluster.Coordination)
 	for _, n := range cfg.Nodes {
 		w.node(n, d.Cluster.Members)
 	}

@@ -48,6 +48,7 @@ func (d *Decoded) object(id string) (object, bool) {
 func (d *Decoded) objects() []object {
 	l := &listing{d: d}
 	l.cluster()
+	l.coordination()
 	p := cmp.Or(d.Policy, &policy.Config{})
 	for _, n := range p.Nodes {
 		o := l.add("node", n.ID, n.Pos)

@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
@@ -40,6 +42,8 @@ type Daemon struct {
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
+	store   *replica.Service
+	etcd    *etcd.Server
 	https   *signin.Server // nil on a node without the authority's key
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
@@ -125,7 +129,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
 	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
 		d.log.Debug("the state folder is not watched", "error", err)
@@ -251,6 +255,8 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	if d.member, err = membership.Open(ctx, cfg); err != nil {
 		return err
 	}
+	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
+	d.etcd = etcd.NewServer(d.store)
 	d.net.HandleJoins(d.admit)
 	return nil
 }
@@ -268,7 +274,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins, d.runReaches,
+		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore,
 	} {
 		d.work.Go(func() { loop(life) })
 	}

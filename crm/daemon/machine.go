@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -18,10 +19,11 @@ type machine struct {
 	changes changeNotifier
 	news    alert.Queue
 	past    *history.Store
+	store   *replica.Copy
 }
 
-func newMachine() *machine {
-	m := &machine{}
+func newMachine(log logger) *machine {
+	m := &machine{store: replica.NewCopy(log.Named("store"))}
 	m.current.Store(state.New())
 	return m
 }
@@ -38,19 +40,26 @@ func (m *machine) Apply(e core.Entry) any {
 	m.news.Add(news) // whoever sees a state finds its events
 	m.current.Store(next)
 	m.changes.notify()
+	m.store.Follow(next, e)
 	return out
 }
 
-// Snapshot renders the present state.
-func (m *machine) Snapshot() ([]byte, error) {
+// ApplyData queues what applications have written. It changes no state, and wakes no loop.
+func (m *machine) ApplyData(e core.Entry, own bool) any { return m.store.ApplyData(m.State(), e, own) }
+
+// Snapshot renders the present state and store.
+func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()() }
+
+// Freeze returns the function that does so later.
+func (m *machine) Freeze() func() ([]byte, error) {
 	s := m.current.Load()
 	m.past.Reached(history.Place{Term: s.Term, Index: s.Index})
-	return s.Snapshot()
+	return m.store.Freeze(s)
 }
 
 // Restore replaces the state.
 func (m *machine) Restore(b []byte) error {
-	s, err := state.Restore(b)
+	s, err := m.store.Restore(b)
 	if err != nil {
 		return err
 	}

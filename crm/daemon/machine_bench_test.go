@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -14,7 +16,7 @@ import (
 func BenchmarkReplay(b *testing.B) {
 	for _, resources := range []int{500, 1000, 2000} {
 		b.Run(fmt.Sprint(resources), func(b *testing.B) {
-			m, index := newMachine(), uint64(0)
+			m, index := newMachine(hclog.NewNullLogger()), uint64(0)
 			apply := func(c state.Command) state.Outcome {
 				index++
 				c.At = int64(index)

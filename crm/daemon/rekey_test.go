@@ -94,7 +94,7 @@ func openMember(ctx context.Context, t *testing.T, p Place) *Daemon {
 	}
 	cfg := DefaultConfig()
 	cfg.StateDir, cfg.RunDir = p.StateDir, t.TempDir()
-	d := &Daemon{cfg: cfg, log: cfg.Logger, id: id, name: p.Node, machine: newMachine(), agents: &agentSet{balance: new(balance.Agent)}}
+	d := &Daemon{cfg: cfg, log: cfg.Logger, id: id, name: p.Node, machine: newMachine(cfg.Logger), agents: &agentSet{balance: new(balance.Agent)}}
 	member, err := d.startHeartbeats()
 	if err != nil {
 		t.Fatal(err)

@@ -18,11 +18,12 @@ import (
 // servePeople serves the pages on the control socket, and pages and API by HTTPS.
 func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePages func()) {
 	pages := dashboard.New(dashboard.Config{API: server, Log: d.log.Named("dashboard")})
-	server.Pages(pages)
+	beside := d.withStore(server, pages)
+	server.Pages(beside)
 	var err error
 	d.https, err = signin.New(signin.Config{
 		Identity: d.id, Cluster: httpsCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
-		API: server.Handler(), Pages: pages, Problem: dashboard.SignInProblem,
+		API: server.Handler(), Pages: beside, Problem: dashboard.SignInProblem,
 		Refused: server.Refused, MakersFile: filepath.Join(d.cfg.StateDir, "sessions.json"),
 	})
 	if err != nil {
@@ -58,12 +59,8 @@ func (d *Daemon) runRemoteAccess(ctx context.Context) {
 	further := furtherListeners{d: d, open: map[netip.AddrPort]io.Closer{}, failed: map[netip.AddrPort]time.Time{}}
 	defer further.set(nil)
 	defer d.net.HandleVisitors(nil)
-	for !d.member.Replayed() { // an earlier state may lack a revocation
-		select {
-		case <-time.After(10 * time.Millisecond):
-		case <-ctx.Done():
-			return
-		}
+	if !d.awaitReplay(ctx) { // an earlier state may lack a revocation
+		return
 	}
 	for {
 		changed := d.machine.changes.wait()
@@ -85,6 +82,18 @@ func (d *Daemon) runRemoteAccess(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// awaitReplay waits until this node has applied what its own disk holds. It is false if ctx ends first.
+func (d *Daemon) awaitReplay(ctx context.Context) bool {
+	for !d.member.Replayed() {
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
 }
 
 // furtherAddresses are the addresses among remote-names that are no member's link, with this node's port.

@@ -94,6 +94,8 @@ func (c *SetConfig) format() uint64 { return max(c.Cluster.format(), agentsForma
 
 func (c *Cluster) format() uint64 {
 	switch {
+	case c.Coordination != nil:
+		return 9
 	case c.HealthPort != 0, c.ACLs, c.NoRemoteAccess, len(c.RemoteNames) > 0:
 		return 8
 	case len(c.Priorities) > 0:

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // State is everything that the cluster's members agree on.
 type State struct {
@@ -144,6 +147,8 @@ type Cluster struct {
 	// Priorities are those of the networks, in their order; nil if no network is
 	// preferred.
 	Priorities []int `json:"network-priorities,omitempty"`
+	// Coordination is the block of that name, or nil.
+	Coordination *settings.Coordination `json:"coordination,omitempty"`
 }
 
 // Version is an earlier configuration, kept for comparison and rollback.

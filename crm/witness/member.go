@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -77,7 +78,7 @@ func (s *clusterMember) serve(ctx context.Context) error {
 	}
 	cfg := membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.Name, cfg.Life = dir, s.runDir, s.id.Node(), life
-	cfg.Transport, cfg.App, cfg.Logger = net, &replica{state.New()}, s.log.Named("membership")
+	cfg.Transport, cfg.App, cfg.Logger = net, &machine{state.New(), replica.NewCopy(s.log.Named("store"))}, s.log.Named("membership")
 	m, err := membership.Open(ctx, cfg)
 	if err != nil {
 		return errors.Join(err, net.Close())
@@ -145,25 +146,35 @@ func (s *clusterMember) turns(ctx context.Context) error {
 	return nil
 }
 
-// replica is a cluster's state as its log makes it. A witness needs it for nothing
+// machine is a cluster's state and store as its log makes them. A witness needs them for nothing
 // but snapshots: a node that was away long may find nobody else to get one from.
-type replica struct{ state *state.State }
+type machine struct {
+	state *state.State
+	store *replica.Copy
+}
 
 // Apply carries out one committed entry.
-func (r *replica) Apply(e core.Entry) any {
-	next, out := state.Apply(r.state, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
-	r.state = next
+func (m *machine) Apply(e core.Entry) any {
+	next, out := state.Apply(m.state, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
+	m.state = next
+	m.store.Follow(next, e)
 	return out
 }
 
-// Snapshot renders the state.
-func (r *replica) Snapshot() ([]byte, error) { return r.state.Snapshot() }
+// ApplyData does so for the data lane.
+func (m *machine) ApplyData(e core.Entry, own bool) any { return m.store.ApplyData(m.state, e, own) }
 
-// Restore replaces it.
-func (r *replica) Restore(b []byte) error {
-	s, err := state.Restore(b)
+// Snapshot renders both.
+func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()() }
+
+// Freeze returns the function that does so later.
+func (m *machine) Freeze() func() ([]byte, error) { return m.store.Freeze(m.state) }
+
+// Restore replaces them.
+func (m *machine) Restore(b []byte) error {
+	s, err := m.store.Restore(b)
 	if err == nil {
-		r.state = s
+		m.state = s
 	}
 	return err
 }

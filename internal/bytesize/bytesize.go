@@ -1,4 +1,4 @@
-// Package bytesize reads amounts of data as people write them.
+// Package bytesize reads and writes amounts of data as people do.
 package bytesize
 
 import (
@@ -19,4 +19,16 @@ func Parse(text string) (uint64, bool) {
 	n, err := strconv.ParseUint(m[1], 10, 64)
 	shift := map[string]uint{"": 0, "k": 10, "m": 20, "g": 30, "t": 40}[m[2]]
 	return n << shift, err == nil && n<<shift>>shift == n
+}
+
+// Text writes an amount exactly, in the largest unit that divides it: "64MiB". Parse reads it.
+func Text(n int64) string {
+	unit := "B"
+	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} {
+		if n == 0 || n%1024 != 0 {
+			break
+		}
+		n, unit = n/1024, larger
+	}
+	return strconv.FormatInt(n, 10) + unit
 }

@@ -39,6 +39,8 @@ var mayNotImport = []struct{ who, what, why string }{
 	{"crm/state", "crm/control", "the state does not know who decides on it"},
 	{"crm/state", "crm/config", "Apply decodes nothing: another version's decoder must not give another state"},
 	{"crm/state", "membership", "the state machine is fed, it does not know by whom"},
+	{"crm/state", "crm/internal/store/kv", "no application can change the cluster's state"},
+	{"crm/control", "crm/internal/store", "no application can make a decision differ"},
 	{"crm/control", "membership", "the controller is told who is here"},
 	{"crm/control", "agents", "the controller orders, executors run"},
 	{"crm/internal/decide", "crm/control", "a decision follows from the state alone"},
@@ -53,7 +55,7 @@ var mayNotImport = []struct{ who, what, why string }{
 }
 
 // pure are the packages whose code takes events and time and returns effects.
-var pure = []string{"crm/internal/finding", "crm/internal/change/inquiry", "crm/internal/change/preview", "crm/internal/change/guard", "crm/internal/change/rules", "crm/internal/service/db/dbrules", "crm/internal/service/lb/lbrules", "crm/internal/service/track/trackrules", "policy", "crm/state", "crm/state/internal/tree", "crm/state/internal/reconfig", "crm/control", "crm/internal/decide", "crm/internal/fault", "crm/internal/service/reach", "internal/trait", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
+var pure = []string{"crm/internal/store/kv", "crm/internal/store/lane", "crm/internal/finding", "crm/internal/change/inquiry", "crm/internal/change/preview", "crm/internal/change/guard", "crm/internal/change/rules", "crm/internal/service/db/dbrules", "crm/internal/service/lb/lbrules", "crm/internal/service/track/trackrules", "policy", "crm/state", "crm/state/internal/tree", "crm/state/internal/reconfig", "crm/control", "crm/internal/decide", "crm/internal/fault", "crm/internal/service/reach", "internal/trait", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
 
 // impure are imports by which time, chance, the machine or other goroutines
 // would enter.

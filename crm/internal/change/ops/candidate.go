@@ -101,7 +101,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	cluster := state.Cluster{
 		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
 		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: grant.Enforces(&now, dec.Policy),
-		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames,
+		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames, Coordination: dec.Cluster.Coordination,
 	}
 	for _, n := range dec.Cluster.Networks {
 		cluster.Priorities = append(cluster.Priorities, n.Priority)

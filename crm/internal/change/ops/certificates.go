@@ -93,8 +93,11 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate lasts at most ten years")
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
-	if len(roles) == 0 || len(roles) > 16 {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate needs 1 to 16 roles: look, operate, configure, all, or names of acl_role blocks")
+	if len(roles) == 0 && !s.backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "say what the certificate grants: a role (look, operate, configure, all, an acl_role), or a space that has %q among its clients", req.Name)
+	}
+	if len(roles) > 16 {
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate has at most 16 roles")
 	}
 	for _, role := range roles {
 		if !s.RightsOf(apitypes.Person{Roles: []string{role}}).Has(apitypes.RoleLook) {

@@ -75,11 +75,12 @@ type issued struct {
 func newAccessIssue(app *console.App) *cobra.Command {
 	f := issueFlags{lasts: api.DefaultCertificate}
 	cmd := &cobra.Command{
-		Use:   "issue NAME --role ROLE[,ROLE…]",
+		Use:   "issue NAME [--role ROLE[,ROLE…]]",
 		Short: "Make a client certificate",
 		Long: `Make a key and a client certificate, and write them to NAME.pem with the authority and the
 nodes' addresses. That file serves 'crm --certificate' and curl. A role is look, operate,
-configure, all, or the name of an acl_role block.
+configure, all, or the name of an acl_role block. Without a role it opens only the spaces
+of the coordination block that have NAME among their clients.
 
 --browser also writes a PKCS #12 file and prints its password. With --csr the key stays
 with its owner, who appends it to the file; name and roles are not taken from the request.`,
@@ -114,8 +115,6 @@ func (f issueFlags) check(name string, replace bool) error {
 	switch err := identity.CheckName("name", name); {
 	case err != nil:
 		return exit.Errorf(exit.Usage, "%w", err)
-	case len(f.roles) == 0:
-		return exit.Errorf(exit.Usage, "say what the certificate grants: --role look, operate, configure, all, or the name of an acl_role block")
 	case f.request != "" && f.browser != "":
 		return exit.Errorf(exit.Usage, "--browser needs the key, and with --csr only its owner has that")
 	case f.file == f.browser:

@@ -62,6 +62,8 @@ func add(out []Entry, b *hclsyntax.Block, top bool) []Entry {
 		e.Key, e.Name = "defaults "+e.Name, ""
 	case "cluster":
 		e.Key = Cluster
+	case "coordination":
+		e.Key, e.Name = b.Type, b.Type
 	case "fence_topology":
 		e.Key = Topology
 	case "node":

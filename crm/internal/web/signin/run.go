@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 )
 
 const (
@@ -17,14 +19,7 @@ const (
 )
 
 // Serve takes over a connection whose handshake [Server.TLS] has configured.
-func (s *Server) Serve(conn *tls.Conn) error {
-	select {
-	case s.conns.next <- conn:
-		return nil
-	case <-s.conns.closed:
-		return net.ErrClosed
-	}
-}
+func (s *Server) Serve(conn *tls.Conn) error { return s.conns.Offer(conn) }
 
 // Run answers on the connections of Serve until ctx ends. Requests then have a second to finish.
 func (s *Server) Run(ctx context.Context) {
@@ -78,34 +73,6 @@ func shutDown(server *http.Server) {
 	}
 }
 
-// handover is a listener for connections that were accepted elsewhere.
-type handover struct {
-	next   chan net.Conn
-	closed chan struct{}
-	close  func()
-}
-
-func newHandover() *handover {
-	closed := make(chan struct{})
-	return &handover{next: make(chan net.Conn), closed: closed, close: sync.OnceFunc(func() { close(closed) })}
-}
-
-// Accept implements net.Listener.
-func (h *handover) Accept() (net.Conn, error) {
-	select {
-	case c := <-h.next:
-		return c, nil
-	case <-h.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-// Close implements net.Listener.
-func (h *handover) Close() error { h.close(); return nil }
-
-// Addr implements net.Listener.
-func (h *handover) Addr() net.Addr { return &net.TCPAddr{} }
-
 // openRequests are the reads under way, which may be streams that never end by themselves.
 type openRequests struct {
 	mu  sync.Mutex
@@ -121,7 +88,7 @@ type openRequest struct {
 // add returns a context that ends when the caller's credential is void. A change is left to
 // finish: its author must learn whether it got through, even one that revokes the author.
 func (o *openRequests) add(w http.ResponseWriter, r *http.Request, c *caller) (ctx context.Context, done func()) {
-	if r.Method == http.MethodPost {
+	if r.Method == http.MethodPost && !etcd.Wants(r) { // etcd's clients post their watches too
 		return r.Context(), func() {}
 	}
 	ctx, cancel := context.WithCancel(r.Context())

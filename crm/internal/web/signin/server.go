@@ -8,9 +8,13 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"google.golang.org/grpc/codes"
+	grpcstatus "google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/handover"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -52,7 +56,7 @@ type Server struct {
 	open      openRequests
 	signOuts  signOuts
 	makers    *makers
-	conns     *handover
+	conns     *handover.Listener
 }
 
 var _ api.Issuer = (*Server)(nil)
@@ -66,7 +70,7 @@ func New(cfg Config) (*Server, error) {
 	return &Server{
 		cfg: cfg, cluster: cfg.Identity.ClusterID()[:8], self: cfg.Identity.CertHash(), authority: a,
 		made: serverCertificates{byHost: map[string]madeCertificate{}}, site: site{dir: cfg.SiteDir, log: cfg.Log},
-		makers: openMakers(cfg.MakersFile, cfg.Log), conns: newHandover(),
+		makers: openMakers(cfg.MakersFile, cfg.Log), conns: handover.New(),
 	}, nil
 }
 
@@ -172,5 +176,9 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, err 
 }
 
 func (s *Server) problem(w http.ResponseWriter, r *http.Request, status int, text string) {
+	if etcd.Wants(r) {
+		etcd.Refuse(w, r, grpcstatus.Error(codes.Unauthenticated, text))
+		return
+	}
 	tellProblem(w, r, s.cfg.Problem, status, text)
 }

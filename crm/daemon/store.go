@@ -1,0 +1,82 @@
+package daemon
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
+)
+
+// runStore serves applications at the addresses of the coordination block. If one is in use, it keeps trying.
+func (d *Daemon) runStore(ctx context.Context) {
+	var servers sync.WaitGroup
+	defer servers.Wait()
+	servers.Go(func() { d.store.Run(ctx) })
+	d.awaitReplay(ctx)
+	_ = d.store.CatchUp(ctx) // a broken copy says so to each client
+	open, failed := map[string]context.CancelFunc{}, map[string]bool{}
+	for ctx.Err() == nil {
+		changed, want := d.machine.changes.wait(), d.store.Settings().Listen
+		for address, end := range open {
+			if !slices.Contains(want, address) {
+				end()
+				delete(open, address)
+			}
+		}
+		var again <-chan time.Time
+		for _, address := range want {
+			if open[address] != nil {
+				continue
+			}
+			l, err := net.Listen("tcp", address)
+			if err != nil && !failed[address] {
+				d.log.Error("applications get no answer", "error", err)
+			}
+			if failed[address] = err != nil; err != nil {
+				again = time.After(listenAgain)
+				continue
+			}
+			life, end := context.WithCancel(ctx)
+			open[address] = end
+			servers.Go(func() { d.etcd.Serve(life, l) })
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// withStore answers etcd's API beside the pages, on the control socket and the cluster's port. Keys
+// may hold secrets, so all of them are open only to the role all. Any other certificate gets the
+// spaces that name it.
+func (d *Daemon) withStore(server *api.Server, pages http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !etcd.Wants(r) {
+			pages.ServeHTTP(w, r)
+			return
+		}
+		caller, credential := etcd.Caller{Remote: r.TLS != nil}, api.CredentialOf(r.Context())
+		switch p, known := api.PersonOf(r.Context()); {
+		case !known:
+			etcd.Refuse(w, r, status.Error(codes.Unauthenticated, "show a client certificate of 'crm access issue'"))
+			return
+		case server.RightsOf(p).Has(api.RoleAll):
+		case credential.Certificate != "":
+			caller.Client = credential.Who
+		default:
+			etcd.Refuse(w, r, status.Errorf(codes.PermissionDenied, "the store needs the role all, which %s does not have", p.Name))
+			return
+		}
+		d.etcd.Answer(w, r, caller)
+	})
+}

@@ -1,0 +1,97 @@
+package etcd
+
+import (
+	"context"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+)
+
+// Txn carries out a transaction. One without writes does not enter the log.
+func (s *Server) Txn(ctx context.Context, r *pb.TxnRequest) (answer *pb.TxnResponse, err error) {
+	if err := kv.Check(r); err != nil {
+		return nil, err
+	}
+	if err := s.permit(ctx, r); err != nil {
+		return nil, err
+	}
+	if kv.Writes(r) {
+		result := s.store.Do(ctx, kv.Op{Txn: r})
+		answer, err = result.Txn, result.Err
+	} else {
+		answer, err = s.read(ctx, r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	answer.Header = s.header(answer.Header.Revision)
+	return answer, nil
+}
+
+func (s *Server) read(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
+	store, err := s.store.Store(), s.store.Err()
+	if !serializable(r) {
+		store, err = s.store.Latest(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return store.Read(r)
+}
+
+// serializable says whether a reader has asked for this node's copy, however old.
+func serializable(r *pb.TxnRequest) (asked bool) {
+	for step := range kv.Steps(r) {
+		if asked = step.GetRequestRange().GetSerializable(); !asked {
+			return false
+		}
+	}
+	return asked
+}
+
+// Range reads keys.
+func (s *Server) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
+	all, err := s.Txn(ctx, kv.Single(r))
+	if err != nil {
+		return nil, err
+	}
+	answer := all.Responses[0].GetResponseRange()
+	answer.Header = all.Header
+	return answer, nil
+}
+
+// Put writes a key.
+func (s *Server) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
+	all, err := s.Txn(ctx, kv.Single(r))
+	if err != nil {
+		return nil, err
+	}
+	answer := all.Responses[0].GetResponsePut()
+	answer.Header = all.Header
+	return answer, nil
+}
+
+// DeleteRange deletes keys.
+func (s *Server) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
+	all, err := s.Txn(ctx, kv.Single(r))
+	if err != nil {
+		return nil, err
+	}
+	answer := all.Responses[0].GetResponseDeleteRange()
+	answer.Header = all.Header
+	return answer, nil
+}
+
+// Compact drops history. That is everybody's, so no client of a space may.
+func (s *Server) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
+	if callerOf(ctx).Client != "" {
+		return nil, rpctypes.ErrGRPCPermissionDenied
+	}
+	result := s.store.Do(ctx, kv.Op{Compact: &r.Revision})
+	if result.Err != nil {
+		return nil, result.Err
+	}
+	return &pb.CompactionResponse{Header: s.header(result.Revision)}, nil
+}

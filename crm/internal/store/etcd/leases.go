@@ -1,0 +1,140 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math"
+	"math/rand/v2"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+)
+
+// LeaseGrant begins a session.
+func (s *Server) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
+	session := &kv.Session{ID: r.ID, TTL: r.TTL, Node: s.store.Log.View().SelfName, Client: callerOf(ctx).Client}
+	if session.ID == 0 {
+		session.ID = 1 + rand.Int64N(math.MaxInt64)
+	}
+	result := s.store.Do(ctx, kv.Op{Grant: session})
+	if result.Err != nil {
+		return nil, result.Err
+	}
+	return &pb.LeaseGrantResponse{Header: s.header(result.Revision), ID: session.ID, TTL: result.Session.TTL}, nil
+}
+
+// LeaseRevoke ends one.
+func (s *Server) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
+	result := s.begin(ctx, r.ID, kv.Op{Revoke: r.ID})(ctx)
+	if result.Err != nil {
+		return nil, result.Err
+	}
+	return &pb.LeaseRevokeResponse{Header: s.header(result.Revision)}, nil
+}
+
+// begin queues an operation on a session of the caller.
+func (s *Server) begin(ctx context.Context, id int64, op kv.Op) func(context.Context) kv.Result {
+	err := rpctypes.ErrGRPCLeaseNotFound
+	if id != 0 {
+		err = s.permitSession(ctx, id)
+	}
+	if err != nil {
+		return func(context.Context) kv.Result { return kv.Result{Revision: s.store.Store().Revision, Err: err} }
+	}
+	return s.store.Begin(op)
+}
+
+// renewal is a keepalive that waits for its answer.
+type renewal struct {
+	id     int64
+	result func(context.Context) kv.Result
+}
+
+// LeaseKeepAlive renews sessions. A client may have thousands on one stream, so it reads on while
+// earlier ones are in the log.
+func (s *Server) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error {
+	ctx, cancel := context.WithCancel(stream.Context())
+	defer cancel()
+	renewals, ended := receive(ctx, stream.Recv, 1024, func(r *pb.LeaseKeepAliveRequest) renewal {
+		return renewal{r.ID, s.begin(ctx, r.ID, kv.Op{Renew: r.ID})}
+	})
+	for r := range renewals {
+		result := r.result(ctx)
+		answer := &pb.LeaseKeepAliveResponse{Header: s.header(result.Revision), ID: r.id}
+		if result.Err == nil {
+			answer.TTL = result.Session.TTL
+		} else if !errors.Is(result.Err, rpctypes.ErrGRPCLeaseNotFound) { // that is told by the TTL 0
+			return result.Err
+		}
+		if err := stream.Send(answer); err != nil {
+			return err
+		}
+	}
+	return ended()
+}
+
+// receive reads a stream on a goroutine of its own. Once the channel is closed, ended says why; nil
+// means that the client has sent all.
+func receive[R, T any](ctx context.Context, recv func() (R, error), ahead int, prepare func(R) T) (_ <-chan T, ended func() error) {
+	items, err := make(chan T, ahead), error(nil)
+	go func() {
+		defer close(items)
+		for err == nil {
+			var r R
+			if r, err = recv(); err != nil {
+				return
+			}
+			select {
+			case items <- prepare(r):
+			case <-ctx.Done():
+				err = ctx.Err()
+			}
+		}
+	}()
+	return items, func() error {
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		return err
+	}
+}
+
+// LeaseTimeToLive describes a session. The TTL of one that is gone is -1.
+func (s *Server) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+	store, err := s.store.Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	answer, session, caller := &pb.LeaseTimeToLiveResponse{Header: s.header(store.Revision), ID: r.ID, TTL: -1}, store.Session(r.ID), callerOf(ctx)
+	switch {
+	case session == nil:
+		return answer, nil
+	case !caller.owns(session):
+		return nil, rpctypes.ErrGRPCPermissionDenied
+	}
+	answer.TTL, answer.GrantedTTL = s.store.Left(session), session.TTL
+	for _, k := range store.Attached(r.ID) {
+		if r.Keys && caller.mayUse(s.store.Settings(), kv.Span{Key: k.Key}) {
+			answer.Keys = append(answer.Keys, k.Key)
+		}
+	}
+	return answer, nil
+}
+
+// LeaseLeases lists the caller's sessions.
+func (s *Server) LeaseLeases(ctx context.Context, _ *pb.LeaseLeasesRequest) (*pb.LeaseLeasesResponse, error) {
+	store, err := s.store.Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	answer := &pb.LeaseLeasesResponse{Header: s.header(store.Revision)}
+	for session := range store.Sessions() {
+		if callerOf(ctx).owns(session) {
+			answer.Leases = append(answer.Leases, &pb.LeaseStatus{ID: session.ID})
+		}
+	}
+	return answer, nil
+}

@@ -1,0 +1,126 @@
+package etcd
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+)
+
+// Version is the release of etcd whose API is served. Clients choose features by it.
+const Version = "3.6.0"
+
+// Server answers for one node.
+type Server struct {
+	pb.UnimplementedKVServer
+	pb.UnimplementedWatchServer
+	pb.UnimplementedLeaseServer
+	pb.UnimplementedClusterServer
+	pb.UnimplementedMaintenanceServer
+	pb.UnimplementedAuthServer
+
+	store  *replica.Service
+	shared func() *grpc.Server // for Answer; a node without clients never makes it
+}
+
+// NewServer listens nowhere yet.
+func NewServer(store *replica.Service) *Server {
+	s := &Server{store: store}
+	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })
+	return s
+}
+
+// method is a served method of a service, with the paths of its JSON form.
+type method struct {
+	service *grpc.ServiceDesc
+	name    string
+	paths   string
+}
+
+var served = []method{
+	{&pb.KV_ServiceDesc, "Range", "kv/range"},
+	{&pb.KV_ServiceDesc, "Put", "kv/put"},
+	{&pb.KV_ServiceDesc, "DeleteRange", "kv/deleterange"},
+	{&pb.KV_ServiceDesc, "Txn", "kv/txn"},
+	{&pb.KV_ServiceDesc, "Compact", "kv/compaction"},
+	{&pb.Watch_ServiceDesc, "Watch", "watch"},
+	{&pb.Lease_ServiceDesc, "LeaseGrant", "lease/grant"},
+	{&pb.Lease_ServiceDesc, "LeaseRevoke", "lease/revoke kv/lease/revoke"},
+	{&pb.Lease_ServiceDesc, "LeaseKeepAlive", "lease/keepalive"},
+	{&pb.Lease_ServiceDesc, "LeaseTimeToLive", "lease/timetolive kv/lease/timetolive"},
+	{&pb.Lease_ServiceDesc, "LeaseLeases", "lease/leases kv/lease/leases"},
+	{&pb.Cluster_ServiceDesc, "MemberList", "cluster/member/list"},
+	{&pb.Maintenance_ServiceDesc, "Status", "maintenance/status"},
+	{&pb.Maintenance_ServiceDesc, "Alarm", "maintenance/alarm"},
+	{&pb.Auth_ServiceDesc, "Authenticate", "auth/authenticate"},
+	{&pb.Auth_ServiceDesc, "AuthStatus", "auth/status"},
+}
+
+// servedOf is a service without the methods that are not served.
+func servedOf(service *grpc.ServiceDesc, wanted func(method) bool) *grpc.ServiceDesc {
+	lacks := func(name string) bool {
+		return !slices.ContainsFunc(served, func(m method) bool { return m.service == service && m.name == name && wanted(m) })
+	}
+	own := *service
+	own.Methods = slices.DeleteFunc(slices.Clone(own.Methods), func(m grpc.MethodDesc) bool { return lacks(m.MethodName) })
+	own.Streams = slices.DeleteFunc(slices.Clone(own.Streams), func(m grpc.StreamDesc) bool { return lacks(m.StreamName) })
+	return &own
+}
+
+func notServed(what string) error {
+	return status.Errorf(codes.Unimplemented, "Holdfast does not serve %.80s: it has keys, watches and leases, and 'crm' manages members, rights and backups", strings.TrimPrefix(what, "/"))
+}
+
+// maxMessage leaves room above a request's limit, so that one a little too large gets etcd's error.
+const maxMessage = 2 * kv.MaxRequest
+
+func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
+	g := grpc.NewServer(append(options,
+		grpc.MaxRecvMsgSize(maxMessage),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
+		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+			name, _ := grpc.MethodFromServerStream(stream)
+			return notServed(name)
+		}),
+	)...)
+	for i, m := range served {
+		if i == 0 || served[i-1].service != m.service {
+			g.RegisterService(servedOf(m.service, func(method) bool { return true }), s)
+		}
+	}
+	return g
+}
+
+// header says who answers, and at which revision.
+func (s *Server) header(revision int64) *pb.ResponseHeader {
+	v := s.store.Log.View()
+	return &pb.ResponseHeader{ClusterId: clusterID(v.ClusterID), MemberId: uint64(v.Self), RaftTerm: v.Term, Revision: revision}
+}
+
+// clusterID is the number that the first 16 digits of a cluster's id spell.
+func clusterID(id string) uint64 {
+	n, _ := strconv.ParseUint(id[:min(len(id), 16)], 16, 64) // an id is hexadecimal
+	return n
+}
+
+// Authenticate says that no login is needed. A client that was given a password then goes on without.
+func (s *Server) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	return nil, rpctypes.ErrGRPCAuthNotEnabled
+}
+
+// AuthStatus says the same.
+func (s *Server) AuthStatus(context.Context, *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
+	return &pb.AuthStatusResponse{Header: s.header(s.store.Store().Revision)}, nil
+}

@@ -1,0 +1,238 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+)
+
+const (
+	maxWatches = 10_000 // on one node
+	noWatch    = -1     // the id in an answer that is for no single watch
+
+	// progressEvery is well below the history's ten minutes, so that a quiet watch can resume on another node.
+	progressEvery = 30 * time.Second
+	// leaderEvery is how often a stream that asks for it looks for a leader. It ends after two misses.
+	leaderEvery = time.Second
+)
+
+// watchStream is the watches of one stream. A client that does not read blocks only this goroutine.
+type watchStream struct {
+	*Server
+	stream  pb.Watch_WatchServer
+	caller  Caller
+	watches map[int64]*watch
+	nextID  int64
+
+	notifier chan struct{} // one value: due is not empty
+	due      []*watch      // under the lock of the store's watches
+}
+
+type watch struct {
+	kv.Watch
+	id, start          int64
+	progress, fragment bool
+}
+
+// Watch serves a stream of watches.
+func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
+	ctx, cancel := context.WithCancel(stream.Context())
+	defer cancel()
+	ws := &watchStream{Server: s, stream: stream, caller: callerOf(ctx), watches: map[int64]*watch{}, notifier: make(chan struct{}, 1)}
+	defer func() {
+		for _, w := range ws.watches {
+			ws.remove(w)
+		}
+	}()
+	requests, ended := receive(ctx, stream.Recv, 0, func(r *pb.WatchRequest) *pb.WatchRequest { return r })
+	progress, leader, led := time.Tick(progressEvery), (<-chan time.Time)(nil), s.store.Log.View().Quorum
+	if slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
+		leader = time.Tick(leaderEvery)
+	}
+	for err == nil {
+		select {
+		case r, more := <-requests:
+			if more {
+				err = ws.request(r)
+			} else {
+				requests, err = nil, ended()
+			}
+		case <-ws.notifier:
+			_, err = ws.deliver()
+		case <-progress:
+			err = ws.tellProgress(false)
+		case <-leader:
+			before := led
+			if led = s.store.Log.View().Quorum; !led && !before {
+				err = rpctypes.ErrGRPCNoLeader
+			}
+		case <-ctx.Done():
+			err = status.FromContextError(ctx.Err()).Err()
+		}
+	}
+	return err
+}
+
+func (ws *watchStream) request(r *pb.WatchRequest) error {
+	switch {
+	case r.GetCreateRequest() != nil:
+		return ws.create(r.GetCreateRequest())
+	case r.GetProgressRequest() != nil:
+		return ws.tellProgress(true)
+	case r.GetCancelRequest() != nil:
+		if w := ws.watches[r.GetCancelRequest().WatchId]; w != nil {
+			return ws.end(w, &pb.WatchResponse{})
+		}
+	}
+	return nil
+}
+
+func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
+	w := &watch{id: r.WatchId, start: r.StartRevision, progress: r.ProgressNotify, fragment: r.Fragment, Watch: kv.Watch{
+		Span: kv.Span{Key: r.Key, End: r.RangeEnd}, From: r.StartRevision, Previous: r.PrevKv,
+		NoPuts: slices.Contains(r.Filters, pb.WatchCreateRequest_NOPUT), NoDeletions: slices.Contains(r.Filters, pb.WatchCreateRequest_NODELETE),
+	}}
+	if len(r.Key) == 0 {
+		w.Span.Key = []byte{0}
+	}
+	w.Wake = func() {
+		if ws.due = append(ws.due, w); len(ws.notifier) == 0 { // only the holder of the lock sends
+			ws.notifier <- struct{}{}
+		}
+	}
+	revision, refusal := ws.store.Store().Revision, ws.refusal(w)
+	ws.store.Watches(func(all *kv.Watches) {
+		if refusal == "" && all.Len() >= maxWatches {
+			refusal = fmt.Sprintf("this node has %d watches, which is the limit", maxWatches)
+		} else if refusal == "" {
+			revision = all.Add(&w.Watch)
+			w.Wake()
+		}
+	})
+	if refusal != "" {
+		return ws.stream.Send(&pb.WatchResponse{Header: ws.header(revision), WatchId: noWatch, Created: true, Canceled: true, CancelReason: refusal})
+	}
+	if w.id == 0 {
+		for ws.watches[ws.nextID] != nil {
+			ws.nextID++
+		}
+		w.id, ws.nextID = ws.nextID, ws.nextID+1
+	}
+	ws.watches[w.id] = w
+	return ws.stream.Send(&pb.WatchResponse{Header: ws.header(revision), WatchId: w.id, Created: true})
+}
+
+// refusal says why a watch is not made, or "".
+func (ws *watchStream) refusal(w *watch) string {
+	switch {
+	case ws.store.Err() != nil:
+		return ws.store.Err().Error()
+	case !ws.caller.mayUse(ws.store.Settings(), w.Span):
+		return rpctypes.ErrGRPCPermissionDenied.Error()
+	case !w.Span.Has(w.Span.Key):
+		return "mvcc: watcher range is empty"
+	case len(w.Span.Key) > kv.MaxKey || len(w.Span.End) > kv.MaxKey+1:
+		return fmt.Sprintf("a key has at most %d bytes", kv.MaxKey)
+	case w.From < 0:
+		return rpctypes.ErrCompacted.Error()
+	case w.id != 0 && ws.watches[w.id] != nil:
+		return "mvcc: duplicate watch ID provided on the WatchStream"
+	}
+	return ""
+}
+
+func (ws *watchStream) remove(w *watch) {
+	ws.store.Watches(func(all *kv.Watches) { all.Remove(&w.Watch) })
+	delete(ws.watches, w.id)
+}
+
+func (ws *watchStream) end(w *watch, last *pb.WatchResponse) error {
+	ws.remove(w)
+	last.Header, last.WatchId, last.Canceled = ws.header(ws.store.Store().Revision), w.id, true
+	return ws.stream.Send(last)
+}
+
+// deliver sends the news of the watches that are due. It returns a revision up to which every watch
+// has now been sent all, or 0 if one is still behind.
+func (ws *watchStream) deliver() (revision int64, err error) {
+	var due []*watch
+	ws.store.Watches(func(*kv.Watches) { due, ws.due, revision = ws.due, nil, ws.store.Store().Revision })
+	for _, w := range due {
+		if ws.watches[w.id] != w {
+			continue
+		}
+		var news kv.News
+		ws.store.Watches(func(all *kv.Watches) {
+			if news = all.Next(&w.Watch); news.More {
+				w.Wake()
+				revision = 0
+			}
+		})
+		if err := ws.send(w, news); err != nil {
+			return 0, err
+		}
+	}
+	return revision, nil
+}
+
+func (ws *watchStream) send(w *watch, news kv.News) error {
+	switch {
+	case news.Compacted != 0:
+		return ws.end(w, &pb.WatchResponse{CompactRevision: news.Compacted})
+	case !ws.caller.mayUse(ws.store.Settings(), w.Span): // the configuration has changed
+		return ws.end(w, &pb.WatchResponse{CancelReason: rpctypes.ErrGRPCPermissionDenied.Error()})
+	}
+	for events := news.Events; len(events) > 0; {
+		n := len(events)
+		if w.fragment {
+			n = fragment(events)
+		}
+		if err := ws.stream.Send(&pb.WatchResponse{Header: ws.header(news.Revision), WatchId: w.id, Events: events[:n], Fragment: n < len(events)}); err != nil {
+			return err
+		}
+		events = events[n:]
+	}
+	return nil
+}
+
+// fragment is how many events go into one message, for a client that takes them in pieces.
+func fragment(events []*mvccpb.Event) int {
+	var bytes int64
+	for i, e := range events {
+		if bytes += kv.Size(e.Kv) + kv.Size(e.PrevKv) + int64(len(e.Kv.Key)); i > 0 && bytes > kv.MaxRequest {
+			return i
+		}
+	}
+	return len(events)
+}
+
+// tellProgress tells the whole stream, or each watch that has asked for it, how far it has come.
+//
+// Invariant: no event up to that revision follows, since a client resumes behind it.
+func (ws *watchStream) tellProgress(whole bool) (err error) {
+	var revision int64
+	for revision == 0 && err == nil {
+		revision, err = ws.deliver()
+	}
+	for _, w := range ws.watches {
+		if !whole && w.progress && w.start <= revision+1 && err == nil {
+			err = ws.stream.Send(&pb.WatchResponse{Header: ws.header(revision), WatchId: w.id})
+		}
+		if whole && w.start > revision+1 { // its client would resume before the start that it asked for
+			return err
+		}
+	}
+	if whole && err == nil {
+		err = ws.stream.Send(&pb.WatchResponse{Header: ws.header(revision), WatchId: noWatch})
+	}
+	return err
+}

@@ -1,0 +1,98 @@
+package kv
+
+import (
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+)
+
+// Cluster is what the cluster's own state says at the place of an entry in the log.
+type Cluster interface {
+	// Settings are those in force. They do not change; a new configuration has another pointer.
+	Settings() *settings.Coordination
+	// Era is the number of recoveries from a minority so far.
+	Era() int
+	// Member says whether a node takes part in the cluster, in this boot.
+	Member(node string, boot uint64) bool
+	// Off says whether a boot of a node is certainly over, with all its processes.
+	Off(node string, boot uint64) bool
+}
+
+// Result is the answer to an operation. Err is a status of gRPC, and then nothing has changed.
+type Result struct {
+	Revision int64           // of the store after the operation
+	Txn      *pb.TxnResponse // nil unless answers were asked for
+	Session  *Session        // as granted or renewed
+	Err      error
+}
+
+// Apply returns the store after a batch. Only the member whose clients wait needs answers; the
+// others skip the reads. A store has one successor, with which it shares memory.
+func (s *Store) Apply(b Batch, c Cluster, answers bool) (*Store, []Result) {
+	next := s.begin(b.At, c)
+	results := make([]Result, len(b.Ops))
+	for i, op := range b.Ops {
+		results[i] = next.apply(op, b.At, c, answers)
+		results[i].Revision = next.Revision
+	}
+	next.trim(b.At)
+	return next, results
+}
+
+// Follow returns the store after one of the cluster's own entries, which may have recorded a
+// fencing, a new boot or a recovery.
+func (s *Store) Follow(at int64, c Cluster) *Store {
+	if !s.InUse {
+		return s
+	}
+	next := s.begin(at, c)
+	for session := range s.Sessions() {
+		if g := session.Guard; g != nil && c.Off(g.Node, g.Boot) {
+			next.end(session, at)
+		}
+	}
+	return next
+}
+
+func (s *Store) begin(at int64, c Cluster) *Store {
+	next := s.successor()
+	next.InUse = true
+	next.divide(c.Settings())
+	if era := c.Era(); era > next.Era {
+		next.Era = era
+		next.leap(at)
+	}
+	return next
+}
+
+// leap goes on above every revision that a lost majority may have given out, and ends all watches.
+// Two survivors may do so one after the other, so the new revision also grows with the time, by
+// more than any store can write. It stays below 2^53, which JavaScript still counts exactly.
+func (s *Store) leap(at int64) {
+	s.Revision = max(s.Revision+1<<32, at<<10)
+	s.Compacted, s.past = s.Revision, nil
+}
+
+func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
+	switch {
+	case op.Txn != nil:
+		r.Txn, r.Err = s.write(op.Txn, at, answers)
+	case op.Compact != nil:
+		r.Err = s.compact(*op.Compact)
+	case op.Grant != nil:
+		r.Session, r.Err = s.grant(*op.Grant, at, c)
+	case op.Renew != 0:
+		r.Session, r.Err = s.renew(op.Renew)
+	case op.Revoke != 0:
+		r.Err = s.revoke(op.Revoke, at)
+	case op.Expire != nil:
+		r.Err = s.expire(*op.Expire, at)
+	case op.Gone != 0:
+		r.Err = s.gone(op.Gone, at)
+	default:
+		r.Err = status.Error(codes.InvalidArgument, "the operation is empty")
+	}
+	return r
+}

@@ -1,0 +1,92 @@
+package kv
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+)
+
+// Op is one operation in the log. Exactly one field is set. The JSON names are permanent.
+type Op struct {
+	Txn *pb.TxnRequest `json:"-"` // a put or a deletion is a transaction of one step
+
+	Compact *int64   `json:"compact,omitempty"` // drops the history before this revision
+	Grant   *Session `json:"grant,omitempty"`
+	Renew   int64    `json:"renew,omitempty"`  // a keepalive of this session
+	Revoke  int64    `json:"revoke,omitempty"` // its client ends it
+	Expire  *Expiry  `json:"expire,omitempty"`
+	Gone    int64    `json:"gone,omitempty"` // its node says that this guarded session has no process left
+}
+
+// Batch is one entry of the data lane: what one member's clients have asked since its last one.
+type Batch struct {
+	At  int64 // Unix milliseconds, the only time that the store sees
+	Ops []Op
+}
+
+// A batch is a varint for its time, and for each operation one of these tags, a length and the bytes.
+const (
+	tagTxn  = 1 // protobuf
+	tagJSON = 2 // all others
+)
+
+// Encode renders an operation for [EncodeBatch].
+func (op Op) Encode() ([]byte, error) {
+	if op.Txn != nil {
+		b := protowire.AppendVarint(append(make([]byte, 0, proto.Size(op.Txn)+6), tagTxn), uint64(proto.Size(op.Txn)))
+		return proto.MarshalOptions{}.MarshalAppend(b, op.Txn)
+	}
+	text, err := json.Marshal(op)
+	return protowire.AppendBytes([]byte{tagJSON}, text), err
+}
+
+// EncodeBatch renders a batch of encoded operations.
+func EncodeBatch(at int64, ops ...[]byte) []byte {
+	return bytes.Join(append([][]byte{protowire.AppendVarint(nil, uint64(at))}, ops...), nil)
+}
+
+var errCutShort = errors.New("it is cut short")
+
+// DecodeBatch reads an entry. It refuses what it does not know, which must not be half understood.
+func DecodeBatch(b []byte) (Batch, error) {
+	at, n := protowire.ConsumeVarint(b)
+	if n < 0 {
+		return Batch{}, fmt.Errorf("a batch of data: %w", errCutShort)
+	}
+	batch := Batch{At: int64(at)}
+	for b = b[n:]; len(b) > 0; b = b[1+n:] {
+		var body []byte
+		if body, n = protowire.ConsumeBytes(b[1:]); n < 0 {
+			return Batch{}, fmt.Errorf("a batch of data: %w", errCutShort)
+		}
+		op, err := decodeOp(b[0], body)
+		if err != nil {
+			return Batch{}, fmt.Errorf("a batch of data: operation %d: %w", len(batch.Ops)+1, err)
+		}
+		batch.Ops = append(batch.Ops, op)
+	}
+	return batch, nil
+}
+
+func decodeOp(tag byte, body []byte) (op Op, err error) {
+	switch tag {
+	case tagTxn:
+		op.Txn = &pb.TxnRequest{}
+		return op, proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(body, op.Txn)
+	case tagJSON:
+		err = decodeJSON(body, &op)
+		return op, err
+	}
+	return op, fmt.Errorf("unknown kind %d", tag)
+}
+
+func decodeJSON(b []byte, into any) error {
+	d := json.NewDecoder(bytes.NewReader(b))
+	d.DisallowUnknownFields()
+	return d.Decode(into)
+}

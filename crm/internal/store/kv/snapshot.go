@@ -1,0 +1,114 @@
+package kv
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+)
+
+// A snapshot is a sequence of records, each a length and bytes: the summary as JSON, the keys as
+// they were before the history, and for each change its time as a varint and its new version. Keys
+// are protobuf. So every version is in it once.
+type summary struct {
+	head
+	Sessions []*Session `json:"sessions,omitempty"`
+	Keys     int        `json:"keys"`
+	Changes  int        `json:"changes"`
+}
+
+// AppendSnapshot renders the store behind b. Equal stores give equal bytes.
+func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
+	before := s.Revision
+	if len(s.past) > 0 {
+		before = s.past[0].Key.ModRevision - 1
+	}
+	keys := slices.Collect(s.keysAt(Prefix(""), before))
+	text, err := json.Marshal(summary{head: s.head, Sessions: slices.Collect(s.Sessions()), Keys: len(keys), Changes: len(s.past)})
+	if err != nil {
+		return nil, fmt.Errorf("snapshot of the store: %w", err)
+	}
+	size := len(text) + 10
+	for _, k := range keys {
+		size += protowire.SizeBytes(proto.Size(k))
+	}
+	for _, c := range s.past {
+		size += protowire.SizeVarint(uint64(c.At)) + protowire.SizeBytes(proto.Size(c.Key))
+	}
+	b = protowire.AppendBytes(slices.Grow(b, size), text)
+	for i := 0; i < len(keys) && err == nil; i++ {
+		b, err = appendKey(b, keys[i])
+	}
+	for i := 0; i < len(s.past) && err == nil; i++ {
+		b, err = appendKey(protowire.AppendVarint(b, uint64(s.past[i].At)), s.past[i].Key)
+	}
+	return b, err
+}
+
+func appendKey(b []byte, k *Key) ([]byte, error) {
+	return proto.MarshalOptions{}.MarshalAppend(protowire.AppendVarint(b, uint64(proto.Size(k))), k)
+}
+
+// Restore reads a snapshot.
+func Restore(b []byte) (*Store, error) {
+	r, s := records{rest: b}, New()
+	var sum summary
+	if text := r.bytes(); r.err == nil {
+		r.err = decodeJSON(text, &sum)
+	}
+	for i := 0; i < sum.Keys && r.err == nil; i++ {
+		s.set(r.key())
+	}
+	for i := 0; i < sum.Changes && r.err == nil; i++ {
+		at := r.number()
+		s.record(r.key(), at)
+	}
+	if r.err == nil && (len(r.rest) > 0 || slices.Contains(sum.Sessions, nil)) {
+		r.err = errors.New("it does not hold what its summary says")
+	}
+	if r.err != nil {
+		return nil, fmt.Errorf("the snapshot of the store can not be read: %w", r.err)
+	}
+	s.head = sum.head
+	for _, session := range sum.Sessions {
+		s.sessions.Set(session)
+	}
+	return s, nil
+}
+
+// records reads a snapshot, and keeps the first error.
+type records struct {
+	rest []byte
+	err  error
+}
+
+func (r *records) skip(n int) {
+	if n < 0 {
+		r.rest, r.err = nil, errCutShort
+		return
+	}
+	r.rest = r.rest[n:]
+}
+
+func (r *records) number() int64 {
+	v, n := protowire.ConsumeVarint(r.rest)
+	r.skip(n)
+	return int64(v)
+}
+
+func (r *records) bytes() []byte {
+	b, n := protowire.ConsumeBytes(r.rest)
+	r.skip(n)
+	return b
+}
+
+func (r *records) key() *Key {
+	k := &Key{}
+	if b := r.bytes(); r.err == nil {
+		r.err = proto.Unmarshal(b, k)
+	}
+	return k
+}

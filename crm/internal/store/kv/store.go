@@ -1,0 +1,127 @@
+package kv
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/tidwall/btree"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+)
+
+// Key is one version of a key. It never changes, and answers share it.
+type Key = mvccpb.KeyValue
+
+// Store is the keys and sessions after some entry of the log.
+type Store struct {
+	head
+	keys     *btree.BTreeG[*Key]
+	attached *btree.BTreeG[*Key] // those with a session, by session and key
+	sessions *btree.BTreeG[*Session]
+	past     changes // oldest first; a store shares the array with its successor
+	dropped  int64   // bytes that this array still holds before its start
+
+	bytes  int64                  // of all keys, see Size
+	spaces *settings.Coordination // by which within is counted
+	within []int64                // bytes in each of its spaces
+}
+
+// head is the numbers of a store.
+type head struct {
+	Revision  int64 `json:"revision"`
+	Compacted int64 `json:"compacted"` // the oldest revision that can be read or watched
+	Era       int   `json:"era,omitempty"`
+	Stamps    int64 `json:"stamps,omitempty"` // grants and keepalives so far
+	InUse     bool  `json:"in-use,omitempty"` // a batch has been applied
+}
+
+// New is the store of a cluster in which no application has written.
+func New() *Store {
+	options := btree.Options{Degree: 16, NoLocks: true}
+	return &Store{
+		head:     head{Revision: 1, Compacted: -1},
+		keys:     btree.NewBTreeGOptions(func(a, b *Key) bool { return bytes.Compare(a.Key, b.Key) < 0 }, options),
+		sessions: btree.NewBTreeGOptions(func(a, b *Session) bool { return a.ID < b.ID }, options),
+		attached: btree.NewBTreeGOptions(func(a, b *Key) bool {
+			return a.Lease < b.Lease || a.Lease == b.Lease && bytes.Compare(a.Key, b.Key) < 0
+		}, options),
+		spaces: &settings.Coordination{},
+	}
+}
+
+// successor is a copy that may be changed until it is handed out.
+func (s *Store) successor() *Store {
+	next := *s
+	next.keys, next.attached, next.sessions, next.within = s.keys.Copy(), s.attached.Copy(), s.sessions.Copy(), slices.Clone(s.within)
+	return &next
+}
+
+// Get returns a key, or nil.
+func (s *Store) Get(key []byte) *Key {
+	k, _ := s.keys.Get(&Key{Key: key})
+	return k
+}
+
+// Len is the number of keys.
+func (s *Store) Len() int { return s.keys.Len() }
+
+// Keys yields the keys of a span in their order.
+func (s *Store) Keys(span Span) func(yield func(*Key) bool) {
+	return func(yield func(*Key) bool) {
+		s.keys.Ascend(&Key{Key: span.Key}, func(k *Key) bool { return span.Has(k.Key) && yield(k) })
+	}
+}
+
+// set puts a version in place, or with version 0 deletes the key. It returns the version before.
+func (s *Store) set(k *Key) (prev *Key) {
+	if k.Version == 0 {
+		prev, _ = s.keys.Delete(k)
+	} else {
+		prev, _ = s.keys.Set(k)
+	}
+	if prev.GetLease() != 0 {
+		s.attached.Delete(prev)
+	}
+	if k.Lease != 0 {
+		s.attached.Set(k)
+	}
+	growth := Size(k) - Size(prev)
+	s.bytes += growth
+	if i := s.spaces.SpaceOf(k.Key); i >= 0 {
+		s.within[i] += growth
+	}
+	return prev
+}
+
+// Span is a set of keys as etcd's requests name it: Key alone if End is empty, all from Key on if
+// End is one zero byte, and otherwise those from Key up to but without End.
+type Span struct{ Key, End []byte }
+
+// Prefix is the span of the keys that begin with a text. The empty one has all keys.
+func Prefix(prefix string) Span {
+	end := []byte(prefix)
+	for len(end) > 0 && end[len(end)-1] == 0xff {
+		end = end[:len(end)-1]
+	}
+	if len(end) == 0 {
+		return Span{[]byte(max(prefix, "\x00")), []byte{0}}
+	}
+	end[len(end)-1]++
+	return Span{[]byte(prefix), end}
+}
+
+func (s Span) open() bool { return len(s.End) == 1 && s.End[0] == 0 }
+
+// Has says whether a key is in the span.
+func (s Span) Has(key []byte) bool {
+	if len(s.End) == 0 {
+		return bytes.Equal(key, s.Key)
+	}
+	return bytes.Compare(key, s.Key) >= 0 && (s.open() || bytes.Compare(key, s.End) < 0)
+}
+
+// Covers says whether all keys of another span are in this one.
+func (s Span) Covers(o Span) bool {
+	return s.Has(o.Key) && (len(o.End) == 0 || s.open() || !o.open() && bytes.Compare(o.End, s.End) <= 0)
+}

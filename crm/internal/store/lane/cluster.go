@@ -1,0 +1,77 @@
+package lane
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// Cluster is the cluster's state at one entry of the log, as a [kv.Cluster].
+type Cluster struct {
+	State      *state.State
+	Recoveries int
+}
+
+var defaults = &settings.Coordination{}
+
+// Settings implements [kv.Cluster].
+func (c Cluster) Settings() *settings.Coordination {
+	if own := c.State.Config.Cluster.Coordination; own != nil {
+		return own
+	}
+	return defaults
+}
+
+// Era implements [kv.Cluster].
+func (c Cluster) Era() int { return c.Recoveries }
+
+// Member implements [kv.Cluster].
+func (c Cluster) Member(node string, boot uint64) bool {
+	n := c.State.Nodes[node]
+	return n != nil && n.Phase == state.PhaseMember && n.Boot == boot
+}
+
+// Off implements [kv.Cluster]. A node that is only cut off from its disks runs on, and so does one
+// that has left. One that an operator has removed from the cluster counts as off.
+func (c Cluster) Off(node string, boot uint64) bool {
+	n := c.State.Nodes[node]
+	return n == nil || n.Boot > boot || n.Fenced && slices.ContainsFunc(c.State.FenceLog, func(f state.FenceRecord) bool {
+		return f.Target == node && f.OK && f.Receipt != nil && f.Receipt.Class.Dead() && f.Receipt.Covers(boot)
+	})
+}
+
+// Concerns says whether the store must follow the cluster's own entry that has led to this state.
+// recoveries is their number at the last entry that the store has seen.
+func (c Cluster) Concerns(recoveries int) bool {
+	return c.Recoveries != recoveries || c.State.Changed["nodes"] == c.State.Index
+}
+
+// A snapshot with a store is this magic, the length of the state's snapshot as a varint, that
+// snapshot, and the store's. Without a store in use it is the state's alone, as older programs read it.
+var magic = []byte("HFDATA1\n")
+
+// Snapshot puts the snapshot of a state and a store together.
+func Snapshot(ofState []byte, s *kv.Store) ([]byte, error) {
+	if !s.InUse {
+		return ofState, nil
+	}
+	return s.AppendSnapshot(append(binary.AppendUvarint(slices.Clone(magic), uint64(len(ofState))), ofState...))
+}
+
+// Split takes a snapshot apart. ofStore is nil if no store was in use.
+func Split(snapshot []byte) (ofState, ofStore []byte, err error) {
+	rest, ok := bytes.CutPrefix(snapshot, magic)
+	if !ok {
+		return snapshot, nil, nil
+	}
+	size, n := binary.Uvarint(rest)
+	if n <= 0 || size >= uint64(len(rest)-n) {
+		return nil, nil, errors.New("the snapshot is cut short")
+	}
+	return rest[n:][:size], rest[n:][size:], nil
+}

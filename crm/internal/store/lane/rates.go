@@ -1,0 +1,124 @@
+package lane
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+)
+
+// cost is what an operation counts for the rates.
+type cost struct {
+	free   bool   // it keeps a session, ends a silent one, or takes or frees a guarded lock, which no writer may delay
+	renews bool   // it is a keepalive
+	grows  bool   // it may add something; others wait for their turn and are not refused
+	key    []byte // the first that it writes, whose space pays
+	bytes  int
+}
+
+func costOf(op kv.Op) cost {
+	if op.Txn == nil {
+		grants := op.Grant != nil && op.Grant.Guard == nil
+		return cost{free: !grants && op.Compact == nil && op.Revoke == 0, renews: op.Renew != 0, grows: grants}
+	}
+	c := cost{bytes: proto.Size(op.Txn)}
+	for step, span := range kv.Steps(op.Txn) {
+		if c.key == nil && step.GetRequestRange() == nil {
+			c.key = span.Key
+		}
+		c.grows = c.grows || step.GetRequestPut() != nil
+	}
+	return c
+}
+
+// rates are token buckets for the whole store, under the empty prefix, and for each space. A bucket
+// holds a second's worth. It is spent while anything is in it, so a request above the rate passes too.
+type rates struct{ buckets map[string]*bucket }
+
+// bucket counts in seconds: how much of its rate is used up.
+type bucket struct {
+	writes, bytes float64
+	at            time.Time
+}
+
+// maxDebt bounds the seconds that other members' writes can make this one wait: a member that
+// catches up sees hours of them at once.
+const maxDebt = 0.5
+
+func (r *rates) bucket(now time.Time, prefix string) *bucket {
+	b := r.buckets[prefix]
+	if b == nil {
+		if r.buckets == nil || len(r.buckets) > 2*settings.MaxSpaces { // most are of spaces that are gone
+			r.buckets = map[string]*bucket{}
+		}
+		b = &bucket{at: now}
+		r.buckets[prefix] = b
+	}
+	passed := max(0, now.Sub(b.at).Seconds())
+	b.writes, b.bytes, b.at = max(0, b.writes-passed), max(0, b.bytes-passed), now
+	return b
+}
+
+func (b *bucket) empty() bool { return b.writes >= 1 || b.bytes >= 1 }
+
+func (b *bucket) spend(l settings.Limits, c cost, most float64) {
+	if l.WritesPerSecond > 0 {
+		b.writes = max(b.writes, min(most, b.writes+1/float64(l.WritesPerSecond)))
+	}
+	if l.BytesPerSecond > 0 {
+		b.bytes = max(b.bytes, min(most, b.bytes+float64(c.bytes)/float64(l.BytesPerSecond)))
+	}
+}
+
+// payers yields the buckets that an operation is charged to, the narrower one first.
+func (r *rates) payers(now time.Time, s *settings.Coordination, c cost) func(yield func(*bucket, settings.Space) bool) {
+	return func(yield func(*bucket, settings.Space) bool) {
+		if i := s.SpaceOf(c.key); c.free || i >= 0 && !yield(r.bucket(now, s.Spaces[i].Prefix), s.Spaces[i]) {
+			return
+		}
+		yield(r.bucket(now, ""), settings.Space{Limits: s.Whole()})
+	}
+}
+
+// pay charges one of this member's operations, or says that it has to wait.
+func (r *rates) pay(now time.Time, s *settings.Coordination, c cost) bool {
+	for b := range r.payers(now, s, c) {
+		if b.empty() {
+			return false
+		}
+	}
+	for b, space := range r.payers(now, s, c) {
+		b.spend(space.Limits, c, math.Inf(1))
+	}
+	return true
+}
+
+func (r *rates) charge(now time.Time, s *settings.Coordination, c cost) {
+	for b, space := range r.payers(now, s, c) {
+		b.spend(space.Limits, c, 1+maxDebt)
+	}
+}
+
+// refusal names the rate for which an operation has waited in vain.
+func (r *rates) refusal(now time.Time, s *settings.Coordination, c cost) error {
+	for b, space := range r.payers(now, s, c) {
+		what, rate := "the store", fmt.Sprintf("%d writes", space.WritesPerSecond)
+		if space.Prefix != "" {
+			what = fmt.Sprintf("the space %q", space.Prefix)
+		}
+		if b.bytes >= 1 {
+			rate = bytesize.Text(space.BytesPerSecond)
+		}
+		if b.empty() {
+			return status.Errorf(codes.ResourceExhausted, "%s takes %s a second: write more slowly, or raise its rate", what, rate)
+		}
+	}
+	return status.Error(codes.ResourceExhausted, "too many writes")
+}

@@ -1,0 +1,196 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/lane"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// Copy is a member's store. ApplyData, Follow, Freeze and Restore are called in the order of the
+// log, and only queue their work.
+type Copy struct {
+	log    hclog.Logger
+	store  atomic.Pointer[kv.Store]
+	broken atomic.Pointer[error]
+	others atomic.Pointer[func(kv.Batch)] // told of other members' batches
+
+	inUse      bool // these two belong to the caller
+	recoveries int
+
+	mu      sync.Mutex
+	work    []func()
+	working bool // a goroutine does the work
+
+	watching sync.Mutex
+	watches  *kv.Watches
+	changed  chan struct{} // nil: nobody waits
+}
+
+// NewCopy is empty.
+func NewCopy(log hclog.Logger) *Copy {
+	s := kv.New()
+	c := &Copy{log: log, watches: kv.NewWatches(s)}
+	c.store.Store(s)
+	return c
+}
+
+// Store is the latest one that this member has.
+func (c *Copy) Store() *kv.Store { return c.store.Load() }
+
+// Err says why this copy is of no use, or is nil. The cluster manager goes on without it.
+func (c *Copy) Err() error {
+	if err := c.broken.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (c *Copy) fail(cause error) {
+	c.log.Error("this node's copy of the store is broken; it answers no client and takes no snapshot", "error", cause)
+	c.broken.Store(new(status.Errorf(codes.Unavailable, "this node's copy of the store is broken: %v", cause)))
+}
+
+// then queues work. A store that nobody uses has no goroutine.
+func (c *Copy) then(do func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.work = append(c.work, do); !c.working {
+		c.working = true
+		go c.drain()
+	}
+}
+
+func (c *Copy) drain() {
+	for {
+		c.mu.Lock()
+		work := c.work
+		c.work, c.working = nil, len(work) > 0
+		c.mu.Unlock()
+		if len(work) == 0 {
+			return
+		}
+		for i, do := range work {
+			work[i] = nil
+			do()
+		}
+	}
+}
+
+// CatchUp waits until all that the log has delivered so far is in Store.
+func (c *Copy) CatchUp(ctx context.Context) error {
+	done := make(chan struct{})
+	c.then(func() { close(done) })
+	select {
+	case <-done:
+		return c.Err()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// applying is the answer to a batch of this member: its results, or none if the copy is broken.
+type applying chan []kv.Result
+
+// ApplyData takes an entry of the data lane. s is the cluster's state at that place.
+func (c *Copy) ApplyData(s *state.State, e core.Entry, own bool) any {
+	c.inUse, c.recoveries = true, e.Era
+	answer := make(applying, 1)
+	c.then(func() {
+		defer close(answer)
+		batch, err := kv.DecodeBatch(e.Data)
+		if err != nil {
+			c.fail(err)
+		}
+		if c.Err() != nil {
+			return
+		}
+		next, results := c.Store().Apply(batch, lane.Cluster{State: s, Recoveries: e.Era}, own)
+		c.publish(next)
+		answer <- results
+		if tell := c.others.Load(); tell != nil && !own {
+			(*tell)(batch)
+		}
+	})
+	return answer
+}
+
+// Follow takes one of the cluster's own entries. s is the state after it.
+func (c *Copy) Follow(s *state.State, e core.Entry) {
+	if cluster := (lane.Cluster{State: s, Recoveries: e.Era}); c.inUse && cluster.Concerns(c.recoveries) {
+		c.recoveries = e.Era
+		c.then(func() { c.publish(c.Store().Follow(s.Clock, cluster)) })
+	}
+}
+
+// Freeze returns the function that renders a state and the store at this place of the log.
+func (c *Copy) Freeze(s *state.State) func() ([]byte, error) {
+	frozen := make(chan *kv.Store, 1)
+	c.then(func() { frozen <- c.Store() })
+	return func() ([]byte, error) {
+		store := <-frozen
+		ofState, err := s.Snapshot()
+		if err = cmp.Or(err, c.Err()); err != nil {
+			return nil, err
+		}
+		return lane.Snapshot(ofState, store)
+	}
+}
+
+// Restore replaces the store by that of a snapshot, and returns its state.
+func (c *Copy) Restore(snapshot []byte) (*state.State, error) {
+	ofState, ofStore, err := lane.Split(snapshot)
+	if err != nil {
+		return nil, err
+	}
+	if c.inUse, c.recoveries = ofStore != nil, 0; c.inUse {
+		c.then(func() {
+			s, err := kv.Restore(ofStore)
+			if err != nil {
+				c.fail(err)
+				return
+			}
+			c.publish(s)
+			c.broken.Store(nil)
+		})
+	}
+	return state.Restore(ofState)
+}
+
+// publish shows a store to readers and watches at once: a watch that begins after an answer starts behind it.
+func (c *Copy) publish(s *kv.Store) {
+	c.watching.Lock()
+	defer c.watching.Unlock()
+	c.store.Store(s)
+	c.watches.Advance(s)
+	if c.changed != nil {
+		close(c.changed)
+		c.changed = nil
+	}
+}
+
+// Changed is closed when there is a later store. Take it before reading Store.
+func (c *Copy) Changed() <-chan struct{} {
+	c.watching.Lock()
+	defer c.watching.Unlock()
+	if c.changed == nil {
+		c.changed = make(chan struct{})
+	}
+	return c.changed
+}
+
+// Watches lends this node's watches to f, which must be quick. Their Wake is called under the same lock.
+func (c *Copy) Watches(f func(*kv.Watches)) {
+	c.watching.Lock()
+	defer c.watching.Unlock()
+	f(c.watches)
+}

@@ -1,0 +1,63 @@
+// Package settings is what the coordination block of a configuration says. The language, the
+// replicated state and the store share it.
+package settings
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Coordination says where applications reach the store, and how much they may take. The zero
+// value is a cluster without that block: nothing listens, and the default limits hold.
+type Coordination struct {
+	Listen []string `json:"listen,omitempty"` // loopback addresses for clients without a certificate
+	Limits
+	Spaces []Space `json:"spaces,omitempty"` // no prefix begins with another one
+}
+
+// Limits bound the whole store or one space. Zero is the default, or for a space no limit of its own.
+type Limits struct {
+	Quota           int64 `json:"quota,omitempty"` // bytes
+	WritesPerSecond int64 `json:"writes-per-second,omitempty"`
+	BytesPerSecond  int64 `json:"bytes-per-second,omitempty"`
+}
+
+// Space is the keys with one prefix.
+type Space struct {
+	Prefix string `json:"prefix"`
+	Limits
+	Clients []string `json:"clients,omitempty"` // the names of certificates that may read and write it
+}
+
+// Bounds of the block's arguments.
+const (
+	MinQuota  = 4 << 10
+	MaxQuota  = 256 << 20 // a snapshot with the history must stay below what a member takes from its leader
+	MaxSpaces = 256
+)
+
+// Whole is the limits of the whole store, with defaults that an ordinary disk carries beside the cluster's own work.
+func (c *Coordination) Whole() Limits {
+	return Limits{Quota: cmp.Or(c.Quota, 64<<20), WritesPerSecond: cmp.Or(c.WritesPerSecond, 2000), BytesPerSecond: cmp.Or(c.BytesPerSecond, 4<<20)}
+}
+
+// SpaceOf returns the index of the space that holds a key, or -1.
+func (c *Coordination) SpaceOf(key []byte) int {
+	for i := range c.Spaces {
+		if p := c.Spaces[i].Prefix; len(key) >= len(p) && string(key[:len(p)]) == p {
+			return i
+		}
+	}
+	return -1
+}
+
+// HasClient says whether some space is open to a certificate's name. Without the block none is.
+func (c *Coordination) HasClient(name string) bool {
+	return c != nil && slices.ContainsFunc(c.Spaces, func(s Space) bool { return slices.Contains(s.Clients, name) })
+}
+
+// Overlaps says whether a key can be in both spaces.
+func (s Space) Overlaps(o Space) bool {
+	return strings.HasPrefix(s.Prefix, o.Prefix) || strings.HasPrefix(o.Prefix, s.Prefix)
+}
