@@ -107,9 +107,10 @@ func (c *cluster) runsAsPackaged(host string) {
 	said := mustExec(c.t, c.lab, host, "bash", "-ec", `
 		mariadb -Ne 'SELECT @@system_time_zone, @@log_error'
 		grep -m1 -o 'Starting MariaDB' /var/log/mysql/db.log
-		[ "$(stat -c %W /var/log/mysql/db.log)" -lt "$(stat -c %Z /run/mysqld)" ] && echo older than the boot
+		made=$(stat -c %W /var/log/mysql/db.log)
+		[ "$made" -gt 0 ] && [ "$made" -lt "$(stat -c %Z /run/mysqld)" ] && echo older than the boot
 		cd /proc/"$(cat /run/mysqld/mysqld.pid)"/fd
-		readlink * | grep -E '^/(run|var)/' | grep -Ev '^/(run|var/lib|var/log)/(mysql|mariadb)d?/' || true
+		readlink * | grep -E '^/(run|var)/' | grep -Ev '^/(run|var/lib|var/log)/(mysql|mariadb)d?(/|$)' || true
 		seq 1000000 >>/var/log/mysql/db.log`)
 	if want := "TST\t/var/log/mysql/db.log\nStarting MariaDB\nolder than the boot"; strings.TrimSpace(said) != want {
 		c.t.Errorf("%s says:\n%s\nwant:\n%s", host, said, want)
