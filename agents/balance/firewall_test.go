@@ -269,6 +269,19 @@ func TestAFirewallThatCutsAPeerOff(t *testing.T) {
 		}
 		run(t, "nft", "delete table inet fw")
 	}
+	for rules, want := range map[string]bool{
+		closed("input", "tcp dport 22 accept"):             false,
+		chainOf("input", "accept", "udp dport 7413 drop"):  false,
+		chainOf("input", "accept", "tcp dport 7413 drop"):  true,
+		chainOf("input", "accept", "tcp sport 7413 drop"):  true,
+		chainOf("output", "drop", "udp dport 7413 accept"): true,
+	} {
+		run(t, "nft", "table inet fw {\n"+rules+"}")
+		if got := StreamsCutOff([]Peer{link("10.0.0"), link("10.0.1")}); got != want {
+			t.Errorf("streams, %s: %v", rules, got)
+		}
+		run(t, "nft", "delete table inet fw")
+	}
 }
 
 func TestStrictTrackingIsNamedWhereConnectionsAreTakenOver(t *testing.T) {

@@ -57,6 +57,23 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 
 // CutOff reports whether this node's firewall drops the heartbeats from a peer, or to it, on each of these links.
 func CutOff(links []Peer) bool {
+	return dropsOnAll(links, func(peer Peer) []nft.Packet {
+		in, out := nft.Ends{From: peer.Remote, To: peer.Own}, nft.Ends{From: peer.Own, To: peer.Remote}
+		return []nft.Packet{{Protocol: table.UDP, Original: in, Reply: out}}
+	})
+}
+
+// StreamsCutOff is [CutOff] for the open TCP connections with a peer, whichever side has made them.
+func StreamsCutOff(links []Peer) bool {
+	return dropsOnAll(links, func(peer Peer) []nft.Packet {
+		from := netip.AddrPortFrom(peer.Remote.Addr(), unnamed(peer.Own.Addr()).Port())
+		theirs := nft.Packet{Protocol: table.TCP, ACK: true, Original: nft.Ends{From: from, To: peer.Own}, Reply: nft.Ends{From: peer.Own, To: from}}
+		return []nft.Packet{theirs, answerOf(peer, theirs)}
+	})
+}
+
+// dropsOnAll reports whether on each link the firewall drops one of the packets that arrive, or the answer to it.
+func dropsOnAll(links []Peer, arriving func(Peer) []nft.Packet) bool {
 	rules, err := (&nft.Kernel{}).Ruleset()
 	if err != nil || len(links) == 0 {
 		return false
@@ -64,12 +81,15 @@ func CutOff(links []Peer) bool {
 	l, err := readLayout()
 	return err == nil && !slices.ContainsFunc(links, func(peer Peer) bool {
 		link := l.linkTo(Site{}, peer.Remote.Addr())
-		in, out := nft.Ends{From: peer.Remote, To: peer.Own}, nft.Ends{From: peer.Own, To: peer.Remote}
-		heard := nft.Packet{Hook: nft.Input, Protocol: table.UDP, In: link, IsLocal: l.has, Original: in, Reply: out}
-		arriving, sent := heard, heard
-		arriving.Hook = nft.Prerouting
-		sent.Hook, sent.IsReply, sent.In, sent.Out = nft.Output, true, nft.Link{}, link
-		return l.has(peer.Remote.Addr()) || !slices.ContainsFunc([]nft.Packet{arriving, heard, sent}, func(p nft.Packet) bool { return rules.Trace(p).Outcome == nft.Dropped })
+		var packets []nft.Packet
+		for _, heard := range arriving(peer) {
+			heard.Hook, heard.In, heard.IsLocal = nft.Input, link, l.has
+			routed, sent := heard, heard
+			routed.Hook = nft.Prerouting
+			sent.Hook, sent.IsReply, sent.In, sent.Out = nft.Output, !heard.IsReply, nft.Link{}, link
+			packets = append(packets, routed, heard, sent)
+		}
+		return l.has(peer.Remote.Addr()) || !slices.ContainsFunc(packets, func(p nft.Packet) bool { return rules.Trace(p).Outcome == nft.Dropped })
 	})
 }
 

@@ -39,3 +39,51 @@ func TestNothingStartsAfterWhatRanBeforeAPowerLoss(t *testing.T) {
 		}
 	}
 }
+
+// n3 is never heard by the leader n1. Its fencing waits only if no machine has kept running.
+func TestAColdStartWaitsBeforeItFences(t *testing.T) {
+	for story, x := range map[string]struct {
+		boots    [2]uint64 // of n1 and n2
+		deadtime string
+		asked    bool
+		want     time.Duration
+	}{
+		"all have lost their power":   {boots: [2]uint64{2, 2}, want: 2 * time.Minute},
+		"the wait is configured":      {boots: [2]uint64{2, 2}, deadtime: "5min", want: 5 * time.Minute},
+		"the wait is off":             {boots: [2]uint64{2, 2}, deadtime: "0"},
+		"an operator cuts it short":   {boots: [2]uint64{2, 2}, asked: true},
+		"only daemons have restarted": {boots: [2]uint64{1, 1}},
+		"one machine has run on":      {boots: [2]uint64{2, 1}},
+	} {
+		t.Run(story, func(t *testing.T) {
+			c := cluster()
+			c.Options = append(c.Options, policy.NVSet{ID: "cold", Pairs: []policy.Pair{{Name: "dc-deadtime", Value: x.deadtime}}})
+			w := three(t, 9, c)
+			s, members := w.s, map[string]Presence{"n1": {Boot: x.boots[0], Up: true}, "n2": {Boot: x.boots[1], Up: true}, "n3": {Lost: true}}
+			apply := func(c state.Command) {
+				c.At = w.now.UnixMilli()
+				data, err := c.Encode()
+				if err != nil {
+					t.Fatal(err)
+				}
+				s, _ = state.Apply(s, state.Entry{Index: s.Index + 1, Term: s.Term, Data: data})
+			}
+			for _, name := range []string{"n1", "n2"} {
+				apply(state.Command{Join: &state.Join{Node: name, Boot: members[name].Boot, Incarnation: 100, Cold: StartsCold(s, members)}})
+			}
+			apply(state.Command{Lost: &state.Lost{Node: "n3", Boot: 1}})
+			if x.asked {
+				apply(state.Command{FenceBegin: &state.FenceBegin{Target: "n3", Boot: 1, Action: policy.TaskReboot, Requested: "operator", Attempt: 1}})
+			}
+			leader := New(DefaultConfig("n1"))
+			effects, waited := leader.Step(w.now, Together{Changed{State: s}, Members{Nodes: members, Format: 9}, Lead{Term: s.Term}}), time.Duration(0)
+			for waited < time.Hour && !slices.ContainsFunc(effects, func(e Effect) bool { p, ok := e.(Propose); return ok && p.Command.FenceBegin != nil }) {
+				waited += 10 * time.Second
+				effects = leader.Step(w.now.Add(waited), Tick{})
+			}
+			if waited != x.want {
+				t.Errorf("n3 is fenced after %v, want %v", waited, x.want)
+			}
+		})
+	}
+}

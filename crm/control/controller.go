@@ -56,6 +56,7 @@ type Presence struct {
 	Incarnation uint64
 	Returning   bool // Lost, but a later daemon of it was heard since
 	Needed      bool // there would be no majority without it
+	Stalled     bool // it is heard, but its streams are cut or its disk hangs
 }
 
 // Event is something that happened. The types are Lead, Follow, Changed,

@@ -70,7 +70,7 @@ func (t *turn) fenceOne(d *decide.Decision, a policy.Action) {
 		}
 		attempt = failed + 1
 	}
-	if t.returns(n) {
+	if t.returns(n) || t.mayBeBooting(n) {
 		return
 	}
 	executor := t.executor(d, a.Node, attempt)

@@ -52,6 +52,8 @@ func (t *turn) gone(n *state.Node) string {
 		return t.afterwards(mismatchKey(n), c.cfg.JoinLimit, "it has booted again and does not join")
 	case !p.Lost:
 		return ""
+	case p.Stalled:
+		return "it sends heartbeats, but takes no part in the log"
 	case mismatch:
 		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "silent on all links since its last boot")
 	}

@@ -43,6 +43,9 @@ func (p waitTimers) observe(now time.Time, s *state.State) {
 		note(powerOnKey(w))
 	}
 	for _, n := range s.Nodes {
+		if n.ColdStart != 0 {
+			note(coldStartKey(n))
+		}
 		if n.Phase == state.PhaseMember {
 			note(joinKey(n))
 			if n.Unfencing.Attempt > 0 {
@@ -94,6 +97,11 @@ func powerOnKey(w *state.Waking) sinceKey {
 }
 
 func joinKey(n *state.Node) sinceKey { return sinceKey{kind: "join", name: n.Name, at: n.Joined} }
+
+// coldStartKey is for a node that has not joined since the cluster started cold.
+func coldStartKey(n *state.Node) sinceKey {
+	return sinceKey{kind: "cold", name: n.Name, at: uint64(n.ColdStart)}
+}
 
 // backKey is for a lost node that is heard again.
 func backKey(n *state.Node) sinceKey { return sinceKey{kind: "back", name: n.Name, at: n.Joined} }

@@ -109,6 +109,7 @@ func (d *Daemon) Cluster() api.Cluster {
 		am := api.Member{
 			Name: m.Name, Number: uint64(m.ID), Addresses: m.Addresses, Voter: m.Voter, Witness: m.Witness, Observer: m.Observer, State: d.stateOf(v, m).String(), Boot: m.Boot, Needed: m.State == core.Up && v.Needs(m.Name),
 			Incarnation: m.Incarnation, LastHeard: m.LastHeard, Rests: m.Voted && !m.Voter && !m.Witness && c.Voters < core.MaxVoters,
+			CutFrom: m.CutFrom, DiskHangs: m.DiskHangs,
 		}
 		for i, l := range m.Links {
 			link := api.Link{

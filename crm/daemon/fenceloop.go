@@ -52,7 +52,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), FailureTimeout: time.Duration(d.failureTimeout.Load()), MayRun: d.exec.MayRun}
 		if in.View.Fence != judged {
 			judged = in.View.Fence
-			in.CutOff = judged.ID != 0 && d.cutOffFrom(judged.Name)
+			in.CutOff = judged.ID != 0 && d.cutOffFrom(in.View.Named(judged.Name))
 		}
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -72,6 +73,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	}
 	cmd := state.Command{By: d.name, At: time.Now().UnixMilli(), Join: &state.Join{
 		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true, Crashed: d.afterCrash.Load(),
+		Cold: control.StartsCold(d.machine.State(), fenceloop.Presence(d.member.View())),
 	}}
 	out, err := state.Outcome{Refused: state.Rehearse(d.machine.State(), cmd)}, error(nil)
 	if out.Refused == nil {

@@ -82,6 +82,7 @@ var commands = []kind{
 	row[Join]{apply: (*transition).join, added: []addition[Join]{
 		field(8, func(j *Join) *bool { return &j.Remember }), // else a restarted daemon forgets what its monitors found
 		field(8, func(j *Join) *bool { return &j.Crashed }),
+		field(9, func(j *Join) *bool { return &j.Cold }),
 	}},
 	row[Lost]{apply: (*transition).lost, added: []addition[Lost]{
 		field(8, func(l *Lost) *string { return &l.Why }),

@@ -48,7 +48,11 @@ func (t *transition) join(j *Join) *Refusal {
 			return nil // a duplicate
 		}
 	}
+	if j.Cold {
+		t.startCold()
+	}
 	n := t.addNode(j.Node)
+	n.ColdStart = 0
 	t.endPowerOn(j.Node)
 	t.forgetUncertain(n)
 	t.dropPending(j.Node)
@@ -77,6 +81,15 @@ func (t *transition) join(j *Join) *Refusal {
 	n.Joined, n.Leaving, n.LeaveReason, n.Kept = t.s.Index, false, "", nil // what was kept is found by the probes
 	t.touch("nodes")
 	return nil
+}
+
+// startCold notes on each node that may have been at work when the cluster went down that it may still be booting.
+func (t *transition) startCold() {
+	for _, name := range mapkeys.Sorted(t.s.Nodes) {
+		if t.s.Nodes[name].Phase != PhaseDown {
+			t.node(name).ColdStart = t.c.At
+		}
+	}
 }
 
 // lost marks a member as unclean. From here on only a confirmed fencing, a higher boot, or
@@ -251,6 +264,7 @@ func (t *transition) forgetBoot(n *Node) {
 	}
 	n.History, n.Attributes, n.Failures = map[string]*ResourceHistory{}, map[string]string{}, map[string]Failure{}
 	n.Fenced, n.Kept, n.Unseen, n.Flaps, n.Report, n.Watchdog.TimeoutMS = false, nil, nil, nil, FaultReport{}, 0
+	n.ColdStart = 0
 	t.dropPending(n.Name)
 }
 
@@ -284,6 +298,9 @@ type Join struct {
 
 	// Crashed says, for the history, that the daemon before this one was killed or has crashed.
 	Crashed bool `json:"crashed,omitempty"`
+
+	// Cold says that the cluster starts cold: the node hears none in the boot in which that has joined, itself included.
+	Cold bool `json:"cold,omitempty"`
 }
 
 // Lost says that a member fell silent on all links for the failure timeout. Seen is the

@@ -189,6 +189,9 @@ type Node struct {
 	Fenced      bool   `json:"fenced,omitempty"`  // Boot was confirmed off: it may not join in that boot again
 	Kept        []Kept `json:"kept,omitempty"`    // what it left running when it went; only while it is down
 
+	// ColdStart is when the cluster started cold without it, in Unix milliseconds, until it joins or is off.
+	ColdStart int64 `json:"cold-start,omitempty"`
+
 	// Unseen are the primitives that it had left running when its daemon came back, until they
 	// have been probed.
 	Unseen []string `json:"unseen,omitempty"`

@@ -24,6 +24,7 @@ const (
 
 	msgStartOver = 10 // tells a member to discard its log
 	msgLapsed    = 11 // a voter tells the leader of such a member
+	msgAsked     = 12 // says only that the stream works; see stall.go
 )
 
 // write is one raft Ready in progress: it is written to disk, then its responses are sent,
@@ -211,6 +212,9 @@ func (n *Node) sendRaft(m *raftpb.Message) {
 
 // post hands a raft message to the transport.
 func (n *Node) post(m *raftpb.Message) {
+	if n.det.shuns(n.now, ID(m.GetTo())) {
+		return
+	}
 	head, datagram := n.raftHead(ID(m.GetTo()))
 	b, err := proto.MarshalOptions{}.MarshalAppend(head, m)
 	if err != nil {
@@ -259,6 +263,7 @@ func (n *Node) message(in Message) {
 	if !n.knows(in.From) || len(in.Payload) == 0 {
 		return
 	}
+	n.det.heardMessage(in.From)
 	body := in.Payload[1:]
 	switch in.Payload[0] {
 	case msgRaft, msgRaftBoot, msgRaftEra:

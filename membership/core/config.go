@@ -66,10 +66,9 @@ type Config struct {
 	// DiskSilence is the age at which a leader stops its raft heartbeats, so
 	// that the others elect without it if the hand-over failed.
 	DiskSilence time.Duration
-	// DiskFailure applies to two voters. If the peer's write has been pending this long while
-	// our own disk worked, nothing can be committed, so the peer is fenced as if it were
-	// silent. 30 s, because a busy disk may keep a write waiting for ten and more, and
-	// resources keep running meanwhile.
+	// DiskFailure: if a peer's write has been pending this long while our own disk worked,
+	// the peer is stalled, and is fenced as if it were silent. 30 s, because a busy disk may
+	// keep a write waiting for ten and more, and resources keep running meanwhile.
 	DiskFailure time.Duration
 	// StableTime is how long a member that has voted before must be heard without a break, and
 	// have caught up, before it votes again. A flapping voter would raise the quorum without

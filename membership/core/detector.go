@@ -43,7 +43,7 @@ type Watched struct {
 // A peer's last contact is the last moment that proves both directions: the
 // newest packet from it, but no later than two heartbeats after the newest of
 // our own packets that it echoed. A member that can only send, or only
-// receive, is therefore as silent as a dead one.
+// receive, is therefore as silent as a dead one. So is a stalled one; see stall.go.
 type Detector struct {
 	cfg         Config
 	self        ID
@@ -60,6 +60,8 @@ type Detector struct {
 	seq           uint64
 	sent          [128]time.Time // when seq was sent, by seq modulo 128
 	leading       bool
+	hungAt        time.Time // when our own disk was last seen to hang
+	mendedAt      time.Time // when a stalled peer last came back
 	out           []Event
 	priorities    []int    // of the links; what is missing is 0
 	orders        []Prefer // that changed since they were last taken
@@ -88,6 +90,8 @@ type peerState struct {
 	term        uint64
 	diskAge     time.Duration
 	format      uint64
+	applied     uint64
+	stall
 }
 
 // link is one path to one peer.
@@ -151,6 +155,10 @@ type Own struct {
 
 	Rightful bool // it may act for its half, see half.go
 	Unread   bool // it has not read its log yet, so its row is no evidence: see Voice
+
+	asks  bool // all members send a message when they are asked; see stall.go
+	led   bool // it knows a leader
+	waits bool // it has a proposal under way
 }
 
 // Tick lets time pass: it returns the heartbeats that are due and the events
@@ -159,7 +167,9 @@ func (d *Detector) Tick(now time.Time, own Own) ([]Beat, []Event) {
 	if !d.started || now.Sub(d.lastTick) > d.cfg.PauseLimit {
 		d.pause(now)
 	}
+	passed := now.Sub(latest(d.lastTick, d.observing))
 	d.lastTick, d.leading = now, own.Leading
+	d.judgeStalls(now, passed, own)
 	if !d.hearsMajority(now) {
 		d.majoritySince = now
 	}
@@ -192,6 +202,7 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 	h := Heartbeat{
 		Boot: d.boot, Incarnation: d.incarnation, Seq: d.seq, Term: own.Term, Applied: own.Applied, DiskAge: own.DiskAge,
 		Settled: d.settled(now), Idle: !d.leading, Rightful: own.Rightful, Row: d.Row(now), Format: own.Format, Disk: own.Disk,
+		Waits: own.waits,
 	}
 	if own.Unread {
 		h.Settled, h.Row = false, nil
@@ -240,11 +251,12 @@ func (d *Detector) settled(now time.Time) bool {
 func (d *Detector) Row(now time.Time) []Sight {
 	row := make([]Sight, 0, len(d.peers))
 	for _, p := range d.peers {
-		s := Sight{
-			ID: p.id, Hears: p.contacted() && now.Sub(d.rawContact(p)) < d.cfg.SuspectTimeout,
-			Lost: d.leading && p.state == StateLost,
+		s, beating := Sight{ID: p.id, Lost: d.leading && p.state == StateLost}, d.beating(now, p)
+		if beating {
+			s.Hears = p.streams() < overdue && !p.hung
+			s.Stream, s.Hung, s.Lossy = p.inbound(), p.hung, p.lossy()
 		}
-		if s.Hears || s.Lost {
+		if beating || s.Lost {
 			row = append(row, s)
 		}
 	}
@@ -269,8 +281,17 @@ func (d *Detector) rawContact(p *peerState) time.Time {
 	return c
 }
 
-// contact is rawContact, but never before we began to watch without a pause.
+// contact is from when p counts as silent: lastBeat, or when it stalled.
 func (d *Detector) contact(p *peerState) time.Time {
+	c := d.lastBeat(p)
+	if p.stalled() && d.stalledSince(p).Before(c) {
+		return d.stalledSince(p)
+	}
+	return c
+}
+
+// lastBeat is rawContact, but never before we began to watch without a pause.
+func (d *Detector) lastBeat(p *peerState) time.Time {
 	return latest(d.rawContact(p), d.observing, p.since)
 }
 
@@ -300,6 +321,8 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 		l.seq, l.seqAt = h.Seq, at
 		p.row = append(p.row[:0], h.Row...)
 		p.settled, p.idle, p.hasRight, p.term, p.diskAge, p.format = h.Settled, h.Idle, h.Rightful, h.Term, h.DiskAge, h.Format
+		p.applied, p.waits = h.Applied, h.Waits
+		p.theirs, _ = sightOf(p.row, d.self)
 	}
 	p.heard = latest(p.heard, at)
 	d.echo(at, p, link, h)
@@ -310,7 +333,7 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 // resetForRestart forgets what was learned from the peer's previous incarnation.
 func (p *peerState) resetForRestart(at time.Time, h Heartbeat) {
 	p.boot, p.incarnation, p.since = h.Boot, h.Incarnation, at
-	p.echoed, p.row, p.settled = time.Time{}, nil, false
+	p.echoed, p.row, p.settled, p.theirs = time.Time{}, nil, false, Sight{}
 	if p.state != StateLost {
 		p.state = Unknown
 	}
@@ -353,7 +376,7 @@ func (d *Detector) linkWindow() time.Duration {
 // of both directions; one that was never heard, was lost, or runs a new
 // incarnation needs a link that is up.
 func (d *Detector) markUp(at time.Time, p *peerState) {
-	if p.state == Up || !p.contacted() || at.Sub(d.rawContact(p)) >= d.cfg.SuspectTimeout {
+	if p.state == Up || p.stalled() || !d.beating(at, p) {
 		return
 	}
 	confirmed := slices.ContainsFunc(p.links, func(l link) bool { return l.up && l.pongs >= d.cfg.LinkPongs })

@@ -243,10 +243,13 @@ func TestHeartbeatRoundTrip(t *testing.T) {
 			Boot: rapid.Uint64().Draw(t, "boot"), Incarnation: rapid.Uint64().Draw(t, "incarnation"), Seq: rapid.Uint64().Draw(t, "seq"),
 			Echo: rapid.Uint64().Draw(t, "echo"), EchoDelay: time.Duration(rapid.IntRange(0, 1e9).Draw(t, "delay")) * time.Microsecond,
 			Term: rapid.Uint64().Draw(t, "term"), Applied: rapid.Uint64().Draw(t, "applied"), DiskAge: time.Duration(rapid.IntRange(0, 1e9).Draw(t, "disk")) * time.Microsecond,
-			Settled: rapid.Bool().Draw(t, "settled"),
+			Settled: rapid.Bool().Draw(t, "settled"), Waits: rapid.Bool().Draw(t, "waits"),
 		}
 		for range rapid.IntRange(0, 100).Draw(t, "row") {
-			h.Row = append(h.Row, Sight{ID(rapid.Uint64().Draw(t, "id")), rapid.Bool().Draw(t, "hears"), rapid.Bool().Draw(t, "lost")})
+			h.Row = append(h.Row, Sight{
+				ID(rapid.Uint64().Draw(t, "id")), rapid.Bool().Draw(t, "hears"), rapid.Bool().Draw(t, "lost"),
+				Stream(rapid.IntRange(0, int(cut)).Draw(t, "stream")), rapid.Bool().Draw(t, "hung"), rapid.Bool().Draw(t, "lossy"),
+			})
 		}
 		b := h.AppendBinary(nil)
 		if got, err := DecodeHeartbeat(b, nil); err != nil || fmt.Sprint(got) != fmt.Sprint(h) {

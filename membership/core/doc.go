@@ -23,7 +23,8 @@
 // without proof of both directions; the leader declares it lost after the failure timeout
 // if no live member still hears it. The rule for a member that only some hear is described
 // at judge. A member whose own ticks stopped for more than 300 ms distrusts what it did not
-// hear, and waits one full window before it suspects any peer.
+// hear, and waits one full window before it suspects any peer. A member that is heard
+// while its streams are cut or its disk hangs counts as silent after a while (stall.go).
 //
 // Agreement (agree.go, apply.go, propose.go). raft with PreVote and CheckQuorum
 // and asynchronous storage writes: while a write hangs, time goes on, messages

@@ -49,7 +49,7 @@ func (n *Node) requestOfHalf() TakeoverRequest {
 	}
 	for _, l := range lost {
 		if !n.isConfirmedOff(l.ID) {
-			return n.requestFor(l, "silent on all links")
+			return n.requestFor(l, n.det.trouble(n.now, n.det.find(l.ID)))
 		}
 	}
 	return TakeoverRequest{}

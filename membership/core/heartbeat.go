@@ -25,14 +25,20 @@ type Heartbeat struct {
 	Format      uint64        // the newest format of the log that the sender knows; see Format
 	Disk        Disk          // what the sender's disk holds
 	Large       bool          // it is padded, to see whether large packets get through
+	Waits       bool          // the sender has a proposal under way
 }
 
 // Sight is one cell of the connectivity matrix: what one member sees of
 // another one.
 type Sight struct {
 	ID    ID
-	Hears bool // packets went both ways within the suspect timeout
+	Hears bool // packets went both ways within the suspect timeout, and it does not seem stalled
 	Lost  bool // the sender, as leader, declared this member lost
+
+	// See stall.go. Older programs ignore these.
+	Stream Stream // from this member
+	Hung   bool   // its disk hangs for good
+	Lossy  bool   // its heartbeats are lost on all links
 }
 
 // The first byte of a datagram.
@@ -50,13 +56,13 @@ func (h *Heartbeat) AppendBinary(b []byte) []byte {
 	begin := len(b)
 	b = append(b, heartbeatVersion)
 	for _, v := range []uint64{
-		h.Boot, h.Incarnation, h.Seq, h.Echo, micros(h.EchoDelay), h.Term, h.Applied, micros(h.DiskAge), bit(h.Settled, 1) | bit(h.Idle, 2) | bit(h.Rightful, 4), uint64(len(h.Row)),
+		h.Boot, h.Incarnation, h.Seq, h.Echo, micros(h.EchoDelay), h.Term, h.Applied, micros(h.DiskAge), bit(h.Settled, 1) | bit(h.Idle, 2) | bit(h.Rightful, 4) | bit(h.Waits, 8), uint64(len(h.Row)),
 	} {
 		b = binary.AppendUvarint(b, v)
 	}
 	for _, s := range h.Row {
 		b = binary.AppendUvarint(b, uint64(s.ID))
-		b = append(b, byte(bit(s.Hears, 1)|bit(s.Lost, 2)))
+		b = append(b, byte(bit(s.Hears, 1)|bit(s.Lost, 2)|bit(s.Hung, 4)|bit(s.Lossy, 8))|byte(s.Stream)<<4)
 	}
 	for _, v := range []uint64{h.Format, h.Disk.Term, h.Disk.LastTerm, h.Disk.Last} {
 		b = binary.AppendUvarint(b, v)
@@ -79,7 +85,7 @@ func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 	h.Boot, h.Incarnation, h.Seq, h.Echo = r.uvarint(), r.uvarint(), r.uvarint(), r.uvarint()
 	h.EchoDelay, h.Term, h.Applied, h.DiskAge = duration(r.uvarint()), r.uvarint(), r.uvarint(), duration(r.uvarint())
 	flags := r.uvarint()
-	h.Settled, h.Idle, h.Rightful = flags&1 != 0, flags&2 != 0, flags&4 != 0
+	h.Settled, h.Idle, h.Rightful, h.Waits = flags&1 != 0, flags&2 != 0, flags&4 != 0, flags&8 != 0
 	n := r.uvarint()
 	if r.bad || n > uint64(len(r.b))/2 {
 		return Heartbeat{}, errHeartbeat
@@ -90,7 +96,7 @@ func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 	for range n {
 		s := Sight{ID: ID(r.uvarint())}
 		flags := r.byte()
-		s.Hears, s.Lost = flags&1 != 0, flags&2 != 0
+		s.Hears, s.Lost, s.Hung, s.Lossy, s.Stream = flags&1 != 0, flags&2 != 0, flags&4 != 0, flags&8 != 0, Stream(flags>>4&3)
 		h.Row = append(h.Row, s)
 	}
 	if len(r.b) > 0 {

@@ -73,9 +73,8 @@ type Node struct {
 	shownAt         time.Time         // when this one last asked another era which is older
 	recovery        recovery
 	takeoverRequest TakeoverRequest
-	hungAt          time.Time // when our own disk was last seen to hang
-	ticks           uint64    // of raft
-	may             bool      // as last shown, see mayGoOn
+	ticks           uint64 // of raft
+	may             bool   // as last shown, see mayGoOn
 	proxy           proxy
 	confirmedOff    []offRecord // confirmed off, and not yet in the log
 
@@ -269,6 +268,7 @@ func (n *Node) dispatch(in Input) {
 // tick drives all timers and retries.
 func (n *Node) tick() {
 	n.detect()
+	n.sendAskedMessages()
 	n.requestReadmission()
 	n.goOnRecovering()
 	n.updateTakeoverRequest()
@@ -331,6 +331,7 @@ func (n *Node) soleVoter() bool {
 func (n *Node) detect() {
 	beats, events := n.det.Tick(n.now, Own{
 		Leading: n.role == raft.StateLeader, Term: n.term, Applied: n.applied, DiskAge: n.DiskAge(), Format: n.format, Rightful: n.hasTakeoverRight(), Disk: n.disk(),
+		asks: n.roster.format() >= stallFormat, led: n.led, waits: len(n.proposals) > 0,
 	})
 	for _, b := range beats {
 		n.emit(SendDatagram(b))

@@ -33,8 +33,9 @@ type world struct {
 	loss, dup float64
 	slow      time.Duration // longest delay of a packet
 	cut       map[[2]ID]bool
-	mute      ID  // its packets arrive, its messages do not
-	most      int // members at a time
+	blocked   map[[2]ID]bool // messages do not pass, datagrams do
+	mute      ID             // its packets arrive, its messages do not
+	most      int            // members at a time
 	bent      mutant
 	power     power
 	stagger   time.Duration // how much later each member requests a fencing than the one before
@@ -109,7 +110,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	cryptotest.SetGlobalRandom(t, seed)
 	return &world{
 		t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1_700_000_000, 0), slow: 5 * time.Millisecond,
-		cut: map[[2]ID]bool{}, leaders: map[place]ID{}, log: map[place]string{}, acked: map[string]bool{}, trace: fnv.New64a(),
+		cut: map[[2]ID]bool{}, blocked: map[[2]ID]bool{}, leaders: map[place]ID{}, log: map[place]string{}, acked: map[string]bool{}, trace: fnv.New64a(),
 		power: power{slow: 100 * time.Millisecond, late: 100 * time.Millisecond, back: 5 * time.Second, barriers: map[uint64]ID{}},
 	}
 }
@@ -354,7 +355,7 @@ func (h *machine) perform(n *Node, e Effect) Input {
 	case SendDatagram:
 		w.send(h, e.To, func(to *machine) Input { return Datagram{From: h.id, Link: e.Link, Payload: e.Payload, At: w.now} })
 	case SendMessage:
-		if w.mute == h.id {
+		if w.mute == h.id || w.blocked[[2]ID{h.id, e.To}] {
 			break
 		}
 		w.send(h, e.To, func(to *machine) Input { return Message{From: h.id, Payload: e.Payload} })

@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Rules R3 and R4. When one of two voters falls silent, or its disk hangs for good, the
+// Rules R3 and R4. When one of two voters falls silent, or stalls (stall.go), the
 // other cannot commit, so the log cannot order a fencing. If this member has the right to
 // take over (takeoverright.go), it puts a takeover request into its View and the caller fences the
 // peer. Once the silent boot is confirmed off, it cannot vote any more and this member
@@ -51,9 +51,6 @@ type offRecord struct {
 // (rule R3).
 func (n *Node) updateTakeoverRequest() {
 	was := n.takeoverRequest
-	if n.DiskAge() >= n.cfg.DiskTransfer {
-		n.hungAt = n.now
-	}
 	switch {
 	case n.proxy.peer != 0:
 		n.takeoverRequest = TakeoverRequest{}
@@ -66,7 +63,7 @@ func (n *Node) updateTakeoverRequest() {
 		if p := n.det.find(n.takeoverRequest.ID); p != nil && p.state == Up && p.boot == n.takeoverRequest.Boot && p.diskAge < n.cfg.DiskFailure {
 			n.takeoverRequest = TakeoverRequest{}
 		}
-	case n.hungAt.Equal(n.now):
+	case n.det.hungAt.Equal(n.now):
 	default:
 		n.takeoverRequest = n.requestOfTwo(n.right.peers[0])
 	}
@@ -80,8 +77,8 @@ func (n *Node) requestOfTwo(l life) TakeoverRequest {
 	switch p := n.det.find(l.ID); {
 	case p == nil:
 	case n.now.Sub(n.det.contact(p)) >= n.cfg.FailureTimeout:
-		return n.requestFor(l, "silent on all links")
-	case min(p.diskAge, n.now.Sub(n.hungAt)) >= n.cfg.DiskFailure: // on a shared storage both hang, and come back one after the other
+		return n.requestFor(l, n.det.trouble(n.now, p))
+	case n.det.hangs(n.now, p):
 		return n.requestFor(l, "its disk hangs")
 	}
 	return TakeoverRequest{}

@@ -36,7 +36,7 @@ func (d *Detector) judge(now time.Time, p *peerState) {
 	}
 	if p.state == Up {
 		p.state = StateSuspect
-		d.emit(p.event(Suspect, "silent on all links for %v", d.cfg.SuspectTimeout))
+		d.emit(p.event(Suspect, "%s for %v", d.trouble(now, p), d.cfg.SuspectTimeout))
 	}
 	if !d.leading {
 		// Only a leader's verdict counts, and the next leader gives its own.
@@ -133,7 +133,7 @@ func (d *Detector) Hub(now time.Time) ID {
 		if d.alive(now, p) {
 			own++
 		}
-		if p.partial {
+		if p.partial || p.stalled() { // the others have tried their streams by now
 			partial = append(partial, p.id)
 		}
 	}
@@ -186,6 +186,7 @@ type Sighting struct {
 	LastHeard   time.Time // zero: never
 	Term        uint64
 	DiskAge     time.Duration
+	Stalled     bool // it is heard, and counts as silent; see stall.go
 }
 
 // Sightings returns what is known about every peer, sorted by id. A member that does not
@@ -205,7 +206,7 @@ func (d *Detector) Sightings(leader ID) []Sighting {
 	for _, p := range d.peers {
 		s := Sighting{
 			ID: p.id, State: p.state, Partial: p.partial, Boot: p.boot, Incarnation: p.incarnation,
-			LastHeard: p.heard, Term: p.term, DiskAge: p.diskAge,
+			LastHeard: p.heard, Term: p.term, DiskAge: p.diskAge, Stalled: p.stalled() && d.beating(d.lastTick, p),
 			Returning: p.state == StateLost && p.boot != 0 && p.upSince.Before(p.since),
 		}
 		if v, ok := sightOf(verdicts, p.id); ok && p.state != Up {

@@ -56,6 +56,13 @@ type MemberView struct {
 	DiskAge     time.Duration
 	Addresses   []string
 	Format      uint64 // the newest of the log that it knows; 0: not heard yet
+
+	// CutFrom names the members with which its heartbeats have passed for some seconds, but no messages.
+	CutFrom []string
+	// DiskHangs says that a write of it has been under way for some seconds.
+	DiskHangs bool
+	// Stalled says that it is heard and counts as silent all the same, for one of these two reasons.
+	Stalled bool
 }
 
 // View returns what this member knows now.
@@ -90,11 +97,13 @@ func (n *Node) View() View {
 			mv.State, mv.Partial, mv.Boot, mv.Incarnation = s.State, s.Partial, s.Boot, s.Incarnation
 			mv.Format, mv.Returning = n.det.format(m.ID), s.Returning
 			mv.Links, mv.LastHeard, mv.DiskAge = s.Links, s.LastHeard, s.DiskAge
+			mv.Stalled, mv.DiskHangs = s.Stalled, s.DiskAge >= overdueAfter && s.Term != 0 && n.now.Sub(s.LastHeard) < n.cfg.SuspectTimeout
 		}
 		if m.ID == n.leader {
 			v.LeaderName = m.Name
 		}
 	}
+	n.showOverdue(&v)
 	return v
 }
 
@@ -102,11 +111,11 @@ func (n *Node) View() View {
 // timer, so raft never tells it that the leader is gone or has stepped down; it uses the
 // detector instead. A new leader's last heartbeat may predate its election.
 func (n *Node) noteLeader() {
-	led := n.leader != 0
+	led := n.leader != 0 && !n.det.givenUpBy(n.now, n.leader)
 	if voter, _ := inConf(n.conf, n.self.ID); led && !voter {
 		p := n.det.find(n.leader)
 		settled := n.now.Sub(n.leaderAt) >= n.cfg.SuspectTimeout
-		led = p != nil && n.now.Sub(n.det.contact(p)) < n.cfg.SuspectTimeout && !(p.idle && settled)
+		led = p != nil && n.now.Sub(n.det.lastBeat(p)) < n.cfg.SuspectTimeout && !(p.idle && settled) && !n.det.shuns(n.now, n.leader)
 	}
 	if led != n.led {
 		n.led = led

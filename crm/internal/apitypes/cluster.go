@@ -159,6 +159,9 @@ type Member struct {
 	Incarnation uint64    `json:"incarnation,omitempty"`
 	LastHeard   time.Time `json:"last-heard,omitzero"`
 	Links       []Link    `json:"links,omitempty"`
+
+	CutFrom   []string `json:"cut-from,omitempty"`   // the members with which its heartbeats pass, but no messages
+	DiskHangs bool     `json:"disk-hangs,omitempty"` // a write to its log has been under way for some seconds
 }
 
 // Link is one path to a member.

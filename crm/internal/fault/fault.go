@@ -88,7 +88,7 @@ var Codes = []finding.Explanation{
 	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the message."},
 	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check its cables, switches and interfaces before the next link fails."},
 	{Code: LinkDegraded, Meaning: "A link to a member loses heartbeats or is slow, so other links are preferred.", Remedy: "Check its cables, switches and load."},
-	{Code: Stalled, Meaning: "A node has quorum, but gets nothing into the cluster's log. Its failures are not recovered.", Remedy: "Check that every node accepts new TCP connections to the cluster's port, and that their disks work."},
+	{Code: Stalled, Meaning: "A node is heard, but takes no part in the cluster's log, so its failures are not recovered. If the others can go on without it, they fence it.", Remedy: "Check that every node accepts new TCP connections to the cluster's port, and that their disks work."},
 	{Code: Unheard, Meaning: "A voter does not hear another one on any link. The loss of a third node may leave no majority.", Remedy: "Repair the network between them."},
 }
 

@@ -67,7 +67,7 @@ var idleOptions = []struct {
 	{"an operation's own timeout is all that counts", []string{"cluster-delay"}},
 	{"there is no such limit", []string{"cluster-ipc-limit"}},
 	{"the cluster looks again when a rule or a time limit needs it", []string{"cluster-recheck-interval"}},
-	{"failure-timeout in the cluster block says when a node counts as lost", []string{"dc-deadtime", "election-timeout"}},
+	{"failure-timeout in the cluster block says when a node counts as lost", []string{"election-timeout"}},
 	{"a node joins as soon as it has the log", []string{"join-finalization-timeout", "join-integration-timeout", "node-pending-timeout"}},
 	{"a node that was fenced and goes on ends what it runs", []string{"fence-reaction", "fencing-reaction"}},
 	{"a fencing that failed is tried again until the node is off or back", []string{"fencing-max-attempts", "stonith-max-attempts"}},

@@ -32,6 +32,7 @@ const (
 	NodeLeaving         finding.Code = "node-leaving"
 	LeftRunning         finding.Code = "left-running"
 	DiskSlow            finding.Code = "disk-slow"
+	ColdStart           finding.Code = "cold-start"
 )
 
 // The codes of fencing.
@@ -102,7 +103,8 @@ var Codes = slices.Concat(databaseCodes, balancerCodes, []finding.Explanation{
 	{Code: StandbyWithheld, Meaning: "A resource with on-fail = standby has failed, but emptying the node would do more harm than good.", Remedy: "Mend the cause, then run 'crm resource cleanup'."},
 	{Code: NodeLeaving, Meaning: "A node stops its resources in order to leave.", Remedy: "Wait. If it takes long, look at the resources that the message names."},
 	{Code: LeftRunning, Meaning: "A node's daemon has ended without stopping its resources. They may still run there, unmonitored.", Remedy: "Start the daemon again, or fence the node."},
-	{Code: DiskSlow, Meaning: "A write to this node's log has taken more than five seconds.", Remedy: "Check the disk under the state folder, and its load."},
+	{Code: DiskSlow, Meaning: "A write to a node's log has taken several seconds. After 30 s the node counts as lost, if the disks of the others work.", Remedy: "Check the disk under the state folder, and its load."},
+	{Code: ColdStart, Meaning: "All nodes were down, and one has not booted yet. It is fenced only after the option dc-deadtime, two minutes by default. What it ran waits.", Remedy: "Wait, or run 'crm node fence NODE'. If it is to stay off, make sure that it is, and run 'crm node confirm-off NODE'."},
 
 	{Code: BeingFenced, Meaning: "A node is being fenced.", Remedy: "Wait."},
 	{Code: FencingFailed, Meaning: "No device has fenced the node so far. The cluster tries again, and starts nothing that ran there.", Remedy: "Mend the fence device. Or make sure that the machine is off, and only then say so in a shell: 'crm node confirm-off NODE'."},

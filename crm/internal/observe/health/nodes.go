@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
@@ -147,10 +148,17 @@ func NotJoined(name string) string {
 
 // lostAndLeaving says what the resources of such nodes wait for.
 func (b *builder) lostAndLeaving() {
+	unseen := b.unseenSinceColdStart()
 	for _, n := range b.out.Nodes {
-		switch {
+		switch until := b.awaitedUntil(n); {
+		case slices.Contains(unseen, n.Name):
+			b.warn(ColdStart, "the cluster has started cold, and %s has not joined yet: what the status shows there ran before", n.Name).on(n.Name)
+		case !until.IsZero():
+			b.warn(ColdStart, "the cluster has started cold, and waits for %s until %s before it fences it and starts what ran there; to go on now: crm node fence %[1]s",
+				n.Name, until.Format("15:04:05 MST")).on(n.Name).fix("crm node fence " + n.Name)
 		case n.Unclean && n.Phase == string(state.PhaseLost) && n.Membership == "up" && b.state.Fencing[n.Name] != nil:
 			b.warn(AwaitsFencing, "%s is heard again, but counts as lost until its fencing has ended: only what it has reported as stopped starts elsewhere before that", n.Name).on(n.Name)
+		case b.state.Fencing[n.Name] != nil && b.state.Fencing[n.Name].LastError == "": // BeingFenced tells of it
 		case n.Unclean && !b.unheard(n.NodeView, n.Membership):
 			b.warn(AwaitsFencing, "what runs on %s is not known (%s), and starts elsewhere only after its fencing; only if the machine is OFF: crm node confirm-off %[1]s",
 				n.Name, n.Reason).on(n.Name)
@@ -162,6 +170,33 @@ func (b *builder) lostAndLeaving() {
 			}
 		}
 	}
+}
+
+// unseenSinceColdStart are the members that the log still has in a boot from before a cold start.
+func (b *builder) unseenSinceColdStart() (names []string) {
+	heard := map[string]control.Presence{}
+	for _, m := range b.cluster.Members {
+		heard[m.Name] = control.Presence{Boot: m.Boot}
+	}
+	first := heard[b.cluster.Self].Boot != 0 && control.StartsCold(b.state, heard) // nobody has joined yet
+	for name, n := range b.state.Nodes {
+		if b.cluster.Quorum && n.Phase == state.PhaseMember && (first || n.ColdStart != 0) && heard[name].Boot != n.Boot {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// awaitedUntil is when a lost node that may still be booting is fenced, or zero.
+func (b *builder) awaitedUntil(n apitypes.Node) time.Time {
+	st := b.state.Nodes[n.Name]
+	if st == nil || st.ColdStart == 0 || st.Phase != state.PhaseLost || !n.Unclean || b.state.Fencing[n.Name] != nil || !b.cluster.Quorum {
+		return time.Time{}
+	}
+	if until := lookup.Time(st.ColdStart).Add(control.ColdStartWait(b.state)); until.After(b.now) {
+		return until
+	}
+	return time.Time{}
 }
 
 // withheldStandbys finds the failures whose on-fail = standby the cluster does not follow.

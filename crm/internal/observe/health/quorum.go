@@ -57,7 +57,7 @@ func (b *builder) quorum() {
 	if c.Alone.Refused() {
 		b.critical(NodeRefused, "%s", c.Alone)
 	}
-	if c.Stalled {
+	if b.stalledMembers(); c.Stalled && !b.found.Has(fault.Stalled) {
 		b.critical(fault.Stalled, "%s", c.Stall()).on(c.Self)
 	}
 	if !c.Quorum {
@@ -65,6 +65,31 @@ func (b *builder) quorum() {
 	}
 	if c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet {
 		b.add(CannotGoOnAlone, criticalIf(c.Alone != apitypes.AloneNotYet), "%s", c.Takeover())
+	}
+}
+
+// stalledMembers finds the members whose heartbeats pass while their streams are cut or their disk hangs. It does not
+// depend on the log. Of two members, the one that is cut from more is named, and else the one that does not lead.
+func (b *builder) stalledMembers() {
+	c := b.cluster
+	members := slices.Clone(c.Members)
+	slices.SortStableFunc(members, func(x, y apitypes.Member) int {
+		if len(x.CutFrom) == len(y.CutFrom) && y.Name == c.Leader {
+			return -1
+		}
+		return len(y.CutFrom) - len(x.CutFrom)
+	})
+	named := map[string]bool{}
+	for _, m := range members {
+		if from := slices.DeleteFunc(slices.Clone(m.CutFrom), func(name string) bool { return named[name] }); len(from) > 0 {
+			n := b.state.Nodes[m.Name]
+			needed := m.Name == c.Leader || slices.Contains(from, c.Leader) && n != nil && n.Phase != state.PhaseDown
+			b.add(fault.Stalled, criticalIf(needed), "heartbeats pass between %s and %s, but no messages: open the cluster's TCP port in the firewalls", m.Name, strings.Join(from, ", ")).on(m.Name)
+			named[m.Name] = true
+		}
+		if m.DiskHangs {
+			b.warn(DiskSlow, "a write to the disk of %s hangs, so it takes no orders; if that lasts, it is fenced", m.Name).on(m.Name)
+		}
 	}
 }
 
@@ -101,12 +126,13 @@ func (b *builder) noSpareVote() {
 	needed, away := b.cluster.NeededNodes(), []string{}
 	for _, m := range b.cluster.Members {
 		n := b.state.Nodes[m.Name]
-		runs := n != nil && n.Phase == state.PhaseMember && b.cluster.LongUnheard(m, b.now) // see BrokenPaths
-		if m.State != "up" && !m.Witness && !runs {
+		runs := n != nil && n.Phase == state.PhaseMember && b.cluster.LongUnheard(m, b.now)                                   // see BrokenPaths
+		told := n != nil && n.Phase == state.PhaseLost || b.state.Fencing[m.Name] != nil || len(m.CutFrom) > 0 || m.DiskHangs // by findings of their own
+		if m.State != "up" && !m.Witness && !runs && !told {
 			away = append(away, m.Name)
 		}
 	}
 	if b.cluster.Quorum && b.cluster.Voters > 2 && len(needed) > 0 && len(away) > 0 {
-		b.warn(NoSpareVote, "without one of %s there is no majority, and all services end: before one of them is stopped, start %s", strings.Join(needed, ", "), strings.Join(away, ", "))
+		b.warn(NoSpareVote, "without %s the cluster needs all of %s: if one more stops, all services end; start %[1]s first", strings.Join(away, ", "), strings.Join(needed, ", "))
 	}
 }
