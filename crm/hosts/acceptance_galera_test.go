@@ -79,7 +79,7 @@ func galeraFails(t *testing.T, count int, text string) {
 			mustExec(t, c.lab, name, "sed", "-i", "s/^safe_to_bootstrap: 1/safe_to_bootstrap: 0/", "/var/lib/mysql/grastate.dat") // only one begins
 		}
 	}
-	c.configure("", here.Replace(text))
+	c.configure("", here.Replace(text), `options { dc-deadtime = "0s" }`) // see powerFails
 	db := &database{
 		resource: "db_ip", process: "mariadbd", connect: connectMariaDB,
 		ready:         func(s *api.Status) bool { return saying(s, "db-serves", "yes") == count && c.mayFail(s) },

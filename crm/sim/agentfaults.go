@@ -109,9 +109,7 @@ func stick(w *world, f Fault, h *host) func() {
 	w.after(f.For/2, func() { reconfigure(w, Fault{At: f.At + f.For/2, For: f.For / 2, With: f.With}, h, nil) })
 	return func() {
 		delete(w.stuck, "web")
-		for _, o := range w.nodes() {
-			behave(w, f, o, nil)
-		}
+		allBehave(w, f, nil, nil)
 	}
 }
 

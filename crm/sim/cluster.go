@@ -157,6 +157,9 @@ func (w *world) missing() string {
 			return rsc + " runs, and it was deleted"
 		}
 	}
+	if w.replicated() && !slices.ContainsFunc(w.hosts, (*host).promoted) {
+		return replica + " is promoted nowhere"
+	}
 	if len(s.Pending)+len(s.Fencing) > 0 {
 		return fmt.Sprintf("there is still in flight: %v, fencing of %v", mapkeys.Sorted(s.Pending), mapkeys.Sorted(s.Fencing))
 	}

@@ -110,12 +110,14 @@ func (d *daemon) joinLoop() {
 	d.after(250*time.Millisecond, d.joinLoop)
 	d.askToLeave()
 	d.reportFaults()
+	d.offerPromotion()
 	if d.joining || !d.wantsIn() || !d.view.Quorum {
 		return
 	}
 	d.joining = true
 	d.barrier(5*time.Second, func(err error) {
 		cmd := state.Command{By: d.h.name, At: d.clock().UnixMilli(), Join: &state.Join{Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Remember: true}}
+		cmd.Join.Cold = control.StartsCold(d.state, fenceloop.Presence(d.view))
 		if err != nil || !d.wantsIn() || state.Rehearse(d.state, cmd) != nil {
 			d.joining = false
 			return

@@ -31,7 +31,7 @@ type daemon struct {
 
 	joining bool
 
-	reporting bool // a report of faults is unanswered
+	reporting bool // a report of faults or a promotion score is unanswered
 	worker
 	fenceDriver
 	selfFencing

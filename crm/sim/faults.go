@@ -69,11 +69,7 @@ var kinds = map[string]kind{
 			l.crashAfter, l.outage = 1+f.With, f.For
 		}
 	}, nothing},
-	"blackout": {"everybody loses power, and NODE has it back first", 1, 10 * time.Second, everybody, func(w *world, _ Fault, _, _ *host) {
-		for _, h := range w.hosts {
-			h.stop("the power fails everywhere")
-		}
-	}, func(w *world, _ Fault, h, _ *host) {
+	"blackout": {"everybody loses power, and NODE has it back first", 1, 10 * time.Second, everybody, blackout, func(w *world, _ Fault, h, _ *host) {
 		h.start()
 		for _, o := range w.hosts {
 			w.after(w.between(0, 8*time.Second), func() {
@@ -105,7 +101,7 @@ var kinds = map[string]kind{
 		func(w *world, _ Fault, _, _ *host) { w.net.slowest = 300 * time.Millisecond },
 		func(w *world, _ Fault, _, _ *host) { w.net.slowest = usual },
 	},
-	"disk-hang": {"the disk of NODE hangs", 1, 15 * time.Second, theNode, func(w *world, f Fault, h, _ *host) { h.disk.hang = w.now.Add(f.For) }, nothing},
+	"disk-hang": {"the disk of NODE hangs", 1, 15 * time.Second, theNode, hangDisk, nothing},
 	"disk-slow": {
 		"the disk of NODE is slow", 1, 15 * time.Second, theNode,
 		func(_ *world, _ Fault, h, _ *host) { h.disk.slow = 400 * time.Millisecond },
@@ -167,7 +163,19 @@ var kinds = map[string]kind{
 		w.concern("web", f.For)
 		w.operate(state.Command{StartMove: &state.Move{Resource: "web", Node: h.name, Until: w.now.Add(f.For).Unix()}})
 	}, nothing},
+
+	// These are drawn by drawLate.
+	"streams":       {"the streams of NODE are cut, and its heartbeats pass", 0, 45 * time.Second, theLinks, blockAll(1, 1), blockAll(-1, -1)},
+	"streams-in":    {"the streams to NODE are cut", 0, 45 * time.Second, theLinks, blockAll(0, 1), blockAll(0, -1)},
+	"streams-out":   {"the streams from NODE are cut", 0, 45 * time.Second, theLinks, blockAll(1, 0), blockAll(-1, 0)},
+	"streams-pair":  {"the stream from NODE to WITH is cut", 0, 45 * time.Second, both, blockOneWay(1), blockOneWay(-1)},
+	"streams-all":   {"all streams are cut", 0, 30 * time.Second, everybody, blockEverybody(1), blockEverybody(-1)},
+	"disk-dead":     {"the disk of NODE hangs", 0, time.Minute, theNode, hangDisk, nothing},
+	"break-primary": {"the promoted instance breaks", 0, time.Second, nobody, breakPrimary, nothing},
+	"slow-roles":    {"promotions and demotions take long", 0, 40 * time.Second, nobody, slowRoles, allBehave},
 }
+
+func hangDisk(w *world, f Fault, h, _ *host) { h.disk.hang = w.now.Add(f.For) }
 
 // cutAll cuts or mends all that a host sends and hears.
 func cutAll(out, in int) func(*world, Fault, *host, *host) {

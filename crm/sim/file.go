@@ -26,6 +26,9 @@ type edit struct{ change func(*policy.Config) }
 // text is the configuration that the file stands for.
 func (w *world) text() *policy.Config {
 	c := configuration(w.nodes())
+	if w.replicated() {
+		addReplicas(c)
+	}
 	if w.file.parts != "" {
 		find(c, "web").Params = params("web", "parts", w.file.parts)
 	}

@@ -5,28 +5,35 @@ import (
 	"time"
 )
 
+// rerun runs a seed with the faults that it had when it was found.
+func rerun(t *testing.T, o Options) (Result, error) {
+	drawn := newWorld(o).opts
+	o.Faults = drawn.withEveryday(drawn.storm())
+	return Run(t.Context(), o)
+}
+
 // A frozen daemon reads the request of its peer's earlier start after the heartbeats of a later one.
 func TestADelayedRequestShutsNobodyOut(t *testing.T) {
-	if r, err := Run(t.Context(), Options{Seed: 1420252, Nodes: 2}); err != nil || r.Violation != nil {
+	if r, err := rerun(t, Options{Seed: 1420252, Nodes: 2}); err != nil || r.Violation != nil {
 		t.Error(err, r.Violation)
 	}
 }
 
 func TestANodeIsNotRemovedWhileItFencesTheLastOne(t *testing.T) {
-	if r, err := Run(t.Context(), Options{Seed: 2251004, Nodes: 2, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+	if r, err := rerun(t, Options{Seed: 2251004, Nodes: 2, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
 		t.Error(err, r.Violation)
 	}
 }
 
 func TestANodeDoesNotLeaveInTheMidstOfItsTakeover(t *testing.T) {
-	if r, err := Run(t.Context(), Options{Seed: 2610270, Nodes: 3, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+	if r, err := rerun(t, Options{Seed: 2610270, Nodes: 3, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
 		t.Error(err, r.Violation)
 	}
 }
 
 // A stop has failed on a node that is shutting down, and an operator cleans that up while the node is being fenced.
 func TestACleanupDoesNotEndTheWaitForAFencing(t *testing.T) {
-	if r, err := Run(t.Context(), Options{Seed: 2510564, Nodes: 2, Witness: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+	if r, err := rerun(t, Options{Seed: 2510564, Nodes: 2, Witness: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
 		t.Error(err, r.Violation)
 	}
 }
@@ -37,7 +44,7 @@ func TestOneOfTwoSwitchesTheOtherOnAgain(t *testing.T) {
 		"the same, and its daemon restarts":                                         1770808,
 		"a late off hits the other node, and this one loses power soon after":       1782320,
 	} {
-		if r, err := Run(t.Context(), Options{Seed: seed, Nodes: 2}); err != nil || r.Violation != nil {
+		if r, err := rerun(t, Options{Seed: seed, Nodes: 2}); err != nil || r.Violation != nil {
 			t.Errorf("%s: %v, %v", story, err, r.Violation)
 		}
 	}
@@ -46,14 +53,14 @@ func TestOneOfTwoSwitchesTheOtherOnAgain(t *testing.T) {
 // A daemon restarts during a stop, and its node loses the majority before it has probed that resource.
 func TestWhatAwaitsItsProbeStopsInOrderWithoutAMajority(t *testing.T) {
 	for _, seed := range []uint64{3096419, 3266340} {
-		if r, err := Run(t.Context(), Options{Seed: seed, Nodes: 3, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+		if r, err := rerun(t, Options{Seed: seed, Nodes: 3, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
 			t.Error(seed, err, r.Violation)
 		}
 	}
 }
 
 func TestAStopWithoutAMajorityThatAnswersDegradedHasFailed(t *testing.T) {
-	if r, err := Run(t.Context(), Options{Seed: 3504914, Watchdogs: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+	if r, err := rerun(t, Options{Seed: 3504914, Watchdogs: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
 		t.Error(err, r.Violation)
 	}
 }
@@ -63,7 +70,7 @@ func TestTwoVotersRegainTheirMajority(t *testing.T) {
 		"a power-on fails for good, and its target crashes and boots again": {Seed: 3016741, Nodes: 2, Duration: 30 * time.Second},
 		"one of them is being removed, and is cut off":                      {Seed: 2886386, Nodes: 3, Duration: 30 * time.Second},
 	} {
-		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+		if r, err := rerun(t, o); err != nil || r.Violation != nil {
 			t.Errorf("%s: %v, %v", story, err, r.Violation)
 		}
 	}
@@ -84,7 +91,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		"the fence device is deleted while it switches one of two off":     {Seed: 1792328, Nodes: 2},
 		"the fence device has lied about both nodes, so nothing starts":    {Seed: 2663227, Nodes: 2, Duration: 30 * time.Second},
 	} {
-		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+		if r, err := rerun(t, o); err != nil || r.Violation != nil {
 			t.Errorf("%s: %v, %v", story, err, r.Violation)
 		}
 	}

@@ -32,7 +32,9 @@ type host struct {
 	crashAfter int           // it loses power when it has applied so many entries more
 	outage     time.Duration // for so long
 	boot       uint64
-	starts     uint64 // of the daemon, in all boots
+	booted     time.Time
+	stalled    time.Duration // it alone has had no streams; see watchStalls
+	starts     uint64        // of the daemon, in all boots
 	disk       disk
 	notes      map[string]state.Fencing // fencing notes on the disk, by target
 	agent      *fake.Agent
@@ -72,7 +74,7 @@ func (h *host) start() {
 	for rsc := range h.w.stuck {
 		h.misbehave(rsc, agents.Stop, unstoppable)
 	}
-	h.boot++
+	h.boot, h.booted = h.boot+1, h.w.now
 	h.w.log(h.name, "boots (%d)", h.boot)
 	h.startDaemon()
 }

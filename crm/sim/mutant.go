@@ -41,6 +41,8 @@ type mutant struct {
 	ignoresUnfit bool
 	// runsStaleOrders starts what was ordered before the log knew what the node has ended alone.
 	runsStaleOrders bool
+	// heartbeatsSuffice lets the empty messages that prove a stream pass wherever heartbeats do.
+	heartbeatsSuffice bool
 }
 
 // mutate gives the state and the data that an entry has under a mutant.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // mutants are safety rules, each switched off, and from which seed on the search
@@ -28,9 +29,34 @@ var mutants = []struct {
 		}
 		return s
 	}}},
-	{"what is acknowledged is on disk", 44, mutant{early: true}},
+	{"what is acknowledged is on disk", 53, mutant{early: true}},
 	{"term, vote and commit index are on disk", 1, mutant{dropsHardState: true}},
 	{"a device's word is verified", 5, mutant{trustsDevice: true}},
+}
+
+// storyMutants are rules that matter only under certain faults, and the promise that each keeps.
+var storyMutants = []struct {
+	rule, promise string
+	faults        []Fault
+	mutant        mutant
+}{
+	{"a member without streams is lost", "I17", []Fault{{For: 30 * time.Second, Kind: "streams", Node: 1, With: 2}}, mutant{heartbeatsSuffice: true}},
+	{"a lost node's instance counts as promoted until it is fenced", "I1", []Fault{
+		{For: 20 * time.Second, Kind: "fence-sick", Node: 1, With: 2}, {For: 15 * time.Second, Kind: "freeze", Node: 1, With: 2},
+	}, mutant{entry: func(s *state.State, c *state.Command) *state.State {
+		if c.Lost == nil {
+			return s
+		}
+		return state.Ended(s, c.Lost.Node, policy.Action{Resource: replica, HistoryID: replica, Task: policy.TaskStop}, true, s.Clock+time.Hour.Milliseconds())
+	}}},
+	{"a cold start waits for slower machines", "I18", []Fault{
+		{For: 2 * time.Second, Kind: "blackout", Node: 1, With: 2}, {At: time.Second, For: 30 * time.Second, Kind: "crash", Node: 3, With: 1},
+	}, mutant{entry: func(s *state.State, c *state.Command) *state.State {
+		if c.Join != nil {
+			c.Join.Cold = false
+		}
+		return s
+	}}},
 }
 
 func receipt(target string, boot uint64) *fencing.Receipt {
@@ -53,6 +79,19 @@ func TestMutants(t *testing.T) {
 		t.Run(m.rule, func(t *testing.T) {
 			r := noticed(t, Options{Seed: m.seen, mutant: m.mutant})
 			t.Logf("seed %d notices: %v", r.Seed, r.Violation)
+		})
+	}
+	for _, m := range storyMutants {
+		t.Run(m.rule, func(t *testing.T) {
+			o := Options{Seed: 1, Nodes: 3, Duration: 40 * time.Second, Faults: m.faults, mutant: m.mutant}
+			r := noticed(t, o)
+			if r.Violation.Promise != m.promise {
+				t.Errorf("seed %d breaks %v, not %s", r.Seed, r.Violation, m.promise)
+			}
+			o.Seed, o.mutant = r.Seed, mutant{}
+			if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+				t.Errorf("with the rule: %v, %v", r.Violation, err)
+			}
 		})
 	}
 }

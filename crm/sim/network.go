@@ -9,6 +9,7 @@ import (
 // network carries packets between daemons, or does not.
 type network struct {
 	cut       map[[2]*host]int // directed; how many faults cut it
+	blocked   map[[2]*host]int // the same for messages only
 	loss, dup float64
 	slowest   time.Duration // longest delay of a packet
 }
@@ -16,7 +17,9 @@ type network struct {
 // usual is the longest delay of a packet in a healthy network.
 const usual = 3 * time.Millisecond
 
-func newNetwork() network { return network{cut: map[[2]*host]int{}, slowest: usual} }
+func newNetwork() network {
+	return network{cut: map[[2]*host]int{}, blocked: map[[2]*host]int{}, slowest: usual}
+}
 
 // packet is a packet in flight. Packets are the most frequent events, so each is one
 // allocation, without closures.
@@ -33,6 +36,9 @@ func (p *packet) happen() {
 	w := p.from.w
 	h := w.member(p.to)
 	if h == nil || h.daemon == nil || w.net.cut[[2]*host{p.from, h}] > 0 {
+		return
+	}
+	if p.link < 0 && w.net.blocked[[2]*host{p.from, h}] > 0 && !(w.opts.mutant.heartbeatsSuffice && len(p.payload) == 1) {
 		return
 	}
 	d := h.daemon

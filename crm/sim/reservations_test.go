@@ -74,13 +74,18 @@ func TestDiskMutants(t *testing.T) {
 	for _, m := range []struct {
 		rule   string // that is switched off
 		seen   uint64
+		faults []Fault // nil: a storm
 		mutant mutant
 	}{
-		{"nothing of an \"on\" goes on when its end is told", 14, mutant{lateUnfence: true}},
-		{"the device reads back what it has done", 5, mutant{trustsDevice: true}},
+		{"nothing of an \"on\" goes on when its end is told", 1, []Fault{
+			{For: time.Second, Kind: "crash", Node: 1, With: 2},
+			{At: 6 * time.Second, For: 20 * time.Second, Kind: "move", Node: 1, With: 2},
+			{At: 9 * time.Second, For: 25 * time.Second, Kind: "freeze", Node: 1, With: 2},
+		}, mutant{lateUnfence: true}},
+		{"the device reads back what it has done", 5, nil, mutant{trustsDevice: true}},
 	} {
 		t.Run(m.rule, func(t *testing.T) {
-			r := noticed(t, Options{Seed: m.seen, Disks: true, mutant: m.mutant})
+			r := noticed(t, Options{Seed: m.seen, Disks: true, Faults: m.faults, mutant: m.mutant})
 			t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 			if r.Violation.Promise != "I1" {
 				t.Error("that is not what the rule is for")

@@ -58,7 +58,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I16, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I18, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -112,6 +112,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		w.after(f.At, func() { w.inject(f) })
 	}
 	w.after(0, w.client)
+	w.after(0, w.watchStalls)
 	for end := w.now.Add(w.opts.Duration); w.now.Before(end) && w.violation == nil; {
 		if err := ctx.Err(); err != nil {
 			return Result{}, err
@@ -133,12 +134,17 @@ func (o Options) storm() []Fault {
 	return drawExchange(rand.New(rand.NewPCG(o.Seed, 4)), o.Nodes, o.Duration, faults)
 }
 
+// withEveryday adds everyday faults to others, or takes those alone.
+func (o Options) withEveryday(faults []Fault) []Fault {
+	return drawEveryday(rand.New(rand.NewPCG(o.Seed, 5)), o.Nodes, o.Duration, faults)
+}
+
 func newWorld(o Options) *world {
 	rng := rand.New(rand.NewPCG(o.Seed, 1))
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
 	if o.Faults == nil {
-		o.Faults = drawEveryday(rand.New(rand.NewPCG(o.Seed, 5)), o.Nodes, o.Duration, o.storm())
+		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
 	calm := !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })

@@ -25,7 +25,7 @@ func configuration(nodes []*host) *policy.Config {
 		names += h.name + " "
 	}
 	return &policy.Config{
-		Options:          []policy.NVSet{{ID: "options", Pairs: []policy.Pair{{Name: "fencing-timeout", Value: "20s"}}}},
+		Options:          []policy.NVSet{{ID: "options", Pairs: []policy.Pair{{Name: "fencing-timeout", Value: "20s"}, {Name: "dc-deadtime", Value: coldStartWait.String()}}}},
 		ResourceDefaults: []policy.NVSet{{ID: "defaults", Pairs: []policy.Pair{{Name: "resource-stickiness", Value: "100"}}}},
 		Resources: []policy.Resource{
 			{ID: "power", Kind: policy.Primitive, Class: "stonith", Type: "fence_sim", Params: params("power", "pcmk_host_list", names)},

@@ -25,12 +25,13 @@ type truth struct {
 	known   map[uint64]uint64 // the same when each term began
 	orders  map[uint64]uint64 // highest term by which a daemon was ordered, by incarnation and host
 
-	fencedFor   map[string]bootOf    // by resource that could not be stopped: the boot that was fenced for it
-	twice       time.Time            // until then two resources are the same as web
-	works       map[string]bool      // operations after which the fence device worked
-	devices     map[string]bool      // by node, whether the fence device worked there when the log last heard of it
-	maintenance uint64               // the entry since which the cluster is in maintenance; 0: it is not
-	exposed     uint64               // the entry since which no fence device works; 0: one does
+	fencedFor   map[string]bootOf // by resource that could not be stopped: the boot that was fenced for it
+	twice       time.Time         // until then two resources are the same as web
+	works       map[string]bool   // operations after which the fence device worked
+	devices     map[string]bool   // by node, whether the fence device worked there when the log last heard of it
+	maintenance uint64            // the entry since which the cluster is in maintenance; 0: it is not
+	exposed     uint64            // the entry since which no fence device works; 0: one does
+	outage      outage
 	concerned   map[string]time.Time // until when something happens to a resource that is reason to stop it
 }
 
@@ -43,6 +44,7 @@ func newTruth() truth {
 
 // look is I1: what may run once runs once.
 func (t *truth) look(w *world) {
+	w.lookAtRoles()
 	for _, rsc := range t.single {
 		if rsc == thing(twin) && !w.now.After(t.twice) {
 			continue
@@ -134,6 +136,7 @@ func (t *truth) checkCommand(w *world, before *state.State, e core.Entry, out st
 		}
 		if c.FenceBegin != nil {
 			t.checkFenceOrder(w, before, c.FenceBegin)
+			t.checkColdStart(w, before, c)
 		}
 		if c.Begin != nil {
 			t.begins(w, c.Begin, out)
