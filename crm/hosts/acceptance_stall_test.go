@@ -18,8 +18,8 @@ func (c *cluster) blockStreams(host string) {
 	mustExec(c.t, c.lab, host, "systemctl", "kill", "--signal=KILL", "nginx")
 }
 
-// awaitFinding waits until a host's own status has a finding about a node.
-func (c *cluster) awaitFinding(host string, code finding.Code, node string) (found api.Finding) {
+// awaitOwnFinding waits until a host's own status has a finding about a node.
+func (c *cluster) awaitOwnFinding(host string, code finding.Code, node string) (found api.Finding) {
 	c.t.Helper()
 	client := c.client(host)
 	defer client.Close()
@@ -53,7 +53,7 @@ func TestStallsAndAColdStart(t *testing.T) {
 		c.blockStreams(victim)
 		for _, host := range c.lab.Hosts() {
 			if host != victim {
-				c.awaitFinding(host, "log-stalled", victim)
+				c.awaitOwnFinding(host, "log-stalled", victim)
 			}
 		}
 		told := time.Since(blocked)
@@ -80,8 +80,8 @@ func (c *cluster) startsColdWithout(last string) {
 	c.boot("n1")
 	c.boot("n2")
 	c.await(last+" is lost", time.Minute, func(s *api.Status) bool { return s.Cluster.Quorum && nodeOf(s, last).Unclean })
-	c.awaitFinding("n1", health.ColdStart, last)
-	waits := c.awaitFinding("n2", health.ColdStart, last)
+	c.awaitOwnFinding("n1", health.ColdStart, last)
+	waits := c.awaitOwnFinding("n2", health.ColdStart, last)
 	c.t.Log(waits.Text)
 	mustExec(c.t, c.lab, "n1", "sh", "-c", waits.Fix+" -y")
 	c.awaitOn(began, time.Minute)

@@ -64,9 +64,9 @@ func receipt(target string, boot uint64) *fencing.Receipt {
 }
 
 // A new leader that decides at once misses only what was acknowledged in the last
-// milliseconds of the old one: so leaders die with their entries, again and again.
+// milliseconds of the old one: so leaders die with their entries, again and again, and word of the commit may be lost.
 func TestANewControllerKnowsWhatWasAcknowledged(t *testing.T) {
-	o := Options{Seed: 7, Nodes: 3, mutant: mutant{skipsBarrier: true}}
+	o := Options{Seed: 7, Nodes: 3, mutant: mutant{skipsBarrier: true}, Faults: []Fault{{For: 110 * time.Second, Kind: "loss", Node: 1, With: 1}}}
 	for at := time.Second; at < 110*time.Second; at += 3 * time.Second {
 		o.Faults = append(o.Faults, Fault{At: at, For: time.Second, Kind: "crash-entry", Node: 1, With: 1})
 	}

@@ -43,9 +43,9 @@ const rebootPoll = 200 * time.Millisecond
 // clients too, so it loses even against a less important node. If both have done that, the usual order holds.
 const cutOffDelay = 4 * time.Second
 
-// stalledPatience stretches the delays while the other node is heard. It is alive then and fences too, so even a
+// stalledStretch stretches the delays while the other node is heard. It is alive then and fences too, so even a
 // slow device should be done before the next in order begins.
-const stalledPatience = 3
+const stalledStretch = 3
 
 // followTakeoverRequest replaces the takeover when the request changes. A successful
 // takeover ends the request too, and is not cancelled: it has yet to switch its target on.
@@ -76,7 +76,7 @@ func (t *takeover) start() {
 			delay += cutOffDelay
 		}
 		if l.in.View.Named(r.Name).Stalled {
-			delay *= stalledPatience
+			delay *= stalledStretch
 		}
 	}
 	l.log(Warn, "fencing the other node, to take over", "target", r.Name, "boot", r.Boot, "reason", r.Reason, "after", delay)
