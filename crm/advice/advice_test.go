@@ -131,3 +131,22 @@ func TestWhatIsKeptApart(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailingScriptIsMendedAndNotIgnored(t *testing.T) {
+	in := cluster()
+	in.Config.Nodes[1].Attributes = nil
+	in.Config.Resources[1].Children[0] = policy.Resource{ID: "up", Kind: policy.Primitive, Class: "holdfast", Type: "track"}
+	fails := policy.Condition{Attribute: &policy.AttributeTest{ID: "test", Attribute: "up", Operation: "ne", Value: "passes", HasValue: true}}
+	in.Config.Constraints = []policy.Constraint{{Location: &policy.Location{
+		ID: "web-up", Resource: "web", Rules: []policy.Rule{{ID: "rule", Score: "-INFINITY", Conditions: []policy.Condition{fails}}},
+	}}}
+	in.Status.Nodes[1].Attributes = []policy.NVSet{{Pairs: []policy.Pair{{Name: "up", Value: "fails"}}}}
+	x, err := policy.Explain(in, "web", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"let the tracked script up run and pass on n2: crm check up"}
+	if diff := cmp.Diff(want, Fixes(in, x)["n2"]); diff != "" {
+		t.Errorf("the advice differs (-want +got):\n%s", diff)
+	}
+}

@@ -202,7 +202,7 @@ func TestATestThatIsLeftAloneStillCounts(t *testing.T) {
 
 func TestTheRestartOfAScriptNamesWhatItInterrupts(t *testing.T) {
 	forbidden := strings.NewReplacer(`== "yes"`, `!= "passes"`, "100000", "-INFINITY").Replace(testedFront)
-	tracked := strings.Replace(forbidden, `"process" "heard"`, `"track" "heard"`, 1)
+	tracked := strings.Replace(forbidden, `"process" "heard" {`, `"track" "heard" {`+"\ntests = \"8080\"", 1)
 	loop := strings.Replace(forbidden, "clone {}", "check \"exec\" { command = \"true\" }\nclone {}", 1)
 	const order = `order "o" {
   first       = heard.start
