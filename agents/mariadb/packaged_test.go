@@ -99,3 +99,11 @@ func anyRefusalIsNamed(t *testing.T, primary, replica *instance, _ *members) {
 	primary.comesTo(t, primary.req, agents.RunningMaster, "")
 	replica.comesTo(t, replica.req, agents.OK, "")
 }
+
+func TestThePrimaryIsVerifiedOnRequest(t *testing.T) {
+	for value, want := range map[string]string{"": "VERIFY_SERVER_CERT=0", "true": "VERIFY_SERVER_CERT=1"} {
+		if s, _ := read(map[string]string{"verify-primary": value}); !strings.HasSuffix(s.following(), want) {
+			t.Errorf("verify-primary = %q: %s", value, s.following())
+		}
+	}
+}

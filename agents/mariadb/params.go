@@ -41,6 +41,7 @@ type settings struct {
 	returns     string
 	first       string
 	syncTimeout time.Duration // how long commits wait for a replica before the primary goes on alone
+	verifies    bool          // a replica demands TLS, and checks the primary's certificate
 	untested    bool          // a newer series than the known ones may run
 
 	// What [Agent.locate] adds.
@@ -57,7 +58,7 @@ func read(values map[string]string) (settings, []agents.Problem) {
 		data: replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
 		socket: r.Path("socket", ""), first: values["first"], untested: r.Bool(replicated.AllowUntested, false),
 		replication: r.Word("replication", Sync, Strict), returns: r.Word("return", Manual, Copy),
-		syncTimeout: r.Duration("patience", 3*time.Second), port: r.PortNumber("port", "3306"),
+		verifies: r.Bool("verify-primary", false), syncTimeout: r.Duration("patience", 3*time.Second), port: r.PortNumber("port", "3306"),
 	}
 	return s, r.Problems
 }

@@ -321,9 +321,15 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 	}
 }
 
-// following is how a replica connects. As in [open], it uses TLS if the primary has it; since 11.4 it would demand TLS,
-// and a certificate for the primary's address.
-const following = "MASTER_DELAY=0, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos, MASTER_SSL=1, MASTER_SSL_VERIFY_SERVER_CERT=0"
+// following is how a replica connects. As in [open], it uses TLS if the primary has it. Only on request does it
+// demand TLS and a certificate for the primary's address, as a server since 11.4 would by itself.
+func (s *settings) following() string {
+	verify := "0"
+	if s.verifies {
+		verify = "1"
+	}
+	return "MASTER_DELAY=0, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos, MASTER_SSL=1, MASTER_SSL_VERIFY_SERVER_CERT=" + verify
+}
 
 // attach makes the server follow another one. That drops its relay log, so all that it received must be applied before.
 // The old primary's coordinates are cleared first: they may be stale if the server was started by hand meanwhile.
@@ -331,8 +337,8 @@ func (a *Agent) attach(ctx context.Context, op operation, c session, n Node) err
 	op.hold.attached.Store(&op.s.replPass)
 	err := c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",
 		"SET SESSION sql_log_off=1, slow_query_log=0", // these logs would have the password
-		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, "+following,
-			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass)))
+		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, %s",
+			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass), op.s.following()))
 	if err == nil {
 		err = c.dropFilters(ctx, op)
 	}
