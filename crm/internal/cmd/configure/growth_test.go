@@ -64,7 +64,7 @@ vrrp_instance a# {
 // about the same for both sizes.
 func BenchmarkGrowth(b *testing.B) {
 	for _, in := range largeInputs {
-		for _, size := range []int{3000} {
+		for _, size := range []int{1000, 10000} {
 			text := []string{in.head}
 			for i := range size / in.resources {
 				text = append(text, strings.NewReplacer("#", fmt.Sprint(i), "@", fmt.Sprint(i/256, ".", i%256)).Replace(in.unit))

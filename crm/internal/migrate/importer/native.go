@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,6 +29,8 @@ func makeNative(c *model.Cluster, r *model.Resource) {
 	case old == "ocf:heartbeat:Filesystem":
 		agent, convert, note = "filesystem", mountParameter, ", which never runs fsck"
 		added = []policy.Pair{{Name: "create-directory", Value: "true"}}
+	case old == "ocf:pacemaker:ping":
+		agent, convert, note = "ping", pingParameter, ", which pings every second"
 	default:
 		return
 	}
@@ -113,4 +116,12 @@ func mountParameter(p policy.Pair, _ map[string]string) (policy.Pair, bool) {
 		return p, false
 	}
 	return p, true
+}
+
+// pingParameter translates a parameter of ocf:pacemaker:ping. An empty value drops it.
+func pingParameter(p policy.Pair, _ map[string]string) (policy.Pair, bool) {
+	if slices.Contains([]string{"pidfile", "use_fping", "debug"}, p.Name) {
+		return policy.Pair{}, true
+	}
+	return p, p.Value == "" || slices.Contains([]string{"host_list", "name", "multiplier", "dampen", "attempts", "timeout", "failure_score"}, p.Name)
 }

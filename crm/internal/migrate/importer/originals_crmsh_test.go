@@ -100,7 +100,13 @@ func TestAgainstCrmsh(t *testing.T) {
 		writeIn(t, folder, "text", "configure\n"+g.text()+"commit\n")
 		out, err := withOriginals(t, folder, `cibadmin --empty > theirs.xml
 			CIB_file=theirs.xml crm -F -f text
-			for side in theirs ours; do CIB_shadow_dir=. crm_simulate -Q -x $side.xml -q 1 -u alpha -u beta -G $side.graph; done`).CombinedOutput()
+			for node in alpha beta; do
+				up="$up<node_state id='$node' uname='$node' in_ccm='true' crmd='online' join='member' expected='member'/>"
+			done
+			for side in theirs ours; do
+				sed -i "s|<status */>|<status>$up</status>|; s|<cib |<cib have-quorum='1' |" $side.xml
+				CIB_shadow_dir=. crm_simulate -Q -x $side.xml -G $side.graph
+			done`).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%v\n%s\n%s", err, out, g.text())
 		}

@@ -33,9 +33,28 @@ func (c checker) inherited(keywords ...string) *statement {
 	return cmp.Or(c.last(keywords...), c.server.last(keywords...), c.service.last(keywords...))
 }
 
+// databasePorts are those on which a TCP_CHECK becomes a check that speaks the protocol. MySQL and MariaDB
+// block a host whose connections end before the login.
+var databasePorts = map[string]check.Kind{"3306": check.MySQL, "3307": check.MySQL, "5432": check.Postgres}
+
+// kind is the check that a checker becomes.
+func (c checker) kind() check.Kind {
+	if c.is("TCP_CHECK") {
+		return cmp.Or(databasePorts[cmp.Or(c.last("connect_port").word(1), c.serverPort())], check.TCP)
+	}
+	return checkers[c.keyword()].kind
+}
+
+func (c checker) serverPort() string {
+	return fmt.Sprint(c.service.destination(c.server.address).Port())
+}
+
 // checker translates a checker. One for HTTP gives a check for each URL.
 func (t *translator) checker(c checker) (blocks []*block) {
-	kind := checkers[c.keyword()].kind
+	kind := c.kind()
+	if kind != checkers[c.keyword()].kind {
+		t.remark(c.service.statement, "", "%s: TCP_CHECK becomes check %q, which needs no login, and also fails while the database refuses all clients", c.service, kind)
+	}
 	for _, host := range c.all("host") { // SMTP_CHECK's older form
 		c.children, host.children = append(c.children, host.children...), nil
 	}

@@ -129,7 +129,7 @@ func (t *translator) aboutTheCluster() {
 	t.remark(none, "options { fencing-enabled = false }",
 		"fencing: or do without. That takes three voters (two nodes need a witness), and a node that hangs may then hold an address twice:")
 	if slices.ContainsFunc(t.top, func(s *statement) bool { return s.is("vrrp_instance") }) {
-		t.remark(none, "", `networks: a node that is cut off from the addresses' network keeps them while it has a carrier: see "A node that is cut off from the clients" in the manual`)
+		t.remark(none, `reaches = ["ROUTER"]`, "networks: a node that is cut off from the addresses' network keeps them while it has a carrier, unless you add to each group:")
 	}
 	seen := map[model.Remark]bool{} // a line may have been translated several times
 	for _, r := range others {

@@ -19,7 +19,7 @@ type ownCheck struct {
 	checker checker
 }
 
-func (c ownCheck) kind() check.Kind { return checkers[c.checker.keyword()].kind }
+func (c ownCheck) kind() check.Kind { return c.checker.kind() }
 
 func (c ownCheck) server() netip.AddrPort {
 	return c.checker.service.destination(c.checker.server.address)
@@ -226,6 +226,8 @@ func (t *translator) substitute(lost []ownCheck) *block {
 	b, instead := newBlock("check", string(check.TCP)), "a tcp check only asks whether each server accepts connections"
 	if protocol := lost[0].checker.service.last("protocol"); strings.EqualFold(protocol.word(1), "udp") {
 		b, instead = newBlock("check", string(check.Ping)), "a ping only asks whether each server's machine is up"
+	} else if kind := databasePorts[lost[0].checker.serverPort()]; kind != "" {
+		b, instead = newBlock("check", string(kind)), "a "+string(kind)+" check only asks whether each server admits clients"
 	}
 	for _, c := range lost {
 		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have it. Instead, %s",
