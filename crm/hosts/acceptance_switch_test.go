@@ -47,5 +47,4 @@ func TestADatabaseSwitchIsToldInFull(t *testing.T) {
 	if strings.Count(history, "db failed on") != 1 || strings.Count(history, "the server has ended") != 1 {
 		t.Errorf("one crash is told as:\n%s", history)
 	}
-	t.Log(plan, "\n", history)
 }

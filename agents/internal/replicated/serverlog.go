@@ -61,7 +61,7 @@ func (l ServerLog) Quote(lines ...string) string {
 
 // Silent describes the end of a running server that logged nothing about it.
 func (l ServerLog) Silent() string {
-	return l.Quote() + ", so it was probably killed, by a signal or for lack of memory (see journalctl -k)"
+	return l.Quote() + ", so it was probably killed (see journalctl -k)"
 }
 
 // HasAny says whether a text contains one of the parts.

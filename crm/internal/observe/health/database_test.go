@@ -67,3 +67,19 @@ func mustSay(t *testing.T, text string, words ...string) {
 		}
 	}
 }
+
+// The cause, such as a first copy, stands in the replica's own finding.
+func TestADegradedReplicaIsNotReady(t *testing.T) {
+	c := &policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
+	copying := policy.OpRecord{ID: "db_monitor_10000", Operation: policy.TaskMonitor, IntervalMS: 10000, CallID: 1, RC: 190, ExitReason: "it is being copied"}
+	b := &builder{
+		state: &state.State{Nodes: map[string]*state.Node{
+			"n1": {Phase: state.PhaseMember},
+			"n2": {Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"db": {Records: map[string]policy.OpRecord{copying.ID: copying}}}},
+		}},
+		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}},
+	}
+	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); got != "no replica of db may take over from n1: the replica on n2 is not ready" {
+		t.Error(got)
+	}
+}
