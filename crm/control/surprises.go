@@ -59,7 +59,7 @@ func reached(r policy.OpRecord, expected int64) bool {
 // stands for all sets.
 func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 	was, is, out := old.state, c.state, map[string]bool{}
-	if is.Changed["config"] > was.Index {
+	if is.Changed["config"] > was.Index || letInAfterAll(was, is) {
 		out[""] = true
 	}
 	if is.Changed["nodes"] > was.Index {
@@ -94,6 +94,17 @@ func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 		}
 	}
 	return out
+}
+
+// letInAfterAll reports whether fence devices have let in a node that they had refused. The plan has avoided that
+// node, perhaps for one that is unfit.
+func letInAfterAll(was, is *state.State) bool {
+	for name, old := range was.Nodes {
+		if n := is.Nodes[name]; old.Unfencing.LastError != "" && n != nil && n.Unfencing.LastError == "" {
+			return true
+		}
+	}
+	return false
 }
 
 // sameHistory says whether the same is known of a resource on a node.
