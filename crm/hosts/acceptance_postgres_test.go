@@ -131,7 +131,8 @@ func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database)
 		t.Skip("left out: needs PostgreSQL (package postgresql)")
 	}
 	version := filepath.Base(filepath.Dir(found[len(found)-1]))
-	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
+	dropIn := hosts.File{Path: "/etc/systemd/system/postgresql@.service.d/files.conf", Data: []byte("[Service]\nLimitNOFILE=4321\n")}
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true, Files: []hosts.File{dropIn}})
 	t.Log(mustExec(t, c.lab, "n1", "/usr/lib/postgresql/"+version+"/bin/postgres", "--version"))
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "bash", "-c", prepare, version, createRole(t))
@@ -161,6 +162,10 @@ func postgresFails(t *testing.T, mode string) {
 			}
 			if nice := mustExec(t, c.lab, "n1", "sh", "-c", "ps -o ni= -p $(pgrep -o -x postgres)"); strings.Contains(nice, "-") {
 				t.Errorf("the server has inherited the daemon's priority: nice %s", nice)
+			}
+			limits := mustExec(t, c.lab, "n1", "sh", "-c", "cat /proc/$(pgrep -o -x postgres)/limits")
+			if !regexp.MustCompile(`(?s)Max core file size +0 .*Max open files +4321 `).MatchString(limits) {
+				t.Errorf("the server does not have the limits of its unit:\n%s", limits)
 			}
 			c.primaryFails(db)
 		})

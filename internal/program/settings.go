@@ -58,7 +58,12 @@ type Unit struct {
 func (u Unit) Settings() Settings {
 	for _, name := range u.Names {
 		if text := show("", name); slices.Contains(strings.Fields(text), "LoadState=loaded") {
-			return Ordinary().with(text)
+			s := Ordinary().with(text)
+			// For a unit without Nice=, systemd shows its own. The system call returns 20 minus that.
+			if raw, _ := unix.Getpriority(unix.PRIO_PROCESS, 1); s.nice == 20-raw {
+				s.nice = 0
+			}
+			return s
 		}
 	}
 	return Ordinary().with(u.Packaged)
