@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -157,13 +158,20 @@ func issueCertificate(ctx context.Context, a *console.App, name string, f issueF
 		return nil, exit.Errorf(exit.CannotCreate, "%w; the certificate is registered all the same: crm access revoke %s", err, cert.ID)
 	}
 	for _, c := range cert.Others {
-		a.Note("note: the earlier certificate of %s with the role %s stays valid until: crm access revoke %s", c.Name, strings.Join(c.Roles, ", "), c.ID)
+		a.Note("note: the earlier certificate of %s with the role %s stays valid until: crm access revoke %s", c.Name, cmp.Or(strings.Join(c.Roles, ", "), "none"), c.ID)
 	}
 	return out, nil
 }
 
+func grants(roles []string) string {
+	if len(roles) == 0 {
+		return "for its spaces of the store"
+	}
+	return "role " + strings.Join(roles, ", ")
+}
+
 func (i *issued) text() string {
-	text := fmt.Sprintf("wrote %s: certificate %s of %s, role %s, valid until %s\n", i.File, i.ID, i.Name, strings.Join(i.Roles, ", "), i.Expires.Local().Format("2006-01-02 15:04 MST"))
+	text := fmt.Sprintf("wrote %s: certificate %s of %s, %s, valid until %s\n", i.File, i.ID, i.Name, grants(i.Roles), i.Expires.Local().Format("2006-01-02 15:04 MST"))
 	if i.PKCS12 != "" {
 		text += fmt.Sprintf("wrote %s, with the password %s\n", i.PKCS12, i.Password)
 	}
