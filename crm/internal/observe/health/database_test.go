@@ -79,6 +79,7 @@ func TestADegradedReplicaIsNotReady(t *testing.T) {
 		}},
 		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}},
 	}
+	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
 	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); got != "no replica of db may take over from n1: the replica on n2 is not ready" {
 		t.Error(got)
 	}
