@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -161,16 +162,11 @@ var details = map[string]bool{"op": true, "level": true, "recipient": true, "per
 func contextAt(body *hclsyntax.Body, at int) string {
 	context := ""
 	for body != nil {
-		var inner *hclsyntax.Block
-		for _, b := range body.Blocks {
-			if rng := b.Range(); rng.Start.Byte <= at && at < b.Body.EndRange.End.Byte+1 && at <= b.CloseBraceRange.End.Byte {
-				inner = b
-				break
-			}
-		}
-		if inner == nil {
+		i := sort.Search(len(body.Blocks), func(i int) bool { return at <= body.Blocks[i].CloseBraceRange.End.Byte })
+		if i == len(body.Blocks) || at < body.Blocks[i].TypeRange.Start.Byte || at > body.Blocks[i].Body.EndRange.End.Byte {
 			break
 		}
+		inner := body.Blocks[i]
 		if context == "" || (len(inner.Labels) > 0 && !details[inner.Type]) {
 			context = blockTitle(inner)
 		}
