@@ -38,14 +38,17 @@ var resources = map[string]int{
 }
 
 // usual are the defaults of systemd on Debian, for a machine whose systemd can not be asked.
-const usual = "LimitCORE=infinity LimitCORESoft=0 LimitNOFILE=524288 LimitNOFILESoft=1024 LimitMEMLOCK=8388608 LimitMEMLOCKSoft=8388608 UMask=0022"
+const usual = "LimitCORE=infinity LimitCORESoft=0 LimitMEMLOCK=8388608 LimitMEMLOCKSoft=8388608 UMask=0022"
 
 var defaults = sync.OnceValue(func() Settings {
-	return Settings{}.with(usual).with(strings.ReplaceAll(show("Default"), "Default", ""))
+	s := Settings{}.with(usual).with(strings.ReplaceAll(show("Default"), "Default", ""))
+	delete(s.limits, "NOFILE")
+	return s
 })
 
 // Ordinary are the settings of a service whose unit has none: this machine's DefaultLimit…= (systemd-system.conf(5)).
-// systemd is asked once.
+// systemd is asked once. Only the limit of open files is that of the daemon's unit: services that run
+// today may need more than systemd's 1,024.
 func Ordinary() Settings { return defaults() }
 
 // Unit is the systemd service by which a package would run a program.

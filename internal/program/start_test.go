@@ -19,7 +19,7 @@ import (
 const report = `echo $(ulimit -c) $(ulimit -n) $(ulimit -l) $(umask) $(awk '/^SigIgn/ { print substr($2, 16) } /^Max file locks/ { print $4 }' /proc/$$/status /proc/$$/limits) $NOTIFY_SOCKET`
 
 // The test runs itself again as a daemon with other limits, another umask, and signals that are ignored.
-func TestNothingOfTheDaemonIsInherited(t *testing.T) {
+func TestOnlyTheLimitOfOpenFilesIsInherited(t *testing.T) {
 	if os.Getenv("NOTIFY_SOCKET") != "@test" {
 		daemon := exec.Command("sh", "-c", `trap '' HUP INT; umask 077; ulimit -Sc $(ulimit -Hc); ulimit -Sn 2000; exec "$0" -test.run="^$1\$"`, os.Args[0], t.Name())
 		daemon.Env = append(os.Environ(), "NOTIFY_SOCKET=@test")
@@ -37,15 +37,15 @@ func TestNothingOfTheDaemonIsInherited(t *testing.T) {
 		cmd := exec.Command("sh", "-c", report)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: user}
 		out, err := s.Output(cmd)
-		if want := fmt.Sprintf("0 1024 32 0022 0 %d\n", s.Mark.Tag()); err != nil || string(out) != want {
+		if want := fmt.Sprintf("0 2000 32 0022 0 %d\n", s.Mark.Tag()); err != nil || string(out) != want {
 			t.Errorf("as %v: %q (%v), want %q", user, out, err, want)
 		}
 	}
 }
 
 func TestPropertiesOfAUnit(t *testing.T) {
-	s := Settings{}.with(usual).with("LimitCORE=infinity\nLimitCORESoft=infinity\nLimitNOFILE=many\nUMask=0007\nNice=-3\nOOMScoreAdjust=-900\nAmbientCapabilities=cap_net_raw cap_ipc_lock\n")
-	if s.limits["CORE"].Cur != unix.RLIM_INFINITY || s.limits["NOFILE"].Cur != 1024 || s.umask != "0007" || s.nice != -3 || s.oom != -900 || !s.locksMemory {
+	s := Settings{}.with(usual).with("LimitCORE=infinity\nLimitCORESoft=infinity\nLimitMEMLOCK=many\nUMask=0007\nNice=-3\nOOMScoreAdjust=-900\nAmbientCapabilities=cap_net_raw cap_ipc_lock\n")
+	if s.limits["CORE"].Cur != unix.RLIM_INFINITY || s.limits["MEMLOCK"].Cur != 8<<20 || s.umask != "0007" || s.nice != -3 || s.oom != -900 || !s.locksMemory {
 		t.Errorf("%+v", s)
 	}
 }
