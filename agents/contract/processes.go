@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // brood is a launcher with children that are hard to end: one is stopped, one is busy, one ignores signals, and one

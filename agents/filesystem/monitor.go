@@ -33,7 +33,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		}
 		r.Aside = c.writtenAt(t, s, a.tools.list)
 		if c.hasServers() {
-			return c.servers().Probe(req, r)
+			return outcome.Probe(c.servers(), req, r)
 		}
 	}
 	if r.Code != agents.OK {

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // Distributions differ in where a server has its data, socket and pid file. Local clients look for it there, and

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // never is the longest time for which a commit can wait (rpl_semi_sync_master_timeout, in ms).

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // The agent redis of resource-agents 4.12 does not notice that its server has exited, as after a typo in

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // A shutdown may take minutes for its checkpoint, but the postmaster writes "stopping" into postmaster.pid

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // Every process of a primary is stopped. The steps of a demotion end them all, without using the hour that they have.

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // A backend that is busy notices the death of the postmaster only when it waits next, and may commit until then.

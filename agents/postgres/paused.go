@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // A replica pauses its replay when somebody calls pg_wal_replay_pause(), and since version 14 when the

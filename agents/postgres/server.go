@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 type owner = replicated.Owner

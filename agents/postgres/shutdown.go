@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // A server that shuts down waits for all that stream from it, and then for its archiver. Meanwhile no node takes

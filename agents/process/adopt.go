@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // In maintenance people restart or move a service from a shell. That process has no record, mark

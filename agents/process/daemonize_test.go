@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // A command that daemonizes fails to start, says why, and is ended by the stop that follows, although it

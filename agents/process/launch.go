@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
 )

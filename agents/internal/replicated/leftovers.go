@@ -3,7 +3,7 @@ package replicated
 import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
@@ -12,6 +12,6 @@ func MarkOf(path string) program.Mark { return program.Mark{Variable: "HOLDFAST_
 
 // NoServer is the result of a monitor that finds no server.
 func NoServer(req agents.Request, family proc.Family) error {
-	r := family.Probe(req, outcome.Of(agents.NotRunning, ""))
+	r := outcome.Probe(family, req, outcome.Of(agents.NotRunning, ""))
 	return Says(r.Code, "%s", r.Reason)
 }

@@ -234,7 +234,7 @@ func (a *Agent) monitor(_ context.Context, req agents.Request) agents.Result {
 	a.mu.Lock()
 	r := a.look(req)
 	a.mu.Unlock()
-	return a.recordOf(req).family().Probe(req, r)
+	return outcome.Probe(a.recordOf(req).family(), req, r)
 }
 
 // look is the monitor's answer. a.mu is held.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 

@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -131,19 +129,4 @@ func Describe(some []Stat) string {
 		names = append(names, fmt.Sprintf("%d (state %c)", s.PID, s.State))
 	}
 	return plain.Few(names, 4)
-}
-
-// Probe corrects the result of a monitor. A probe that would say "not running" fails while members are left,
-// because no stop follows that answer. One does follow the failure of a recurring monitor.
-func (f Family) Probe(req agents.Request, r agents.Result) agents.Result {
-	if req.Interval > 0 || r.Code != agents.NotRunning {
-		return r
-	}
-	switch left, err := f.Members(); {
-	case err != nil:
-		return outcome.Of(agents.ErrGeneric, "%v", err)
-	case len(left) > 0:
-		return outcome.Of(agents.ErrGeneric, "it does not run, but has left processes: %s", Describe(left))
-	}
-	return r
 }
