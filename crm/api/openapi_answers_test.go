@@ -17,6 +17,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -47,6 +50,20 @@ func (answering) TestAlerts(context.Context, string) []AlertTest {
 
 func (answering) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
 	return &balance.Status{}, nil
+}
+
+func (a answering) Locks() backend.Locks { return a }
+
+func (answering) List(context.Context, bool) []apitypes.Lock {
+	return []apitypes.Lock{{Name: "nightly", Queue: []apitypes.LockUser{{Who: "reindex[812]@n1", Token: 7, Session: "1f", Guard: "process"}}}}
+}
+
+func (answering) Join(context.Context, accounts.IDs, apitypes.LockRequest) (apitypes.LockClaim, error) {
+	return apitypes.LockClaim{Session: "1f", Token: 7, Held: true}, nil
+}
+
+func (answering) Use(_ context.Context, _ accounts.IDs, _ string, c apitypes.LockClaim) (apitypes.LockClaim, error) {
+	return c, nil
 }
 
 func (a answering) Issuer() (Issuer, error)                      { return a, nil }

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -236,6 +237,24 @@ var routeTexts = map[string]routeText{
 		body: CertificateRequest{}, answer: IssuedCertificate{}, errors: changeErrorsAnd(NoSuch),
 	},
 	"POST /v1/access/revoke": {id: "revokeCertificates", summary: "Revoke client certificates", body: RevokeRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch)},
+
+	"GET /v1/locks": {
+		id: "listLocks", summary: "List the locks with their holders and waiters", answer: []apitypes.Lock{}, try: "GET /v1/locks",
+		more: "Locks that only clients of etcd's API use are keys, and are listed only for the role `all`. Without quorum the list may be old.",
+	},
+	"POST /v1/locks": {
+		id: "joinLock", summary: "Queue the calling process for a guarded lock", body: apitypes.LockRequest{}, answer: apitypes.LockClaim{}, errors: changeErrors,
+		more: "Only at the control socket, and meant for `crm lock`, which marks its command so that the daemon finds it. The daemon ends the caller's later children with the session.",
+		try:  `POST /v1/locks {"lock":"nightly","command":"reindex","ttl":30}`,
+	},
+	"POST /v1/locks/{session}/{verb}": {
+		id: "useLock", summary: "Keep, follow or end a claim to a guarded lock", body: apitypes.LockClaim{}, answer: apitypes.LockClaim{}, errors: changeErrors,
+		more: "Only for the process that has queued. The body is the last answer.", try: "POST /v1/locks/1f/renew {}",
+		params: []param{
+			{name: "session", kind: "string", text: "The session of the claim."},
+			{name: "verb", kind: "string", text: "`renew` is a keepalive. `await` answers on a change, or after a fifth of the TTL. `release` ends the processes and frees the lock.", values: []string{"renew", "await", "release"}},
+		},
+	},
 
 	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},
 	"GET /v1/agents/{agent}": {id: "getAgent", summary: "Get an agent's parameters and actions", answer: agents.Metadata{}, errors: []Kind{NoSuch}},

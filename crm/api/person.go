@@ -44,8 +44,9 @@ type peerKey struct{}
 
 // peer is the caller at the other end of a connection.
 type peer struct {
-	name string // the member that a certificate names
-	kind Caller // "" for a member, see service.caller
+	name string        // the member that a certificate names
+	kind Caller        // "" for a member, see service.caller
+	ids  *accounts.IDs // nil unless it is at the control socket
 
 	// person is nil for a member. It is a function because a directory service may be slow to
 	// give names, connections are accepted one after the other, and an account may lose a group.
@@ -74,7 +75,7 @@ func (s *service) peer(conn net.Conn) peer {
 		if err != nil {
 			return peer{name: "somebody@" + s.self, kind: UnknownCaller}
 		}
-		return peer{kind: localCaller(ids.UID, os.Geteuid()), person: func() Person { return s.localPerson(ids) }}
+		return peer{kind: localCaller(ids.UID, os.Geteuid()), ids: &ids, person: func() Person { return s.localPerson(ids) }}
 	case *tls.Conn:
 		if certs := c.ConnectionState().PeerCertificates; len(certs) > 0 {
 			return peer{name: certs[0].Subject.CommonName}

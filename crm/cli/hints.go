@@ -17,6 +17,9 @@ import (
 // withHint adds to the error of a command line what the user most likely meant.
 func withHint(a *console.App, root *cobra.Command, args []string, err error) error {
 	code, message := exit.Outcome(err)
+	if message == "" { // the code says all, and may be that of a lock's command
+		return err
+	}
 	if code == exit.NoSuchObject && a.UsesDaemon() {
 		near := nearestArgument(root, args)
 		if hint := ": did you mean " + near + "?"; near != "" && !strings.HasSuffix(message, hint) { // never say it twice

@@ -191,7 +191,7 @@ func (c *mentionChecker) commandProblem(words []string, isCode bool) string {
 			}
 			continue
 		}
-		if !cmd.HasSubCommands() {
+		if !cmd.HasSubCommands() || cmd.Name() == "lock" {
 			continue // an argument
 		}
 		sub := slices.IndexFunc(cmd.Commands(), func(s *cobra.Command) bool { return s.Name() == words[i] || s.HasAlias(words[i]) })

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
@@ -43,6 +44,7 @@ func tasks() []task {
 			{"maintenance", operate.Maintenance},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},
+			{"lock", lock.Lock},
 		}},
 		{"Change the configuration", []command{
 			{"new", configure.New},

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
@@ -44,6 +45,7 @@ type Daemon struct {
 	member  *membership.Member
 	store   *replica.Service
 	etcd    *etcd.Server
+	locks   *lock.Keeper
 	https   *signin.Server // nil on a node without the authority's key
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
@@ -257,6 +259,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	}
 	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
 	d.etcd = etcd.NewServer(d.store)
+	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.leaving.Load, d.log.Named("locks"))
 	d.net.HandleJoins(d.admit)
 	return nil
 }
@@ -295,6 +298,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	removed := errors.Is(err, core.ErrRemoved)
 	if removed {
 		err = nil
+		d.locks.EndAll() // the others have freed them
 	}
 	d.endSelfFencing(idle || removed)
 	end()

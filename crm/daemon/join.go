@@ -71,6 +71,9 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	if err := d.member.Barrier(wait); err != nil || !d.wantsIn() {
 		return told
 	}
+	if n := d.machine.State().Nodes[d.name]; n != nil && n.Boot < v.Boot {
+		d.locks.EndEarlier(wait)
+	}
 	cmd := state.Command{By: d.name, At: time.Now().UnixMilli(), Join: &state.Join{
 		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true, Crashed: d.afterCrash.Load(),
 		Cold: control.StartsCold(d.machine.State(), fenceloop.Presence(d.member.View())),

@@ -37,11 +37,18 @@ func (d *Daemon) handOver(ctx context.Context) {
 	}
 }
 
-// leave drains this node: it transfers leadership, asks the controller to move its resources,
-// and waits until none runs. Without a majority, or after the limit, it stops what it can by
-// itself; if a resource still runs, the others fence the node. idle reports that none does.
+// leave ends the commands that hold locks, since nobody will guard them, and drains this node.
+// idle reports that nothing runs here any more.
 func (d *Daemon) leave() (idle bool) {
 	d.leaving.Store(true)
+	unlocked := d.locks.EndAll()
+	return d.drain() && unlocked
+}
+
+// drain empties this node: it transfers leadership, asks the controller to move its resources,
+// and waits until none runs. Without a majority, or after the limit, it stops what it can by
+// itself; if a resource still runs, the others fence the node. idle reports that none does.
+func (d *Daemon) drain() (idle bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), d.cfg.DrainLimit)
 	defer cancel()
 	n := d.machine.State().Nodes[d.name]

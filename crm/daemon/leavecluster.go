@@ -32,6 +32,10 @@ func (d *Daemon) Leave(ctx context.Context) error {
 		d.leaving.Store(false)
 		return errors.New("this node could not be drained, so it stays a member: see 'crm status' for what still runs")
 	}
+	if !d.locks.EndAll() { // a removal would free their locks
+		d.leaving.Store(false)
+		return errors.New("processes that hold a lock do not end, so this node stays a member: see 'crm lock list'")
+	}
 	if last, err := d.isLast(ctx, v); err != nil {
 		d.leaving.Store(false)
 		return err

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 )
 
@@ -22,6 +23,7 @@ func (d *Daemon) runStore(ctx context.Context) {
 	servers.Go(func() { d.store.Run(ctx) })
 	d.awaitReplay(ctx)
 	_ = d.store.CatchUp(ctx) // a broken copy says so to each client
+	servers.Go(func() { d.locks.Run(ctx) })
 	open, failed := map[string]context.CancelFunc{}, map[string]bool{}
 	for ctx.Err() == nil {
 		changed, want := d.machine.changes.wait(), d.store.Settings().Listen
@@ -55,6 +57,9 @@ func (d *Daemon) runStore(ctx context.Context) {
 		}
 	}
 }
+
+// Locks are the guarded locks of this node, for the API.
+func (d *Daemon) Locks() backend.Locks { return d.locks }
 
 // withStore answers etcd's API beside the pages, on the control socket and the cluster's port. Keys
 // may hold secrets, so all of them are open only to the role all. Any other certificate gets the

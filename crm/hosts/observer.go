@@ -101,6 +101,10 @@ func (o *Observer) sample(h *host) map[Subject]string {
 			if slices.Contains(mounts, s.Mount) {
 				seen[s] = ""
 			}
+		case s.Pipe != "":
+			if hasReader(o.lab.Path(h.name, s.Pipe)) {
+				seen[s] = ""
+			}
 		default:
 			if pid := l.unit(s.Unit); pid != "" {
 				seen[s] = pid
@@ -117,6 +121,15 @@ func (o *Observer) sample(h *host) map[Subject]string {
 		}
 	}
 	return seen
+}
+
+// hasReader opens a named pipe for writing, which without a reader fails (fifo(7)).
+func hasReader(pipe string) bool {
+	fd, err := unix.Open(pipe, unix.O_WRONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err == nil {
+		unix.Close(fd)
+	}
+	return err == nil
 }
 
 // addresses is the host's address table.

@@ -12,6 +12,7 @@ type Subject struct {
 	Address netip.Addr // in the host's address table
 	Mount   string     // a mount point in its mount table
 	Unit    string     // a unit whose cgroup has processes
+	Pipe    string     // a named pipe that some process has open for reading
 }
 
 // String is the subject's name in reports.
@@ -21,6 +22,8 @@ func (s Subject) String() string {
 		return "address " + s.Address.String()
 	case s.Mount != "":
 		return "mount " + s.Mount
+	case s.Pipe != "":
+		return "pipe " + s.Pipe
 	}
 	return "unit " + s.Unit
 }

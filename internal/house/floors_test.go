@@ -14,7 +14,7 @@ var floors = []struct{ name, rooms string }{
 	{"state and language", "crm/state crm/config crm/cib crm/render crm/advice"},
 	{"acting", "crm/internal/store crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/node/fenceloop crm/alert crm/sim crm/internal/service/lb crm/internal/change/precheck"},
 	{"observing", "crm/internal/lookup crm/internal/apitypes crm/internal/node/backend crm/internal/observe crm/internal/service crm/internal/access/grant"},
-	{"changing", "crm/internal/change crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
+	{"changing", "crm/internal/change crm/internal/store/lock crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
 	{"API", "crm/api crm/internal/codes crm/internal/cmd/hazard"},
 	{"daemon and clients", "crm/daemon crm/witness crm/internal/web crm/callback crm/internal/migrate crm/crmsh crm/shell crm/hosts crm/demo crm/internal/lab"},
 	{"commands", "crm/internal/cmd crm/cli crm/internal/compat bench packaging"},

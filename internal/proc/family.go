@@ -13,13 +13,19 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
-// Family is the processes of one resource. All built-in agents find and end theirs through it.
+// Family is the processes of one resource, or of one holder of a lock. All built-in agents find and end theirs through it.
 //
 // Invariant: a stop succeeds, and a start begins, only when the family is empty, whichever of its
 // members died first. Nothing of it is kept in the daemon, so that holds across a restart too.
 type Family struct {
 	Mark program.Mark    // that its programs were started with; may be zero
 	Also func(Stat) bool // recognises members without the mark, such as those started by hand; may be nil
+
+	// Guest says that the members run among a user's other processes, and may share a process group with those.
+	// Each then gets its own signal.
+	Guest bool
+	// User limits the signals of a guest to this user's members; the others are waited for. 0 is no limit.
+	User int
 }
 
 // ownTag is set if this daemon was itself started from a resource, as in a login through a managed sshd.
@@ -65,18 +71,30 @@ func (f Family) End(ctx context.Context, signal syscall.Signal, grace time.Durat
 		}
 		switch {
 		case first && signal != syscall.SIGKILL:
-			Signal(left, signal)
-			Signal(left, syscall.SIGCONT) // what is stopped cannot obey
+			f.signal(left, signal)
+			f.signal(left, syscall.SIGCONT) // what is stopped cannot obey
 			await(polite, left)
 		case polite.Err() == nil:
 			await(polite, left) // these are new, and may be what cleans up
 		case first || ctx.Err() == nil:
-			Signal(left, syscall.SIGKILL)
+			f.signal(left, syscall.SIGKILL)
 			brief, cancel := context.WithTimeout(ctx, time.Second) // one of them may wait for a child that was forked meanwhile
 			await(brief, left)
 			cancel()
 		default:
 			return fmt.Errorf("processes have not ended: %s", Describe(left))
+		}
+	}
+}
+
+func (f Family) signal(members []Stat, signal syscall.Signal) {
+	if !f.Guest {
+		Signal(members, signal)
+		return
+	}
+	for _, s := range members {
+		if user, known := User(s.PID); f.User == 0 || known && user == f.User {
+			s.signal(signal)
 		}
 	}
 }
@@ -111,15 +129,18 @@ func Signal(some []Stat, signal syscall.Signal) {
 		}
 	}
 	for _, s := range some {
-		if groups[s.Group] {
-			continue
+		if !groups[s.Group] {
+			s.signal(signal)
 		}
-		p, _ := os.FindProcess(s.PID) // never fails on Unix; it holds a pidfd, which keeps naming the same process
-		if s.Lives() {
-			_ = p.Signal(signal) // it may have ended
-		}
-		_ = p.Release()
 	}
+}
+
+func (s Stat) signal(signal syscall.Signal) {
+	p, _ := os.FindProcess(s.PID) // never fails on Unix; it holds a pidfd, which keeps naming the same process
+	if s.Lives() {
+		_ = p.Signal(signal) // it may have ended
+	}
+	_ = p.Release()
 }
 
 // Describe names a few processes and their states, for people.

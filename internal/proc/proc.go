@@ -1,4 +1,4 @@
-// Package proc reads what the kernel says of processes, in /proc, and finds and ends those of a resource.
+// Package proc reads what the kernel says of processes, in /proc, and finds and ends those of a resource or a lock.
 package proc
 
 import (
@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // Stat is what the kernel says of a process (/proc/PID/stat).
@@ -40,6 +42,13 @@ func (s Stat) Dead() bool {
 func (s Stat) Lives() bool {
 	now, err := Read(s.PID)
 	return err == nil && now.Born == s.Born && !now.Dead()
+}
+
+// Now is the time in the clock ticks of [Stat.Born], of which Linux shows 100 a second.
+func Now() uint64 {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // every kernel since 2.6.39 has it
+	return uint64(t.Nano() / 1e7)
 }
 
 // Read asks the kernel; errors.Is(err, fs.ErrNotExist) if there is no such process.

@@ -38,4 +38,14 @@ func (m Mark) Attach(pid int) error {
 	return unix.Prlimit(pid, unix.RLIMIT_LOCKS, &limit, nil)
 }
 
+// Wear tags this process, and so the children that it starts, until restore is called.
+func (m Mark) Wear() (restore func(), err error) {
+	var before unix.Rlimit
+	limit := m.limit()
+	if err := unix.Prlimit(0, unix.RLIMIT_LOCKS, &limit, &before); err != nil {
+		return nil, err
+	}
+	return func() { _ = unix.Setrlimit(unix.RLIMIT_LOCKS, &before) }, nil // the hard limit is not raised
+}
+
 func (m Mark) limit() unix.Rlimit { return unix.Rlimit{Cur: m.Tag(), Max: unix.RLIM_INFINITY} }

@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// IDs are the numbers of a process's user and groups.
+// IDs are the numbers of a process, its user and its groups.
 type IDs struct {
+	PID    int // 0 if it is in a namespace that this process does not see
 	UID    uint32
 	Groups []uint32 // the primary one first
 }
@@ -36,7 +37,7 @@ func ofSocket(fd uintptr) (IDs, error) {
 		return IDs{}, err
 	}
 	more := slices.DeleteFunc(supplementary(fd), func(gid uint32) bool { return gid == cred.Gid })
-	return IDs{UID: cred.Uid, Groups: append([]uint32{cred.Gid}, more...)}, nil
+	return IDs{PID: int(cred.Pid), UID: cred.Uid, Groups: append([]uint32{cred.Gid}, more...)}, nil
 }
 
 // supplementary are the peer's other groups; none on a kernel before 4.13. Where the room is too

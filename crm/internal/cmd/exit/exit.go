@@ -29,6 +29,7 @@ const (
 	Unavailable   Code = 69  // a service that is needed does not answer
 	Software      Code = 70  // a bug of ours
 	CannotCreate  Code = 73  // the output cannot be written
+	Busy          Code = 75  // somebody else has the lock
 	NoPermission  Code = 77  // the operating system does not let this user do that
 	Config        Code = 78  // the configuration is invalid
 	NotConnected  Code = 102 // no cluster is running here
@@ -40,6 +41,8 @@ const (
 	Multiple      Code = 109 // more than one object matches
 	NotApplicable Code = 113
 	Timeout       Code = 124
+	CannotRun     Code = 126 // the command of a lock
+	NoCommand     Code = 127
 )
 
 // Error is an error that decides the exit code. Err may be nil for codes

@@ -22,6 +22,17 @@ type Guard struct {
 	Node   string `json:"node"`
 	Boot   uint64 `json:"boot"`
 	Holder string `json:"holder"` // for people; the value of its key
+	Client Client `json:"client,omitzero"`
+}
+
+// Client is the process that has asked for a guarded lock, and starts the command. The log keeps
+// it, so a restarted daemon needs no records of its own.
+type Client struct {
+	PID    int    `json:"pid"`
+	Born   uint64 `json:"born"`  // in clock ticks since the boot
+	Asked  uint64 `json:"asked"` // the same; older children are not the command's
+	User   int    `json:"user"`
+	Within uint64 `json:"within,omitempty"` // its tag, which may be that of another lock's command
 }
 
 // LockKey is the key by which a session waits for a lock.
