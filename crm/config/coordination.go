@@ -18,6 +18,7 @@ func (d *decoder) coordination(b instance) {
 		return
 	}
 	c := &settings.Coordination{Listen: d.loopbacks(b.block), Limits: d.storeLimits(b.block)}
+	c.DNS, c.Domain = d.nameServers(b.block, c.Listen), d.domain(b.block)
 	d.out.Cluster.Coordination, d.out.Cluster.CoordinationPos = c, posOf(b.head())
 	for _, inner := range b.blocks("space") {
 		if len(c.Spaces) == settings.MaxSpaces {
@@ -44,6 +45,40 @@ func (d *decoder) loopbacks(b *block) (out []string) {
 		}
 	}
 	return out
+}
+
+// nameServers reads where DNS is answered. Two sockets can not share an address, so none may overlap another.
+func (d *decoder) nameServers(b *block, listen []string) (out []string) {
+	for _, text := range b.texts("dns") {
+		a, err := netip.ParseAddrPort(text)
+		a = netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
+		taken := slices.Concat(listen, out)
+		switch i := slices.IndexFunc(taken, func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }); {
+		case err != nil || a.Port() == 0 || a.Addr().IsMulticast():
+			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "%q is no address with a port; write for example \"127.0.0.1:53\"", text)
+		case slices.Contains(out, a.String()):
+		case i >= 0:
+			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "%q and %q can not both be opened; drop one, or give it another port", text, taken[i])
+		default:
+			out = append(out, a.String())
+		}
+	}
+	return out
+}
+
+func overlap(a, b netip.AddrPort) bool {
+	x, y := a.Addr(), b.Addr()
+	return a.Port() == b.Port() && x.Is4() == y.Is4() && (x == y || x.IsUnspecified() || y.IsUnspecified())
+}
+
+func (d *decoder) domain(b *block) string {
+	written := b.text("domain")
+	name := strings.ToLower(strings.TrimSuffix(written, "."))
+	if written != "" && (len(name) > settings.MaxDomain || !remoteHost.MatchString(name)) {
+		d.errorf(b.rangeOf("domain"), syntax.WrongName, "Wrong name", "%q is no domain of at most %d characters; write for example \"prod.internal\"", written, settings.MaxDomain)
+		return ""
+	}
+	return name
 }
 
 func (d *decoder) space(b *block, earlier []settings.Space) settings.Space {
@@ -97,6 +132,12 @@ func (w *writer) coordination(c *settings.Coordination) {
 	if len(c.Listen) > 0 {
 		w.raw("listen", textList(c.Listen))
 	}
+	if len(c.DNS) > 0 {
+		w.raw("dns", textList(c.DNS))
+	}
+	if c.Domain != "" {
+		w.raw("domain", quoted(c.Domain))
+	}
 	limitTexts(c.Limits, quoted, w.raw)
 	for _, s := range c.Spaces {
 		w.open("space", s.Prefix)
@@ -116,6 +157,8 @@ func (l *listing) coordination() {
 	}
 	o := l.add("coordination", "coordination", l.d.Cluster.CoordinationPos)
 	o.arg("listen", strings.Join(c.Listen, ", "))
+	o.arg("dns", strings.Join(c.DNS, ", "))
+	o.arg("domain", c.Domain)
 	limitTexts(c.Limits, strings.Clone, o.arg)
 	for _, s := range c.Spaces {
 		space := "space." + s.Prefix

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
@@ -43,6 +44,7 @@ type Daemon struct {
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
+	names   *dns.Server
 	store   *replica.Service
 	etcd    *etcd.Server
 	locks   *lock.Keeper
@@ -258,8 +260,9 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 		return err
 	}
 	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
-	d.etcd = etcd.NewServer(d.store)
 	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.leaving.Load, d.log.Named("locks"))
+	d.etcd, d.names = etcd.NewServer(d.store), dns.NewServer(d.namesCopy)
+	d.etcd.Names = d.names
 	d.net.HandleJoins(d.admit)
 	return nil
 }

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -26,7 +25,7 @@ func (d *Daemon) runStore(ctx context.Context) {
 	servers.Go(func() { d.locks.Run(ctx) })
 	open, failed := map[string]context.CancelFunc{}, map[string]bool{}
 	for ctx.Err() == nil {
-		changed, want := d.machine.changes.wait(), d.store.Settings().Listen
+		changed, want := d.machine.changes.wait(), d.store.Settings().Addresses()
 		for address, end := range open {
 			if !slices.Contains(want, address) {
 				end()
@@ -38,7 +37,7 @@ func (d *Daemon) runStore(ctx context.Context) {
 			if open[address] != nil {
 				continue
 			}
-			l, err := net.Listen("tcp", address)
+			serve, err := d.listenAt(address)
 			if err != nil && !failed[address] {
 				d.log.Error("applications get no answer", "error", err)
 			}
@@ -48,7 +47,7 @@ func (d *Daemon) runStore(ctx context.Context) {
 			}
 			life, end := context.WithCancel(ctx)
 			open[address] = end
-			servers.Go(func() { d.etcd.Serve(life, l) })
+			servers.Go(func() { serve(life) })
 		}
 		select {
 		case <-changed:

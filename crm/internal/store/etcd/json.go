@@ -22,6 +22,9 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/names"
 )
 
 // The JSON form posts a request to /v3/PATH, with bytes in base64 and 64-bit numbers as strings. A
@@ -42,10 +45,10 @@ func jsonPath(r *http.Request) (string, bool) {
 	return path, version == "v3" || version == "v3beta" || version == "v3alpha"
 }
 
-// Wants says whether a request is one of etcd's API.
+// Wants says whether a request is one of etcd's API, or asks for a name.
 func Wants(r *http.Request) bool {
 	_, isJSON := jsonPath(r)
-	return isJSON || isGRPC(r) || r.URL.Path == "/version" || r.URL.Path == "/health"
+	return isJSON || isGRPC(r) || r.URL.Path == "/version" || r.URL.Path == "/health" || strings.HasPrefix(r.URL.Path, names.Prefix)
 }
 
 // Answer answers a request for which [Wants] holds.
@@ -65,6 +68,12 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 			return
 		}
 		sendJSON(w, http.StatusOK, map[string]string{"health": "true", "reason": ""})
+	case strings.HasPrefix(r.URL.Path, names.Prefix):
+		if !c.mayUse(s.store.Settings(), kv.Prefix(strings.ToLower(r.URL.Path)+"/")) {
+			Refuse(w, r, rpctypes.ErrGRPCPermissionDenied)
+			return
+		}
+		s.Names.ServeHTTP(w, r)
 	case !isJSON || i < 0 || r.Method != http.MethodPost:
 		Refuse(w, r, notServed(r.Method+" "+r.URL.EscapedPath()))
 	default:

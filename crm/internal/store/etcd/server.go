@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,13 +32,16 @@ type Server struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedAuthServer
 
+	// Names answers below /names/. Set it before the first request.
+	Names http.Handler
+
 	store  *replica.Service
 	shared func() *grpc.Server // for Answer; a node without clients never makes it
 }
 
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service) *Server {
-	s := &Server{store: store}
+	s := &Server{store: store, Names: http.NotFoundHandler()}
 	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })
 	return s
 }

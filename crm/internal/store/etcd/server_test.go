@@ -192,7 +192,7 @@ func TestJSON(t *testing.T) {
 
 func TestAClientHasOnlyItsSpacesAndSessions(t *testing.T) {
 	t.Parallel()
-	ctx, n := t.Context(), newCluster(t, 1, settings.Coordination{Spaces: []settings.Space{{Prefix: "/a/", Clients: []string{"app"}}, {Prefix: "/b/"}}})[0]
+	ctx, n := t.Context(), newCluster(t, 1, settings.Coordination{Spaces: []settings.Space{{Prefix: "/a/", Clients: []string{"app"}}, {Prefix: "/b/"}, {Prefix: "/names/shop/", Clients: []string{"app"}}}})[0]
 	door := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.server.Answer(w, r, etcd.Caller{Client: "app"}) }))
 	door.Config.Protocols = new(http.Protocols)
 	door.Config.Protocols.SetUnencryptedHTTP2(true)
@@ -204,6 +204,12 @@ func TestAClientHasOnlyItsSpacesAndSessions(t *testing.T) {
 	must(c.KeepAliveOnce(ctx, own))
 	if keys, leases := must(c.Get(ctx, "/a/", clientv3.WithPrefix())), must(c.Leases(ctx)); keys.Count != 1 || len(leases.Leases) != 1 {
 		t.Errorf("it sees %v and %v", keys, leases)
+	}
+	for path, want := range map[string]int{"/names/shop": http.StatusNotFound, "/names/db": http.StatusForbidden} {
+		answer := httptest.NewRecorder()
+		if n.server.Answer(answer, httptest.NewRequest("GET", path, nil), etcd.Caller{Client: "app"}); answer.Code != want {
+			t.Errorf("%s: %d, want %d", path, answer.Code, want)
+		}
 	}
 	inner := clientv3.OpTxn([]clientv3.Cmp{clientv3.Compare(clientv3.Value("/b/key"), "=", "guess")}, nil, nil)
 	for name, try := range map[string]func(context.Context) (any, error){

@@ -12,6 +12,8 @@ import (
 // value is a cluster without that block: nothing listens, and the default limits hold.
 type Coordination struct {
 	Listen []string `json:"listen,omitempty"` // loopback addresses for clients without a certificate
+	DNS    []string `json:"dns,omitempty"`    // addresses at which names are served
+	Domain string   `json:"domain,omitempty"` // in lower case, without the final dot; "" is DefaultDomain
 	Limits
 	Spaces []Space `json:"spaces,omitempty"` // no prefix begins with another one
 }
@@ -35,7 +37,26 @@ const (
 	MinQuota  = 4 << 10
 	MaxQuota  = 256 << 20 // a snapshot with the history must stay below what a member takes from its leader
 	MaxSpaces = 256
+	MaxDomain = 128 // bytes; the rest of a name's 253 is for the service and its address
 )
+
+// DefaultDomain is below the top-level domain that is reserved for private use.
+const DefaultDomain = "holdfast.internal"
+
+// Zone is the domain of the names, with the final dot.
+func (c *Coordination) Zone() string { return cmp.Or(c.Domain, DefaultDomain) + "." }
+
+// DNSScheme marks those of [Coordination.Addresses] that serve names.
+const DNSScheme = "dns://"
+
+// Addresses are all at which a node listens for applications.
+func (c *Coordination) Addresses() []string {
+	all := slices.Clone(c.Listen)
+	for _, address := range c.DNS {
+		all = append(all, DNSScheme+address)
+	}
+	return all
+}
 
 // Whole is the limits of the whole store, with defaults that an ordinary disk carries beside the cluster's own work.
 func (c *Coordination) Whole() Limits {
