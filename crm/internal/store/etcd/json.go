@@ -84,6 +84,9 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 // call runs the one method of a service.
 func (s *Server) call(j *jsonStream, service *grpc.ServiceDesc) {
 	if len(service.Streams) > 0 {
+		if j.http1 { // the deadline at the stream's end would cancel all later requests of the connection
+			j.w.Header().Set("Connection", "close")
+		}
 		_ = j.control.EnableFullDuplex() // HTTP/2 always is
 		_ = j.control.SetReadDeadline(time.Time{})
 		if err := service.Streams[0].Handler(s, j); err != nil {
@@ -110,13 +113,14 @@ type jsonStream struct {
 	control *http.ResponseController
 	body    *io.LimitedReader
 	in      *json.Decoder
+	http1   bool
 	begun   bool // an answer has been sent
 }
 
 func newJSONStream(w http.ResponseWriter, r *http.Request) *jsonStream {
 	body := &io.LimitedReader{R: r.Body}
 	leader := metadata.Pairs(rpctypes.MetadataRequireLeaderKey, r.Header.Get("Grpc-Metadata-"+rpctypes.MetadataRequireLeaderKey))
-	return &jsonStream{ctx: metadata.NewIncomingContext(r.Context(), leader), w: w, control: http.NewResponseController(w), body: body, in: json.NewDecoder(body)}
+	return &jsonStream{ctx: metadata.NewIncomingContext(r.Context(), leader), w: w, control: http.NewResponseController(w), body: body, in: json.NewDecoder(body), http1: r.ProtoMajor == 1}
 }
 
 // Context implements grpc.ServerStream.
