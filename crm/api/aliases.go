@@ -101,6 +101,7 @@ type (
 	SignIn             = apitypes.SignIn
 	SignOutRequest     = apitypes.SignOutRequest
 	Status             = apitypes.Status
+	Store              = apitypes.Store
 	Switches           = apitypes.Switches
 	Token              = apitypes.Token
 	TokenRequest       = apitypes.TokenRequest

@@ -129,7 +129,11 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 		}
 		in = bytes.NewReader(b)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://crm/v1/"+path, in)
+	root := "http://crm/v1/"
+	if strings.HasPrefix(path, etcdPath) {
+		root = "http://crm"
+	}
+	req, err := http.NewRequestWithContext(ctx, method, root+path, in)
 	if err != nil {
 		return nil, apitypes.Errorf(BadRequest, "%v", err)
 	}
@@ -153,7 +157,7 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	e := &Error{}
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxBody))
 	if json.Unmarshal(text, e) != nil || e.Kind == "" {
-		e = apitypes.Errorf(Internal, "the daemon answered %s: %s", resp.Status, strings.TrimSpace(string(text)))
+		e = foreignError(path, resp, text)
 	}
 	c.answered(e)
 	return nil, e
@@ -161,7 +165,7 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 
 // asksOnly says whether a posted question leaves everything as it is.
 func asksOnly(path string) bool {
-	return strings.Contains(path, "dry-run") || strings.HasPrefix(path, "checks/") || slices.Contains([]string{"plan", "validate", "check"}, strings.SplitN(path, "?", 2)[0])
+	return readsKeys(path) || strings.Contains(path, "dry-run") || strings.HasPrefix(path, "checks/") || slices.Contains([]string{"plan", "validate", "check"}, strings.SplitN(path, "?", 2)[0])
 }
 
 // interrupted is what a person hears who does not wait for the answer. The daemon does not hear

@@ -20,6 +20,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/storetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -42,7 +44,12 @@ func fetch(t *testing.T, c *Client, method, path, body string, headers ...string
 }
 
 // answering has something to say on the routes where the fake has not.
-type answering struct{ *recording }
+type answering struct {
+	*recording
+	store *replica.Service
+}
+
+func (a answering) Store() *replica.Service { return a.store }
 
 func (answering) TestAlerts(context.Context, string) []AlertTest {
 	return []AlertTest{{Alert: "ops", Kind: "mail", Error: "refused"}}
@@ -107,7 +114,7 @@ resource "virtual_server" "front" {
 func TestAnswersFitTheirDescription(t *testing.T) {
 	f := newRecording(t, "n1", "n2", "n3", "n4")
 	f.broken["site"] = true
-	c := serve(t, answering{f})
+	c := serve(t, answering{f, storetest.Alone(t, f.State)})
 	o := newOracle(t, c)
 	o.try(200, "POST /v1/config", candidate(0, lab))
 	for _, route := range []string{"validate?all=1", "plan?unasked=1", "config?force=1"} {

@@ -7,6 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -179,6 +181,17 @@ var routeTexts = map[string]routeText{
 	"POST /v1/virtual-servers/{rsc}/{server}/{verb}": {
 		id: "changeServer", summary: "Drain a server or set its weight", body: ServerRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe),
 		params: []param{{name: "verb", kind: "string", values: []string{"drain", "ready", "weight"}, text: "`drain` gives it no new connections until `ready`. `weight` overrides the configured weight."}},
+	},
+
+	"GET /v1/store": {id: "getStore", summary: "Get the figures of the applications' store", more: "Its keys are read and written by etcd's API.", answer: Store{}, try: "GET /v1/store"},
+	"GET /v1/store/keys": {
+		id: "dumpStore", summary: "Get all keys of the store at one revision", answer: transfer.Line{}, lines: true, try: "GET /v1/store/keys",
+		more: "Keys of sessions are left out. The answer is whole only if it ends with the checksum.",
+	},
+	"POST /v1/store/keys": {
+		id: "loadStore", summary: "Import or restore keys, piece by piece", body: kv.Load{}, answer: kv.Loaded{}, errors: changeErrorsAnd(Exists, Stale),
+		more: "The keys appear together with the last piece, with new revisions, and all watches end. Sessions and their keys stay as they are.",
+		try:  `POST /v1/store/keys {"id":1,"mode":"add","keys":[{"key":"YQ==","create":2,"mod":2,"version":1}],"finish":{"revision":2,"at":1}}`,
 	},
 
 	"GET /v1/cluster":          {id: "getCluster", summary: "Get members, links and quorum", answer: Cluster{}},

@@ -101,7 +101,7 @@ func (t *remoteTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 // mayChange errs on the safe side: only reads, dry runs, plans and validations change nothing.
 func mayChange(req *http.Request) bool {
 	path, isAPI := strings.CutPrefix(req.URL.Path, "/v1/")
-	return req.Method != http.MethodGet && req.Method != http.MethodHead && (!isAPI || !dryRun(req) && path != "plan" && path != "validate")
+	return req.Method != http.MethodGet && req.Method != http.MethodHead && !readsKeys(req.URL.Path) && (!isAPI || !dryRun(req) && path != "plan" && path != "validate")
 }
 
 // remoteBody reports a lost node as the control socket reports a daemon that ended, so that

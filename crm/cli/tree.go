@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
@@ -44,6 +45,9 @@ func tasks() []task {
 			{"maintenance", operate.Maintenance},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},
+		}},
+		{"Serve applications", []command{
+			{"kv", keys.KV},
 			{"lock", lock.Lock},
 		}},
 		{"Change the configuration", []command{

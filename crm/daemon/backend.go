@@ -94,7 +94,7 @@ func (d *Daemon) Cluster() api.Cluster {
 	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), time.Duration(d.failureTimeout.Load())
 	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
-	c.ShutOut = d.shutOut(v)
+	c.ShutOut, c.StoreFaults = d.shutOut(v), d.storeFaults()
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}

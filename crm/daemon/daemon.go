@@ -66,6 +66,7 @@ type Daemon struct {
 	patrolled      foundFaults
 	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
 	failedLogins   foundFaults                             // at fence devices
+	unserved       foundFaults                             // addresses of the store that can not be opened
 	firewall       firewallWatch
 	stall          stall
 	lostAlerts     dispatch.Losses

@@ -17,7 +17,7 @@ import (
 
 // servePeople serves the pages on the control socket, and pages and API by HTTPS.
 func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePages func()) {
-	pages := dashboard.New(dashboard.Config{API: server, Log: d.log.Named("dashboard")})
+	pages := dashboard.New(dashboard.Config{API: server, Store: d.store, Log: d.log.Named("dashboard")})
 	beside := d.withStore(server, pages)
 	server.Pages(beside)
 	var err error

@@ -32,3 +32,14 @@ func Text(n int64) string {
 	}
 	return strconv.FormatInt(n, 10) + unit
 }
+
+// About writes an amount for people, to a tenth of its unit: "9.1MiB".
+func About(n int64) string {
+	amount, unit := float64(n), "B"
+	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} {
+		if amount >= 1024 {
+			amount, unit = amount/1024, larger
+		}
+	}
+	return strings.TrimSuffix(strconv.FormatFloat(amount, 'f', 1, 64), ".0") + unit
+}

@@ -16,3 +16,11 @@ func TestParse(t *testing.T) {
 		}
 	}
 }
+
+func TestAbout(t *testing.T) {
+	for n, want := range map[int64]string{0: "0B", 1023: "1023B", 1536: "1.5KiB", 64 << 20: "64MiB"} {
+		if got := About(n); got != want {
+			t.Errorf("%d: %s, want %s", n, got, want)
+		}
+	}
+}

@@ -57,6 +57,9 @@ func Ailments(c Cluster) finding.List {
 	add(fault.TableDamaged, c.Unmended...)
 	add(fault.PortClosed, c.ShutOut...)
 	add(fault.Stray, c.Strays...)
+	for _, f := range c.StoreFaults {
+		add(f.Code, f.Text)
+	}
 	return out
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 )
 
 // Cluster is the membership as one node sees it.
@@ -39,6 +41,8 @@ type Cluster struct {
 	ShutOut    []string `json:"-"` // warnings that this node or another accepts no new connections of members
 	Unwatched  []string `json:"-"` // a warning that this node's watchdog does not work
 	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
+
+	StoreFaults fault.List `json:"-"` // why applications get no answer here
 
 	FailureTimeout time.Duration `json:"-"` // in force; 0: not known
 

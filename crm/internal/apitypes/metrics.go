@@ -29,6 +29,7 @@ func (st *Status) Metrics() []byte {
 	m.links(st)
 	m.resources(st)
 	m.servers(st)
+	m.store(st.Store)
 	return m.out.Bytes()
 }
 

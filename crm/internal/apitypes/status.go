@@ -79,6 +79,8 @@ type Status struct {
 
 	Unprotected []string `json:"unprotected,omitempty"` // which members nobody could fence, and why
 
+	Store *Store `json:"store,omitempty"` // of applications, once it is configured or used
+
 	// For displays: the configuration's shape without parameters, and where every
 	// instance is.
 	Shape     *policy.Config     `json:"shape"`

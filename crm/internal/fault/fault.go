@@ -55,6 +55,12 @@ const (
 	Unheard      finding.Code = "member-unheard" // Object is the member
 )
 
+// Faults of the applications' store on the node.
+const (
+	StoreBroken   finding.Code = "store-broken"
+	StoreUnserved finding.Code = "store-not-listening" // Object is the address
+)
+
 // Groups of codes, for [List.Of].
 var (
 	// Lacks are the faults for which a start on the node would fail.
@@ -64,7 +70,7 @@ var (
 	// Hazards are the faults with which a resource starts, and is not safe.
 	Hazards = []finding.Code{AgentRemark, CheckProgramMissing, AlertUndeliverable, UnitStartsOther, UnitsConflict}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, StoreBroken, StoreUnserved, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -85,6 +91,8 @@ var Codes = []finding.Explanation{
 	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
 	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the recipient. The message has its last error."},
 	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full. With a full disk the node cannot follow the cluster.", Remedy: "Make room on that disk."},
+	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the applications' store. It answers no client of the store and does not shorten its log. Resources are managed as before.", Remedy: "Let clients use other nodes. Bring the node to the others' version; if the fault stays, let it leave the cluster and join again."},
+	{Code: StoreUnserved, Meaning: "A node cannot open an address of the coordination block, mostly because an etcd still runs there. Its applications get no answer, or that of the other program.", Remedy: "End that program, or change the address. The node tries again every 5 seconds."},
 	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the message."},
 	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check its cables, switches and interfaces before the next link fails."},
 	{Code: LinkDegraded, Meaning: "A link to a member loses heartbeats or is slow, so other links are preferred.", Remedy: "Check its cables, switches and load."},

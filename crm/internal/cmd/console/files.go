@@ -55,6 +55,18 @@ func FileError(err error) error {
 // an existing file is lost only where the person said -F, and then only for the whole new text.
 // A pipe or a character device, such as /dev/null, has nothing to lose. A disk has.
 func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
+	return a.WriteStream(path, whole(text), mode)
+}
+
+func whole(text []byte) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	}
+}
+
+// WriteStream is [App.WriteFile] for a text that is too large to hold. An [exit.Error] of text keeps its code.
+func (a *App) WriteStream(path string, text func(io.Writer) error, mode fs.FileMode) error {
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
@@ -77,19 +89,19 @@ func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
 	switch {
 	case errors.Is(err, fs.ErrExist): // a symbolic link to nowhere, or somebody was faster
 		return exit.Refuse(exit.Exists, hazard.FileExists, "%s exists: replace it with -F", path)
-	case err != nil:
+	case err != nil && !errors.As(err, new(*exit.Error)):
 		return exit.Errorf(exit.CannotCreate, "%w", err)
 	}
-	return nil
+	return err
 }
 
 // writeInto writes to what the flags open, down to the disk.
-func writeInto(path string, flags int, text []byte, mode fs.FileMode) error {
+func writeInto(path string, flags int, text func(io.Writer) error, mode fs.FileMode) error {
 	f, err := os.OpenFile(path, flags, mode)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(text)
+	err = text(f)
 	if flags&os.O_CREATE != 0 {
 		err = errors.Join(err, f.Sync())
 	}
@@ -101,12 +113,12 @@ func writeInto(path string, flags int, text []byte, mode fs.FileMode) error {
 
 // replaceFile puts a whole new file in the place of one, with the mode that a new one has: the old
 // one may have been open to all, and the new one hold secrets.
-func replaceFile(path string, text []byte, mode fs.FileMode) error {
+func replaceFile(path string, text func(io.Writer) error, mode fs.FileMode) error {
 	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))
 	if err != nil {
 		return err
 	}
-	if _, err = f.Write(text); err != nil {
+	if err = text(f); err != nil {
 		return errors.Join(err, f.Cleanup())
 	}
 	return errors.Join(f.CloseAtomicallyReplace(), f.Cleanup())
@@ -118,6 +130,18 @@ func (a *App) ReadInput(name string) ([]byte, error) {
 		return Bounded(a.In, "standard input")
 	}
 	return ReadFile(name)
+}
+
+// OpenInput is [App.ReadInput] for a text that is too large to hold.
+func (a *App) OpenInput(name string) (io.ReadCloser, error) {
+	if name == "-" {
+		return io.NopCloser(a.In), nil
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, FileError(err)
+	}
+	return f, nil
 }
 
 // AsWritten is the text of a document as UTF-8 with line feeds: some editors mark

@@ -131,7 +131,7 @@ func (a *App) savePreferences() error {
 		}
 	default:
 		if err = os.MkdirAll(filepath.Dir(file), 0o700); err == nil {
-			err = replaceFile(file, []byte(text), 0o600)
+			err = replaceFile(file, whole([]byte(text)), 0o600)
 		}
 	}
 	if err != nil {

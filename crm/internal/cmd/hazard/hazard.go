@@ -30,6 +30,8 @@ const (
 	RestoresBackup   finding.Code = "restores-backup"
 	Adoption         finding.Code = "adoption"
 	OverwritesDisk   finding.Code = "overwrites-disk"
+	OverwritesKeys   finding.Code = "overwrites-keys"
+	DeletesKeys      finding.Code = "deletes-keys"
 )
 
 // Codes explains them.
@@ -54,7 +56,9 @@ var Codes = []finding.Explanation{
 	{Code: AlreadyMember, Meaning: "This machine is a node of a cluster already.", Remedy: "Use 'crm cluster leave' first. A witness belongs on a machine that is no node of its cluster."},
 	{Code: ClusterExists, Meaning: "This machine has left a cluster of that name, which still runs. A second one would mount the same disks.", Remedy: "Join it with a token from 'crm cluster token', or choose another name."},
 	{Code: ForeignAddress, Meaning: "This machine does not have the address, so no other node could reach it there.", Remedy: "Correct the address. Use -F for a link that is down, or to prepare the files for another machine."},
-	{Code: RestoresBackup, Meaning: "The backup replaces the configuration and all settings.", Remedy: "Check the plan. Let all nodes join first: what runs on a node that has not joined would run twice."},
+	{Code: RestoresBackup, Meaning: "The backup replaces the configuration, all settings, and the keys of the store if it has them.", Remedy: "Check the plan. Let all nodes join first: what runs on a node that has not joined would run twice."},
 	{Code: Adoption, Meaning: "An adoption puts the cluster into maintenance and replaces its daemons. It is refused while something is in the way.", Remedy: "'crm cluster adopt --dry-run' lists the obstacles and compares the plans of both managers."},
 	{Code: OverwritesDisk, Meaning: "Message slots overwrite the beginning of a disk, and what was there is lost.", Remedy: "Check that it is the right disk. One that is in use needs -F."},
+	{Code: OverwritesKeys, Meaning: "An import would change the value of a key that the store has. Applications may have written it since an earlier import.", Remedy: "Import only the other keys with --prefix, or overwrite with -F."},
+	{Code: DeletesKeys, Meaning: "The command deletes all keys with a prefix. Only a backup brings them back.", Remedy: "List them with 'crm kv get PREFIX --prefix --keys-only'."},
 }

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,8 +9,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -19,13 +18,14 @@ import (
 )
 
 func newClusterBackup(app *console.App) *cobra.Command {
-	return &cobra.Command{
+	var noStore bool
+	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Write what was set in the cluster to a file",
 		Long: `Write what was set in the cluster to a file: the configuration, what was asked of
-nodes and resources, lasting attributes, and who changed what. The file may hold
-secrets, so only its owner can read it. "-" is the standard output. An existing file is
-replaced only with -F.`,
+nodes and resources, lasting attributes, who changed what, and the keys of applications.
+The file may hold secrets, so only its owner can read it. "-" is the standard output. An
+existing file is replaced only with -F.`,
 		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,38 +33,55 @@ replaced only with -F.`,
 			if err != nil {
 				return err
 			}
-			text, err := json.MarshalIndent(b, "", "  ")
-			if err != nil {
-				return err
+			file, what := &backupFile{Backup: b}, b.String()
+			if !noStore {
+				var done func()
+				if file.keys, done, err = keys.Backup(cmd.Context(), app); err != nil {
+					return err
+				}
+				defer done()
 			}
-			text = append(text, '\n')
 			if args[0] == "-" {
-				return app.PrintAsIs("%s", text)
+				return file.print(app.Out)
 			}
-			if err := app.WriteFile(args[0], text, 0o600); err != nil {
+			if err := app.WriteStream(args[0], file.write, 0o600); err != nil {
 				return err
 			}
-			done := api.Change{Index: b.Index, Text: "wrote " + b.String() + " to " + args[0], Object: args[0]}
-			return app.ShowChange(&done, nil)
+			if file.keys != nil {
+				what += " with " + plain.Count(file.keys.Keys, "key")
+			}
+			return app.ShowChange(&api.Change{Index: b.Index, Text: "wrote " + what + " to " + args[0], Object: args[0]}, nil)
 		},
 	}
+	cmd.Flags().BoolVar(&noStore, "no-store", false, "leave the keys of applications out")
+	return cmd
 }
 
 func newClusterRestore(app *console.App) *cobra.Command {
-	return &cobra.Command{
+	var noStore bool
+	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Put a backup into force, here or in a new cluster",
 		Long: `Put a backup into force, here or in a new cluster: its configuration takes the place
 of the present one, and so does what was asked of nodes and resources. What changes,
 and what the cluster will do, is shown first. Nodes do not come with a backup: let
-them join before. What still runs on a node that has not joined would run twice.`,
+them join before. What still runs on a node that has not joined would run twice.
+
+If the backup has the keys of applications, they take the place of the present ones, all
+together and with new revisions. Sessions, their keys and locks stay as they are.`,
 		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			b, saved, err := readBackup(app, args[0])
+			in, err := app.OpenInput(args[0])
 			if err != nil {
 				return err
 			}
+			defer in.Close()
+			file, saved, err := readBackup(in, args[0], !noStore)
+			if err != nil {
+				return err
+			}
+			b := file.Backup
 			dry, err := app.API().Restore(cmd.Context(), b, true)
 			if err != nil {
 				return err
@@ -76,16 +93,28 @@ them join before. What still runs on a node that has not joined would run twice.
 			if err != nil {
 				return err
 			}
-			app.Note("From %s:\n%s%s", b, settingsText(saved, names.Nodes), submit.PlanText(dry.Plan))
+			store, err := keys.RestoreText(cmd.Context(), app, file.keys)
+			if err != nil {
+				return err
+			}
+			app.Note("From %s:\n%s%s%s", b, settingsText(saved, names.Nodes), store, submit.PlanText(dry.Plan))
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)
 			}
 			if err := app.Confirm(hazard.RestoresBackup, "Put it into force?"); err != nil {
 				return err
 			}
+			if file.keys != nil { // first, since the configuration starts the applications that read them
+				if err := keys.Restore(cmd.Context(), app, file.keys); err != nil {
+					return err
+				}
+			}
 			change, err := app.API().Restore(cmd.Context(), b, false)
 			if err != nil {
 				return err
+			}
+			if file.keys != nil && !change.Changed {
+				change.Changed, change.Text = true, "restored the keys of "+b.String()+"; all else was as in it"
 			}
 			err = submit.FollowTolerating(cmd.Context(), app, change, true)
 			if st, unknown := app.API().Status(cmd.Context()); unknown == nil && st.Options.Maintenance {
@@ -94,22 +123,8 @@ them join before. What still runs on a node that has not joined would run twice.
 			return err
 		},
 	}
-}
-
-func readBackup(a *console.App, name string) (*api.Backup, *state.State, error) {
-	text, err := a.ReadInput(name)
-	if err != nil {
-		return nil, nil, err
-	}
-	b := &api.Backup{}
-	if err := json.Unmarshal(text, b); err != nil {
-		return nil, nil, exit.Errorf(exit.Data, "%s is no backup of a cluster, or is damaged: %w", name, err)
-	}
-	saved, err := b.Open()
-	if err != nil {
-		return nil, nil, exit.Errorf(exit.Data, "%s: %w", name, err)
-	}
-	return b, saved, nil
+	cmd.Flags().BoolVar(&noStore, "no-store", false, "leave the keys of applications as they are")
+	return cmd
 }
 
 // settingsText lists what lies over the configuration, and what has no place here yet.

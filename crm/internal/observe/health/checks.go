@@ -51,6 +51,7 @@ var checks = []func(*builder){
 	(*builder).unenforcedACLs,
 	(*builder).reportedFaults,
 	(*builder).brokenPaths,
+	(*builder).fillingStore,
 	(*builder).addressesWithoutVIP,
 	(*builder).failedServers,
 	(*builder).degraded,

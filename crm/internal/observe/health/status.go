@@ -44,6 +44,7 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 		Placement: plan.Current, Blocked: lookup.Blocked(b.decision), Spared: b.decision.Spared,
 	}
 	b.describe()
+	b.describeStore(node)
 	b.run(checks...)
 	publish(b.found, b.out)
 	return b.out

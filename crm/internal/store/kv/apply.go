@@ -25,6 +25,7 @@ type Result struct {
 	Revision int64           // of the store after the operation
 	Txn      *pb.TxnResponse // nil unless answers were asked for
 	Session  *Session        // as granted or renewed
+	Loaded   Loaded
 	Err      error
 }
 
@@ -38,6 +39,7 @@ func (s *Store) Apply(b Batch, c Cluster, answers bool) (*Store, []Result) {
 		results[i].Revision = next.Revision
 	}
 	next.trim(b.At)
+	next.forgetLoad(b.At)
 	return next, results
 }
 
@@ -91,6 +93,8 @@ func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
 		r.Err = s.expire(*op.Expire, at)
 	case op.Gone != 0:
 		r.Err = s.gone(op.Gone, at)
+	case op.Load != nil:
+		r.Loaded, r.Err = s.load(op.Load, at)
 	default:
 		r.Err = status.Error(codes.InvalidArgument, "the operation is empty")
 	}

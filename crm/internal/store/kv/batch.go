@@ -21,6 +21,7 @@ type Op struct {
 	Revoke  int64    `json:"revoke,omitempty"` // its client ends it
 	Expire  *Expiry  `json:"expire,omitempty"`
 	Gone    int64    `json:"gone,omitempty"` // its node says that this guarded session has no process left
+	Load    *Load    `json:"load,omitempty"`
 }
 
 // Batch is one entry of the data lane: what one member's clients have asked since its last one.

@@ -16,5 +16,6 @@
 //   - A session ends only by a request, or by an expiry that no keepalive has overtaken. Its keys
 //     go in one revision.
 //   - A guarded session ends only when its node says that its processes are gone, or is off.
+//   - A [Load] appears whole or not at all, and leaves sessions and their keys alone.
 //   - Size and history are bounded, and what does not grow the store is never refused for lack of room.
 package kv

@@ -11,13 +11,14 @@ import (
 )
 
 // A snapshot is a sequence of records, each a length and bytes: the summary as JSON, the keys as
-// they were before the history, and for each change its time as a varint and its new version. Keys
-// are protobuf. So every version is in it once.
+// they were before the history, for each change its time as a varint and its new version, and the
+// keys of an unfinished load. Keys are protobuf. So every version is in it once.
 type summary struct {
 	head
 	Sessions []*Session `json:"sessions,omitempty"`
 	Keys     int        `json:"keys"`
 	Changes  int        `json:"changes"`
+	Loading  loading    `json:"loading,omitzero"`
 }
 
 // AppendSnapshot renders the store behind b. Equal stores give equal bytes.
@@ -27,11 +28,11 @@ func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
 		before = s.past[0].Key.ModRevision - 1
 	}
 	keys := slices.Collect(s.keysAt(Prefix(""), before))
-	text, err := json.Marshal(summary{head: s.head, Sessions: slices.Collect(s.Sessions()), Keys: len(keys), Changes: len(s.past)})
+	text, err := json.Marshal(summary{head: s.head, Sessions: slices.Collect(s.Sessions()), Keys: len(keys), Changes: len(s.past), Loading: s.loading})
 	if err != nil {
 		return nil, fmt.Errorf("snapshot of the store: %w", err)
 	}
-	size := len(text) + 10
+	size := len(text) + 10 + int(s.loading.Bytes)
 	for _, k := range keys {
 		size += protowire.SizeBytes(proto.Size(k))
 	}
@@ -44,6 +45,9 @@ func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
 	}
 	for i := 0; i < len(s.past) && err == nil; i++ {
 		b, err = appendKey(protowire.AppendVarint(b, uint64(s.past[i].At)), s.past[i].Key)
+	}
+	for i := 0; i < s.loading.Count && err == nil; i++ {
+		b, err = appendKey(b, s.loading.keys[i])
 	}
 	return b, err
 }
@@ -65,6 +69,9 @@ func Restore(b []byte) (*Store, error) {
 	for i := 0; i < sum.Changes && r.err == nil; i++ {
 		at := r.number()
 		s.record(r.key(), at)
+	}
+	for s.loading = sum.Loading; len(s.loading.keys) < s.loading.Count && r.err == nil; {
+		s.loading.keys = append(s.loading.keys, r.key())
 	}
 	if r.err == nil && (len(r.rest) > 0 || slices.Contains(sum.Sessions, nil)) {
 		r.err = errors.New("it does not hold what its summary says")

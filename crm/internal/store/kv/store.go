@@ -21,6 +21,7 @@ type Store struct {
 	sessions *btree.BTreeG[*Session]
 	past     changes // oldest first; a store shares the array with its successor
 	dropped  int64   // bytes that this array still holds before its start
+	loading  loading
 
 	bytes  int64                  // of all keys, see Size
 	spaces *settings.Coordination // by which within is counted

@@ -23,6 +23,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/storetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -37,6 +39,7 @@ type cluster struct {
 	t     testing.TB
 	pages *Dashboard
 	past  *history.Store
+	store *replica.Service
 
 	mu      sync.Mutex
 	state   *state.State
@@ -59,7 +62,8 @@ func newCluster(t testing.TB, nodes int) *cluster {
 		name := fmt.Sprintf("n%d", i)
 		c.apply(state.Command{By: name, Join: &state.Join{Node: name, Boot: 1, Incarnation: 1}})
 	}
-	c.pages = New(Config{API: api.NewServer(c, hclog.NewNullLogger()), Log: hclog.NewNullLogger()})
+	c.store = storetest.Alone(t, c.State)
+	c.pages = New(Config{API: api.NewServer(c, hclog.NewNullLogger()), Store: c.store, Log: hclog.NewNullLogger()})
 	t.Cleanup(c.pages.Close)
 	return c
 }
@@ -190,6 +194,7 @@ func (c *cluster) Agents() api.AgentSource    { return c }
 func (c *cluster) Self() string               { return "n1" }
 func (c *cluster) Version() string            { return "test" }
 func (c *cluster) Sync(context.Context) error { return c.cutOff }
+func (c *cluster) Store() *replica.Service    { return c.store }
 func (c *cluster) Past() *history.Store       { return c.past }
 
 // configure commits one document.

@@ -49,7 +49,7 @@ func TestARepeatedConfirmationShowsTheFirstResult(t *testing.T) {
 		says(t, page, "The cluster has accepted it", "Result Done")
 		before := c.State()
 		c.pages.Close() // another node, which shares only the log
-		c.pages = New(Config{API: api.NewServer(c, hclog.NewNullLogger()), Log: hclog.NewNullLogger()})
+		c.pages = New(Config{API: api.NewServer(c, hclog.NewNullLogger()), Store: c.store, Log: hclog.NewNullLogger()})
 		for _, who := range []api.Person{admin, colleague} {
 			_, page = c.request(who, "/ui/do", form)
 			if says(t, page, "The cluster has accepted it", "was carried out once", "Result Done"); c.State() != before {

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 )
 
 // maxForm bounds a posted form: a document of the API's largest size, percent-encoded.
@@ -15,8 +16,9 @@ const maxForm = 24 << 20
 
 // Config is what a dashboard needs.
 type Config struct {
-	API *api.Server
-	Log hclog.Logger
+	API   *api.Server
+	Store *replica.Service // its page checks the viewer's rights itself
+	Log   hclog.Logger
 }
 
 // Dashboard is the handler of the pages. It expects the viewer in each request's context, see
@@ -25,6 +27,7 @@ type Dashboard struct {
 	server   *api.Server
 	client   *api.Client
 	permits  *api.Client // its calls only check the viewer's rights
+	store    *replica.Service
 	log      hclog.Logger
 	overview *overview
 	mux      *http.ServeMux
@@ -32,7 +35,7 @@ type Dashboard struct {
 
 // New makes a dashboard. It costs nothing while nobody looks at it.
 func New(c Config) *Dashboard {
-	d := &Dashboard{server: c.API, client: c.API.InProcess(), permits: c.API.Permits(), log: c.Log, overview: newOverview(c.API.Feed()), mux: http.NewServeMux()}
+	d := &Dashboard{server: c.API, client: c.API.InProcess(), permits: c.API.Permits(), store: c.Store, log: c.Log, overview: newOverview(c.API.Feed()), mux: http.NewServeMux()}
 	for pattern, build := range map[string]builder{
 		"GET /{$}":              d.overviewPage,
 		"GET /ui/node":          d.nodePage,
@@ -42,6 +45,7 @@ func New(c Config) *Dashboard {
 		"GET /ui/what-if":       d.whatIfPage,
 		"GET /ui/configuration": d.configurationPage,
 		"GET /ui/edit":          d.editPage,
+		"GET /ui/store":         d.storePage,
 		"GET /ui/clusters":      clustersPage,
 		"GET /ui/plan":          d.planPage,
 		"POST /ui/plan":         d.planPage,

@@ -1,0 +1,81 @@
+package apitypes
+
+import (
+	"errors"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Store is the applications' store as one node has it.
+type Store struct {
+	Revision int64 `json:"revision"`
+	Oldest   int64 `json:"oldest-revision"` // from which a watch can begin
+	Keys     int   `json:"keys"`
+	Bytes    int64 `json:"bytes"` // as the quota counts them
+	Quota    int64 `json:"quota"`
+	Sessions int   `json:"sessions"`
+	Watches  int   `json:"watches"` // on this node
+
+	Spaces []StoreSpace `json:"spaces,omitempty"`
+	Broken string       `json:"broken,omitempty"` // why this node's copy answers no client
+}
+
+// StoreSpace is the keys of one space of the coordination block.
+type StoreSpace struct {
+	Prefix string `json:"prefix"`
+	Bytes  int64  `json:"bytes"`
+	Quota  int64  `json:"quota,omitempty"` // if it has one of its own
+}
+
+var storeKinds = map[codes.Code]Kind{
+	codes.InvalidArgument: BadRequest, codes.Unauthenticated: Privilege, codes.PermissionDenied: Privilege, codes.NotFound: NoSuch,
+	codes.AlreadyExists: Exists, codes.Aborted: Stale, codes.OutOfRange: NotApplicable, codes.FailedPrecondition: NotApplicable,
+	codes.ResourceExhausted: NotApplicable, codes.Canceled: Unknown, codes.DeadlineExceeded: Unknown,
+}
+
+// StoreError gives a status of gRPC, as the store answers with, its kind.
+func StoreError(err error) *Error {
+	switch {
+	case errors.Is(err, rpctypes.ErrGRPCNoLeader):
+		return Errorf(NoQuorum, "this node has no quorum, so the store takes no writes and may lack the latest ones")
+	case errors.Is(err, rpctypes.ErrGRPCTimeout), errors.Is(err, rpctypes.ErrGRPCStopped):
+		return Errorf(Unknown, "the store did not answer in time: a write may still take effect")
+	case errors.Is(err, rpctypes.ErrGRPCCompacted):
+		return Errorf(NotApplicable, "the history does not reach back to that revision: 'crm kv status' shows the oldest one")
+	case errors.Is(err, rpctypes.ErrGRPCFutureRev):
+		return Errorf(NotApplicable, "the store has not come to that revision yet")
+	case errors.Is(err, rpctypes.ErrGRPCPermissionDenied):
+		return Errorf(Privilege, "these keys need the role all, or a space that names this certificate among its clients")
+	}
+	s := status.Convert(err)
+	if kind, ok := storeKinds[s.Code()]; ok {
+		return Errorf(kind, "%s", s.Message())
+	}
+	return Errorf(Unavailable, "%s", s.Message())
+}
+
+// store has no metrics in a cluster without applications.
+func (m *metrics) store(s *Store) {
+	if s == nil {
+		return
+	}
+	m.family("store_revision", "Revision of the applications' store. It grows with each write.")(float64(s.Revision))
+	m.family("store_keys", "Keys in the store.")(float64(s.Keys))
+	m.family("store_bytes", "Their size, as the quota counts it.")(float64(s.Bytes))
+	m.family("store_quota_bytes", "The size at which writes that grow are refused.")(float64(s.Quota))
+	m.family("store_sessions", "Sessions, which etcd calls leases.")(float64(s.Sessions))
+	m.family("store_watches", "Watches on this node.")(float64(s.Watches))
+	m.family("store_broken", "Whether this node's copy answers no client.")(truth(s.Broken != ""))
+	used := m.family("store_space_bytes", "Size of the keys in a space.")
+	for _, space := range s.Spaces {
+		used(float64(space.Bytes), "space", space.Prefix)
+	}
+	quota := m.family("store_space_quota_bytes", "Quota of a space that has one.")
+	for _, space := range s.Spaces {
+		if space.Quota > 0 {
+			quota(float64(space.Quota), "space", space.Prefix)
+		}
+	}
+}

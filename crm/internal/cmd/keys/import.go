@@ -1,0 +1,72 @@
+package keys
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// imported is the result of "import".
+type imported struct {
+	kv.Loaded
+	SourceRevision int64 `json:"source-revision"`
+	Leased         int   `json:"leased"` // keys that stayed behind
+}
+
+func newImport(app *console.App) *cobra.Command {
+	var from source
+	var prefix string
+	cmd := &cobra.Command{
+		Use:   "import ENDPOINT",
+		Short: "Copy the keys of a running etcd",
+		Long: `Copy the keys of a running etcd, all as of one revision. Stop its writers first: what they
+write later is not copied. Keys with a lease stay behind, since their owners make them anew.
+
+The keys appear together or not at all. Their revisions keep their order and lie above
+those of both stores, so fencing tokens go on growing. Watches of the store end once, as
+after a compaction. A key that exists here with another value is overwritten only with -F.`,
+		Example: "  crm kv import 10.0.0.21:2379\n" +
+			"  crm kv import https://etcd1:2379 --cacert ca.pem --cert me.pem --key me.key --prefix /service/",
+		Args:              console.Takes(1, 1, "the address of an etcd"),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, mode := cmd.Context(), kv.Add
+			if app.Force {
+				mode = kv.Overwrite
+			}
+			etcd, hangUp, err := from.open(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			defer hangUp()
+			keys, err := etcd.Fetch(ctx, prefix)
+			if err != nil {
+				return err
+			}
+			done, err := load(ctx, app, keys, mode)
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
+				return exit.Refuse(exit.Exists, hazard.OverwritesKeys, "%w; nothing was imported, and -F overwrites", e)
+			} else if err != nil {
+				return err
+			}
+			return app.Show(imported{*done, keys.Revision, keys.Leased}, func() string {
+				return fmt.Sprintf("imported %s of etcd's revision %d; the store is at revision %d\n", plain.Count(done.Written, "key"), keys.Revision, done.Revision)
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&prefix, "prefix", "", "copy only the keys that begin with this")
+	f.StringVar(&from.authority, "cacert", "", "check etcd's certificate by the authority in this file")
+	f.StringVar(&from.certificate, "cert", "", "show etcd the client certificate in this file")
+	f.StringVar(&from.key, "key", "", "the file with that certificate's key, if it is another one")
+	f.StringVar(&from.user, "user", "", "log in to etcd as NAME:PASSWORD, or as NAME with ETCDCTL_PASSWORD")
+	return cmd
+}

@@ -1,0 +1,109 @@
+package keys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+const progressEvery = 2 * time.Second
+
+// load brings keys into the store, and tells of its progress and of the keys that it leaves out.
+func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
+	var sent atomic.Int64
+	stop := console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d of %d keys are copied", sent.Load(), keys.Keys) })
+	done, err := keys.Load(ctx, a.API().LoadStore, mode, func(n int) { sent.Store(int64(n)) })
+	stop()
+	if err != nil {
+		return nil, loadError(ctx, err)
+	}
+	if keys.Leased > 0 {
+		a.Note("Left out: %s with a lease. Their owners make such keys anew.", plain.Count(keys.Leased, "key"))
+	}
+	if done.Skipped > 0 {
+		a.Note("Left as they are: %s that sessions of this cluster hold.", plain.Count(done.Skipped, "key"))
+	}
+	return done, nil
+}
+
+// loadError says whether the store has changed.
+func loadError(ctx context.Context, err error) error {
+	code, _ := exit.Outcome(err)
+	e, answered := errors.AsType[*api.Error](err)
+	switch unfinished := errors.As(err, new(transfer.Unfinished)); {
+	case unfinished && ctx.Err() != nil:
+		return errors.New("interrupted: the store is as before")
+	case errors.Is(err, transfer.ErrDamaged), answered && e.Kind == api.BadRequest:
+		code = exit.Data
+	case unfinished && answered && e.Kind == api.Unknown:
+		return exit.Errorf(code, "the daemon did not answer in time; the store is as before")
+	case !unfinished && slices.Contains([]exit.Code{exit.Timeout, exit.Unavailable, exit.NotConnected}, code):
+		return exit.Errorf(exit.Timeout, "the last step got no answer, so the store has either all new keys or none: repeat the command")
+	}
+	return exit.Errorf(code, "%w; the store is as before", err)
+}
+
+// Backup begins to read the store for a backup. The stream is nil if nothing was ever written to it.
+func Backup(ctx context.Context, a *console.App) (_ *transfer.Stream, done func(), err error) {
+	body, err := a.API().DumpStore(ctx)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch { // a daemon of an older version
+		return nil, func() {}, nil
+	} else if err != nil {
+		return nil, nil, fmt.Errorf("%w; --no-store leaves the store out", err)
+	}
+	done = func() { _ = body.Close() } // it was only read
+	keys, err := transfer.Read(body)
+	switch {
+	case err != nil:
+		done()
+		return nil, nil, exit.Errorf(exit.Unavailable, "from the daemon: %w", err)
+	case keys.Revision == 1:
+		return nil, done, nil
+	case keys.Behind:
+		a.Note("Warning: this node has no quorum, so the backup may lack the latest writes to the store")
+	}
+	return keys, done, nil
+}
+
+// Write copies the keys of [Backup] into a backup's file.
+func Write(w io.Writer, keys *transfer.Stream) error {
+	err := keys.Write(w)
+	if errors.Is(err, transfer.ErrDamaged) {
+		return exit.Errorf(exit.Unavailable, "the backup is not whole: %w", err)
+	}
+	return err
+}
+
+// RestoreText says what a restore would do to the store. keys is nil if it leaves the store alone.
+func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (string, error) {
+	now, err := a.API().Store(ctx)
+	switch {
+	case keys == nil && (err != nil || now.Keys == 0): // a daemon of an older version has no store
+		return "", nil
+	case keys == nil:
+		return fmt.Sprintf("  the store: stays as it is, with its %s\n", plain.Count(now.Keys, "key")), nil
+	case err != nil:
+		return "", fmt.Errorf("%w; --no-store leaves the store out", err)
+	}
+	return fmt.Sprintf("  the store: has %s, and GOES BACK to the backup's %d; sessions and locks stay (--no-store leaves it alone)\n", plain.Count(now.Keys, "key"), keys.Keys), nil
+}
+
+// Restore replaces the keys of the store by those of a backup.
+func Restore(ctx context.Context, a *console.App, keys *transfer.Stream) error {
+	done, err := load(ctx, a, keys, kv.Replace)
+	if err == nil {
+		a.Note("The store is at revision %d: %s restored, %d removed.", done.Revision, plain.Count(done.Written, "key"), done.Removed)
+	}
+	return err
+}

@@ -1,0 +1,39 @@
+package health
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+)
+
+// StoreFills is the code for the store, or one of its spaces, near its quota.
+const StoreFills finding.Code = "store-nearly-full"
+
+var storeCodes = []finding.Explanation{{
+	Code: StoreFills, Meaning: "The applications' store, or one of its spaces, has used nine tenths of its quota. At the quota, writes that add something are refused.",
+	Remedy: "Delete keys with 'crm kv del', or raise the quota in the coordination block. Either has its effect at once.",
+}}
+
+// describeStore says nothing in a cluster without applications.
+func (b *builder) describeStore(node backend.Backend) {
+	if s := backend.StoreOf(node); s != nil && (s.Store().InUse || s.Err() != nil || b.state.Config.Cluster.Coordination != nil) {
+		b.out.Store = backend.DescribeStore(s)
+	}
+}
+
+// fillingStore finds the store and its spaces at nine tenths of their quotas.
+func (b *builder) fillingStore() {
+	s := b.out.Store
+	if s == nil || s.Broken != "" {
+		return
+	}
+	fills := func(bytes, quota int64) bool { return quota > 0 && 10*bytes >= 9*quota }
+	if fills(s.Bytes, s.Quota) {
+		b.warn(StoreFills, "the store has used %d%% of %s, beyond which applications cannot write: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
+	}
+	for _, space := range s.Spaces {
+		if fills(space.Bytes, space.Quota) {
+			b.warn(StoreFills, "the store's space %.40q has used %d%% of %s: delete keys, or raise its quota", space.Prefix, 100*space.Bytes/space.Quota, bytesize.Text(space.Quota))
+		}
+	}
+}

@@ -1,0 +1,231 @@
+package kv
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+)
+
+// A load brings the keys of a backup or of another store. They are too many for one entry, so they
+// come in pieces and wait out of sight.
+//
+// Invariant: readers see all keys of a load or none. It changes no session and no key of a session,
+// so it frees no lock. Every key that it writes has revisions above all earlier ones, here and at its source.
+
+// Saved is a key outside a store.
+type Saved struct {
+	Key     []byte `json:"key,omitempty"`
+	Value   []byte `json:"value,omitempty"`
+	Create  int64  `json:"create,omitempty"` // the revision that created it
+	Mod     int64  `json:"mod,omitempty"`    // the revision of its last change
+	Version int64  `json:"version,omitempty"`
+}
+
+// Save leaves out the key's session.
+func Save(k *Key) Saved { return Saved{k.Key, k.Value, k.CreateRevision, k.ModRevision, k.Version} }
+
+// Size is what the key will count for a quota.
+func (k Saved) Size() int64 { return int64(len(k.Key) + len(k.Value) + keyCost) }
+
+// LoadMode says what a load does to the keys that are there.
+type LoadMode string
+
+// The modes.
+const (
+	Add       LoadMode = "add"       // it is refused if it would change a value
+	Overwrite LoadMode = "overwrite" // its values win
+	Replace   LoadMode = "replace"   // all other keys without a session go. No quota applies, since a backup brings its own
+)
+
+// Load is one piece of a load.
+type Load struct {
+	ID     int64    `json:"id"` // any number, the same in all pieces
+	Mode   LoadMode `json:"mode,omitempty"`
+	Before int      `json:"before,omitempty"` // keys in the earlier pieces; with 0 it takes the place of any unfinished load
+	Keys   []Saved  `json:"keys,omitempty"`   // in ascending order, about 1 MiB at most
+	Finish *Source  `json:"finish,omitempty"` // in the last piece, which puts all keys into force
+	Cancel bool     `json:"cancel,omitempty"` // it drops the earlier pieces
+}
+
+// Source is the store from which keys were read.
+type Source struct {
+	Revision int64 `json:"revision"`
+	At       int64 `json:"at"` // when it had that revision, in Unix milliseconds
+}
+
+// Loaded is what a load has done. Before its last piece all numbers are 0.
+type Loaded struct {
+	Revision int64 `json:"revision"` // of the store after it
+	Written  int   `json:"written"`  // keys
+	Removed  int   `json:"removed"`  // keys that the load does not have
+	Skipped  int   `json:"skipped"`  // keys that belong to a session here, and stay as they are
+}
+
+// loading is an unfinished load. The zero value is none.
+type loading struct {
+	ID    int64 `json:"id"`
+	At    int64 `json:"at"` // of its last piece
+	Count int   `json:"count"`
+	Bytes int64 `json:"bytes"`
+
+	keys []*Key // a store shares the array with its successor
+}
+
+const (
+	loadTimeout  = 10 * time.Minute // between two pieces
+	maxWithLoad  = 480 << 20        // keys, history and load are in one snapshot, and a member takes 512 MiB
+	maxSourceRev = 1 << 60          // far from an overflow
+)
+
+// CheckLoad refuses a piece that no store would take. The log holds only those that have passed.
+func CheckLoad(l *Load) error {
+	var size int64
+	for _, k := range l.Keys {
+		switch size += k.Size(); {
+		case len(k.Key) == 0 || len(k.Key) > MaxKey:
+			return status.Errorf(codes.InvalidArgument, "the key %.60q has %d bytes, and a key has 1 to %d", k.Key, len(k.Key), MaxKey)
+		case len(k.Key)+len(k.Value) > MaxRequest:
+			return status.Errorf(codes.InvalidArgument, "the value of %.60q has %d bytes, and the limit is 1 MiB", k.Key, len(k.Value))
+		case size > MaxRequest+keyCost:
+			return status.Error(codes.InvalidArgument, "a piece of a load has at most 1 MiB")
+		case k.Version < 1 || k.Version > maxSourceRev || k.Create > k.Mod:
+			return status.Errorf(codes.InvalidArgument, "the key %.60q has an impossible version or revision", k.Key)
+		}
+	}
+	if f := l.Finish; f != nil && (f.Revision < 0 || f.Revision > maxSourceRev || f.At <= 0) {
+		return status.Error(codes.InvalidArgument, "the source has an impossible revision or time")
+	}
+	if !l.Cancel && !slices.Contains([]LoadMode{Add, Overwrite, Replace}, l.Mode) {
+		return status.Errorf(codes.InvalidArgument, "the mode of a load is add, overwrite or replace, not %.20q", l.Mode)
+	}
+	return nil
+}
+
+// load takes a piece. After an error the load is over.
+func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
+	if l.Before == 0 && !l.Cancel {
+		s.loading = loading{ID: l.ID}
+	}
+	own := s.loading.ID == l.ID
+	switch {
+	case l.Cancel:
+	case !own || s.loading.Count != l.Before:
+		err = status.Error(codes.Aborted, "the earlier keys are gone, because another import or restore has begun or this one has paused too long")
+	default:
+		if err = s.stage(l, at); err == nil && l.Finish == nil {
+			return done, nil
+		} else if err == nil {
+			done, err = s.finish(l.Mode, *l.Finish, at)
+		}
+	}
+	if own {
+		s.loading = loading{}
+	}
+	return done, err
+}
+
+// stage keeps the keys of a piece. What the last piece would be refused for is told early.
+func (s *Store) stage(l *Load, at int64) error {
+	w := &s.loading
+	for _, saved := range l.Keys {
+		k := &Key{Key: saved.Key, Value: saved.Value, CreateRevision: saved.Create, ModRevision: saved.Mod, Version: saved.Version}
+		if w.Count > 0 && bytes.Compare(w.keys[w.Count-1].Key, k.Key) >= 0 {
+			return status.Errorf(codes.InvalidArgument, "the key %.60q is out of order, or comes twice", k.Key)
+		}
+		if err := l.Mode.permits(k, s.Get(k.Key)); err != nil {
+			return err
+		}
+		w.keys, w.Count, w.Bytes = append(w.keys, k), w.Count+1, w.Bytes+Size(k)
+	}
+	switch w.At = at; {
+	case w.Bytes > settings.MaxQuota+MaxRequest || l.Mode != Replace && w.Bytes > s.spaces.Whole().Quota:
+		return status.Errorf(codes.ResourceExhausted, "the keys are more than the store's quota of %s", bytesize.Text(s.spaces.Whole().Quota))
+	case s.overloaded():
+		return status.Errorf(codes.ResourceExhausted, "the present keys, their history and the new keys exceed %s together: delete some first", bytesize.Text(maxWithLoad))
+	}
+	return nil
+}
+
+func (m LoadMode) permits(k, prev *Key) error {
+	if m == Add && prev != nil && prev.Lease == 0 && !bytes.Equal(prev.Value, k.Value) {
+		return status.Errorf(codes.AlreadyExists, "the key %.60q exists with another value", k.Key)
+	}
+	return nil
+}
+
+func (s *Store) overloaded() bool { return s.bytes+s.past.bytes()+s.loading.Bytes > maxWithLoad }
+
+// forgetLoad drops a load whose client is gone, or for which the store has no room any more.
+func (s *Store) forgetLoad(now int64) {
+	if now-s.loading.At > loadTimeout.Milliseconds() || s.overloaded() {
+		s.loading = loading{}
+	}
+}
+
+// finish judges the whole load, and then carries it out, which can not fail.
+func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err error) {
+	var g growth
+	var revisions []int64
+	for _, k := range s.loading.keys {
+		prev := s.Get(k.Key)
+		if err := mode.permits(k, prev); err != nil {
+			return done, err
+		}
+		if prev.GetLease() == 0 {
+			g.add(s, k.Key, Size(k)-Size(prev))
+		}
+		revisions = append(revisions, k.CreateRevision, k.ModRevision)
+	}
+	if mode == Replace {
+		done.Removed = s.removeOthers(s.loading.keys)
+	} else if err := s.room(g); err != nil {
+		return done, err
+	}
+	// The keys keep the order of their revisions, by which queues are sorted.
+	slices.Sort(revisions)
+	revisions = slices.Compact(revisions)
+	first := max(s.Revision, at<<10, from.reach(at)) + 1
+	renumber := func(revision int64) int64 {
+		i, _ := slices.BinarySearch(revisions, revision)
+		return first + int64(i)
+	}
+	for _, k := range s.loading.keys {
+		prev := s.Get(k.Key)
+		if prev.GetLease() != 0 {
+			done.Skipped++
+			continue
+		}
+		s.set(&Key{Key: k.Key, Value: k.Value, CreateRevision: renumber(k.CreateRevision), ModRevision: renumber(k.ModRevision), Version: max(k.Version, prev.GetVersion()+1)})
+		done.Written++
+	}
+	s.Revision = first + int64(len(revisions)) + 1 // no watch has come as far as this, so all of them end
+	s.Compacted, s.past, s.dropped, done.Revision = s.Revision, nil, 0, s.Revision
+	return done, nil
+}
+
+// reach is a revision that a source can not have passed by now, if it has gone on after it was read.
+// It grows with the time as in [Store.leap], so a later load of the same keys lands higher.
+func (f Source) reach(now int64) int64 {
+	if now < f.At { // one of the clocks is wrong
+		return f.Revision + 1<<32
+	}
+	return f.Revision + (now-f.At)<<10
+}
+
+// removeOthers deletes the keys that have no session and are not in a sorted list.
+func (s *Store) removeOthers(kept []*Key) (removed int) {
+	for _, k := range slices.Collect(s.Keys(Prefix(""))) {
+		_, found := slices.BinarySearchFunc(kept, k.Key, func(o *Key, name []byte) int { return bytes.Compare(o.Key, name) })
+		if !found && k.Lease == 0 {
+			s.set(&Key{Key: k.Key})
+			removed++
+		}
+	}
+	return removed
+}

@@ -1,0 +1,38 @@
+// Package storetest runs a store without a cluster, for the tests of those who use one.
+package storetest
+
+import (
+	"context"
+	"sync"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// Alone is a store whose log commits each batch at once. It ends with the test.
+func Alone(t testing.TB, state func() *state.State) *replica.Service {
+	own := replica.NewCopy(hclog.NewNullLogger())
+	s := replica.NewService(own, log{own, state}, state)
+	var running sync.WaitGroup
+	running.Go(func() { s.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	return s
+}
+
+type log struct {
+	copy  *replica.Copy
+	state func() *state.State
+}
+
+func (l log) ProposeData(_ context.Context, batch []byte) (membership.Outcome, error) {
+	return membership.Outcome{Value: l.copy.ApplyData(l.state(), core.Entry{Data: batch}, true)}, nil
+}
+
+func (log) Barrier(context.Context) error { return nil }
+
+func (log) View() core.View { return core.View{Quorum: true} }
