@@ -28,7 +28,7 @@ TESTRUN  = $(GO) run ./internal/testrun $(RUNFLAGS) -- -vet=off $(TESTFLAGS)
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist unit test soak versions packages layers lint docs race bench sizes failover adopt demo clean
+.PHONY: build static dist unit test soak versions packages layers lint docs race bench sizes failover store adopt demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -115,6 +115,9 @@ sizes: build ## what a cluster costs by its number of resources, as the table in
 
 failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/measurements.md; needs root on Debian
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
+
+store: static ## the applications' store beside etcd, as the table in docs/measurements.md
+	$(GO) run ./bench/store -crm bin/crm $(STOREFLAGS)
 
 adopt: static ## Debian's Pacemaker to Holdfast and back, under a client; needs root on Debian
 	$(GO) run ./bench/adopt -crm bin/crm $(ADOPTFLAGS)
