@@ -107,7 +107,7 @@ func (p *placer) unproven() (out []Unfit) {
 	return out
 }
 
-// reachUnproven is a cause of bans, and no finding.
+// reachUnproven is a cause of bans. The status does not show it.
 const reachUnproven finding.Code = "reach-unproven"
 
 func (p *placer) result(node, address string) reach.Result {

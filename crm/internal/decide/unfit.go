@@ -29,6 +29,7 @@ const (
 // Codes explains them.
 var Codes = []finding.Explanation{
 	{Code: NotReached, Meaning: "A node gets no answer to its pings of an address in reaches. The resource leaves it if a node that reaches more can take it. If no node reaches the address, nothing moves.", Remedy: "Check that node's network. If no node reaches the address, check that its machine is up and that no firewall drops ICMP echo."},
+	{Code: reachUnproven, Meaning: "A node is not known to reach an address in reaches. A healthy resource does not move there of its own accord.", Remedy: "Wait for its first pings, or check that the address answers."},
 	{Code: Flaps, Meaning: "A resource lost its link or disk on a node three times in a row. It avoids that node for an hour, if another one can take it.", Remedy: "Mend the link or disk, then run 'crm resource cleanup'."},
 	{Code: PromotionFails, Meaning: "A promotion failed three times on a node, so other nodes go first. If it has failed on all, they take turns.", Remedy: "Mend the cause, then run 'crm resource cleanup'."},
 	{Code: Displaces, Meaning: "A new or changed resource has failed, so it takes no node from a resource that it is kept apart from.", Remedy: "Correct the resource. The rule ends when it has run for a minute."},
