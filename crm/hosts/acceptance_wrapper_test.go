@@ -49,8 +49,8 @@ func TestWrapperUnit(t *testing.T) {
 	if serves("n1") || workers("n1") > 0 || !serves("n2") {
 		t.Error("the server does not run on n2 alone")
 	}
-	// The nice value is 0, although a test host's systemd may have another.
-	want := mustExec(t, c.lab, "n1", "systemd-run", "-q", "--pipe", "sh", "-c", "echo `ulimit -c; ulimit -n; umask; echo 0; cat /proc/self/oom_score_adj`")
+	// The nice value is 0, although a test host's systemd may have another. Open files are as in the daemon's unit.
+	want := mustExec(t, c.lab, "n1", "systemd-run", "-q", "--pipe", "--property=LimitNOFILE=65536", "sh", "-c", "echo `ulimit -c; ulimit -n; umask; echo 0; cat /proc/self/oom_score_adj`")
 	if got := mustExec(t, c.lab, "n1", "cat", "/var/log/holdfast/processes/limits.log"); got != want {
 		t.Errorf("a process has %q, and a unit %q", got, want)
 	}
