@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,7 +32,8 @@ run, as 'crm configure verify' does: secrets and agents that are gone, units tha
 starts at boot as well. It tells of links that are down or degraded, of a disk under
 /var/lib/holdfast that is nearly full, and of a database where no replica may take over.
 It names the firewall rules that would stop the clients of a virtual server.
-It lists the dangers of the configuration, such as a service that was untied from its disk.
+It lists the dangers of the configuration, such as a service that was untied from its disk,
+and all that makes the status CRITICAL.
 What is wrong is listed; the exit code is 1 if there is anything. What could not be
 judged, or may be intended, is a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
@@ -120,9 +122,28 @@ func examine(ctx context.Context, a *console.App) (finding.List, error) {
 	}
 	v, err := a.API().Validate(ctx, api.Candidate{Documents: docs.Documents, CheckOptions: api.CheckOptions{All: true}})
 	if err != nil {
-		return append(found, faults(fault.Other, fmt.Sprintf("the nodes could not be asked what they lack: %v", err))...), nil
+		found = append(found, faults(fault.Other, fmt.Sprintf("the nodes could not be asked what they lack: %v", err))...)
+	} else {
+		found = append(found, lacking(v.Diagnostics)...)
 	}
-	return append(found, lacking(v.Diagnostics)...), nil
+	return withCritical(found, st), nil
+}
+
+// withCritical puts first what makes the status critical, unless it is among the faults already.
+//
+// Invariant: the doctor finds a fault in every cluster whose health is critical.
+func withCritical(found finding.List, st *api.Status) finding.List {
+	var critical finding.List
+	for _, f := range st.Findings {
+		if f.Critical {
+			critical = append(critical, faults(cmp.Or(f.Code, fault.Other), f.Text)...)
+		}
+	}
+	if len(critical) == 0 && st.Health == apitypes.Failed { // an older daemon sends only its reasons
+		critical = faults(fault.Other, st.Reasons...)
+	}
+	told := found.At(finding.Warn).Texts()
+	return append(slices.DeleteFunc(critical, func(f finding.Finding) bool { return slices.Contains(told, f.Text) }), found...)
 }
 
 // statusFindings are the warnings of a status, and its other findings.

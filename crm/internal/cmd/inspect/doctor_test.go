@@ -37,3 +37,20 @@ func TestTheDoctorFiltersTheStatus(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestTheDoctorNamesWhatIsCritical(t *testing.T) {
+	st := &api.Status{Health: api.Failed, Reasons: []string{"a"}}
+	if got := doctorText(withCritical(nil, st), nil); got != "  * a ["+string(fault.Other)+"]\n" {
+		t.Errorf("from an older daemon: %q", got)
+	}
+	st.Findings = []api.Finding{
+		{Code: health.DeviceWrong, Critical: true, Text: "b"}, {Code: health.NodeUnclean, Critical: true, Text: "c"}, {Code: health.NodeStandby, Text: "d"},
+	}
+	if got := doctorText(withCritical(unsafeIn(st), st), nil); got != "  * c [node-unclean]\n  * b [fence-device-wrong]\n" {
+		t.Errorf("got %q", got)
+	}
+	st.Health, st.Findings = api.Warning, st.Findings[2:]
+	if got := withCritical(nil, st); len(got) > 0 {
+		t.Errorf("a standby is a fault: %v", got)
+	}
+}
