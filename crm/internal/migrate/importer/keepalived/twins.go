@@ -66,12 +66,34 @@ func (t *translator) lostDifferences() {
 			switch list := strings.Join(differing, ", "); {
 			case list == "":
 			case taken.pos == other.pos:
-				t.remark(other.statement, "", "%s: the nodes differ in %s; a cluster has one configuration, and the first node's is taken", other, list)
+				t.remark(other.statement, "", "%s: the nodes differ in %s; a cluster has one configuration, and the first node's is taken%s", other, list, other.lostAddresses(taken))
 			default:
-				t.remark(other.statement, "", "%s differs in %s from %s; that one is taken", other, list, taken.pos)
+				t.remark(other.statement, "", "%s differs in %s from %s; that one is taken%s", other, list, taken.pos, other.lostAddresses(taken))
 			}
 		}
 	}
+}
+
+// lostAddresses ends a remark with the addresses that only the twin has. It is "" if there are none.
+func (w *twin) lostAddresses(taken *statement) string {
+	kept := addressesIn(taken)
+	if lost := slices.DeleteFunc(addressesIn(w.statement), func(a string) bool { return slices.Contains(kept, a) }); len(lost) > 0 {
+		return ", which leaves out " + strings.Join(lost, ", ")
+	}
+	return ""
+}
+
+// addressesIn are the virtual addresses of an instance, without their prefix lengths.
+func addressesIn(s *statement) (addresses []string) {
+	for _, list := range s.children {
+		if list.is("virtual_ipaddress", "virtual_ipaddress_excluded") {
+			for _, line := range list.children {
+				address, _, _ := strings.Cut(line.keyword(), "/")
+				addresses = append(addresses, address)
+			}
+		}
+	}
+	return addresses
 }
 
 // contents is the text of a block's statements, by keyword.

@@ -114,11 +114,14 @@ func (s *session) command(from int, text string, afterHash bool) {
 		s.take(afterHash)
 	}
 	whole := strings.Join(s.lines[from:s.next], "\n")
-	if m := hereDocument().FindStringSubmatch(whole); m != nil {
-		for s.next < len(s.lines) && strings.TrimSpace(s.lines[s.next-1]) != m[1] {
-			s.take(false)
-		}
-	} else if lineOfTool().MatchString(text) {
+	here := hereDocument().FindStringSubmatch(whole)
+	for here != nil && s.next < len(s.lines) && strings.TrimSpace(s.lines[s.next-1]) != here[1] && !s.atCtrlC() {
+		s.take(false)
+	}
+	if s.dropCancelled(from) {
+		return
+	}
+	if here == nil && lineOfTool().MatchString(text) {
 		s.lastFrom, s.lastTo = from, s.next
 	}
 	s.usedPcs = s.usedPcs || runsPcs().MatchString(whole)
@@ -153,10 +156,13 @@ func (s *session) listed(from int) {
 
 // statement makes a command of the shell from a statement of crmsh.
 func (s *session) statement(from int) {
-	s.define(s.lines[from], true)
 	for s.goesOn(true) {
 		s.take(false)
 	}
+	if s.dropCancelled(from) {
+		return
+	}
+	s.define(s.lines[from], true)
 	for i := from; i < s.next; i++ {
 		s.lines[i] = strings.ReplaceAll(s.lines[i], "'", `'\''`)
 	}
@@ -166,7 +172,7 @@ func (s *session) statement(from int) {
 
 // goesOn reports whether the next line belongs to the one before.
 func (s *session) goesOn(withClauses bool) bool {
-	if s.next == len(s.lines) {
+	if s.next == len(s.lines) || s.atCtrlC() {
 		return false
 	}
 	line := s.lines[s.next]
@@ -184,6 +190,22 @@ func (s *session) take(afterHash bool) {
 	}
 	s.lines[s.next] = line
 	s.next++
+}
+
+// atCtrlC reports whether the line that was taken last ends as a terminal shows Ctrl-C.
+func (s *session) atCtrlC() bool { return strings.HasSuffix(s.lines[s.next-1], "^C") }
+
+// dropCancelled removes the command that was just taken, if Ctrl-C ended its typing. A "^C" in the
+// output is another matter: that command has run.
+func (s *session) dropCancelled(from int) bool {
+	if !s.atCtrlC() {
+		return false
+	}
+	if strings.Trim(s.lines[from], "^C ") != "" {
+		s.remarks = append(s.remarks, remarkAt(s.file, from+1, "this command was cancelled with Ctrl-C and never ran, so it is left out"))
+	}
+	clear(s.lines[from:s.next])
+	return true
 }
 
 // forget removes a command that has failed.
