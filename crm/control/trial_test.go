@@ -366,6 +366,33 @@ func TestANewcomerThatIsTiedLater(t *testing.T) {
 	}
 }
 
+// The existing resource d is put at the head of g, which has run for less than a minute. Then b fails for good on its node.
+// If b had worked until then, g fails over. If it had failed before, it is on trial and does not move d.
+func TestAYoungGroupGetsANewHead(t *testing.T) {
+	for _, worked := range []bool{true, false} {
+		last, next := cluster(), cluster()
+		for _, name := range []string{"d", "g"} { // a trial would end by itself if b had run on another node
+			last.Constraints = append(last.Constraints, policy.Constraint{Location: &policy.Location{ID: name + "-at-n1", Resource: name, Node: "n1", Score: "50"}})
+		}
+		w := three(t, 9, last)
+		next.Resources[1].Children = slices.Insert(next.Resources[1].Children, 0, *state.FindResource(next, "d"))
+		next.Resources = slices.DeleteFunc(next.Resources, func(r policy.Resource) bool { return r.ID == "d" })
+		if !worked {
+			w.crash("b")
+			w.run(5 * time.Second)
+		}
+		w.configure(next)
+		w.run(5 * time.Second)
+		home := w.on("b")
+		w.hosts[home].agent.Always("b", agents.Start, fake.Answer{Code: agents.ErrGeneric})
+		w.crash("b")
+		w.run(30 * time.Second)
+		if moved := w.on("d") != home; moved != worked || (w.on("b") == w.on("d")) != worked {
+			w.fail("worked %v: d went from %s to %q, and b is on %q; %s", worked, home, w.on("d"), w.on("b"), w.blockedText())
+		}
+	}
+}
+
 // A resource that is kept apart from g starts nowhere. A new one never takes g's node. One that has worked does so
 // once, and no retry does. Both come back by themselves.
 func TestWhatIsKeptApartDisplacesNothing(t *testing.T) {

@@ -25,10 +25,10 @@ func TestARenamedFollowerIsNotOnTrial(t *testing.T) {
 			return c
 		},
 	} {
-		if got := untried(config("old"), config("new")); len(got) != 0 {
+		if got := untried(config("old"), config("new"), New().works); len(got) != 0 {
 			t.Errorf("%s, renamed: %+v", name, got)
 		}
-		if got := untried(config("old"), config("old", "new")); len(got) != 1 {
+		if got := untried(config("old"), config("old", "new"), New().works); len(got) != 1 {
 			t.Errorf("%s, added: %+v", name, got)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // is based.
 func (c *SetConfig) Part(from *State) {
 	c.Ends, c.Remains, c.Again, c.Unproven = ended(from, c.Policy), nil, timeoutCorrected(from, c.Policy), unproven(from, c.Policy)
-	c.Untried, c.Renamed = from.creditRuns(untried(from.Config.Policy, c.Policy)), renamedWhileHeld(from, c.Policy, c.Ends)
+	c.Untried, c.Renamed = from.creditRuns(untried(from.Config.Policy, c.Policy, from.works)), renamedWhileHeld(from, c.Policy, c.Ends)
 	c.RenamedAttributes = renamedPrimaries(from, c.Policy, c.Ends)
 	for _, r := range reconfig.Removals(from.InForce(), c.Policy) {
 		c.Remains = append(c.Remains, Remains{Gone: r.Gone, Resources: r.Resources, Constraints: r.Constraints, Waits: r.Waits, Later: r.Later})

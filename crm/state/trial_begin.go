@@ -10,8 +10,9 @@ import (
 
 // untried finds the primitives that begin to follow existing resources with the next configuration: at
 // the end of a group, or by a colocation. It finds the changed ones in such places too, and
-// the same for what is kept apart from an existing resource.
-func untried(last, next *policy.Config) []Untried {
+// the same for what is kept apart from an existing resource. A group's own members that work do not become
+// newcomers when an existing resource is put before them: they are the service.
+func untried(last, next *policy.Config, works func(primitive string) bool) []Untried {
 	if last == nil {
 		return nil
 	}
@@ -46,7 +47,9 @@ func untried(last, next *policy.Config) []Untried {
 			end--
 		}
 		for i := end; i < len(g.Children); i++ {
-			add(&g.Children[i], !replaced[g.Children[end-1].ID], false)
+			member := &g.Children[i]
+			established := oldTop[member.ID] == nextTop[g.ID] && works(member.ID)
+			add(member, !established && !replaced[g.Children[end-1].ID], false)
 		}
 		if end > 1 && end == len(g.Children) {
 			add(&g.Children[end-1], false, false)
@@ -74,6 +77,25 @@ func untried(last, next *policy.Config) []Untried {
 		}
 	}
 	return append(out, untriedForeign(last, next, olds)...)
+}
+
+// works reports whether a primitive runs and passes its monitor, and no failure of it is on record.
+func (s *State) works(primitive string) bool {
+	passes := false
+	for _, n := range s.Nodes {
+		for instance, h := range n.History {
+			if tree.BaseName(instance) != primitive {
+				continue
+			}
+			for _, r := range h.Records {
+				if failed(r) {
+					return false
+				}
+				passes = passes || h.Last != nil && r.IntervalMS > 0 && !r.Ended && r.Status == policy.OpDone && r.RC == 0
+			}
+		}
+	}
+	return passes
 }
 
 // creditRuns counts the time for which a resource has run already towards the trial that a new tie begins.
