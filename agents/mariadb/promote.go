@@ -59,6 +59,11 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	if fresh.System, err = c.identify(ctx); err != nil {
 		return err
 	}
+	if rec.Primary == "" {
+		if err := c.anchorPosition(ctx); err != nil {
+			return err
+		}
+	}
 	// From the first commit on each one waits for a replica.
 	if err := c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_timeout="+never, "SET GLOBAL rpl_semi_sync_master_enabled=ON"); err != nil {
 		return err

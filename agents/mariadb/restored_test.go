@@ -59,3 +59,51 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 		t.Errorf("the backup had %s rows, and the primary has %s", rows, got)
 	}
 }
+
+// A mariadb-backup of a former replica has a position in two domains, and neither binary logs nor an upgrade note. It needs
+// no upgrade, and its copy may take over although no client writes.
+func TestAPhysicalBackupIsRestored(t *testing.T) {
+	one, two, all := newPair(t)
+	if new(settings).program("mariadb-backup") == "" {
+		t.Skip("left out: needs mariadb-backup (package mariadb-backup)")
+	}
+	shell := func(line string) {
+		t.Helper()
+		if out, err := exec.Command("sh", "-ec", line, "sh", one.dataFolder(), one.req.Params["config"], one.req.Params["socket"]).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	record := "mariadb-" + one.req.Resource
+	one.req.Params["first"] = one.req.Node
+	one.does(t, one.req, agents.Start, agents.OK, "")
+	one.does(t, one.req, agents.Promote, agents.OK, "")
+	one.logIn(t, "")
+	one.sql(t, "SET GLOBAL rpl_semi_sync_master_timeout=1", "CREATE USER replicator@'%' IDENTIFIED BY 'right'", "GRANT ALL ON *.* TO replicator@'%'",
+		"CREATE DATABASE app", "CREATE TABLE app.t (id int)", "SET GLOBAL gtid_slave_pos='0-7-30,5-7-9'")
+	shell(`mariadb-backup --defaults-file=$2 --backup --user=root --socket=$3 --target-dir=$1.backup; mariadb-backup --no-defaults --prepare --target-dir=$1.backup`)
+	one.does(t, one.req, agents.Stop, agents.OK, "")
+	shell(`rm -r $1/*; mariadb-backup --defaults-file=$2 --copy-back --datadir=$1 --target-dir=$1.backup; chown -R mysql: $1`)
+	_ = all.SetAttribute(t.Context(), "", record, "")
+
+	one.req.Action = agents.Start
+	if r := one.Run(t.Context(), one.req); r.Code != agents.OK || r.Reason != "" {
+		t.Fatalf("start: %v", r)
+	}
+	one.does(t, one.req, agents.Promote, agents.OK, "")
+	one.watch()
+	two.does(t, two.req, agents.Start, agents.OK, "")
+	two.watch()
+	until(t, "the copy may take over", func() bool { return strings.Contains(all.Attribute("", record), `"whole":true`) })
+
+	one.unwatch()
+	one.does(t, one.req, agents.Stop, agents.OK, "")
+	two.does(t, two.req, agents.Promote, agents.OK, "")
+	one.does(t, one.req, agents.Start, agents.OK, "")
+	one.watch()
+	one.logIn(t, "")
+	two.logIn(t, "")
+	two.sql(t, "INSERT INTO app.t VALUES (1)")
+	until(t, "the restored server follows its copy, and may take over", func() bool {
+		return one.answers(t, "SELECT count(*) FROM app.t") == "1" && strings.Contains(all.Attribute("", record), `"whole":true`)
+	})
+}

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,7 +57,23 @@ func adaptedTo(data string) (version string) {
 			version = string(text)
 		}
 	}
-	return version
+	return cmp.Or(version, backedUpFrom(data))
+}
+
+// backupNotes are the files that mariadb-backup leaves in restored data. It may leave out the [upgradeNotes].
+var backupNotes = []string{"mariadb_backup_info", "xtrabackup_info"}
+
+var serverVersion = regexp.MustCompile(`(?m)^server_version = (\d+\.\d+.*)$`)
+
+// backedUpFrom is the version of the server whose backup was restored in the folder, or "".
+func backedUpFrom(data string) string {
+	for _, name := range backupNotes {
+		text, _ := os.ReadFile(filepath.Join(data, name)) // most data is no backup
+		if found := serverVersion.FindSubmatch(text); found != nil {
+			return string(found[1])
+		}
+	}
+	return ""
 }
 
 // newerThan says whether the server is of a later series than a version.
@@ -75,7 +92,8 @@ func (a *Agent) upgrade(ctx context.Context, op operation, j *job) {
 	if !c.newerThan(ctx, adaptedTo(op.s.data)) {
 		return
 	}
-	j.Now(true, "mariadb-upgrade adapts the tables to this version")
+	j.Now(false, "mariadb-upgrade adapts the tables to this version")
+	j.Detach() // it may outlast a start's timeout; a promotion waits for it
 	if _, err := op.s.client(ctx, "mariadb-upgrade", nil, nil, op.s.asRoot("--skip-write-binlog", "--silent")); err != nil {
 		op.log.Warn("the system tables are not upgraded", "error", err)
 	}

@@ -66,6 +66,47 @@ func TestUnknownSeriesAreNotStarted(t *testing.T) {
 	a.does(t, req, agents.Start, agents.ErrInstalled, "with binlog_storage_engine a commit can not wait")
 }
 
+func TestTheVersionOfRestoredData(t *testing.T) {
+	const backup = "tool_version = 12.3.2-MariaDB\nserver_version = 10.11.14-MariaDB-log\n"
+	for _, c := range []struct {
+		files map[string]string
+		want  string
+	}{
+		{nil, ""},
+		{map[string]string{"xtrabackup_info": backup}, "10.11.14-MariaDB-log"},
+		{map[string]string{"mariadb_backup_info": backup}, "10.11.14-MariaDB-log"},
+		{map[string]string{"xtrabackup_info": "server_version = \n"}, ""},
+		{map[string]string{"xtrabackup_info": backup, "mysql_upgrade_info": "10.6.4-MariaDB"}, "10.6.4-MariaDB"},
+		{map[string]string{"xtrabackup_info": backup, "mariadb_upgrade_info": "11.8.9-MariaDB"}, "11.8.9-MariaDB"},
+	} {
+		data := t.TempDir()
+		for name, text := range c.files {
+			if err := os.WriteFile(filepath.Join(data, name), []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := adaptedTo(data); got != c.want {
+			t.Errorf("%v: %q, want %q", c.files, got, c.want)
+		}
+	}
+}
+
+// The start returns during an upgrade, and the promotion that follows waits for its end.
+func TestAPromotionWaitsForTheUpgrade(t *testing.T) {
+	servers, _ := newServers(t, 1)
+	in := servers[0]
+	for _, name := range upgradeNotes {
+		if err := replicated.RemoveIfThere(filepath.Join(in.dataFolder(), name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in.does(t, in.req, agents.Start, agents.OK, "mariadb-upgrade")
+	in.does(t, in.req, agents.Promote, agents.OK, "")
+	if adaptedTo(in.dataFolder()) == "" {
+		t.Error("the server was promoted before the end of its upgrade")
+	}
+}
+
 // A start adapts system tables of an earlier series, and the replica does not diverge by that.
 func systemTablesAreUpgraded(t *testing.T, primary, replica *instance, _ *members) {
 	data := replica.dataFolder()

@@ -123,6 +123,9 @@ func (j *Job) Now(long bool, format string, args ...any) {
 	j.slow = long
 	j.mu.Unlock()
 	if long {
-		j.told.Do(func() { close(j.long) })
+		j.Detach()
 	}
 }
+
+// Detach lets the start return while the job goes on. [Job.Await] still waits, unless the step is a long one.
+func (j *Job) Detach() { j.told.Do(func() { close(j.long) }) }
