@@ -150,3 +150,28 @@ func TestAFailingScriptIsMendedAndNotIgnored(t *testing.T) {
 		t.Errorf("the advice differs (-want +got):\n%s", diff)
 	}
 }
+
+func TestALocationThatReadsAnAgentsAttributeIsNotRemoved(t *testing.T) {
+	for attribute, want := range map[string]string{
+		"proxy-status": "wait until the agent of proxy sets proxy-status on n2, which location where reads",
+		"master-proxy": "wait until the agent of proxy changes master-proxy on n2, which location where reads",
+		"pingd":        "wait until the agent of router sets pingd on n2, which location where reads",
+		"rack":         "remove location where",
+	} {
+		in := cluster()
+		in.Config.Resources[1].Meta = []policy.NVSet{{Pairs: []policy.Pair{{Name: "promotable", Value: "true"}}}}
+		in.Config.Resources = append(in.Config.Resources, policy.Resource{ID: "router", Kind: policy.Primitive, Class: "holdfast", Type: "ping"})
+		lacks := policy.Condition{Attribute: &policy.AttributeTest{ID: "test", Attribute: attribute, Operation: "ne", Value: "1", HasValue: true}}
+		in.Config.Constraints = []policy.Constraint{{Location: &policy.Location{
+			ID: "where", Resource: "web", Rules: []policy.Rule{{ID: "rule", Score: "-INFINITY", Conditions: []policy.Condition{lacks}}},
+		}}}
+		in.Status.Nodes[1].Attributes = []policy.NVSet{{Pairs: []policy.Pair{{Name: "master-proxy", Value: "5"}}}}
+		x, err := policy.Explain(in, "web", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff([]string{"crm node online n2", want}, Fixes(in, x)["n2"]); diff != "" {
+			t.Errorf("%s: the advice differs (-want +got):\n%s", attribute, diff)
+		}
+	}
+}

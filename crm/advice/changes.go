@@ -115,6 +115,9 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 		if script := f.failingScript(r.Object, node); script != "" {
 			return Change{Text: "let the tracked script " + script + " run and pass on " + node + ": crm check " + script, do: func(w *imagined) { w.pass(script, node) }}
 		}
+		if c := f.awaitAgent(r, node); c.Text != "" {
+			return c
+		}
 		return Change{Text: "remove location " + r.Object + place(r), do: func(w *imagined) { w.remove(r.Object) }}
 	case "manual-rule":
 		return command(nil, "resource", "clear", r.Object)

@@ -49,13 +49,15 @@ func (w *imagined) setOption(name, value string) {
 	w.Config.Options = append(without(w.Config.Options, func(n string) bool { return n == name }), strongest(name, value))
 }
 
-// setNode sets an attribute of a node, for good and until it reboots.
+// setNode sets an attribute of a node, for good and until it reboots. The old value goes, since an operator's
+// setting is stronger than any score.
 func (w *imagined) setNode(name, attribute, value string) {
+	old := func(name string) bool { return name == attribute }
 	if n := w.node(name); n != nil {
-		n.Attributes = first(strongest(attribute, value), n.Attributes)
+		n.Attributes = first(strongest(attribute, value), without(n.Attributes, old))
 	}
 	if s := w.state(name); s != nil && len(s.Attributes) > 0 {
-		s.Attributes = first(strongest(attribute, value), s.Attributes)
+		s.Attributes = first(strongest(attribute, value), without(s.Attributes, old))
 	}
 }
 
