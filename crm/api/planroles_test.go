@@ -92,7 +92,7 @@ func TestEveryPlanOfASwitchHasTheReadersAddress(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		wantWords(t, name, movesOf(p), "db_ip: n1 -> n2", "db_read_ip: n2 -> n")
+		wantWords(t, name, movesOf(p), "db_ip: n1 -> n2", "db_read_ip: n2 -> n3")
 		if !regexp.MustCompile(`(?s)promote db.*n2  stop db_read_ip +why: after the promotion of db on n2.*start db_read_ip`).MatchString(p.Text()) {
 			t.Errorf("%s:\n%s", name, p.Text())
 		}
@@ -204,4 +204,15 @@ func TestARestartOfAllInstancesIsAskedAbout(t *testing.T) {
 			t.Errorf("%s: %q", name, asked)
 		}
 	}
+}
+
+// The old primary serves readers only a while after its demotion. If no other replica takes them, they go there then.
+func TestAPlanOfASwitchEndsWithReadersOnTheOnlyReplica(t *testing.T) {
+	r := withReplicas(t, "")
+	r.report(t, "n3 db-serves")
+	dry, err := r.c.Resource(t.Context(), "db", "move", ResourceRequest{}, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", movesOf(dry.Plan), "db_ip: n1 -> n2", "db_read_ip: n2 -> n1")
 }

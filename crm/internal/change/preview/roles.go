@@ -19,12 +19,25 @@ import (
 // A location that reads one then moves its resource, such as the address for readers, and that may displace others.
 // The cluster decides this only afterwards, so a preview decides once more, and adds what follows to the plan.
 
-// foreseeRoles adds the actions of that second decision. decided is the state of the first one.
+// foreseeRoles adds the actions of that second decision, and of a third one for when the demoted databases serve
+// again. decided is the state of the first one.
 func (p *Preview) foreseeRoles(decided *state.State) {
-	reports := p.roleReports(decided)
+	reports, later := p.roleReports(decided)
 	if len(reports) == 0 || len(lookup.BehindFailedFencing(p.To, p.After)) > 0 {
 		return
 	}
+	p.decideWith(decided, reports, "then-")
+	if len(later) > 0 {
+		reports = append(reports, later...)
+		p.decideWith(decided, reports, "later-")
+	}
+	if p.reports != nil {
+		p.reports = reports
+	}
+}
+
+// decideWith adds what moves once the preview is carried out and the agents have reported. prefix begins the new actions' ids.
+func (p *Preview) decideWith(decided *state.State, reports []state.Command, prefix string) {
 	second, err := p.Decide(p.With(p.carriedOut(decided), reports...))
 	if err != nil {
 		return // the plan stands without it
@@ -39,7 +52,7 @@ func (p *Preview) foreseeRoles(decided *state.State) {
 	if len(moved) == 0 {
 		return
 	}
-	p.Actions = append(p.Actions, p.afterRoles(second, moved)...)
+	p.Actions = append(p.Actions, p.afterRoles(second, moved, prefix)...)
 	after, plan := *p.After, *p.After.Plan
 	after.Plan, plan.Placement = &plan, second.Plan.Placement
 	p.After, p.steps, p.reports = &after, append(p.steps, second), reports
@@ -47,7 +60,7 @@ func (p *Preview) foreseeRoles(decided *state.State) {
 
 // afterRoles are the actions of the second decision on some resources. They wait for the clones, and say so.
 // Their ids differ from those of the first decision, which may stop and start the same resources.
-func (p *Preview) afterRoles(second *decide.Decision, resources map[string]bool) (out []policy.Action) {
+func (p *Preview) afterRoles(second *decide.Decision, resources map[string]bool, prefix string) (out []policy.Action) {
 	var first []string
 	var cause policy.Action
 	for _, a := range p.Actions {
@@ -55,6 +68,8 @@ func (p *Preview) afterRoles(second *decide.Decision, resources map[string]bool)
 			if first = append(first, a.ID); cause.Task != policy.TaskPromote {
 				cause = a
 			}
+		} else if lookup.ChangesRole(a.Task) && resources[state.BaseName(a.Resource)] {
+			first = append(first, a.ID)
 		}
 	}
 	name, held := state.BaseName(cause.Resource), lookup.HeldIn(second)
@@ -71,7 +86,7 @@ func (p *Preview) afterRoles(second *decide.Decision, resources map[string]bool)
 				after = append(after, renamed[id])
 			}
 		}
-		renamed[a.ID] = "then-" + a.ID
+		renamed[a.ID] = prefix + a.ID
 		if a.ID, a.After = renamed[a.ID], after; lookup.ChangesRole(a.Task) {
 			a.Reasons = append([]policy.Reason{why}, a.Reasons...)
 		}
@@ -81,10 +96,11 @@ func (p *Preview) afterRoles(second *decide.Decision, resources map[string]bool)
 }
 
 // roleReports are the attributes that the agents will change with the preview's actions, as far as a location reads them.
-func (p *Preview) roleReports(st *state.State) (out []state.Command) {
+// later are those of the demoted databases that go on as replicas.
+func (p *Preview) roleReports(st *state.State) (out, later []state.Command) {
 	tested := nodetest.TestedAttributes(st.Config.Policy)
 	if len(tested) == 0 {
-		return nil
+		return nil, nil
 	}
 	ran, placed := lookup.ByResource(p.Running), lookup.ByResource(p.After.Plan.Placement)
 	for _, a := range p.Actions {
@@ -98,15 +114,24 @@ func (p *Preview) roleReports(st *state.State) (out []state.Command) {
 		case a.Task == policy.TaskStart && len(is) == 0: // see afterPromotion
 		case builtIn:
 			values = db.ReportedAfter(a.Task, name)
+			if a.Task == policy.TaskDemote && slices.ContainsFunc(placed[name], func(at policy.Placement) bool { return at.Node == a.Node && at.Role == policy.RoleUnpromoted }) {
+				later = append(later, setting(a.Node, db.ReportedAfter(policy.TaskStart, name), tested)...)
+			}
 		case len(was) == 1 && len(is) == 1 && a.Task == policy.TaskPromote:
 			values = attributesOf(p.From.Nodes[was[0]], name, tested)
 		case len(was) == 1 && len(is) == 1 && a.Task == policy.TaskDemote:
 			values = attributesOf(p.From.Nodes[is[0]], name, tested)
 		}
-		for _, attribute := range mapkeys.Sorted(values) {
-			if value := values[attribute]; tested[attribute] != nil {
-				out = append(out, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: attribute, Value: value, Delete: value == ""}})
-			}
+		out = append(out, setting(a.Node, values, tested)...)
+	}
+	return out, later
+}
+
+// setting are the commands that give a node those of some values that are tested.
+func setting(node string, values map[string]string, tested map[string][]string) (out []state.Command) {
+	for _, name := range mapkeys.Sorted(values) {
+		if value := values[name]; tested[name] != nil {
+			out = append(out, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 		}
 	}
 	return out

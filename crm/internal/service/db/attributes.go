@@ -6,7 +6,7 @@ import "github.com/holdfast-ha/holdfast/policy"
 const primaryScore = "2000"
 
 // ReportedAfter are the node attributes that the agent of a database has changed once a task is done; "" is none.
-// A replica's promotion score comes later, and is left out.
+// A replica's promotion score comes later, and is left out. A demoted server serves again once it follows its successor.
 func ReportedAfter(task, resource string) map[string]string {
 	score, serves, detached := "master-"+resource, resource+"-serves", resource+"-detached"
 	switch task {
@@ -15,7 +15,7 @@ func ReportedAfter(task, resource string) map[string]string {
 	case policy.TaskPromote:
 		return map[string]string{score: primaryScore, serves: "yes", detached: ""}
 	case policy.TaskDemote:
-		return map[string]string{score: ""}
+		return map[string]string{score: "", serves: ""}
 	case policy.TaskStop:
 		return map[string]string{score: "", serves: "", detached: ""}
 	}
