@@ -161,6 +161,9 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 		return none + fmt.Sprintf(" for %s is known to work, for %s may run on none of the available nodes: try 'crm fence test %s', or let the device run somewhere",
 			nodes, e.Devices[0], e.Nodes[0])
 	}
+	if !slices.ContainsFunc(e.Devices, known.hasFailed) {
+		return none + fmt.Sprintf(" for %s works yet (%s): 'crm explain %s' says what its start waits for", nodes, strings.Join(e.Devices, ", "), e.Devices[0])
+	}
 	return none + fmt.Sprintf(" for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
 		nodes, strings.Join(e.Devices, ", "), e.Devices[0])
 }

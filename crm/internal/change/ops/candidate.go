@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
@@ -172,6 +173,10 @@ func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.
 		return nil, err
 	}
 	intent, answers := guard.Intent{Verb: guard.WhatIf, Unasked: c.Unasked}, &inquiry.Answers{}
+	var refusals finding.List
+	if len(imagined.Asked) == len(c.If) { // beside a failure it is not known what a command would meet
+		refusals = r.refusalsOf(c, imagined, p, answers)
+	}
 	if !c.Unasked {
 		var found rules.Obstacles
 		r.settle(r.Ctx, answers, func(a *inquiry.Answers) {
@@ -199,5 +204,28 @@ func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.
 		p.Plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
 	}
 	r.hear(&guard.Case{Intent: intent, Preview: p}, answers).FillPlan(p.Plan)
+	p.Plan.Findings = append(refusals, slices.DeleteFunc(p.Plan.Findings, func(f finding.Finding) bool { return slices.Contains(refusals.Texts(), f.Text) })...)
 	return p.Plan, nil
+}
+
+// eventVerbs are the verbs of the imagined events that are commands.
+var eventVerbs = map[string]guard.Verbs{
+	"node-standby": guard.Standby, "node-online": guard.Online, "node-maintenance": guard.Hold, "resource-stop": guard.Stop, "resource-start": guard.Start,
+}
+
+// refusalsOf are those that the commands among imagined events would meet. The supposition gets a note if there are any.
+func (r *Request) refusalsOf(c *candidate, imagined *preview.Supposition, p *preview.Preview, answers *inquiry.Answers) (out finding.List) {
+	for _, asked := range imagined.Asked {
+		intent := guard.Intent{Verb: eventVerbs[asked.Event], Resource: asked.Object, Force: c.Force, DryRun: true, Unasked: c.Unasked}
+		if strings.HasPrefix(asked.Event, "node-") {
+			intent.Resource, intent.Nodes = "", []string{asked.Object}
+		}
+		if refusal := r.hear(&guard.Case{Intent: intent, Preview: p}, answers).Refusal(false); refusal != nil {
+			out = append(out, slices.DeleteFunc(refusal.Findings, func(f finding.Finding) bool { return slices.Contains(out.Texts(), f.Text) })...)
+		}
+	}
+	if len(out) > 0 {
+		imagined.Notes = append(imagined.Notes, "the command would be refused ("+string(out[0].Code)+")")
+	}
+	return out
 }

@@ -27,8 +27,12 @@ type Supposition struct {
 	Quorum bool
 	Lost   []string         // nodes
 	cut    map[string][]int // links that are down, by member
+	Asked  []Asked          // the events that are operators' commands
 	Notes  []string         // what the events lead to before the policy is asked
 }
+
+// Asked is an imagined event that an operator would bring about, such as node-standby of n1.
+type Asked struct{ Event, Object string }
 
 // Suppose imagines events such as "node-fail=n2" on a state.
 func Suppose(s *state.State, c apitypes.Cluster, events []string, now time.Time) (*Supposition, error) {
@@ -53,6 +57,7 @@ func (p *Supposition) event(text string) error {
 	what, object, _ := strings.Cut(text, "=")
 	yes, no := true, false
 	started, stopped := string(policy.RoleStarted), string(policy.RoleStopped)
+	var cmd state.Command
 	switch what {
 	case "quorum-lost":
 		p.Quorum = false
@@ -64,17 +69,20 @@ func (p *Supposition) event(text string) error {
 	case "resource-fail":
 		return p.resourceFails(object)
 	case "node-standby":
-		return p.apply(state.Command{SetNode: &state.SetNode{Node: object, Standby: &yes}})
+		cmd.SetNode = &state.SetNode{Node: object, Standby: &yes}
 	case "node-online":
-		return p.apply(state.Command{SetNode: &state.SetNode{Node: object, Standby: &no, StandbyReboot: &no, Maintenance: &no}})
+		cmd.SetNode = &state.SetNode{Node: object, Standby: &no, StandbyReboot: &no, Maintenance: &no}
 	case "node-maintenance":
-		return p.apply(state.Command{SetNode: &state.SetNode{Node: object, Maintenance: &yes}})
+		cmd.SetNode = &state.SetNode{Node: object, Maintenance: &yes}
 	case "resource-stop":
-		return p.apply(state.Command{SetResource: &state.SetResource{Resource: object, TargetRole: &stopped}})
+		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &stopped}
 	case "resource-start":
-		return p.apply(state.Command{SetResource: &state.SetResource{Resource: object, TargetRole: &started}})
+		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &started}
+	default:
+		return apitypes.Errorf(apitypes.BadRequest, "nobody knows how to imagine %q: use one of the events in 'crm plan --help', such as node-fail=NODE", text)
 	}
-	return apitypes.Errorf(apitypes.BadRequest, "nobody knows how to imagine %q: use one of the events in 'crm plan --help', such as node-fail=NODE", text)
+	p.Asked = append(p.Asked, Asked{what, object})
+	return p.apply(cmd)
 }
 
 func (p *Supposition) apply(cmd state.Command) error {

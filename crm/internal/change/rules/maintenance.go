@@ -134,3 +134,13 @@ var DiskInUse = guard.Rule{
 		}
 	},
 }
+
+// ColdStartWaits says why a plan may have nothing to do although services are down.
+var ColdStartWaits = guard.Rule{
+	Code: health.ColdStart, Level: finding.Note, On: guard.Apply | guard.WhatIf,
+	Judge: func(c *guard.Case) {
+		for _, f := range health.ColdStartWaits(c.From, c.Cluster, c.Before, c.Now) {
+			c.Report("", f.Node, "%s", f.Text)
+		}
+	},
+}

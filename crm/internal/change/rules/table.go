@@ -60,6 +60,7 @@ var All = []guard.Rule{
 	NoEffect,
 	StillHeld,
 	ChangeWaits,
+	ColdStartWaits,
 	StopsUnderUnmanaged,
 	StartDoubtful,
 	NodeLacks,

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/advice"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
@@ -45,6 +46,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	for i, n := range x.Nodes {
 		d.TellExposed(n.Why)
 		d.TellExposed(n.Role)
+		x.Nodes[i].Why = eachOnce(n.Why)
 		if slices.ContainsFunc(d.Plan.Placement, func(p policy.Placement) bool {
 			return p.Node == n.Node && p.Role == policy.RolePromoted && parts[state.BaseName(p.Resource)]
 		}) {
@@ -59,6 +61,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	d.TellExposed(x.Stopped)
 	unprotected(x, d)
 	out := &Explanation{Explanation: &apitypes.Explanation{Explanation: x, Caveats: caveats(st, c, x, parts)}}
+	awaitColdStart(out, health.ColdStartWaits(st, c, d, now))
 	x.Stopped = fromOuter(st, x.Stopped)
 	for _, m := range health.ManualRules(st, now) {
 		stops := func(r policy.Reason) bool { return r.Object == m.Object && m.ID == settingIDs[r.Rule]+r.Object }
@@ -71,7 +74,20 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	byWhom(x, out.Settings)
 	out.Advice = advice.Changes(d.InputWithoutBans(), x)
 	heedObjections(out, st, lb.WithVirtualServers(st.Config.Policy, rsc.ID))
+	heedUnfit(out, st, now)
+	tellUnreached(x, st, rsc.ID)
+	tellAvoided(x, d, node)
 	return out, nil
+}
+
+// awaitColdStart tells of the nodes that a cold start waits for, and that what is listed there is from before.
+func awaitColdStart(x *Explanation, waits finding.List) {
+	for _, f := range waits {
+		x.Caveats = append(x.Caveats, f.Text)
+		if slices.ContainsFunc(x.Now, func(p policy.Placement) bool { return p.Node == f.Node }) {
+			x.Caveats = append(x.Caveats, x.Resource+" ran on "+f.Node+" before the cluster went down. Nobody knows whether it runs there now.")
+		}
+	}
 }
 
 // caveats says what the engine does not know: that this node's state is out of date, or that a

@@ -8,7 +8,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -150,12 +152,8 @@ func NotJoined(name string) string {
 func (b *builder) lostAndLeaving() {
 	unseen := b.unseenSinceColdStart()
 	for _, n := range b.out.Nodes {
-		switch until := b.awaitedUntil(n); {
-		case slices.Contains(unseen, n.Name):
-			b.warn(ColdStart, "the cluster has started cold, and %s has not joined yet: what the status shows there ran before", n.Name).on(n.Name)
-		case !until.IsZero():
-			b.warn(ColdStart, "the cluster has started cold, and waits for %s until %s before it fences it and starts what ran there; to go on now: crm node fence %[1]s",
-				n.Name, until.Format("15:04:05 MST")).on(n.Name).fix("crm node fence " + n.Name)
+		switch {
+		case b.coldStartWaitsFor(n.NodeView, unseen):
 		case n.Unclean && n.Phase == string(state.PhaseLost) && n.Membership == "up" && b.state.Fencing[n.Name] != nil:
 			b.warn(AwaitsFencing, "%s is heard again, but counts as lost until its fencing has ended: only what it has reported as stopped starts elsewhere before that", n.Name).on(n.Name)
 		case b.state.Fencing[n.Name] != nil && b.state.Fencing[n.Name].LastError == "": // BeingFenced tells of it
@@ -170,6 +168,30 @@ func (b *builder) lostAndLeaving() {
 			}
 		}
 	}
+}
+
+// ColdStartWaits are the findings on the nodes that a cold start waits for.
+func ColdStartWaits(st *state.State, c apitypes.Cluster, d *decide.Decision, now time.Time) finding.List {
+	b := &builder{state: st, cluster: c, now: now}
+	unseen := b.unseenSinceColdStart()
+	for _, n := range d.Plan.Nodes {
+		b.coldStartWaitsFor(n, unseen)
+	}
+	return b.found
+}
+
+// coldStartWaitsFor adds the finding on such a node, and reports whether it is one.
+func (b *builder) coldStartWaitsFor(n policy.NodeView, unseen []string) bool {
+	switch until := b.awaitedUntil(n); {
+	case slices.Contains(unseen, n.Name):
+		b.warn(ColdStart, "the cluster has started cold, and %s has not joined yet: what the status shows there ran before", n.Name).on(n.Name)
+	case !until.IsZero():
+		b.warn(ColdStart, "the cluster has started cold, and waits for %s until %s before it fences it and starts what ran there; to go on now: crm node fence %[1]s",
+			n.Name, until.Format("15:04:05 MST")).on(n.Name).fix("crm node fence " + n.Name)
+	default:
+		return false
+	}
+	return true
 }
 
 // unseenSinceColdStart are the members that the log still has in a boot from before a cold start.
@@ -188,7 +210,7 @@ func (b *builder) unseenSinceColdStart() (names []string) {
 }
 
 // awaitedUntil is when a lost node that may still be booting is fenced, or zero.
-func (b *builder) awaitedUntil(n apitypes.Node) time.Time {
+func (b *builder) awaitedUntil(n policy.NodeView) time.Time {
 	st := b.state.Nodes[n.Name]
 	if st == nil || st.ColdStart == 0 || st.Phase != state.PhaseLost || !n.Unclean || b.state.Fencing[n.Name] != nil || !b.cluster.Quorum {
 		return time.Time{}
