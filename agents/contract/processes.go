@@ -20,6 +20,7 @@ import (
 // has daemonized, with a session of its own and no environment. Each of the five notes its pid when it is ready.
 const brood = `#!/bin/sh
 exec </dev/null >>"$0.pids" 2>&1
+trap "" HUP # the kernel sends it if a launcher ends while a child is stopped
 sh -c 'echo $$; kill -STOP $$; exec sleep 600' &
 sh -c 'echo $$; while [ -e "$0" ]; do :; done' "$0" &
 sh -c 'trap "" TERM INT QUIT HUP; echo $$; exec sleep 600' &
