@@ -18,6 +18,7 @@ const (
 
 	OneSuccessor    // a Database whose primary chooses the one replica that confirms its commits
 	AsksAllReplicas // a Database whose next primary must reach every replica
+	ServesDemoted   // a Database whose primary goes on answering readers when it is demoted
 
 	Light            // its operations take no process and hardly any processor time, so many may run at once
 	ProbeChecksNode  // a probe also finds out whether the node could start the resource
@@ -34,7 +35,7 @@ var byAgent = map[[2]string]Set{
 	{"ocf", "Filesystem"}:          Mount,
 	{"holdfast", "virtual_server"}: Balancer | ProbeChecksNode,
 	{"holdfast", "postgres"}:       Database | OneSuccessor,
-	{"holdfast", "mariadb"}:        Database | AsksAllReplicas,
+	{"holdfast", "mariadb"}:        Database | AsksAllReplicas | ServesDemoted,
 	{"holdfast", "process"}:        Process | Interruptible | RestartsOnChange,
 	{"holdfast", "track"}:          NodeTest,
 	{"holdfast", "ping"}:           NodeTest,

@@ -110,12 +110,12 @@ func (p *Preview) roleReports(st *state.State) (out, later []state.Command) {
 		}
 		was, is := lookup.PromotedNodes(ran[name]), lookup.PromotedNodes(placed[name])
 		var values map[string]string
-		switch builtIn := db.KeepsRecord(state.FindResource(st.Config.Policy, name)); {
+		switch r := state.FindResource(st.Config.Policy, name); {
 		case a.Task == policy.TaskStart && len(is) == 0: // see afterPromotion
-		case builtIn:
-			values = db.ReportedAfter(a.Task, name)
+		case db.KeepsRecord(r):
+			values = db.ReportedAfter(a.Task, r)
 			if a.Task == policy.TaskDemote && slices.ContainsFunc(placed[name], func(at policy.Placement) bool { return at.Node == a.Node && at.Role == policy.RoleUnpromoted }) {
-				later = append(later, setting(a.Node, db.ReportedAfter(policy.TaskStart, name), tested)...)
+				later = append(later, setting(a.Node, db.ReportedAfter(policy.TaskStart, r), tested)...)
 			}
 		case len(was) == 1 && len(is) == 1 && a.Task == policy.TaskPromote:
 			values = attributesOf(p.From.Nodes[was[0]], name, tested)
