@@ -34,6 +34,7 @@ type Agent struct {
 	cfg   Config
 	log   hclog.Logger
 	table *mountNotifier
+	grace time.Duration // the longest of each wait in endServers
 
 	traces *traces
 	hidden hiddenWriters
@@ -58,7 +59,7 @@ func New(cfg Config) *Agent {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	return &Agent{cfg: cfg, log: log, table: newMountNotifier(), traces: &traces{dir: cfg.RunDir, log: log, known: map[string]trace{}}, locks: map[string]chan struct{}{}, starts: map[string]int{}}
+	return &Agent{cfg: cfg, log: log, grace: serverGrace, table: newMountNotifier(), traces: &traces{dir: cfg.RunDir, log: log, known: map[string]trace{}}, locks: map[string]chan struct{}{}, starts: map[string]int{}}
 }
 
 // Metadata describes the agent.

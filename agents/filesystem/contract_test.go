@@ -34,6 +34,13 @@ var badParams = []contract.Bad{
 
 var lacking = []contract.Bad{{Names: "directory", Params: map[string]string{"directory": "/no/such/place", "create-directory": "no"}}}
 
+// impatient waits only briefly for servers, since those of the contract never end by themselves.
+func impatient(cfg Config) *Agent {
+	a := New(cfg)
+	a.grace = 200 * time.Millisecond
+	return a
+}
+
 func TestContractTmpfs(t *testing.T) {
 	needRoot(t)
 	// A helper that never ends stands for a server that never answers.
@@ -45,7 +52,7 @@ func TestContractTmpfs(t *testing.T) {
 	n := 0
 	cfg.RunDir = t.TempDir()
 	contract.Test(t, contract.Subject{
-		Agent: New(cfg),
+		Agent: impatient(cfg),
 		New: func(t *testing.T) agents.Request {
 			n++
 			return request(map[string]string{"device": fmt.Sprintf("scratch%d", n), "directory": t.TempDir(), "fstype": "tmpfs", "options": "size=64k,noatime"})
@@ -61,10 +68,10 @@ func TestContractTmpfs(t *testing.T) {
 				t.Fatal(err)
 			}
 			req := request(map[string]string{"device": "pool", "directory": t.TempDir(), "fstype": "fuse.own"})
-			req.Timeout = 2 * time.Second // the server gets most of it
+			req.Timeout = time.Minute
 			start(req)
 		},
-		Successor: func(*testing.T) agents.Agent { return New(cfg) },
+		Successor: func(*testing.T) agents.Agent { return impatient(cfg) },
 		Bad:       badParams,
 		Lacks:     append(lacking, contract.Bad{Names: "fstype", Params: map[string]string{"fstype": "tmpfz"}, Lasting: true}),
 	})

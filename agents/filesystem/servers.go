@@ -38,18 +38,21 @@ func (c config) wakeServers() {
 	}
 }
 
+// serverGrace is long, since a server may have a large cache to write.
+const serverGrace = time.Hour
+
 // endServers is for a file system that is not mounted. Its servers have half of the time to end by themselves,
-// and a quarter more after SIGTERM.
-func (c config) endServers(ctx context.Context) error {
+// and a quarter more after SIGTERM; each at most the grace.
+func (c config) endServers(ctx context.Context, grace time.Duration) error {
 	if !c.hasServers() {
 		return nil
 	}
 	deadline, _ := ctx.Deadline()
-	patient, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
+	patient, cancel := context.WithTimeout(ctx, min(time.Until(deadline)/2, grace))
 	defer cancel()
 	err := c.servers().End(patient, 0, time.Until(deadline))
 	if err != nil && c.kill {
-		err = c.servers().End(ctx, unix.SIGTERM, time.Until(deadline)/2)
+		err = c.servers().End(ctx, unix.SIGTERM, min(time.Until(deadline)/2, grace))
 	}
 	if err != nil {
 		return fmt.Errorf("%s is not mounted, but what %s has started still runs: %w", c.directory, c.helper, err)

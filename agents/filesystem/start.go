@@ -48,7 +48,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 	if err := a.taken(c, s, t); err != nil {
 		return outcome.Of(agents.ErrConfigured, "%v", err)
 	}
-	if err := c.endServers(ctx); err != nil {
+	if err := c.endServers(ctx, a.grace); err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	if s, err = c.usable(s, t); err == nil {

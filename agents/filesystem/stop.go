@@ -33,7 +33,7 @@ func (a *Agent) stop(ctx context.Context, _ agents.Request, c config) agents.Res
 	}
 	remark, err := u.released(ctx)
 	if err == nil {
-		err = c.endServers(ctx)
+		err = c.endServers(ctx, a.grace)
 	}
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -57,8 +58,9 @@ func DefaultConfig() Config {
 // Agent runs units. It holds one connection, which all resources share and
 // which is made when it is first needed.
 type Agent struct {
-	cfg Config
-	log hclog.Logger
+	cfg   Config
+	log   hclog.Logger
+	grace time.Duration // see leftoverGrace
 
 	dial chan struct{} // held while dialling; one at a time
 	mu   sync.Mutex
@@ -83,7 +85,7 @@ func New(cfg Config) *Agent {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	return &Agent{cfg: cfg, log: log, dial: make(chan struct{}, 1), subs: map[*subscription]struct{}{}, triggered: map[string]triggering{}}
+	return &Agent{cfg: cfg, log: log, grace: leftoverGrace, dial: make(chan struct{}, 1), subs: map[*subscription]struct{}{}, triggered: map[string]triggering{}}
 }
 
 // Close ends the connection. Operations that still run fail.

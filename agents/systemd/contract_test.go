@@ -82,6 +82,7 @@ func (h *host) breakUnit(t *testing.T, req agents.Request) {
 
 func TestContract(t *testing.T) {
 	h := newHost(t)
+	h.agent.SetGrace(200 * time.Millisecond) // some of the brood ignore SIGTERM
 	contract.Test(t, contract.Subject{
 		Agent: h.agent,
 		New:   func(*testing.T) agents.Request { return h.add(fake.Unit{}) },
@@ -89,7 +90,7 @@ func TestContract(t *testing.T) {
 		Break: h.breakUnit,
 		Spawn: func(_ *testing.T, program string, start func(agents.Request)) {
 			req := h.add(fake.Unit{Script: program})
-			req.Timeout = 2 * time.Second // what ignores SIGTERM gets half of it
+			req.Timeout = time.Minute
 			start(req)
 		},
 	})

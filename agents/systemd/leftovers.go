@@ -78,7 +78,7 @@ func (a *Agent) graceOf(ctx context.Context, u unit) time.Duration {
 	if !kills {
 		return time.Until(deadline) * 3 / 4
 	}
-	return min(time.Until(deadline)/2, leftoverGrace)
+	return min(time.Until(deadline)/2, a.grace)
 }
 
 // notRunning is the result of a monitor of a unit that is down.
