@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"testing"
@@ -71,4 +72,16 @@ func replicationIsAltered(t *testing.T, replica, primary *instance, all *members
 	replica.sql(t, "SET STATEMENT sql_log_bin=0 FOR DELETE FROM twice.t WHERE id = 4", "START SLAVE")
 	has("4")
 	replica.comesTo(t, replica.req, agents.OK, "")
+}
+
+func TestTheEndOfAWatchIsNoTrouble(t *testing.T) {
+	v := &server{op: operation{hold: &hold{}}}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if v.noteTrouble(ended, ended.Err()); v.op.hold.view.behind.Now() != "" {
+		t.Errorf("the monitors are told %q", v.op.hold.view.behind.Now())
+	}
+	if v.noteTrouble(t.Context(), context.DeadlineExceeded); v.op.hold.view.behind.Now() == "" {
+		t.Error("the monitors are not told of a timeout")
+	}
 }

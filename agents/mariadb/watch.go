@@ -139,7 +139,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		v.op.hold.view.alone.Note(false)
 		err := errors.Join(v.conn.stopEvents(ctx), v.inspect(ctx, tell), v.agent.follow(ctx, v.op, *v.conn, tell))
 		if err != nil {
-			v.op.hold.view.behind.Is(inWords(err))
+			v.noteTrouble(ctx, err)
 		}
 		return errors.Join(err, v.agent.tellLink(ctx, v.op, *v.conn))
 	}
@@ -152,11 +152,19 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	for {
 		more, err := v.agent.lead(ctx, v.op, *v.conn)
 		if err != nil || !more {
-			v.op.hold.view.behind.Is(inWords(err))
+			v.noteTrouble(ctx, err)
 			v.agent.forgetPrimary(v.op)
 			v.agent.accept(ctx, v.op)
 			return errors.Join(err, v.agent.instance(v.op).Score(ctx, replicated.PrimaryScore), v.agent.instance(v.op).Serves(ctx, true), v.agent.instance(v.op).NotDetached(ctx))
 		}
+	}
+}
+
+// noteTrouble tells the monitors what has failed, or with nil that nothing has. The end of the watch
+// breaks off a statement, and is no trouble of the server.
+func (v *server) noteTrouble(ctx context.Context, err error) {
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		v.op.hold.view.behind.Is(inWords(err))
 	}
 }
 
