@@ -70,6 +70,9 @@ func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation) {
 	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n, set := s.Nodes[name], s.Settings.Nodes[name]
 		bars := func(part string) bool {
+			if part == "db" && state.FindResource(s.Config.Policy, "database") != nil { // an operator has renamed it
+				part = "database"
+			}
 			return len(n.Faults().About(part)) > 0 || n.HasFailures(part) || n.LastFailed(part)
 		}
 		open := n.Phase == state.PhaseMember && !n.Leaving && !set.Standby && !set.Maintenance && n.Unfencing.LastError == ""

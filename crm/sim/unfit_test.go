@@ -36,3 +36,10 @@ func TestUnfitMutants(t *testing.T) {
 		}
 	}
 }
+
+// In this run the renamed database fails on the one node that is fit for its disk, so that node can not take the group.
+func TestARenamedMemberBarsANode(t *testing.T) {
+	if r, err := Run(t.Context(), Options{Seed: 1798701983}); err != nil || r.Violation != nil {
+		t.Errorf("%v, %v", r.Violation, err)
+	}
+}
