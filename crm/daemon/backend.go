@@ -178,7 +178,11 @@ func (d *Daemon) ProbeHost(ctx context.Context, node string) string {
 
 // CreateToken makes a join token.
 func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, time.Time, error) {
-	token, err := d.id.NewToken(d.joinAddresses())
+	addresses := d.joinAddresses()
+	if len(addresses) == 0 {
+		return "", time.Time{}, &api.Error{Kind: api.NotApplicable, Message: "an observer admits nobody, and no node with the key of the cluster's authority is up"}
+	}
+	token, err := d.id.NewToken(addresses)
 	if err != nil {
 		return "", time.Time{}, err
 	}
@@ -193,13 +197,14 @@ func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, ti
 const maxJoinAddresses = 8
 
 // joinAddresses returns the addresses that go into a join token: this node's, and those of other nodes
-// in case this one is off when the token is used.
-func (d *Daemon) joinAddresses() []string {
+// in case this one is off when the token is used. Only a node with the authority's key admits members.
+func (d *Daemon) joinAddresses() (out []string) {
 	v := d.member.View()
-	out := slices.Clone(v.Named(v.SelfName).Addresses)
-	for _, m := range v.Members {
-		// A witness has no key with which to admit members.
-		if m.Name != v.SelfName && m.State == core.Up && !m.Witness && len(out)+len(m.Addresses) <= maxJoinAddresses {
+	if d.id.CanAdmit() {
+		out = slices.Clone(v.Named(v.SelfName).Addresses)
+	}
+	for _, m := range signers(v) {
+		if len(out)+len(m.Addresses) <= maxJoinAddresses {
 			out = append(out, m.Addresses...)
 		}
 	}
@@ -243,8 +248,15 @@ func (d *Daemon) admit(ctx context.Context, r identity.JoinRequest) (identity.Jo
 	if err != nil {
 		return identity.JoinAnswer{}, refusal(err)
 	}
-	d.log.Info("a machine was admitted", "node", r.Name, "addresses", r.Addresses, "witness", r.Witness)
-	return identity.JoinAnswer{ID: answer.Self.ID, Peers: append(answer.Members, answer.Self), WithholdAuthority: r.Witness}, nil
+	if roster, err = d.member.Roster(ctx); err != nil {
+		return identity.JoinAnswer{}, err
+	}
+	m := roster.Member(answer.Self.ID) // a repeated request may name another role than the first, which holds
+	if m == nil {
+		return identity.JoinAnswer{}, core.ErrRemoved
+	}
+	d.log.Info("a machine was admitted", "node", r.Name, "addresses", r.Addresses, "witness", m.Witness, "observer", m.Observer)
+	return identity.JoinAnswer{ID: m.ID, Peers: append(answer.Members, answer.Self), WithholdAuthority: !getsAuthority(m.Witness, m.Observer)}, nil
 }
 
 // forgetNamesake drops the state of an earlier machine with the same name. That machine may

@@ -48,7 +48,7 @@ type Daemon struct {
 	store   *replica.Service
 	etcd    *etcd.Server
 	locks   *lock.Keeper
-	https   *signin.Server // nil on a node without the authority's key
+	https   *signin.Server // nil if its keys could not be made
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
 	fencesAnother   atomic.Bool

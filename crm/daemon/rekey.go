@@ -50,6 +50,9 @@ func loadKeys(stateDir string, newKeys bool) (*identity.Identity, bool, error) {
 
 // Rekey gives this node new keys.
 func (d *Daemon) Rekey(ctx context.Context) error {
+	if !d.id.CanAdmit() {
+		return errObserverRekey
+	}
 	ctx, cancel := context.WithTimeout(ctx, rekeyLimit)
 	defer cancel()
 	select {

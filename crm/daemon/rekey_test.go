@@ -54,6 +54,7 @@ func TestSettledKeysAreTheOldOnesOfTheNextChange(t *testing.T) {
 }
 
 // leaderAndObserver forms a cluster whose leader cannot change. Its daemons run only the membership.
+// The observer gets the authority's key, as from an earlier release.
 func leaderAndObserver(ctx context.Context, t *testing.T) (leader, observer *Daemon) {
 	t.Helper()
 	first, second := newPlace(t, "n1"), newPlace(t, "n2")
@@ -61,6 +62,11 @@ func leaderAndObserver(ctx context.Context, t *testing.T) (leader, observer *Dae
 		t.Fatal(err)
 	}
 	leader = openMember(ctx, t, first)
+	leader.net.HandleJoins(func(ctx context.Context, r identity.JoinRequest) (identity.JoinAnswer, error) {
+		answer, err := leader.admit(ctx, r)
+		answer.WithholdAuthority = false
+		return answer, err
+	})
 	text, _, err := leader.CreateToken(ctx, time.Hour)
 	if err != nil {
 		t.Fatal(err)

@@ -25,6 +25,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		Identity: d.id, Cluster: httpsCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
 		API: server.Handler(), Pages: beside, Problem: dashboard.SignInProblem,
 		Refused: server.Refused, MakersFile: filepath.Join(d.cfg.StateDir, "sessions.json"),
+		ObtainedFile: filepath.Join(d.cfg.StateDir, "observer-certificates.json"),
 	})
 	if err != nil {
 		d.log.Warn("this node serves no HTTPS for people", "reason", err)
@@ -32,6 +33,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 	}
 	d.work.Go(func() { d.https.Run(ctx) })
 	d.work.Go(func() { d.runRemoteAccess(ctx) })
+	d.work.Go(func() { d.runCertificates(ctx) })
 	return pages.Close
 }
 

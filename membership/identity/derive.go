@@ -19,6 +19,11 @@ func (id *Identity) DeriveSecret(purpose string) ([]byte, error) {
 	return hkdf.Key(sha256.New, id.caKey.Seed(), []byte(id.clusterID), purpose, 32)
 }
 
+// DeriveOwnSecret returns 32 bytes that depend on this node's key and on purpose. No other member can make them.
+func (id *Identity) DeriveOwnSecret(purpose string) ([]byte, error) {
+	return hkdf.Key(sha256.New, id.nodeKey.Seed(), []byte(id.clusterID), purpose, 32)
+}
+
 // Sign returns this node's public key, followed by its signature of a message. The signature
 // is Ed25519ctx (RFC 8032) with purpose as the context, so it is void for any other purpose
 // and in TLS.

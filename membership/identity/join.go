@@ -24,7 +24,7 @@ type JoinAnswer struct {
 	Peers []core.Peer // the members, the new one included
 
 	// WithholdAuthority keeps the authority's key from the new node: set for a
-	// witness and for nodes that are no full members.
+	// witness and for an observer.
 	WithholdAuthority bool
 
 	// Identity is filled in by [Join]; an [AdmitFunc] leaves it nil.

@@ -32,7 +32,7 @@ type authority struct {
 }
 
 func newAuthority(id *identity.Identity) (*authority, error) {
-	key, err := deriveKey(id, "authority")
+	key, err := deriveKey(id.DeriveSecret, "authority")
 	if err != nil {
 		return nil, err
 	}
@@ -45,9 +45,9 @@ func newAuthority(id *identity.Identity) (*authority, error) {
 	return a, err
 }
 
-func deriveKey(id *identity.Identity, purpose string) (*ecdsa.PrivateKey, error) {
+func deriveKey(derive func(string) ([]byte, error), purpose string) (*ecdsa.PrivateKey, error) {
 	for try := 0; ; try++ {
-		secret, err := id.DeriveSecret(fmt.Sprintf("holdfast https %s %d", purpose, try))
+		secret, err := derive(fmt.Sprintf("holdfast https %s %d", purpose, try))
 		if err != nil {
 			return nil, err
 		}
@@ -86,10 +86,11 @@ func (a *authority) selfSigned(subject pkix.Name, hosts []string) ([]byte, error
 }
 
 // signServer returns a certificate for one host. A second name could lie outside of the
-// constraints that a client has, and would void the first.
-func (a *authority) signServer(host string, key crypto.PublicKey, from, expires time.Time) ([]byte, error) {
-	template := leaf("Holdfast node", x509.ExtKeyUsageServerAuth, from, expires)
-	template.SerialNumber = serialOf(fmt.Sprint(host, "@", from.Unix()))
+// constraints that a client has, and would void the first. holder tells keys apart; it is "" for
+// the one that all voters share.
+func (a *authority) signServer(host, holder string, key crypto.PublicKey, from time.Time) ([]byte, error) {
+	template := leaf("Holdfast node", x509.ExtKeyUsageServerAuth, from, from.Add(serverLifetime))
+	template.SerialNumber = serialOf(fmt.Sprint(host, "@", from.Unix()) + holder)
 	if ip, err := netip.ParseAddr(host); err == nil {
 		template.IPAddresses = []net.IP{ip.AsSlice()}
 	} else {
@@ -114,8 +115,6 @@ func leaf(name string, use x509.ExtKeyUsage, from, expires time.Time) *x509.Cert
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{use}, BasicConstraintsValid: true,
 	}
 }
-
-func (a *authority) signed(c *x509.Certificate) bool { return c.CheckSignatureFrom(a.cert) == nil }
 
 func certificatePEM(der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})

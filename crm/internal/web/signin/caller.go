@@ -113,7 +113,7 @@ func (s *Server) byCertificate(ctx context.Context, cert *x509.Certificate) (*ca
 	key := api.KeyHash(cert.RawSubjectPublicKeyInfo)
 	if _, known := s.cfg.Cluster.State().Certificates[key]; !known {
 		name := cert.Subject.CommonName
-		if !s.authority.signed(cert) {
+		if issuer := s.issuer(); issuer == nil || cert.CheckSignatureFrom(issuer) != nil {
 			return nil, refusef("", "the certificate of %.64q was not issued by cluster %s", name, s.cfg.Identity.ClusterName())
 		}
 		if !time.Now().Before(cert.NotAfter) { // its record may be gone by now

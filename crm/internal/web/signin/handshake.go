@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
-// A host's certificate is the same on every node and after every restart, for one period. A
+// A host's certificate is the same on every voter and after every restart, for one period. A
 // browser's exception ends with its certificate, and an open page could not reconnect then.
 const (
 	serverPeriod   = 90 * 24 * time.Hour
@@ -53,7 +53,9 @@ func (s *Server) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		return nil, err
 	}
 	issuers := x509.NewCertPool()
-	issuers.AddCert(s.authority.cert)
+	if issuer := s.issuer(); issuer != nil {
+		issuers.AddCert(issuer)
+	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"}, Certificates: []tls.Certificate{cert},
 		ClientAuth: tls.RequestClientCert, ClientCAs: issuers, SessionTicketsDisabled: true,
@@ -78,17 +80,20 @@ func (s *Server) serverCertificate(hello *tls.ClientHelloInfo) (tls.Certificate,
 }
 
 func (s *Server) ownCertificate(host string) (tls.Certificate, error) {
+	if s.authority == nil {
+		return s.obtained.certificate(host)
+	}
 	made, period := &s.made, time.Now().Truncate(serverPeriod)
 	made.mu.Lock()
 	defer made.mu.Unlock()
 	if c, ok := made.byHost[host]; ok && c.period.Equal(period) {
 		return c.Certificate, nil
 	}
-	key, err := deriveKey(s.cfg.Identity, "server")
+	key, err := deriveKey(s.cfg.Identity.DeriveSecret, "server")
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	der, err := s.authority.signServer(host, key.Public(), period, period.Add(serverLifetime))
+	der, err := s.authority.signServer(host, "", key.Public(), period)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

@@ -35,6 +35,8 @@ type Config struct {
 	Cluster    Cluster
 	SiteDir    string // where a site may put its own certificate and key
 	MakersFile string // where the local accounts that have sessions are kept
+	// ObtainedFile is where an observer keeps the certificates that another node has signed for it.
+	ObtainedFile string
 
 	API   http.Handler // answers below /v1/
 	Pages http.Handler // answers the rest, also without a person
@@ -48,9 +50,10 @@ type Config struct {
 // Server authenticates people, and makes their credentials.
 type Server struct {
 	cfg       Config
-	cluster   string // the start of its id
-	self      []byte // this node's certificate hash
-	authority *authority
+	cluster   string     // the start of its id
+	self      []byte     // this node's certificate hash
+	authority *authority // nil on an observer, which has obtained its certificates
+	obtained  obtainedCertificates
 	made      serverCertificates
 	site      site
 	open      openRequests
@@ -61,24 +64,40 @@ type Server struct {
 
 var _ api.Issuer = (*Server)(nil)
 
-// New fails on a node without the key of the cluster's authority.
-func New(cfg Config) (*Server, error) {
-	a, err := newAuthority(cfg.Identity)
+// ErrNoAuthority refuses what only a node with the key of the cluster's authority can do.
+var ErrNoAuthority = &api.Error{Kind: api.NotApplicable, Message: "this node is an observer, and has no key of the cluster's authority: ask a node that is none"}
+
+// New serves nobody yet.
+func New(cfg Config) (_ *Server, err error) {
+	s := &Server{
+		cfg: cfg, cluster: cfg.Identity.ClusterID()[:8], self: cfg.Identity.CertHash(),
+		made: serverCertificates{byHost: map[string]madeCertificate{}}, site: site{dir: cfg.SiteDir, log: cfg.Log},
+		makers: openMakers(cfg.MakersFile, cfg.Log), conns: handover.New(),
+	}
+	if cfg.Identity.CanAdmit() {
+		s.authority, err = newAuthority(cfg.Identity)
+	} else {
+		err = s.obtained.open(cfg)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return &Server{
-		cfg: cfg, cluster: cfg.Identity.ClusterID()[:8], self: cfg.Identity.CertHash(), authority: a,
-		made: serverCertificates{byHost: map[string]madeCertificate{}}, site: site{dir: cfg.SiteDir, log: cfg.Log},
-		makers: openMakers(cfg.MakersFile, cfg.Log), conns: handover.New(),
-	}, nil
+	return s, nil
 }
 
 // Authority implements [api.Issuer].
-func (s *Server) Authority() ([]byte, error) { return s.authority.certificateFor(s.hosts()) }
+func (s *Server) Authority() ([]byte, error) {
+	if s.authority == nil {
+		return nil, ErrNoAuthority
+	}
+	return s.authority.certificateFor(s.hosts())
+}
 
 // SignCertificate implements [api.Issuer].
 func (s *Server) SignCertificate(name string, key crypto.PublicKey, expires time.Time) ([]byte, error) {
+	if s.authority == nil {
+		return nil, ErrNoAuthority
+	}
 	der, err := s.authority.signClient(name, key, expires)
 	return certificatePEM(der), err
 }

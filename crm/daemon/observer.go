@@ -1,0 +1,118 @@
+package daemon
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
+	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/membership/identity"
+)
+
+// An observer may stand far away, so it does not get the key of the cluster's authority. One that
+// was admitted by an earlier release has the key and keeps it: to delete it would not make it unknown.
+// So what a node can do goes by its key, and whom it asks goes by the roles.
+
+const (
+	certifyLimit = 5 * time.Second // for one request for certificates
+	certifyAgain = 5 * time.Second // after none was answered
+)
+
+var errObserverRekey = &api.Error{
+	Kind: api.NotApplicable, Message: "an observer can not sign new keys: run 'crm cluster leave' here, and join again with --observer",
+}
+
+// getsAuthority says whether a member of that kind is given the authority's key.
+func getsAuthority(witness, observer bool) bool { return !witness && !observer }
+
+// signers are the other members that are up and have the authority's key.
+func signers(v core.View) (out []core.MemberView) {
+	for _, m := range v.Members {
+		if m.ID != v.Self && m.State == core.Up && getsAuthority(m.Witness, m.Observer) {
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// runCertificates signs the observers' certificates for HTTPS, or obtains this node's.
+func (d *Daemon) runCertificates(ctx context.Context) {
+	if d.id.CanAdmit() {
+		d.certifyObservers(ctx)
+	} else if d.awaitReplay(ctx) {
+		d.keepCertified(ctx)
+	}
+}
+
+func (d *Daemon) certifyObservers(ctx context.Context) {
+	l := d.net.Listener(signin.CertifyProtocol)
+	defer context.AfterFunc(ctx, func() { l.Close() })()
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			return // it fails only when it is closed
+		}
+		if err := exchange(ctx, conn, d.certify); err != nil && ctx.Err() == nil {
+			d.log.Warn("a member got no certificates for HTTPS", "from", conn.RemoteAddr(), "error", err)
+		}
+	}
+}
+
+func (d *Daemon) certify(conn net.Conn) error {
+	hash, err := identity.CertHashOf(conn.(*tls.Conn).ConnectionState())
+	if err != nil {
+		return err
+	}
+	peer, _ := d.net.PeerByCert(hash)
+	if m := d.member.View().Named(peer.Name); m.ID != peer.ID || !m.Observer {
+		return errors.New("this node does not know it as an observer")
+	}
+	return d.https.Certify(conn, peer.Name)
+}
+
+// keepCertified follows remote-names, and renews certificates long before they expire.
+func (d *Daemon) keepCertified(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed, again := d.machine.changes.wait(), time.Hour
+		if d.https.NeedsCertificates() {
+			again = certifyAgain
+			if err := d.obtainCertificates(ctx); err != nil {
+				d.log.Warn("this observer got no certificates for HTTPS", "error", err)
+				changed = nil // a busy log must not repeat that
+			}
+		}
+		select {
+		case <-changed:
+		case <-time.After(again):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// obtainCertificates asks one signer after the other. It is no error that none is up.
+func (d *Daemon) obtainCertificates(ctx context.Context) (failed error) {
+	for _, m := range signers(d.member.View()) {
+		conn, err := d.net.Dial(ctx, m.ID, signin.CertifyProtocol)
+		if err == nil {
+			err = exchange(ctx, conn, func(conn net.Conn) error { return d.https.Obtain(conn) })
+		}
+		if err == nil || ctx.Err() != nil {
+			return nil
+		}
+		failed = errors.Join(failed, fmt.Errorf("%s: %w", m.Name, err))
+	}
+	return failed
+}
+
+// exchange bounds a conversation, and closes its connection.
+func exchange(ctx context.Context, conn net.Conn, talk func(net.Conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, certifyLimit)
+	defer cancel()
+	context.AfterFunc(ctx, func() { conn.Close() })
+	return talk(conn)
+}
