@@ -414,18 +414,8 @@ func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("left out with -short: writes megabytes of configuration, which takes minutes under the race detector")
 	}
-	if os.Getuid() != 0 {
-		t.Skip("left out: needs root (a small file system of its own)")
-	}
 	n := newNode(t, "n1")
-	st := config(n.dir).StateDir
-	if err := os.MkdirAll(st, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := syscall.Mount("tmpfs", st, "tmpfs", 0, "size=96m"); err != nil {
-		t.Skipf("left out: no tmpfs here (%v)", err)
-	}
-	t.Cleanup(func() { _ = syscall.Unmount(st, syscall.MNT_DETACH) })
+	st := n.onSmallDisk()
 	if err := daemon.InitCluster(n.place(), "test", time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -464,6 +454,23 @@ func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 	if got.Config.Version > acknowledged+1 {
 		t.Errorf("version %d is in force, %d was acknowledged", got.Config.Version, acknowledged)
 	}
+}
+
+// onSmallDisk gives the node's state folder a file system of its own, and returns it.
+func (n *node) onSmallDisk() string {
+	n.t.Helper()
+	if os.Getuid() != 0 {
+		n.t.Skip("left out: needs root (a small file system of its own)")
+	}
+	st := config(n.dir).StateDir
+	if err := os.MkdirAll(st, 0o700); err != nil {
+		n.t.Fatal(err)
+	}
+	if err := syscall.Mount("tmpfs", st, "tmpfs", 0, "size=96m"); err != nil {
+		n.t.Skipf("left out: no tmpfs here (%v)", err)
+	}
+	n.t.Cleanup(func() { _ = syscall.Unmount(st, syscall.MNT_DETACH) })
+	return st
 }
 
 func fill(t *testing.T, file string) {
