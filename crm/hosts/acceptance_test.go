@@ -304,6 +304,10 @@ func (c *cluster) configure(clusterBody string, parts ...string) {
 // configureOn replaces the configuration through one host's daemon.
 func (c *cluster) configureOn(host, clusterBody string, parts ...string) {
 	c.t.Helper()
+	c.must(c.commit(host, clusterBody, parts...))
+}
+
+func (c *cluster) commit(host, clusterBody string, parts ...string) error {
 	text := fmt.Sprintf(`cluster "test" { %s }
 fence "fence_hosts" "power" {
   targets = [%s]
@@ -317,12 +321,10 @@ defaults "resource" { resource-stickiness = 100 }
 	client := c.client(host)
 	defer client.Close()
 	now, err := client.Config(ctx)
-	if err != nil {
-		c.t.Fatal(err)
+	if err == nil {
+		_, err = client.Commit(ctx, api.Candidate{Base: now.Version, Documents: []state.Document{{Name: "test.hcl", Text: text}}})
 	}
-	if _, err := client.Commit(ctx, api.Candidate{Base: now.Version, Documents: []state.Document{{Name: "test.hcl", Text: text}}}); err != nil {
-		c.t.Fatal(err)
-	}
+	return err
 }
 
 // awaitOn waits until one host has all of the service and answers; it is not

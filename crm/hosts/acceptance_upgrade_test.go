@@ -73,6 +73,7 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 	c.moveAndCompare(first)
 	c.replaceDaemon(first, upgradeSteps, releaseFormat)
 	c.wantLeader(last)
+	c.refusesStore(first)
 	c.addAndRemove(last, first)
 	c.failOver(first)
 	c.moveAndCompare(second)
@@ -82,6 +83,7 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 	c.moveAndCompare(last)
 	c.failOver(last)
 	c.wantLeader(first, second)
+	c.refusesStore(first)
 	c.addAndRemove(first, last)
 	c.moveAndCompare(last)
 	c.moveAndCompare(first)
@@ -98,8 +100,26 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 	if audit := c.equalStates().Audit; audit[0].Action != "" || audit[len(audit)-1].Action == "" {
 		t.Errorf("only the records of the new format have typed fields; these are %+v", audit)
 	}
+	c.configureOn(first, "", group(), workers, storeBlock)
+	mustExec(t, c.lab, first, "crm", "kv", "put", "colour", "blue")
+	if got := mustExec(t, c.lab, last, "crm", "kv", "get", "colour"); got != "blue" {
+		t.Errorf("the store has %q", got)
+	}
 	c.neverTwo()
 	t.Logf("took %v without the builds", time.Since(began).Round(time.Second))
+}
+
+const storeBlock = `coordination { listen = ["127.0.0.1:2379"] }`
+
+// refusesStore asks an upgraded host while another one knows no store.
+func (c *cluster) refusesStore(host string) {
+	c.t.Helper()
+	_, write := c.lab.Exec(c.t.Context(), host, "crm", "kv", "put", "colour", "red")
+	for what, err := range map[string]error{"the block": c.commit(host, "", group(), workers, storeBlock), "a write": write} {
+		if err == nil || !strings.Contains(err.Error(), "upgrade the others") {
+			c.t.Errorf("%s gets %v", what, err)
+		}
+	}
 }
 
 // releasedProgram builds the release from the repository's history.
