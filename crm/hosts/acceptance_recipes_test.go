@@ -1,0 +1,79 @@
+package hosts_test
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+)
+
+// storeCluster is two hosts on which etcdctl can be typed.
+func storeCluster(t *testing.T, parts []string, files ...hosts.File) *cluster {
+	t.Helper()
+	if _, err := exec.LookPath("etcdctl"); err != nil {
+		t.Skip("left out: needs etcdctl (package etcd-client)")
+	}
+	c := newCluster(t, 2, files...)
+	c.seen.Stop()
+	c.asked.Stop()
+	c.configure("", parts...)
+	c.await("both vote", 40*time.Second, c.mayFail)
+	return c
+}
+
+// TestEtcdctl types each data command of etcdctl.
+func TestEtcdctl(t *testing.T) {
+	alongside(t)
+	c := storeCluster(t, []string{`coordination { listen = ["127.0.0.1:2379"] }`})
+	text, err := os.ReadFile("testdata/etcdctl.txt")
+	c.must(err)
+	c.play(readTranscript(string(text)))
+}
+
+var (
+	// typedSections are those of the page that need nothing but two nodes.
+	typedSections = regexp.MustCompile(`^(# Coordination|Run a command under a lock|From the shell|Recipes)\n`)
+	codeBlock     = regexp.MustCompile("(?s)```(\\w+)\n(.*?)```")
+	scriptPath    = regexp.MustCompile(`/usr/local/bin/[\w-]+`)
+	// varying are the revisions, process ids, sizes and ages in what the page shows.
+	varying = regexp.MustCompile(`\b\d+(s|min|B)?\b`)
+)
+
+// TestRecipes installs the scripts of the page about coordination, and types its commands.
+func TestRecipes(t *testing.T) {
+	alongside(t)
+	page, err := os.ReadFile("../../docs/coordination.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	program := func(path, text string) hosts.File { return hosts.File{Path: path, Mode: 0o755, Data: []byte(text)} }
+	files := []hosts.File{ // the reader's own programs
+		program("/usr/local/bin/reindex", "#!/bin/sh\nexec sleep 3600\n"),
+		program("/usr/local/bin/scheduler", "#!/bin/sh\nexec sleep 3600\n"),
+		{Path: "/etc/systemd/system/shop.service", Data: []byte("[Service]\nExecStart=sleep 3600\n")},
+	}
+	var transcript []typed
+	for section := range strings.SplitSeq(string(page), "\n## ") {
+		if !typedSections.MatchString(section) {
+			continue
+		}
+		for _, block := range codeBlock.FindAllStringSubmatch(section, -1) {
+			switch text := block[2]; block[1] {
+			case "hcl":
+				files = append(files, hosts.File{Path: "/coordination.hcl", Data: []byte(text)})
+			case "sh":
+				files = append(files, program(scriptPath.FindString(text), text))
+			case "console":
+				transcript = append(transcript, readTranscript(text)...)
+			}
+		}
+	}
+	for i, l := range transcript {
+		transcript[i].prints = varying.ReplaceAllString(l.prints, "…")
+	}
+	storeCluster(t, nil, files...).play(transcript)
+}
