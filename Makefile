@@ -54,7 +54,7 @@ except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
 
 # A new package below these is in 'make unit' by itself. Those that wait for real programs, or simulate, are not.
 UNIT = $(call except,./policy/... ./internal/... ./crm/... ./fencing ./agents ./agents/internal/... ./agents/registry,$(NOT_UNIT))
-NOT_UNIT = ./crm/cli ./crm/control ./crm/daemon ./crm/demo ./crm/executor ./crm/hosts ./crm/sim ./crm/witness ./crm/internal/lab ./crm/internal/compat ./internal/check ./crm/internal/store/etcd
+NOT_UNIT = ./crm/cli ./crm/control ./crm/daemon ./crm/demo ./crm/executor ./crm/hosts ./crm/sim ./crm/witness ./crm/internal/lab ./crm/internal/compat ./internal/check ./crm/internal/store/etcd ./crm/internal/store/zookeeper
 unit: ## a verdict in two minutes; a package that has passed is not run again until it changes
 	$(GO) test -short -vet=off $(UNIT)
 

@@ -191,7 +191,20 @@ var routeTexts = map[string]routeText{
 	"POST /v1/store/keys": {
 		id: "loadStore", summary: "Import or restore keys, piece by piece", body: kv.Load{}, answer: kv.Loaded{}, errors: changeErrorsAnd(Exists, Stale),
 		more: "The keys appear together with the last piece, with new revisions, and all watches end. Sessions and their keys stay as they are.",
-		try:  `POST /v1/store/keys {"id":1,"mode":"add","keys":[{"key":"YQ==","create":2,"mod":2,"version":1}],"finish":{"revision":2,"at":1}}`,
+		try:  `POST /v1/store/keys {"id":1,"mode":"add","keys":[{"key":"YQ==","create":2,"mod":2,"version":1},{"znode":{"path":"/a","data":null,"acl":[{"perms":31,"scheme":"world","id":"anyone"}]}}],"finish":{"revision":2,"at":1}}`,
+	},
+	"GET /v1/store/znodes": {
+		id: "getZnode", summary: "Get a znode of ZooKeeper's tree, whatever its ACL", answer: apitypes.Znode{}, errors: []Kind{NoSuch, NoQuorum},
+		params: []param{
+			{name: "path", kind: "string!", text: "Its path."},
+			{name: "below", kind: "string", values: []string{"children", "all"}, text: "Also list the paths of its children, or of all znodes below it."},
+			{name: "local", kind: "flag", text: "Read this node's copy, which works without quorum."},
+		},
+		try: "GET /v1/store/znodes?path=/&below=all",
+	},
+	"POST /v1/store/znodes/delete": {
+		id: "deleteZnode", summary: "Delete a znode, whatever its ACL", body: apitypes.ZnodeDeletion{}, answer: apitypes.ZnodesDeleted{}, errors: changeErrorsAnd(),
+		try: `POST /v1/store/znodes/delete {"path":"/a"}`,
 	},
 
 	"GET /v1/cluster":          {id: "getCluster", summary: "Get members, links and quorum", answer: Cluster{}},

@@ -52,6 +52,8 @@ func (s *Server) table() []route {
 		{"GET /v1/store", look, s.answer(bare(s, (*ops.Request).Store))},
 		{"GET /v1/store/keys", all, s.getStoreKeys},
 		{"POST /v1/store/keys", all, s.answer(posted(s, (*ops.Request).LoadStore))},
+		{"GET /v1/store/znodes", all, s.answer(s.getZnode)},
+		{"POST /v1/store/znodes/delete", all, s.answer(posted(s, (*ops.Request).DeleteZnode))},
 		{"GET /v1/fencing/{node}/levels", operate, s.answer(named(s, "node", (*ops.Request).FenceLevels))},
 		{"POST /v1/fencing/{node}/test", operate, s.answer(named(s, "node", (*ops.Request).TestFencing))},
 		{"POST /v1/fencing/{node}/cleanup", operate.withDryRun(), s.answer(named(s, "node", (*ops.Request).CleanupFencing))},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -42,6 +43,24 @@ func (c *Client) DumpStore(ctx context.Context) (io.ReadCloser, error) {
 // LoadStore sends one piece of an import or a restore.
 func (c *Client) LoadStore(ctx context.Context, piece kv.Load) (*kv.Loaded, error) {
 	return call[kv.Loaded](ctx, c, http.MethodPost, "store/keys", piece)
+}
+
+func (s *Server) getZnode(r *http.Request) (any, error) {
+	return s.request(r).Znode(r.URL.Query().Get("path"), r.URL.Query().Get("below"), flag(r, "local"))
+}
+
+// Znode describes one of ZooKeeper's tree. below is "", "children" or "all"; local takes this node's copy.
+func (c *Client) Znode(ctx context.Context, path, below string, local bool) (*apitypes.Znode, error) {
+	q := url.Values{"path": {path}, "below": {below}}
+	if local {
+		q.Set("local", "1")
+	}
+	return call[apitypes.Znode](ctx, c, http.MethodGet, "store/znodes?"+q.Encode(), nil)
+}
+
+// DeleteZnode deletes one, whatever its ACL.
+func (c *Client) DeleteZnode(ctx context.Context, d apitypes.ZnodeDeletion) (*apitypes.ZnodesDeleted, error) {
+	return call[apitypes.ZnodesDeleted](ctx, c, http.MethodPost, "store/znodes/delete", d)
 }
 
 // etcdPath is where the daemon serves the JSON form of etcd's API.

@@ -20,7 +20,7 @@ var blocks = [][2]string{
 	{`tag "NAME" { }`, "a name for several objects"},
 	{`alert "script|mail|webhook|otlp" "NAME" { }`, "who is told of what happens"},
 	{`acl_role, acl_user, acl_group "NAME" { }`, "who may do what, with enable-acl = true; see crm access"},
-	{`coordination { }`, "the store for applications: where it listens, its quotas, and who may use which keys"},
+	{`coordination { }`, "the store for applications: where it listens for etcd's and ZooKeeper's clients, its quotas, and who may use which keys"},
 	{`variable "NAME" { }, locals { }`, "values that have a name: var.NAME, local.NAME"},
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,6 +35,13 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:   "testdata/script",
 		Setup: scriptSetup,
+		Condition: func(condition string) (bool, error) {
+			module, known := strings.CutPrefix(condition, "python:")
+			if !known {
+				return false, fmt.Errorf("unknown condition %q", condition)
+			}
+			return exec.Command("/usr/bin/python3", "-c", "import "+module).Run() == nil, nil
+		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"await":   awaitNodes,
 			"until":   untilPrinted,

@@ -48,6 +48,7 @@ func tasks() []task {
 		}},
 		{"Serve applications", []command{
 			{"kv", keys.KV},
+			{"zk", keys.ZK},
 			{"lock", lock.Lock},
 		}},
 		{"Change the configuration", []command{

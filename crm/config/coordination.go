@@ -19,6 +19,9 @@ func (d *decoder) coordination(b instance) {
 	}
 	c := &settings.Coordination{Listen: d.loopbacks(b.block), Limits: d.storeLimits(b.block)}
 	c.DNS, c.Domain = d.nameServers(b.block, c.Listen), d.domain(b.block)
+	if inner := b.one("zookeeper"); inner != nil && inner.labels() {
+		c.ZooKeeper = d.zooKeeper(inner, c)
+	}
 	d.out.Cluster.Coordination, d.out.Cluster.CoordinationPos = c, posOf(b.head())
 	for _, inner := range b.blocks("space") {
 		if len(c.Spaces) == settings.MaxSpaces {
@@ -147,6 +150,11 @@ func (w *writer) coordination(c *settings.Coordination) {
 		}
 		w.close()
 	}
+	if c.ZooKeeper != nil {
+		w.open("zookeeper")
+		zooKeeperTexts(c.ZooKeeper, quoted, w.raw)
+		w.close()
+	}
 	w.close()
 }
 
@@ -160,6 +168,9 @@ func (l *listing) coordination() {
 	o.arg("dns", strings.Join(c.DNS, ", "))
 	o.arg("domain", c.Domain)
 	limitTexts(c.Limits, strings.Clone, o.arg)
+	if c.ZooKeeper != nil {
+		zooKeeperTexts(c.ZooKeeper, strings.Clone, func(name, value string) { o.arg("zookeeper."+name, value) })
+	}
 	for _, s := range c.Spaces {
 		space := "space." + s.Prefix
 		o.arg(space, strconv.Quote(s.Prefix))

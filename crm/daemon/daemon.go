@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zookeeper"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
@@ -47,6 +48,7 @@ type Daemon struct {
 	names   *dns.Server
 	store   *replica.Service
 	etcd    *etcd.Server
+	zk      *zookeeper.Server
 	locks   *lock.Keeper
 	https   *signin.Server // nil if its keys could not be made
 
@@ -264,6 +266,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.leaving.Load, d.log.Named("locks"))
 	d.etcd, d.names = etcd.NewServer(d.store), dns.NewServer(d.namesCopy)
 	d.etcd.Names = d.names
+	d.zk = zookeeper.NewServer(d.store, d.name, d.member.View().Boot, d.log.Named("zookeeper"))
 	d.net.HandleJoins(d.admit)
 	return nil
 }

@@ -1,22 +1,6 @@
 package daemon
 
-import (
-	"context"
-	"net"
-	"strings"
-
-	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
-	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
-)
-
-// listenAt opens an address of the coordination block, for names or for etcd's API.
-func (d *Daemon) listenAt(address string) (serve func(context.Context), err error) {
-	if address, ok := strings.CutPrefix(address, settings.DNSScheme); ok {
-		return d.names.Listen(address)
-	}
-	l, err := net.Listen("tcp", address)
-	return func(ctx context.Context) { d.etcd.Serve(ctx, l) }, err
-}
+import "github.com/holdfast-ha/holdfast/crm/internal/store/dns"
 
 // namesCopy is what this node answers names from.
 func (d *Daemon) namesCopy() dns.Copy {

@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"errors"
-	"io"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -58,32 +57,33 @@ func (c httpsCluster) IsNode(certHash []byte) bool {
 // runRemoteAccess follows remote-access and remote-names.
 func (d *Daemon) runRemoteAccess(ctx context.Context) {
 	visitors := &wire.Visitors{TLS: d.https.TLS, Serve: d.https.Serve}
-	further := furtherListeners{d: d, open: map[netip.AddrPort]io.Closer{}, failed: map[netip.AddrPort]time.Time{}}
-	defer further.set(nil)
 	defer d.net.HandleVisitors(nil)
 	if !d.awaitReplay(ctx) { // an earlier state may lack a revocation
 		return
 	}
-	for {
-		changed := d.machine.changes.wait()
-		if cluster := d.machine.State().Config.Cluster; cluster.NoRemoteAccess {
+	follow := func() []netip.AddrPort {
+		cluster := d.machine.State().Config.Cluster
+		if cluster.NoRemoteAccess {
 			d.net.HandleVisitors(nil)
-			further.set(nil)
-		} else {
-			d.net.HandleVisitors(visitors)
-			further.set(d.furtherAddresses(cluster.RemoteNames))
+			return nil
 		}
-		var again <-chan time.Time
-		if len(further.failed) > 0 {
-			again = time.After(listenAgain)
-		}
-		select {
-		case <-changed:
-		case <-again:
-		case <-ctx.Done():
-			return
-		}
+		d.net.HandleVisitors(visitors)
+		return d.furtherAddresses(cluster.RemoteNames)
 	}
+	listen := func(a netip.AddrPort) (func(context.Context), error) {
+		l, err := d.net.ListenForVisitors(a)
+		return func(ctx context.Context) {
+			<-ctx.Done()
+			_ = l.Close() // the Net may have closed it
+		}, err
+	}
+	keepListening(ctx, &d.machine.changes, follow, listen, func(failed []unopened[netip.AddrPort]) {
+		for _, u := range failed {
+			if u.first {
+				d.log.Error("an address of remote-names is not served", "error", u.err)
+			}
+		}
+	})
 }
 
 // awaitReplay waits until this node has applied what its own disk holds. It is false if ctx ends first.
@@ -113,45 +113,6 @@ func (d *Daemon) furtherAddresses(names []string) (out []netip.AddrPort) {
 		}
 		return false
 	})
-}
-
-// listenAgain is the pause after a port was in use.
-const listenAgain = 5 * time.Second
-
-// furtherListeners are those at the addresses of remote-names.
-type furtherListeners struct {
-	d      *Daemon
-	open   map[netip.AddrPort]io.Closer
-	failed map[netip.AddrPort]time.Time
-}
-
-func (f furtherListeners) set(want []netip.AddrPort) {
-	for a, l := range f.open {
-		if !slices.Contains(want, a) {
-			_ = l.Close() // the Net may have closed it
-			delete(f.open, a)
-		}
-	}
-	for a := range f.failed {
-		if !slices.Contains(want, a) {
-			delete(f.failed, a)
-		}
-	}
-	for _, a := range want {
-		at, failed := f.failed[a]
-		if f.open[a] != nil || failed && time.Since(at) < listenAgain {
-			continue
-		}
-		l, err := f.d.net.ListenForVisitors(a)
-		if err == nil {
-			f.open[a] = l
-			delete(f.failed, a)
-			continue
-		}
-		if f.failed[a] = time.Now(); !failed {
-			f.d.log.Error("an address of remote-names is not served", "error", err)
-		}
-	}
 }
 
 // RefusalsFile is where this node keeps the requests that it has refused.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,48 +17,26 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// runRoles answers load balancers on the configured port. If the port is in use, it keeps
-// trying.
+// runRoles answers load balancers on the configured port.
 func (d *Daemon) runRoles(ctx context.Context) {
-	var server *http.Server
-	port, said := 0, false
-	end := func() {
-		if server != nil {
-			_ = server.Close() // load balancers retry
-			server = nil
-		}
+	ports := func() []int {
+		return slices.DeleteFunc([]int{d.machine.State().Config.Cluster.HealthPort}, func(port int) bool { return port == 0 })
 	}
-	defer end()
-	for {
-		changed := d.machine.changes.wait()
-		if want := d.machine.State().Config.Cluster.HealthPort; want != port {
-			end()
-			port, said = want, false
-		}
-		var again <-chan time.Time
-		if port != 0 && server == nil {
-			l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort("", strconv.Itoa(port)))
-			if err == nil {
-				server = &http.Server{Handler: roles.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
-				go func(s *http.Server) {
-					if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-						d.log.Error("load balancers get no answer any more", "error", err)
-					}
-				}(server)
-			} else {
-				if !said {
-					d.log.Error("load balancers get no answer", "error", err)
-				}
-				said, again = true, time.After(5*time.Second)
+	listen := func(port int) (func(context.Context), error) {
+		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort("", strconv.Itoa(port)))
+		return func(ctx context.Context) {
+			server := &http.Server{Handler: roles.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
+			context.AfterFunc(ctx, func() { _ = server.Close() }) // load balancers retry
+			if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+				d.log.Error("load balancers get no answer any more", "error", err)
 			}
-		}
-		select {
-		case <-changed:
-		case <-again:
-		case <-ctx.Done():
-			return
-		}
+		}, err
 	}
+	keepListening(ctx, &d.machine.changes, ports, listen, func(failed []unopened[int]) {
+		if len(failed) > 0 && failed[0].first {
+			d.log.Error("load balancers get no answer", "error", failed[0].err)
+		}
+	})
 }
 
 // roleSource provides this node's answers to load balancers.

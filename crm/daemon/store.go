@@ -2,11 +2,12 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"net/http"
-	"slices"
+	"net/netip"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -16,9 +17,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zookeeper"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
-// runStore serves applications at the addresses of the coordination block. If one is in use, it keeps trying.
+// runStore serves applications at the addresses of the coordination block.
 func (d *Daemon) runStore(ctx context.Context) {
 	var servers sync.WaitGroup
 	defer servers.Wait()
@@ -26,49 +31,45 @@ func (d *Daemon) runStore(ctx context.Context) {
 	d.awaitReplay(ctx)
 	_ = d.store.CatchUp(ctx) // a broken copy says so to each client
 	servers.Go(func() { d.locks.Run(ctx) })
-	open := map[string]context.CancelFunc{}
-	for ctx.Err() == nil {
-		changed, want := d.machine.changes.wait(), d.store.Settings().Addresses()
-		for address, end := range open {
-			if !slices.Contains(want, address) {
-				end()
-				delete(open, address)
-			}
-		}
-		var again <-chan time.Time
-		var failed fault.List
-		for _, address := range want {
-			if open[address] != nil {
-				continue
-			}
-			serve, err := d.listenAt(address)
-			if err != nil {
-				failed, again = append(failed, d.notListening(address, err)), time.After(listenAgain)
-				continue
-			}
-			life, end := context.WithCancel(ctx)
-			open[address] = end
-			servers.Go(func() { serve(life) })
-		}
-		d.unserved.Store(&failed)
-		select {
-		case <-changed:
-		case <-again:
-		case <-ctx.Done():
-		}
+	endpoints := func() []settings.Endpoint {
+		return d.store.Settings().Endpoints(lists.Map(d.net.Addresses(), func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
+	keepListening(ctx, &d.machine.changes, endpoints, d.listenAt, func(failed []unopened[settings.Endpoint]) {
+		d.unserved.Store(new(fault.List(lists.Map(failed, d.notListening))))
+	})
+}
+
+// listenAt opens an address of the coordination block.
+func (d *Daemon) listenAt(e settings.Endpoint) (serve func(context.Context), err error) {
+	port := zookeeper.Port{Local: e.Service == settings.ZooKeeperLocal}
+	switch {
+	case e.Service == settings.DNS:
+		return d.names.Listen(e.Address)
+	case e.Service == settings.ZooKeeperTLS && d.https == nil:
+		return nil, errors.New("this node has no certificate for TLS")
+	case e.Service == settings.ZooKeeperTLS:
+		port.TLS = d.https
+	}
+	l, err := net.Listen("tcp", e.Address)
+	if e.Service == settings.Etcd {
+		return func(ctx context.Context) { d.etcd.Serve(ctx, l) }, err
+	}
+	return func(ctx context.Context) { d.zk.Serve(ctx, l, port) }, err
 }
 
 // Locks are the guarded locks of this node, for the API.
 func (d *Daemon) Locks() backend.Locks { return d.locks }
 
 // notListening is the fault for an address that can not be opened. It is logged when it is new.
-func (d *Daemon) notListening(address string, err error) fault.Fault {
-	if !slices.Contains(d.unserved.list().Objects(), address) {
-		d.log.Error("applications get no answer", "error", err)
+func (d *Daemon) notListening(u unopened[settings.Endpoint]) fault.Fault {
+	if u.first {
+		d.log.Error("applications get no answer", "error", u.err)
 	}
-	return fault.Fault{Code: fault.StoreUnserved, Object: address, Text: fmt.Sprintf("the store does not answer applications (%v): free that address, or configure another one", err)}
+	return fault.Fault{Code: fault.StoreUnserved, Object: u.at.Address, Text: fmt.Sprintf("the store does not answer applications (%v): free that address, or configure another one", u.err)}
 }
+
+// ZooKeeper has the figures of this node's clients, for the API.
+func (d *Daemon) ZooKeeper() zkserve.Stats { return d.zk.Stats() }
 
 // storeFaults say why applications get no answer on this node.
 func (d *Daemon) storeFaults() fault.List {

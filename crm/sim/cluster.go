@@ -160,6 +160,9 @@ func (w *world) missing() string {
 	if w.replicated() && !slices.ContainsFunc(w.hosts, (*host).promoted) {
 		return replica + " is promoted nowhere"
 	}
+	if store := w.apps.store; store.SessionCount()+store.Tree.SessionCount() > 0 {
+		return "an application that is dead still has a session"
+	}
 	if len(s.Pending)+len(s.Fencing) > 0 {
 		return fmt.Sprintf("there is still in flight: %v, fencing of %v", mapkeys.Sorted(s.Pending), mapkeys.Sorted(s.Fencing))
 	}

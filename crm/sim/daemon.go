@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
+	datalane "github.com/holdfast-ha/holdfast/crm/internal/store/lane"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -35,6 +36,7 @@ type daemon struct {
 	worker
 	fenceDriver
 	selfFencing
+	storeDriver
 }
 
 // reply is what became of a proposal or a read.
@@ -74,6 +76,7 @@ func (h *host) startDaemon() {
 	}
 	h.daemon = d
 	h.w.log(h.name, "the daemon starts (%d)", d.inc)
+	d.startStore()
 	d.beat()
 	if h.witness {
 		return
@@ -139,17 +142,22 @@ func (d *daemon) perform(e core.Effect) core.Input {
 	case core.Persist:
 		d.persist(e)
 	case core.Apply:
-		d.apply(e)
+		if e.Entry.Lane {
+			d.applyData(e)
+		} else {
+			d.apply(e)
+		}
 	case core.Restore:
-		s, err := w.machine.restore(e.Data)
-		if err != nil {
+		if err := d.restore(e.Data); err != nil {
 			w.violate("I2", "%s can not read a snapshot: %v", d.h.name, err)
 			return nil
 		}
-		d.state = s
 		d.notify()
 	case core.TakeSnapshot:
 		data, err := w.machine.snapshot(d.state)
+		if err == nil {
+			data, err = datalane.Snapshot(data, d.copy.Store())
+		}
 		return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
 	case core.Resolved:
 		d.resolve(e.Key, reply{index: e.Index, value: e.Value, err: e.Err})
@@ -166,6 +174,7 @@ func (d *daemon) apply(e core.Apply) {
 	next, out := d.h.w.machine.apply(before, state.Entry{Index: e.Entry.Index, Term: e.Entry.Term, Data: data})
 	d.h.w.truth.applied(d, e.Entry, next, out)
 	d.state = next
+	d.follow(e.Entry)
 	d.h.countEntry()
 	d.resolve(e.Key, reply{index: e.Entry.Index, out: out})
 	d.notify()
@@ -177,6 +186,7 @@ func (d *daemon) fatal(err error) {
 	h.w.log(h.name, "the daemon stops: %v", err)
 	if errors.Is(err, core.ErrRemoved) {
 		h.gone = err
+		h.endCommands()
 		if n := h.w.truth.state.Nodes[h.name]; n != nil && n.Phase == state.PhaseMember { // it was called back meanwhile, and may have got orders
 			h.blamed = later(h.blamed, h.w.now.Add(faultGrace))
 		}

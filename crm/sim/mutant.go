@@ -7,6 +7,7 @@ import (
 // mutant switches a safety rule off, in this package's tests only: what the
 // simulator does not notice then is not tested. The zero value changes nothing.
 type mutant struct {
+	storeMutant
 	// entry changes a committed command, or the state that it meets.
 	entry func(s *state.State, c *state.Command) *state.State
 	// early says that a write is on disk before it is.

@@ -28,6 +28,8 @@ type Options struct {
 	Watchdogs bool
 	// Disks fence by persistent reservations: a node that is cut off runs on.
 	Disks bool
+	// Clients adds applications that use the store by etcd's and ZooKeeper's protocols. Then the seed chooses 2 to 5 nodes.
+	Clients bool
 	// Trace gets one line for all that happens.
 	Trace io.Writer
 
@@ -58,7 +60,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I18, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I28, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -78,6 +80,10 @@ type Stats struct {
 	Fencings  int           `json:"fencings"`  // running machines switched off
 	Moves     int           `json:"moves"`     // resources started elsewhere than before
 	Takeovers int           `json:"takeovers"` // by one of two voters
+
+	Calls   int `json:"calls,omitempty"`   // reads and writes of applications that were answered
+	Watched int `json:"watched,omitempty"` // events that a watch has had
+	Locks   int `json:"locks,omitempty"`   // commands started under a guarded lock
 }
 
 // Add sums up runs.
@@ -90,6 +96,9 @@ func (s *Stats) Add(o Stats) {
 	s.Fencings += o.Fencings
 	s.Moves += o.Moves
 	s.Takeovers += o.Takeovers
+	s.Calls += o.Calls
+	s.Watched += o.Watched
+	s.Locks += o.Locks
 }
 
 // Result is what came of a run.
@@ -113,6 +122,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	}
 	w.after(0, w.client)
 	w.after(0, w.watchStalls)
+	if o.Clients {
+		w.after(0, w.superviseApplications)
+	}
 	for end := w.now.Add(w.opts.Duration); w.now.Before(end) && w.violation == nil; {
 		if err := ctx.Err(); err != nil {
 			return Result{}, err
@@ -120,7 +132,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		w.run(time.Second)
 	}
 	w.heal()
+	w.endApplications()
 	w.settle(Settle)
+	w.checkHistories()
 	w.stats.Virtual = w.elapsed()
 	return Result{Seed: o.Seed, Nodes: w.opts.Nodes, Violation: w.violation, Faults: faults, Stats: w.stats}, nil
 }
@@ -141,6 +155,9 @@ func (o Options) withEveryday(faults []Fault) []Fault {
 
 func newWorld(o Options) *world {
 	rng := rand.New(rand.NewPCG(o.Seed, 1))
+	if o.Clients && !o.Watchdogs {
+		o.Nodes = cmp.Or(o.Nodes, 2+rng.IntN(4))
+	}
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
 	if o.Faults == nil {
@@ -148,7 +165,7 @@ func newWorld(o Options) *world {
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
 	calm := !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
-	return &world{opts: o, rng: rng, begun: begun, now: begun, net: newNetwork(), truth: newTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
+	return &world{opts: o, rng: rng, begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
 }
 
 // Shrink looks for a shorter story in which the promise that r broke is broken

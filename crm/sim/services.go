@@ -53,6 +53,14 @@ func partners(rsc string) []string {
 	return []string{rsc}
 }
 
+// nameIn is what a configuration calls a resource. Operators rename the database.
+func nameIn(c *policy.Config, rsc string) string {
+	if rsc == "db" && find(c, "database") != nil {
+		return "database"
+	}
+	return rsc
+}
+
 // mayStart makes a start fail if a dependency is not running.
 func (h *host) mayStart(rsc string) {
 	if i := slices.Index(stack, rsc); i > 0 && h.agent.State(stack[i-1]) != fake.Started {

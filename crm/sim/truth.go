@@ -94,20 +94,27 @@ func (t *truth) leads(d *daemon) {
 	t.leaders[d.view.Term] = d.h.id
 }
 
-// applied is the second half of I4, logs agree; by that also I2, for what was
-// acknowledged is in the log. I5 is that a deposed controller decides nothing any
+// agrees is the second half of I4, logs agree; by that also I2, for what was
+// acknowledged is in the log. It reports whether somebody has applied the entry before.
+func (t *truth) agrees(d *daemon, e core.Entry) bool {
+	old, known := t.log[e.Index]
+	if !known {
+		t.log[e.Index] = e
+		d.h.w.stats.Entries++
+	} else if old.Term != e.Term || !bytes.Equal(old.Data, e.Data) {
+		d.h.w.violate("I4", "%s applies another entry %d than somebody before", d.h.name, e.Index)
+	}
+	return known
+}
+
+// applied checks a command. I5 is that a deposed controller decides nothing any
 // more, and I3 looks at what is ordered.
 func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Outcome) {
-	w := d.h.w
-	if old, known := t.log[e.Index]; known {
-		if old.Term != e.Term || !bytes.Equal(old.Data, e.Data) {
-			w.violate("I4", "%s applies another entry %d than somebody before", d.h.name, e.Index)
-		}
+	if t.agrees(d, e) {
 		return
 	}
-	before := t.state
-	t.log[e.Index], t.state = e, next
-	w.stats.Entries++
+	w, before := d.h.w, t.state
+	t.state = next
 	if w.trace != nil {
 		verdict := "ok"
 		if out.Refused != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -64,19 +65,17 @@ func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation) {
 	if op.Action.Task != policy.TaskStart || len(s.Nodes[op.Node].Faults().About(rsc)) == 0 {
 		return
 	}
-	if slices.ContainsFunc(partners(rsc), s.Nodes[op.Node].MayRun) || s.Settings.Moves[rsc].Node == op.Node || len(s.FenceDoubts) > 0 {
+	named := lists.Map(partners(rsc), func(part string) string { return nameIn(s.Config.Policy, part) })
+	if slices.ContainsFunc(named, s.Nodes[op.Node].MayRun) || s.Settings.Moves[rsc].Node == op.Node || len(s.FenceDoubts) > 0 {
 		return
 	}
 	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n, set := s.Nodes[name], s.Settings.Nodes[name]
 		bars := func(part string) bool {
-			if part == "db" && state.FindResource(s.Config.Policy, "database") != nil { // an operator has renamed it
-				part = "database"
-			}
 			return len(n.Faults().About(part)) > 0 || n.HasFailures(part) || n.LastFailed(part)
 		}
 		open := n.Phase == state.PhaseMember && !n.Leaving && !set.Standby && !set.Maintenance && n.Unfencing.LastError == ""
-		if open && !slices.ContainsFunc(partners(rsc), bars) && !forbidden(n, rsc) {
+		if open && !slices.ContainsFunc(named, bars) && !forbidden(n, rsc) {
 			w.violate("I16", "%s is to start on %s, which is unfit for it, while %s is fit", rsc, op.Node, name)
 		}
 	}

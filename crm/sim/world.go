@@ -27,6 +27,7 @@ type world struct {
 	stuck  map[string]bool // resources that no node can stop
 	shared
 	truth truth
+	apps  applications
 	stats Stats
 
 	machine machine

@@ -10,7 +10,7 @@ import (
 // docs/dev/architecture.md draws the same table.
 var floors = []struct{ name, rooms string }{
 	{"libraries", "internal agents fencing membership policy examples"},
-	{"vocabulary", "crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track crm/internal/service/reach crm/internal/store/settings crm/internal/store/kv"},
+	{"vocabulary", "crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track crm/internal/service/reach crm/internal/store/settings crm/internal/store/kv crm/internal/store/zkwire crm/internal/store/znode"},
 	{"state and language", "crm/state crm/config crm/cib crm/render crm/advice"},
 	{"acting", "crm/internal/store crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/node/fenceloop crm/alert crm/sim crm/internal/service/lb crm/internal/change/precheck"},
 	{"observing", "crm/internal/lookup crm/internal/apitypes crm/internal/node/backend crm/internal/observe crm/internal/service crm/internal/access/grant"},

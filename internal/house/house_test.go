@@ -55,7 +55,7 @@ var mayNotImport = []struct{ who, what, why string }{
 }
 
 // pure are the packages whose code takes events and time and returns effects.
-var pure = []string{"crm/internal/store/kv", "crm/internal/store/lane", "crm/internal/store/names", "crm/internal/finding", "crm/internal/change/inquiry", "crm/internal/change/preview", "crm/internal/change/guard", "crm/internal/change/rules", "crm/internal/service/db/dbrules", "crm/internal/service/lb/lbrules", "crm/internal/service/track/trackrules", "policy", "crm/state", "crm/state/internal/tree", "crm/state/internal/reconfig", "crm/control", "crm/internal/decide", "crm/internal/fault", "crm/internal/service/reach", "internal/trait", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
+var pure = []string{"crm/internal/store/zkwire", "crm/internal/store/znode", "crm/internal/store/zkserve", "crm/internal/store/kv", "crm/internal/store/lane", "crm/internal/store/names", "crm/internal/finding", "crm/internal/change/inquiry", "crm/internal/change/preview", "crm/internal/change/guard", "crm/internal/change/rules", "crm/internal/service/db/dbrules", "crm/internal/service/lb/lbrules", "crm/internal/service/track/trackrules", "policy", "crm/state", "crm/state/internal/tree", "crm/state/internal/reconfig", "crm/control", "crm/internal/decide", "crm/internal/fault", "crm/internal/service/reach", "internal/trait", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
 
 // impure are imports by which time, chance, the machine or other goroutines
 // would enter.

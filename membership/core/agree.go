@@ -38,7 +38,6 @@ type write struct {
 	w         Write
 	own       bool // our own snapshot, not from raft's Ready
 	era       bool // a recovery's
-	forced    bool // it goes to the disk even if it only commits data
 	responses []*raftpb.Message
 	apply     *raftpb.Message
 }
@@ -77,6 +76,10 @@ func (n *Node) drain() {
 // those before it, because its answers and entries rest on them.
 func (n *Node) enqueue(w *write) {
 	n.spareCommit(w)
+	n.enqueueAsIs(w)
+}
+
+func (n *Node) enqueueAsIs(w *write) {
 	w.toDisk = w.w.Snapshot != nil || len(w.w.Entries) > 0 || !raft.IsEmptyHardState(w.w.HardState)
 	if !w.toDisk && len(w.responses) == 0 && w.apply == nil {
 		return

@@ -91,10 +91,11 @@ func (n *Node) spareCommit(w *write) {
 	switch {
 	case hs == nil && (bare || l.unwritten == nil):
 	case hs == nil && w.w.Snapshot != nil:
-		n.enqueue(&write{at: n.now, w: Write{HardState: l.unwritten}, forced: true})
+		hs, l.written, l.unwritten = l.unwritten, l.unwritten, nil
+		n.enqueueAsIs(&write{at: n.now, w: Write{HardState: hs}})
 	case hs == nil:
 		w.w.HardState, l.written, l.unwritten = l.unwritten, l.unwritten, nil
-	case bare && !w.forced && l.written != nil && hs.GetTerm() == l.written.GetTerm() && hs.GetVote() == l.written.GetVote() && l.lastCommand <= l.written.GetCommit():
+	case bare && l.written != nil && hs.GetTerm() == l.written.GetTerm() && hs.GetVote() == l.written.GetVote() && l.lastCommand <= l.written.GetCommit():
 		w.w.HardState, l.unwritten = nil, hs
 	default:
 		l.written, l.unwritten = hs, nil

@@ -10,8 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/holdfast-ha/holdfast/internal/sockets"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -90,13 +89,7 @@ func (n *Net) isMemberAddress(source netip.Addr) bool {
 
 // visitorLimit bounds the lobby and the visitors, each. Together they leave three quarters of
 // the process's descriptors to the cluster.
-var visitorLimit = sync.OnceValue(func() int {
-	var limit unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
-		return maxVisitors
-	}
-	return int(min(limit.Cur/8, maxVisitors))
-})
+var visitorLimit = sync.OnceValue(func() int { return sockets.Share(8, maxVisitors) })
 
 // admitVisitor counts a connection as a visitor's until it is closed.
 func (n *Net) admitVisitor(v *Visitors, c *trackedConn, hello *tls.ClientHelloInfo) (*tls.Config, error) {

@@ -13,11 +13,12 @@ type Store struct {
 	Revision int64 `json:"revision"`
 	Oldest   int64 `json:"oldest-revision"` // from which a watch can begin
 	Keys     int   `json:"keys"`
-	Bytes    int64 `json:"bytes"` // as the quota counts them
+	Bytes    int64 `json:"bytes"` // of keys and znodes, as the quota counts them
 	Quota    int64 `json:"quota"`
 	Sessions int   `json:"sessions"`
 	Watches  int   `json:"watches"` // on this node
 
+	Tree   *StoreTree   `json:"zookeeper,omitempty"` // if its protocol is served, or was
 	Spaces []StoreSpace `json:"spaces,omitempty"`
 	Broken string       `json:"broken,omitempty"` // why this node's copy answers no client
 }
@@ -63,11 +64,12 @@ func (m *metrics) store(s *Store) {
 	}
 	m.family("store_revision", "Revision of the applications' store. It grows with each write.")(float64(s.Revision))
 	m.family("store_keys", "Keys in the store.")(float64(s.Keys))
-	m.family("store_bytes", "Their size, as the quota counts it.")(float64(s.Bytes))
+	m.family("store_bytes", "The size of keys and znodes, as the quota counts it.")(float64(s.Bytes))
 	m.family("store_quota_bytes", "The size at which writes that grow are refused.")(float64(s.Quota))
 	m.family("store_sessions", "Sessions, which etcd calls leases.")(float64(s.Sessions))
 	m.family("store_watches", "Watches on this node.")(float64(s.Watches))
 	m.family("store_broken", "Whether this node's copy answers no client.")(truth(s.Broken != ""))
+	m.tree(s.Tree)
 	used := m.family("store_space_bytes", "Size of the keys in a space.")
 	for _, space := range s.Spaces {
 		used(float64(space.Bytes), "space", space.Prefix)

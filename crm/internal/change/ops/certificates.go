@@ -94,7 +94,7 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
 	if len(roles) == 0 && !s.backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "say what the certificate grants: a role (look, operate, configure, all, an acl_role), or a space that has %q among its clients", req.Name)
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "say what the certificate grants: a role (look, operate, configure, all, an acl_role), a space that has %q among its clients, or ZooKeeper's tls-port", req.Name)
 	}
 	if len(roles) > 16 {
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate has at most 16 roles")

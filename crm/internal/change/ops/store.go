@@ -13,11 +13,10 @@ var errNoStore = apitypes.Errorf(apitypes.NoSuch, "this daemon has no store")
 
 // Store has the figures of this node's copy of the applications' store.
 func (r *Request) Store() (*apitypes.Store, error) {
-	s := backend.StoreOf(r.backend)
-	if s == nil {
+	if backend.StoreOf(r.backend) == nil {
 		return nil, errNoStore
 	}
-	return backend.DescribeStore(s), nil
+	return backend.DescribeStore(r.backend), nil
 }
 
 // DumpStore has all keys. A backup is needed most without quorum, so then they are those of this node's copy.
@@ -49,7 +48,7 @@ func (r *Request) LoadStore(piece kv.Load) (*kv.Loaded, error) {
 		return nil, apitypes.StoreError(result.Err)
 	}
 	if done := result.Loaded; piece.Finish != nil {
-		r.log.Info("keys were loaded into the store", "by", r.By, "mode", piece.Mode, "written", done.Written, "removed", done.Removed, "revision", done.Revision)
+		r.log.Info("keys were loaded into the store", "by", r.By, "mode", piece.Mode, "written", done.Written, "removed", done.Removed, "znodes", done.Znodes, "revision", done.Revision)
 	}
 	return &result.Loaded, nil
 }

@@ -59,6 +59,6 @@ var Codes = []finding.Explanation{
 	{Code: RestoresBackup, Meaning: "The backup replaces the configuration, all settings, and the keys of the store if it has them.", Remedy: "Check the plan. Let all nodes join first: what runs on a node that has not joined would run twice."},
 	{Code: Adoption, Meaning: "An adoption puts the cluster into maintenance and replaces its daemons. It is refused while something is in the way.", Remedy: "'crm cluster adopt --dry-run' lists the obstacles and compares the plans of both managers."},
 	{Code: OverwritesDisk, Meaning: "Message slots overwrite the beginning of a disk, and what was there is lost.", Remedy: "Check that it is the right disk. One that is in use needs -F."},
-	{Code: OverwritesKeys, Meaning: "An import would change the value of a key that the store has. Applications may have written it since an earlier import.", Remedy: "Import only the other keys with --prefix, or overwrite with -F."},
-	{Code: DeletesKeys, Meaning: "The command deletes all keys with a prefix. Only a backup brings them back.", Remedy: "List them with 'crm kv get PREFIX --prefix --keys-only'."},
+	{Code: OverwritesKeys, Meaning: "An import would change the value of a key that the store has, or replace its znodes. Applications may have written it since an earlier import.", Remedy: "Import only the other keys with --prefix, or overwrite with -F."},
+	{Code: DeletesKeys, Meaning: "The command deletes all keys with a prefix, a subtree of znodes, or the znode of a running program. Only a backup brings data back.", Remedy: "List them with 'crm kv get PREFIX --prefix --keys-only' or 'crm zk ls -R PATH'."},
 }

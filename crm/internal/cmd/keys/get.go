@@ -46,7 +46,7 @@ line. What is not printable stands in quotes, with escapes.`,
 	}
 	cmd.Flags().BoolVar(&prefix, "prefix", false, "list all keys that begin with KEY")
 	cmd.Flags().BoolVar(&keysOnly, "keys-only", false, "leave the values out")
-	cmd.Flags().BoolVar(&local, "local", false, "read this node's copy, which works without quorum and may be behind")
+	cmd.Flags().BoolVar(&local, "local", false, localHelp)
 	cmd.Flags().Var(revisionFlag{&revision}, "revision", "read as of this past revision")
 	return cmd
 }

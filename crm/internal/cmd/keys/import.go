@@ -51,7 +51,7 @@ after a compaction. A key that exists here with another value is overwritten onl
 			if err != nil {
 				return err
 			}
-			done, err := load(ctx, app, keys, mode)
+			done, err := loadKeys(ctx, app, keys, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
 				return exit.Refuse(exit.Exists, hazard.OverwritesKeys, "%w; nothing was imported, and -F overwrites", e)
 			} else if err != nil {

@@ -46,6 +46,10 @@ func newStatus(app *console.App) *cobra.Command {
 				{"sessions", strconv.Itoa(s.Sessions)},
 				{"watches", fmt.Sprintf("%d on this node", s.Watches)},
 			}
+			if t := s.Tree; t != nil {
+				rows = append(rows, []string{"zookeeper", fmt.Sprintf("%s (%s of the above), %s; on this node %s, watches: %d",
+					plain.Count(t.Znodes, "znode"), bytesize.About(t.Bytes), plain.Count(t.Sessions, "session"), plain.Count(t.Connections, "connection"), t.Watches)})
+			}
 			for _, space := range s.Spaces {
 				rows = append(rows, []string{"space " + plain.Word([]byte(space.Prefix)), fill(space.Bytes, space.Quota)})
 			}

@@ -19,22 +19,39 @@ import (
 
 const progressEvery = 2 * time.Second
 
-// load brings keys into the store, and tells of its progress and of the keys that it leaves out.
+// load brings keys and znodes into the store, and tells of its progress.
 func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
 	var sent atomic.Int64
-	stop := console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d of %d keys are copied", sent.Load(), keys.Keys) })
+	stop := console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d of %s are copied", sent.Load(), Contents(keys.Keys, keys.Znodes)) })
 	done, err := keys.Load(ctx, a.API().LoadStore, mode, func(n int) { sent.Store(int64(n)) })
 	stop()
 	if err != nil {
 		return nil, loadError(ctx, err)
 	}
-	if keys.Leased > 0 {
+	return done, nil
+}
+
+// loadKeys is load, and tells of the keys that it leaves out.
+func loadKeys(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
+	done, err := load(ctx, a, keys, mode)
+	if err == nil && keys.Leased > 0 {
 		a.Note("Left out: %s with a lease. Their owners make such keys anew.", plain.Count(keys.Leased, "key"))
 	}
-	if done.Skipped > 0 {
+	if err == nil && done.Skipped > 0 {
 		a.Note("Left as they are: %s that sessions of this cluster hold.", plain.Count(done.Skipped, "key"))
 	}
-	return done, nil
+	return done, err
+}
+
+// Contents says how much a store or a dump has.
+func Contents(keys, znodes int) string {
+	switch {
+	case znodes == 0:
+		return plain.Count(keys, "key")
+	case keys == 0:
+		return plain.Count(znodes, "znode")
+	}
+	return plain.Count(keys, "key") + " and " + plain.Count(znodes, "znode")
 }
 
 // loadError says whether the store has changed.
@@ -68,7 +85,7 @@ func Backup(ctx context.Context, a *console.App) (_ *transfer.Stream, done func(
 	case err != nil:
 		done()
 		return nil, nil, exit.Errorf(exit.Unavailable, "from the daemon: %w", err)
-	case keys.Revision == 1:
+	case keys.Revision == 1 && keys.Zxid == 0:
 		return nil, done, nil
 	case keys.Behind:
 		a.Note("Warning: this node has no quorum, so the backup may lack the latest writes to the store")
@@ -88,22 +105,26 @@ func Write(w io.Writer, keys *transfer.Stream) error {
 // RestoreText says what a restore would do to the store. keys is nil if it leaves the store alone.
 func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (string, error) {
 	now, err := a.API().Store(ctx)
+	znodes := 0
+	if err == nil && now.Tree != nil {
+		znodes = now.Tree.Znodes
+	}
 	switch {
-	case keys == nil && (err != nil || now.Keys == 0): // a daemon of an older version has no store
+	case keys == nil && (err != nil || now.Keys+znodes == 0): // a daemon of an older version has no store
 		return "", nil
 	case keys == nil:
-		return fmt.Sprintf("  the store: stays as it is, with its %s\n", plain.Count(now.Keys, "key")), nil
+		return fmt.Sprintf("  the store: stays as it is, with its %s\n", Contents(now.Keys, znodes)), nil
 	case err != nil:
 		return "", fmt.Errorf("%w; --no-store leaves the store out", err)
 	}
-	return fmt.Sprintf("  the store: has %s, and GOES BACK to the backup's %d; sessions and locks stay (--no-store leaves it alone)\n", plain.Count(now.Keys, "key"), keys.Keys), nil
+	return fmt.Sprintf("  the store: has %s, and GOES BACK to the backup's %s; sessions and locks stay (--no-store leaves it alone)\n", Contents(now.Keys, znodes), Contents(keys.Keys, keys.Znodes)), nil
 }
 
 // Restore replaces the keys of the store by those of a backup.
 func Restore(ctx context.Context, a *console.App, keys *transfer.Stream) error {
-	done, err := load(ctx, a, keys, kv.Replace)
+	done, err := loadKeys(ctx, a, keys, kv.Replace)
 	if err == nil {
-		a.Note("The store is at revision %d: %s restored, %d removed.", done.Revision, plain.Count(done.Written, "key"), done.Removed)
+		a.Note("The store is at revision %d: %s restored, %s removed.", done.Revision, Contents(done.Written, done.Znodes), plain.Count(done.Removed, "key"))
 	}
 	return err
 }

@@ -165,7 +165,7 @@ func issueCertificate(ctx context.Context, a *console.App, name string, f issueF
 
 func grants(roles []string) string {
 	if len(roles) == 0 {
-		return "for its spaces of the store"
+		return "for the store alone"
 	}
 	return "role " + strings.Join(roles, ", ")
 }

@@ -23,7 +23,7 @@ func newClusterBackup(app *console.App) *cobra.Command {
 		Use:   "backup FILE",
 		Short: "Write what was set in the cluster to a file",
 		Long: `Write what was set in the cluster to a file: the configuration, what was asked of
-nodes and resources, lasting attributes, who changed what, and the keys of applications.
+nodes and resources, lasting attributes, who changed what, and the keys and znodes of applications.
 The file may hold secrets, so only its owner can read it. "-" is the standard output. An
 existing file is replaced only with -F.`,
 		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
@@ -48,7 +48,7 @@ existing file is replaced only with -F.`,
 				return err
 			}
 			if file.keys != nil {
-				what += " with " + plain.Count(file.keys.Keys, "key")
+				what += " with " + keys.Contents(file.keys.Keys, file.keys.Znodes)
 			}
 			return app.ShowChange(&api.Change{Index: b.Index, Text: "wrote " + what + " to " + args[0], Object: args[0]}, nil)
 		},

@@ -74,6 +74,7 @@ Nothing outside of this process is touched.`,
 	f.BoolVar(&o.Witness, "witness", false, "one more member only votes")
 	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
 	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced by reservations of their shared disks alone, and run on")
+	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&trace, "trace", false, "show all that happens")
 	return cmd
 }
@@ -163,8 +164,12 @@ func simText(s simSummary) string {
 	if s.Seeds == 1 { // the same on every machine, at any speed
 		return fmt.Sprintf("seed %d: %d failed, %s of virtual time\n", s.Start, len(s.Failed), s.Stats.Virtual)
 	}
-	return fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d takeovers by one of two, %d services moved\n",
+	text := fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d takeovers by one of two, %d services moved\n",
 		s.Seeds, len(s.Failed), s.Stats.Virtual.Round(time.Second), s.Seconds, s.Stats.Acked, s.Stats.Leaders, s.Stats.Fencings, s.Stats.Takeovers, s.Stats.Moves)
+	if s.Stats.Calls > 0 {
+		text += fmt.Sprintf("%d calls of applications answered, %d events watched, %d guarded locks taken\n", s.Stats.Calls, s.Stats.Watched, s.Stats.Locks)
+	}
+	return text
 }
 
 // simBatch is how many seeds a process runs before it reports: some seconds' work.
@@ -215,7 +220,7 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	var out, complaint bytes.Buffer
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
-		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks))
+		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients))
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
 
 // StoreOf returns the applications' store of a backend, or nil if it has none.
@@ -16,13 +17,21 @@ func StoreOf(b Backend) *replica.Service {
 	return nil
 }
 
-// DescribeStore has the figures of this node's copy.
-func DescribeStore(service *replica.Service) *apitypes.Store {
+// DescribeStore has the figures of the copy of a backend that has a store.
+func DescribeStore(b Backend) *apitypes.Store {
+	service := StoreOf(b)
 	s, in := service.Store(), service.Settings()
-	out := &apitypes.Store{Revision: s.Revision, Oldest: max(s.Compacted, 1), Keys: s.Len(), Bytes: s.Used(""), Quota: in.Whole().Quota, Sessions: s.SessionCount()}
+	out := &apitypes.Store{Revision: s.Revision, Oldest: max(s.Compacted, 1), Keys: s.Len(), Bytes: s.Bytes(), Quota: in.Whole().Quota, Sessions: s.SessionCount()}
 	service.Watches(func(all *kv.Watches) { out.Watches = all.Len() })
 	for _, space := range in.Spaces {
 		out.Spaces = append(out.Spaces, apitypes.StoreSpace{Prefix: space.Prefix, Bytes: s.Used(space.Prefix), Quota: space.Quota})
+	}
+	if in.ZooKeeper != nil || s.Tree.Len()+s.Tree.SessionCount() > 0 {
+		out.Tree = &apitypes.StoreTree{Zxid: s.Tree.Zxid, Znodes: s.Tree.Len(), Bytes: s.Tree.Bytes(), Sessions: s.Tree.SessionCount()}
+		if serves, ok := b.(interface{ ZooKeeper() zkserve.Stats }); ok {
+			stats := serves.ZooKeeper()
+			out.Tree.Connections, out.Tree.Watches = stats.Conns, stats.Watches
+		}
 	}
 	if err := service.Err(); err != nil {
 		out.Broken = status.Convert(err).Message()

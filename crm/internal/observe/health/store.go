@@ -11,13 +11,13 @@ const StoreFills finding.Code = "store-nearly-full"
 
 var storeCodes = []finding.Explanation{{
 	Code: StoreFills, Meaning: "The applications' store, or one of its spaces, has used nine tenths of its quota. At the quota, writes that add something are refused.",
-	Remedy: "Delete keys with 'crm kv del', or raise the quota in the coordination block. Either has its effect at once.",
+	Remedy: "Delete keys with 'crm kv del' or znodes with 'crm zk delete', or raise the quota in the coordination block. Either has its effect at once.",
 }}
 
 // describeStore says nothing in a cluster without applications.
 func (b *builder) describeStore(node backend.Backend) {
 	if s := backend.StoreOf(node); s != nil && (s.Store().InUse || s.Err() != nil || b.state.Config.Cluster.Coordination != nil) {
-		b.out.Store = backend.DescribeStore(s)
+		b.out.Store = backend.DescribeStore(node)
 	}
 }
 

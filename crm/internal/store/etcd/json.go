@@ -10,7 +10,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -55,8 +54,7 @@ func Wants(r *http.Request) bool {
 func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 	path, isJSON := jsonPath(r)
-	isMethod := func(m method) bool { return slices.Contains(strings.Fields(m.paths), path) }
-	switch i := slices.IndexFunc(served, isMethod); {
+	switch {
 	case isGRPC(r):
 		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // a stream may be quiet for days
 		s.shared().ServeHTTP(w, r)
@@ -74,10 +72,10 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 			return
 		}
 		s.Names.ServeHTTP(w, r)
-	case !isJSON || i < 0 || r.Method != http.MethodPost:
+	case !isJSON || byPath()[path] == nil || r.Method != http.MethodPost:
 		Refuse(w, r, notServed(r.Method+" "+r.URL.EscapedPath()))
 	default:
-		s.call(newJSONStream(w, r), servedOf(served[i].service, isMethod))
+		s.call(newJSONStream(w, r), byPath()[path])
 	}
 }
 

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"golang.org/x/net/netutil"
-	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/internal/handover"
+	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
 const (
@@ -28,7 +28,7 @@ const (
 // both forms. gRPC's own server is much quicker than its adapter for net/http, so each connection
 // goes to one of the two by its first bytes.
 func (s *Server) Serve(ctx context.Context, l net.Listener) {
-	l = netutil.LimitListener(l, connectionLimit())
+	l = netutil.LimitListener(l, sockets.Share(4, maxConnections))
 	binary, text := handover.New(), handover.New()
 	g := s.newGRPC(grpc.ConnectionTimeout(greetingTime), grpc.MaxConcurrentStreams(maxWatches), grpc.NumStreamWorkers(uint32(32*runtime.GOMAXPROCS(0))), grpc.WaitForHandlers(true))
 	h := &http.Server{Handler: http.HandlerFunc(s.answerLocal), ReadHeaderTimeout: greetingTime, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10}
@@ -52,15 +52,6 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) {
 		}
 		work.Go(func() { handOn(ctx, conn, binary, text) })
 	}
-}
-
-// connectionLimit leaves most of the process's descriptors to the cluster.
-func connectionLimit() int {
-	var limit unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
-		return maxConnections
-	}
-	return int(min(limit.Cur/4, maxConnections))
 }
 
 // handOn gives a connection to its server. HTTP/2 begins with the method PRI.

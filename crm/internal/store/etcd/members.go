@@ -35,7 +35,7 @@ func (s *Server) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse,
 	v, store := s.store.Log.View(), s.store.Store()
 	answer := &pb.StatusResponse{
 		Header: s.header(store.Revision), Version: Version, StorageVersion: Version, RaftTerm: v.Term, RaftIndex: v.Applied, RaftAppliedIndex: v.Applied,
-		DbSize: store.Used(""), DbSizeInUse: store.Used(""), DbSizeQuota: s.store.Settings().Whole().Quota, IsLearner: !v.Named(v.SelfName).Voter,
+		DbSize: store.Bytes(), DbSizeInUse: store.Bytes(), DbSizeQuota: s.store.Settings().Whole().Quota, IsLearner: !v.Named(v.SelfName).Voter,
 	}
 	if v.Quorum {
 		answer.Leader = uint64(v.Leader)

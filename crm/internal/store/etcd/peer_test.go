@@ -195,7 +195,7 @@ func watchAll(ctx context.Context, conn *grpc.ClientConn) (upTo func(revision in
 func TestRandomRequestsGetTheAnswersOfARealEtcd(t *testing.T) {
 	t.Parallel()
 	ctx, d := t.Context(), &draw{Rand: rand.New(rand.NewPCG(*peerSeed, 0)), revision: 1}
-	theirs, ours := startPeer(t), connect(t, newCluster(t, 1, settings.Coordination{})[0].address).ActiveConnection()
+	theirs, ours := startPeer(t), connect(t, newCluster(t, 1, settings.Coordination{})[0].Address).ActiveConnection()
 	theirEvents, ourEvents, refused := watchAll(ctx, theirs), watchAll(ctx, ours), 0
 	for i := range *peerRounds {
 		method, request, want := d.call()

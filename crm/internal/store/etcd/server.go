@@ -83,6 +83,17 @@ func servedOf(service *grpc.ServiceDesc, wanted func(method) bool) *grpc.Service
 	return &own
 }
 
+// byPath has for each path of the JSON form a service with just that method.
+var byPath = sync.OnceValue(func() map[string]*grpc.ServiceDesc {
+	all := map[string]*grpc.ServiceDesc{}
+	for _, m := range served {
+		for path := range strings.FieldsSeq(m.paths) {
+			all[path] = servedOf(m.service, func(o method) bool { return o == m })
+		}
+	}
+	return all
+})
+
 func notServed(what string) error {
 	return status.Errorf(codes.Unimplemented, "Holdfast does not serve %.80s: it has keys, watches and leases, and 'crm' manages members, rights and backups", strings.TrimPrefix(what, "/"))
 }

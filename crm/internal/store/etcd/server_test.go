@@ -32,7 +32,7 @@ func TestAMutexHasOneHolderAndGrowingTokens(t *testing.T) {
 	var inside, token atomic.Int64
 	var all sync.WaitGroup
 	for _, n := range newCluster(t, 3, settings.Coordination{}) {
-		c := connect(t, n.address)
+		c := connect(t, n.Address)
 		mutex := concurrency.NewMutex(must(concurrency.NewSession(c)), "lock")
 		all.Go(func() {
 			for range 10 {
@@ -52,10 +52,10 @@ func TestAMutexHasOneHolderAndGrowingTokens(t *testing.T) {
 func TestASilentLeaderOfAnElectionIsReplaced(t *testing.T) {
 	t.Parallel()
 	ctx, nodes := t.Context(), newCluster(t, 2, settings.Coordination{})
-	silent := must(concurrency.NewSession(connect(t, nodes[0].address), concurrency.WithTTL(2)))
+	silent := must(concurrency.NewSession(connect(t, nodes[0].Address), concurrency.WithTTL(2)))
 	check(concurrency.NewElection(silent, "boss").Campaign(ctx, "first"))
 	silent.Orphan()
-	next := concurrency.NewElection(must(concurrency.NewSession(connect(t, nodes[1].address))), "boss")
+	next := concurrency.NewElection(must(concurrency.NewSession(connect(t, nodes[1].Address))), "boss")
 	check(next.Campaign(ctx, "second"))
 	if left := must(silent.Client().TimeToLive(ctx, silent.Lease())).TTL; left != -1 || string(must(next.Leader(ctx)).Kvs[0].Value) != "second" {
 		t.Errorf("the silent session has %d s left", left)
@@ -65,15 +65,15 @@ func TestASilentLeaderOfAnElectionIsReplaced(t *testing.T) {
 func TestAMemberThatWasAwayCatchesUpBySnapshot(t *testing.T) {
 	t.Parallel()
 	ctx, nodes := t.Context(), newCluster(t, 3, settings.Coordination{})
-	away, c := nodes[2], connect(t, nodes[0].address)
+	away, c := nodes[2], connect(t, nodes[0].Address)
 	lease := must(c.Grant(ctx, 600)).ID
-	away.stop()
+	away.Stop()
 	for i := range 100 {
 		must(c.Put(ctx, fmt.Sprint("key", i%7), strings.Repeat(".", 1000), clientv3.WithLease(lease)))
 	}
-	away.start()
-	away.await(func(v core.View) bool { return v.Quorum })
-	back, revision := connect(t, away.address), int64(1)
+	away.Start()
+	away.Await(func(v core.View) bool { return v.Quorum })
+	back, revision := connect(t, away.Address), int64(1)
 	must(back.Get(ctx, "key0"))
 	if !bytes.Equal(must(away.Store().AppendSnapshot(nil)), must(nodes[0].Store().AppendSnapshot(nil))) {
 		t.Error("it has another store")
@@ -92,11 +92,11 @@ func TestAMemberThatWasAwayCatchesUpBySnapshot(t *testing.T) {
 func TestWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	ctx, nodes := t.Context(), newCluster(t, 3, settings.Coordination{})
-	c := connect(t, nodes[2].address)
+	c := connect(t, nodes[2].Address)
 	news := c.Watch(clientv3.WithRequireLeader(ctx), "b")
 	must(c.Put(ctx, "a", "1"))
-	nodes[0].stop()
-	nodes[1].stop()
+	nodes[0].Stop()
+	nodes[1].Stop()
 	if answer := <-news; !errors.Is(answer.Err(), rpctypes.ErrNoLeader) {
 		t.Errorf("a watch that wants a leader gets %v", answer.Err())
 	}
@@ -111,9 +111,9 @@ func TestWithoutAMajority(t *testing.T) {
 func TestAWatchThatIsNotReadHoldsNobodyUpAndEnds(t *testing.T) {
 	t.Parallel()
 	ctx, n := t.Context(), newCluster(t, 1, settings.Coordination{Limits: settings.Limits{Quota: 1 << 20, BytesPerSecond: 1 << 30}})[0]
-	stream := must(pb.NewWatchClient(connect(t, n.address).ActiveConnection()).Watch(ctx))
+	stream := must(pb.NewWatchClient(connect(t, n.Address).ActiveConnection()).Watch(ctx))
 	check(stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("a")}}}))
-	answer, c, revision := must(stream.Recv()), connect(t, n.address), int64(1)
+	answer, c, revision := must(stream.Recv()), connect(t, n.Address), int64(1)
 	for range 200 { // more than the largest window of gRPC
 		must(c.Put(ctx, "a", strings.Repeat(".", 128<<10)))
 	}
@@ -132,7 +132,7 @@ func TestAWatchThatIsNotReadHoldsNobodyUpAndEnds(t *testing.T) {
 func TestRequestsBeyondALimit(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	c := connect(t, newCluster(t, 1, settings.Coordination{})[0].address)
+	c := connect(t, newCluster(t, 1, settings.Coordination{})[0].Address)
 	must(c.Put(ctx, strings.Repeat("k", 1<<10), strings.Repeat(".", 1<<20)))
 	for want, try := range map[string]func() (any, error){
 		"the key has 1048576 bytes, and the limit is 1024": func() (any, error) { return c.Put(ctx, strings.Repeat("k", 1<<20), "") },
@@ -155,7 +155,7 @@ func post(t *testing.T, url, body string) *http.Response {
 
 func TestJSON(t *testing.T) {
 	t.Parallel()
-	url := "http://" + newCluster(t, 1, settings.Coordination{})[0].address
+	url := "http://" + newCluster(t, 1, settings.Coordination{})[0].Address
 	news := bufio.NewReader(post(t, url+"/v3/watch", `{"create_request": {"key": "YQ=="}}`).Body)
 	must(news.ReadString('\n'))
 	for _, c := range []struct {
@@ -193,12 +193,13 @@ func TestJSON(t *testing.T) {
 func TestAClientHasOnlyItsSpacesAndSessions(t *testing.T) {
 	t.Parallel()
 	ctx, n := t.Context(), newCluster(t, 1, settings.Coordination{Spaces: []settings.Space{{Prefix: "/a/", Clients: []string{"app"}}, {Prefix: "/b/"}, {Prefix: "/names/shop/", Clients: []string{"app"}}}})[0]
-	door := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.server.Answer(w, r, etcd.Caller{Client: "app"}) }))
+	server := etcd.NewServer(n.Service)
+	door := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { server.Answer(w, r, etcd.Caller{Client: "app"}) }))
 	door.Config.Protocols = new(http.Protocols)
 	door.Config.Protocols.SetUnencryptedHTTP2(true)
 	door.Start()
 	t.Cleanup(door.Close)
-	c, foreign := connect(t, door.URL), must(connect(t, n.address).Grant(ctx, 600)).ID
+	c, foreign := connect(t, door.URL), must(connect(t, n.Address).Grant(ctx, 600)).ID
 	own := must(c.Grant(ctx, 600)).ID
 	must(c.Put(ctx, "/a/key", "", clientv3.WithLease(own)))
 	must(c.KeepAliveOnce(ctx, own))
@@ -207,7 +208,7 @@ func TestAClientHasOnlyItsSpacesAndSessions(t *testing.T) {
 	}
 	for path, want := range map[string]int{"/names/shop": http.StatusNotFound, "/names/db": http.StatusForbidden} {
 		answer := httptest.NewRecorder()
-		if n.server.Answer(answer, httptest.NewRequest("GET", path, nil), etcd.Caller{Client: "app"}); answer.Code != want {
+		if server.Answer(answer, httptest.NewRequest("GET", path, nil), etcd.Caller{Client: "app"}); answer.Code != want {
 			t.Errorf("%s: %d, want %d", path, answer.Code, want)
 		}
 	}

@@ -58,7 +58,8 @@ func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
 	if slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
 		leader = time.Tick(leaderEvery)
 	}
-	for err == nil {
+	// Some clients do not look at the end of a watch, only at that of its stream.
+	for err == nil && (requests != nil || len(ws.watches) > 0) {
 		select {
 		case r, more := <-requests:
 			if more {

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
 // Cluster is what the cluster's own state says at the place of an entry in the log.
@@ -16,7 +17,9 @@ type Cluster interface {
 	Era() int
 	// Member says whether a node takes part in the cluster, in this boot.
 	Member(node string, boot uint64) bool
-	// Off says whether a boot of a node is certainly over, with all its processes.
+	// Dead says whether a boot of a node is certainly over, with all its processes.
+	Dead(node string, boot uint64) bool
+	// Off says the same, and takes an operator's word for a node that is removed.
 	Off(node string, boot uint64) bool
 }
 
@@ -26,6 +29,7 @@ type Result struct {
 	Txn      *pb.TxnResponse // nil unless answers were asked for
 	Session  *Session        // as granted or renewed
 	Loaded   Loaded
+	Step     *znode.Step // the last one of an operation on the tree
 	Err      error
 }
 
@@ -55,6 +59,7 @@ func (s *Store) Follow(at int64, c Cluster) *Store {
 			next.end(session, at)
 		}
 	}
+	next.step(next.Tree.EndLocal(c.Dead))
 	return next
 }
 
@@ -75,12 +80,15 @@ func (s *Store) begin(at int64, c Cluster) *Store {
 func (s *Store) leap(at int64) {
 	s.Revision = max(s.Revision+1<<32, at<<10)
 	s.Compacted, s.past = s.Revision, nil
+	s.step(s.Tree.Leap(max(s.Tree.Zxid+1<<32, at<<10)))
 }
 
 func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
 	switch {
 	case op.Txn != nil:
 		r.Txn, r.Err = s.write(op.Txn, at, answers)
+	case len(op.Tree) > 0:
+		r.Step = s.applyToTree(op.Tree, at, c)
 	case op.Compact != nil:
 		r.Err = s.compact(*op.Compact)
 	case op.Grant != nil:

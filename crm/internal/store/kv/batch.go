@@ -9,11 +9,15 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
 // Op is one operation in the log. Exactly one field is set. The JSON names are permanent.
 type Op struct {
-	Txn *pb.TxnRequest `json:"-"` // a put or a deletion is a transaction of one step
+	Txn  *pb.TxnRequest `json:"-"` // a put or a deletion is a transaction of one step
+	Tree znode.Ops      `json:"-"`
 
 	Compact *int64   `json:"compact,omitempty"` // drops the history before this revision
 	Grant   *Session `json:"grant,omitempty"`
@@ -34,6 +38,7 @@ type Batch struct {
 const (
 	tagTxn  = 1 // protobuf
 	tagJSON = 2 // all others
+	tagTree = 3 // jute
 )
 
 // Encode renders an operation for [EncodeBatch].
@@ -41,6 +46,9 @@ func (op Op) Encode() ([]byte, error) {
 	if op.Txn != nil {
 		b := protowire.AppendVarint(append(make([]byte, 0, proto.Size(op.Txn)+6), tagTxn), uint64(proto.Size(op.Txn)))
 		return proto.MarshalOptions{}.MarshalAppend(b, op.Txn)
+	}
+	if len(op.Tree) > 0 {
+		return protowire.AppendBytes([]byte{tagTree}, zkwire.Append(nil, &op.Tree)), nil
 	}
 	text, err := json.Marshal(op)
 	return protowire.AppendBytes([]byte{tagJSON}, text), err
@@ -79,6 +87,9 @@ func decodeOp(tag byte, body []byte) (op Op, err error) {
 	case tagTxn:
 		op.Txn = &pb.TxnRequest{}
 		return op, proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(body, op.Txn)
+	case tagTree:
+		err = zkwire.Decode(body, &op.Tree)
+		return op, err
 	case tagJSON:
 		err = decodeJSON(body, &op)
 		return op, err

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
@@ -18,29 +19,38 @@ import (
 // Invariant: readers see all keys of a load or none. It changes no session and no key of a session,
 // so it frees no lock. Every key that it writes has revisions above all earlier ones, here and at its source.
 
-// Saved is a key outside a store.
+// Saved is a key outside a store, or a znode.
 type Saved struct {
 	Key     []byte `json:"key,omitempty"`
 	Value   []byte `json:"value,omitempty"`
 	Create  int64  `json:"create,omitempty"` // the revision that created it
 	Mod     int64  `json:"mod,omitempty"`    // the revision of its last change
 	Version int64  `json:"version,omitempty"`
+
+	Znode *znode.Node `json:"znode,omitempty"` // in place of all the above
 }
 
 // Save leaves out the key's session.
-func Save(k *Key) Saved { return Saved{k.Key, k.Value, k.CreateRevision, k.ModRevision, k.Version} }
+func Save(k *Key) Saved {
+	return Saved{k.Key, k.Value, k.CreateRevision, k.ModRevision, k.Version, nil}
+}
 
 // Size is what the key will count for a quota.
-func (k Saved) Size() int64 { return int64(len(k.Key) + len(k.Value) + keyCost) }
+func (k Saved) Size() int64 {
+	if k.Znode != nil {
+		return k.Znode.Size()
+	}
+	return int64(len(k.Key) + len(k.Value) + keyCost)
+}
 
 // LoadMode says what a load does to the keys that are there.
 type LoadMode string
 
 // The modes.
 const (
-	Add       LoadMode = "add"       // it is refused if it would change a value
-	Overwrite LoadMode = "overwrite" // its values win
-	Replace   LoadMode = "replace"   // all other keys without a session go. No quota applies, since a backup brings its own
+	Add       LoadMode = "add"       // it is refused if it would change a value, or brings znodes to a tree that has some
+	Overwrite LoadMode = "overwrite" // its values win. If it has znodes, all others go
+	Replace   LoadMode = "replace"   // all other keys and znodes without a session go. No quota applies, since a backup brings its own
 )
 
 // Load is one piece of a load.
@@ -48,7 +58,7 @@ type Load struct {
 	ID     int64    `json:"id"` // any number, the same in all pieces
 	Mode   LoadMode `json:"mode,omitempty"`
 	Before int      `json:"before,omitempty"` // keys in the earlier pieces; with 0 it takes the place of any unfinished load
-	Keys   []Saved  `json:"keys,omitempty"`   // in ascending order, about 1 MiB at most
+	Keys   []Saved  `json:"keys,omitempty"`   // keys in ascending order, znodes after their parents; about 1 MiB at most
 	Finish *Source  `json:"finish,omitempty"` // in the last piece, which puts all keys into force
 	Cancel bool     `json:"cancel,omitempty"` // it drops the earlier pieces
 }
@@ -61,20 +71,23 @@ type Source struct {
 
 // Loaded is what a load has done. Before its last piece all numbers are 0.
 type Loaded struct {
-	Revision int64 `json:"revision"` // of the store after it
-	Written  int   `json:"written"`  // keys
-	Removed  int   `json:"removed"`  // keys that the load does not have
-	Skipped  int   `json:"skipped"`  // keys that belong to a session here, and stay as they are
+	Revision int64 `json:"revision"`         // of the store after it
+	Written  int   `json:"written"`          // keys
+	Removed  int   `json:"removed"`          // keys that the load does not have
+	Skipped  int   `json:"skipped"`          // keys that belong to a session here, and stay as they are
+	Znodes   int   `json:"znodes,omitempty"` // below the root
 }
 
 // loading is an unfinished load. The zero value is none.
 type loading struct {
-	ID    int64 `json:"id"`
-	At    int64 `json:"at"` // of its last piece
-	Count int   `json:"count"`
-	Bytes int64 `json:"bytes"`
+	ID     int64 `json:"id"`
+	At     int64 `json:"at"`    // of its last piece
+	Count  int   `json:"count"` // of keys
+	Znodes int   `json:"znodes,omitempty"`
+	Bytes  int64 `json:"bytes"`
 
-	keys []*Key // a store shares the array with its successor
+	keys []*Key      // a store shares the array with its successor
+	tree *znode.Tree // nil without znodes
 }
 
 const (
@@ -88,15 +101,19 @@ func CheckLoad(l *Load) error {
 	var size int64
 	for _, k := range l.Keys {
 		switch size += k.Size(); {
+		case k.Znode != nil && k.Znode.Check() != nil:
+			return status.Errorf(codes.InvalidArgument, "the znode %.60q %v", k.Znode.Path, k.Znode.Check())
+		case k.Znode != nil:
 		case len(k.Key) == 0 || len(k.Key) > MaxKey:
 			return status.Errorf(codes.InvalidArgument, "the key %.60q has %d bytes, and a key has 1 to %d", k.Key, len(k.Key), MaxKey)
 		case len(k.Key)+len(k.Value) > MaxRequest:
 			return status.Errorf(codes.InvalidArgument, "the value of %.60q has %d bytes, and the limit is 1 MiB", k.Key, len(k.Value))
-		case size > MaxRequest+keyCost:
-			return status.Error(codes.InvalidArgument, "a piece of a load has at most 1 MiB")
 		case k.Version < 1 || k.Version > maxSourceRev || k.Create > k.Mod:
 			return status.Errorf(codes.InvalidArgument, "the key %.60q has an impossible version or revision", k.Key)
 		}
+	}
+	if size > MaxRequest+keyCost {
+		return status.Error(codes.InvalidArgument, "a piece of a load has at most 1 MiB")
 	}
 	if f := l.Finish; f != nil && (f.Revision < 0 || f.Revision > maxSourceRev || f.At <= 0) {
 		return status.Error(codes.InvalidArgument, "the source has an impossible revision or time")
@@ -115,7 +132,7 @@ func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
 	own := s.loading.ID == l.ID
 	switch {
 	case l.Cancel:
-	case !own || s.loading.Count != l.Before:
+	case !own || s.loading.Count+s.loading.Znodes != l.Before:
 		err = status.Error(codes.Aborted, "the earlier keys are gone, because another import or restore has begun or this one has paused too long")
 	default:
 		if err = s.stage(l, at); err == nil && l.Finish == nil {
@@ -133,7 +150,13 @@ func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
 // stage keeps the keys of a piece. What the last piece would be refused for is told early.
 func (s *Store) stage(l *Load, at int64) error {
 	w := &s.loading
+	if err := s.stageZnodes(l); err != nil {
+		return err
+	}
 	for _, saved := range l.Keys {
+		if saved.Znode != nil {
+			continue
+		}
 		k := &Key{Key: saved.Key, Value: saved.Value, CreateRevision: saved.Create, ModRevision: saved.Mod, Version: saved.Version}
 		if w.Count > 0 && bytes.Compare(w.keys[w.Count-1].Key, k.Key) >= 0 {
 			return status.Errorf(codes.InvalidArgument, "the key %.60q is out of order, or comes twice", k.Key)
@@ -145,7 +168,7 @@ func (s *Store) stage(l *Load, at int64) error {
 	}
 	switch w.At = at; {
 	case w.Bytes > settings.MaxQuota+MaxRequest || l.Mode != Replace && w.Bytes > s.spaces.Whole().Quota:
-		return status.Errorf(codes.ResourceExhausted, "the keys are more than the store's quota of %s", bytesize.Text(s.spaces.Whole().Quota))
+		return status.Errorf(codes.ResourceExhausted, "the data is more than the store's quota of %s", bytesize.Text(s.spaces.Whole().Quota))
 	case s.overloaded():
 		return status.Errorf(codes.ResourceExhausted, "the present keys, their history and the new keys exceed %s together: delete some first", bytesize.Text(maxWithLoad))
 	}
@@ -159,7 +182,7 @@ func (m LoadMode) permits(k, prev *Key) error {
 	return nil
 }
 
-func (s *Store) overloaded() bool { return s.bytes+s.past.bytes()+s.loading.Bytes > maxWithLoad }
+func (s *Store) overloaded() bool { return s.Bytes()+s.past.bytes()+s.loading.Bytes > maxWithLoad }
 
 // forgetLoad drops a load whose client is gone, or for which the store has no room any more.
 func (s *Store) forgetLoad(now int64) {
@@ -182,10 +205,17 @@ func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err e
 		}
 		revisions = append(revisions, k.CreateRevision, k.ModRevision)
 	}
+	if tree := s.loading.tree; tree != nil {
+		g.whole, done.Znodes = g.whole+tree.Bytes()-s.Tree.Bytes(), tree.Len()
+	}
 	if mode == Replace {
 		done.Removed = s.removeOthers(s.loading.keys)
 	} else if err := s.room(g); err != nil {
 		return done, err
+	}
+	if s.finishZnodes(mode, from, at); mode != Replace && s.loading.Count == 0 && s.loading.tree != nil {
+		done.Revision = s.Revision // the keys and their watches are not concerned
+		return done, nil
 	}
 	// The keys keep the order of their revisions, by which queues are sorted.
 	slices.Sort(revisions)

@@ -17,7 +17,7 @@ func piece(id int64, mode LoadMode, before int, keys ...string) Op {
 	l := &Load{ID: id, Mode: mode, Before: before}
 	for i, text := range keys {
 		key, value, _ := strings.Cut(text, "=")
-		l.Keys = append(l.Keys, Saved{[]byte(key), []byte(value), int64(50 - before - i), 60, 1})
+		l.Keys = append(l.Keys, Saved{[]byte(key), []byte(value), int64(50 - before - i), 60, 1, nil})
 	}
 	return Op{Load: l}
 }
@@ -61,7 +61,7 @@ func TestALoadAppearsWholeAndSparesSessions(t *testing.T) {
 	b.has("a=old b=old l/1=job m=alive")
 
 	first, second := b.Get([]byte("b")), b.Get([]byte("a"))
-	if want := (Loaded{b.Revision, 2, 1, 2}); done != want || b.Queue("l")[0].CreateRevision != holder.CreateRevision || b.SessionCount() != 2 {
+	if want := (Loaded{b.Revision, 2, 1, 2, 0}); done != want || b.Queue("l")[0].CreateRevision != holder.CreateRevision || b.SessionCount() != 2 {
 		t.Errorf("%+v, want %+v, with the lock %v", done, want, b.Queue("l"))
 	}
 	if first.CreateRevision <= max(before, 60) || second.CreateRevision <= first.CreateRevision || second.ModRevision > b.Revision || second.Version != 2 {

@@ -73,7 +73,7 @@ func (s *Store) room(g growth) error {
 			return status.Errorf(codes.ResourceExhausted, "the space %q is full (quota %s): delete keys, or raise its quota", space.Prefix, bytesize.Text(space.Quota))
 		}
 	}
-	if quota := s.spaces.Whole().Quota; g.whole > 0 && s.bytes+g.whole > quota {
+	if quota := s.spaces.Whole().Quota; g.whole > 0 && s.Bytes()+g.whole > quota {
 		return status.Errorf(codes.ResourceExhausted, "the store is full (quota %s): delete keys, or raise the quota of the coordination block", bytesize.Text(quota))
 	}
 	return nil

@@ -1,6 +1,8 @@
 package kv
 
 import (
+	"cmp"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,11 +10,14 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
 // A snapshot is a sequence of records, each a length and bytes: the summary as JSON, the keys as
-// they were before the history, for each change its time as a varint and its new version, and the
-// keys of an unfinished load. Keys are protobuf. So every version is in it once.
+// they were before the history, for each change its time as a varint and its new version, the keys
+// of an unfinished load, the tree, and that of the load. Keys are protobuf, and trees jute.
 type summary struct {
 	head
 	Sessions []*Session `json:"sessions,omitempty"`
@@ -32,7 +37,7 @@ func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("snapshot of the store: %w", err)
 	}
-	size := len(text) + 10 + int(s.loading.Bytes)
+	size := len(text) + 1024 + int(s.loading.Bytes+s.Tree.Bytes()) + 256*s.Tree.SessionCount()
 	for _, k := range keys {
 		size += protowire.SizeBytes(proto.Size(k))
 	}
@@ -48,6 +53,9 @@ func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
 	}
 	for i := 0; i < s.loading.Count && err == nil; i++ {
 		b, err = appendKey(b, s.loading.keys[i])
+	}
+	if b = zkwire.AppendFrame(b, s.Tree); s.loading.tree != nil {
+		b = zkwire.AppendFrame(b, s.loading.tree)
 	}
 	return b, err
 }
@@ -72,6 +80,9 @@ func Restore(b []byte) (*Store, error) {
 	}
 	for s.loading = sum.Loading; len(s.loading.keys) < s.loading.Count && r.err == nil; {
 		s.loading.keys = append(s.loading.keys, r.key())
+	}
+	if s.step(znode.Step{Tree: r.tree(), Jump: true}); s.loading.Znodes > 0 {
+		s.loading.tree = r.tree()
 	}
 	if r.err == nil && (len(r.rest) > 0 || slices.Contains(sum.Sessions, nil)) {
 		r.err = errors.New("it does not hold what its summary says")
@@ -118,4 +129,16 @@ func (r *records) key() *Key {
 		r.err = proto.Unmarshal(b, k)
 	}
 	return k
+}
+
+func (r *records) tree() *znode.Tree {
+	t := znode.New()
+	if len(r.rest) < 4 || int(binary.BigEndian.Uint32(r.rest)) > len(r.rest)-4 {
+		r.skip(-1)
+		return t
+	}
+	frame := r.rest[:4+binary.BigEndian.Uint32(r.rest)]
+	r.skip(len(frame))
+	r.err = cmp.Or(r.err, zkwire.Decode(frame[4:], t))
+	return t
 }

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
 // Key is one version of a key. It never changes, and answers share it.
@@ -16,6 +17,9 @@ type Key = mvccpb.KeyValue
 // Store is the keys and sessions after some entry of the log.
 type Store struct {
 	head
+	Tree  *znode.Tree
+	Steps []znode.Step // by which the tree has come from that of the store before
+
 	keys     *btree.BTreeG[*Key]
 	attached *btree.BTreeG[*Key] // those with a session, by session and key
 	sessions *btree.BTreeG[*Session]
@@ -42,6 +46,7 @@ func New() *Store {
 	options := btree.Options{Degree: 16, NoLocks: true}
 	return &Store{
 		head:     head{Revision: 1, Compacted: -1},
+		Tree:     znode.New(),
 		keys:     btree.NewBTreeGOptions(func(a, b *Key) bool { return bytes.Compare(a.Key, b.Key) < 0 }, options),
 		sessions: btree.NewBTreeGOptions(func(a, b *Session) bool { return a.ID < b.ID }, options),
 		attached: btree.NewBTreeGOptions(func(a, b *Key) bool {
@@ -55,6 +60,7 @@ func New() *Store {
 func (s *Store) successor() *Store {
 	next := *s
 	next.keys, next.attached, next.sessions, next.within = s.keys.Copy(), s.attached.Copy(), s.sessions.Copy(), slices.Clone(s.within)
+	next.Steps = nil
 	return &next
 }
 

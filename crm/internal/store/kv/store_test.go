@@ -37,6 +37,7 @@ func (a around) Settings() *settings.Coordination  { return a.settings }
 func (a around) Era() int                          { return a.era }
 func (a around) Member(node string, _ uint64) bool { return !a.off[node] }
 func (a around) Off(node string, _ uint64) bool    { return a.off[node] }
+func (a around) Dead(node string, _ uint64) bool   { return a.off[node] }
 
 // try sends an operation through its encoding.
 func (b *bench) try(op Op) Result {

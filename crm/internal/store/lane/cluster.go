@@ -36,13 +36,17 @@ func (c Cluster) Member(node string, boot uint64) bool {
 	return n != nil && n.Phase == state.PhaseMember && n.Boot == boot
 }
 
-// Off implements [kv.Cluster]. A node that is only cut off from its disks runs on, and so does one
-// that has left. One that an operator has removed from the cluster counts as off.
+// Off implements [kv.Cluster].
 func (c Cluster) Off(node string, boot uint64) bool {
+	return c.State.Nodes[node] == nil || c.Dead(node, boot)
+}
+
+// Dead implements [kv.Cluster]. A node that is only cut off from its disks runs on, and so does one that has left.
+func (c Cluster) Dead(node string, boot uint64) bool {
 	n := c.State.Nodes[node]
-	return n == nil || n.Boot > boot || n.Fenced && slices.ContainsFunc(c.State.FenceLog, func(f state.FenceRecord) bool {
+	return n != nil && (n.Boot > boot || n.Fenced && slices.ContainsFunc(c.State.FenceLog, func(f state.FenceRecord) bool {
 		return f.Target == node && f.OK && f.Receipt != nil && f.Receipt.Class.Dead() && f.Receipt.Covers(boot)
-	})
+	}))
 }
 
 // Concerns says whether the store must follow the cluster's own entry that has led to this state.

@@ -11,30 +11,45 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
 // cost is what an operation counts for the rates.
 type cost struct {
-	free   bool   // it keeps a session, ends a silent one, or takes or frees a guarded lock, which no writer may delay
-	renews bool   // it is a keepalive
-	grows  bool   // it may add something; others wait for their turn and are not refused
-	key    []byte // the first that it writes, whose space pays
-	bytes  int
+	free          bool   // it keeps a session, ends a silent one, or takes or frees a guarded lock, which no writer may delay
+	renews        bool   // it is a keepalive
+	grows         bool   // it may add something; others wait for their turn and are not refused
+	key           []byte // the first that it writes, whose space pays
+	writes, bytes int
 }
 
 func costOf(op kv.Op) cost {
+	if len(op.Tree) > 0 {
+		return costOfTree(op.Tree)
+	}
 	if op.Txn == nil {
 		grants := op.Grant != nil && op.Grant.Guard == nil
-		return cost{free: !grants && op.Compact == nil && op.Revoke == 0, renews: op.Renew != 0, grows: grants}
+		return cost{free: !grants && op.Compact == nil && op.Revoke == 0, renews: op.Renew != 0, grows: grants, writes: 1}
 	}
-	c := cost{bytes: proto.Size(op.Txn)}
+	c := cost{writes: 1, bytes: proto.Size(op.Txn)}
 	for step, span := range kv.Steps(op.Txn) {
 		if c.key == nil && step.GetRequestRange() == nil {
 			c.key = span.Key
 		}
 		c.grows = c.grows || step.GetRequestPut() != nil
 	}
+	return c
+}
+
+// costOfTree never says that something grows: ZooKeeper's protocol has no word for a rate, so its clients wait.
+func costOfTree(ops znode.Ops) (c cost) {
+	for i := range ops {
+		if kind := ops[i].Kind; kind == znode.Open || kind == znode.Write {
+			c.writes, c.bytes = c.writes+1, c.bytes+ops[i].Size()
+		}
+	}
+	c.free, c.renews = c.writes == 0, ops[0].Kind == znode.Renew || ops[0].Kind == znode.Attach
 	return c
 }
 
@@ -70,7 +85,7 @@ func (b *bucket) empty() bool { return b.writes >= 1 || b.bytes >= 1 }
 
 func (b *bucket) spend(l settings.Limits, c cost, most float64) {
 	if l.WritesPerSecond > 0 {
-		b.writes = max(b.writes, min(most, b.writes+1/float64(l.WritesPerSecond)))
+		b.writes = max(b.writes, min(most, b.writes+float64(c.writes)/float64(l.WritesPerSecond)))
 	}
 	if l.BytesPerSecond > 0 {
 		b.bytes = max(b.bytes, min(most, b.bytes+float64(c.bytes)/float64(l.BytesPerSecond)))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
 // Times of the sessions' clock.
@@ -14,6 +15,9 @@ const (
 	pauseLimit = 300 * time.Millisecond
 	// expireAgain is after how long an expiry that had no effect is repeated.
 	expireAgain = time.Second
+	// treeGrace is added to the timeout of a ZooKeeper session. Its node gathers keepalives, and answers for a second longer.
+	treeGrace  = 1500 * time.Millisecond
+	sweepEvery = time.Minute // for containers
 )
 
 // Timers measure how long each session has been silent. Every member has them, to tell clients; the
@@ -25,7 +29,13 @@ type Timers struct {
 	last    time.Time
 	elapsed time.Duration // without pauses
 	term    uint64
-	timers  map[int64]timer
+	timers  map[timed]timer
+}
+
+// timed names a session. Each protocol has its own ids.
+type timed struct {
+	ofTree bool
+	id     int64
 }
 
 type timer struct {
@@ -33,31 +43,49 @@ type timer struct {
 	ends  time.Duration
 }
 
-// Tick returns the expiries that are due. term is that of the present leader, or 0 without a
+// Timed says whether a store has anything for [Timers.Tick].
+func Timed(s *kv.Store) bool { return s.SessionCount()+s.Tree.SessionCount() > 0 || s.Tree.HasSpent() }
+
+// Tick returns the expiries and sweeps that are due. term is that of the present leader, or 0 without a
 // majority. Clients could not get through before a new leader, so each session gets its full time again.
 func (t *Timers) Tick(now time.Time, term uint64, s *kv.Store) (due []kv.Op) {
+	before := t.elapsed
 	t.elapsed += max(0, min(now.Sub(t.last), TimerTick+pauseLimit))
 	if t.last = now; term != t.term || term == 0 {
 		t.term, t.timers = term, nil
 	}
-	running := make(map[int64]timer, s.SessionCount())
-	for session := range s.Sessions() {
-		own, known := t.timers[session.ID]
-		if !known || own.stamp != session.Stamp {
-			own = timer{session.Stamp, t.elapsed + time.Duration(session.TTL)*time.Second}
+	running := make(map[timed]timer, len(t.timers))
+	over := func(session timed, stamp int64, lasts time.Duration) bool {
+		own, known := t.timers[session]
+		if !known || own.stamp != stamp {
+			own = timer{stamp, t.elapsed + lasts}
 		}
-		if own.ends <= t.elapsed && !session.Ending {
-			due, own.ends = append(due, kv.Op{Expire: &kv.Expiry{ID: session.ID, Stamp: session.Stamp}}), t.elapsed+expireAgain
+		over := own.ends <= t.elapsed
+		if over {
+			own.ends = t.elapsed + expireAgain
 		}
-		running[session.ID] = own
+		running[session] = own
+		return over
 	}
-	t.timers = running
+	for session := range s.Sessions() {
+		if !session.Ending && over(timed{id: session.ID}, session.Stamp, time.Duration(session.TTL)*time.Second) {
+			due = append(due, kv.Op{Expire: &kv.Expiry{ID: session.ID, Stamp: session.Stamp}})
+		}
+	}
+	for session := range s.Tree.Sessions() {
+		if over(timed{true, session.ID}, session.Stamp, time.Duration(session.Timeout)*time.Millisecond+treeGrace) {
+			due = append(due, kv.Op{Tree: znode.Ops{{Kind: znode.Expire, Session: *session}}})
+		}
+	}
+	if t.timers = running; t.elapsed/sweepEvery > before/sweepEvery && s.Tree.HasSpent() {
+		due = append(due, kv.Op{Tree: znode.Ops{{Kind: znode.Sweep}}})
+	}
 	return due
 }
 
 // Left is the whole seconds that a session lasts at least.
 func (t *Timers) Left(session *kv.Session) int64 {
-	own, known := t.timers[session.ID]
+	own, known := t.timers[timed{id: session.ID}]
 	switch {
 	case session.Ending:
 		return 0

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lane"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -23,6 +24,9 @@ type Copy struct {
 	store  atomic.Pointer[kv.Store]
 	broken atomic.Pointer[error]
 	others atomic.Pointer[func(kv.Batch)] // told of other members' batches
+
+	run  func(work func())  // later, in order
+	tree func([]znode.Step) // belongs to the work
 
 	inUse      bool // these two belong to the caller
 	recoveries int
@@ -38,8 +42,15 @@ type Copy struct {
 
 // NewCopy is empty.
 func NewCopy(log hclog.Logger) *Copy {
+	c := NewCopyOn(nil, log)
+	c.run = c.then
+	return c
+}
+
+// NewCopyOn leaves it to run when the work is done. The simulator has it done at once.
+func NewCopyOn(run func(work func()), log hclog.Logger) *Copy {
 	s := kv.New()
-	c := &Copy{log: log, watches: kv.NewWatches(s)}
+	c := &Copy{log: log, run: run, tree: func([]znode.Step) {}, watches: kv.NewWatches(s)}
 	c.store.Store(s)
 	return c
 }
@@ -89,7 +100,7 @@ func (c *Copy) drain() {
 // CatchUp waits until all that the log has delivered so far is in Store.
 func (c *Copy) CatchUp(ctx context.Context) error {
 	done := make(chan struct{})
-	c.then(func() { close(done) })
+	c.run(func() { close(done) })
 	select {
 	case <-done:
 		return c.Err()
@@ -101,11 +112,14 @@ func (c *Copy) CatchUp(ctx context.Context) error {
 // applying is the answer to a batch of this member: its results, or none if the copy is broken.
 type applying chan []kv.Result
 
+// Results waits for those of a value that [Copy.ApplyData] has returned.
+func Results(value any) []kv.Result { return <-value.(applying) }
+
 // ApplyData takes an entry of the data lane. s is the cluster's state at that place.
 func (c *Copy) ApplyData(s *state.State, e core.Entry, own bool) any {
 	c.inUse, c.recoveries = true, e.Era
 	answer := make(applying, 1)
-	c.then(func() {
+	c.run(func() {
 		defer close(answer)
 		batch, err := kv.DecodeBatch(e.Data)
 		if err != nil {
@@ -128,14 +142,14 @@ func (c *Copy) ApplyData(s *state.State, e core.Entry, own bool) any {
 func (c *Copy) Follow(s *state.State, e core.Entry) {
 	if cluster := (lane.Cluster{State: s, Recoveries: e.Era}); c.inUse && cluster.Concerns(c.recoveries) {
 		c.recoveries = e.Era
-		c.then(func() { c.publish(c.Store().Follow(s.Clock, cluster)) })
+		c.run(func() { c.publish(c.Store().Follow(s.Clock, cluster)) })
 	}
 }
 
 // Freeze returns the function that renders a state and the store at this place of the log.
 func (c *Copy) Freeze(s *state.State) func() ([]byte, error) {
 	frozen := make(chan *kv.Store, 1)
-	c.then(func() { frozen <- c.Store() })
+	c.run(func() { frozen <- c.Store() })
 	return func() ([]byte, error) {
 		store := <-frozen
 		ofState, err := s.Snapshot()
@@ -153,7 +167,7 @@ func (c *Copy) Restore(snapshot []byte) (*state.State, error) {
 		return nil, err
 	}
 	if c.inUse, c.recoveries = ofStore != nil, 0; c.inUse {
-		c.then(func() {
+		c.run(func() {
 			s, err := kv.Restore(ofStore)
 			if err != nil {
 				c.fail(err)
@@ -168,6 +182,9 @@ func (c *Copy) Restore(snapshot []byte) (*state.State, error) {
 
 // publish shows a store to readers and watches at once: a watch that begins after an answer starts behind it.
 func (c *Copy) publish(s *kv.Store) {
+	if len(s.Steps) > 0 {
+		defer c.tree(s.Steps)
+	}
 	c.watching.Lock()
 	defer c.watching.Unlock()
 	c.store.Store(s)
@@ -176,6 +193,14 @@ func (c *Copy) publish(s *kv.Store) {
 		close(c.changed)
 		c.changed = nil
 	}
+}
+
+// FollowTree has f told of the present tree, and then of each step, before the step's batch is answered.
+func (c *Copy) FollowTree(f func([]znode.Step)) {
+	c.run(func() {
+		c.tree = f
+		f([]znode.Step{{Tree: c.Store().Tree}})
+	})
 }
 
 // Changed is closed when there is a later store. Take it before reading Store.

@@ -138,7 +138,7 @@ func (s *Service) send(ctx context.Context, turn lane.Turn[chan kv.Result]) {
 	if err == nil {
 		var out membership.Outcome
 		if out, err = s.Log.ProposeData(ctx, turn.Batch); err == nil {
-			if results = <-out.Value.(applying); results == nil {
+			if results = Results(out.Value); results == nil {
 				err = core.ErrOutcomeUnknown
 			}
 		}
@@ -208,7 +208,7 @@ func (s *Service) runReads(ctx context.Context) {
 func (s *Service) runTimers(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed, tick := s.Changed(), (<-chan time.Time)(nil)
-		if store := s.Store(); store.SessionCount() > 0 {
+		if store := s.Store(); lane.Timed(store) {
 			s.expire(store)
 			changed, tick = nil, time.After(lane.TimerTick)
 		}

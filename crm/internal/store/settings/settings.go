@@ -4,6 +4,7 @@ package settings
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strings"
 )
@@ -16,6 +17,31 @@ type Coordination struct {
 	Domain string   `json:"domain,omitempty"` // in lower case, without the final dot; "" is DefaultDomain
 	Limits
 	Spaces []Space `json:"spaces,omitempty"` // no prefix begins with another one
+
+	ZooKeeper *ZooKeeper `json:"zookeeper,omitempty"`
+}
+
+// ZooKeeper says where its protocol is served.
+type ZooKeeper struct {
+	Local             string `json:"local,omitempty"`               // a loopback address, whose clients end with their node
+	Port              int    `json:"port,omitempty"`                // on the addresses of the node's links
+	TLSPort           int    `json:"tls-port,omitempty"`            // the same, for clients with a certificate
+	MaxSessionTimeout int32  `json:"max-session-timeout,omitempty"` // milliseconds
+}
+
+// The timeouts of ZooKeeper's sessions, in milliseconds.
+const (
+	MinSessionTimeout     = 4_000
+	usualSessionTimeout   = 40_000 // the most, unless configured
+	LongestSessionTimeout = 3_600_000
+)
+
+// MaxSessionTimeout is the longest that a client of ZooKeeper gets.
+func (c *Coordination) MaxSessionTimeout() int32 {
+	if c.ZooKeeper == nil {
+		return usualSessionTimeout
+	}
+	return cmp.Or(c.ZooKeeper.MaxSessionTimeout, usualSessionTimeout)
 }
 
 // Limits bound the whole store or one space. Zero is the default, or for a space no limit of its own.
@@ -46,14 +72,43 @@ const DefaultDomain = "holdfast.internal"
 // Zone is the domain of the names, with the final dot.
 func (c *Coordination) Zone() string { return cmp.Or(c.Domain, DefaultDomain) + "." }
 
-// DNSScheme marks those of [Coordination.Addresses] that serve names.
-const DNSScheme = "dns://"
+// Service is what answers at an address.
+type Service int
 
-// Addresses are all at which a node listens for applications.
-func (c *Coordination) Addresses() []string {
-	all := slices.Clone(c.Listen)
+// The services.
+const (
+	Etcd Service = iota
+	DNS
+	ZooKeeperLocal
+	ZooKeeperPlain
+	ZooKeeperTLS
+)
+
+// Endpoint is one place at which a node listens for applications.
+type Endpoint struct {
+	Service Service
+	Address string
+}
+
+// Endpoints are all those of a node whose links have some addresses.
+func (c *Coordination) Endpoints(links []netip.Addr) (all []Endpoint) {
+	for _, address := range c.Listen {
+		all = append(all, Endpoint{Etcd, address})
+	}
 	for _, address := range c.DNS {
-		all = append(all, DNSScheme+address)
+		all = append(all, Endpoint{DNS, address})
+	}
+	z := cmp.Or(c.ZooKeeper, &ZooKeeper{})
+	if z.Local != "" {
+		all = append(all, Endpoint{ZooKeeperLocal, z.Local})
+	}
+	for _, link := range links {
+		if address := netip.AddrPortFrom(link, uint16(z.Port)).String(); z.Port != 0 && address != z.Local {
+			all = append(all, Endpoint{ZooKeeperPlain, address})
+		}
+		if z.TLSPort != 0 {
+			all = append(all, Endpoint{ZooKeeperTLS, netip.AddrPortFrom(link, uint16(z.TLSPort)).String()})
+		}
 	}
 	return all
 }
@@ -73,9 +128,9 @@ func (c *Coordination) SpaceOf(key []byte) int {
 	return -1
 }
 
-// HasClient says whether some space is open to a certificate's name. Without the block none is.
+// HasClient says whether a certificate's name opens something: a space, or ZooKeeper's TLS port. Without the block none does.
 func (c *Coordination) HasClient(name string) bool {
-	return c != nil && slices.ContainsFunc(c.Spaces, func(s Space) bool { return slices.Contains(s.Clients, name) })
+	return c != nil && (c.ZooKeeper != nil && c.ZooKeeper.TLSPort != 0 || slices.ContainsFunc(c.Spaces, func(s Space) bool { return slices.Contains(s.Clients, name) }))
 }
 
 // Overlaps says whether a key can be in both spaces.

@@ -1,4 +1,4 @@
-// Package storetest runs a store without a cluster, for the tests of those who use one.
+// Package storetest runs a store without a cluster manager, for the tests of those who use one.
 package storetest
 
 import (
@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -24,6 +25,13 @@ func Alone(t testing.TB, state func() *state.State) *replica.Service {
 	return s
 }
 
+// AloneWith is Alone in a cluster that has only a coordination block.
+func AloneWith(t testing.TB, c settings.Coordination) *replica.Service {
+	s := state.New()
+	s.Config.Cluster.Coordination = &c
+	return Alone(t, func() *state.State { return s })
+}
+
 type log struct {
 	copy  *replica.Copy
 	state func() *state.State
@@ -35,4 +43,4 @@ func (l log) ProposeData(_ context.Context, batch []byte) (membership.Outcome, e
 
 func (log) Barrier(context.Context) error { return nil }
 
-func (log) View() core.View { return core.View{Quorum: true} }
+func (log) View() core.View { return core.View{Quorum: true, Leading: true, Term: 1} }

@@ -13,14 +13,17 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 )
 
 // Head describes the keys that follow.
 type Head struct {
 	kv.Source
-	Keys   int  `json:"keys"`             // at most
-	Leased int  `json:"leased,omitempty"` // keys that stay behind, because they belong to a session
-	Behind bool `json:"behind,omitempty"` // the node had no quorum, so its copy may lack the latest writes
+	Keys   int   `json:"keys"` // at most
+	Zxid   int64 `json:"zxid,omitempty"`
+	Znodes int   `json:"znodes,omitempty"` // below the root, at most
+	Leased int   `json:"leased,omitempty"` // keys that stay behind, because they belong to a session
+	Behind bool  `json:"behind,omitempty"` // the node had no quorum, so its copy may lack the latest writes
 }
 
 // Stream is the keys of a store at one revision.
@@ -36,7 +39,10 @@ func Dump(s *kv.Store, now time.Time) *Stream {
 	for session := range s.Sessions() {
 		head.Leased += len(s.Attached(session.ID))
 	}
-	head.Keys = s.Len() - head.Leased
+	head.Keys, head.Znodes, head.Zxid = s.Len()-head.Leased, s.Tree.Len(), s.Tree.Zxid
+	for session := range s.Tree.Sessions() {
+		head.Znodes -= len(s.Tree.Ephemerals(session.ID))
+	}
 	return &Stream{head, func(take func(kv.Saved) error) error {
 		for k := range s.Keys(kv.Prefix("")) {
 			if k.Lease != 0 {
@@ -46,11 +52,19 @@ func Dump(s *kv.Store, now time.Time) *Stream {
 				return err
 			}
 		}
+		for n := range s.Tree.All() {
+			if !n.Saved() || s.Tree.Zxid == 0 {
+				continue
+			}
+			if err := take(kv.Saved{Znode: n}); err != nil {
+				return err
+			}
+		}
 		return nil
 	}}
 }
 
-// Line is one line of a dump. The first has the head, the last the checksum, and each other one a key.
+// Line is one line of a dump. The first has the head, the last the checksum, and each other one a key or a znode.
 type Line struct {
 	Head *Head `json:"holdfast-store,omitempty"`
 	kv.Saved
@@ -137,7 +151,9 @@ func (c checksum) numbers(all ...int64) {
 func (c checksum) add(k kv.Saved) {
 	c.numbers(int64(len(k.Key)), int64(len(k.Value)), k.Create, k.Mod, k.Version)
 	c.Write(k.Key)
-	c.Write(k.Value)
+	if c.Write(k.Value); k.Znode != nil {
+		c.Write(zkwire.AppendFrame(nil, k.Znode))
+	}
 }
 
 func (c checksum) String() string { return hex.EncodeToString(c.Sum(nil)) }

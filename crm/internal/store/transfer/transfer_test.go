@@ -26,6 +26,7 @@ func (s *store) Settings() *settings.Coordination { return &s.limits }
 func (*store) Era() int                           { return 0 }
 func (*store) Member(string, uint64) bool         { return true }
 func (*store) Off(string, uint64) bool            { return false }
+func (*store) Dead(string, uint64) bool           { return false }
 
 func (s *store) do(op kv.Op) kv.Result {
 	next, results := s.Apply(kv.Batch{At: 1e12, Ops: []kv.Op{op}}, s, true)

@@ -46,6 +46,7 @@ func New(c Config) *Dashboard {
 		"GET /ui/configuration": d.configurationPage,
 		"GET /ui/edit":          d.editPage,
 		"GET /ui/store":         d.storePage,
+		"GET /ui/znodes":        d.znodesPage,
 		"GET /ui/clusters":      clustersPage,
 		"GET /ui/plan":          d.planPage,
 		"POST /ui/plan":         d.planPage,

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -37,9 +36,23 @@ type sessionRow struct {
 }
 
 type keyRow struct {
-	Name, Value, Session string
-	Bytes, Revision      int64
-	Cut                  bool
+	excerpt
+	Name, Session   string
+	Bytes, Revision int64
+}
+
+// excerpt is the beginning of a value.
+type excerpt struct {
+	Value string
+	Cut   bool
+}
+
+func excerptOf(value []byte) excerpt {
+	end := min(len(value), valueBytes)
+	for end < len(value) && end > valueBytes-utf8.UTFMax && !utf8.RuneStart(value[end]) {
+		end--
+	}
+	return excerpt{plain.Exact(value[:end], " "), end < len(value)}
 }
 
 // storePage shows this node's copy. Names of keys may be secrets as much as values, so both need the role all, as in etcd's API.
@@ -48,8 +61,12 @@ func (d *Dashboard) storePage(r *http.Request, _ *frame) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	figures, err := d.client.Store(r.Context())
+	if err != nil {
+		return nil, err
+	}
 	s := d.store.Store()
-	v := &storeView{Store: backend.DescribeStore(d.store), Locks: locks[:min(len(locks), storeRows)], MayRead: d.rights(r).Has(api.RoleAll), Prefix: r.Form.Get("prefix")}
+	v := &storeView{Store: figures, Locks: locks[:min(len(locks), storeRows)], MayRead: d.rights(r).Has(api.RoleAll), Prefix: r.Form.Get("prefix")}
 	for session := range s.Sessions() {
 		if len(v.Leases) == storeRows {
 			break
@@ -70,11 +87,7 @@ func (v *storeView) listKeys(s *kv.Store, from string) {
 			v.Further = link("store", "prefix", v.Prefix, "from", string(k.Key))
 			return
 		}
-		end := min(len(k.Value), valueBytes)
-		for end < len(k.Value) && end > valueBytes-utf8.UTFMax && !utf8.RuneStart(k.Value[end]) {
-			end--
-		}
-		row := keyRow{Name: plain.Word(k.Key), Value: plain.Exact(k.Value[:end], " "), Bytes: int64(len(k.Value)), Revision: k.ModRevision, Cut: end < len(k.Value)}
+		row := keyRow{Name: plain.Word(k.Key), excerpt: excerptOf(k.Value), Bytes: int64(len(k.Value)), Revision: k.ModRevision}
 		if k.Lease != 0 {
 			row.Session = strconv.FormatInt(k.Lease, 16)
 		}

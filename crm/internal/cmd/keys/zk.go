@@ -1,0 +1,182 @@
+package keys
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// ZK is "crm zk".
+func ZK(app *console.App) *cobra.Command {
+	return console.Noun("zk", "Look at the tree of ZooKeeper's clients, or import one", newZKList(app), newZKGet(app), newZKDelete(app), newZKImport(app))
+}
+
+const localHelp = "read this node's copy, which works without quorum and may be behind"
+
+// pathOf takes a path as a shell completes it, with a slash at its end.
+func pathOf(args []string) string {
+	if len(args) == 0 || args[0] == znode.Root {
+		return znode.Root
+	}
+	return strings.TrimSuffix(args[0], "/")
+}
+
+func newZKList(app *console.App) *cobra.Command {
+	var recursive, local bool
+	cmd := &cobra.Command{
+		Use:               "ls [PATH]",
+		Short:             "List the children of a znode",
+		Long:              "List the children of a znode, or those of the root, whatever their ACLs. It needs the role all.",
+		Example:           "  crm zk ls /service\n  crm zk ls -R",
+		Args:              console.Takes(0, 1, "a path"),
+		ValidArgsFunction: completePath(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			below, shown := "children", path.Base
+			if recursive {
+				below, shown = "all", strings.Clone
+			}
+			n, err := app.API().Znode(cmd.Context(), pathOf(args), below, local)
+			if err != nil {
+				return err
+			}
+			names := lists.Map(n.Below, shown)
+			return app.ShowAsIs(append([]string{}, names...), func() string {
+				return strings.Join(lists.Map(names, func(name string) string { return plain.Word([]byte(name)) + "\n" }), "")
+			})
+		},
+	}
+	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "list the paths of all znodes below it")
+	cmd.Flags().BoolVar(&local, "local", false, localHelp)
+	return cmd
+}
+
+// shownZnode is a znode with -o json. JSON holds only UTF-8, so other data goes into the field with base64.
+type shownZnode struct {
+	*apitypes.Znode
+	Data       *string `json:"data,omitempty"`
+	DataBase64 []byte  `json:"data-base64,omitempty"`
+}
+
+func newZKGet(app *console.App) *cobra.Command {
+	var stat, local bool
+	cmd := &cobra.Command{
+		Use:   "get PATH",
+		Short: "Print the data of a znode",
+		Long: `Print the data of a znode, whatever its ACL. A pipe or a file gets the exact bytes, without
+a line's end. If there is no such znode, the exit code is 105.`,
+		Example:           "  crm zk get /app/config\n  crm zk get /app/leader --stat",
+		Args:              console.Takes(1, 1, "a path"),
+		ValidArgsFunction: completePath(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			n, err := app.API().Znode(cmd.Context(), pathOf(args), "", local)
+			if err != nil {
+				return err
+			}
+			shown := shownZnode{Znode: n}
+			if n.Data != nil {
+				shown.Data, shown.DataBase64 = textOrBytes(n.Data)
+			}
+			return app.ShowAsIs(shown, func() string {
+				switch {
+				case stat:
+					return statText(n)
+				case app.Terminal:
+					return console.WithEnd(plain.Exact(n.Data, " \t\n"))
+				}
+				return string(n.Data)
+			})
+		},
+	}
+	cmd.Flags().BoolVarP(&stat, "stat", "s", false, "print its versions, times, owner and ACL instead")
+	cmd.Flags().BoolVar(&local, "local", false, localHelp)
+	return cmd
+}
+
+func statText(n *apitypes.Znode) string {
+	s, kind := n.Stat, "persistent"
+	if s.EphemeralOwner != 0 {
+		kind = fmt.Sprintf("ephemeral, of session %#x", s.EphemeralOwner)
+	} else if n.Container {
+		kind = "container"
+	}
+	return console.Table([][]string{
+		{"kind", kind},
+		{"created", fmt.Sprintf("%s, zxid %#x", console.Stamp(time.UnixMilli(s.Ctime)), s.Czxid)},
+		{"changed", fmt.Sprintf("%s, zxid %#x", console.Stamp(time.UnixMilli(s.Mtime)), s.Mzxid)},
+		{"data", fmt.Sprintf("%s, version %d", plain.Count(int(s.DataLength), "byte"), s.Version)},
+		{"children", fmt.Sprintf("%d, version %d", s.NumChildren, s.Cversion)},
+		{"acl", fmt.Sprintf("%s, version %d", strings.Join(lists.Map(n.ACL, func(a zkwire.ACL) string { return plain.Word([]byte(a.String())) }), " "), s.Aversion)},
+	})
+}
+
+func newZKDelete(app *console.App) *cobra.Command {
+	var recursive bool
+	cmd := &cobra.Command{
+		Use:   "delete PATH",
+		Short: "Delete a znode, or all below it too",
+		Long: `Delete a znode, whatever its ACL. With --recursive all below it go in the same step, after a
+question. Watches fire as for a client's deletion.
+
+An ephemeral znode belongs to a running program, and may be its lock. That program need not
+notice its loss, so the command asks first.`,
+		Example:           "  crm zk delete /app/old\n  crm zk delete /app --recursive",
+		Args:              console.Takes(1, 1, "a path"),
+		ValidArgsFunction: completePath(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			d := apitypes.ZnodeDeletion{Path: pathOf(args), Recursive: recursive}
+			if err := confirmDeletion(cmd.Context(), app, d); err != nil {
+				return err
+			}
+			done, err := app.API().DeleteZnode(cmd.Context(), d)
+			if err != nil {
+				return err
+			}
+			return app.Show(done, func() string { return fmt.Sprintf("deleted %s\n", plain.Count(done.Deleted, "znode")) })
+		},
+	}
+	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "delete all znodes below it too")
+	return cmd
+}
+
+func confirmDeletion(ctx context.Context, a *console.App, d apitypes.ZnodeDeletion) error {
+	if a.Yes || d.Path == znode.Root {
+		return nil
+	}
+	switch n, err := a.API().Znode(ctx, d.Path, "all", false); {
+	case err != nil:
+		return err
+	case n.Stat.EphemeralOwner != 0:
+		return a.Confirm(hazard.DeletesKeys, fmt.Sprintf("%.60q belongs to a running program, and may be its lock. Delete it?", d.Path))
+	case d.Recursive && len(n.Below) > 0:
+		return a.Confirm(hazard.DeletesKeys, fmt.Sprintf("Delete %.60q and %s below it, also those of running programs?", d.Path, plain.Count(len(n.Below), "znode")))
+	}
+	return nil
+}
+
+// completePath offers paths as a shell offers files.
+func completePath(a *console.App) console.Completer {
+	return console.CompleteOne(func(cmd *cobra.Command, _ []string, begun string) (words []string, how cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(console.ContextOf(cmd), console.CompletionLimit)
+		defer cancel()
+		if n, err := a.API().Znode(ctx, znode.Parent(begun), "children", true); err == nil {
+			for _, path := range n.Below {
+				if strings.HasPrefix(path, begun) && plain.Word([]byte(path)) == path && len(words) < mostCompletions {
+					words = append(words, path)
+				}
+			}
+		}
+		return words, console.WordsOnly | cobra.ShellCompDirectiveNoSpace
+	})
+}

@@ -1,0 +1,149 @@
+package znode
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+)
+
+// Tree is the znodes and sessions after some operation.
+type Tree struct {
+	Zxid   int64
+	stamps int64 // connects and keepalives so far
+	bytes  int64
+
+	nodes    *btree.BTreeG[*Node]
+	owned    *btree.BTreeG[owned]
+	sessions *btree.BTreeG[*Session]
+}
+
+// owned finds the ephemeral znodes of a session. The spent containers are those of the owner 0.
+type owned struct {
+	owner int64
+	path  string
+}
+
+// New has only the znodes that every ZooKeeper has. They count for no quota.
+func New() *Tree {
+	options := btree.Options{Degree: 16, NoLocks: true}
+	t := &Tree{
+		nodes:    btree.NewBTreeGOptions(byParent, options),
+		owned:    btree.NewBTreeGOptions(func(a, b owned) bool { return a.owner < b.owner || a.owner == b.owner && a.path < b.path }, options),
+		sessions: btree.NewBTreeGOptions(func(a, b *Session) bool { return a.ID < b.ID }, options),
+	}
+	t.put(Node{Path: Root, Data: []byte{}, ACL: openACL})
+	for _, path := range builtIn[1:] {
+		t.put(Node{Path: path, Data: []byte{}, ACL: readOnlyACL})
+	}
+	t.bytes = 0
+	return t
+}
+
+// successor is a copy that may be changed until it is handed out.
+func (t *Tree) successor() *Tree {
+	next := *t
+	next.nodes, next.owned, next.sessions = t.nodes.Copy(), t.owned.Copy(), t.sessions.Copy()
+	return &next
+}
+
+// Len is the number of znodes that clients have made.
+func (t *Tree) Len() int { return t.nodes.Len() - BuiltIn }
+
+// Bytes is their size, as the quota counts it.
+func (t *Tree) Bytes() int64 { return t.bytes }
+
+// Get returns a znode, or nil. As in ZooKeeper, the empty path is the root's too.
+func (t *Tree) Get(path string) *Node {
+	if path == "" {
+		path = Root
+	} else if path[0] != '/' {
+		return nil
+	}
+	n, _ := t.nodes.Get(&Node{Path: path, slash: int32(strings.LastIndexByte(path, '/'))})
+	return n
+}
+
+// All yields every znode, each after its parent.
+func (t *Tree) All() iter.Seq[*Node] { return t.nodes.Scan }
+
+// Children yields those of a znode by name, from a name on.
+func (t *Tree) Children(n *Node, from string) iter.Seq[*Node] {
+	parent := strings.TrimSuffix(n.Path, "/")
+	return func(yield func(*Node) bool) {
+		t.nodes.Ascend(&Node{Path: parent + "/" + from, slash: int32(len(parent))}, func(child *Node) bool {
+			return child.Path[:child.slash] == parent && (child.Path == Root || yield(child))
+		})
+	}
+}
+
+// Below yields all descendants of a znode, each after its parent.
+func (t *Tree) Below(n *Node) iter.Seq[*Node] {
+	prefix := Child(n.Path, "")
+	return func(yield func(*Node) bool) {
+		for child := range t.Children(n, "") {
+			if !yield(child) {
+				return
+			}
+		}
+		t.nodes.Ascend(&Node{Path: prefix + "/", slash: int32(len(prefix))}, func(deeper *Node) bool {
+			return strings.HasPrefix(deeper.Path[:deeper.slash], prefix) && yield(deeper)
+		})
+	}
+}
+
+// Ephemerals lists the paths of a session's znodes.
+func (t *Tree) Ephemerals(session int64) (paths []string) {
+	t.owned.Ascend(owned{owner: session}, func(o owned) bool {
+		if o.owner == session {
+			paths = append(paths, o.path)
+		}
+		return o.owner == session
+	})
+	return paths
+}
+
+// HasSpent says whether a [Sweep] would find a container to delete.
+func (t *Tree) HasSpent() bool {
+	first, found := t.owned.Min() // ids of sessions are positive
+	return found && first.owner == 0
+}
+
+// put sets a znode with the children that its path has. The parent of a new one must exist.
+func (t *Tree) put(n Node) *Node {
+	n.slash, n.children = int32(strings.LastIndexByte(n.Path, '/')), 0
+	if slices.Equal(n.ACL, openACL) {
+		n.ACL = openACL // nearly all share it
+	}
+	if prev := t.Get(n.Path); prev != nil {
+		n.children = prev.children
+	} else if n.Path != Root {
+		t.change(Parent(n.Path), func(parent *Node) { parent.children++ })
+	}
+	t.set(&n)
+	return &n
+}
+
+// change replaces a znode by an edited copy.
+func (t *Tree) change(path string, edit func(*Node)) *Node {
+	n := *t.Get(path)
+	edit(&n)
+	t.set(&n)
+	return &n
+}
+
+func (t *Tree) set(n *Node) {
+	prev, _ := t.nodes.Set(n)
+	t.forget(prev)
+	if t.bytes += n.Size(); n.Owner != 0 || n.spent() {
+		t.owned.Set(owned{n.Owner, n.Path})
+	}
+}
+
+// forget takes a version that has left the tree out of the sums and indexes.
+func (t *Tree) forget(n *Node) {
+	if t.bytes -= n.Size(); n != nil && (n.Owner != 0 || n.spent()) {
+		t.owned.Delete(owned{n.Owner, n.Path})
+	}
+}

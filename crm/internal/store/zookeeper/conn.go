@@ -1,0 +1,126 @@
+package zookeeper
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+)
+
+// conn joins a socket to its connection in the core.
+type conn struct {
+	*Server
+	Port
+	c      *zkserve.Conn
+	socket net.Conn
+	stream net.Conn // the socket, or TLS on it
+
+	life           context.Context // ends when the core has closed it
+	output, resume chan struct{}   // one value: look again
+}
+
+// accept returns nil for a connection that is refused.
+func (s *Server) accept(socket net.Conn, port Port) *conn {
+	life, end := context.WithCancel(context.Background())
+	c := &conn{Server: s, Port: port, socket: socket, stream: socket, life: life, output: make(chan struct{}, 1), resume: make(chan struct{}, 1)}
+	peer := zkserve.Peer{Address: socket.RemoteAddr().(*net.TCPAddr).AddrPort(), Local: port.Local, Wake: func(woken *zkserve.Conn) {
+		if woken.Closed() {
+			end()
+		}
+		notify(c.output)
+		notify(c.resume)
+	}}
+	rand.Read(peer.Random[:])
+	if s.do(func(now time.Time) { c.c = s.core.Accept(now, peer) }); life.Err() != nil {
+		socket.Close()
+		return nil
+	}
+	return c
+}
+
+func notify(notifier chan struct{}) {
+	select {
+	case notifier <- struct{}{}:
+	default:
+	}
+}
+
+func (c *conn) close() { c.do(func(time.Time) { c.core.Close(c.c, "") }) }
+
+func (c *conn) run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	defer c.close()
+	work.Go(func() {
+		select {
+		case <-c.life.Done():
+		case <-ctx.Done():
+			c.close()
+		}
+		c.socket.Close()
+	})
+	if c.TLS != nil && !c.secure(&work) {
+		return
+	}
+	in := bufio.NewReader(c.stream)
+	if first, err := in.Peek(4); err == nil && isWord(first) {
+		c.answerWord(string(first), in)
+		return
+	}
+	work.Go(c.write)
+	c.read(in)
+	c.do(func(time.Time) { c.core.HangUp(c.c) })
+	<-c.life.Done()
+}
+
+func (c *conn) read(in *bufio.Reader) {
+	for head := make([]byte, 4); ; {
+		if _, err := io.ReadFull(in, head); err != nil {
+			return
+		}
+		length, full := binary.BigEndian.Uint32(head), false
+		if int64(length) > int64(in.Buffered()) { // it may be too large, or long in coming
+			c.do(func(time.Time) { c.core.Expect(c.c, length) })
+		}
+		if c.life.Err() != nil {
+			return
+		}
+		frame := make([]byte, length)
+		if _, err := io.ReadFull(in, frame); err != nil {
+			return
+		}
+		c.do(func(now time.Time) {
+			c.core.Receive(now, c.c, frame)
+			full = c.c.Full()
+		})
+		for full {
+			<-c.resume
+			c.do(func(time.Time) { full = c.c.Full() })
+		}
+	}
+}
+
+func (c *conn) write() {
+	var out []byte
+	for c.life.Err() == nil {
+		c.do(func(now time.Time) {
+			if out != nil {
+				c.core.Flushed(now, c.c)
+			}
+			out = c.core.Output(now, c.c)
+		})
+		if out == nil {
+			if c.life.Err() == nil {
+				<-c.output
+			}
+		} else if _, err := c.stream.Write(out); err != nil {
+			c.close()
+		}
+	}
+}

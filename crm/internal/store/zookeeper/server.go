@@ -1,0 +1,123 @@
+package zookeeper
+
+import (
+	"context"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
+	"github.com/holdfast-ha/holdfast/internal/sockets"
+)
+
+const (
+	noteEvery   = 10 * time.Second // at most, for each reason
+	acceptPause = 100 * time.Millisecond
+)
+
+// Server answers for one node. One that listens nowhere costs nothing.
+type Server struct {
+	store  *replica.Service
+	log    hclog.Logger
+	follow func() // the store's tree, from the first call on
+	begun  time.Time
+
+	mu    sync.Mutex
+	core  *zkserve.Server
+	noted map[string]*note
+}
+
+// note is a reason that has been logged.
+type note struct {
+	at      time.Time
+	skipped int
+}
+
+// NewServer listens nowhere yet.
+func NewServer(store *replica.Service, node string, boot uint64, log hclog.Logger) *Server {
+	s := &Server{store: store, log: log, begun: time.Now(), noted: map[string]*note{}}
+	s.core = zkserve.New(zkserve.Config{Node: node, Boot: boot, MaxConns: sockets.Share(4, zkserve.MaxConns), Settings: store.Settings, Note: s.note})
+	s.follow = sync.OnceFunc(func() {
+		store.FollowTree(func(steps []znode.Step) { s.do(func(now time.Time) { s.core.Applied(now, steps) }) })
+	})
+	return s
+}
+
+// note is called under the lock.
+func (s *Server) note(c *zkserve.Conn, why string, details ...any) {
+	last := s.noted[why]
+	if last != nil && time.Since(last.at) < noteEvery {
+		last.skipped++
+		return
+	}
+	if details = append(details, "client", c.Address); last != nil && last.skipped > 0 {
+		details = append(details, "others-before", last.skipped)
+	}
+	s.log.Warn("a client of ZooKeeper is not served: "+why, details...)
+	s.noted[why] = &note{at: time.Now()}
+}
+
+// do is the only way to the core. It sends the parcels that have become due.
+func (s *Server) do(f func(now time.Time)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	f(now)
+	for _, p := range s.core.Parcels(now) {
+		result := s.store.Begin(kv.Op{Tree: p.Ops})
+		go func() {
+			applied := result(context.Background()).Err == nil // the store answers in time, and when it ends
+			s.do(func(time.Time) { s.core.Settled(p, applied) })
+		}()
+	}
+}
+
+// Stats are the figures of this node.
+func (s *Server) Stats() (stats zkserve.Stats) {
+	s.do(func(time.Time) { stats = s.core.Stats() })
+	return stats
+}
+
+// Port says who comes to a listener.
+type Port struct {
+	Local bool // only programs of this machine
+	TLS   TLS  // nil: there is none
+}
+
+// Serve answers until ctx ends, and then closes the listener and its connections.
+func (s *Server) Serve(ctx context.Context, l net.Listener, port Port) {
+	s.follow()
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() {
+		defer l.Close()
+		s.runClock(ctx)
+	})
+	for ctx.Err() == nil {
+		socket, err := l.Accept()
+		if err != nil { // closed, or out of descriptors
+			select {
+			case <-ctx.Done():
+			case <-time.After(acceptPause):
+			}
+		} else if c := s.accept(socket, port); c != nil {
+			work.Go(func() { c.run(ctx) })
+		}
+	}
+}
+
+func (s *Server) runClock(ctx context.Context) {
+	for tick := time.Tick(zkserve.Tick); ctx.Err() == nil; {
+		well := s.store.Log.View().Quorum && s.store.Err() == nil
+		s.do(func(now time.Time) { s.core.Tick(now, well) })
+		select {
+		case <-tick:
+		case <-ctx.Done():
+		}
+	}
+}
