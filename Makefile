@@ -116,7 +116,7 @@ sizes: build ## what a cluster costs by its number of resources, as the table in
 failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/measurements.md; needs root on Debian
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
-store: static ## the applications' store beside etcd, as the table in docs/measurements.md
+store: static ## the applications' store beside etcd and ZooKeeper, as the tables in docs/measurements.md
 	$(GO) run ./bench/store -crm bin/crm $(STOREFLAGS)
 
 adopt: static ## Debian's Pacemaker to Holdfast and back, under a client; needs root on Debian

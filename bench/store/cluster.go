@@ -12,27 +12,26 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-zookeeper/zk"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )
 
-const (
-	members     = 3
-	connections = 8 // that the clients share
-)
+const members = 3
 
 // cluster is the members of one system.
 type cluster struct {
 	name, program, dir string
-	addresses          []string // two for each member
+	addresses          []string // three for each member
 	servers            []*exec.Cmd
 	clients            []*clientv3.Client
+	sessions           []*zk.Conn
 }
 
 func newCluster(ctx context.Context, program, parent string) (c *cluster, err error) {
 	c = &cluster{program: program}
-	for range 2 * members {
+	for range 3 * members {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 		if err != nil {
 			return nil, err
@@ -49,14 +48,17 @@ func (c *cluster) close() {
 	for _, client := range c.clients {
 		_ = client.Close()
 	}
+	for _, s := range c.sessions {
+		s.Close()
+	}
 	for _, s := range c.servers {
 		_ = errors.Join(s.Process.Kill(), s.Wait())
 	}
 	_ = os.RemoveAll(c.dir)
 }
 
-func (c *cluster) serve(args ...string) error {
-	s := exec.Command(c.program, args...)
+func (c *cluster) serve(program string, args ...string) error {
+	s := exec.Command(program, args...)
 	if err := s.Start(); err != nil {
 		return err
 	}
@@ -73,52 +75,11 @@ func until(ctx context.Context, try func() error) error {
 	}
 }
 
-func (c *cluster) connect(address string) error {
-	for range connections {
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{address}, Logger: zap.NewNop()})
-		if err != nil {
-			return err
-		}
-		c.clients = append(c.clients, client)
-	}
-	return nil
-}
-
-func (c *cluster) startEtcd(ctx context.Context) error {
-	var peers []string
-	for i := range members {
-		peers = append(peers, fmt.Sprintf("n%d=http://%s", i, c.addresses[i]))
-	}
-	for i := range members {
-		name, peer, client := fmt.Sprint("n", i), "http://"+c.addresses[i], "http://"+c.addresses[members+i]
-		if err := c.serve("--name="+name, "--data-dir="+filepath.Join(c.dir, name), "--initial-cluster="+strings.Join(peers, ","),
-			"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--listen-client-urls="+client, "--advertise-client-urls="+client); err != nil {
-			return err
-		}
-	}
-	asker, err := clientv3.New(clientv3.Config{Endpoints: c.addresses[members:], Logger: zap.NewNop()})
-	if err != nil {
-		return err
-	}
-	defer asker.Close()
-	return until(ctx, func() error {
-		for _, address := range c.addresses[members:] {
-			wait, cancel := context.WithTimeout(ctx, time.Second)
-			s, err := asker.Status(wait, address)
-			if cancel(); err == nil && s.Leader == s.Header.MemberId {
-				c.name = "etcd " + s.Version
-				return c.connect(address)
-			}
-		}
-		return errors.New("no member leads")
-	})
-}
-
-// startHoldfast opens the store before the others join, so that the first member, which leads, has the one address.
+// startHoldfast opens the store before the others join, so that the first member, which leads, has the addresses.
 func (c *cluster) startHoldfast(ctx context.Context) error {
 	c.name = "Holdfast"
 	file, socket := filepath.Join(c.dir, "store.hcl"), "--socket="+filepath.Join(c.dir, "r0", "crm.sock")
-	text := fmt.Sprintf("options { fencing-enabled = false }\ncoordination {\nlisten = [%q]\nwrites-per-second = 1000000\nbytes-per-second = \"1GiB\"\n}\n", c.addresses[members])
+	text := fmt.Sprintf("options { fencing-enabled = false }\ncoordination {\nlisten = [%q]\nzookeeper { local = %q }\nwrites-per-second = 1000000\nbytes-per-second = \"1GiB\"\n}\n", c.addresses[members], c.addresses[members+1])
 	var out []byte
 	err := os.WriteFile(file, []byte(text), 0o600)
 	crm := func(args ...string) error { // does nothing after an error
@@ -141,18 +102,20 @@ func (c *cluster) startHoldfast(ctx context.Context) error {
 		if err = crm(append(how, state, "--name="+name, "--address="+c.addresses[i])...); err != nil {
 			return err
 		}
-		if err = c.serve("agent", state, "--run-dir="+run, "--socket="+filepath.Join(run, "crm.sock")); err == nil && i == 0 {
+		if err = c.serve(c.program, "agent", state, "--run-dir="+run, "--socket="+filepath.Join(run, "crm.sock")); err == nil && i == 0 {
 			err = until(ctx, func() error { return crm("apply", file, "-y", socket) })
 		}
 	}
 	if err != nil {
 		return err
 	}
-	if err := c.connect(c.addresses[members]); err != nil {
+	asker, err := clientv3.New(clientv3.Config{Endpoints: c.addresses[members:][:1], Logger: zap.NewNop()})
+	if err != nil {
 		return err
 	}
+	defer asker.Close()
 	return until(ctx, func() error {
-		list, err := c.clients[0].MemberList(ctx)
+		list, err := asker.MemberList(ctx)
 		if err == nil && (len(list.Members) < members || slices.ContainsFunc(list.Members, (*pb.Member).GetIsLearner)) {
 			return errors.New("not all members vote")
 		}

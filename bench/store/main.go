@@ -1,4 +1,4 @@
-// Store measures the applications' store beside etcd. Each has three members on loopback and on
+// Store measures the applications' store beside etcd and ZooKeeper. Each has three members on loopback and on
 // one disk, and its clients talk to the leader. The systems take turns, and each figure is the
 // median of the rounds.
 package main
@@ -17,32 +17,59 @@ import (
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
-	peers := flag.String("etcd", "etcd", "the servers to compare with, separated by commas")
+	peers := flag.String("etcd", "etcd", "the servers to compare with, separated by commas; empty: none")
+	jars := flag.String("zookeeper", "/usr/share/java/zookeeper.jar", "the same for ZooKeeper: its class paths")
+	only := flag.String("only", "", "take only the measures whose name has this")
 	dir := flag.String("dir", "/var/tmp", "a folder on the disk to use")
 	rounds := flag.Int("rounds", 3, "turns of each system")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, *crm, strings.Split(*peers, ","), *dir, *rounds)
+	o := options{*crm, *dir, *only, *rounds}
+	err := o.compare(ctx, etcd, *peers)
+	if err == nil {
+		err = o.compare(ctx, zooKeeper, *jars)
+	}
 	if stop(); err != nil {
 		fmt.Fprintln(os.Stderr, "store:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, crm string, peers []string, parent string, rounds int) error {
+type options struct {
+	crm, dir, only string
+	rounds         int
+}
+
+// protocol is what one table compares.
+type protocol struct {
+	startPeer func(*cluster, context.Context) (leader string, err error)
+	ownPort   int // of the first member's two addresses for clients
+	connect   func(*cluster, string) error
+	measures  []measure
+}
+
+func (o options) compare(ctx context.Context, p protocol, peers string) error {
+	if peers == "" {
+		return nil
+	}
 	var all []*cluster
-	for i, program := range append([]string{crm}, peers...) {
-		c, err := newCluster(ctx, program, parent)
+	for i, program := range append([]string{o.crm}, strings.Split(peers, ",")...) {
+		c, err := newCluster(ctx, program, o.dir)
 		if err != nil {
 			return err
 		}
 		defer c.close()
-		start := c.startEtcd
+		address := c.addresses[members+p.ownPort]
 		if i == 0 {
-			start = c.startHoldfast
+			err = c.startHoldfast(ctx)
+		} else {
+			address, err = p.startPeer(c, ctx)
 		}
-		if err := start(ctx); err != nil {
+		if err == nil {
+			err = p.connect(c, address)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", program, err)
 		}
 		all = append(all, c)
@@ -51,9 +78,12 @@ func run(ctx context.Context, crm string, peers []string, parent string, rounds 
 	for _, c := range all {
 		fmt.Fprintf(table, "\t%s", c.name)
 	}
-	for _, m := range measures {
+	for _, m := range p.measures {
+		if !strings.Contains(m.name, o.only) {
+			continue
+		}
 		fmt.Fprintln(os.Stderr, m.name)
-		figures, err := m.inTurns(ctx, all, rounds)
+		figures, err := m.inTurns(ctx, all, o.rounds)
 		if err != nil {
 			return err
 		}
@@ -69,13 +99,19 @@ func run(ctx context.Context, crm string, peers []string, parent string, rounds 
 // inTurns returns a figure for each cluster.
 func (m measure) inTurns(ctx context.Context, all []*cluster, rounds int) (medians []float64, err error) {
 	figures := make([][]float64, len(all))
-	for round := 0; round < rounds && (round == 0 || !m.once); round++ {
+	first := -1 // it only warms up, which a JVM needs
+	if m.once {
+		first, rounds = 0, 1
+	}
+	for round := first; round < rounds; round++ {
 		for i, c := range all {
 			figure, err := m.take(ctx, c)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %s: %w", c.name, m.name, err)
 			}
-			figures[i] = append(figures[i], figure)
+			if round >= 0 {
+				figures[i] = append(figures[i], figure)
+			}
 		}
 	}
 	for _, own := range figures {

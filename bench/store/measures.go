@@ -3,15 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // measure is one row of the table.
@@ -22,19 +19,7 @@ type measure struct {
 	take   func(context.Context, *cluster) (float64, error)
 }
 
-var measures = []measure{
-	{"one writer, median in ms", 2, false, oneWriter},
-	{"64 writers, per second", 0, false, perSecond(func(ctx context.Context, c *clientv3.Client, n int64) error {
-		_, err := c.Put(ctx, fmt.Sprint("key", n%1000), value)
-		return err
-	})},
-	{"64 linearizable readers, per second", 0, false, perSecond(func(ctx context.Context, c *clientv3.Client, n int64) error {
-		_, err := c.Get(ctx, fmt.Sprint("key", n%1000))
-		return err
-	})},
-	{"a write reaches 1,000 watchers, median in ms", 1, false, watchers},
-	{"a member with 50,000 values of 1 KiB, resident MiB", 0, true, memory},
-}
+const clients = 64
 
 var value = strings.Repeat("v", 256)
 
@@ -51,24 +36,24 @@ func latency(times int, do func() error) (float64, error) {
 	return median(took), nil
 }
 
-func oneWriter(ctx context.Context, c *cluster) (float64, error) {
-	return latency(500, func() error {
-		_, err := c.clients[0].Put(ctx, "one", value)
-		return err
-	})
-}
+// request is the nth of a measure, from one of 64 clients.
+type request func(ctx context.Context, c *cluster, client int, n int64) error
 
-type request func(ctx context.Context, c *clientv3.Client, n int64) error
+func oneWriter(write request) func(context.Context, *cluster) (float64, error) {
+	return func(ctx context.Context, c *cluster) (float64, error) {
+		return latency(500, func() error { return write(ctx, c, 0, 0) })
+	}
+}
 
 // together has 64 clients make a number of requests.
 func together(ctx context.Context, c *cluster, count int64, do request) error {
 	var made atomic.Int64
 	var all sync.WaitGroup
-	errs := make([]error, 64)
+	errs := make([]error, clients)
 	for i := range errs {
 		all.Go(func() {
 			for n := made.Add(1); n <= count && errs[i] == nil; n = made.Add(1) {
-				errs[i] = do(ctx, c.clients[i%connections], n)
+				errs[i] = do(ctx, c, i, n)
 			}
 		})
 	}
@@ -85,40 +70,16 @@ func perSecond(do request) func(context.Context, *cluster) (float64, error) {
 	}
 }
 
-// watchers gives each watch a stream of its own, as separate programs have.
-func watchers(ctx context.Context, c *cluster) (float64, error) {
-	var all []clientv3.WatchChan
-	for i := range 1000 {
-		w := clientv3.NewWatcher(c.clients[i%connections])
-		defer w.Close()
-		news := w.Watch(ctx, "watched", clientv3.WithCreatedNotify())
-		<-news
-		all = append(all, news)
-	}
-	return latency(50, func() error {
-		if _, err := c.clients[0].Put(ctx, "watched", value); err != nil {
-			return err
+// memory is that of the largest member, after some more requests.
+func memory(count int64, fill request) func(context.Context, *cluster) (float64, error) {
+	return func(ctx context.Context, c *cluster) (most float64, err error) {
+		err = together(ctx, c, count, fill)
+		for _, s := range c.servers {
+			var size, resident float64
+			text, unread := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.Process.Pid))
+			_, unparsed := fmt.Sscan(string(text), &size, &resident)
+			most, err = max(most, resident*float64(os.Getpagesize())/(1<<20)), cmp.Or(err, unread, unparsed)
 		}
-		for _, news := range all {
-			if answer := <-news; len(answer.Events) != 1 {
-				return errors.Join(errors.New("a watch has missed the write"), answer.Err())
-			}
-		}
-		return nil
-	})
-}
-
-// memory is that of the largest member.
-func memory(ctx context.Context, c *cluster) (most float64, err error) {
-	err = together(ctx, c, 50_000, func(ctx context.Context, c *clientv3.Client, n int64) error {
-		_, err := c.Put(ctx, fmt.Sprint("full", n), strings.Repeat(value, 4))
-		return err
-	})
-	for _, s := range c.servers {
-		var size, resident float64
-		text, unread := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.Process.Pid))
-		_, unparsed := fmt.Sscan(string(text), &size, &resident)
-		most, err = max(most, resident*float64(os.Getpagesize())/(1<<20)), cmp.Or(err, unread, unparsed)
+		return most, err
 	}
-	return most, err
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -52,7 +53,9 @@ func Wants(r *http.Request) bool {
 
 // Answer answers a request for which [Wants] holds.
 func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
-	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
+	e, r := s.memory.openExchange(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, c)))
+	defer e.account.close()
+	w = e
 	path, isJSON := jsonPath(r)
 	switch {
 	case isGRPC(r):
@@ -87,13 +90,13 @@ func (s *Server) call(j *jsonStream, service *grpc.ServiceDesc) {
 		}
 		_ = j.control.EnableFullDuplex() // HTTP/2 always is
 		_ = j.control.SetReadDeadline(time.Time{})
-		if err := service.Streams[0].Handler(s, j); err != nil {
+		if err := accountStream(s, j, nil, service.Streams[0].Handler); err != nil {
 			j.fail(err)
 		}
 		_ = j.control.SetReadDeadline(time.Now()) // the stream's reader must not outlive the request
 		return
 	}
-	answer, err := service.Methods[0].Handler(s, j.ctx, j.only, nil)
+	answer, err := service.Methods[0].Handler(s, j.ctx, j.only, accountCall)
 	if err == nil {
 		err = j.write("%s\n", answer)
 	}
@@ -139,6 +142,8 @@ func (j *jsonStream) RecvMsg(m any) error {
 		return rpctypes.ErrGRPCRequestTooLarge
 	case errors.Is(err, io.EOF):
 		return io.EOF
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return status.Error(codes.DeadlineExceeded, "the rest of the request has not arrived in time")
 	}
 	return status.Errorf(codes.InvalidArgument, "the request can not be read (keys and values are in base64): %.200v", err)
 }

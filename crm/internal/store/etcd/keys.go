@@ -38,7 +38,23 @@ func (s *Server) read(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, e
 	if err != nil {
 		return nil, err
 	}
+	if scans(r) { // its answer may be as large as the store, so only a few are made at a time
+		s.scans <- struct{}{}
+		defer func() { <-s.scans }()
+		if err := accountOf(ctx).awaitRoom(ctx, 0); err != nil {
+			return nil, err
+		}
+	}
 	return store.Read(r)
+}
+
+func scans(r *pb.TxnRequest) bool {
+	for span := range kv.Spans(r) {
+		if len(span.End) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // serializable says whether a reader has asked for this node's copy, however old.

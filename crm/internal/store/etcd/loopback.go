@@ -50,26 +50,24 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) {
 			}
 			continue
 		}
-		work.Go(func() { handOn(ctx, conn, binary, text) })
+		work.Go(func() { s.handOn(ctx, conn, binary, text) })
 	}
 }
 
 // handOn gives a connection to its server. HTTP/2 begins with the method PRI.
-func handOn(ctx context.Context, conn net.Conn, binary, text *handover.Listener) {
+func (s *Server) handOn(ctx context.Context, conn net.Conn, binary, text *handover.Listener) {
 	_ = conn.SetReadDeadline(time.Now().Add(greetingTime))
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	peeked := peekedConn{conn, bufio.NewReaderSize(conn, 16)}
-	first, err := peeked.r.Peek(len("PRI"))
+	in := bufio.NewReaderSize(conn, 16)
+	first, err := in.Peek(len("PRI"))
 	stop()
 	_ = conn.SetReadDeadline(time.Time{})
-	if to := text; err == nil {
-		if string(first) == "PRI" {
-			to = binary
-		}
-		err = to.Offer(peeked)
+	to, peeked := text, net.Conn(peekedConn{conn, in})
+	if string(first) == "PRI" {
+		to, peeked = binary, accountedConn{peeked, s.memory.open(func() { conn.Close() })}
 	}
-	if err != nil {
-		conn.Close()
+	if err != nil || to.Offer(peeked) != nil {
+		peeked.Close()
 	}
 }
 

@@ -36,12 +36,14 @@ type Server struct {
 	Names http.Handler
 
 	store  *replica.Service
+	memory *memory
+	scans  chan struct{}       // one value for each range that is being read
 	shared func() *grpc.Server // for Answer; a node without clients never makes it
 }
 
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service) *Server {
-	s := &Server{store: store, Names: http.NotFoundHandler()}
+	s := &Server{store: store, Names: http.NotFoundHandler(), memory: &memory{turn: make(chan struct{}, 1), accounts: map[*account]bool{}}, scans: make(chan struct{}, 2)}
 	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })
 	return s
 }
@@ -103,7 +105,7 @@ const maxMessage = 2 * kv.MaxRequest
 
 func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 	g := grpc.NewServer(append(options,
-		grpc.MaxRecvMsgSize(maxMessage),
+		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(accountCall), grpc.StreamInterceptor(accountStream),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 			name, _ := grpc.MethodFromServerStream(stream)

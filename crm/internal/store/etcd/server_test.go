@@ -183,6 +183,10 @@ func TestJSON(t *testing.T) {
 	if got := must(news.ReadString('\n')); !strings.HasPrefix(got, `{"result":{`) || !strings.Contains(got, `"events":[{"kv":{"key":"YQ=="`) {
 		t.Errorf("the watch gets %s", got)
 	}
+	must(post(t, url+"/v3/kv/compaction", `{"revision": 2}`).Body.Read(make([]byte, 1)))
+	if got := string(must(io.ReadAll(post(t, url+"/v3/watch", `{"create_request": {"key": "YQ==", "start_revision": 1}}`).Body))); !strings.Contains(got, `"compact_revision":"2"`) {
+		t.Errorf("the stream of a compacted watch ends with %s", got)
+	}
 	page := must(http.NewRequest(http.MethodPost, url+"/v3/kv/put", strings.NewReader(`{"key": "YQ=="}`)))
 	page.Header.Set("Origin", "https://example.com")
 	if answer := must(http.DefaultClient.Do(page)); answer.Body.Close() != nil || answer.StatusCode != http.StatusForbidden {

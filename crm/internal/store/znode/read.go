@@ -30,8 +30,8 @@ func (t *Tree) Read(r *zkwire.Request, session int64, who Who) zkwire.Reply {
 	case zkwire.MultiRead:
 		reply.Steps = t.multiRead(r.Steps, who)
 	case zkwire.GetEphemerals:
-		prefix := strings.TrimSpace(r.Path)
-		reply.Names = slices.DeleteFunc(t.Ephemerals(session), func(path string) bool { return !strings.HasPrefix(path, prefix) })
+		all := strings.TrimSpace(r.Path) == ""
+		reply.Names = slices.DeleteFunc(t.Ephemerals(session), func(path string) bool { return !all && !strings.HasPrefix(path, r.Path) })
 	default:
 		reply.Err = zkwire.Unimplemented
 	}
