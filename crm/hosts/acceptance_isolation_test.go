@@ -61,8 +61,12 @@ func TestApplicationsDelayNoFailover(t *testing.T) {
 	if err != nil || len(left.Leases) != storeSessions {
 		t.Errorf("%d sessions are left (%v)", len(left.GetLeases()), err)
 	}
-	ratio := float64(median(busy)) / float64(median(quiet))
-	t.Logf("the median outage of %d is %s without clients and %s with them: %.2f times", count, ms(median(quiet)), ms(median(busy)), ratio)
+	c.compareOutages(quiet, busy)
+}
+
+func (c *cluster) compareOutages(quiet, busy []time.Duration) {
+	t, ratio := c.t, float64(median(busy)) / float64(median(quiet))
+	t.Logf("the median outage of %d is %s without clients and %s with them: %.2f times", len(busy), ms(median(quiet)), ms(median(busy)), ratio)
 	if ratio > 1.1 {
 		t.Error("that is above 1.1")
 	}

@@ -79,7 +79,8 @@ func (c *Conn) Full() bool { return len(c.queue) >= maxQueued || c.queued >= max
 
 func (c *Conn) backlogged() bool { return len(c.out)+c.inFlight >= maxOutput }
 
-func positive(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)>>1) | 1 }
+// positive makes an id that JavaScript still counts exactly.
+func positive(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)>>11) | 1 }
 
 // Accept begins a connection. One too many is closed at once.
 func (s *Server) Accept(now time.Time, p Peer) *Conn {

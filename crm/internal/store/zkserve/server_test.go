@@ -51,8 +51,8 @@ func (n *node) commit() (ops znode.Ops) {
 func (n *node) accept() *Conn {
 	p := Peer{Address: netip.MustParseAddrPort("127.0.0.1:1"), Wake: func(*Conn) {}}
 	n.accepted += 2
-	binary.BigEndian.PutUint64(p.Random[:], n.accepted<<1)
-	binary.BigEndian.PutUint64(p.Random[8:], n.accepted<<1)
+	binary.BigEndian.PutUint64(p.Random[:], n.accepted<<11)
+	binary.BigEndian.PutUint64(p.Random[8:], n.accepted<<11)
 	return n.Accept(n.now, p)
 }
 

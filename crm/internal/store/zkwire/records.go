@@ -44,7 +44,7 @@ type Stat struct {
 	Version        int32 `json:"version"`
 	Cversion       int32 `json:"cversion"`
 	Aversion       int32 `json:"aversion"`
-	EphemeralOwner int64 `json:"ephemeral-owner,string"`
+	EphemeralOwner int64 `json:"ephemeral-owner"`
 	DataLength     int32 `json:"data-length"`
 	NumChildren    int32 `json:"num-children"`
 	Pzxid          int64 `json:"pzxid"`

@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -78,4 +80,26 @@ func TestTheStoreShowsKeysOnlyToThoseWhoMayReadThem(t *testing.T) {
 	if _, page = c.request(admin, "/ui/store?prefix=/b/05", nil); strings.Count(page, "<code>") != 10 {
 		t.Errorf("the prefix does not select ten keys: %s", words(page))
 	}
+}
+
+func TestTheTreeShowsZnodesOnlyToThoseWhoMayReadThem(t *testing.T) {
+	c, session := newCluster(t, 2), znode.Session{ID: 0xab, Timeout: 600_000, Node: "n2", From: "192.0.2.9:4711"}
+	ops, acl := znode.Ops{{Kind: znode.Open, Session: session}}, []zkwire.ACL{{Perms: zkwire.MayAll, ID: znode.Digest([]byte("ann:secret"))}}
+	for i := range storeRows + 1 {
+		r := zkwire.Request{Type: zkwire.Create, Path: fmt.Sprintf("/%03d<img>", i), Data: []byte("hunter2 <img>"), ACL: acl, Mode: zkwire.Ephemeral}
+		ops = append(ops, znode.Op{Kind: znode.Write, Session: session, Frame: zkwire.Append(nil, &r)})
+	}
+	if err := c.store.Do(t.Context(), kv.Op{Tree: ops}).Err; err != nil {
+		t.Fatal(err)
+	}
+	page := c.crawl(looker)["/ui/znodes"]
+	if says(t, page, "101 znodes", "0xab from 192.0.2.9:4711 through n2", "need the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "img") {
+		t.Errorf("a znode is shown without the right to read it: %s", words(page))
+	}
+	_, page = c.request(admin, "/ui/znodes", nil)
+	if says(t, page, "000<img>", "hunter2 <img>", "session 0xab", "Further children"); strings.Contains(page, "<img") {
+		t.Error("a znode has become markup")
+	}
+	_, page = c.request(admin, link("znodes", "path", "/100<img>"), nil)
+	says(t, page, "ACL digest:ann:x:cdrwa")
 }
