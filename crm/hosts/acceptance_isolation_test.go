@@ -65,7 +65,7 @@ func TestApplicationsDelayNoFailover(t *testing.T) {
 }
 
 func (c *cluster) compareOutages(quiet, busy []time.Duration) {
-	t, ratio := c.t, float64(median(busy)) / float64(median(quiet))
+	t, ratio := c.t, float64(median(busy))/float64(median(quiet))
 	t.Logf("the median outage of %d is %s without clients and %s with them: %.2f times", len(busy), ms(median(quiet)), ms(median(busy)), ratio)
 	if ratio > 1.1 {
 		t.Error("that is above 1.1")

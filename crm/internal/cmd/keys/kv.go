@@ -40,14 +40,18 @@ func newStatus(app *console.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			together := ","
+			if s.Tree != nil {
+				together = "; with the znodes"
+			}
 			rows := [][]string{
 				{"revision", fmt.Sprintf("%d, with history from %d on", s.Revision, s.Oldest)},
-				{"keys", fmt.Sprintf("%d, %s", s.Keys, fill(s.Bytes, s.Quota))},
+				{"keys", fmt.Sprintf("%d%s %s", s.Keys, together, fill(s.Bytes, s.Quota))},
 				{"sessions", strconv.Itoa(s.Sessions)},
 				{"watches", fmt.Sprintf("%d on this node", s.Watches)},
 			}
 			if t := s.Tree; t != nil {
-				rows = append(rows, []string{"zookeeper", fmt.Sprintf("%s (%s of the above), %s; on this node %s, watches: %d",
+				rows = append(rows, []string{"zookeeper", fmt.Sprintf("%s of %s, %s; on this node %s, watches: %d",
 					plain.Count(t.Znodes, "znode"), bytesize.About(t.Bytes), plain.Count(t.Sessions, "session"), plain.Count(t.Connections, "connection"), t.Watches)})
 			}
 			for _, space := range s.Spaces {
