@@ -20,6 +20,7 @@ import (
 // patroniStores are the ways in which Patroni reaches the store: its own section, and the cluster's block.
 var patroniStores = []struct{ name, section, block string }{
 	{"etcd3", "etcd3: {host: '127.0.0.1:2379'}", `coordination { listen = ["127.0.0.1:2379"] }`},
+	{"zookeeper", "zookeeper: {hosts: ['127.0.0.1:2181']}", zkBlock},
 }
 
 // patroniConf takes the host's name, the section of the store and PostgreSQL's version.
@@ -47,12 +48,18 @@ postgresql:
   pg_hba: [local all all trust, host all all samenet trust, host replication all samenet trust]
 `
 
-// TestPatroni kills the host of Patroni's leader under a writing client, on two nodes, and in the end that of
-// its replica. There are never two primaries, no confirmed row is lost, and nobody has to help.
-func TestPatroni(t *testing.T) {
+// onlyLong leaves a test out of an ordinary run.
+func onlyLong(t *testing.T) {
+	t.Helper()
 	if !full() && os.Getenv("HOLDFAST_ROUNDS") == "" {
 		t.Skip("left out: needs HOLDFAST_ACCEPTANCE=full or HOLDFAST_ROUNDS")
 	}
+}
+
+// TestPatroni kills the host of Patroni's leader under a writing client, on two nodes, and in the end that of
+// its replica. There are never two primaries, no confirmed row is lost, and nobody has to help.
+func TestPatroni(t *testing.T) {
+	onlyLong(t)
 	for _, store := range patroniStores {
 		t.Run(store.name, func(t *testing.T) { patroniFails(patroniCluster(t, store.section, store.block)) })
 	}

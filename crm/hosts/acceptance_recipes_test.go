@@ -1,6 +1,7 @@
 package hosts_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -76,4 +77,34 @@ func TestRecipes(t *testing.T) {
 		transcript[i].prints = varying.ReplaceAllString(l.prints, "…")
 	}
 	storeCluster(t, nil, files...).play(transcript)
+}
+
+var (
+	// fileName is the first line of a block that the reader saves.
+	fileName = regexp.MustCompile(`^# ([\w.]+)`)
+	// drawn are the tokens, serial numbers and dates in what the page about ZooKeeper shows.
+	drawn = regexp.MustCompile(`\b(token \d+|[0-9a-f]{12}|[\d-]{10} [\d:]{5})\b`)
+)
+
+// TestZooKeeperRecipes saves the files of the page about ZooKeeper, and types its commands. TestClickHouse imports.
+func TestZooKeeperRecipes(t *testing.T) {
+	alongside(t)
+	needFiles(t, map[string]string{zkCli: "zookeeper", "/usr/lib/python3/dist-packages/kazoo": "python3-kazoo"})
+	page, err := os.ReadFile("../../docs/zookeeper.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var files []hosts.File
+	transcript := []typed{{host: "n1", command: fmt.Sprintf("export JAVA_TOOL_OPTIONS=%q", smallJVM)}}
+	for _, block := range codeBlock.FindAllStringSubmatch(strings.ReplaceAll(string(page), "10.0.0.", "10.77.0."), -1) {
+		switch text := block[2]; {
+		case block[1] == "hcl":
+			files = append(files, hosts.File{Path: "/zookeeper.hcl", Data: []byte(text)})
+		case block[1] != "console":
+			files = append(files, hosts.File{Path: "/" + fileName.FindStringSubmatch(text)[1], Data: []byte(text)})
+		case !strings.Contains(text, "crm zk import"):
+			transcript = append(transcript, readTranscript(drawn.ReplaceAllString(text, "…"))...)
+		}
+	}
+	zkCluster(t, 2, nil, files...).play(transcript)
 }
