@@ -21,8 +21,11 @@ func (m *Member) apply(e core.Apply) any {
 	return app.ApplyData(e.Entry, e.Key != 0)
 }
 
-// stager is a disk that can write a snapshot's file beside its other writes.
-type stager interface{ Stage(*raftpb.Snapshot) error }
+// stager is a disk that can write and read a snapshot's file beside its other work.
+type stager interface {
+	Stage(*raftpb.Snapshot) error
+	Reread(index, term uint64) (*raftpb.Snapshot, error)
+}
 
 // takeSnapshot answers at once, or for a DataApplication later. Rendering and writing a large
 // snapshot then holds up neither the heartbeats nor the log.
@@ -39,6 +42,7 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 			taken.Data = nil
 		}
 		if d, ok := m.disk.(stager); ok && taken.Err == nil && taken.Whole != nil {
+			taken.Rereadable = len(taken.Whole.GetData()) > m.cfg.timing().SnapshotChunk
 			if taken.Err = d.Stage(taken.Whole); taken.Err != nil {
 				m.logger.Error("a snapshot could not be written; the log grows until one can", "index", e.Index, "error", taken.Err)
 			}
@@ -46,6 +50,14 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 		m.written.put(taken)
 	})
 	return nil
+}
+
+func (m *Member) readSnapshot(e core.ReadSnapshot) core.SnapshotRead {
+	s, err := m.disk.(stager).Reread(e.Index, e.Term)
+	if err != nil {
+		m.logger.Error("a peer needs the snapshot, and that can not be read; it waits for the next one", "index", e.Index, "error", err)
+	}
+	return core.SnapshotRead{Index: e.Index, Data: s.GetData(), Err: err}
 }
 
 func (m *Member) render(e core.TakeSnapshot, snapshot func() ([]byte, error)) core.SnapshotTaken {

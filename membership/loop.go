@@ -231,6 +231,8 @@ func (m *Member) carryOut(what any) core.Input {
 		}
 	case core.TakeSnapshot:
 		return m.takeSnapshot(e)
+	case core.ReadSnapshot:
+		m.workers.Go(func() { m.written.put(m.readSnapshot(e)) })
 	case core.Notify:
 		m.addEvent(e.Event)
 	case core.Fatal:

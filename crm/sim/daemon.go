@@ -158,7 +158,9 @@ func (d *daemon) perform(e core.Effect) core.Input {
 		if err == nil {
 			data, err = datalane.Snapshot(data, d.copy.Store())
 		}
-		return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
+		return core.SnapshotTaken{Index: e.Index, Data: data, Err: err, Rereadable: w.opts.Clients}
+	case core.ReadSnapshot:
+		d.after(w.between(0, 50*time.Millisecond), func() { d.step(d.h.disk.reread(e)) })
 	case core.Resolved:
 		d.resolve(e.Key, reply{index: e.Index, value: e.Value, err: e.Err})
 	case core.Notify:

@@ -235,6 +235,14 @@ func (k *disk) write(wr core.Write) {
 	}
 }
 
+// reread fails for a snapshot that a later one has replaced, and while the disk is in trouble.
+func (k *disk) reread(e core.ReadSnapshot) core.SnapshotRead {
+	if s := k.stored.Snapshot; s.GetMetadata().GetIndex() == e.Index && k.slow == 0 {
+		return core.SnapshotRead{Index: e.Index, Data: s.GetData()}
+	}
+	return core.SnapshotRead{Index: e.Index, Err: errDisk}
+}
+
 // read returns a copy, so that a running daemon shares nothing with the disk.
 func (k *disk) read() core.Stored {
 	s := k.stored

@@ -260,6 +260,8 @@ func (n *Node) dispatch(in Input) {
 		n.persisted(in)
 	case SnapshotTaken:
 		n.snapshotTaken(in)
+	case SnapshotRead:
+		n.snapshotRead(in)
 	case Dropped:
 		n.rn.ReportUnreachable(uint64(in.To))
 	}

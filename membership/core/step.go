@@ -82,6 +82,14 @@ type (
 		Err   error
 		// Whole, if set, is what the effect's Frame has made of Data.
 		Whole *raftpb.Snapshot
+		// Rereadable says that a ReadSnapshot will be answered, so the node need not keep this one in memory.
+		Rereadable bool
+	}
+	// SnapshotRead answers ReadSnapshot with the data of the whole snapshot.
+	SnapshotRead struct {
+		Index uint64
+		Data  []byte
+		Err   error
 	}
 )
 
@@ -97,6 +105,7 @@ func (Recover) input()       {}
 func (Persisted) input()     {}
 func (Dropped) input()       {}
 func (SnapshotTaken) input() {}
+func (SnapshotRead) input()  {}
 
 // Effect is one thing that the owner of a Node has to do. Effects are carried
 // out in the order in which Step returned them.
@@ -148,6 +157,8 @@ type (
 		Index uint64
 		Frame *Frame // nil in a recovery
 	}
+	// ReadSnapshot asks for a rereadable snapshot from the disk, since a peer needs it.
+	ReadSnapshot struct{ Index, Term uint64 }
 	// Resolved ends a wait: of a membership command (Value is its answer), of
 	// a read, a transfer, or of a proposal that failed. A wait for application
 	// data that succeeds ends with its Apply instead.
@@ -171,6 +182,7 @@ func (Persist) effect()      {}
 func (Apply) effect()        {}
 func (Restore) effect()      {}
 func (TakeSnapshot) effect() {}
+func (ReadSnapshot) effect() {}
 func (Resolved) effect()     {}
 func (Notify) effect()       {}
 func (Fatal) effect()        {}

@@ -16,11 +16,12 @@ const maxSnapshot = 512 << 20
 
 // snapshotting is the state of taking our own snapshots.
 type snapshotting struct {
-	entries uint64 // applied since the last snapshot or attempt, without those of the data lane
-	bytes   uint64 // applied since then
-	size    uint64 // of the last snapshot
-	busy    bool
-	frame   *Frame
+	entries    uint64 // applied since the last snapshot or attempt, without those of the data lane
+	bytes      uint64 // applied since then
+	size       uint64 // of the last snapshot
+	busy       bool
+	frame      *Frame
+	rereadable bool // the one that is being written
 }
 
 func (s *snapshotting) count(e *raftpb.Entry) {
@@ -51,18 +52,43 @@ func (f *Frame) Around(app []byte) (*raftpb.Snapshot, error) {
 // the present configuration: a member that is not in a snapshot refuses it.
 type store struct {
 	*raft.MemoryStorage
+	data      []byte // of the snapshot; MemoryStorage would copy it at each use, which takes long for a large store
 	confIndex uint64 // where the present configuration took effect
 	wanted    bool   // a newer snapshot is needed
+
+	// A snapshot as large as the applications' store stays on the disk, and is read for each peer that needs it.
+	onDisk  bool
+	missing *ReadSnapshot // raft has asked for it
+	reading bool
 }
 
 // Snapshot implements raft.Storage.
 func (s *store) Snapshot() (*raftpb.Snapshot, error) {
 	snap, err := s.MemoryStorage.Snapshot()
-	if err == nil && snap.GetMetadata().GetIndex() < s.confIndex {
+	if err != nil {
+		return nil, err
+	}
+	if snap.GetMetadata().GetIndex() < s.confIndex {
 		s.wanted = true
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
-	return snap, err
+	if s.onDisk && s.data == nil {
+		s.missing = &ReadSnapshot{snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()}
+		return nil, raft.ErrSnapshotTemporarilyUnavailable
+	}
+	if snap.Data = s.data; s.onDisk {
+		s.data = nil
+	}
+	return snap, nil
+}
+
+// ApplySnapshot replaces the log by a snapshot.
+func (s *store) ApplySnapshot(snap *raftpb.Snapshot) error {
+	err := s.MemoryStorage.ApplySnapshot(&raftpb.Snapshot{Metadata: snap.GetMetadata()})
+	if err == nil {
+		s.data, s.onDisk, s.missing = snap.GetData(), false, nil
+	}
+	return err
 }
 
 // maybeSnapshot asks the application for a snapshot when enough was applied since the last one.
@@ -110,8 +136,17 @@ func (n *Node) snapshotTaken(in SnapshotTaken) {
 		n.fatal(err)
 		return
 	}
-	s.size = uint64(len(snap.GetData()))
+	s.size, s.rereadable = uint64(len(snap.GetData())), in.Rereadable
 	n.enqueue(&write{at: n.now, own: true, w: Write{Snapshot: snap}})
+}
+
+// snapshotRead keeps a snapshot until raft asks again. One that can not be read is replaced by a later one.
+func (n *Node) snapshotRead(in SnapshotRead) {
+	l := n.log
+	if l.reading = false; l.missing == nil || l.missing.Index != in.Index {
+		return
+	}
+	l.data, l.missing, l.wanted = in.Data, nil, l.wanted || in.Err != nil && n.applied > in.Index
 }
 
 // installing says whether a snapshot from the leader is on its way to disk. It
@@ -125,10 +160,13 @@ func (n *Node) installing() bool {
 func (n *Node) compact(s *raftpb.Snapshot) error {
 	n.snap.busy = false
 	m := s.GetMetadata()
-	if _, err := n.log.CreateSnapshot(m.GetIndex(), m.GetConfState(), s.GetData()); errors.Is(err, raft.ErrSnapOutOfDate) {
+	if _, err := n.log.CreateSnapshot(m.GetIndex(), m.GetConfState(), nil); errors.Is(err, raft.ErrSnapOutOfDate) {
 		return nil
 	} else if err != nil {
 		return err
+	}
+	if n.log.data, n.log.onDisk, n.log.missing = s.GetData(), n.snap.rereadable, nil; n.log.onDisk {
+		n.log.data = nil
 	}
 	first, err := n.log.FirstIndex()
 	if err != nil || m.GetIndex() < first {
@@ -150,7 +188,10 @@ func (n *Node) compact(s *raftpb.Snapshot) error {
 func (n *Node) kept(entries []*raftpb.Entry) int {
 	count, bytes := 0, uint64(0)
 	for _, e := range slices.Backward(entries) {
-		if bytes += uint64(len(e.GetData())); bytes > n.cfg.KeepBytes || uint64(count) >= n.cfg.KeepEntries {
+		if bytes += uint64(len(e.GetData())); isData(e) { // applications may write at any time, so theirs count four times
+			bytes += 3 * uint64(len(e.GetData()))
+		}
+		if bytes > n.cfg.KeepBytes || uint64(count) >= n.cfg.KeepEntries {
 			break
 		}
 		count++
@@ -270,6 +311,10 @@ func (n *Node) chunkAck(from ID, body []byte) {
 // tickSnapshots repeats unanswered pieces and gives up on peers that are away.
 func (n *Node) tickSnapshots() {
 	n.maybeSnapshot()
+	if l := n.log; l.missing != nil && !l.reading {
+		l.reading = true
+		n.emit(*l.missing)
+	}
 	for _, s := range slices.Clone(n.sending) {
 		switch {
 		case n.now.Sub(s.at) >= n.cfg.SnapshotWait || n.roster.Member(s.to) == nil:

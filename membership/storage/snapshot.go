@@ -15,6 +15,7 @@ import (
 	"github.com/google/renameio/v2"
 	"go.etcd.io/raft/v3/raftpb"
 	"golang.org/x/sys/unix"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -48,6 +49,11 @@ func (l *Log) Stage(s *raftpb.Snapshot) error {
 	return nil
 }
 
+// Reread returns a snapshot that has been written. It may be called beside Write.
+func (l *Log) Reread(index, term uint64) (*raftpb.Snapshot, error) {
+	return readSnapshot(l.dir, index, term)
+}
+
 // putSnapshot makes a snapshot file durable: content, name and all.
 func (l *Log) putSnapshot(s *raftpb.Snapshot) error {
 	l.staging.Lock()
@@ -68,17 +74,35 @@ func writeSnapshot(dir string, s *raftpb.Snapshot) error {
 	return SyncDir(snapDir(dir))
 }
 
+// writeSnapshotFile writes the message's first field by itself, which spares a copy of the data.
 func writeSnapshotFile(name string, s *raftpb.Snapshot) error {
-	head := len(snapMagic) + 4
-	b, err := proto.MarshalOptions{}.MarshalAppend(binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), 0), s)
+	rest, err := proto.Marshal(&raftpb.Snapshot{Metadata: s.GetMetadata()})
 	if err != nil {
 		return fmt.Errorf("snapshot %d: %w", s.GetMetadata().GetIndex(), err)
 	}
-	binary.LittleEndian.PutUint32(b[len(snapMagic):], crc32.Checksum(b[head:], castagnoli))
-	if err := renameio.WriteFile(name, b, 0o600, renameio.WithTempDir(filepath.Dir(name))); err != nil {
+	var tag []byte
+	if s.Data != nil {
+		tag = protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.BytesType), uint64(len(s.Data)))
+	}
+	sum := crc32.Update(crc32.Update(crc32.Checksum(tag, castagnoli), castagnoli, s.Data), castagnoli, rest)
+	if err := writeParts(name, binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), sum), tag, s.Data, rest); err != nil {
 		return fmt.Errorf("snapshot: %w", err)
 	}
 	return nil
+}
+
+func writeParts(name string, parts ...[]byte) error {
+	f, err := renameio.NewPendingFile(name, renameio.WithPermissions(0o600), renameio.WithTempDir(filepath.Dir(name)))
+	if err != nil {
+		return err
+	}
+	defer f.Cleanup()
+	for _, part := range parts {
+		if _, err := f.Write(part); err != nil {
+			return err
+		}
+	}
+	return f.CloseAtomicallyReplace()
 }
 
 // SyncDir makes the names in a folder durable.

@@ -66,7 +66,7 @@ func Check(err error) {
 func (n *Node) Start() {
 	own, cfg := replica.NewCopy(hclog.NewNullLogger()), membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.App, cfg.Transport = filepath.Join(n.dir, "lib"), filepath.Join(n.dir, "run"), machine{own, n.state}, n.net.Transport()
-	cfg.Timing.SnapshotBytes, cfg.Timing.KeepEntries = 16<<10, 5
+	cfg.Timing.SnapshotBytes, cfg.Timing.SnapshotChunk, cfg.Timing.KeepEntries = 16<<10, 8<<10, 5
 	n.member = Must(membership.Open(n.t.Context(), cfg))
 	l := Must(net.Listen("tcp", "127.0.0.1:0"))
 	n.Service, n.Address = replica.NewService(own, n.member, func() *state.State { return n.state }), l.Addr().String()
