@@ -200,14 +200,14 @@ func (n *Node) nextLapsed() ID {
 	return 0
 }
 
-// toldToStartOver handles a voter's order to start over, if it addresses this incarnation.
-// A member that was already readmitted ignores it, unless a newer era has begun.
+// toldToStartOver handles an order to start over, if it addresses this incarnation. Within one era
+// only a voter may give it, and only before readmission. A newer era may have been begun by any member.
 func (n *Node) toldToStartOver(from ID, body []byte) {
 	var s startOver
 	m := n.roster.Member(from)
 	switch {
-	case json.Unmarshal(body, &s) != nil || s.To != (life{n.self.ID, n.boot, n.inc}) || m == nil || m.Role != Voter:
-	case precedes(n.roster.Eras, s.Eras), n.readmission.waiting && slices.Equal(n.roster.Eras, s.Eras):
+	case json.Unmarshal(body, &s) != nil || s.To != (life{n.self.ID, n.boot, n.inc}) || m == nil:
+	case precedes(n.roster.Eras, s.Eras), m.Role == Voter && n.readmission.waiting && slices.Equal(n.roster.Eras, s.Eras):
 		peers := slices.DeleteFunc(s.Peers, func(p Peer) bool { return p.ID == 0 || p.ID == n.self.ID || CheckPeer(p) != nil })
 		n.fatal(&StartOver{After: s.After, Eras: s.Eras, Peers: peers, Why: s.Why})
 	}

@@ -21,6 +21,9 @@ import (
 // (recover.go), and raft's rules suffice as long as no disk loses data (disk.go). A
 // starting member still waits, so that the others can check its disk. It is readmitted by
 // the leader, or when a majority has no objection and every reachable voter has said so.
+//
+// An operator may also have recovered the cluster on a member without a vote. So voters that go on
+// without a leader's word, the only voter too, first hear what the reachable ones of those say.
 
 // PairFormat is the log's format from which on one of two voters may take over, so
 // that the other one has to wait.
@@ -62,7 +65,7 @@ func (n *Node) decideReadmission() {
 		return
 	}
 	n.readmission.judged = true
-	n.readmission.waiting = n.pair() != 0 && n.roster.format() >= PairFormat || n.applied != 0 && !n.soleVoter() && n.roster.format() >= EraFormat
+	n.readmission.waiting = n.pair() != 0 && n.roster.format() >= PairFormat || n.applied != 0 && (!n.soleVoter() || n.awaitsNonVoter()) && n.roster.format() >= EraFormat
 }
 
 // otherEvenVoters are the other voters, by id, if the number of voters is even. Half of them is no majority, but may
@@ -104,6 +107,9 @@ func (n *Node) requestReadmission() {
 		if n.det.talksTo(p) || n.now.Sub(p.heard) < n.cfg.SuspectTimeout {
 			n.sendReadmitRequest(p)
 		}
+	}
+	if n.readmission.judged && n.soleVoter() { // nobody may answer
+		n.tryReadmission()
 	}
 }
 
@@ -184,7 +190,6 @@ const readmitTimeouts = 2
 // continued alone, unless its configuration shows it.
 func (n *Node) tryReadmission() {
 	voters, pair, agree := n.conf.GetVoters(), n.pair() != 0, 1
-	withinWait := n.now.Sub(n.began) < readmitTimeouts*n.cfg.FailureTimeout
 	latest := uint64(0) // configuration that a voter knows: older ones count no more
 	for _, o := range n.readmission.others {
 		if slices.Contains(voters, uint64(o.From.ID)) {
@@ -198,7 +203,7 @@ func (n *Node) tryReadmission() {
 		i := slices.IndexFunc(n.readmission.others, func(o readmitRequest) bool { return o.From.ID == ID(v) })
 		switch {
 		case ID(v) == n.readmission.grantedBy:
-		case i < 0 && (pair && n.readmission.grantedBy == 0 || withinWait && n.hears(ID(v))):
+		case i < 0 && (pair && n.readmission.grantedBy == 0 || n.awaits(ID(v))):
 			return // but a leader's grant is enough: the other one of two may be gone for good
 		case i < 0:
 			continue
@@ -214,9 +219,23 @@ func (n *Node) tryReadmission() {
 	if !slices.Contains(voters, uint64(n.self.ID)) {
 		all++ // it may vote without knowing it
 	}
-	if n.readmission.grantedBy != 0 || 2*agree > all {
+	if n.readmission.grantedBy != 0 || 2*agree > all && !n.awaitsNonVoter() {
 		n.endReadmission()
 	}
+}
+
+// awaits says whether a member's answer is still waited for.
+func (n *Node) awaits(id ID) bool {
+	return n.now.Sub(n.began) < readmitTimeouts*n.cfg.FailureTimeout && n.hears(id)
+}
+
+// awaitsNonVoter says whether one may yet tell of a recovery. None is made on a witness.
+func (n *Node) awaitsNonVoter() bool {
+	return slices.ContainsFunc(n.roster.Members, func(m Member) bool {
+		voter, _ := inConf(n.conf, m.ID)
+		answered := slices.ContainsFunc(n.readmission.others, func(o readmitRequest) bool { return o.From.ID == m.ID })
+		return !voter && !m.Witness && m.ID != n.self.ID && !answered && n.awaits(m.ID)
+	})
 }
 
 // hears says whether a member was heard in this life, or may yet be.

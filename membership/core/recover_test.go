@@ -114,6 +114,43 @@ func TestRecoverFromAMinority(t *testing.T) {
 	}
 }
 
+// The member that is left has lost its vote before, so the old voters need no word of it to be a majority.
+// If they hear it from their start on, they never lead again. Otherwise they end when they do.
+func TestRecoverOnAMemberWithoutAVote(t *testing.T) {
+	for seed := range uint64(12) {
+		members, apart := 2+int(seed%2), seed%4 >= 2
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			w := newWorld(t, seed)
+			w.found(members)
+			w.runUntil(5*time.Second, "calm", w.calm)
+			left, others := w.hosts[members-1], w.hosts[:members-1]
+			w.command(Command{Rest: &SuspendVote{Name: left.self.Name, Incarnation: left.life}})
+			w.runUntil(20*time.Second, "one voter less", func() bool { return w.voters() == members-1 })
+			w.run(time.Second)
+			var off []string
+			for _, h := range others {
+				h.losePower(time.Hour)
+				off, w.cut[[2]ID{left.id, h.id}], w.cut[[2]ID{h.id, left.id}] = append(off, h.self.Name), apart, apart
+			}
+			left.crash()
+			left.start(true)
+			w.run(5 * time.Second)
+			left.propose(Recover{Off: off, Data: []byte("recovered")})
+			w.runUntil(3*time.Second, "a majority of one", left.leadsAlone)
+			before := w.oldLeaders()
+			for _, h := range others {
+				h.start(true)
+			}
+			w.run(10 * time.Second)
+			if led := w.oldLeaders() > before; led != apart {
+				t.Errorf("the old cluster has had a leader: %v", led)
+			}
+			w.cut = map[[2]ID]bool{}
+			w.runUntil(20*time.Second, "all start over", func() bool { return w.saw("starts over as a learner") == members-1 })
+		})
+	}
+}
+
 // oldLeaders counts the terms of the first era that had a leader.
 func (w *world) oldLeaders() int {
 	n := 0
