@@ -13,7 +13,8 @@ type Store struct {
 	Revision int64 `json:"revision"`
 	Oldest   int64 `json:"oldest-revision"` // from which a watch can begin
 	Keys     int   `json:"keys"`
-	Bytes    int64 `json:"bytes"` // of keys and znodes, as the quota counts them
+	Leased   int   `json:"leased"` // those of them that belong to a session
+	Bytes    int64 `json:"bytes"`  // of keys and znodes, as the quota counts them
 	Quota    int64 `json:"quota"`
 	Sessions int   `json:"sessions"`
 	Watches  int   `json:"watches"` // on this node

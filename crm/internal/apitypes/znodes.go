@@ -6,6 +6,7 @@ import "github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 type StoreTree struct {
 	Zxid        int64 `json:"zxid"`
 	Znodes      int   `json:"znodes"`
+	Ephemerals  int   `json:"ephemerals"` // those of them that belong to a session
 	Bytes       int64 `json:"bytes"`
 	Sessions    int   `json:"sessions"`
 	Connections int   `json:"connections"` // on this node

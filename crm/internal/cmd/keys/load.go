@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
@@ -105,19 +107,20 @@ func Write(w io.Writer, keys *transfer.Stream) error {
 // RestoreText says what a restore would do to the store. keys is nil if it leaves the store alone.
 func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (string, error) {
 	now, err := a.API().Store(ctx)
-	znodes := 0
-	if err == nil && now.Tree != nil {
-		znodes = now.Tree.Znodes
+	lasting, znodes := 0, 0 // without those of sessions, which no backup has
+	if err == nil {
+		tree := cmp.Or(now.Tree, &apitypes.StoreTree{})
+		lasting, znodes = now.Keys-now.Leased, tree.Znodes-tree.Ephemerals
 	}
 	switch {
-	case keys == nil && (err != nil || now.Keys+znodes == 0): // a daemon of an older version has no store
+	case keys == nil && (err != nil || lasting+znodes == 0): // a daemon of an older version has no store
 		return "", nil
 	case keys == nil:
-		return fmt.Sprintf("  the store: stays as it is, with its %s\n", Contents(now.Keys, znodes)), nil
+		return fmt.Sprintf("  the store: stays as it is, with its %s\n", Contents(lasting, znodes)), nil
 	case err != nil:
 		return "", fmt.Errorf("%w; --no-store leaves the store out", err)
 	}
-	return fmt.Sprintf("  the store: has %s, and GOES BACK to the backup's %s; sessions and locks stay (--no-store leaves it alone)\n", Contents(now.Keys, znodes), Contents(keys.Keys, keys.Znodes)), nil
+	return fmt.Sprintf("  the store: has %s, and GOES BACK to the backup's %s; sessions and locks stay (--no-store leaves it alone)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes)), nil
 }
 
 // Restore replaces the keys of the store by those of a backup.

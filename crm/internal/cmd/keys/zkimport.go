@@ -42,8 +42,9 @@ path, only that part. Stop the applications first: everything is read twice, and
 difference ends the import. Ephemeral znodes and ZooKeeper's own stay behind. Its protocol
 does not reveal containers and TTL znodes, so they become persistent.
 
-The znodes appear together or not at all, and until then no session begins. The tree here
-must be empty; -F replaces all that it has. Zxids go on above those of the source.`,
+The znodes appear together or not at all. The tree here must have no session, and none begins
+while they are copied. It must be empty; -F replaces all that it has.
+Zxids go on above those of the source.`,
 		Example:           "  crm zk import 10.0.0.21:2181\n  crm zk import zk1:2181,zk2:2181/clickhouse --auth admin:secret",
 		Args:              console.Takes(1, 1, "the address of a ZooKeeper"),
 		ValidArgsFunction: cobra.NoFileCompletions,

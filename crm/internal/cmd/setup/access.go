@@ -124,6 +124,8 @@ func accessText(list *api.AccessList) string {
 		may := beyondRole(&h.Rights)
 		if h.Role != "" {
 			may = slices.Insert(may, 0, string(h.Role))
+		} else if h.Kind == "certificate" && len(h.Roles) == 0 {
+			may = append(may, "use its part of the store")
 		}
 		rows = append(rows, []string{h.Kind, plain.OneLine(h.Name), plain.OneLine(strings.Join(h.Roles, ", ")), cmp.Or(strings.Join(may, "; "), "nothing")})
 	}

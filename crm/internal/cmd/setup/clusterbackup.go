@@ -97,6 +97,9 @@ together and with new revisions. Sessions, their keys and locks stay as they are
 			if err != nil {
 				return err
 			}
+			if file.keys != nil { // the plan says nothing of it
+				store += "Apart from the store:\n"
+			}
 			app.Note("From %s:\n%s%s%s", b, settingsText(saved, names.Nodes), store, submit.PlanText(dry.Plan))
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)

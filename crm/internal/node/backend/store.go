@@ -21,13 +21,13 @@ func StoreOf(b Backend) *replica.Service {
 func DescribeStore(b Backend) *apitypes.Store {
 	service := StoreOf(b)
 	s, in := service.Store(), service.Settings()
-	out := &apitypes.Store{Revision: s.Revision, Oldest: max(s.Compacted, 1), Keys: s.Len(), Bytes: s.Bytes(), Quota: in.Whole().Quota, Sessions: s.SessionCount()}
+	out := &apitypes.Store{Revision: s.Revision, Oldest: max(s.Compacted, 1), Keys: s.Len(), Leased: s.Leased(), Bytes: s.Bytes(), Quota: in.Whole().Quota, Sessions: s.SessionCount()}
 	service.Watches(func(all *kv.Watches) { out.Watches = all.Len() })
 	for _, space := range in.Spaces {
 		out.Spaces = append(out.Spaces, apitypes.StoreSpace{Prefix: space.Prefix, Bytes: s.Used(space.Prefix), Quota: space.Quota})
 	}
 	if in.ZooKeeper != nil || s.Tree.Len()+s.Tree.SessionCount() > 0 {
-		out.Tree = &apitypes.StoreTree{Zxid: s.Tree.Zxid, Znodes: s.Tree.Len(), Bytes: s.Tree.Bytes(), Sessions: s.Tree.SessionCount()}
+		out.Tree = &apitypes.StoreTree{Zxid: s.Tree.Zxid, Znodes: s.Tree.Len(), Ephemerals: s.Tree.EphemeralCount(), Bytes: s.Tree.Bytes(), Sessions: s.Tree.SessionCount()}
 		if serves, ok := b.(interface{ ZooKeeper() zkserve.Stats }); ok {
 			stats := serves.ZooKeeper()
 			out.Tree.Connections, out.Tree.Watches = stats.Conns, stats.Watches

@@ -84,6 +84,7 @@ type loading struct {
 	At     int64 `json:"at"`    // of its last piece
 	Count  int   `json:"count"` // of keys
 	Znodes int   `json:"znodes,omitempty"`
+	Import bool  `json:"import,omitempty"` // of znodes
 	Bytes  int64 `json:"bytes"`
 
 	keys []*Key      // a store shares the array with its successor
@@ -213,7 +214,7 @@ func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err e
 	} else if err := s.room(g); err != nil {
 		return done, err
 	}
-	if s.finishZnodes(mode, from, at); mode != Replace && s.loading.Count == 0 && s.loading.tree != nil {
+	if s.finishZnodes(mode, from, at); s.loading.Import && s.loading.Count == 0 {
 		done.Revision = s.Revision // the keys and their watches are not concerned
 		return done, nil
 	}

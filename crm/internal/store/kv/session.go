@@ -45,6 +45,9 @@ func (s *Store) Sessions() func(yield func(*Session) bool) { return s.sessions.S
 // SessionCount is their number.
 func (s *Store) SessionCount() int { return s.sessions.Len() }
 
+// Leased is the number of keys that belong to a session.
+func (s *Store) Leased() int { return s.attached.Len() }
+
 // Attached lists the keys of a session in their order.
 func (s *Store) Attached(id int64) (keys []*Key) {
 	s.attached.Ascend(&Key{Lease: id}, func(k *Key) bool {

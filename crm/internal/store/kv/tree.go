@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // ZooKeeper's tree is a machine of its own. It shares the batches, the quota and the snapshot with the keys.
@@ -20,8 +21,7 @@ func (s *Store) step(step znode.Step) {
 
 // applyToTree returns the last step.
 func (s *Store) applyToTree(ops znode.Ops, at int64, c Cluster) *znode.Step {
-	// An application that starts during an import must not take the empty tree for its data.
-	env := znode.Env{At: at, Member: c.Member, Closed: s.loading.tree != nil && s.Tree.Len() == 0}
+	env := znode.Env{At: at, Dead: c.Dead, Closed: s.loading.Import}
 	for i := range ops {
 		env.Room = s.spaces.Whole().Quota - s.Bytes()
 		s.step(s.Tree.Apply(&ops[i], env))
@@ -30,6 +30,9 @@ func (s *Store) applyToTree(ops znode.Ops, at int64, c Cluster) *znode.Step {
 }
 
 // stageZnodes keeps those of a piece of a load.
+//
+// Invariant: the tree has no session from the first piece of an import to its last. So no client
+// takes the old tree for its data, or writes what is then replaced.
 func (s *Store) stageZnodes(l *Load) (err error) {
 	w := &s.loading
 	var nodes []*znode.Node
@@ -38,9 +41,12 @@ func (s *Store) stageZnodes(l *Load) (err error) {
 			nodes, w.Znodes, w.Bytes = append(nodes, saved.Znode), w.Znodes+1, w.Bytes+saved.Size()
 		}
 	}
-	if w.Znodes == 0 {
+	switch w.Import = w.Znodes > 0 && l.Mode != Replace; {
+	case w.Znodes == 0:
 		return nil
-	} else if l.Mode == Add && s.Tree.Len() > 0 {
+	case w.Import && s.Tree.SessionCount() > 0:
+		return status.Errorf(codes.FailedPrecondition, "the tree here has %s: stop their programs, and let them expire", plain.Count(s.Tree.SessionCount(), "open session"))
+	case l.Mode == Add && s.Tree.Len() > 0:
 		return status.Error(codes.AlreadyExists, "the tree has znodes already")
 	}
 	if w.tree, err = cmp.Or(w.tree, znode.New()).With(nodes); err != nil {
@@ -49,10 +55,14 @@ func (s *Store) stageZnodes(l *Load) (err error) {
 	return nil
 }
 
-// finishZnodes puts the tree of a load in place. Its zxid lands as high as a revision does.
+// finishZnodes puts the tree of a load in place. Its zxid lands as high as a revision does. A restore
+// changes the present tree under its clients; an import has none, and keeps nothing of it.
 func (s *Store) finishZnodes(mode LoadMode, from Source, at int64) {
-	if s.loading.tree != nil || mode == Replace {
-		tree := cmp.Or(s.loading.tree, znode.New())
-		s.step(s.Tree.Become(tree, max(at<<10, Source{tree.Zxid, from.At}.reach(at))))
+	loaded := cmp.Or(s.loading.tree, znode.New())
+	floor := max(s.Tree.Zxid, at<<10, Source{loaded.Zxid, from.At}.reach(at))
+	if mode == Replace {
+		s.step(s.Tree.Become(loaded, floor))
+	} else if s.loading.Import {
+		s.step(znode.New().Become(loaded, floor))
 	}
 }

@@ -26,7 +26,7 @@ type withTree struct {
 
 func (w *withTree) Settings() *settings.Coordination { return &w.in }
 func (w *withTree) Era() int                         { return w.era }
-func (w *withTree) Member(string, uint64) bool       { return true }
+func (w *withTree) Member(string, uint64) bool       { return false } // clients come before their node has joined
 func (w *withTree) Dead(string, uint64) bool         { return w.n1Dead }
 func (w *withTree) Off(string, uint64) bool          { return true }
 
@@ -169,14 +169,24 @@ func TestAnImportServesNobodyUntilItIsWhole(t *testing.T) {
 	source.create(1, "/a", 0)
 	source.create(1, "/a/b", 0)
 	nodes, revision := source.dump(), w.Revision
-	w.do(Op{Load: &Load{ID: 1, Mode: Add, Keys: nodes[:2]}})
-	if w.has(""); w.open(3) == zkwire.OK {
+	w.create(1, "/a", 0) // as after a trial
+	w.create(1, "/a/", zkwire.Sequential)
+	w.create(1, "/a/", zkwire.Sequential)
+	w.ask(1, zkwire.Request{Type: zkwire.SetData, Path: "/a"})
+	first := Op{Load: &Load{ID: 1, Mode: Overwrite, Keys: nodes[:2]}}
+	if w.ask(1, zkwire.Request{Type: zkwire.Close}); w.do(first).Err == nil {
+		t.Error("it begins beside a session")
+	}
+	w.ask(2, zkwire.Request{Type: zkwire.Close})
+	w.do(first)
+	if w.has("/a /a/0000000000 /a/0000000001"); w.open(3) == zkwire.OK {
 		t.Error("a session begins in the middle")
 	}
-	done := w.do(Op{Load: &Load{ID: 1, Mode: Add, Before: 2, Keys: nodes[2:], Finish: &Source{At: 1}}})
+	done := w.do(Op{Load: &Load{ID: 1, Mode: Overwrite, Before: 2, Keys: nodes[2:], Finish: &Source{At: 1}}})
 	if w.has("/a /a/b"); done.Loaded.Znodes != 2 || w.Revision != revision || w.open(3) != zkwire.OK || w.Tree.Get("/a").Stat() != source.Tree.Get("/a").Stat() {
 		t.Errorf("after it: %+v", done)
 	}
+	w.ask(3, zkwire.Request{Type: zkwire.Close})
 	for name, l := range map[string]*Load{"a second import": {Mode: Add, Keys: nodes}, "an orphan": {Mode: Overwrite, Keys: nodes[2:]}} {
 		if l.Finish = (&Source{At: 1}); w.do(Op{Load: l}).Err == nil {
 			t.Errorf("%s is taken", name)

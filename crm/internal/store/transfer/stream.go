@@ -35,13 +35,9 @@ type Stream struct {
 
 // Dump is the stream of a store.
 func Dump(s *kv.Store, now time.Time) *Stream {
-	head := Head{Source: kv.Source{Revision: s.Revision, At: now.UnixMilli()}}
-	for session := range s.Sessions() {
-		head.Leased += len(s.Attached(session.ID))
-	}
-	head.Keys, head.Znodes, head.Zxid = s.Len()-head.Leased, s.Tree.Len(), s.Tree.Zxid
-	for session := range s.Tree.Sessions() {
-		head.Znodes -= len(s.Tree.Ephemerals(session.ID))
+	head := Head{
+		Source: kv.Source{Revision: s.Revision, At: now.UnixMilli()}, Keys: s.Len() - s.Leased(), Leased: s.Leased(),
+		Zxid: s.Tree.Zxid, Znodes: s.Tree.Len() - s.Tree.EphemeralCount(),
 	}
 	return &Stream{head, func(take func(kv.Saved) error) error {
 		for k := range s.Keys(kv.Prefix("")) {

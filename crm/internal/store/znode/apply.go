@@ -11,8 +11,8 @@ type Env struct {
 	At     int64 // Unix milliseconds
 	Room   int64 // bytes by which the tree may grow
 	Closed bool  // no session begins
-	// Member says whether a node takes part in the cluster, in this boot.
-	Member func(node string, boot uint64) bool
+	// Dead says whether a boot of a node is certainly over.
+	Dead func(node string, boot uint64) bool
 }
 
 // Step is what has led to a tree.

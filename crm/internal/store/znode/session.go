@@ -86,9 +86,9 @@ func (c *change) attach(s Session) zkwire.Code {
 	return zkwire.OK
 }
 
-// connect ties a session only to a boot that the cluster knows. A new machine may have taken an old one's name.
+// connect ties no session to a boot that counts as over already. A new machine may have taken an old one's name.
 func (c *change) connect(s Session) {
-	s.Local = s.Local && c.env.Member(s.Node, s.Boot)
+	s.Local = s.Local && !c.env.Dead(s.Node, s.Boot)
 	c.stamp(s)
 }
 

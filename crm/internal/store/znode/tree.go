@@ -104,6 +104,9 @@ func (t *Tree) Ephemerals(session int64) (paths []string) {
 	return paths
 }
 
+// EphemeralCount is the number of znodes that belong to a session.
+func (t *Tree) EphemeralCount() int { return t.owned.Len() - len(t.Ephemerals(0)) }
+
 // HasSpent says whether a [Sweep] would find a container to delete.
 func (t *Tree) HasSpent() bool {
 	first, found := t.owned.Min() // ids of sessions are positive

@@ -101,10 +101,7 @@ func (s *Server) clients() string {
 func (s *Server) monitoring(stats zkserve.Stats, view core.View, tree *znode.Tree) string {
 	var lines strings.Builder
 	line := func(name string, value any) { fmt.Fprintf(&lines, "zk_%s\t%v\n", name, value) }
-	ephemerals, followers, synced := 0, 0, 0
-	for session := range tree.Sessions() {
-		ephemerals += len(tree.Ephemerals(session.ID))
-	}
+	followers, synced := 0, 0
 	for _, m := range view.Members {
 		if m.ID != view.Self && m.Voter && !m.Witness {
 			if followers++; m.State == core.Up {
@@ -123,7 +120,7 @@ func (s *Server) monitoring(stats zkserve.Stats, view core.View, tree *znode.Tre
 	line("outstanding_requests", stats.Outstanding)
 	line("znode_count", tree.Len()+znode.BuiltIn)
 	line("watch_count", stats.Watches)
-	line("ephemerals_count", ephemerals)
+	line("ephemerals_count", tree.EphemeralCount())
 	line("approximate_data_size", tree.Bytes())
 	line("global_sessions", tree.SessionCount())
 	if line("uptime", time.Since(s.begun).Milliseconds()); view.Leading {
