@@ -41,7 +41,7 @@ type request func(ctx context.Context, c *cluster, client int, n int64) error
 
 func oneWriter(write request) func(context.Context, *cluster) (float64, error) {
 	return func(ctx context.Context, c *cluster) (float64, error) {
-		return latency(500, func() error { return write(ctx, c, 0, 0) })
+		return latency(1000, func() error { return write(ctx, c, 0, 0) })
 	}
 }
 

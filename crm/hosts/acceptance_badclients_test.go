@@ -23,11 +23,11 @@ var badClients = []struct {
 		return pipeline(50, zkwire.Request{Type: zkwire.Create, Path: "/fill", Mode: zkwire.Sequential, Data: make([]byte, 500_000), ACL: anybody})
 	}},
 	{50, "this one has the most", func() []byte { return pipeline(2000, zkwire.Request{Type: zkwire.GetData, Path: "/fill0000000000"}) }},
-	{5000, "4096 connections", func() []byte { return greeting()[:10] }},
+	{5000, "4096 connections", greeting},
 }
 
 func greeting() []byte {
-	return zkwire.AppendFrame(nil, &zkwire.Handshake{Timeout: 4000, Password: []byte{}})
+	return zkwire.AppendFrame(nil, &zkwire.Handshake{Timeout: 40_000, Password: []byte{}})
 }
 
 func pipeline(count int, r zkwire.Request) []byte {
@@ -38,22 +38,26 @@ func pipeline(count int, r zkwire.Request) []byte {
 	return frames
 }
 
-// misbehave has a client send something and read nothing. After 10 s it begins again.
-func (a *applications) misbehave(ctx context.Context, host string, sent []byte) {
+// misbehave has some clients send something and read nothing. They begin again when their sessions have expired.
+func (a *applications) misbehave(ctx context.Context, host string, count int, sent []byte) {
 	a.repeat(ctx, func(ctx context.Context) error {
-		var conn net.Conn
-		err := hosts.Inside(a.c.lab.Init(host), func() (err error) {
-			conn, err = net.Dial("tcp", "127.0.0.1:2181")
-			return err
-		})
-		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		ctx, cancel := context.WithTimeout(ctx, 42*time.Second)
 		defer cancel()
+		err := hosts.Inside(a.c.lab.Init(host), func() error {
+			for range count {
+				conn, err := net.DialTimeout("tcp", "127.0.0.1:2181", 5*time.Second)
+				if err != nil {
+					return err
+				}
+				context.AfterFunc(ctx, func() { conn.Close() })
+				a.work.Go(func() { _, _ = conn.Write(sent) }) // it may be closed for that
+			}
+			return nil
+		})
 		if err == nil {
-			context.AfterFunc(ctx, func() { conn.Close() })
-			_, _ = conn.Write(sent) // it may be closed for that
+			<-ctx.Done()
 		}
-		<-ctx.Done()
-		return nil
+		return err
 	})
 }
 
@@ -74,9 +78,7 @@ func TestBadClientsOfZooKeeperDelayNoFailover(t *testing.T) {
 	for _, bad := range badClients {
 		since, sent := time.Now(), bad.sends()
 		for _, host := range c.lab.Hosts() {
-			for range bad.count {
-				apps.misbehave(ctx, host, sent)
-			}
+			apps.misbehave(ctx, host, bad.count, sent)
 		}
 		c.awaitLogged("n1", bad.logged, since)
 		t.Logf("%q is logged after %s", bad.logged, ms(time.Since(since)))

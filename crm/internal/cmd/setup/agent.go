@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -41,7 +40,7 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			debug.SetGCPercent(50) // the live heap is a few megabytes: collecting twice as often is cheap, and saves memory
+			paceCollector(0)
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket
 			}

@@ -3,7 +3,6 @@ package setup
 import (
 	"context"
 	"fmt"
-	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -63,7 +62,7 @@ the unit holdfast-witness.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			debug.SetGCPercent(50) // as in Agent
+			paceCollector(0)
 			if cmd.Flags().Changed("socket") {
 				cfg.Socket = app.Socket
 			}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
@@ -120,12 +121,24 @@ func (a *account) write(to io.Writer, b []byte) (int, error) {
 func (a *account) received() { a.add(&a.in, -2*maxHeld) }
 
 func (a *account) answers(ctx context.Context, m any) error {
-	size := proto.Size(m.(proto.Message))
+	size := sizeOf(m)
 	err := a.awaitRoom(ctx, size)
 	if err == nil {
 		a.add(&a.out, size)
 	}
 	return err
+}
+
+// sizeOf is at most the bytes on the wire. Events are the most frequent answers, and are only added up.
+func sizeOf(m any) (bytes int) {
+	news, isNews := m.(*pb.WatchResponse)
+	if !isNews {
+		return proto.Size(m.(proto.Message))
+	}
+	for _, e := range news.Events {
+		bytes += len(e.Kv.Key) + len(e.Kv.Value) + len(e.PrevKv.GetValue()) + 6
+	}
+	return bytes
 }
 
 type accountKey struct{}

@@ -54,7 +54,10 @@ func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
 		}
 	}()
 	requests, ended := receive(ctx, stream.Recv, 0, func(r *pb.WatchRequest) *pb.WatchRequest { return r })
-	progress, leader, led := time.Tick(progressEvery), (<-chan time.Time)(nil), s.store.Log.View().Quorum
+	// A timer's own channel would be put on the runtime's heap and taken off again for each event.
+	progress, leader, led := make(chan struct{}, 1), (<-chan time.Time)(nil), s.store.Log.View().Quorum
+	timer := time.AfterFunc(progressEvery, func() { progress <- struct{}{} })
+	defer timer.Stop()
 	if slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
 		leader = time.Tick(leaderEvery)
 	}
@@ -71,6 +74,7 @@ func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
 			_, err = ws.deliver()
 		case <-progress:
 			err = ws.tellProgress(false)
+			timer.Reset(progressEvery)
 		case <-leader:
 			before := led
 			if led = s.store.Log.View().Quorum; !led && !before {
