@@ -36,11 +36,15 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 	}
 	frozen := app.Freeze()
 	m.workers.Go(func() {
-		taken := m.render(e, frozen)
-		if taken.Err == nil && e.Frame != nil {
-			taken.Whole, taken.Err = e.Frame.Around(taken.Data)
-			taken.Data = nil
-		}
+		var whole *raftpb.Snapshot
+		taken := m.render(e, func() (data []byte, err error) {
+			if e.Frame == nil {
+				return frozen(nil)
+			}
+			whole, err = e.Frame.Around(frozen)
+			return nil, err
+		})
+		taken.Whole = whole
 		if d, ok := m.disk.(stager); ok && taken.Err == nil && taken.Whole != nil {
 			taken.Rereadable = len(taken.Whole.GetData()) > m.cfg.timing().SnapshotChunk
 			if taken.Err = d.Stage(taken.Whole); taken.Err != nil {

@@ -31,8 +31,8 @@ type DataApplication interface {
 	// ApplyData is Apply for an entry of the data lane. With own, a caller on this node waits for the answer.
 	ApplyData(e core.Entry, own bool) any
 	// Freeze replaces Snapshot. It returns at once; the function is called on another goroutine,
-	// and renders the state as it was at Freeze.
-	Freeze() func() ([]byte, error)
+	// and appends the state as it was at Freeze to head.
+	Freeze() func(head []byte) ([]byte, error)
 }
 
 // Config is what Open needs. Take DefaultConfig and fill in the rest.

@@ -48,10 +48,10 @@ func (m *machine) Apply(e core.Entry) any {
 func (m *machine) ApplyData(e core.Entry, own bool) any { return m.store.ApplyData(m.State(), e, own) }
 
 // Snapshot renders the present state and store.
-func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()() }
+func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()(nil) }
 
-// Freeze returns the function that does so later.
-func (m *machine) Freeze() func() ([]byte, error) {
+// Freeze returns the function that does so later, behind some bytes.
+func (m *machine) Freeze() func(head []byte) ([]byte, error) {
 	s := m.current.Load()
 	m.past.Reached(history.Place{Term: s.Term, Index: s.Index})
 	return m.store.Freeze(s)

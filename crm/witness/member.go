@@ -165,10 +165,10 @@ func (m *machine) Apply(e core.Entry) any {
 func (m *machine) ApplyData(e core.Entry, own bool) any { return m.store.ApplyData(m.state, e, own) }
 
 // Snapshot renders both.
-func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()() }
+func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()(nil) }
 
-// Freeze returns the function that does so later.
-func (m *machine) Freeze() func() ([]byte, error) { return m.store.Freeze(m.state) }
+// Freeze returns the function that does so later, behind some bytes.
+func (m *machine) Freeze() func(head []byte) ([]byte, error) { return m.store.Freeze(m.state) }
 
 // Restore replaces them.
 func (m *machine) Restore(b []byte) error {

@@ -80,7 +80,7 @@ type (
 		Index uint64
 		Data  []byte
 		Err   error
-		// Whole, if set, is what the effect's Frame has made of Data.
+		// Whole, if set, is what the effect's Frame has made, in place of Data.
 		Whole *raftpb.Snapshot
 		// Rereadable says that a ReadSnapshot will be answered, so the node need not keep this one in memory.
 		Rereadable bool

@@ -42,9 +42,12 @@ type Frame struct {
 	app   bool
 }
 
-// Around returns the snapshot with the application's part.
-func (f *Frame) Around(app []byte) (*raftpb.Snapshot, error) {
-	data, err := encodeSnapshot(f.state, app, f.app)
+// Around returns the snapshot with the part that the application appends.
+func (f *Frame) Around(app func(head []byte) ([]byte, error)) (*raftpb.Snapshot, error) {
+	data, err := encodeSnapshot(f.state, nil, f.app)
+	if err == nil {
+		data, err = app(data)
+	}
 	return &raftpb.Snapshot{Data: data, Metadata: &raftpb.SnapshotMetadata{Index: new(f.index), Term: new(f.state.Term), ConfState: f.conf}}, err
 }
 
@@ -130,7 +133,7 @@ func (n *Node) snapshotTaken(in SnapshotTaken) {
 	}
 	snap, err := in.Whole, error(nil)
 	if snap == nil {
-		snap, err = s.frame.Around(in.Data)
+		snap, err = s.frame.Around(func(head []byte) ([]byte, error) { return append(head, in.Data...), nil })
 	}
 	if err != nil {
 		n.fatal(err)

@@ -40,7 +40,7 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			paceCollector(0)
+			paceCollector(heap{})
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket
 			}

@@ -4,30 +4,46 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
-// How far a daemon's heap may grow between two collections, in percent.
+// How far a daemon's heap may grow between two collections.
 const (
-	usualGrowth = 50 // the live heap is a few megabytes: collecting twice as often as usual is cheap, and saves memory
+	usualGrowth = 50 // percent. An idle heap has a few megabytes: collecting twice as often as usual is cheap, and saves memory
 	leastGrowth = 20
+	mostGrowth  = 400
 	largeHeap   = 16 << 20
+
+	busyRoom = 12 << 20 // bytes that a daemon gets at least, if it allocates as many in a second
 )
 
-// paceCollector sets that now, and again after each collection. A full store is mostly bytes without
-// pointers. They cost a collection nothing, so they need little room to grow.
-func paceCollector(before int) {
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
-	metrics.Read(heap)
-	growth := growthFor(heap[0].Value.Uint64(), heap[1].Value.Uint64())
-	if growth != before { // it stops all goroutines for a moment
-		debug.SetGCPercent(growth)
-	}
-	runtime.AddCleanup(new(*int), paceCollector, growth)
+// heap is what a collection has found.
+type heap struct {
+	live, withPointers, allocated uint64
+	at                            time.Time
+	growth                        int
 }
 
-func growthFor(live, withPointers uint64) int {
-	if live < largeHeap {
-		return usualGrowth
+// paceCollector sets the growth now, and again after each collection.
+func paceCollector(before heap) {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(samples)
+	h := heap{live: samples[0].Value.Uint64(), withPointers: samples[1].Value.Uint64(), allocated: samples[2].Value.Uint64(), at: time.Now()}
+	if h.growth = h.growthAfter(before); h.growth != before.growth { // it stops all goroutines for a moment
+		debug.SetGCPercent(h.growth)
 	}
-	return min(max(int(75*withPointers/live), leastGrowth), usualGrowth)
+	runtime.AddCleanup(new(*int), paceCollector, h)
+}
+
+// growthAfter gives a full store little room, since bytes without pointers cost a collection nothing. It gives
+// a small heap more while clients fill it several times a second.
+func (h heap) growthAfter(before heap) int {
+	growth := usualGrowth
+	if h.live >= largeHeap {
+		growth = min(max(int(75*h.withPointers/h.live), leastGrowth), usualGrowth)
+	}
+	if float64(h.allocated-before.allocated) > busyRoom*h.at.Sub(before.at).Seconds() {
+		growth = max(growth, min(int(100*busyRoom/max(h.live, 1)), mostGrowth))
+	}
+	return growth
 }

@@ -62,7 +62,7 @@ the unit holdfast-witness.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			paceCollector(0)
+			paceCollector(heap{})
 			if cmd.Flags().Changed("socket") {
 				cfg.Socket = app.Socket
 			}

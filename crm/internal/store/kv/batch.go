@@ -48,7 +48,7 @@ func (op Op) Encode() ([]byte, error) {
 		return proto.MarshalOptions{}.MarshalAppend(b, op.Txn)
 	}
 	if len(op.Tree) > 0 {
-		return protowire.AppendBytes([]byte{tagTree}, zkwire.Append(nil, &op.Tree)), nil
+		return protowire.AppendBytes([]byte{tagTree}, zkwire.Append(make([]byte, 0, 512*len(op.Tree)), &op.Tree)), nil
 	}
 	text, err := json.Marshal(op)
 	return protowire.AppendBytes([]byte{tagJSON}, text), err

@@ -37,7 +37,7 @@ func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("snapshot of the store: %w", err)
 	}
-	size := len(text) + 1024 + int(s.loading.Bytes+s.Tree.Bytes()) + 256*s.Tree.SessionCount()
+	size := len(text) + 1024 + int(s.loading.Bytes+s.Tree.Bytes()) - 64*s.Tree.Len() + 256*s.Tree.SessionCount()
 	for _, k := range keys {
 		size += protowire.SizeBytes(proto.Size(k))
 	}

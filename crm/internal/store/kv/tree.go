@@ -2,6 +2,7 @@ package kv
 
 import (
 	"cmp"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -22,6 +23,7 @@ func (s *Store) step(step znode.Step) {
 // applyToTree returns the last step.
 func (s *Store) applyToTree(ops znode.Ops, at int64, c Cluster) *znode.Step {
 	env := znode.Env{At: at, Dead: c.Dead, Closed: s.loading.Import}
+	s.Steps = slices.Grow(s.Steps, len(ops))
 	for i := range ops {
 		env.Room = s.spaces.Whole().Quota - s.Bytes()
 		s.step(s.Tree.Apply(&ops[i], env))

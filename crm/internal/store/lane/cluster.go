@@ -59,12 +59,12 @@ func (c Cluster) Concerns(recoveries int) bool {
 // snapshot, and the store's. Without a store in use it is the state's alone, as older programs read it.
 var magic = []byte("HFDATA1\n")
 
-// Snapshot puts the snapshot of a state and a store together.
-func Snapshot(ofState []byte, s *kv.Store) ([]byte, error) {
+// Snapshot puts the snapshot of a state and a store together, behind head.
+func Snapshot(head, ofState []byte, s *kv.Store) ([]byte, error) {
 	if !s.InUse {
-		return ofState, nil
+		return append(head, ofState...), nil
 	}
-	return s.AppendSnapshot(append(binary.AppendUvarint(slices.Clone(magic), uint64(len(ofState))), ofState...))
+	return s.AppendSnapshot(append(binary.AppendUvarint(append(head, magic...), uint64(len(ofState))), ofState...))
 }
 
 // Split takes a snapshot apart. ofStore is nil if no store was in use.

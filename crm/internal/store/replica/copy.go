@@ -147,16 +147,16 @@ func (c *Copy) Follow(s *state.State, e core.Entry) {
 }
 
 // Freeze returns the function that renders a state and the store at this place of the log.
-func (c *Copy) Freeze(s *state.State) func() ([]byte, error) {
+func (c *Copy) Freeze(s *state.State) func(head []byte) ([]byte, error) {
 	frozen := make(chan *kv.Store, 1)
 	c.run(func() { frozen <- c.Store() })
-	return func() ([]byte, error) {
+	return func(head []byte) ([]byte, error) {
 		store := <-frozen
 		ofState, err := s.Snapshot()
 		if err = cmp.Or(err, c.Err()); err != nil {
 			return nil, err
 		}
-		return lane.Snapshot(ofState, store)
+		return lane.Snapshot(head, ofState, store)
 	}
 }
 

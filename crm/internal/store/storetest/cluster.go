@@ -43,11 +43,11 @@ type machine struct {
 	state *state.State
 }
 
-func (m machine) Apply(core.Entry) any                 { return nil }
-func (m machine) ApplyData(e core.Entry, own bool) any { return m.Copy.ApplyData(m.state, e, own) }
-func (m machine) Snapshot() ([]byte, error)            { return m.Freeze()() }
-func (m machine) Freeze() func() ([]byte, error)       { return m.Copy.Freeze(m.state) }
-func (m machine) Restore(b []byte) error               { _, err := m.Copy.Restore(b); return err }
+func (m machine) Apply(core.Entry) any                      { return nil }
+func (m machine) ApplyData(e core.Entry, own bool) any      { return m.Copy.ApplyData(m.state, e, own) }
+func (m machine) Snapshot() ([]byte, error)                 { return m.Freeze()(nil) }
+func (m machine) Freeze() func(head []byte) ([]byte, error) { return m.Copy.Freeze(m.state) }
+func (m machine) Restore(b []byte) error                    { _, err := m.Copy.Restore(b); return err }
 
 // Must is for what a test only sets up.
 func Must[T any](v T, err error) T {

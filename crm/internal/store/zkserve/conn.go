@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
@@ -70,6 +71,9 @@ type Conn struct {
 
 // Queued is the number of its requests that have no reply yet.
 func (c *Conn) Queued() int { return len(c.queue) }
+
+// Unsent is the bytes of output that have not been taken.
+func (c *Conn) Unsent() int { return len(c.out) }
 
 // Closed says that its socket is to be closed.
 func (c *Conn) Closed() bool { return c.phase == closed }
@@ -152,15 +156,15 @@ func (s *Server) Expect(c *Conn, length uint32) {
 }
 
 func (s *Server) send(c *Conn, m zkwire.Message) {
-	c.out = zkwire.AppendFrame(c.out, m)
+	c.out = zkwire.AppendFrame(slices.Grow(c.out, 512), m) // most replies then take one allocation
 	c.Sent, s.stats.Sent = c.Sent+1, s.stats.Sent+1
 	s.count(c)
 	c.Wake(c)
 }
 
-// Output takes what may be written to a connection now. [Server.Flushed] must follow any bytes.
+// Output takes what may be written to a connection now. [Server.Flushed] must follow any bytes, and until then there are no more.
 func (s *Server) Output(now time.Time, c *Conn) (out []byte) {
-	if len(c.out) == 0 || !s.mayWrite(now, c) {
+	if len(c.out) == 0 || c.inFlight > 0 || !s.mayWrite(now, c) {
 		return nil
 	}
 	out, c.out, c.inFlight, c.eventBytes = c.out, nil, len(c.out), 0

@@ -80,6 +80,7 @@ func (c *Conn) nextWrite() int {
 func (s *Server) takeWrites(now time.Time) *Parcel {
 	rate, p, bytes := s.Settings().Whole(), &Parcel{sent: now}, 0
 	mostOps, mostBytes := min(parcelOps, 1+int(rate.WritesPerSecond/parcelShare)), min(parcelBytes, int(rate.BytesPerSecond/parcelShare))
+	p.Ops = make(znode.Ops, 0, min(len(s.ready), mostOps))
 	for len(s.ready) > 0 && len(p.Ops) < mostOps && bytes < mostBytes {
 		c := s.ready[0]
 		s.ready[0] = nil

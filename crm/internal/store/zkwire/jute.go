@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // Message is anything that a [Coder] reads and writes.
@@ -131,7 +132,11 @@ func String(c *Coder, v *string) {
 
 // Vector codes a list.
 func Vector[T any](c *Coder, v *[]T, each func(*Coder, *T)) {
-	for i, n := 0, c.length(len(*v)); i < n && c.OK(); i++ {
+	n := c.length(len(*v))
+	if c.reading && n > 0 {
+		*v = slices.Grow(*v, min(n, len(c.bytes)/16))
+	}
+	for i := 0; i < n && c.OK(); i++ {
 		if c.reading {
 			*v = append(*v, *new(T))
 		}

@@ -75,6 +75,9 @@ const maxACL = 1 << 16
 
 // resolve makes the ACL that a request means, or nil. The scheme "auth" stands for all that the caller has proven.
 func (w Who) resolve(asked []zkwire.ACL) (acl []zkwire.ACL) {
+	if slices.Equal(asked, openACL) {
+		return openACL
+	}
 	proven := slices.DeleteFunc(slices.Clone(w), func(id zkwire.ID) bool { return id.Scheme == ByAddress })
 	seen := map[zkwire.ACL]bool{}
 	for _, a := range asked {

@@ -23,6 +23,7 @@ type conn struct {
 
 	life           context.Context // ends when the core has closed it
 	output, resume chan struct{}   // one value: look again
+	answering      bool            // under the lock: the reader will see to the output
 }
 
 // accept returns nil for a connection that is refused.
@@ -33,7 +34,9 @@ func (s *Server) accept(socket net.Conn, port Port) *conn {
 		if woken.Closed() {
 			end()
 		}
-		notify(c.output)
+		if !c.answering || woken.Closed() {
+			notify(c.output)
+		}
 		notify(c.resume)
 	}}
 	rand.Read(peer.Random[:])
@@ -95,10 +98,11 @@ func (c *conn) read(in *bufio.Reader) {
 		if _, err := io.ReadFull(in, frame); err != nil {
 			return
 		}
+		var out []byte
 		c.do(func(now time.Time) {
-			c.core.Receive(now, c.c, frame)
-			full = c.c.Full()
+			out, full = c.receive(now, frame, in.Buffered() == 0), c.c.Full()
 		})
+		c.flush(out)
 		for full {
 			<-c.resume
 			c.do(func(time.Time) { full = c.c.Full() })
@@ -106,21 +110,42 @@ func (c *conn) read(in *bufio.Reader) {
 	}
 }
 
+// smallOutput is what the reader writes itself. That spares a switch of goroutines for each simple read.
+const smallOutput = 4 << 10
+
+// receive returns the output that is the reader's to write.
+func (c *conn) receive(now time.Time, frame []byte, idle bool) []byte {
+	c.answering = true
+	c.core.Receive(now, c.c, frame)
+	c.answering = false
+	if idle && c.c.Unsent() <= smallOutput {
+		return c.core.Output(now, c.c)
+	}
+	notify(c.output)
+	return nil
+}
+
+// flush writes some output, and leaves what has come meanwhile to the writer.
+func (c *conn) flush(out []byte) {
+	if out == nil {
+		return
+	}
+	if _, err := c.stream.Write(out); err != nil {
+		c.close()
+	}
+	c.do(func(now time.Time) {
+		if c.core.Flushed(now, c.c); c.c.Unsent() > 0 {
+			notify(c.output)
+		}
+	})
+}
+
 func (c *conn) write() {
-	var out []byte
 	for c.life.Err() == nil {
-		c.do(func(now time.Time) {
-			if out != nil {
-				c.core.Flushed(now, c.c)
-			}
-			out = c.core.Output(now, c.c)
-		})
-		if out == nil {
-			if c.life.Err() == nil {
-				<-c.output
-			}
-		} else if _, err := c.stream.Write(out); err != nil {
-			c.close()
+		var out []byte
+		c.do(func(now time.Time) { out = c.core.Output(now, c.c) })
+		if c.flush(out); c.life.Err() == nil {
+			<-c.output
 		}
 	}
 }
