@@ -1,10 +1,6 @@
 package sim
 
-import (
-	"math"
-
-	"github.com/anishathalye/porcupine"
-)
+import "github.com/anishathalye/porcupine"
 
 // register is a key or a znode, as clients see it.
 type register struct {
@@ -25,14 +21,27 @@ type call struct {
 	answer       any
 }
 
+// moment is a time of the histories. No two are equal.
+func (a *applications) moment() int64 {
+	a.moments++
+	return a.moments
+}
+
+// wrote notes when a value has first been in a store.
+func (a *applications) wrote(value []byte) {
+	if a.written[string(value)] == 0 {
+		a.written[string(value)] = a.moment()
+	}
+}
+
 func (w *world) beginCall(a access) *call {
-	c := &call{access: a, begun: int64(w.elapsed()), ended: math.MaxInt64}
+	c := &call{access: a, begun: w.apps.moment()}
 	w.apps.calls = append(w.apps.calls, c)
 	return c
 }
 
 func (w *world) endCall(c *call, answer any) {
-	c.ended, c.answer = int64(w.elapsed()), answer
+	c.ended, c.answer = w.apps.moment(), answer
 	w.stats.Calls++
 }
 
@@ -50,13 +59,20 @@ var registerModel = porcupine.Model{
 	},
 }
 
-// checkHistories is I19. A write without an answer stays open to the end, unless the log shows that it has had no effect.
+// checkHistories is I19. A write that has had an effect is placed where the log shows it, answered or not.
+// That is stricter than leaving it open, and a search among dozens of open writes would take hours.
 func (w *world) checkHistories() {
 	for _, key := range []string{registerKey, registerPath} {
 		var history []porcupine.Operation
 		for _, c := range w.apps.calls {
-			if c.key == key && (c.answer != nil || c.value != "" && w.apps.written[c.value]) {
-				history = append(history, porcupine.Operation{Input: c.access, Call: c.begun, Output: c.answer, Return: c.ended})
+			op, at := porcupine.Operation{Input: c.access, Call: c.begun, Output: c.answer, Return: c.ended}, w.apps.written[c.value]
+			switch {
+			case c.key != key:
+			case c.value != "" && at > c.begun && (c.answer == nil || at < c.ended):
+				op.Call, op.Return = at, at
+				history = append(history, op)
+			case c.answer != nil:
+				history = append(history, op)
 			}
 		}
 		if !porcupine.CheckOperations(registerModel, history) {

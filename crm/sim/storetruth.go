@@ -24,7 +24,8 @@ type applications struct {
 	digests map[uint64]digest
 	changes []*kv.Key
 	calls   []*call
-	written map[string]bool // the values that have taken effect
+	moments int64
+	written map[string]int64 // when each value has taken effect
 	tokens  map[string]int64
 	leases  map[int64]*lease
 
@@ -47,7 +48,7 @@ type lease struct {
 
 func newApplications() applications {
 	return applications{
-		store: kv.New(), watching: &kv.Watch{}, digests: map[uint64]digest{}, written: map[string]bool{}, tokens: map[string]int64{}, leases: map[int64]*lease{},
+		store: kv.New(), watching: &kv.Watch{}, digests: map[uint64]digest{}, written: map[string]int64{}, tokens: map[string]int64{}, leases: map[int64]*lease{},
 		links: map[string]*link{}, speaker: map[int64]*link{},
 	}
 }
@@ -76,7 +77,8 @@ func (a *applications) applied(d *daemon, index uint64, before *kv.Store) {
 		return
 	}
 	for _, c := range s.Since(before.Revision + 1) {
-		a.changes, a.written[string(c.Key.Value)] = append(a.changes, c.Key), true
+		a.changes = append(a.changes, c.Key)
+		a.wrote(c.Key.Value)
 	}
 	w.checkSessions(before, s)
 	for _, step := range s.Steps {
@@ -187,7 +189,7 @@ func (w *world) checkTree(t *znode.Tree) {
 		}
 	}
 	for n := range t.All() {
-		if w.apps.written[string(n.Data)] = true; n.Stat().NumChildren != children[n.Path] {
+		if w.apps.wrote(n.Data); n.Stat().NumChildren != children[n.Path] {
 			w.violate("I28", "%s has %d children, and says %d", n.Path, children[n.Path], n.Stat().NumChildren)
 		}
 	}

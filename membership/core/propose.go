@@ -38,6 +38,9 @@ func (n *Node) propose(in Propose) {
 		p.kind = kindData
 	}
 	switch {
+	case in.Lane && n.applied == 0: // it has an empty log, and does not know the cluster's format yet
+		n.emit(Resolved{Key: in.Key, Err: ErrNoQuorum})
+		return
 	case in.Lane && n.roster.format() < LaneFormat:
 		n.emit(Resolved{Key: in.Key, Err: ErrLaneClosed})
 		return

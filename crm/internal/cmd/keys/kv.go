@@ -47,7 +47,7 @@ func newStatus(app *console.App) *cobra.Command {
 			rows := [][]string{
 				{"revision", fmt.Sprintf("%d, with history from %d on", s.Revision, s.Oldest)},
 				{"keys", fmt.Sprintf("%d%s %s", s.Keys, together, fill(s.Bytes, s.Quota))},
-				{"sessions", strconv.Itoa(s.Sessions)},
+				{"leases", strconv.Itoa(s.Sessions)},
 				{"watches", fmt.Sprintf("%d on this node", s.Watches)},
 			}
 			if t := s.Tree; t != nil {

@@ -42,6 +42,9 @@ func loadKeys(ctx context.Context, a *console.App, keys *transfer.Stream, mode k
 	if err == nil && done.Skipped > 0 {
 		a.Note("Left as they are: %s that sessions of this cluster hold.", plain.Count(done.Skipped, "key"))
 	}
+	if err == nil && done.KeptOut > 0 {
+		a.Note("Warning: %s NOT restored, at or below the paths of ephemeral ones. Restore again when their sessions have ended.", plain.Count(done.KeptOut, "znode"))
+	}
 	return done, err
 }
 

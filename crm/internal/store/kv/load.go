@@ -71,11 +71,12 @@ type Source struct {
 
 // Loaded is what a load has done. Before its last piece all numbers are 0.
 type Loaded struct {
-	Revision int64 `json:"revision"`         // of the store after it
-	Written  int   `json:"written"`          // keys
-	Removed  int   `json:"removed"`          // keys that the load does not have
-	Skipped  int   `json:"skipped"`          // keys that belong to a session here, and stay as they are
-	Znodes   int   `json:"znodes,omitempty"` // below the root
+	Revision int64 `json:"revision"`           // of the store after it
+	Written  int   `json:"written"`            // keys
+	Removed  int   `json:"removed"`            // keys that the load does not have
+	Skipped  int   `json:"skipped"`            // keys that belong to a session here, and stay as they are
+	Znodes   int   `json:"znodes,omitempty"`   // below the root
+	KeptOut  int   `json:"kept-out,omitempty"` // znodes of the load at or below the path of an ephemeral one
 }
 
 // loading is an unfinished load. The zero value is none.
@@ -214,7 +215,8 @@ func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err e
 	} else if err := s.room(g); err != nil {
 		return done, err
 	}
-	if s.finishZnodes(mode, from, at); s.loading.Import && s.loading.Count == 0 {
+	done.KeptOut = s.finishZnodes(mode, from, at)
+	if done.Znodes -= done.KeptOut; s.loading.Import && s.loading.Count == 0 {
 		done.Revision = s.Revision // the keys and their watches are not concerned
 		return done, nil
 	}

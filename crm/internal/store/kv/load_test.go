@@ -61,7 +61,7 @@ func TestALoadAppearsWholeAndSparesSessions(t *testing.T) {
 	b.has("a=old b=old l/1=job m=alive")
 
 	first, second := b.Get([]byte("b")), b.Get([]byte("a"))
-	if want := (Loaded{b.Revision, 2, 1, 2, 0}); done != want || b.Queue("l")[0].CreateRevision != holder.CreateRevision || b.SessionCount() != 2 {
+	if want := (Loaded{b.Revision, 2, 1, 2, 0, 0}); done != want || b.Queue("l")[0].CreateRevision != holder.CreateRevision || b.SessionCount() != 2 {
 		t.Errorf("%+v, want %+v, with the lock %v", done, want, b.Queue("l"))
 	}
 	if first.CreateRevision <= max(before, 60) || second.CreateRevision <= first.CreateRevision || second.ModRevision > b.Revision || second.Version != 2 {

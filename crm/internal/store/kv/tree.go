@@ -59,12 +59,16 @@ func (s *Store) stageZnodes(l *Load) (err error) {
 
 // finishZnodes puts the tree of a load in place. Its zxid lands as high as a revision does. A restore
 // changes the present tree under its clients; an import has none, and keeps nothing of it.
-func (s *Store) finishZnodes(mode LoadMode, from Source, at int64) {
+func (s *Store) finishZnodes(mode LoadMode, from Source, at int64) (keptOut int) {
 	loaded := cmp.Or(s.loading.tree, znode.New())
 	floor := max(s.Tree.Zxid, at<<10, Source{loaded.Zxid, from.At}.reach(at))
 	if mode == Replace {
-		s.step(s.Tree.Become(loaded, floor))
-	} else if s.loading.Import {
+		step := s.Tree.Become(loaded, floor)
+		s.step(step)
+		return int(step.Reply.Number)
+	}
+	if s.loading.Import {
 		s.step(znode.New().Become(loaded, floor))
 	}
+	return 0
 }

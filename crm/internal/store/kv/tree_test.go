@@ -152,8 +152,8 @@ func TestARestoreFreesNoLockAndTurnsNoCounterBack(t *testing.T) {
 	w.create(2, "/new", 0)
 	w.create(2, "/new/lock", zkwire.Ephemeral)
 	before := w.Tree.Zxid
-	if err := w.do(Op{Load: &Load{ID: 1, Mode: Replace, Keys: backup, Finish: &Source{At: 1}}}).Err; err != nil {
-		t.Fatal(err)
+	if done := w.do(Op{Load: &Load{ID: 1, Mode: Replace, Keys: backup, Finish: &Source{At: 1}}}); done.Loaded.Znodes != 3 || done.Loaded.KeptOut != 2 {
+		t.Fatalf("%+v", done)
 	}
 	w.has("/changed /deleted /new /new/lock /queue /same")
 	if n := w.Tree.Get("/changed"); string(n.Data) != "old" || n.Version != 2 || n.Mzxid <= before || w.Tree.Get("/same").Stat() != same {

@@ -2,6 +2,7 @@ package lane
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 )
@@ -75,12 +77,13 @@ func TestASpaceAtItsRateHoldsNobodyElseUp(t *testing.T) {
 }
 
 func TestOtherMembersUseUpTheRateButDelayNoKeepalive(t *testing.T) {
-	c := &settings.Coordination{Limits: settings.Limits{WritesPerSecond: 1}}
+	c := &settings.Coordination{Limits: settings.Limits{WritesPerSecond: 10}}
 	var q Queue[string]
-	q.Charge(begin, kv.Batch{Ops: []kv.Op{put("a", 1), put("a", 1), put("a", 1)}}, c)
+	q.Charge(begin, kv.Batch{Ops: slices.Repeat([]kv.Op{put("a", 1)}, 30)}, c)
+	add(t, &q, "share", 1, put("a", 1))
 	add(t, &q, "writer", 1, put("a", 1))
 	add(t, &q, "session", 1, kv.Op{Renew: 1})
-	if turn := q.Next(begin, c); len(turn.Sent) != 1 || turn.Sent[0].Caller != "session" {
+	if turn := q.Next(begin, c); len(turn.Sent) != 2 || turn.Sent[1].Caller != "session" {
 		t.Errorf("the first batch has %+v", turn.Sent)
 	}
 	if sent, refused, _ := drain(&q, c); sent["writer"] != 1 {
@@ -147,5 +150,36 @@ func TestAStoreThatNobodyUsesIsNotInTheSnapshot(t *testing.T) {
 	cluster, ofState := Cluster{State: state.New(), Recoveries: 1}, []byte(`{"format":1}`)
 	if got, err := Snapshot(nil, ofState, kv.New().Follow(1, cluster)); err != nil || !bytes.Equal(got, ofState) {
 		t.Errorf("an older program can not read %q (%v)", got, err)
+	}
+}
+
+// One member sends a megabyte whenever it may, and the other one sees each a moment later.
+func TestABusyMemberStarvesNoOther(t *testing.T) {
+	var busy, modest Queue[int]
+	c, now, small, bytes := &settings.Coordination{}, time.Unix(1_800_000_000, 0), 0, 0
+	add := func(q *Queue[int], size int) {
+		r, _ := NewRequest(kv.Op{Tree: znode.Ops{{Kind: znode.Write, Frame: make([]byte, size)}}}, 0)
+		if err := q.Add(now, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	send := func(from, to *Queue[int]) int {
+		turn := from.Next(now, c)
+		if b, err := kv.DecodeBatch(turn.Batch); err == nil {
+			to.Charge(now, b, c)
+		}
+		bytes += len(turn.Batch)
+		return len(turn.Sent)
+	}
+	add(&busy, 1_000_000)
+	for range 1000 { // ten seconds
+		if now = now.Add(ratePause); send(&busy, &modest) > 0 {
+			add(&busy, 1_000_000)
+		}
+		add(&modest, 100)
+		small += send(&modest, &busy)
+	}
+	if small != 1000 || bytes > 12*(4<<20) {
+		t.Errorf("%d of 1,000 small writes and %d bytes got through", small, bytes)
 	}
 }

@@ -57,11 +57,22 @@ func costOfTree(ops znode.Ops) (c cost) {
 // holds a second's worth. It is spent while anything is in it, so a request above the rate passes too.
 type rates struct{ buckets map[string]*bucket }
 
-// bucket counts in seconds: how much of its rate is used up.
+// bucket is the use of one rate.
+//
+// A member that writes without a pause is always the first to see room again. So while others
+// write, this member has a share of its own. They are charged for it, and slow down.
 type bucket struct {
-	writes, bytes float64
-	at            time.Time
+	level
+	share   level
+	at      time.Time
+	charged time.Time // with another member's writes, for the last time
 }
+
+// shares is how many of them make a rate. With more members that all write, the cluster may exceed it.
+const shares = 10
+
+// level counts in seconds: how much of a rate is used up.
+type level struct{ writes, bytes float64 }
 
 // maxDebt bounds the seconds that other members' writes can make this one wait: a member that
 // catches up sees hours of them at once.
@@ -77,18 +88,26 @@ func (r *rates) bucket(now time.Time, prefix string) *bucket {
 		r.buckets[prefix] = b
 	}
 	passed := max(0, now.Sub(b.at).Seconds())
-	b.writes, b.bytes, b.at = max(0, b.writes-passed), max(0, b.bytes-passed), now
+	b.level, b.share, b.at = b.level.after(passed), b.share.after(passed), now
 	return b
 }
 
-func (b *bucket) empty() bool { return b.writes >= 1 || b.bytes >= 1 }
+func (l level) after(seconds float64) level {
+	return level{max(0, l.writes-seconds), max(0, l.bytes-seconds)}
+}
 
-func (b *bucket) spend(l settings.Limits, c cost, most float64) {
-	if l.WritesPerSecond > 0 {
-		b.writes = max(b.writes, min(most, b.writes+float64(c.writes)/float64(l.WritesPerSecond)))
+func (l level) usedUp() bool { return l.writes >= 1 || l.bytes >= 1 }
+
+func (b *bucket) empty() bool {
+	return b.usedUp() && (b.share.usedUp() || b.at.Sub(b.charged) > time.Second)
+}
+
+func (l *level) spend(rate settings.Limits, c cost, times, most float64) {
+	if rate.WritesPerSecond > 0 {
+		l.writes = max(l.writes, min(most, l.writes+times*float64(c.writes)/float64(rate.WritesPerSecond)))
 	}
-	if l.BytesPerSecond > 0 {
-		b.bytes = max(b.bytes, min(most, b.bytes+float64(c.bytes)/float64(l.BytesPerSecond)))
+	if rate.BytesPerSecond > 0 {
+		l.bytes = max(l.bytes, min(most, l.bytes+times*float64(c.bytes)/float64(rate.BytesPerSecond)))
 	}
 }
 
@@ -110,14 +129,18 @@ func (r *rates) pay(now time.Time, s *settings.Coordination, c cost) bool {
 		}
 	}
 	for b, space := range r.payers(now, s, c) {
-		b.spend(space.Limits, c, math.Inf(1))
+		if b.usedUp() {
+			b.share.spend(space.Limits, c, shares, math.Inf(1))
+		}
+		b.spend(space.Limits, c, 1, math.Inf(1))
 	}
 	return true
 }
 
 func (r *rates) charge(now time.Time, s *settings.Coordination, c cost) {
 	for b, space := range r.payers(now, s, c) {
-		b.spend(space.Limits, c, 1+maxDebt)
+		b.charged = now
+		b.spend(space.Limits, c, 1, 1+maxDebt)
 	}
 }
 

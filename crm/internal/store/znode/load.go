@@ -45,7 +45,8 @@ func (t *Tree) With(nodes []*Node) (*Tree, error) {
 
 // Become takes the znodes of another tree, with a zxid above floor. An empty tree takes their stats as they are.
 //
-// Invariant: no session and no ephemeral znode ends, so no lock is freed. No counter turns back.
+// Invariant: no session and no ephemeral znode ends, so no lock is freed. No counter of a present znode
+// turns back. The reply has the number of znodes that ephemeral ones have kept out.
 func (t *Tree) Become(other *Tree, floor int64) Step {
 	c := t.begin(Env{})
 	c.Tree.Zxid = max(t.Zxid, other.Zxid, floor) + 1
@@ -57,7 +58,9 @@ func (t *Tree) Become(other *Tree, floor int64) Step {
 	for n := range other.All() {
 		prev, parent := c.Tree.Get(n.Path), c.Tree.Get(Parent(n.Path))
 		switch {
-		case parent == nil || parent.Owner != 0 || prev != nil && !prev.Saved():
+		case IsReserved(n.Path):
+		case parent == nil || parent.Owner != 0 || prev != nil && prev.Owner != 0:
+			c.Reply.Number++
 		case prev == nil:
 			c.adopt(*n)
 		default:
