@@ -105,8 +105,14 @@ func (m *memory) closeLargest() {
 	largest.abort()
 }
 
+// read does not wait while the account is mostly answers: those leave only when the client's window updates are read.
 func (a *account) read(from io.Reader, b []byte) (int, error) {
-	_ = a.awaitRoom(context.Background(), 0) // it ends in time
+	a.mu.Lock()
+	answering := a.out > a.in
+	a.mu.Unlock()
+	if !answering {
+		_ = a.awaitRoom(context.Background(), 0) // it ends in time
+	}
 	n, err := from.Read(b)
 	a.add(&a.in, n)
 	return n, err
