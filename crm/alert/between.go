@@ -31,7 +31,7 @@ func Between(before, after *state.State) []Event {
 		events = append(events, operations(old, now, after.Index)...)
 		events = append(events, lastStops(before, after, now)...)
 	}
-	events = append(events, servers(before, after)...)
+	events = slices.Concat(events, servers(before, after), jobs(before, after))
 	for _, f := range after.FenceLog {
 		if f.Index > before.Index {
 			events = append(events, wrong(f)...)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // environment is what a script learns of an event, in the variables that the
@@ -19,7 +21,7 @@ func (s Sender) environment(c Call, e Event) []string {
 	add("timestamp", timestamp(c.Format, e.At))
 	number("timestamp_epoch", e.At.Unix())
 	number("timestamp_usec", int64(e.At.Nanosecond()/1000))
-	add("kind", map[Kind]string{Node: "node", Fencing: "fencing", Resource: "resource", Servers: "resource", Attribute: "attribute"}[e.Kind])
+	add("kind", map[Kind]string{Node: "node", Fencing: "fencing", Resource: "resource", Servers: "resource", Attribute: "attribute", JobFailed: "job", JobMissed: "job", JobLate: "job"}[e.Kind])
 	add("node", e.Node)
 	if (e.Kind == Node || e.Kind == Attribute) && s.Number != nil && s.Number(e.Node) != 0 {
 		add("nodeid", strconv.FormatUint(s.Number(e.Node), 10))
@@ -40,6 +42,13 @@ func (s Sender) environment(c Call, e Event) []string {
 		number("target_rc", e.Expected)
 		number("status", e.Status)
 		number("exec_time", e.Took.Milliseconds())
+	case JobFailed, JobMissed, JobLate:
+		add("desc", e.Text)
+		add("task", string(e.Kind))
+		add("job", e.Job)
+		number("run", int64(e.Run))
+		number("rc", e.RC)
+		add("output", plain.Text(e.Output))
 	case Attribute:
 		add("attribute_name", e.Attribute)
 		add("attribute_value", e.Value)

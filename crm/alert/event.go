@@ -48,6 +48,11 @@ type Event struct {
 	Failed string `json:"failed-servers,omitempty"`
 	Good   string `json:"good-servers,omitempty"`
 
+	// Of a run. Output is the end of what it has printed.
+	Job    string `json:"job,omitempty"`
+	Run    uint64 `json:"run,omitempty"`
+	Output string `json:"output,omitempty"`
+
 	Attribute string `json:"attribute,omitempty"`
 	Value     string `json:"value,omitempty"`
 

@@ -168,12 +168,16 @@ func (s Sender) message(c Call, e Event) *message {
 	// A recipient that is told twice, because a leader died while it was sending, gets the
 	// same message again: the id depends on nothing but the event and the recipient.
 	id := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s\n%d\n%d\n%s", s.Cluster, c.Alert.Name, c.Recipient, e.Index, e.At.UnixNano(), e.Text))
+	output := ""
+	if e.Output != "" {
+		output = fmt.Sprintf("The end of its output (all of it: crm job log %s %d):\n\n%s\n\n", e.Job, e.Run, strings.TrimRight(plain.Text(e.Output), "\n"))
+	}
 	return &message{
 		from: address(from), to: address(c.Recipient), date: e.At,
 		subject: plain.Line(fmt.Sprintf("[%s] %s", s.Cluster, e.Text), 200),
 		id:      fmt.Sprintf("<%x@%s.holdfast>", id[:16], s.Cluster),
-		text: fmt.Sprintf("%s\n\nTold by node %s of cluster %s. What happened around it: crm history\n",
-			plain.OneLine(e.String()), s.Node, s.Cluster),
+		text: fmt.Sprintf("%s\n\n%sTold by node %s of cluster %s. What happened around it: crm history\n",
+			plain.OneLine(e.String()), output, s.Node, s.Cluster),
 	}
 }
 

@@ -26,7 +26,7 @@ func Wants(a config.Alert, e Event) bool {
 	if len(a.Select) == 0 {
 		return e.Kind != Attribute
 	}
-	if !slices.Contains(a.Select, string(e.Kind)) {
+	if !slices.Contains(a.Select, string(e.Kind)) && !(e.OfJob() && slices.Contains(a.Select, "jobs")) {
 		return false
 	}
 	return e.Kind != Attribute || len(a.SelectAttributes) == 0 || slices.Contains(a.SelectAttributes, e.Attribute)

@@ -20,6 +20,7 @@ import (
 type need struct {
 	role     Role
 	resource string // the right to operate it is enough
+	named    string // so is an acl_role whose operate names this job
 	verb     string // and so is this command, such as "resource stop",
 	object   string // on this object
 	because  string // why the role is higher than the route's usual one
@@ -28,7 +29,7 @@ type need struct {
 func (n need) metBy(r Rights) bool {
 	objects := r.Verbs[n.verb]
 	each := !slices.ContainsFunc(strings.Split(n.object, ","), func(one string) bool { return !slices.Contains(objects, one) }) // of several nodes
-	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || slices.Contains(objects, rights.Every) || each
+	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || n.named != "" && slices.Contains(r.Resources, n.named) || slices.Contains(objects, rights.Every) || each
 }
 
 // refusal says what is lacking, and who can grant it.
@@ -36,6 +37,9 @@ func (n need) refusal(p Person, has Rights) *Error {
 	text := "this needs the role " + string(n.role)
 	if n.resource != "" {
 		text += " (or the right to operate " + plain.Line(n.resource, 80) + ")"
+	}
+	if n.named != "" {
+		text += " (or an acl_role with operate = [" + plain.Line(n.named, 80) + "])"
 	}
 	if n.because != "" {
 		text += ", because " + n.because

@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"net/http"
 	"strconv"
@@ -19,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/storetest"
@@ -107,6 +109,10 @@ resource "virtual_server" "front" {
   server "a" { address = "192.0.2.21" }
   server "b" { address = "192.0.2.22" }
 }
+job "backup" {
+  command  = "/bin/true"
+  schedule = "@daily"
+}
 `
 
 // TestAnswersFitTheirDescription uses every route of a running server with success, and some with each kind
@@ -124,6 +130,9 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	o.try(422, "POST /v1/config", candidate(2, "resource {"))
 	o.try(200, "POST /v1/cluster/restore", o.try(200, "GET /v1/cluster/backup", ""))
 	o.try(200, "POST /v1/access/certificates", certificateRequest(t))
+	o.try(200, "POST /v1/jobs/backup/runs", `{"now":true}`)
+	f.must(t, state.Command{OrderRuns: &book.Orders{Seen: f.State().Index, Steps: []book.Step{{Do: book.Start, Job: "backup", Run: 1, Attempt: 1, Node: "n1", Boot: 1}}}})
+	o.try(200, fmt.Sprint("GET /v1/jobs/backup/output/", f.State().Jobs.Token), "")
 	o.script(changeRequests)
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})
 	o.script(readRequests)
@@ -300,4 +309,8 @@ func TestEveryErrorIsJSON(t *testing.T) {
 			t.Errorf("%s: %s, %+v, %v", request, res.Status, e, err)
 		}
 	}
+}
+
+func (answering) RunOutput(context.Context, string, string, uint64, int64) (*apitypes.RunOutput, error) {
+	return &apitypes.RunOutput{Data: []byte("done\n")}, nil
 }

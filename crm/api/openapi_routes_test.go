@@ -33,6 +33,8 @@ var pathParams = map[string]param{
 	"node":   {kind: "string", text: "The name of a node. Standby, online, maintenance and ready take several, separated by commas, as one change."},
 	"rsc":    {kind: "string", text: "The name of a resource, group or clone."},
 	"server": {kind: "string", text: "The name of a server of that virtual server."},
+	"job":    {kind: "string", text: "The name of a job."},
+	"run":    {kind: "integer", text: "The number of a run."},
 	"agent":  {kind: "string", text: "An agent, such as `vip` or `ocf:heartbeat:IPaddr2`."},
 }
 
@@ -281,6 +283,29 @@ var routeTexts = map[string]routeText{
 			{name: "verb", kind: "string", text: "`renew` is a keepalive. `await` answers on a change, or after a fifth of the TTL. `release` ends the processes and frees the lock.", values: []string{"renew", "await", "release"}},
 		},
 	},
+
+	"GET /v1/jobs": {id: "listJobs", summary: "List the jobs", answer: []apitypes.Job{}, try: "GET /v1/jobs"},
+	"GET /v1/jobs/{job}": {
+		id: "getJob", summary: "Get a job's latest runs, and what they wait for", answer: apitypes.JobDetails{}, errors: []Kind{NoSuch}, try: "GET /v1/jobs/backup",
+		params: []param{{name: "limit", kind: "integer", text: "How many runs; 20 by default. Active ones are always there."}},
+	},
+	"GET /v1/jobs/{job}/runs/{run}": {id: "getRun", summary: "Get a run with its attempts", answer: apitypes.Run{}, errors: []Kind{NoSuch, Gone}, try: "GET /v1/jobs/backup/runs/1"},
+	"GET /v1/jobs/{job}/output/{token}": {
+		id: "getRunOutput", summary: "Get a part of an attempt's output", answer: apitypes.RunOutput{}, errors: []Kind{NoSuch},
+		more:   "Any node answers. Ask again from the end of the data on, until there is none and the attempt has ended.",
+		params: []param{{name: "token", kind: "integer", text: "The token of the attempt."}, {name: "offset", kind: "integer", text: "From this byte on."}},
+	},
+	"POST /v1/jobs/{job}/runs": {
+		id: "askRun", summary: "Queue a run of a job, or start one now", body: apitypes.RunRequest{}, answer: apitypes.Run{}, errors: changeErrorsAnd(NoSuch, Invalid),
+		more: "The answer comes when the run is in the log. A request with the key of a run that is on record gets that run. " +
+			"Arguments need the role `configure`, or an `acl_role` whose `operate` names the job.",
+		try: `POST /v1/jobs/backup/runs {"arguments":["--full"],"key":"order-4711"}`,
+	},
+	"POST /v1/jobs/{job}/{verb}": {
+		id: "changeJob", summary: "Stop a job's runs, pause it, or resume it", body: apitypes.JobRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch),
+		params: []param{{name: "verb", kind: "string", text: "What to do.", values: []string{"stop", "pause", "resume"}}}, try: `POST /v1/jobs/backup/pause {"reason":"migration"}`,
+	},
+	"GET /v1/clock": {id: "getClock", summary: "Get this node's time", answer: apitypes.Clock{}, try: "GET /v1/clock", more: "The leader asks the members, and fires jobs by the middle one of their clocks."},
 
 	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},
 	"GET /v1/agents/{agent}": {id: "getAgent", summary: "Get an agent's parameters and actions", answer: agents.Metadata{}, errors: []Kind{NoSuch}},

@@ -294,3 +294,29 @@ func TestASessionWithTheRightsOfAGroupIsShort(t *testing.T) {
 		}
 	}
 }
+
+func TestArgumentsOfARunNeedMoreThanOperate(t *testing.T) {
+	_, s := withACLs(t, withRoles+`job "bill" { command = "true" }
+job "other" { command = "true" }
+acl_role "shop-team" { operate = [bill] }
+acl_user "sue" { roles = [shop-team] }`)
+	const arguments = `{"arguments":["--secret"]}`
+	for _, x := range []struct {
+		who, request, body string
+		code               int
+	}{
+		{"sue", "POST /v1/jobs/bill/runs", arguments, http.StatusOK},
+		{"conny", "POST /v1/jobs/bill/runs", arguments, http.StatusOK},
+		{"otto", "POST /v1/jobs/bill/runs", "", http.StatusOK},
+		{"otto", "POST /v1/jobs/bill/runs", arguments, http.StatusForbidden},
+		{"sue", "POST /v1/jobs/other/runs", "", http.StatusForbidden},
+		{"sue", "POST /v1/jobs/other/pause", "", http.StatusForbidden},
+		{"lena", "GET /v1/jobs/bill/output/1", "", http.StatusForbidden},
+		{"lena", "GET /v1/jobs/bill", "", http.StatusOK},
+		{"lena", "GET /v1/state?" + asAllowed, "", http.StatusOK},
+	} {
+		if w := ask(as(t, x.who), s, x.request, x.body); w.Code != x.code || x.who == "lena" && strings.Contains(w.Body.String(), "--secret") {
+			t.Errorf("%s by %s: %d %s", x.request, x.who, w.Code, w.Body)
+		}
+	}
+}

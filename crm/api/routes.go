@@ -72,6 +72,13 @@ func (s *Server) table() []route {
 		{"GET /v1/locks", look, s.answer(s.getLocks)},
 		{"POST /v1/locks", operate, s.answer(withBody(s.postLock))},
 		{"POST /v1/locks/{session}/{verb}", operate, s.answer(withBody(s.postClaim))},
+		{"GET /v1/jobs", look, s.answer(bare(s, (*ops.Request).Jobs))},
+		{"GET /v1/jobs/{job}", look, s.answer(s.getJob)},
+		{"GET /v1/jobs/{job}/runs/{run}", look, s.answer(s.getRun)},
+		{"GET /v1/jobs/{job}/output/{token}", operate.orMember().by(jobNeed), s.answer(s.getRunOutput)},
+		{"POST /v1/jobs/{job}/runs", operate.by(runNeed), s.answer(withBody(s.postRun))},
+		{"POST /v1/jobs/{job}/{verb}", operate.by(jobNeed), s.answer(withBody(s.postJob))},
+		{"GET /v1/clock", look.orMember(), s.answer(getClock)},
 		{"GET /v1/names", look, s.answer(bare(s, (*ops.Request).Names))},
 		{"GET /v1/watch", look, s.getWatch},
 		{"GET /v1/openapi.json", access{anybody: true}, getOpenAPI},
@@ -106,7 +113,7 @@ func (s *Server) getAgent(r *http.Request) (any, error) {
 
 func (s *Server) getStateAsAllowed(r *http.Request) (any, error) {
 	if s.RightsOf(s.request(r).Person).Has(RoleConfigure) {
-		return s.backend.State(), nil
+		return s.backend.State().WithoutRuns(), nil
 	}
 	return grant.Outline(s.backend.State()), nil
 }

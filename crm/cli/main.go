@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 )
 
@@ -28,6 +29,9 @@ func Main(args []string, in io.Reader, out, errs io.Writer) int {
 	learnVersion()
 	if len(args) > 0 && filepath.Base(args[0]) == "fence_hosts" {
 		return hostagent.Main(in, out, errs, args[1:])
+	}
+	if len(args) > 0 && args[0] == runner.SupervisorName {
+		return runner.Supervise(in)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()

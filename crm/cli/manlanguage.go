@@ -17,6 +17,7 @@ var blocks = [][2]string{
 	{`clone, master "NAME" { }`, "resources that run on several nodes"},
 	{`location, colocation, order, spread "NAME" { }`, "constraints"},
 	{`bundle, ticket "NAME" { }`, "what Pacemaker's clusters have, and this version refuses: containers as one resource, and permissions between sites"},
+	{`job "NAME" { }`, "a command that runs on a schedule, after other jobs or on request; see crm job"},
 	{`tag "NAME" { }`, "a name for several objects"},
 	{`alert "script|mail|webhook|otlp" "NAME" { }`, "who is told of what happens"},
 	{`acl_role, acl_user, acl_group "NAME" { }`, "who may do what, with enable-acl = true; see crm access"},

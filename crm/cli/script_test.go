@@ -18,11 +18,12 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 )
 
 func TestMain(m *testing.M) {
 	run := func() { os.Exit(Main(os.Args, os.Stdin, os.Stdout, os.Stderr)) }
-	commands := map[string]func(){"crm": run}
+	commands := map[string]func(){"crm": run, runner.SupervisorName: run}
 	for _, name := range callback.Tools() {
 		commands[name] = run
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
@@ -43,6 +44,7 @@ func tasks() []task {
 			{"resource", operate.Resource},
 			{"node", operate.Node},
 			{"maintenance", operate.Maintenance},
+			{"job", job.Job},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},
 		}},

@@ -16,7 +16,7 @@ import (
 )
 
 // operable is what a role may name in "operate".
-var operable = append(slices.Clone(resourceKinds), "tag")
+var operable = append(slices.Clone(resourceKinds), "tag", "job")
 
 // ACLsEnabled says whether enable-acl is true. Rights must not depend on a rule or on the
 // order of two settings, so it is false then.

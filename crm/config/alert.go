@@ -15,7 +15,7 @@ var setAlertMeta = setKind{what: "meta-attribute", scope: inOptions, known: map[
 	"timeout": isTimeout, "timestamp-format": anyValue, "enabled": isBoolean,
 }}
 
-var eventKinds = []string{"nodes", "fencing", "resources", "servers", "attributes"}
+var eventKinds = []string{"nodes", "fencing", "resources", "servers", "attributes", "jobs", "job-failed", "job-missed", "job-late"}
 
 // selectable is what an alert of a kind can select.
 func selectable(kind string) []string {

@@ -46,14 +46,14 @@ var shapes = map[string][]string{
 	"clone": {"NAME"}, "master": {"NAME"}, "bundle": {"NAME"}, "template": {"AGENT", "NAME"},
 	"location": {"NAME"}, "colocation": {"NAME"}, "order": {"NAME"}, "spread": {"NAME"}, "ticket": {"NAME"},
 	"tag": {"NAME"}, "alert": {"script|mail|webhook|otlp", "NAME"},
-	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"}, "coordination": {},
+	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"}, "coordination": {}, "job": {"NAME"},
 }
 
 // BlockTypes lists the kinds of blocks that a document can have.
 func BlockTypes() []string { return append(mapkeys.Sorted(shapes), "variable", "locals") }
 
 // repeatable blocks may have for_each.
-var repeatable = []string{"resource", "group", "fence", "location", "colocation", "order", "ticket"}
+var repeatable = []string{"resource", "group", "fence", "location", "colocation", "order", "ticket", "job"}
 
 // declareBlock names what one block makes.
 func (d *decoder) declareBlock(b *block) {
@@ -197,7 +197,6 @@ func (d *decoder) declareRemote(raw *hclsyntax.Block, name string) {
 var absentBlocks = map[string]string{
 	"witness":     "a witness joins as a node does: 'crm witness join' on its machine",
 	"site":        "each site is a cluster of its own",
-	"job":         "run it from a systemd timer on a node, or as a resource",
 	"fence_level": "write a fence_topology with level blocks",
 }
 

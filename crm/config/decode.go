@@ -82,6 +82,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.finishNames()
 	d.twoWatchdogs()
 	d.checkACLs()
+	d.checkJobs()
 	d.lint()
 	d.out.Masked = slices.Sorted(maps.Keys(d.masked))
 	return d.out, d.finish()
@@ -134,6 +135,7 @@ var readers = map[string]func(*decoder, instance){
 	"location": (*decoder).location, "colocation": (*decoder).colocation, "order": (*decoder).order, "spread": (*decoder).spread,
 	"ticket": (*decoder).ticket, "tag": (*decoder).tag, "alert": (*decoder).alert, "acl_role": (*decoder).aclRole,
 	"acl_user": (*decoder).aclSubject, "acl_group": (*decoder).aclSubject, "coordination": (*decoder).coordination,
+	"job": (*decoder).job,
 }
 
 // finishNames fills in the words for completion.

@@ -18,6 +18,7 @@ type Decoded struct {
 	Policy  *policy.Config `json:"policy"`
 	Fences  []Fence        `json:"fences,omitempty"` // also in Policy.Resources, with class "stonith"
 	Alerts  []Alert        `json:"alerts,omitempty"`
+	Jobs    []Job          `json:"jobs,omitempty"`
 	Roles   []ACLRole      `json:"acl-roles,omitempty"`
 	Users   []ACLSubject   `json:"acl-users,omitempty"` // users and groups
 	Names   Names          `json:"names"`

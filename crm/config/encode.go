@@ -81,6 +81,9 @@ func (w *writer) document(d *Decoded) []byte {
 		w.raw("members", w.targets(t.Members, taggable))
 		w.close()
 	}
+	for _, j := range d.Jobs {
+		w.job(j.Spec)
+	}
 	w.alerts(d)
 	return Format([]byte(w.b.String()))
 }

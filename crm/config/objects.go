@@ -89,6 +89,9 @@ func (d *Decoded) objects() []object {
 	for _, t := range p.Tags {
 		l.add("tag", t.ID, t.Pos).arg("members", strings.Join(t.Members, ", "))
 	}
+	for _, j := range d.Jobs {
+		l.job(j)
+	}
 	l.alerts()
 	return l.all
 }

@@ -18,7 +18,7 @@ import (
 func (t *turn) finishLeaving(d *decide.Decision, moved *search) {
 	for _, name := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
-		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || hasProbes(d, name) || moved.nodes[name] || !drained(d, name) && !t.stuck(d, name) {
+		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || len(t.c.state.Jobs.On(name)) > 0 || hasProbes(d, name) || moved.nodes[name] || !drained(d, name) && !t.stuck(d, name) {
 			continue
 		}
 		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: decide.KeptOn(d.Plan, t.c.state.InForce(), name)}

@@ -15,7 +15,7 @@ func (d *Daemon) runAlerts(ctx context.Context) { d.dispatcher().Run(ctx) }
 
 func (d *Daemon) dispatcher() dispatch.Dispatcher {
 	return dispatch.Dispatcher{
-		State: d.State, Changed: d.Changed, Leading: func() bool { return d.member.View().Leading },
+		State: d.State, Changed: d.machine.entries.wait, Leading: func() bool { return d.member.View().Leading },
 		Alerts: api.Alerts, Sender: d.sender, Told: api.NewTeller(d).Told,
 		Note: func(ctx context.Context, a *state.Alerted) error {
 			return d.proposeWithRetry(ctx, state.Command{By: d.name, Alerted: a})

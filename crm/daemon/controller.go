@@ -25,12 +25,18 @@ func (d *Daemon) runController(ctx context.Context) {
 	leads := make(chan uint64, 1)
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	leading := uint64(0)
 	step := func(ev control.Event) {
-		now := time.Now()
+		now, last := time.Now(), d.decision.Load()
 		d.carryOut(ctx, c.Step(now, ev), answers, timer)
+		if _, follows := ev.(control.Follow); follows {
+			d.led.Store(nil)
+		} else if decision := d.decision.Load(); decision != last {
+			d.led.Store(&leadership{leading, decision})
+			d.machine.entries.notify()
+		}
 		d.noteCrashLoops(crashLoops{c.Pauses(now), c.CrashLoops(now)})
 	}
-	leading := uint64(0)
 	for {
 		changed := d.machine.changes.wait()
 		began := time.Now()

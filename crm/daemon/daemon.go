@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
@@ -57,6 +58,7 @@ type Daemon struct {
 
 	agents         *agentSet
 	exec           *executor.Executor
+	runs           *runner.Runner
 	fenceExec      *fenceexec.Executor
 	reports        chan reported
 	unmanagedCache unmanagedCache
@@ -75,6 +77,7 @@ type Daemon struct {
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]
+	led              atomic.Pointer[leadership] // nil while this node does not control
 	afterCrash       atomic.Bool                // the daemon before this one did not end by itself; until the first join
 	pauses           atomic.Pointer[crashLoops] // of resources that keep failing; nil if there are none
 	leaving          atomic.Bool
@@ -274,9 +277,11 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 // run starts the loops, waits for a reason to end, and shuts down.
 func (d *Daemon) run(ctx context.Context, ready func()) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	d.runs = d.newRunner()
 	servers, err := d.serve(life)
 	if err != nil {
 		end()
+		d.runs.Close()
 		return errors.Join(err, d.close())
 	}
 	defer d.markRunning()()
@@ -284,7 +289,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore,
+		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner,
 	} {
 		d.work.Go(func() { loop(life) })
 	}
@@ -306,6 +311,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	if removed {
 		err = nil
 		d.locks.EndAll() // the others have freed them
+		d.endRuns(d.name + " was removed from the cluster")
 	}
 	d.endSelfFencing(idle || removed)
 	end()

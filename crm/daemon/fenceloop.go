@@ -57,6 +57,9 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
 		}
+		if loop.EndsRuns() {
+			d.endRuns(d.name + " had no majority")
+		}
 		d.fencesAnother.Store(loop.Fencing())
 		if why := loop.TakeoverFailure(); why != "" {
 			d.takeoverFailure.Store(&failure{why, in.Now})

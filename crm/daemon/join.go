@@ -73,6 +73,10 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	}
 	if n := d.machine.State().Nodes[d.name]; n != nil && n.Boot < v.Boot {
 		d.locks.EndEarlier(wait)
+		if err := d.runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
+			d.log.Warn("a job of an earlier boot still runs", "error", err)
+			return told
+		}
 	}
 	cmd := state.Command{By: d.name, At: time.Now().UnixMilli(), Join: &state.Join{
 		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true, Crashed: d.afterCrash.Load(),

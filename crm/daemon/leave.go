@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -38,10 +39,13 @@ func (d *Daemon) handOver(ctx context.Context) {
 }
 
 // leave ends the commands that hold locks, since nobody will guard them, and drains this node.
+// Runs get as much of the drain's time as leaves enough to end them.
 // idle reports that nothing runs here any more.
 func (d *Daemon) leave() (idle bool) {
 	d.leaving.Store(true)
 	unlocked := d.locks.EndAll()
+	late := time.AfterFunc(max(d.cfg.DrainLimit-2*runner.Grace, 0), func() { d.endRuns("the daemon of " + d.name + " was stopped") })
+	defer late.Stop()
 	return d.drain() && unlocked
 }
 
@@ -148,7 +152,11 @@ func (w *waiting) tell(d *Daemon) {
 	if err != nil {
 		return
 	}
-	if text := strings.Join(decision.Remaining(d.name), "; "); text != "" && text != w.last {
+	remaining := decision.Remaining(d.name)
+	for _, duty := range d.State().Jobs.On(d.name) {
+		remaining = append(remaining, "job "+duty.Job.Name)
+	}
+	if text := strings.Join(remaining, "; "); text != "" && text != w.last {
 		w.last = text
 		d.log.Warn("the node leaves when these have stopped: "+text, "limit", d.cfg.DrainLimit)
 	}
@@ -214,6 +222,8 @@ func (d *Daemon) left() bool {
 // reports whether the watchdog may be stopped. With watchdog-only fencing the others will
 // consider this node off, so not even unmanaged resources may still run.
 func (d *Daemon) stopAll(ctx context.Context) bool {
+	why := "the daemon of " + d.name + " was stopped"
+	d.endRuns(why)
 	stops := control.NewLocalStops(d.machine.State(), d.name, true)
 	stops.IncludeUnprobed(d.exec.MayRun(), time.Now())
 	if err := d.endAll(ctx, stops); err != nil {
@@ -225,7 +235,7 @@ func (d *Daemon) stopAll(ctx context.Context) bool {
 	if names, _ := LeftRunning(d.cfg.RunDir); !idle && len(names) > 0 {
 		d.log.Error("could not stop, or was not allowed to: " + strings.Join(names, ", "))
 	}
-	return idle
+	return d.runs.EndAll(ctx, why) && idle
 }
 
 // forgetCluster sets this node's files aside after it was removed from the cluster. They are

@@ -16,7 +16,8 @@ import (
 // present state without a lock, because a state never changes.
 type machine struct {
 	current atomic.Pointer[state.State]
-	changes changeNotifier
+	changes changeNotifier // but for the runs of jobs, which must not keep the controller busy
+	entries changeNotifier // all changes, and the controller's decisions
 	news    alert.Queue
 	past    *history.Store
 	store   *replica.Copy
@@ -39,7 +40,9 @@ func (m *machine) Apply(e core.Entry) any {
 	m.past.Note(history.Entry(before, next, out.Command, news))
 	m.news.Add(news) // whoever sees a state finds its events
 	m.current.Store(next)
-	m.changes.notify()
+	if m.entries.notify(); !before.OnlyRuns(out.Command) {
+		m.changes.notify()
+	}
 	m.store.Follow(next, e)
 	return out
 }
@@ -65,6 +68,7 @@ func (m *machine) Restore(b []byte) error {
 	}
 	m.past.Jumped(history.Place{Term: s.Term, Index: s.Index})
 	m.current.Store(s)
+	m.entries.notify()
 	m.changes.notify()
 	return nil
 }

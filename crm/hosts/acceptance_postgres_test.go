@@ -167,6 +167,9 @@ func postgresFails(t *testing.T, mode string) {
 			if !regexp.MustCompile(`(?s)Max core file size +0 .*Max open files +4321 `).MatchString(limits) {
 				t.Errorf("the server does not have the limits of its unit:\n%s", limits)
 			}
+			if count == 2 {
+				c.dumpOnReplica()
+			}
 			c.primaryFails(db)
 		})
 	}

@@ -75,7 +75,7 @@ func (s *shell) run(command string, deadline time.Time) (out string, err error) 
 }
 
 // looks are the commands that a person repeats until a job in the background has done its part.
-var looks = regexp.MustCompile(`^(cat|crm kv get|crm lock list)\b`)
+var looks = regexp.MustCompile(`^(cat|crm kv get|crm lock list|crm job list)\b`)
 
 // play types a transcript, and compares what is printed.
 func (c *cluster) play(transcript []typed) {

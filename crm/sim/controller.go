@@ -57,8 +57,16 @@ func (d *daemon) startControlling(term uint64) {
 
 // decide steps the controller and carries out what it says.
 func (d *daemon) decide(ev control.Event) {
+	if _, follows := ev.(control.Follow); follows {
+		d.decision, d.compared = nil, time.Time{}
+	}
 	for _, e := range d.control.Step(d.clock(), ev) {
 		switch e := e.(type) {
+		case control.Decided:
+			if d.decision != e.Decision {
+				d.decision = e.Decision
+				d.notifyJobs()
+			}
 		case control.Propose:
 			d.after(0, func() {
 				d.propose(e.Command, e.Term, func(r reply) {

@@ -37,6 +37,7 @@ type daemon struct {
 	fenceDriver
 	selfFencing
 	storeDriver
+	jobDriver
 }
 
 // reply is what became of a proposal or a read.
@@ -73,6 +74,7 @@ func (h *host) startDaemon() {
 		h: h, node: n, inc: h.starts, state: h.w.machine.first, waiting: map[uint64]func(reply){},
 		control: *control.New(control.DefaultConfig(h.name)),
 		worker:  newWorker(executor.Ledger{Node: h.name, Incarnation: h.starts}), fenceDriver: newFenceDriver(h),
+		jobDriver: jobDriver{reported: map[uint64]bool{}},
 	}
 	h.daemon = d
 	h.w.log(h.name, "the daemon starts (%d)", d.inc)
@@ -152,6 +154,7 @@ func (d *daemon) perform(e core.Effect) core.Input {
 			w.violate("I2", "%s can not read a snapshot: %v", d.h.name, err)
 			return nil
 		}
+		d.notifyJobs()
 		d.notify()
 	case core.TakeSnapshot:
 		data, err := w.machine.snapshot(d.state)
@@ -179,7 +182,9 @@ func (d *daemon) apply(e core.Apply) {
 	d.follow(e.Entry)
 	d.h.countEntry()
 	d.resolve(e.Key, reply{index: e.Entry.Index, out: out})
-	d.notify()
+	if d.notifyJobs(); !before.OnlyRuns(out.Command) {
+		d.notify()
+	}
 }
 
 // fatal ends a daemon after a fatal error. Its unit restarts it.
@@ -189,6 +194,7 @@ func (d *daemon) fatal(err error) {
 	if errors.Is(err, core.ErrRemoved) {
 		h.gone = err
 		h.endCommands()
+		h.haltAll("it was removed")
 		if n := h.w.truth.state.Nodes[h.name]; n != nil && n.Phase == state.PhaseMember { // it was called back meanwhile, and may have got orders
 			h.blamed = later(h.blamed, h.w.now.Add(faultGrace))
 		}
@@ -233,6 +239,10 @@ func (d *daemon) resolve(key uint64, r reply) {
 // propose brings a command to the log.
 func (d *daemon) propose(c state.Command, term uint64, then func(reply)) {
 	c.At = d.clock().UnixMilli()
+	d.proposeStamped(c, term, then)
+}
+
+func (d *daemon) proposeStamped(c state.Command, term uint64, then func(reply)) {
 	data, err := c.EncodeFor(d.view.Format)
 	if r, ok := errors.AsType[*state.Refusal](err); ok {
 		then(reply{out: state.Outcome{Refused: r}})

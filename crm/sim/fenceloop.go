@@ -47,6 +47,9 @@ func (d *daemon) stepFencing(events ...fenceloop.Event) {
 		for _, effect := range d.fenceLoop.Step(in, d.fenceEvents[0]) {
 			d.applyFenceEffect(effect)
 		}
+		if d.fenceLoop.EndsRuns() {
+			d.h.haltAll("it had no majority")
+		}
 	}
 }
 

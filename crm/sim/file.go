@@ -71,7 +71,7 @@ func (w *world) bring(edition int) {
 		return
 	}
 	l.daemon.run(func() {
-		set := &state.SetConfig{Base: l.daemon.state.Config.Version, Policy: w.text(), Comment: fmt.Sprintf("edition %d", edition)}
+		set := &state.SetConfig{Base: l.daemon.state.Config.Version, Policy: w.text(), Jobs: w.jobs(), Comment: fmt.Sprintf("edition %d", edition)}
 		set.Part(l.daemon.state)
 		l.daemon.propose(state.Command{By: "operator", SetConfig: set}, 0, func(r reply) {
 			if r.err == nil && r.out.Refused == nil {

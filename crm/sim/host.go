@@ -38,8 +38,9 @@ type host struct {
 	disk       disk
 	notes      map[string]state.Fencing // fencing notes on the disk, by target
 	agent      *fake.Agent
-	open       []*fake.Operation // under way
-	runs       executor.Runs     // since it was switched on
+	open       []*fake.Operation   // under way
+	runs       executor.Runs       // since it was switched on
+	processes  map[uint64]*attempt // of jobs, by token
 	daemon     *daemon
 	frozen     time.Time // the daemon does nothing before that
 	skew       time.Duration
@@ -70,7 +71,7 @@ func (h *host) start() {
 		return
 	}
 	h.up, h.agent, h.open, h.unfencing = true, fake.New(), nil, false
-	h.runs = executor.Runs{}
+	h.runs, h.processes = executor.Runs{}, map[uint64]*attempt{}
 	for rsc := range h.w.stuck {
 		h.misbehave(rsc, agents.Stop, unstoppable)
 	}
@@ -108,7 +109,7 @@ func (h *host) stop(why string) {
 	h.w.log(h.name, "is off: %s", why)
 	h.endDaemon()
 	h.up, h.agent, h.open, h.frozen = false, nil, nil, time.Time{}
-	h.disk.hang = time.Time{}
+	h.disk.hang, h.processes = time.Time{}, nil
 }
 
 // endDaemon ends the daemon and nothing else.

@@ -42,6 +42,8 @@ type mutant struct {
 	ignoresUnfit bool
 	// runsStaleOrders starts what was ordered before the log knew what the node has ended alone.
 	runsStaleOrders bool
+	// runsBeforeJoin starts the attempts of jobs while the log is replayed.
+	runsBeforeJoin bool
 	// heartbeatsSuffice lets the empty messages that prove a stream pass wherever heartbeats do.
 	heartbeatsSuffice bool
 }

@@ -30,6 +30,8 @@ type Options struct {
 	Disks bool
 	// Clients adds applications that use the store by etcd's and ZooKeeper's protocols. Then the seed chooses 2 to 5 nodes.
 	Clients bool
+	// Jobs adds jobs of every kind, an application that submits runs, and clocks that mostly agree. Then the seed chooses 2 to 5 nodes.
+	Jobs bool
 	// Trace gets one line for all that happens.
 	Trace io.Writer
 
@@ -60,7 +62,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I28, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I31, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -84,6 +86,8 @@ type Stats struct {
 	Calls   int `json:"calls,omitempty"`   // reads and writes of applications that were answered
 	Watched int `json:"watched,omitempty"` // events that a watch has had
 	Locks   int `json:"locks,omitempty"`   // commands started under a guarded lock
+
+	Attempts int `json:"attempts,omitempty"` // commands of jobs that were started
 }
 
 // Add sums up runs.
@@ -99,6 +103,7 @@ func (s *Stats) Add(o Stats) {
 	s.Calls += o.Calls
 	s.Watched += o.Watched
 	s.Locks += o.Locks
+	s.Attempts += o.Attempts
 }
 
 // Result is what came of a run.
@@ -125,6 +130,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	if o.Clients {
 		w.after(0, w.superviseApplications)
 	}
+	if o.Jobs {
+		w.after(0, w.askForRuns)
+	}
 	for end := w.now.Add(w.opts.Duration); w.now.Before(end) && w.violation == nil; {
 		if err := ctx.Err(); err != nil {
 			return Result{}, err
@@ -133,7 +141,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	}
 	w.heal()
 	w.endApplications()
+	w.jobTruth.over = true
 	w.settle(Settle)
+	w.settleJobs()
 	w.checkHistories()
 	w.stats.Virtual = w.elapsed()
 	return Result{Seed: o.Seed, Nodes: w.opts.Nodes, Violation: w.violation, Faults: faults, Stats: w.stats}, nil
@@ -155,7 +165,7 @@ func (o Options) withEveryday(faults []Fault) []Fault {
 
 func newWorld(o Options) *world {
 	rng := rand.New(rand.NewPCG(o.Seed, 1))
-	if o.Clients && !o.Watchdogs {
+	if (o.Clients || o.Jobs) && !o.Watchdogs {
 		o.Nodes = cmp.Or(o.Nodes, 2+rng.IntN(4))
 	}
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
@@ -165,7 +175,7 @@ func newWorld(o Options) *world {
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
 	calm := !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
-	return &world{opts: o, rng: rng, begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
+	return &world{opts: o, rng: rng, begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), jobTruth: newJobTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
 }
 
 // Shrink looks for a shorter story in which the promise that r broke is broken

@@ -128,6 +128,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 		t.exposed = e.Index
 	}
 	t.checkCommand(w, before, e, out)
+	w.jobTruth.applied(w, before, next)
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])
 		t.interrupts(w, next.Pending[id])

@@ -30,6 +30,8 @@ type world struct {
 	apps  applications
 	stats Stats
 
+	jobTruth jobTruth
+
 	machine machine
 	trace   io.Writer // nil: nobody reads it
 

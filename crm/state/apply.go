@@ -46,6 +46,9 @@ type Outcome struct {
 	Index   uint64   `json:"index"`
 	Ops     []string `json:"ops,omitempty"` // operations that were begun
 
+	Run      uint64 `json:"run,omitempty"`      // of a job, that was asked for
+	Repeated bool   `json:"repeated,omitempty"` // an earlier request with the same key has made it
+
 	Command *Command `json:"-"` // what the entry says; nil when it was refused
 }
 

@@ -18,7 +18,7 @@ func (s *State) Saved() *State {
 	out.Index, out.Term, out.Clock = s.Index, s.Term, s.Clock
 	out.Config, out.Attributes, out.Audit = s.Config, s.Attributes, s.Audit
 	out.Config.Policy, out.Config.Cluster = &policy.Config{}, Cluster{}
-	out.Settings = Settings{Cluster: s.Settings.Cluster, Nodes: s.Settings.Nodes, Resources: s.Settings.Resources, Rules: s.Settings.Rules, Servers: s.Settings.Servers}
+	out.Settings = Settings{Cluster: s.Settings.Cluster, Nodes: s.Settings.Nodes, Resources: s.Settings.Resources, Rules: s.Settings.Rules, Servers: s.Settings.Servers, Jobs: s.Settings.Jobs}
 	for name, n := range s.Nodes {
 		out.Nodes[name] = &Node{Name: name, Phase: PhaseDown, Lasting: n.Lasting}
 	}
@@ -140,7 +140,7 @@ func (t *transition) restore(r *RestoreBackup) *Refusal {
 	if refused := t.setConfig(&r.Config); refused != nil {
 		return refused
 	}
-	set := Settings{Moves: map[string]Move{}, Nodes: map[string]NodeSetting{}, Resources: r.Settings.Resources, Servers: r.Settings.Servers}
+	set := Settings{Moves: map[string]Move{}, Nodes: map[string]NodeSetting{}, Resources: r.Settings.Resources, Servers: r.Settings.Servers, Jobs: t.pausesOfKnownJobs(r.Settings.Jobs)}
 	if set.Cluster = r.Settings.Cluster; !set.Cluster.Maintenance {
 		set.Cluster = t.s.Settings.Cluster // a restore does not end a maintenance
 	}

@@ -1,5 +1,7 @@
 package state
 
+import "github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+
 // Command is one change, as it travels through the log. Exactly one of the
 // pointers is set.
 type Command struct {
@@ -57,6 +59,12 @@ type Command struct {
 	RenameAttribute *RenameAttribute `json:"rename-attribute,omitempty"`
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
+
+	AskRun    *book.Request `json:"ask-run,omitempty"`
+	OrderRuns *book.Orders  `json:"order-runs,omitempty"`
+	RunEnded  *book.Report  `json:"run-ended,omitempty"`
+	StopRuns  *StopRuns     `json:"stop-runs,omitempty"`
+	SetJob    *SetJob       `json:"set-job,omitempty"`
 
 	AddCertificate     *Certificate        `json:"add-certificate,omitempty"`
 	RevokeCertificates *RevokeCertificates `json:"revoke-certificates,omitempty"`
@@ -172,6 +180,13 @@ var commands = []kind{
 	row[SetVerdicts]{since: 8, apply: (*transition).setVerdicts},
 	row[SetServer]{since: 8, apply: (*transition).setServer, unchanged: sameServer},
 
+	// Jobs.
+	row[book.Request]{since: 9, apply: (*transition).askRun},
+	row[book.Orders]{since: 9, apply: (*transition).orderRuns},
+	row[book.Report]{since: 9, apply: (*transition).runEnded},
+	row[StopRuns]{since: 9, apply: (*transition).stopRuns, unchanged: nothingToStop},
+	row[SetJob]{since: 9, apply: (*transition).setJob, unchanged: sameJobPause},
+
 	// Credentials.
 	row[Certificate]{since: 8, apply: (*transition).addCertificate, backup: &certificatesBackup},
 	row[RevokeCertificates]{since: 8, apply: (*transition).revokeCertificates},
@@ -186,6 +201,7 @@ var commands = []kind{
 		optional(9, func(r *RestoreBackup) bool { return len(r.Config.Parted) > 0 }, func(r *RestoreBackup) { r.Config.Parted = nil }),
 		{format: func(r *RestoreBackup) uint64 { return r.Config.format() }},
 		required(8, func(r *RestoreBackup) bool { return r.Settings.needsFormat8() || len(r.Certificates) > 0 }),
+		required(9, func(r *RestoreBackup) bool { return len(r.Settings.Jobs) > 0 }),
 	}},
 }
 

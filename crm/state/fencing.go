@@ -139,6 +139,7 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 
 func (t *transition) fenced(rec FenceRecord, manual bool) {
 	n := t.node(rec.Target)
+	t.jobs().EndBoot(n.Name, n.Name+" was lost and confirmed off")
 	t.forgetBoot(n)
 	n.Phase, n.Since, n.Leaving, n.Fenced = PhaseDown, t.c.At, false, true
 	t.cutOff(rec.Target)

@@ -90,7 +90,12 @@ func (c *Command) Fit(inForce uint64) {
 }
 
 // format returns the log format that the text of a configuration needs, whether it is applied or restored.
-func (c *SetConfig) format() uint64 { return max(c.Cluster.format(), agentsFormat(c.Policy)) }
+func (c *SetConfig) format() uint64 {
+	if len(c.Jobs) > 0 {
+		return 9
+	}
+	return max(c.Cluster.format(), agentsFormat(c.Policy))
+}
 
 func (c *Cluster) format() uint64 {
 	switch {

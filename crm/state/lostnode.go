@@ -53,7 +53,7 @@ func (s *State) shutsDown(n *Node) bool {
 		}
 		stopped[tree.BaseName(name)] = true
 	}
-	all := s.Fencing[n.Name] == nil
+	all := s.Fencing[n.Name] == nil && len(s.Jobs.On(n.Name)) == 0
 	tree.EachPrimitive(s.InForce().Resources, func(r, _ *policy.Resource) { all = all && stopped[r.ID] })
 	return all
 }

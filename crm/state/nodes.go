@@ -57,6 +57,7 @@ func (t *transition) join(j *Join) *Refusal {
 	t.forgetUncertain(n)
 	t.dropPending(j.Node)
 	if j.Boot != n.Boot {
+		t.jobs().EndBoot(n.Name, n.Name+" has booted again")
 		t.forgetBoot(n)
 		n.Unfencing = Unfencing{}
 		t.endUntilReboot(j.Node)
@@ -134,7 +135,7 @@ func (t *transition) leave(l *Leave) *Refusal {
 	return nil
 }
 
-// left takes a drained node out. It is refused while the node has operations in flight,
+// left takes a drained node out. It is refused while the node has runs, or operations in flight,
 // which could start something on a node believed empty. It is also refused if anything has
 // changed since the node was found empty, because a dropped history does not mean that the
 // resources have stopped. A fencing that was requested but not begun is cancelled.
@@ -150,6 +151,9 @@ func (t *transition) left(l *Left) *Refusal {
 		if op.Node == l.Node {
 			return refuse(Conflict, "node %s still has operation %s in flight", l.Node, op.Key)
 		}
+	}
+	if runs := t.s.Jobs.On(l.Node); len(runs) > 0 {
+		return refuse(Conflict, "node %s still runs job %s", l.Node, runs[0].Job.Name)
 	}
 	for _, topic := range mapkeys.Sorted(t.s.Changed) {
 		if l.Seen != 0 && t.s.Changed[topic] > l.Seen {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -45,6 +46,9 @@ type State struct {
 	// Attributes are what agents keep for the whole cluster. No decision looks at
 	// them.
 	Attributes map[string]string `json:"attributes,omitempty"`
+
+	// Jobs are the jobs and their runs. No decision on resources looks at them.
+	Jobs book.Book `json:"jobs,omitzero"`
 
 	// Drafts are configurations in preparation, by name.
 	Drafts map[string]Draft `json:"drafts,omitempty"`
@@ -267,6 +271,8 @@ type Settings struct {
 	Moves     map[string]Move            `json:"moves,omitempty"` // by resource
 
 	Servers map[string]map[string]ServerSetting `json:"servers,omitempty"` // by virtual server and server
+
+	Jobs map[string]JobPause `json:"jobs,omitempty"`
 }
 
 // ClusterSetting is what an operator asked of the whole cluster.

@@ -30,6 +30,7 @@ func (st *Status) Metrics() []byte {
 	m.resources(st)
 	m.servers(st)
 	m.store(st.Store)
+	m.jobs(st.Jobs)
 	return m.out.Bytes()
 }
 

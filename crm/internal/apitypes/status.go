@@ -81,6 +81,8 @@ type Status struct {
 
 	Store *Store `json:"store,omitempty"` // of applications, once it is configured or used
 
+	Jobs []Job `json:"jobs,omitempty"`
+
 	// For displays: the configuration's shape without parameters, and where every
 	// instance is.
 	Shape     *policy.Config     `json:"shape"`

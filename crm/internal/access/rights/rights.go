@@ -55,7 +55,7 @@ func union(a, b []string) []string {
 }
 
 // Operating is the grant of "operate = [names]": to look at everything, and to operate the
-// resources with these names, their members, and the members of the tags among them.
+// resources and jobs with these names, their members, and the members of the tags among them.
 func Operating(names []string, c *policy.Config) Grant {
 	if len(names) == 0 {
 		return Grant{}
@@ -71,7 +71,9 @@ func Operating(names []string, c *policy.Config) Grant {
 			}
 		}
 	}
-	var found []string
+	found := slices.DeleteFunc(slices.Clone(names), func(name string) bool { // jobs are not in c
+		return slices.ContainsFunc(c.Tags, func(t policy.Tag) bool { return t.ID == name })
+	})
 	var walk func(list []policy.Resource, inside bool)
 	walk = func(list []policy.Resource, inside bool) {
 		for _, r := range list {

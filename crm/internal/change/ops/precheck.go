@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
@@ -53,15 +54,16 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 		return nil
 	}
 	st := s.backend.State()
-	before, alerts := st.Config.Policy, func() []config.Alert { return Alerts(st) }
+	before, jobs, alerts := st.Config.Policy, st.Jobs, func() []config.Alert { return Alerts(st) }
 	if c.All {
-		before, alerts = &policy.Config{}, func() []config.Alert { return nil }
+		before, jobs, alerts = &policy.Config{}, book.Book{}, func() []config.Alert { return nil }
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
 	round.TryServers(before, dec.Policy, s.backend.Cluster().Addresses())
 	round.AskFirewalls(time.Now(), s.backend.Cluster().Addresses())
 	round.Compare(config.Disks(before, s.Catalog), config.Disks(dec.Policy, s.Catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
+	round.AskForJobs(jobs, dec.Jobs)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	var silent map[string]string
 	s.settle(ctx, &inquiry.Answers{}, func(a *inquiry.Answers) { silent = a.Put(round, inquiry.LongLimit) })

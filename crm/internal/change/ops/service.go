@@ -38,11 +38,12 @@ type Service struct {
 	planned  checked // the last one that has passed as a plan
 	delayed  dampener
 	changing chan struct{} // one value for each change on its way
+	asking   chan struct{} // the same for requests for runs
 }
 
 // New makes the service of a node. Waits end when ended is closed.
 func New(b backend.Extended, log hclog.Logger, audit *refusals.Book, ended <-chan struct{}) *Service {
-	return &Service{Catalog: backend.NewCatalog(b.Agents()), backend: b, log: log, audit: audit, ended: ended, changing: make(chan struct{}, maxChanges)}
+	return &Service{Catalog: backend.NewCatalog(b.Agents()), backend: b, log: log, audit: audit, ended: ended, changing: make(chan struct{}, maxChanges), asking: make(chan struct{}, maxAsking)}
 }
 
 // Close drops the changes of attributes whose delay is not over.

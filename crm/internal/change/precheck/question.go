@@ -119,6 +119,7 @@ const (
 	AskFirewall                  // does its firewall admit the clients of these virtual servers?
 	AskPorts                     // do programs listen on these ports?
 	AskUnfinished                // what would its primary have to finish?
+	AskJob                       // does it have the user, the program and the secrets of a job?
 )
 
 // kinds says how each kind travels, how a node answers it, and the code of a bad answer.
@@ -142,6 +143,7 @@ var kinds = [...]struct {
 	AskFirewall:      {agents.Spec{Class: "check", Type: "firewall"}, Machine.firewall, fault.Balancing},
 	AskPorts:         {agents.Spec{Class: "check", Type: "ports"}, Machine.takenPorts, PortInUse},
 	AskUnfinished:    {agents.Spec{Class: "primary", Type: "unfinished"}, Machine.unfinished, ""}, // the caller judges it
+	AskJob:           {agents.Spec{Class: "job", Type: "needs"}, Machine.jobLacks, JobUnstartable},
 }
 
 // about makes a question of this kind. params are names and values in turn.

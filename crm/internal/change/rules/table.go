@@ -75,6 +75,7 @@ var All = []guard.Rule{
 	MemberStaysStopped,
 	PreferenceTooWeak,
 	ResourcesRemoved,
+	RunGoesOn,
 	lbrules.ConnectionsReset,
 	lbrules.DrainLost,
 	lbrules.BalancingDeferred,

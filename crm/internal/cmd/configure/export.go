@@ -152,6 +152,7 @@ func keepOnly(d *config.Decoded, blocks []ShownBlock) {
 	c.Tags = slices.DeleteFunc(c.Tags, func(t policy.Tag) bool { return !keys[t.ID] })
 	c.FencingLevels = slices.DeleteFunc(c.FencingLevels, func(policy.FenceLevel) bool { return !keys[hclindex.Topology] })
 	d.Alerts = slices.DeleteFunc(d.Alerts, func(x config.Alert) bool { return !keys[x.Name] })
+	d.Jobs = slices.DeleteFunc(d.Jobs, func(x config.Job) bool { return !keys[x.Name] })
 	d.Roles = slices.DeleteFunc(d.Roles, func(x config.ACLRole) bool { return !keys[x.Name] })
 	d.Users = slices.DeleteFunc(d.Users, func(x config.ACLSubject) bool { return !keys[x.Name] })
 	for key, sets := range map[string]*[]policy.NVSet{hclindex.Options: &c.Options, hclindex.ResourceDefaults: &c.ResourceDefaults, hclindex.OpDefaults: &c.OpDefaults} {

@@ -50,14 +50,15 @@ func Import(app *console.App) *cobra.Command {
 	var opt importer.Options
 	cmd := &cobra.Command{
 		Use:   "import FILE…",
-		Short: "Translate the configuration of a Pacemaker cluster or of keepalived",
+		Short: "Translate the configuration of a Pacemaker cluster, of keepalived or of cron",
 		Long: `Translate the files of a Pacemaker cluster into one HCL document, or into JSON.
 Each FILE ("-": standard input) is recognised by its content: a CIB or a part of
 one, crmsh text, a script of pcs or crm commands, corosync.conf, or the settings
 of sbd. No cluster is needed, no script is run, and nothing is changed.
 
 A keepalived.conf is translated too, with the files that it includes. Give those
-of all nodes together, and their priorities become preferences.
+of all nodes together, and their priorities become preferences. Each entry of a
+crontab becomes a job, in this machine's time zone.
 
 Remarks go to standard error: what was replaced or left out, and the line to write
 where you have to decide. What Pacemaker tolerates and Holdfast refuses is kept
@@ -65,7 +66,7 @@ literally, as in timeout = literal("soon"), and draws a warning.
 
 Exit codes: 0; 65 when a FILE is malformed or of no known kind; 66 when it cannot
 be read; 78 when the result has errors that you must correct.`,
-		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl",
+		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl\n  crontab -l -u postgres | crm import --user postgres - > jobs.hcl",
 		Args:    console.Takes(1, -1, "a file"),
 		RunE:    func(_ *cobra.Command, args []string) error { return importFiles(app, args, form.chosen, opt) },
 	}
@@ -73,6 +74,10 @@ be read; 78 when the result has errors that you must correct.`,
 	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
 	cmd.Flags().StringToStringVar(&opt.Variables, "var", nil, "values that a script takes from outside: NAME=VALUE, or 1=VALUE for $1")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
+	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "whose crontab it is")
+	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "each line of a crontab names its user, as in /etc/cron.d")
+	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the zone of a crontab's times (default: this machine's)")
+	cmd.MarkFlagsMutuallyExclusive("user", "system")
 	return cmd
 }
 
@@ -180,13 +185,20 @@ func (s *sources) translate(opt importer.Options) (r *importer.Result, err error
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, local.Close()) }()
-	opt.Include = s.included
+	opt.Include, opt.Crontab.Timezone = s.included, cmp.Or(opt.Crontab.Timezone, localZone())
 	opt.Agents = &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
 	if r, err = importer.Import(s.files, opt); err != nil {
 		return nil, exit.Errorf(exit.Data, "%w", err)
 	}
 	r.Remark(s.remarks...)
 	return r, nil
+}
+
+// localZone is the name of the zone in which cron reads its times here (localtime(5)), or "".
+func localZone() string {
+	target, _ := os.Readlink("/etc/localtime")
+	_, zone, _ := strings.Cut(target, "zoneinfo/")
+	return strings.TrimPrefix(zone, "Etc/UTC")
 }
 
 func printRemarks(a *console.App, remarks []importer.Remark) {
@@ -214,6 +226,9 @@ func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
 	}
 	for _, r := range foreign(slices.Concat(d.Policy.Templates, d.Policy.Resources)) {
 		a.Note("%s: the agent %s is a part of Holdfast: Pacemaker cannot run it", r.ID, r.Type)
+	}
+	for _, j := range d.Jobs {
+		a.Note("%s: jobs exist in Holdfast only: left out", j.Name)
 	}
 	for _, alert := range d.Alerts {
 		if alert.Kind != "script" {

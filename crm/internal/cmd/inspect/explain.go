@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
 	"github.com/holdfast-ha/holdfast/crm/internal/codes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
@@ -25,16 +27,17 @@ import (
 func Explain(app *console.App) *cobra.Command {
 	var file, now string
 	cmd := &cobra.Command{
-		Use:   "explain RESOURCE [NODE] | CODE | codes",
+		Use:   "explain RESOURCE [NODE] | job:JOB | CODE | codes",
 		Short: "Say why a resource is where it is, or what the code of a finding means",
 		Long: `Say why a resource is where it is; for every other node what keeps it from
 there, or its score beside the winner's, and the smallest change that would let
 it run there. With --cib the answer is about the cluster of a CIB file.
+For a job, say what its runs wait for, and which nodes may take them.
 
 Refusals, warnings and questions name a code in brackets. For such a code, say what
 it means and what to do; "codes" lists them all. That needs no daemon. A resource of
 the same name takes precedence, and code:CODE always means the code.`,
-		Example:           "  crm explain web\n  crm explain web n2\n  crm explain --cib pe-input-42.bz2 web\n  crm explain file-exists\n  crm explain codes",
+		Example:           "  crm explain web\n  crm explain web n2\n  crm explain --cib pe-input-42.bz2 web\n  crm explain job:backup\n  crm explain file-exists\n  crm explain codes",
 		Args:              console.Takes(1, 2, "a code, or a resource and optionally a node"),
 		ValidArgsFunction: completeExplain(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -44,8 +47,14 @@ the same name takes precedence, and code:CODE always means the code.`,
 			} else if isCode {
 				return explainCode(app, word)
 			}
+			if name, isJob := strings.CutPrefix(word, job.Prefix); isJob {
+				return job.Explain(cmd.Context(), app, name)
+			}
 			x, err := explainResource(cmd.Context(), app, file, now, word, cmp.Or(args[1:]...))
 			if err != nil && len(args) == 1 && file+now == "" {
+				if exit.CodeOf(err) == exit.NoSuchObject && slices.Contains(job.Names(cmd.Context(), app, nil), word) {
+					return job.Explain(cmd.Context(), app, word)
+				}
 				return codeInstead(app, word, err)
 			} else if err != nil {
 				return err
@@ -152,6 +161,11 @@ func completeExplain(a *console.App) console.Completer {
 			return words, directive
 		}
 		offered, lead := []string{allCodes}, ""
+		if strings.HasPrefix(prefix, "j") {
+			for _, name := range job.Names(console.ContextOf(cmd), a, nil) {
+				offered = append(offered, job.Prefix+name)
+			}
+		}
 		if strings.HasPrefix(prefix, codePrefix) {
 			lead = codePrefix
 		}

@@ -53,6 +53,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	s := &sections{out: &b, headers: !v.words["noheaders"]}
 	s.list("Left to Clean Up", cleanupLines(st))
 	s.list("Replication", stringsOf(st.Replication))
+	s.list("Jobs", jobLines(st))
 	s.list("Wrong Fence Devices", DoubtLines(st))
 	s.list("Fencing in Progress", FencingLines(st))
 	s.list("Last Proof of Fencing", proofLine(st))
@@ -77,6 +78,18 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 type sections struct {
 	out     *strings.Builder
 	headers bool
+}
+
+// jobLines name the first jobs that are at work or paused.
+func jobLines(st *api.Status) (out []string) {
+	for _, j := range st.Jobs {
+		if now := j.Now(); now != "" && len(out) == 10 {
+			return append(out, "and more: see 'crm job list'")
+		} else if now != "" {
+			out = append(out, j.Name+": "+now)
+		}
+	}
+	return out
 }
 
 // DoubtLines name the fence devices that seem to be wrong.

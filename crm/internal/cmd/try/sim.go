@@ -75,6 +75,7 @@ Nothing outside of this process is touched.`,
 	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
 	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced by reservations of their shared disks alone, and run on")
 	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
+	f.BoolVar(&o.Jobs, "with-jobs", false, "the clusters run jobs of every kind, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&trace, "trace", false, "show all that happens")
 	return cmd
 }
@@ -169,6 +170,9 @@ func simText(s simSummary) string {
 	if s.Stats.Calls > 0 {
 		text += fmt.Sprintf("%d calls of applications answered, %d events watched, %d guarded locks taken\n", s.Stats.Calls, s.Stats.Watched, s.Stats.Locks)
 	}
+	if s.Stats.Attempts > 0 {
+		text += fmt.Sprintf("%d commands of jobs started\n", s.Stats.Attempts)
+	}
 	return text
 }
 
@@ -220,7 +224,7 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	var out, complaint bytes.Buffer
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
-		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients))
+		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs))
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second

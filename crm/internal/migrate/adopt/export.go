@@ -81,6 +81,9 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 			s.plainValues(r.ID, set.Pairs)
 		}
 	}
+	for _, j := range d.Jobs {
+		s.remark(j.Name, "Pacemaker has no jobs: left out")
+	}
 	for _, alert := range d.Alerts {
 		if alert.Kind != "script" {
 			s.remark(alert.Name, "Pacemaker has no alerts of kind "+alert.Kind+": left out")

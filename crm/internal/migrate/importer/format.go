@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crontab"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/paste"
@@ -26,6 +27,7 @@ const (
 	SBD      Format = "the settings of sbd"
 
 	Keepalived Format = "a keepalived.conf"
+	Crontab    Format = "a crontab"
 )
 
 // Foreign reports whether files of this format can be imported.
@@ -53,6 +55,8 @@ func Recognize(text []byte) Format {
 	switch {
 	case Compressed(text), strings.HasPrefix(first, "<"):
 		return CIB
+	case crontab.Recognize(text):
+		return Crontab
 	case keepalived.Recognize(text):
 		return Keepalived
 	case corosyncStart().MatchString(first) && corosyncPart().Match(text):

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/corosync"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crontab"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/paste"
@@ -33,7 +34,7 @@ func printed(files []File) (out []File, remarks []Remark) {
 	for _, f := range files {
 		if !isXML(f.Text) && len(f.Text) <= MaxText {
 			text, said := paste.Printed(f.Name, string(f.Text))
-			if len(said) > 0 && slices.Contains([]Format{CIB, Corosync, Keepalived, SBD}, Recognize([]byte(text))) {
+			if len(said) > 0 && slices.Contains([]Format{CIB, Corosync, Keepalived, SBD, Crontab}, Recognize([]byte(text))) {
 				f.Text, remarks = []byte(text), append(remarks, said...)
 			}
 		}
@@ -59,6 +60,8 @@ type Options struct {
 	// Include reads the files that a keepalived.conf includes. If it is nil, each include
 	// gives a remark.
 	Include keepalived.Include
+
+	Crontab crontab.Options
 }
 
 // Remark is something that a person should look at.
@@ -93,6 +96,9 @@ func (r *Result) Remark(more ...Remark) { r.Remarks = sorted(slices.Concat(r.Rem
 func translate(files []File, opt Options) (*Result, error) {
 	if slices.ContainsFunc(files, isKeepalived) {
 		return importKeepalived(files, opt)
+	}
+	if slices.ContainsFunc(files, isCrontab) {
+		return importCrontabs(files, opt)
 	}
 	r, err := importPacemaker(files, opt)
 	if err != nil && opt.Existing == nil {
@@ -171,7 +177,7 @@ func (in *reader) read(f File) error {
 	case strings.HasPrefix(first, "Cluster Name:"), strings.HasPrefix(first, "Resource"):
 		return fmt.Errorf("%s:1: this is a listing of 'pcs config', which is not complete enough to import: use the output of 'pcs cluster cib'", f.Name)
 	}
-	return fmt.Errorf("%s:1: this is not a CIB, crmsh text, a script of pcs or crm commands, a corosync.conf or a keepalived.conf", f.Name)
+	return fmt.Errorf("%s:1: this is not a CIB, crmsh text, a script of pcs or crm commands, a corosync.conf, a keepalived.conf or a crontab", f.Name)
 }
 
 // mended passes a text through repairs, and keeps their remarks.

@@ -1,6 +1,7 @@
 package fenceloop
 
 import (
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
@@ -80,3 +81,13 @@ func StillIsolated(s *state.State, v core.View, index uint64) bool {
 // hasMajority also holds for a node that has the right to take over. Its resources keep
 // running, because the other node fences it before it starts them.
 func hasMajority(v core.View) bool { return v.Quorum || v.Right }
+
+// EndsRuns says whether the runs of jobs have to end here now, as resources do: the boot is fenced, or has no majority.
+func (l *Loop) EndsRuns() bool {
+	if !l.isolation.stopping || l.isolation.over {
+		return false
+	}
+	s := l.in.State
+	policy := strings.ToLower(state.Option(s.Config.Policy, "no-quorum-policy"))
+	return policy != "freeze" && policy != "ignore" && !s.InMaintenance() || s.Nodes[l.self] != nil && s.Nodes[l.self].Fenced
+}

@@ -52,6 +52,7 @@ var checks = []func(*builder){
 	(*builder).reportedFaults,
 	(*builder).brokenPaths,
 	(*builder).fillingStore,
+	(*builder).jobs,
 	(*builder).addressesWithoutVIP,
 	(*builder).failedServers,
 	(*builder).degraded,

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/render"
@@ -45,6 +46,7 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	}
 	b.describe()
 	b.describeStore(node)
+	b.out.Jobs = jobview.List(b.state, now)
 	b.run(checks...)
 	publish(b.found, b.out)
 	return b.out

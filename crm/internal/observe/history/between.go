@@ -52,6 +52,8 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 				continue // it is told with the node's other reports
 			}
 			add(endedAlone(after, operation(before, e), e.Reason))
+		case alert.JobFailed, alert.JobMissed, alert.JobLate:
+			add(Event{Kind: Job, By: cmp.Or(e.Node, "cluster"), Node: e.Node, Task: string(e.Kind), What: e.Text, Failed: e.Kind != alert.JobLate})
 		case alert.Servers:
 			add(Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, What: e.Text, Failed: e.Task != alert.ServerGood})
 		}

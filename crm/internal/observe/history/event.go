@@ -18,6 +18,7 @@ const (
 	Resource Kind = "resource" // an operation that changed something, or a failure
 	Change   Kind = "change"   // a person or an agent asked for something
 	Quorum   Kind = "quorum"   // a node has lost it, or has it again
+	Job      Kind = "job"      // a run has failed, was missed or is late
 	Link     Kind = "link"     // a link between two members is down, or up again
 )
 

@@ -26,7 +26,7 @@ type Episode []history.Event
 func Divide(events []history.Event) (episodes []Episode, rest []history.Event) {
 	var cur *open
 	for _, e := range events {
-		if e.Kind == history.Link { // no decision depends on it
+		if e.Kind == history.Link || e.Kind == history.Job { // no decision depends on it
 			continue
 		}
 		if !isAction(e) {

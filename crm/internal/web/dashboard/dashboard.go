@@ -45,6 +45,7 @@ func New(c Config) *Dashboard {
 		"GET /ui/what-if":       d.whatIfPage,
 		"GET /ui/configuration": d.configurationPage,
 		"GET /ui/edit":          d.editPage,
+		"GET /ui/jobs":          d.jobsPage,
 		"GET /ui/store":         d.storePage,
 		"GET /ui/znodes":        d.znodesPage,
 		"GET /ui/clusters":      clustersPage,

@@ -30,7 +30,8 @@ var files embed.FS
 // templates are parsed for the first page, not at the start of every command.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"link": link, "line": line, "plural": plain.Count, "join": strings.Join, "explain": explain, "size": bytesize.About,
+		"link": link, "line": line, "plural": plain.Count, "join": strings.Join, "explain": explain, "size": bytesize.About, "runTone": runTone,
+		"took":  func(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond },
 		"iso":   func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") },
 	}).ParseFS(files, "templates/*.html"))

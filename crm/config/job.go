@@ -1,0 +1,215 @@
+package config
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Job is a job block.
+type Job struct {
+	book.Spec
+	Pos policy.Pos `json:"pos,omitzero"`
+}
+
+// job reads a job.
+func (d *decoder) job(b instance) {
+	if len(d.out.Jobs) == book.MaxJobs {
+		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are possible; one job can take many submitted runs", book.MaxJobs)
+	}
+	j := book.Spec{Name: b.name, Description: b.text("description")}
+	d.jobCommand(b.block, &j)
+	d.jobTimes(b.block, &j)
+	d.jobPlaces(b.block, &j)
+	j.OnLost, j.OnDrain = b.word("on-lost", "fence", "start", "fail"), b.word("on-drain", "wait", "stop")
+	if retry := b.one("retry"); retry != nil && retry.labels() {
+		j.Retries, j.RetryDelay = retry.integer("attempts", 1, 0, 100), retry.span("delay")
+		retry.done()
+	}
+	b.done()
+	d.ranges[b.name] = b.head()
+	d.out.Jobs = append(d.out.Jobs, Job{j, posOf(b.head())})
+}
+
+// span reads a length of time that is not negative; 0 if there is none.
+func (b *block) span(name string) time.Duration {
+	_, v := b.duration(name, true)
+	return max(v, 0)
+}
+
+func (d *decoder) jobCommand(b *block, j *book.Spec) {
+	wrong := func(name, format string, args ...any) {
+		d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong value", format, args...)
+	}
+	j.Command, j.Shell = b.required("command", `"/usr/local/bin/backup --all"`), b.text("shell")
+	j.Input, j.User, j.Directory, j.Timeout = b.text("input"), b.text("user"), b.text("directory"), b.span("timeout")
+	name, line := "command", j.Command
+	if j.Shell != "" {
+		name, line = "shell", j.Shell
+	}
+	switch words, err := program.Words(line); {
+	case err != nil:
+		wrong(name, "%s cannot be split into words: %v", name, err)
+	case line != "" && (len(words) == 0 || words[0] == ""):
+		wrong(name, "%s names no program", name)
+	case j.Shell == "" && meantForShell(words, line) != "":
+		wrong(name, "no shell reads the command, so %.20s would be an argument: add shell = \"/bin/sh\", or put it into single quotes", meantForShell(words, line))
+	}
+	if j.Directory != "" && !strings.HasPrefix(j.Directory, "/") {
+		wrong("directory", "directory begins with a slash")
+	}
+	if strings.ContainsAny(j.User, " \t\n") {
+		wrong("user", "%q is neither USER nor USER:GROUP", j.User)
+	}
+	j.Environment = d.environment(b, j.Name)
+}
+
+var (
+	inQuotes  = regexp.MustCompile(`'[^']*'|\\.`)
+	inDoubles = regexp.MustCompile(`"[^"]*"`)
+	expansion = regexp.MustCompile("\\$\\{?\\w+|\\$\\(|`")
+	variable  = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+)
+
+// meantForShell is the first thing in a command that only a shell would act on, or "". What stands in quotes may
+// be meant for a program such as sh or awk.
+func meantForShell(words []string, line string) string {
+	bare := inDoubles.ReplaceAllString(inQuotes.ReplaceAllString(line, "_"), "_")
+	for _, found := range expansion.FindAllString(bare, -1) {
+		if !slices.Contains(book.Variables, strings.TrimLeft(found, "${")) {
+			return found
+		}
+	}
+	if i := strings.IndexAny(strings.TrimSpace(bare), "|;<>&\n"); i >= 0 {
+		return strconv.Quote(strings.TrimSpace(bare)[i : i+1])
+	}
+	if name, _, assigns := strings.Cut(cmp.Or(words...), "="); assigns && variable.MatchString(name) {
+		return name + "="
+	}
+	return ""
+}
+
+// environment reads { NAME = "value" }. A value may be a secret.
+func (d *decoder) environment(b *block, job string) map[string]string {
+	a := b.attr("environment")
+	if a == nil {
+		return nil
+	}
+	pairs, diags := hcl.ExprMap(a.Expr)
+	if diags.HasErrors() {
+		d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong value", "write it as: environment = { NAME = \"value\" }")
+	}
+	var out map[string]string
+	for _, p := range pairs {
+		name, named := d.scalar(p.Key, b.ctx)
+		value, ok := d.scalar(p.Value, b.ctx)
+		switch {
+		case !named || !ok || value.null:
+			continue
+		case !variable.MatchString(name.text) || strings.HasPrefix(name.text, program.MarkPrefix):
+			d.errorf(p.Key.Range(), syntax.WrongName, "Wrong name", "%q cannot name a variable; use letters, digits and _, and do not begin with %s", name.text, program.MarkPrefix)
+		case out == nil:
+			out = map[string]string{name.text: value.param()}
+		default:
+			out[name.text] = value.param()
+		}
+		d.checkPair(value, name.text, setKind{secrets: true, owner: job})
+	}
+	return out
+}
+
+func (d *decoder) jobTimes(b *block, j *book.Spec) {
+	j.Schedule, j.Timezone = b.text("schedule"), b.text("timezone")
+	zone, err := schedule.Zone(j.Timezone)
+	if err != nil {
+		d.errorf(b.rangeOf("timezone"), syntax.WrongValue, "Unknown time zone", "%v", err)
+		zone = time.UTC
+	}
+	if j.Schedule != "" {
+		if _, err := schedule.Parse(j.Schedule, zone); err != nil {
+			d.errorf(b.rangeOf("schedule"), syntax.WrongValue, "Wrong schedule", "%.40q: %v", j.Schedule, err)
+		}
+	}
+	if b.attr("after") != nil {
+		j.After = slices.Compact(slices.Sorted(slices.Values(b.members("after", []string{"job"}, "job"))))
+	}
+	j.Overlap, j.Missed = b.word("overlap", "skip", "wait", "replace"), b.word("missed", "once", "skip")
+	j.StartWithin, j.Limit = b.span("start-within"), b.integer("limit", 0, 1, 1000)
+}
+
+func (d *decoder) jobPlaces(b *block, j *book.Spec) {
+	for _, word := range []string{"prefers", "avoids"} {
+		for _, item := range b.scoredItems(word) {
+			if node, ok := d.node(item.name, item.ctx); ok && word == "prefers" {
+				j.Nodes = append(j.Nodes, book.Tie{Name: node, Score: item.points()})
+			} else if ok {
+				j.Nodes = append(j.Nodes, book.Tie{Name: node, Score: -item.points()})
+			}
+		}
+	}
+	for _, item := range b.scoredItems("with") {
+		if t, ok := d.resolve(item.name, item.ctx, []string{"resource", "group", "clone"}, "resource"); ok && d.noAction(t) {
+			j.With = append(j.With, book.Tie{Name: t.means, Role: t.role, Score: item.points()})
+		}
+	}
+	j.EveryNode, j.Shards = b.word("on", "one-node", "every-node") == "every-node", b.integer("shards", 0, 1, book.MaxShards)
+	if j.EveryNode && j.Shards > 0 {
+		d.errorf(b.rangeOf("shards"), syntax.WrongBlock, "Wrong block", "a job runs on every node, or in shards; not both")
+	}
+}
+
+func (b *block) scoredItems(name string) []scoredItem {
+	if a := b.attr(name); a != nil {
+		return b.d.scored(a.Expr, b.ctx)
+	}
+	return nil
+}
+
+func (i scoredItem) points() int {
+	return min(max(static.Score(cmp.Or(i.score, static.Infinity)), -book.Infinity), book.Infinity)
+}
+
+// checkJobs refuses what only all jobs and resources together show.
+func (d *decoder) checkJobs() {
+	after, done := map[string][]string{}, map[string]bool{}
+	for _, j := range d.out.Jobs {
+		after[j.Name] = j.After
+	}
+	var visit func(path []string)
+	visit = func(path []string) {
+		name := path[len(path)-1]
+		if first := slices.Index(path, name); first < len(path)-1 {
+			d.errorf(d.ranges[name], syntax.WrongReference, "Jobs in a circle", "%.100s: take one of these out of after", strings.Join(path[first:], " after "))
+			return
+		}
+		for _, earlier := range after[name] {
+			if !done[earlier] {
+				visit(append(path, earlier))
+			}
+		}
+		done[name] = true
+	}
+	for _, j := range d.out.Jobs {
+		if !done[j.Name] {
+			visit([]string{j.Name})
+		}
+		for _, t := range j.With {
+			i := slices.IndexFunc(d.out.Policy.Resources, func(r policy.Resource) bool { return r.ID == t.Name })
+			if t.Role == "Stopped" || t.Role != "" && t.Role != "Started" && (i < 0 || !static.True(d.out.Policy.Resources[i].Meta, "promotable")) {
+				d.errorf(d.ranges[j.Name], syntax.WrongReference, "Wrong reference", "%s never runs as %s, so job %s would never start", t.Name, t.Role, j.Name)
+			}
+		}
+	}
+}

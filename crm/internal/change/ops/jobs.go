@@ -1,0 +1,155 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// maxAsking is how many requests for runs a node has in the log at a time. The others wait, so a flood of
+// them never stands between a failover and the disk.
+const maxAsking = 8
+
+// Jobs lists the jobs. Without a majority it answers with what this node has.
+func (r *Request) Jobs() ([]apitypes.Job, error) {
+	st, _ := backend.Fresh(r.Ctx, r.backend)
+	out := append([]apitypes.Job{}, jobview.List(st, time.Now())...)
+	for i := range out {
+		out[i].Next = jobview.Next(st.Jobs.Jobs[out[i].Name], time.Now())
+	}
+	return out, nil
+}
+
+func (r *Request) job(name string) (*state.State, *book.Job, error) {
+	st, _ := backend.Fresh(r.Ctx, r.backend)
+	if j := st.Jobs.Jobs[name]; j != nil {
+		return st, j, nil
+	}
+	return nil, nil, backend.NoJob(st, name)
+}
+
+func (r *Request) operates(job string) bool { return r.RightsOf(r.Person).MayOperate(job) }
+
+// Job has up to limit runs of a job, and says why the open ones are where they are.
+func (r *Request) Job(name string, limit int) (*apitypes.JobDetails, error) {
+	st, j, err := r.job(name)
+	if err != nil {
+		return nil, err
+	}
+	out := jobview.Details(st, j, time.Now(), limit, r.operates(name))
+	if d, err := r.backend.Decision(time.Now()); err == nil { // the status says why there is none
+		jobview.Explain(out, st, j, d.Plan, time.Now())
+	}
+	return out, nil
+}
+
+// Run is one run of a job.
+func (r *Request) Run(name string, id uint64) (*apitypes.Run, error) {
+	_, j, err := r.job(name)
+	if err != nil {
+		return nil, err
+	}
+	run := j.Run(id)
+	if run == nil && id != 0 && id <= j.Runs {
+		return nil, apitypes.Errorf(apitypes.Gone, "the record of run %d of job %s is no longer kept", id, name)
+	} else if run == nil {
+		return nil, apitypes.Errorf(apitypes.NoSuch, "job %s has no run %d: see 'crm job show %[1]s'", name, id)
+	}
+	return new(jobview.Run(j, run, time.Now(), r.operates(name))), nil
+}
+
+// AskRun makes a run. It changes no placement, and is not judged.
+func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, error) {
+	if body.Node != "" && !body.Now {
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a queued run goes to a free node; only one with now can name its node")
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	defer cancel()
+	select {
+	case r.asking <- struct{}{}:
+		defer func() { <-r.asking }()
+	case <-ctx.Done():
+		return nil, apitypes.Errorf(apitypes.Unavailable, "too many runs are being asked for through this node, and this one was not made: try again")
+	}
+	cmd := state.Command{By: r.By, AskRun: &book.Request{Job: name, Queue: !body.Now, Key: body.Key, Arguments: body.Arguments, Node: body.Node}}
+	if state.Rehearse(r.backend.State(), cmd) != nil { // what is refused must not fill the log, but this node may lag
+		st, _, err := r.job(name)
+		if err != nil {
+			return nil, err
+		}
+		if refused := state.Rehearse(st, cmd); refused != nil {
+			return nil, apitypes.FromRefusal(refused)
+		}
+	}
+	out, err := r.backend.Propose(ctx, cmd)
+	if err != nil {
+		return nil, err
+	} else if out.Refused != nil {
+		return nil, apitypes.FromRefusal(out.Refused)
+	}
+	answer := apitypes.Run{Job: name, ID: out.Run}
+	if j := r.backend.State().Jobs.Jobs[name]; j != nil && j.Run(out.Run) != nil {
+		answer = jobview.Run(j, j.Run(out.Run), time.Now(), true)
+	}
+	answer.Repeated = out.Repeated
+	return &answer, nil
+}
+
+// ChangeJob is "stop", "pause" or "resume".
+func (r *Request) ChangeJob(name, verb string, body apitypes.JobRequest) (*apitypes.Change, error) {
+	_, j, err := r.job(name)
+	if err != nil {
+		return nil, err
+	}
+	ch := Change{Object: name}
+	switch {
+	case verb == "stop" && body.Run != 0:
+		ch.Text, ch.Already = fmt.Sprintf("run %d of job %s is stopped", body.Run, name), fmt.Sprintf("run %d of job %s has ended already", body.Run, name)
+	case verb == "stop":
+		ch.Text, ch.Already = fmt.Sprintf("job %s: %s stopped", name, plain.Count(len(j.Active)+len(j.Waiting), "run")), "job "+name+" has no run to stop"
+	case verb == "resume":
+		return r.record(name, "job "+name+" fires and starts its runs", state.Command{SetJob: &state.SetJob{Job: name}})
+	case verb != "pause":
+		return nil, apitypes.Errorf(apitypes.NoSuch, "a job knows stop, pause and resume, not %.40q", verb)
+	case !body.Until.IsZero() && body.Until.Before(time.Now()):
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%s has passed, so nothing was paused", body.Until.UTC().Format(time.RFC3339))
+	default:
+		set := &state.SetJob{Job: name, Pause: true, Until: max(body.Until.Unix(), 0), Reason: plain.Line(body.Reason, 200)}
+		return r.record(name, "job "+name+" is paused; what runs goes on", state.Command{SetJob: set})
+	}
+	ch.Verb, ch.Commands = guard.Record, []state.Command{{StopRuns: &state.StopRuns{Job: name, Run: body.Run}}}
+	return r.Submit(ch)
+}
+
+// RunOutput is what an attempt has printed from an offset on. If its node does not have that, it is the end that the record has.
+func (r *Request) RunOutput(name string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+	_, j, err := r.job(name)
+	if err != nil {
+		return nil, err
+	}
+	a, found := j.Attempt(token)
+	nodes, keeps := r.backend.(backend.WithOutput)
+	if !found || !keeps {
+		return nil, apitypes.Errorf(apitypes.NoSuch, "job %s has no record of an attempt with the token %d", name, token)
+	}
+	out, err := nodes.RunOutput(r.Ctx, a.Node, name, token, offset)
+	why := a.Node + " no longer has it"
+	switch {
+	case err != nil && a.Result == "":
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is on %s, which does not answer", a.Node)
+	case err != nil:
+		why = a.Node + " does not answer"
+	case len(out.Data) > 0 || offset >= a.Output:
+		out.Ended = a.Result != ""
+		return out, nil
+	}
+	return &apitypes.RunOutput{Data: []byte(a.Tail), Offset: max(a.Output-int64(len(a.Tail)), 0), Ended: true, Tail: why}, nil
+}

@@ -1,0 +1,67 @@
+package precheck
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// jobNeeds are the user, program and secrets of a job. A program that its own PATH, its directory or a
+// resource's disk may bring is left out.
+func jobNeeds(j *book.Spec) map[string]string {
+	needs := map[string]string{"user": secretref.Text(j.User)}
+	for _, value := range j.Environment {
+		if _, name, isRef := secretref.Parse(value); isRef {
+			needs["secret "+name] = value
+		}
+	}
+	words, _ := program.Words(cmp.Or(j.Shell, j.Command)) // the language has checked it
+	switch name := cmp.Or(words...); {
+	case strings.HasPrefix(name, "/usr/"), strings.HasPrefix(name, "/") && len(j.With) == 0, !strings.Contains(name, "/") && j.Environment["PATH"] == "":
+		needs["path"] = secretref.Text(name)
+	}
+	return needs
+}
+
+// AskForJobs asks the members about the jobs that are new or need something else than before.
+func (r *Round) AskForJobs(before book.Book, after []config.Job) {
+	for _, j := range after {
+		q := AskJob.about(j.Name)
+		if q.Params = jobNeeds(&j.Spec); before.Jobs[j.Name] != nil && maps.Equal(q.Params, jobNeeds(before.Jobs[j.Name].Spec)) {
+			continue
+		}
+		for _, node := range r.members() {
+			if slices.Contains(j.Nodes, book.Tie{Name: node, Score: -book.Infinity}) {
+				continue
+			}
+			r.ask(node, q, func(a Answer) {
+				if lacks := slices.DeleteFunc(append(lists.Map(a.Missing, Secret.String), a.Reason), func(s string) bool { return s == "" }); len(lacks) > 0 {
+					a.Reason = "job " + j.Name + " cannot start there: " + strings.Join(lacks, "; ")
+					r.remarks.note(node, a, finding.Finding{Object: j.Name, At: j.Pos})
+				}
+			})
+		}
+	}
+}
+
+// jobLacks answers with what a job would miss.
+func (m Machine) jobLacks(_ context.Context, q Question) Answer {
+	params, _, missing := m.reveal(q.Params)
+	a := Answer{Missing: missing}
+	if _, _, err := program.Account(params["user"]); err != nil {
+		a.Reason = err.Error()
+	} else if _, err := exec.LookPath(params["path"]); err != nil && params["path"] != "" {
+		a.Reason = params["path"] + " is missing or not executable"
+	}
+	return a
+}

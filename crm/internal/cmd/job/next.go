@@ -1,0 +1,80 @@
+package job
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
+)
+
+func next(app *console.App) *cobra.Command {
+	var count uint16
+	var zoneName, from string
+	cmd := &cobra.Command{
+		Use: "next JOB | SCHEDULE", Short: "List the next firings of a job, or of any schedule",
+		Long:    "List the next firings of a job, in its time zone and in UTC. A schedule in quotes\ncan stand in place of the job; that needs no daemon.",
+		Example: "  crm job next backup -n 10\n  crm job next '30 2 * * *' --timezone Europe/Berlin --from 2027-03-27",
+		Args:    console.Takes(1, 1, "a job, or a schedule in quotes"), ValidArgsFunction: completeJob(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			text := args[0]
+			if !strings.ContainsAny(text, "@ ") {
+				j, err := app.API().Job(cmd.Context(), text, 0)
+				if err != nil {
+					return err
+				} else if j.Schedule == "" {
+					return exit.Errorf(exit.NotApplicable, "job %s has no schedule: it runs %s", j.Name, j.When())
+				} else if j.Paused != nil {
+					app.Note("job %s is paused, and skips its firings meanwhile", j.Name)
+				}
+				text, zoneName = j.Schedule, cmp.Or(zoneName, j.Timezone)
+			}
+			after, err := future(from, time.Now())
+			if err != nil {
+				return err
+			}
+			times, err := firings(text, zoneName, cmp.Or(after, time.Now()), int(count))
+			if err != nil {
+				return exit.Errorf(exit.Usage, "%.40q: %w", text, err)
+			}
+			return app.ShowAsIs(times, func() string { return firingsText(times) })
+		},
+	}
+	cmd.Flags().Uint16VarP(&count, "number", "n", 5, "how many firings")
+	cmd.Flags().StringVar(&zoneName, "timezone", "", "the zone of the schedule (default: the job's, or UTC)")
+	cmd.Flags().StringVar(&from, "from", "", "begin at this time in UTC, not now")
+	return cmd
+}
+
+func firings(text, zoneName string, after time.Time, count int) ([]time.Time, error) {
+	zone, err := schedule.Zone(zoneName)
+	if err != nil {
+		return nil, err
+	}
+	table, err := schedule.Parse(text, zone)
+	if err != nil {
+		return nil, err
+	}
+	times := []time.Time{}
+	for t := table.Next(after.In(zone)); !t.IsZero() && len(times) < count; t = table.Next(t) {
+		times = append(times, t)
+	}
+	return times, nil
+}
+
+func firingsText(times []time.Time) string {
+	var rows [][]string
+	for _, t := range times {
+		row := []string{t.Format("Mon 2006-01-02 15:04:05 MST"), console.Stamp(t)}
+		morning := time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, t.Location())
+		if morning.AddDate(0, 0, 1).Sub(morning) != 24*time.Hour {
+			row = append(row, "the clocks change on this day")
+		}
+		rows = append(rows, row)
+	}
+	return console.Table(rows)
+}

@@ -1,0 +1,137 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+)
+
+const waitHelp = `
+
+With --wait it returns when the run has ended, with the command's exit code. An
+interrupt, or the end of the time of -w, leaves the run going.`
+
+func run(app *console.App) *cobra.Command {
+	req := &apitypes.RunRequest{Now: true}
+	cmd := asking(app, req)
+	cmd.Use, cmd.Short = "run JOB [-- ARGUMENT...]", "Run a job now"
+	cmd.Long = "Run a job now, before its queue and in spite of a pause. That is refused while as many\nruns are under way as its limit allows." + waitHelp
+	cmd.Example = "  crm job run backup\n  crm job run backup --on n3 --wait"
+	cmd.Flags().StringVar(&req.Node, "on", "", "run it on this node, or not at all")
+	_ = cmd.RegisterFlagCompletionFunc("on", app.CompleteNodes) // the flag exists
+	return cmd
+}
+
+func submit(app *console.App) *cobra.Command {
+	cmd := asking(app, &apitypes.RunRequest{})
+	cmd.Use, cmd.Short = "submit JOB [-- ARGUMENT...]", "Queue a run of a job"
+	cmd.Long = "Queue a run of a job. Free nodes take the runs in turn, up to the job's limit. The\narguments follow those of its command, and no shell reads them." + waitHelp
+	cmd.Example = "  crm job submit thumbnail -- /srv/photos/4711.jpg\n  crm job submit invoice --key order-4711 --wait -- 4711"
+	return cmd
+}
+
+func asking(app *console.App, req *apitypes.RunRequest) *cobra.Command {
+	cmd := &cobra.Command{ValidArgsFunction: completeJob(app), RunE: func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 || cmd.ArgsLenAtDash() != 1 && len(args) > 1 {
+			return console.WrongWords(cmd)
+		}
+		if req.Arguments = args[1:]; slices.ContainsFunc(args, func(a string) bool { return !utf8.ValidString(a) }) { // JSON would change it
+			return exit.Errorf(exit.Usage, "an argument is text in UTF-8; no run was made")
+		}
+		r, err := app.API().AskRun(cmd.Context(), args[0], *req)
+		if err != nil {
+			return err
+		}
+		if !cmd.Flags().Changed("wait") || app.NoWait {
+			return app.Show(r, func() string { return askedText(r) })
+		}
+		if r, err = await(cmd.Context(), app, r, true); err != nil {
+			return err
+		}
+		if err := app.Show(r, func() string { return runLine(r) }); err != nil || r.State == "ok" {
+			return err
+		}
+		return &exit.Error{Code: exit.Code(max(r.ExitCode, 1))}
+	}}
+	cmd.Flags().StringVar(&req.Key, "key", "", "make no second run while one with this key is on record")
+	return cmd
+}
+
+func askedText(r *apitypes.Run) string {
+	if r.Repeated {
+		return "this key has made a run already: " + runLine(r)
+	}
+	return fmt.Sprintf("job %s: run %d is accepted; see 'crm job log -f %[1]s %[2]d'\n", r.Job, r.ID)
+}
+
+func runLine(r *apitypes.Run) string {
+	return fmt.Sprintf("job %s, run %d: %s\n", r.Job, r.ID, outcome(r))
+}
+
+// outageLimit is how long a wait goes on while no daemon answers, as during its restart.
+const outageLimit = time.Minute
+
+// poll calls look until that says it is done, with growing pauses.
+func poll(ctx context.Context, look func() (done bool, err error)) error {
+	for pause, answered := 10*time.Millisecond, time.Now(); ; pause = min(2*pause, 400*time.Millisecond) {
+		done, err := look()
+		if err == nil {
+			answered = time.Now()
+		}
+		if done || err != nil && (!isKind(err, apitypes.NotConnected, apitypes.Unavailable) || time.Since(answered) > outageLimit) {
+			return err
+		}
+		if !console.Sleep(ctx, pause) {
+			return ctx.Err()
+		}
+	}
+}
+
+func isKind(err error, kinds ...apitypes.Kind) bool {
+	e, ok := errors.AsType[*apitypes.Error](err)
+	return ok && slices.Contains(kinds, e.Kind)
+}
+
+// await returns a run when it has ended. With tell it names each attempt, and why a run does not begin.
+func await(ctx context.Context, app *console.App, r *apitypes.Run, tell bool) (*apitypes.Run, error) {
+	if app.Wait > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(app.Wait))
+		defer cancel()
+	}
+	told, began, explained := map[uint64]bool{}, time.Now(), false
+	err := poll(ctx, func() (bool, error) {
+		now, err := app.API().Run(ctx, r.Job, r.ID)
+		if err != nil {
+			return false, err
+		}
+		r = now
+		for _, a := range r.Attempts {
+			if tell && !told[a.Token] && !r.Over() {
+				told[a.Token] = true
+				app.Note("run %d: attempt %d on %s", r.ID, a.Number, a.Node)
+			}
+		}
+		if !explained && !r.Over() && time.Since(began) > 3*time.Second && (!tell || r.State == "waiting") {
+			explained = true
+			app.Note("run %d has not ended yet: 'crm explain job:%s' says why", r.ID, r.Job)
+		}
+		return r.Over(), nil
+	})
+	switch {
+	case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return nil, exit.Errorf(exit.Timeout, "run %d of job %s has not ended in time, and goes on", r.ID, r.Job)
+	case err != nil && ctx.Err() != nil:
+		return nil, exit.Errorf(exit.Failure, "interrupted: run %d goes on; 'crm job stop %s %[1]d' ends it", r.ID, r.Job)
+	}
+	return r, err
+}

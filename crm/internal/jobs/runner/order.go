@@ -1,0 +1,77 @@
+package runner
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// order is what the supervisor reads on its standard input.
+type order struct {
+	Words       []string
+	Environment []string
+	Secrets     []string // stay out of the record
+	Input       string
+	User        string
+	Directory   string
+	Timeout     time.Duration
+	Output      string // the path of its segments, without their numbers
+}
+
+// ownVariable matches $NAME and ${NAME}.
+var ownVariable = regexp.MustCompile(`\$(\w+|\{\w+\})`)
+
+// orderFor makes the command line and environment of an attempt.
+//
+// Invariant: submitted arguments are words of their own, in which nothing is replaced. A shell gets them as $1, $2, …
+func (r *Runner) orderFor(d book.Duty) (order, error) {
+	j := d.Job
+	o := order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout, Output: outputPath(r.OutputDir, j.Name, d.Token)}
+	for _, name := range mapkeys.Sorted(j.Environment) {
+		value, secret, isRef := secretref.Parse(j.Environment[name])
+		if isRef {
+			var err error
+			if value, err = r.Secret(secret); err != nil {
+				return o, err
+			}
+			o.Secrets = append(o.Secrets, value)
+		}
+		o.Environment = append(o.Environment, name+"="+value)
+	}
+	own := variablesOf(d)
+	for _, name := range book.Variables {
+		o.Environment = append(o.Environment, name+"="+own[name])
+	}
+	if j.Shell != "" {
+		shell, err := program.Words(j.Shell)
+		o.Words = slices.Concat(shell, []string{"-c", j.Command, j.Name}, d.Run.Arguments)
+		return o, err
+	}
+	words, err := program.Words(j.Command)
+	for _, word := range words {
+		o.Words = append(o.Words, ownVariable.ReplaceAllStringFunc(word, func(found string) string {
+			if value, ok := own[strings.Trim(found, "${}")]; ok {
+				return value
+			}
+			return found
+		}))
+	}
+	o.Words = append(o.Words, d.Run.Arguments...)
+	return o, err
+}
+
+func variablesOf(d book.Duty) map[string]string {
+	nominal := time.UnixMilli(d.Run.Due).UTC().Format(time.RFC3339)
+	return map[string]string{
+		"HOLDFAST_JOB": d.Job.Name, "HOLDFAST_RUN": fmt.Sprint(d.Run.ID), "HOLDFAST_ATTEMPT": strconv.Itoa(d.Number), "HOLDFAST_NOMINAL": nominal,
+		"HOLDFAST_TOKEN": fmt.Sprint(d.Token), "HOLDFAST_NODE": d.Node, "SHARD": strconv.Itoa(d.Part), "SHARDS": strconv.Itoa(len(d.Run.Parts)),
+	}
+}

@@ -1,0 +1,157 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
+)
+
+// Output is kept in files of one segment each: the first one of an attempt, and its last ones.
+const (
+	segment      = 1 << 20
+	lastSegments = 9
+	maxOutputs   = 256 << 20 // of a node, whose log is on the same disk
+)
+
+func outputPath(dir, job string, token uint64) string {
+	return filepath.Join(dir, fmt.Sprintf("%d-%s", token, job))
+}
+
+func segmentPath(path string, n int64) string { return path + "." + strconv.FormatInt(n, 10) }
+
+// output takes what a command prints. It never holds the command up, even with a full disk.
+type output struct {
+	path string
+	pipe *os.File
+	done chan struct{}
+
+	file  *os.File
+	bytes int64
+	tail  []byte
+}
+
+// open returns the end that the command writes to. That belongs to its user, who may open it again as /dev/stdout.
+func (o *output) open(user *syscall.Credential) (pipe *os.File, err error) {
+	if o.pipe, pipe, err = os.Pipe(); err != nil {
+		return nil, err
+	}
+	if user != nil {
+		_ = pipe.Chown(int(user.Uid), int(user.Gid))
+	}
+	o.done = make(chan struct{})
+	go func() {
+		defer close(o.done)
+		_, _ = io.CopyBuffer(o, struct{ io.Reader }{o.pipe}, make([]byte, 64<<10))
+	}()
+	return pipe, nil
+}
+
+// Write implements io.Writer.
+func (o *output) Write(b []byte) (int, error) {
+	o.tail = append(o.tail, b[max(len(b)-2*book.MaxTail, 0):]...)
+	o.tail = slices.Delete(o.tail, 0, max(len(o.tail)-2*book.MaxTail, 0))
+	for rest := b; len(rest) > 0; {
+		if n := o.bytes / segment; o.bytes%segment == 0 {
+			_ = o.file.Close()
+			if n > lastSegments {
+				_ = os.Remove(segmentPath(o.path, n-lastSegments))
+			}
+			o.file, _ = os.OpenFile(segmentPath(o.path, n), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+		}
+		fits := min(int64(len(rest)), segment-o.bytes%segment)
+		_, _ = o.file.Write(rest[:fits])
+		o.bytes, rest = o.bytes+fits, rest[fits:]
+	}
+	return len(b), nil
+}
+
+// finish reads the rest. A program that is no descendant may have been given the pipe, so the wait is short.
+func (o *output) finish(secrets []string) (bytes int64, tail string) {
+	_ = o.pipe.SetReadDeadline(time.Now().Add(2 * time.Second))
+	<-o.done
+	tail = string(o.tail)
+	for _, s := range secrets {
+		tail = strings.ReplaceAll(tail, s, secretive.Hidden)
+	}
+	if len(tail) > book.MaxTail {
+		tail = tail[len(tail)-book.MaxTail:]
+		if _, whole, _ := strings.Cut(tail, "\n"); whole != "" {
+			tail = whole
+		}
+	}
+	return o.bytes, strings.ToValidUTF8(tail, "?")
+}
+
+// kept is a segment on disk.
+type kept struct {
+	name   string
+	token  uint64
+	number int64
+}
+
+// segments lists a node's segments, the oldest first.
+func segments(dir string) (all []kept) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		first, _, _ := strings.Cut(e.Name(), "-")
+		token, err1 := strconv.ParseUint(first, 10, 64)
+		number, err2 := strconv.ParseInt(strings.TrimPrefix(filepath.Ext(e.Name()), "."), 10, 64)
+		if err1 == nil && err2 == nil {
+			all = append(all, kept{e.Name(), token, number})
+		}
+	}
+	slices.SortFunc(all, func(a, b kept) int { return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(a.number, b.number)) })
+	return all
+}
+
+// Read returns the next part of an attempt's output, and where it begins. That is after offset if some was dropped.
+func (r *Runner) Read(job string, token uint64, offset int64) (data []byte, from int64) {
+	path := outputPath(r.OutputDir, job, token)
+	data, err := os.ReadFile(segmentPath(path, offset/segment))
+	if err == nil && (offset%segment < int64(len(data)) || len(data) == 0) {
+		return data[min(offset%segment, int64(len(data))):], offset
+	}
+	for _, s := range segments(r.OutputDir) {
+		if s.token == token && s.number > offset/segment {
+			if data, err := os.ReadFile(segmentPath(path, s.number)); !errors.Is(err, os.ErrNotExist) {
+				return data, s.number * segment
+			}
+		}
+	}
+	return nil, offset
+}
+
+// sweep removes the output of attempts that have no record any more, and the oldest beyond the node's limit.
+func sweep(dir string, b book.Book) {
+	recorded := map[uint64]bool{}
+	for _, j := range b.Jobs {
+		for run := range j.All {
+			for _, p := range run.Parts {
+				for _, a := range p.Attempts {
+					recorded[a.Token] = true
+				}
+			}
+		}
+	}
+	var total int64
+	for _, s := range slices.Backward(segments(dir)) {
+		path := filepath.Join(dir, s.name)
+		if info, err := os.Stat(path); err == nil {
+			total += max(info.Size(), 4<<10)
+		}
+		if s.token <= b.Token && !recorded[s.token] || total > maxOutputs {
+			_ = os.Remove(path) // the next sweep tries again
+		}
+	}
+}

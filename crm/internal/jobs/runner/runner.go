@@ -1,0 +1,148 @@
+package runner
+
+import (
+	"context"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+)
+
+// Config is what a runner needs of its daemon.
+type Config struct {
+	Node      string
+	RunDir    string // for the attempts' files; it is empty after a boot
+	OutputDir string
+	Secret    func(name string) (string, error)
+	Report    func(ctx context.Context, token uint64, end book.End) // returns when the log has answered
+	Log       hclog.Logger
+}
+
+// Runner has an attendant for each attempt of its node.
+type Runner struct {
+	Config
+	life context.Context // its end leaves the commands running, for the next daemon
+	quit context.CancelFunc
+	work sync.WaitGroup
+
+	mu       sync.Mutex
+	attempts map[uint64]*attempt
+	looked   bool       // for the files of an earlier daemon
+	ended    chan bool  // one value: there may be output to remove; true if it was large
+	book     *book.Book // the latest
+}
+
+// sweepPause is the least time between two sweeps, unless an output was large.
+const sweepPause = time.Minute
+
+// New makes a runner. Close ends it.
+func New(cfg Config) *Runner {
+	r := &Runner{Config: cfg, attempts: map[uint64]*attempt{}, ended: make(chan bool, 1)}
+	r.life, r.quit = context.WithCancel(context.Background())
+	r.work.Go(r.sweepAfterEnds)
+	return r
+}
+
+// Close leaves the commands running.
+func (r *Runner) Close() {
+	r.mu.Lock()
+	r.quit()
+	r.mu.Unlock()
+	r.work.Wait()
+}
+
+// Sync starts and ends commands as a book says. The book must be at least as new as this daemon's join:
+// an older one has attempts as running whose files are gone.
+func (r *Runner) Sync(b book.Book, boot uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.book = &b
+	wanted := map[uint64]bool{}
+	for _, d := range b.On(r.Node) {
+		if wanted[d.Token] = d.Boot == boot; wanted[d.Token] {
+			r.attend(d.Token, &d).halt(d.Halt)
+		}
+	}
+	r.adopt()
+	for token, a := range r.attempts {
+		if !wanted[token] {
+			a.halt("the cluster has given it up")
+			a.release()
+		}
+	}
+}
+
+// adopt attends to what an earlier daemon has left, once.
+func (r *Runner) adopt() {
+	if r.looked {
+		return
+	}
+	r.looked = true
+	entries, _ := os.ReadDir(r.RunDir)
+	for _, e := range entries {
+		if token, err := strconv.ParseUint(e.Name(), 10, 64); err == nil {
+			r.attend(token, nil)
+		}
+	}
+}
+
+// EndAll ends all commands, and says whether they have ended before ctx. They are reported as interrupted.
+func (r *Runner) EndAll(ctx context.Context, why string) bool {
+	r.mu.Lock()
+	r.adopt()
+	var all []*attempt
+	for _, a := range r.attempts {
+		a.halt(why)
+		all = append(all, a)
+	}
+	r.mu.Unlock()
+	for _, a := range all {
+		select {
+		case <-a.over:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
+// EndEarlier precedes the join of a new boot, which makes the attempts of earlier ones count as over. A lost
+// run-time folder counts as a boot too, and then their commands still run.
+func (r *Runner) EndEarlier(ctx context.Context, b book.Book, boot uint64) error {
+	for _, d := range b.On(r.Node) {
+		if d.Boot == boot {
+			continue
+		}
+		if err := r.family(d.Token).Kill(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Runner) sweepAfterEnds() {
+	var due <-chan time.Time
+	for {
+		select {
+		case large := <-r.ended:
+			if !large {
+				if due == nil {
+					due = time.After(sweepPause)
+				}
+				continue
+			}
+		case <-due:
+		case <-r.life.Done():
+			return
+		}
+		due = nil
+		r.mu.Lock()
+		b := r.book
+		r.mu.Unlock()
+		sweep(r.OutputDir, *b)
+	}
+}

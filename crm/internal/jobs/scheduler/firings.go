@@ -1,0 +1,63 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
+)
+
+// ScheduleOf reads a job's schedule. It fails only on a node that lacks the zone.
+func ScheduleOf(job *book.Spec) (*schedule.Schedule, error) {
+	zone, err := schedule.Zone(job.Timezone)
+	if err != nil {
+		return nil, err
+	}
+	return schedule.Parse(job.Schedule, zone)
+}
+
+// timetable caches a job's schedule, and the firing that follows one.
+type timetable struct {
+	*schedule.Schedule // nil if it cannot be read
+	after              int64
+	next               time.Time
+}
+
+// fire orders the firing that is due, with those before it as missed.
+func (t *turn) fire(j *book.Job) {
+	if j.Schedule == "" || j.Removed {
+		return
+	}
+	table := t.tables[j.Spec]
+	if table == nil {
+		table = &timetable{}
+		table.Schedule, _ = ScheduleOf(j.Spec) // the status says so
+		t.tables[j.Spec] = table
+	}
+	if table.Schedule == nil {
+		return
+	}
+	if j.Fired == 0 {
+		_, offset := t.now.In(table.Zone).Zone()
+		t.order(book.Step{Do: book.Arm, Job: j.Name, Nominal: t.now.Unix(), Offset: offset})
+		return
+	}
+	if table.after != j.Fired {
+		table.after, table.next = j.Fired, table.Next(j.LastFired())
+	}
+	if table.next.IsZero() || !t.reached(table.next) {
+		return
+	}
+	latest := table.Latest(j.LastFired(), t.now)
+	step := book.Step{Do: book.Fire, Job: j.Name, From: j.Fired, Nominal: latest.Unix()}
+	if _, step.Offset = latest.Zone(); latest.After(table.next) {
+		step.Missed = book.Firings{First: table.next.Unix(), Last: table.Latest(j.LastFired(), latest.Add(-time.Second)).Unix()}
+		for at := table.next; at.Before(latest) && step.Missed.Count < book.MaxCount; at = table.Next(at) {
+			step.Missed.Count++
+		}
+	}
+	if _, paused := t.state.Paused(j.Name, latest); paused {
+		step.Why = "the job was paused"
+	}
+	t.order(step)
+}

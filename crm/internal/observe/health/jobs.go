@@ -1,0 +1,92 @@
+package health
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// The codes of jobs.
+const (
+	JobFailed   finding.Code = "job-failed"
+	JobLate     finding.Code = "job-late"
+	JobOverruns finding.Code = "job-overruns"
+	JobOnLost   finding.Code = "job-awaits-fencing"
+	JobPaused   finding.Code = "job-paused"
+	JobAhead    finding.Code = "job-fired-ahead"
+	QueueFills  finding.Code = "job-queue-nearly-full"
+	ClockSkewed finding.Code = "clock-skewed"
+)
+
+var jobCodes = []finding.Explanation{
+	{Code: JobFailed, Meaning: "The latest run of a job that has a schedule, or follows other jobs, has failed or was missed.", Remedy: "See 'crm job log', mend the cause, and run it with 'crm job run'. The finding ends with the next success."},
+	{Code: JobLate, Meaning: "A run has waited for a node for over a minute.", Remedy: "'crm explain job:NAME' says what keeps it from each node."},
+	{Code: JobOverruns, Meaning: "A run has lasted through three firings, which were skipped.", Remedy: "If it hangs, end it with 'crm job stop', and give the job a timeout."},
+	{Code: JobOnLost, Meaning: "A run may still go on on a lost node. It starts elsewhere only once that node is certainly off.", Remedy: "Wait for the fencing. If no device can do it, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
+	{Code: JobPaused, Meaning: "A job's firings are skipped, and its queue waits.", Remedy: "Run 'crm job resume NAME'."},
+	{Code: JobAhead, Meaning: "The clocks have gone back since a job last fired. No time fires twice, so it waits until they have caught up.", Remedy: "If the clocks are right now, 'crm job resume NAME' lets the schedule count from now on."},
+	{Code: QueueFills, Meaning: "Nine tenths of the queue for submitted runs are taken. When it is full, 'crm job submit' is refused.", Remedy: "Raise the job's limit and the option job-limit, or drop its runs with 'crm job stop'."},
+	{Code: ClockSkewed, Meaning: "A node's clock is more than five seconds from the middle one of the members. Jobs fire by that middle one.", Remedy: "Run a time service such as chrony on all nodes."},
+}
+
+// overrun is after how many skipped firings a run may be hanging.
+const overrun = 3
+
+// jobs names up to three jobs for each kind of trouble, and counts the others.
+func (b *builder) jobs() {
+	from := len(b.found)
+	for _, told := range b.out.Jobs {
+		b.job(b.state.Jobs.Jobs[told.Name], told)
+	}
+	all, first := slices.Clone(b.found[from:]), map[finding.Code]int{}
+	b.found = b.found[:from]
+	for _, f := range all {
+		if first[f.Code]++; first[f.Code] <= 3 {
+			b.found = append(b.found, f)
+		} else if first[f.Code] == 4 {
+			b.add(f.Code, f.Level, "the same holds for %s: see 'crm job list'", plain.Count(len(all.Of(f.Code))-3, "more job"))
+		}
+	}
+	if n := b.state.Jobs.Waiting(); 10*n >= 9*book.MaxWaiting {
+		b.warn(QueueFills, "%d runs wait, and from %d on none is accepted: see 'crm job list'", n, book.MaxWaiting)
+	}
+	if skewed := b.state.Jobs.Skewed; len(skewed) > 0 && len(b.out.Jobs) > 0 {
+		b.warn(ClockSkewed, "the clock of %s is over %v from that of the others, by which jobs fire: set it", plain.Few(skewed, 4), scheduler.MaxSkew)
+	}
+}
+
+func (b *builder) job(j *book.Job, told apitypes.Job) {
+	explain := "crm explain job:" + j.Name
+	for _, node := range told.Running {
+		if n := b.state.Nodes[node]; n != nil && n.Phase == state.PhaseLost {
+			b.warn(JobOnLost, "job %s may still run on %s, and waits until that is back or confirmed off", j.Name, node).on(node)
+			break
+		}
+	}
+	if p := told.Paused; p != nil {
+		b.add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).fix("crm job resume " + j.Name)
+		return
+	}
+	if last := told.Last; last != nil && (j.Schedule != "" || len(j.After) > 0) && (last.State == string(book.Failed) || last.State == string(book.Missed)) {
+		b.warn(JobFailed, "job %s: run %d %s: %s", j.Name, last.ID, last.State, plain.Line(last.Why, 100)).since(last.Ended)
+	}
+	for _, r := range slices.Concat(j.Active, j.Waiting[:min(len(j.Waiting), 1)]) {
+		if r.Late != "" {
+			b.warn(JobLate, "job %s: run %d is late: %s", j.Name, r.ID, plain.Line(r.Late, 100)).since(lookup.Time(r.Due)).fix(explain)
+			break
+		}
+	}
+	if n := len(j.Records); n > 0 && len(j.Active) > 0 && j.Records[n-1].Result == book.Skipped && j.Records[n-1].Count >= overrun && j.Records[n-1].ID > j.Active[0].ID {
+		b.warn(JobOverruns, "job %s: run %d has lasted through %d firings, which were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
+	}
+	if j.Ahead(b.now.UnixMilli()) && !slices.Contains(b.state.Jobs.Skewed, b.out.Node) {
+		b.warn(JobAhead, "job %s last fired at %s, and does not before then: 'crm job resume %[1]s' ends that", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
+	}
+}

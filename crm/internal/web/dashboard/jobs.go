@@ -1,0 +1,140 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// How much of the jobs one page shows.
+const (
+	jobRows    = 25
+	runsOnAxis = 100
+	axisWidth  = 1000
+)
+
+// spans are the lengths that the time axis can have.
+var spans = []span{{"hour", time.Hour, "15:04"}, {"day", 24 * time.Hour, "15:04"}, {"week", 7 * 24 * time.Hour, "Mon 15:04"}, {"month", 30 * 24 * time.Hour, "Jan 2"}}
+
+type span struct {
+	Name   string
+	length time.Duration
+	layout string // of its marks
+}
+
+type jobsView struct {
+	Span    string
+	Spans   []span
+	Marks   []string // times, evenly spread over the axis
+	Rows    []jobRow
+	Further string // the link to the next jobs
+
+	// Of a page for one job.
+	One    *apitypes.JobDetails
+	Run    uint64
+	Output string
+}
+
+type jobRow struct {
+	apitypes.Job
+	Bars []runBar
+}
+
+// runBar is an attempt on the axis, or firings that never began.
+type runBar struct {
+	X, Width    float64
+	Tone, Title string
+	Run         uint64
+}
+
+// runTone is the colour of a run's or attempt's state.
+func runTone(state string) string {
+	return cmp.Or(map[string]string{"ok": "good", "running": "busy", "waiting": "busy", "failed": "bad", "skipped": "idle", "stopped": "idle"}[state], "warning")
+}
+
+// jobsPage shows each job's runs on a time axis; with a name only that job, with its runs and an output.
+func (d *Dashboard) jobsPage(r *http.Request, f *frame) (*page, error) {
+	name, from, now := r.Form.Get("name"), r.Form.Get("from"), time.Now()
+	axis := spans[max(slices.IndexFunc(spans, func(s span) bool { return s.Name == cmp.Or(r.Form.Get("span"), "day") }), 0)]
+	v := &jobsView{Span: axis.Name, Spans: spans}
+	for i := range 5 {
+		v.Marks = append(v.Marks, now.Add(-axis.length*time.Duration(4-i)/4).UTC().Format(axis.layout))
+	}
+	names := []string{name}
+	if name == "" {
+		names = nil
+		for _, j := range f.Status.Jobs {
+			if j.Name >= from && len(names) == jobRows {
+				v.Further = link("jobs", "span", axis.Name, "from", j.Name)
+				break
+			} else if j.Name >= from {
+				names = append(names, j.Name)
+			}
+		}
+	}
+	for _, one := range names {
+		j, err := d.client.Job(r.Context(), one, runsOnAxis)
+		if err != nil {
+			return nil, err
+		}
+		if v.Rows = append(v.Rows, jobRow{j.Job, runBars(j.Runs, now.Add(-axis.length), now)}); name != "" {
+			v.One = j
+			d.addOutput(r, v)
+		}
+	}
+	return &page{Title: cmp.Or(name, "Jobs"), Section: "jobs", Template: "jobs", Data: v, Live: true}, nil
+}
+
+func runBars(runs []apitypes.Run, from, to time.Time) (out []runBar) {
+	at := func(t time.Time) float64 {
+		return axisWidth * min(max(float64(t.Sub(from))/float64(to.Sub(from)), 0), 1)
+	}
+	add := func(r apitypes.Run, state, title string, began, ended time.Time) {
+		if width := max(at(ended)-at(began), 3); ended.After(from) {
+			out = append(out, runBar{X: float64(int(min(at(began), axisWidth-width))), Width: float64(int(width)), Tone: runTone(state), Run: r.ID, Title: fmt.Sprintf("run %d: %s", r.ID, title)})
+		}
+	}
+	for _, r := range slices.Backward(runs) {
+		if len(r.Attempts) == 0 && r.Over() {
+			add(r, r.State, r.State, cmp.Or(r.FirstDue, r.Due), r.Due)
+		}
+		for _, a := range r.Attempts {
+			add(r, a.State, a.State+" on "+a.Node, a.Began, a.Began.Add(time.Duration(a.TookMS)*time.Millisecond))
+		}
+	}
+	slices.SortStableFunc(out, func(a, b runBar) int { return cmp.Compare(truth(a.Tone == "bad"), truth(b.Tone == "bad")) }) // failures lie on top
+	return out
+}
+
+func truth(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// outputBytes is how much of an output's end a page shows.
+const outputBytes = 16 << 10
+
+// addOutput adds the end of the output of the run that is asked for, or of the latest one.
+func (d *Dashboard) addOutput(r *http.Request, v *jobsView) {
+	wanted, _ := strconv.ParseUint(r.Form.Get("run"), 10, 64)
+	i := slices.IndexFunc(v.One.Runs, func(run apitypes.Run) bool { return len(run.Attempts) > 0 && (wanted == 0 || run.ID == wanted) })
+	if i < 0 || !d.rights(r).MayOperate(v.One.Name) {
+		return
+	}
+	run := v.One.Runs[i]
+	a := run.Attempts[len(run.Attempts)-1]
+	out, err := d.client.RunOutput(r.Context(), run.Job, a.Token, max(a.Output-outputBytes, 0))
+	if v.Run = run.ID; err != nil {
+		v.Output = err.Error()
+		return
+	}
+	v.Output = cmp.Or(plain.Text(string(out.Data[max(len(out.Data)-outputBytes, 0):])), "(nothing)")
+}
