@@ -47,7 +47,7 @@ dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another mac
 	rm -r $(DIST)/stage
 
 # The heaps of the compiler and of simulations are small, and collecting them less often saves much processor time.
-unit test lint: export GOGC ?= 400
+unit test race lint: export GOGC ?= 400
 
 # except lists the packages of some patterns, without those of others.
 except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))

@@ -94,7 +94,7 @@ func mountPoints(path string) ([]string, error) {
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
-		if fields := strings.Fields(lines.Text()); len(fields) > 4 {
+		if fields := strings.SplitN(lines.Text(), " ", 6); len(fields) > 4 {
 			points = append(points, unescape(fields[4]))
 		}
 	}
@@ -103,5 +103,8 @@ func mountPoints(path string) ([]string, error) {
 
 // unescape reads the octal escapes of the kernel's tables.
 func unescape(s string) string {
+	if !strings.Contains(s, `\`) { // the observer reads thousands of lines a second
+		return s
+	}
 	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
 }
