@@ -153,7 +153,7 @@ func (d *Daemon) endRuns(why string) {
 // RunOutput asks a member for an attempt's output.
 func (d *Daemon) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
 	if node == d.name {
-		data, from := d.runs.Read(job, token, offset)
+		data, from := d.runs.Read(token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
 	client, err := d.peer(node)

@@ -61,10 +61,15 @@ func (s *State) WithoutRuns() *State {
 
 func (t *transition) jobs() *book.Edit { return t.s.Jobs.Edit(t.s.Index, t.c.At) }
 
-// configureJobs also ends the pauses of jobs that are gone.
+// configureJobs also ends the pauses of jobs that are gone, and keeps those of renamed ones.
 func (t *transition) configureJobs(specs []book.Spec) {
-	t.jobs().Configure(specs)
-	t.s.Settings.Jobs = t.pausesOfKnownJobs(t.s.Settings.Jobs)
+	pauses := clone(t.s.Settings.Jobs)
+	for name, former := range t.jobs().Configure(specs) {
+		if p, paused := pauses[former]; paused {
+			pauses[name] = p
+		}
+	}
+	t.s.Settings.Jobs = t.pausesOfKnownJobs(pauses)
 }
 
 func (t *transition) pausesOfKnownJobs(pauses map[string]JobPause) map[string]JobPause {

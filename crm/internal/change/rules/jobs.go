@@ -22,7 +22,7 @@ var RunGoesOn = guard.Rule{
 		for _, node := range c.Nodes {
 			for _, d := range c.To.Jobs.On(node) {
 				if p := scheduler.PlaceAt(scheduler.Places(d.Job.Spec, c.To, c.After.Plan), node); p.Drains && p.Wrong == "" && d.Job.OnDrain != "stop" {
-					c.Report("", node, "run %d of job %s goes on on %s for up to ten minutes, and then starts again elsewhere", d.Run.ID, d.Job.Name, node)
+					c.Report("", node, "run %d of job %s goes on on %s for up to ten minutes, and is then ended", d.Run.ID, d.Job.Name, node)
 				}
 			}
 		}

@@ -34,7 +34,7 @@ func run(app *console.App) *cobra.Command {
 func submit(app *console.App) *cobra.Command {
 	cmd := asking(app, &apitypes.RunRequest{})
 	cmd.Use, cmd.Short = "submit JOB [-- ARGUMENT...]", "Queue a run of a job"
-	cmd.Long = "Queue a run of a job. Free nodes take the runs in turn, up to the job's limit. The\narguments follow those of its command, and no shell reads them." + waitHelp
+	cmd.Long = "Queue a run of a job. Free nodes take the runs in turn, up to the job's limit. The\narguments follow those of its command, and no shell reads them. A job with a shell\ngets them as $1, $2 and so on." + waitHelp
 	cmd.Example = "  crm job submit thumbnail -- /srv/photos/4711.jpg\n  crm job submit invoice --key order-4711 --wait -- 4711"
 	return cmd
 }
@@ -108,7 +108,7 @@ func await(ctx context.Context, app *console.App, r *apitypes.Run, tell bool) (*
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(app.Wait))
 		defer cancel()
 	}
-	told, began, explained := map[uint64]bool{}, time.Now(), false
+	told, ended, began, explained := map[uint64]bool{}, map[uint64]bool{}, time.Now(), false
 	err := poll(ctx, func() (bool, error) {
 		now, err := app.API().Run(ctx, r.Job, r.ID)
 		if err != nil {
@@ -119,6 +119,10 @@ func await(ctx context.Context, app *console.App, r *apitypes.Run, tell bool) (*
 			if tell && !told[a.Token] && !r.Over() {
 				told[a.Token] = true
 				app.Note("run %d: attempt %d on %s", r.ID, a.Number, a.Node)
+			}
+			if tell && !ended[a.Token] && !r.Over() && a.State != "running" && a.State != "ok" {
+				ended[a.Token] = true
+				app.Note("run %d: attempt %d is over (%s); 'crm explain job:%s' says what follows", r.ID, a.Number, because(a.State, a.Why), r.Job)
 			}
 		}
 		if !explained && !r.Over() && time.Since(began) > 3*time.Second && (!tell || r.State == "waiting") {

@@ -3,6 +3,8 @@ package book
 import (
 	"maps"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Edit is one entry of the log at work on a book.
@@ -73,10 +75,12 @@ func without(list []*Run, r *Run) []*Run {
 }
 
 // Configure makes the book that of a configuration. A new or changed schedule counts from now on.
-func (e *Edit) Configure(specs []Spec) {
+// It returns the former names of renamed jobs, by the new ones.
+func (e *Edit) Configure(specs []Spec) (renamed map[string]string) {
 	if len(specs)+len(e.book.Jobs) == 0 {
-		return
+		return nil
 	}
+	renamed = e.rename(specs)
 	for name := range e.jobs() {
 		e.job(name).Removed = true
 	}
@@ -101,4 +105,26 @@ func (e *Edit) Configure(specs []Spec) {
 			j.Fired, j.Offset = 0, 0
 		}
 	}
+	return renamed
+}
+
+// rename takes a new job for one that goes with the same change, if it has its command, user and schedule.
+// Otherwise its first run could begin beside the last one of the old name.
+func (e *Edit) rename(specs []Spec) map[string]string {
+	going, renamed := maps.Clone(e.book.Jobs), map[string]string{}
+	for _, spec := range specs {
+		delete(going, spec.Name)
+	}
+	names := mapkeys.Sorted(going)
+	for _, spec := range specs {
+		i := slices.IndexFunc(names, func(name string) bool {
+			return going[name].Command == spec.Command && going[name].User == spec.User && going[name].Schedule == spec.Schedule && !going[name].Removed
+		})
+		if e.book.Jobs[spec.Name] == nil && i >= 0 {
+			e.jobs()[spec.Name], renamed[spec.Name] = going[names[i]], names[i]
+			delete(e.book.Jobs, names[i])
+			names = slices.Delete(names, i, i+1)
+		}
+	}
+	return renamed
 }

@@ -34,7 +34,7 @@ var ownVariable = regexp.MustCompile(`\$(\w+|\{\w+\})`)
 // Invariant: submitted arguments are words of their own, in which nothing is replaced. A shell gets them as $1, $2, …
 func (r *Runner) orderFor(d book.Duty) (order, error) {
 	j := d.Job
-	o := order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout, Output: outputPath(r.OutputDir, j.Name, d.Token)}
+	o := order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout, Output: outputPath(r.OutputDir, d.Token)}
 	for _, name := range mapkeys.Sorted(j.Environment) {
 		value, secret, isRef := secretref.Parse(j.Environment[name])
 		if isRef {

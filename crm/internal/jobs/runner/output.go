@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -24,8 +23,8 @@ const (
 	maxOutputs   = 256 << 20 // of a node, whose log is on the same disk
 )
 
-func outputPath(dir, job string, token uint64) string {
-	return filepath.Join(dir, fmt.Sprintf("%d-%s", token, job))
+func outputPath(dir string, token uint64) string {
+	return filepath.Join(dir, strconv.FormatUint(token, 10))
 }
 
 func segmentPath(path string, n int64) string { return path + "." + strconv.FormatInt(n, 10) }
@@ -104,7 +103,7 @@ type kept struct {
 func segments(dir string) (all []kept) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
-		first, _, _ := strings.Cut(e.Name(), "-")
+		first, _, _ := strings.Cut(e.Name(), ".")
 		token, err1 := strconv.ParseUint(first, 10, 64)
 		number, err2 := strconv.ParseInt(strings.TrimPrefix(filepath.Ext(e.Name()), "."), 10, 64)
 		if err1 == nil && err2 == nil {
@@ -116,8 +115,8 @@ func segments(dir string) (all []kept) {
 }
 
 // Read returns the next part of an attempt's output, and where it begins. That is after offset if some was dropped.
-func (r *Runner) Read(job string, token uint64, offset int64) (data []byte, from int64) {
-	path := outputPath(r.OutputDir, job, token)
+func (r *Runner) Read(token uint64, offset int64) (data []byte, from int64) {
+	path := outputPath(r.OutputDir, token)
 	data, err := os.ReadFile(segmentPath(path, offset/segment))
 	if err == nil && (offset%segment < int64(len(data)) || len(data) == 0) {
 		return data[min(offset%segment, int64(len(data))):], offset

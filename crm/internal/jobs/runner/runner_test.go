@@ -186,7 +186,7 @@ func TestMuchOutputKeepsItsBeginningAndEnd(t *testing.T) {
 	n := newNode(t, shell(fmt.Sprintf("echo first; head -c %d /dev/zero; printf '\\nlast\\n'", size)))
 	end := n.expect("ok 0 : last\n")
 	var all []byte
-	for data, from := n.Read("job", 1, 0); len(data) > 0; data, from = n.Read("job", 1, from+int64(len(data))) {
+	for data, from := n.Read(1, 0); len(data) > 0; data, from = n.Read(1, from+int64(len(data))) {
 		all = append(all, data...)
 	}
 	if end.Output != size+12 || len(all) > 10*segment || !bytes.HasPrefix(all, []byte("first\n")) || !bytes.HasSuffix(all, []byte("last\n")) {

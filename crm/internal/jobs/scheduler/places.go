@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -50,7 +51,7 @@ func Places(job *book.Spec, s *state.State, plan *policy.Plan) []Place {
 		r := state.FindResource(s.Config.Policy, t.Name)
 		now, then := running(r, t.Role, plan.Current), running(r, t.Role, plan.Placement)
 		for i := range out {
-			out[i].tie(t, now[out[i].Node], then[out[i].Node])
+			out[i].tie(t, now[out[i].Node] && (t.Score < 0 || serves(r, s, out[i].Node)), then[out[i].Node])
 		}
 	}
 	for i, n := range plan.Nodes {
@@ -118,4 +119,13 @@ func running(r *policy.Resource, role string, all []policy.Placement) map[string
 		nodes[node] = len(names) == len(primitives)
 	}
 	return nodes
+}
+
+// serves is false where a built-in database runs and has no current rows, as before its first copy.
+func serves(r *policy.Resource, s *state.State, node string) (yes bool) {
+	yes = true
+	state.EachResource(&policy.Config{Resources: []policy.Resource{*r}}, func(part *policy.Resource) {
+		yes = yes && (!trait.Database.Of(part) || s.Nodes[node] != nil && s.Nodes[node].Attributes[part.ID+"-serves"] == "yes")
+	})
+	return yes
 }

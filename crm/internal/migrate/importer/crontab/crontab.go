@@ -46,6 +46,7 @@ var (
 	account    = model.Pattern(`^[a-z_][a-z0-9_.-]*$`)
 	plainWords = model.Pattern(`^/[\w/.,:=+@% \t-]*$`)
 	heading    = model.Pattern(`^m\s+h\s+dom\b`)
+	background = model.Pattern(`[^&>|]&(\s|$)`)
 	random     = model.Pattern(`(\d*)~\d*`)
 	ownUpkeep  = model.Pattern(`run-parts\b.* /etc/cron\.|anacron`)
 )
@@ -199,6 +200,9 @@ func (r *Reader) add(spec book.Spec) error {
 	}
 	if spec.Command, spec.Input = splitInput(spec.Command); spec.Input != "" {
 		r.remark(`for cron the command ends at the first %%, and the rest is its input; so it is here. If %% was meant literally, cron wanted \%%`)
+	}
+	if background().MatchString(spec.Command) {
+		r.remark("a run ends with its command, and so does what & has put into the background: take the & away")
 	}
 	if !plainWords().MatchString(spec.Command) {
 		spec.Shell = cmp.Or(r.shell, "/bin/sh")
