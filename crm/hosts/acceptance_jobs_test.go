@@ -157,13 +157,13 @@ func (c *cluster) fencedFirstWithin(target string, since time.Time) api.FenceRec
 	return c.fencedFirst(target, since)
 }
 
-// TestJobsBesideCron starts one command each minute from cron and from the cluster, and then measures 1,000 idle jobs.
+// TestJobsBesideCron starts one command each minute from cron and from the cluster.
 func TestJobsBesideCron(t *testing.T) {
 	onlyInAFullRun(t)
 	if _, err := exec.LookPath("cron"); err != nil {
 		t.Skip("left out: needs cron")
 	}
-	const minutes, sample = 5, time.Minute
+	const minutes = 5
 	c := newCluster(t, 3, hosts.File{Path: "/etc/cron.d/stamp", Data: []byte("* * * * * root date +\\%s.\\%N >>/run/cron.stamps\n")})
 	c.seen.Stop()
 	c.asked.Stop()
@@ -189,14 +189,26 @@ func TestJobsBesideCron(t *testing.T) {
 	if t.Logf("from the minute to the command: %s, and cron %s: %.2f times", ms(ours), ms(theirs), float64(ours)/float64(theirs)); 2*ours > theirs {
 		t.Error("that is above a half")
 	}
+}
 
-	other := newCluster(t, 3) // both are measured at the same time
-	other.seen.Stop()
-	other.asked.Stop()
+// TestIdleJobs runs a cluster with 1,000 jobs that are not due beside one without. It only measures.
+func TestIdleJobs(t *testing.T) {
+	onlyInAFullRun(t)
+	const sample = time.Minute
+	c, other := newCluster(t, 3), newCluster(t, 3)
 	other.configure("")
-	c.configure("", "job \"idle\" {\n for_each = [for n in range(1000) : \"j${n}\"]\n command = \"true\"\n schedule = \"0 0 29 2 *\"\n timezone = \"Europe/Berlin\"\n}")
-	other.await("all vote", time.Minute, other.whole)
-	<-time.After(10 * time.Second)
+	c.configure("", `job "idle" {
+  for_each = toset([for n in range(1000) : "j${n}"])
+  command  = "true"
+  schedule = "0 0 29 2 *"
+  timezone = "Europe/Berlin"
+}`)
+	for _, c := range []*cluster{c, other} {
+		c.seen.Stop()
+		c.asked.Stop()
+		c.await("all vote", time.Minute, c.whole)
+	}
+	<-time.After(10 * time.Second) // for what follows a commit
 	with, without := -c.daemonTime(), -other.daemonTime()
 	<-time.After(sample)
 	with, without = with+c.daemonTime(), without+other.daemonTime()

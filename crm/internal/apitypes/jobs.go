@@ -24,6 +24,8 @@ type Job struct {
 	Waiting int       `json:"waiting"`           // runs that have not begun
 	Active  int       `json:"active"`            // runs that have begun, and not ended
 	Running []string  `json:"running,omitempty"` // the nodes of its attempts
+	Lost    []string  `json:"lost,omitempty"`    // those of them that are lost, and not known to be off
+	Stale   bool      `json:"stale,omitempty"`   // the node that answers has no majority, and tells what it last heard
 	Last    *Run      `json:"last,omitempty"`    // the latest run that has ended and was not skipped, without its attempts
 	LastOK  time.Time `json:"last-ok,omitzero"`  // the end of the latest run that has succeeded
 }
@@ -180,7 +182,9 @@ func (j *Job) Now() string {
 	if j.Paused != nil {
 		facts = append(facts, "paused")
 	}
-	if len(j.Running) > 0 {
+	if len(j.Lost) > 0 {
+		facts = append(facts, "awaits the fencing of "+plain.Few(slices.Compact(slices.Sorted(slices.Values(j.Lost))), 3))
+	} else if len(j.Running) > 0 {
 		facts = append(facts, "runs on "+plain.Few(slices.Compact(slices.Sorted(slices.Values(j.Running))), 3))
 	} else if j.Active > 0 {
 		facts = append(facts, "to be tried again")

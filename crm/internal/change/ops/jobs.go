@@ -20,10 +20,10 @@ const maxAsking = 8
 
 // Jobs lists the jobs. Without a majority it answers with what this node has.
 func (r *Request) Jobs() ([]apitypes.Job, error) {
-	st, _ := backend.Fresh(r.Ctx, r.backend)
+	st, fresh := backend.Fresh(r.Ctx, r.backend)
 	out := append([]apitypes.Job{}, jobview.List(st, time.Now())...)
 	for i := range out {
-		out[i].Next = jobview.Next(st.Jobs.Jobs[out[i].Name], time.Now())
+		out[i].Next, out[i].Stale = jobview.Next(st.Jobs.Jobs[out[i].Name], time.Now()), !fresh
 	}
 	return out, nil
 }
@@ -45,6 +45,7 @@ func (r *Request) Job(name string, limit int) (*apitypes.JobDetails, error) {
 		return nil, err
 	}
 	out := jobview.Details(st, j, time.Now(), limit, r.operates(name))
+	out.Stale = !r.backend.Cluster().Quorum
 	if d, err := r.backend.Decision(time.Now()); err == nil { // the status says why there is none
 		jobview.Explain(out, st, j, d.Plan, time.Now())
 	}

@@ -48,7 +48,14 @@ func listText(jobs []apitypes.Job, now time.Time) string {
 		}
 		rows = append(rows, []string{j.Name, j.When(), last, next, cmp.Or(j.Now(), "-")})
 	}
-	return console.Table(rows)
+	return staleness(jobs[0]) + console.Table(rows)
+}
+
+func staleness(j apitypes.Job) string {
+	if j.Stale {
+		return "this node has no majority: it starts nothing, and tells what it last heard\n"
+	}
+	return ""
 }
 
 // zoneOf is the zone in which a job's times are shown.
@@ -112,7 +119,10 @@ func show(app *console.App) *cobra.Command {
 }
 
 func headline(j apitypes.Job) string {
-	text := because("job "+j.Name+", "+j.When(), j.Description) + "\n"
+	text := staleness(j) + because("job "+j.Name+", "+j.When(), j.Description) + "\n"
+	if len(j.Lost) > 0 {
+		text += j.Now() + "\n"
+	}
 	if p := j.Paused; p != nil && p.Until.IsZero() {
 		text += because("paused by "+p.By, p.Reason) + "\n"
 	} else if p != nil {

@@ -113,8 +113,8 @@ func (v *logView) printAttempt(ctx context.Context, r *apitypes.Run, a apitypes.
 		}
 		if out.Tail != "" {
 			v.app.Note("%s, so this is only the end that the record has", out.Tail)
-		} else if out.Offset > offset {
-			v.app.Note("%s of the output were not kept", bytesize.About(out.Offset-offset))
+		} else if out.Offset > offset && v.app.Output != console.JSON { // or the lines around the gap would read as one
+			fmt.Fprintf(v.app.Out, "\n==> %s of the output were not kept <==\n", bytesize.About(out.Offset-offset))
 		}
 		if err := v.write(r, a, out); err != nil {
 			return err

@@ -54,7 +54,7 @@ func (e *Edit) end(d Duty, end End) {
 	p := &r.Parts[d.Part]
 	p.Attempts[len(p.Attempts)-1].End = end
 	p.Due = d.Began + end.TookMS
-	again := j.OnLost != "fail" && p.Node == ""
+	again := j.OnLost != "fail"
 	switch end.Result {
 	case Lost:
 		if p.Losses++; p.Losses >= MaxLosses {

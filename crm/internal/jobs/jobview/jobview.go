@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -54,6 +55,7 @@ func summary(s *state.State, j *book.Job, now time.Time) apitypes.Job {
 			}
 		}
 	}
+	out.Lost = lists.Filter(out.Running, func(node string) bool { return s.Nodes[node] != nil && s.Nodes[node].Phase == state.PhaseLost })
 	for _, r := range slices.Backward(j.Records) {
 		if r.Result != book.Skipped {
 			out.Last = new(Run(j, r, now, false))

@@ -89,9 +89,9 @@ func candidates(places []Place, p *book.Part) []Place {
 
 // hopeless says why a part without a node does not wait for one, or is "".
 func hopeless(places []Place, p *book.Part) string {
-	switch {
-	case p.Node != "":
-		return p.Node + " " + PlaceAt(places, p.Node).Closed
+	switch own := PlaceAt(places, p.Node); {
+	case p.Node != "" && !own.Lost: // a lost one may be back in a moment
+		return p.Node + " " + own.Closed
 	case p.Latest().Result == book.Unstartable:
 		return "no other node can run it"
 	}

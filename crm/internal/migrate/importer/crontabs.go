@@ -23,7 +23,7 @@ func importCrontabs(files []File, opt Options) (*Result, error) {
 		if err := withinLimit(f); err != nil {
 			return nil, err
 		}
-		text, remarks := paste.Spaces(f.Name, strings.TrimRight(lineEnds.Replace(string(f.Text)), "\x1a\x00"))
+		text, remarks := paste.Spaces(f.Name, strings.TrimRight(lineEnds.Replace(colour().ReplaceAllString(string(f.Text), "")), "\x1a\x00"))
 		if in.Remarks = append(in.Remarks, remarks...); !isCrontab(f) {
 			continue
 		}

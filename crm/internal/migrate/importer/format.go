@@ -55,7 +55,7 @@ func Recognize(text []byte) Format {
 	switch {
 	case Compressed(text), strings.HasPrefix(first, "<"):
 		return CIB
-	case crontab.Recognize(text):
+	case crontab.Recognize(colour().ReplaceAll(text[:min(len(text), 1<<16)], nil)):
 		return Crontab
 	case keepalived.Recognize(text):
 		return Keepalived

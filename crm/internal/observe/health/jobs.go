@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
-	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -64,11 +63,8 @@ func (b *builder) jobs() {
 
 func (b *builder) job(j *book.Job, told apitypes.Job) {
 	explain := "crm explain job:" + j.Name
-	for _, node := range told.Running {
-		if n := b.state.Nodes[node]; n != nil && n.Phase == state.PhaseLost {
-			b.warn(JobOnLost, "job %s may still run on %s, and waits until that is back or confirmed off", j.Name, node).on(node)
-			break
-		}
+	if len(told.Lost) > 0 {
+		b.warn(JobOnLost, "job %s may still run on %s, and waits until that is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
 	}
 	if p := told.Paused; p != nil {
 		b.add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).fix("crm job resume " + j.Name)
