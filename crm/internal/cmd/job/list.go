@@ -192,7 +192,7 @@ func Explain(ctx context.Context, app *console.App, name string) error {
 			text += "next firing: " + j.Next.In(zoneOf(j.Job)).Format("Mon 2006-01-02 15:04:05 MST") + "\n"
 		}
 		for _, p := range j.Nodes {
-			text += "  " + p.Node + " " + cmp.Or(p.Closed, "may run it, with the score "+strings.Replace(strconv.Itoa(p.Score), "1000000", "INFINITY", 1)) + "\n"
+			text += "  " + p.Node + " " + cmp.Or(p.Closed, "may run it, with the score "+strings.Replace(strconv.Itoa(p.Score), strconv.Itoa(book.Infinity), "INFINITY", 1)) + "\n"
 		}
 		return text
 	})

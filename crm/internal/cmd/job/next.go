@@ -9,7 +9,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 )
 
 func next(app *console.App) *cobra.Command {
@@ -51,16 +52,12 @@ func next(app *console.App) *cobra.Command {
 }
 
 func firings(text, zoneName string, after time.Time, count int) ([]time.Time, error) {
-	zone, err := schedule.Zone(zoneName)
-	if err != nil {
-		return nil, err
-	}
-	table, err := schedule.Parse(text, zone)
+	table, err := scheduler.ScheduleOf(&book.Spec{Schedule: text, Timezone: zoneName})
 	if err != nil {
 		return nil, err
 	}
 	times := []time.Time{}
-	for t := table.Next(after.In(zone)); !t.IsZero() && len(times) < count; t = table.Next(t) {
+	for t := table.Next(after.In(table.Zone)); !t.IsZero() && len(times) < count; t = table.Next(t) {
 		times = append(times, t)
 	}
 	return times, nil

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
-	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -98,14 +97,11 @@ func (r *Runner) see(a *attempt, d *book.Duty) {
 
 // carryOut starts the attempt unless its file says that it was, and returns when it has no process.
 func (r *Runner) carryOut(a *attempt, d *book.Duty) (book.End, error) {
-	unstartable := func(err error) (book.End, error) {
-		return book.End{Result: book.Unstartable, Code: 127, Why: plain.Line(err.Error(), maxWhy)}, nil
-	}
 	_ = os.MkdirAll(r.RunDir, 0o700) // the next step says what is wrong
 	file, err := openNotes(r.path(a.token))
 	if err != nil {
 		if _, absent := os.Stat(r.path(a.token)); errors.Is(absent, os.ErrNotExist) {
-			return unstartable(err)
+			return unstartable(err), nil
 		}
 		return book.End{}, err
 	}
@@ -116,7 +112,7 @@ func (r *Runner) carryOut(a *attempt, d *book.Duty) (book.End, error) {
 	if readNotes(file).PID == 0 && d != nil && a.halted.Err() == nil {
 		exited, err := r.launch(file, *d)
 		if err != nil {
-			return unstartable(err)
+			return unstartable(err), nil
 		}
 		if err := r.await(a, file, exited); err != nil {
 			return book.End{}, err
@@ -128,7 +124,7 @@ func (r *Runner) carryOut(a *attempt, d *book.Duty) (book.End, error) {
 	case n.PID != 0:
 		return book.End{Result: book.Failed, Code: 137, Why: "its supervisor was killed"}, r.family(a.token).End(r.life, syscall.SIGTERM, Grace)
 	case a.halted.Err() == nil && d != nil:
-		return unstartable(errors.New("its supervisor has ended before the command began"))
+		return unstartable(errors.New("its supervisor has ended before the command began")), nil
 	}
 	return book.End{Result: book.Interrupted, Why: cmp.Or(context.Cause(a.halted), errors.New("it has not begun")).Error()}, nil
 }

@@ -56,7 +56,7 @@ func (o order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
 	began, out := time.Now(), &output{path: o.Output}
 	pid, err := o.start(out)
 	if err != nil {
-		return book.End{Result: book.Unstartable, Code: 127, Why: plain.Line(err.Error(), maxWhy)}
+		return unstartable(err)
 	}
 	exited, reaped := make(chan syscall.WaitStatus, 1), make(chan struct{})
 	go reap(pid, exited, reaped)
@@ -88,6 +88,11 @@ func (o order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
 
 // maxWhy bounds a reason, which goes into the log.
 const maxWhy = 200
+
+// unstartable is the end of an attempt whose command has not begun.
+func unstartable(err error) book.End {
+	return book.End{Result: book.Unstartable, Code: 127, Why: plain.Line(err.Error(), maxWhy)}
+}
 
 // start starts the command as a child. Orphans among its descendants become children too.
 func (o order) start(out *output) (pid int, err error) {
