@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
@@ -13,7 +14,7 @@ import (
 // table is the API of a node, with who may use each route.
 func (s *Server) table() []route {
 	look, operate, configure, all := access{role: RoleLook}, access{role: RoleOperate}, access{role: RoleConfigure}, access{role: RoleAll}
-	return []route{
+	return slices.Concat(s.execRoutes(), s.rollRoutes(), s.shutdownRoutes(), []route{
 		{"GET /v1/whoami", access{anybody: true}, s.answer(s.getWhoami)},
 		{"GET /v1/access", look, s.answer(s.getAccess)},
 		{"GET /v1/refusals", look.orMember(), s.answer(s.getRefusals)},
@@ -84,7 +85,7 @@ func (s *Server) table() []route {
 		{"GET /v1/openapi.json", access{anybody: true}, getOpenAPI},
 		{"GET /v1/events", look, s.getEvents},
 		{"GET /v1/wait", look, s.getWait},
-	}
+	})
 }
 
 // The handlers below take arguments from several places of a request, or need nothing of package ops.

@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/remote"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/rolling"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
 )
@@ -47,6 +49,13 @@ func tasks() []task {
 			{"job", job.Job},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},
+		}},
+		{"Reach all nodes", []command{
+			{"run", remote.Run},
+			{"cp", remote.Copy},
+			{"get", remote.Get},
+			{"diff", remote.Diff},
+			{"roll", rolling.Roll},
 		}},
 		{"Serve applications", []command{
 			{"kv", keys.KV},

@@ -66,6 +66,13 @@ type Command struct {
 	StopRuns  *StopRuns     `json:"stop-runs,omitempty"`
 	SetJob    *SetJob       `json:"set-job,omitempty"`
 
+	RecordExec  *RecordExec  `json:"record-exec,omitempty"`
+	StartRoll   *StartRoll   `json:"start-roll,omitempty"`
+	StepRoll    *StepRoll    `json:"step-roll,omitempty"`
+	ReportRoll  *ReportRoll  `json:"report-roll,omitempty"`
+	SteerRoll   *SteerRoll   `json:"steer-roll,omitempty"`
+	SetShutdown *SetShutdown `json:"set-shutdown,omitempty"`
+
 	AddCertificate     *Certificate        `json:"add-certificate,omitempty"`
 	RevokeCertificates *RevokeCertificates `json:"revoke-certificates,omitempty"`
 	EndSessions        *EndSessions        `json:"end-sessions,omitempty"`
@@ -170,7 +177,7 @@ var commands = []kind{
 	row[EndMove]{apply: (*transition).endMove, added: []addition[EndMove]{
 		field(8, func(e *EndMove) *bool { return &e.Holds }), // else the role follows the scores
 	}},
-	row[Restart]{since: 8, apply: (*transition).restart},
+	row[Restart]{since: 8, apply: (*transition).restart, added: []addition[Restart]{required(9, func(r *Restart) bool { return r.Node != "" })}},
 	row[Cleanup]{apply: (*transition).cleanup, unchanged: nothingToClean, added: []addition[Cleanup]{
 		field(8, func(c *Cleanup) *bool { return &c.Look }),     // else what runs is not probed again
 		field(8, func(c *Cleanup) *bool { return &c.Regained }), // else flapping is not counted
@@ -186,6 +193,14 @@ var commands = []kind{
 	row[book.Report]{since: 9, apply: (*transition).runEnded},
 	row[StopRuns]{since: 9, apply: (*transition).stopRuns, unchanged: nothingToStop},
 	row[SetJob]{since: 9, apply: (*transition).setJob, unchanged: sameJobPause},
+
+	// Commands, files and updates on all nodes.
+	row[RecordExec]{since: 9, apply: (*transition).recordExec},
+	row[StartRoll]{since: 9, apply: (*transition).startRoll},
+	row[StepRoll]{since: 9, apply: (*transition).stepRoll},
+	row[ReportRoll]{since: 9, apply: (*transition).reportRoll},
+	row[SteerRoll]{since: 9, apply: (*transition).steerRoll},
+	row[SetShutdown]{since: 9, apply: (*transition).setShutdown},
 
 	// Credentials.
 	row[Certificate]{since: 8, apply: (*transition).addCertificate, backup: &certificatesBackup},

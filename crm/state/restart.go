@@ -118,4 +118,5 @@ func keepDigests(n *Node, op *Operation, rec *policy.OpRecord) {
 // Restart has a resource stopped and started where it is, with all that it consists of.
 type Restart struct {
 	Resource string `json:"resource"`
+	Node     string `json:"node,omitempty"` // only the instance on this node
 }

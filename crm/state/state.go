@@ -1,6 +1,8 @@
 package state
 
 import (
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+	fleet "github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -49,6 +51,12 @@ type State struct {
 
 	// Jobs are the jobs and their runs. No decision on resources looks at them.
 	Jobs book.Book `json:"jobs,omitzero"`
+
+	// Roll is the latest rolling change, also when it is over.
+	Roll *roll.Roll `json:"roll,omitempty"`
+
+	// Shutdown is set while the whole cluster is being stopped.
+	Shutdown *Shutdown `json:"shutdown,omitempty"`
 
 	// Drafts are configurations in preparation, by name.
 	Drafts map[string]Draft `json:"drafts,omitempty"`
@@ -153,6 +161,8 @@ type Cluster struct {
 	Priorities []int `json:"network-priorities,omitempty"`
 	// Coordination is the block of that name, or nil.
 	Coordination *settings.Coordination `json:"coordination,omitempty"`
+	// Fleet is the block of that name.
+	Fleet fleet.Fleet `json:"fleet,omitzero"`
 }
 
 // Version is an earlier configuration, kept for comparison and rollback.

@@ -10,11 +10,11 @@ import (
 // docs/dev/architecture.md draws the same table.
 var floors = []struct{ name, rooms string }{
 	{"libraries", "internal agents fencing membership policy examples"},
-	{"vocabulary", "crm/internal/jobs/book crm/internal/jobs/schedule crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track crm/internal/service/reach crm/internal/store/settings crm/internal/store/kv crm/internal/store/zkwire crm/internal/store/znode"},
+	{"vocabulary", "crm/internal/fleet/settings crm/internal/fleet/roll crm/internal/fleet/nodeset crm/internal/fleet/file crm/internal/jobs/book crm/internal/jobs/schedule crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track crm/internal/service/reach crm/internal/store/settings crm/internal/store/kv crm/internal/store/zkwire crm/internal/store/znode"},
 	{"state and language", "crm/state crm/config crm/cib crm/render crm/advice"},
-	{"acting", "crm/internal/jobs crm/internal/store crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/node/fenceloop crm/alert crm/sim crm/internal/service/lb crm/internal/change/precheck"},
-	{"observing", "crm/internal/jobs/jobview crm/internal/lookup crm/internal/apitypes crm/internal/node/backend crm/internal/observe crm/internal/service crm/internal/access/grant"},
-	{"changing", "crm/internal/change crm/internal/store/lock crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
+	{"acting", "crm/internal/fleet crm/internal/jobs crm/internal/store crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/node/fenceloop crm/alert crm/sim crm/internal/service/lb crm/internal/change/precheck"},
+	{"observing", "crm/internal/fleet/groups crm/internal/fleet/rollview crm/internal/jobs/jobview crm/internal/lookup crm/internal/apitypes crm/internal/node/backend crm/internal/observe crm/internal/service crm/internal/access/grant"},
+	{"changing", "crm/internal/fleet/roller crm/internal/change crm/internal/store/lock crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
 	{"API", "crm/api crm/internal/codes crm/internal/cmd/hazard"},
 	{"daemon and clients", "crm/daemon crm/witness crm/internal/web crm/callback crm/internal/migrate crm/crmsh crm/shell crm/hosts crm/demo crm/internal/lab"},
 	{"commands", "crm/internal/cmd crm/cli crm/internal/compat bench packaging"},

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/remote"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -18,7 +19,8 @@ import (
 func Cluster(app *console.App) *cobra.Command {
 	cmd := console.Noun("cluster", "Make, join, look at and leave a cluster",
 		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
-		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app))
+		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app), newClusterStop(app),
+		remote.ClusterRun(app), remote.ClusterCopy(app), remote.ClusterDiff(app))
 	cmd.Example = "  crm cluster init prod\n  echo 1-prod-8f3k… | crm cluster join -"
 	return cmd
 }

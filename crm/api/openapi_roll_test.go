@@ -1,0 +1,3 @@
+package api
+
+var rollTexts = map[string]routeText{}

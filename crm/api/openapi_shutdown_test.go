@@ -1,0 +1,3 @@
+package api
+
+var shutdownTexts = map[string]routeText{}
