@@ -141,7 +141,8 @@ func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database)
 	return c, &database{
 		resource: "db", process: "postgres", connect: connectPostgres, mayLose: mode == "async",
 		ready: func(s *api.Status) bool {
-			return saying(s, "db-serves", "yes") == count && c.replicated() && c.mayFail(s)
+			// A replica gives itself a promotion score a moment after the primary has named it.
+			return saying(s, "db-serves", "yes") == count && c.replicated() && saying(s, "master-db", "") > 1 && c.mayFail(s)
 		},
 		mishaps: []mishap{{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 1500 * time.Millisecond}},
 	}

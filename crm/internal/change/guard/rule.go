@@ -156,6 +156,7 @@ const (
 
 	SetServer // drain or weigh a server of a virtual server
 	Record    // something that no placement depends on, and what agents report
+	Shutdown  // of the whole cluster
 )
 
 // Sets of verbs.
