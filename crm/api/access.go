@@ -55,11 +55,17 @@ type access struct {
 	members  bool                     // members that run resources may ask each other
 	rationed bool                     // it writes to a log, and is open to who may only look
 	dryRun   bool                     // with ?dry-run=1 it changes nothing
+	lasts    bool                     // like a stream, it ends when its caller loses the right
+	content  int64                    // how many bytes of a file may follow the JSON
 }
 
 func (a access) orMember() access { a.members = true; return a }
 
 func (a access) withDryRun() access { a.dryRun = true; return a }
+
+func (a access) lasting() access { a.lasts = true; return a }
+
+func (a access) withContent(most int64) access { a.content = most; return a }
 
 func (a access) rarely() access { a.rationed = true; return a }
 
@@ -93,9 +99,9 @@ func Routes() []Route {
 func (s *service) mux(table []route) http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range table {
-		mux.HandleFunc(r.pattern, s.guard(s.allow(r)))
+		mux.HandleFunc(r.pattern, s.guard(maxBody+r.content, s.allow(r)))
 	}
-	mux.HandleFunc("/", s.guard(s.elsewhere))
+	mux.HandleFunc("/", s.guard(maxBody, s.elsewhere))
 	return mux
 }
 
@@ -115,7 +121,7 @@ func (s *service) allow(r route) http.HandlerFunc {
 		if isPerson && !s.rights(p).Has(RoleConfigure) {
 			w = withoutDigests{w}
 		}
-		if isPerson && n.role != "" && req.Method == http.MethodGet {
+		if isPerson && n.role != "" && (req.Method == http.MethodGet || r.lasts) {
 			ctx, cancel := s.whileAllowed(req.Context(), p, n)
 			defer cancel()
 			req = req.WithContext(ctx)

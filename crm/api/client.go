@@ -129,6 +129,11 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 		}
 		in = bytes.NewReader(b)
 	}
+	return c.send(ctx, method, path, in)
+}
+
+// send makes a request, and turns a refusal into its error.
+func (c *Client) send(ctx context.Context, method, path string, in io.Reader) (*http.Response, error) {
 	root := "http://crm/v1/"
 	if strings.HasPrefix(path, etcdPath) {
 		root = "http://crm"

@@ -1,3 +1,102 @@
 package api
 
-func (s *Server) execRoutes() []route { return nil }
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+)
+
+// execRoutes take a person's errand to its nodes. From a member they take it for this node alone.
+// An observer may ask as well: root there controls the cluster anyway.
+func (s *Server) execRoutes() []route {
+	configure := access{role: RoleConfigure}.orMember().lasting()
+	return []route{
+		{"POST /v1/exec", configure.by(s.execNeed), func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Run), nil) }},
+		{"POST /v1/exec/get", configure, func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Get), nil) }},
+		{"POST /v1/exec/put", configure.withContent(errand.MaxFile), s.postFile},
+	}
+}
+
+// execNeed lets the fleet block allow single commands to local users who may look.
+func (s *Server) execNeed(r *http.Request) need {
+	n := need{role: RoleConfigure}
+	caller, _ := r.Context().Value(peerKey{}).(peer)
+	if caller.ids == nil || len(s.backend.State().Config.Cluster.Fleet.Allow) == 0 {
+		return n
+	}
+	run, ok := peek[errand.Run](r)
+	if n.because = "the fleet block does not allow you this command"; run.User != "" || len(run.Input) > 0 {
+		n.because = "the fleet block allows no command with input or as another user"
+	} else if ok {
+		n.or = func(has Rights) bool {
+			return has.Has(RoleLook) && s.backend.State().Config.Cluster.Fleet.Allows(has.Groups, run.Command)
+		}
+	}
+	return n
+}
+
+// postFile takes a line of JSON, and after it the file.
+func (s *Server) postFile(w http.ResponseWriter, r *http.Request) {
+	control := http.NewResponseController(w)
+	_ = control.EnableFullDuplex() // HTTP/2 always is
+	body := bufio.NewReaderSize(patientBody{r.Body, control}, 64<<10)
+	line, err := body.ReadSlice('\n')
+	if err != nil && err != io.EOF {
+		s.fail(w, r, apitypes.Errorf(BadRequest, "the request must begin with one line of JSON: %v", err))
+		return
+	}
+	head := r.WithContext(r.Context())
+	head.Body = io.NopCloser(bytes.NewReader(line))
+	s.postErrand(w, head, new(errand.Put), body)
+}
+
+// patientBody may take any time as a whole, but not be silent for long.
+type patientBody struct {
+	io.Reader
+	control *http.ResponseController
+}
+
+// Read outwaits a sender that another node holds up.
+func (b patientBody) Read(p []byte) (int, error) {
+	_ = b.control.SetReadDeadline(time.Now().Add(3 * ops.StallLimit)) // a reader without deadlines waits
+	defer func() { _ = b.control.SetReadDeadline(time.Time{}) }()
+	return b.Reader.Read(p)
+}
+
+func (s *Server) postErrand(w http.ResponseWriter, r *http.Request, e errand.Errand, content io.Reader) {
+	carry := s.errands.Serve
+	if _, isPerson := PersonOf(r.Context()); isPerson {
+		carry = s.errands.Spread
+	}
+	var out *stream
+	tell := func(p errand.Progress) error {
+		if out == nil {
+			out = newStream(w)
+		}
+		defer func() { _ = out.control.SetWriteDeadline(time.Time{}) }() // a command may be silent for hours
+		return out.write(p)
+	}
+	ctx, cancel := context.WithCancelCause(r.Context())
+	defer cancel(nil)
+	go func() {
+		select {
+		case <-s.ended:
+			cancel(errand.Ended(errand.Unknown, "the daemon of %s has stopped meanwhile", s.self))
+		case <-ctx.Done():
+		}
+	}()
+	err := decode(r, e)
+	if err == nil {
+		err = carry(s.request(r.WithContext(ctx)), e, content, tell)
+	}
+	if err != nil {
+		s.fail(w, r, err)
+	}
+}

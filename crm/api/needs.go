@@ -24,12 +24,15 @@ type need struct {
 	verb     string // and so is this command, such as "resource stop",
 	object   string // on this object
 	because  string // why the role is higher than the route's usual one
+
+	or func(Rights) bool // another way to meet it; may be nil
 }
 
 func (n need) metBy(r Rights) bool {
 	objects := r.Verbs[n.verb]
 	each := !slices.ContainsFunc(strings.Split(n.object, ","), func(one string) bool { return !slices.Contains(objects, one) }) // of several nodes
-	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || n.named != "" && slices.Contains(r.Resources, n.named) || slices.Contains(objects, rights.Every) || each
+	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || n.named != "" && slices.Contains(r.Resources, n.named) || slices.Contains(objects, rights.Every) || each ||
+		n.or != nil && n.or(r)
 }
 
 // refusal says what is lacking, and who can grant it.

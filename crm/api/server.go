@@ -35,6 +35,7 @@ type Server struct {
 	service
 	backend ExtendedBackend
 	ops     *ops.Service
+	errands *ops.Errands
 	health  health.Reporter
 	teller  *Teller
 }
@@ -45,6 +46,7 @@ func NewServer(b Backend, log hclog.Logger) *Server {
 	s.member, s.rights, s.changed, s.refusals = s.kindOfMember, s.RightsOf, b.Changed, ops.OpenAudit(b, log)
 	s.open(b.Self(), s.table(), log)
 	s.ops = ops.New(s.backend, log, s.refusals, s.ended)
+	s.errands = ops.NewErrands(s.ops, askMember)
 	return s
 }
 
@@ -55,6 +57,7 @@ func (s *Server) RightsOf(p Person) Rights { return s.ops.RightsOf(p) }
 // it cuts them off. Changes of attributes whose delay is not over are dropped.
 func (s *Server) Shutdown(ctx context.Context) error {
 	defer s.ops.Close()
+	s.errands.Close(ctx)
 	return s.service.Shutdown(ctx)
 }
 
@@ -137,7 +140,7 @@ func (s *service) answer(h handler) http.HandlerFunc {
 }
 
 // guard bounds a request and turns a panic into an answer.
-func (s *service) guard(h http.HandlerFunc) http.HandlerFunc {
+func (s *service) guard(most int64, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		defer func() {
 			if p := recover(); p != nil {
@@ -145,7 +148,7 @@ func (s *service) guard(h http.HandlerFunc) http.HandlerFunc {
 				send(w, http.StatusInternalServerError, apitypes.Errorf(Internal, "the daemon failed on this request: %v; its log has more", p))
 			}
 		}()
-		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+		r.Body = http.MaxBytesReader(w, r.Body, most)
 		h(w, r)
 	}
 }

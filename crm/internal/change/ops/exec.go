@@ -1,0 +1,259 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/groups"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/nodeset"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+const (
+	recordLimit = 5 * time.Second               // for the audit; an errand goes on without it
+	dialLimit   = 10 * time.Second              // for a connection to a member
+	answerLimit = errand.Grace + 10*time.Second // after the deadline, for a node to end the errand and say so
+)
+
+const switchedOff = `the fleet block has run = "off"`
+
+// AskMember gives an errand to the member at the other end of a connection, and tells the lines of its answer.
+type AskMember func(ctx context.Context, conn net.Conn, e errand.Errand, content io.Reader, tell func(errand.Progress)) error
+
+// Errands takes errands to the nodes, and does those for this one.
+type Errands struct {
+	*Service
+	host   *errand.Host
+	ask    AskMember
+	failed sync.Map // by author, the nodes on which their last errand has failed
+}
+
+// NewErrands also ends the commands that an earlier daemon has left.
+func NewErrands(s *Service, ask AskMember) *Errands {
+	x := &Errands{Service: s, ask: ask, host: errand.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
+	if _, isDaemon := s.backend.(backend.WithMembers); isDaemon {
+		x.host.EndOrphans()
+	}
+	return x
+}
+
+// Close ends the errands on this node, and waits for them while ctx lasts.
+func (x *Errands) Close(ctx context.Context) { x.host.Close(ctx) }
+
+// Spread takes a person's errand to its nodes. After an error nothing was told, and nothing done.
+func (x *Errands) Spread(r *Request, e errand.Errand, content io.Reader, tell func(errand.Progress) error) error {
+	if err := e.Check(); err != nil {
+		return apitypes.Errorf(apitypes.BadRequest, "%v", err)
+	}
+	from := groups.Source{State: x.backend.State(), Cluster: x.backend.Cluster()}
+	if from.State.Config.Cluster.Fleet.Off {
+		return apitypes.Errorf(apitypes.NotApplicable, "no node runs commands or copies files: %s", switchedOff)
+	}
+	if failed, has := x.failed.Load(r.By); has {
+		from.Failed = failed.([]string)
+	}
+	nodes, err := from.Resolve(e.Head().On)
+	if err != nil {
+		return err
+	}
+	e.Head().By = r.By
+	first := errand.Progress{Nodes: nodes}
+	if err := x.note(r.Ctx, e, nodes, from.Cluster.Quorum); err != nil {
+		first.Warning = "this is recorded only in the journals of the nodes: " + err.Error()
+	}
+	t := &trip{Errands: x, errand: e, via: x.backend.Self(), members: from.Cluster.Members, tell: tell}
+	x.failed.Store(r.By, t.run(r.Ctx, first, content).Failed())
+	return nil
+}
+
+// Serve is Spread for an errand that another member has brought. It is done on this node alone.
+func (x *Errands) Serve(r *Request, e errand.Errand, content io.Reader, tell func(errand.Progress) error) error {
+	if err := e.Check(); err != nil {
+		return apitypes.Errorf(apitypes.BadRequest, "%v", err)
+	}
+	ctx, cancel := context.WithCancelCause(r.Ctx)
+	defer cancel(nil)
+	go x.awaitLoss(ctx, r.By, cancel)
+	t := &trip{Errands: x, errand: e, via: r.By, tell: tell}
+	t.run(ctx, errand.Progress{Nodes: []string{x.backend.Self()}}, content)
+	return nil
+}
+
+// note puts an errand into the cluster's audit.
+func (x *Errands) note(ctx context.Context, e errand.Errand, nodes []string, quorum bool) error {
+	if !quorum {
+		return errors.New("there is no majority")
+	}
+	ctx, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	switch out, err := x.backend.Propose(ctx, state.Command{By: e.Head().By, RecordExec: &state.RecordExec{What: e.Summary(), Nodes: nodeset.Fold(nodes)}}); {
+	case err != nil:
+		return errors.New("the majority does not answer")
+	case out.Refused != nil:
+		return errors.New("some members run an older version")
+	}
+	return nil
+}
+
+func memberNamed(members []apitypes.Member, name string) apitypes.Member {
+	if i := slices.IndexFunc(members, func(m apitypes.Member) bool { return m.Name == name }); i >= 0 {
+		return members[i]
+	}
+	return apitypes.Member{}
+}
+
+// awaitLoss breaks an errand off when a member is lost. A machine without power closes no connection.
+func (x *Errands) awaitLoss(ctx context.Context, node string, cancel context.CancelCauseFunc) {
+	look := time.NewTicker(2 * time.Second)
+	defer look.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-look.C:
+			if memberNamed(x.backend.Cluster().Members, node).State == "lost" {
+				cancel(errand.Ended(errand.Unknown, "%s was lost meanwhile", node))
+			}
+		}
+	}
+}
+
+// trip is one errand on its way.
+type trip struct {
+	*Errands
+	errand  errand.Errand
+	via     string // the member that the person has asked
+	members []apitypes.Member
+
+	mu     sync.Mutex
+	tell   func(errand.Progress) error
+	cancel context.CancelFunc
+	ended  errand.Outcomes
+}
+
+// run visits all nodes at the same time.
+func (t *trip) run(ctx context.Context, first errand.Progress, content io.Reader) errand.Outcomes {
+	ctx, t.cancel = context.WithCancel(ctx)
+	defer t.cancel()
+	t.pass(first)
+	var visits sync.WaitGroup
+	var outlets []outlet
+	for _, node := range first.Nodes {
+		ctx, cancel := context.WithCancelCause(ctx)
+		var share io.Reader
+		if content != nil {
+			share, outlets = addOutlet(ctx, outlets, cancel)
+		}
+		visits.Go(func() {
+			defer cancel(nil)
+			out := t.visit(ctx, node, share, cancel)
+			out.Node = node
+			t.pass(errand.Progress{Node: node, Outcome: &out})
+		})
+	}
+	if content != nil {
+		distribute(content, outlets)
+	}
+	visits.Wait()
+	return t.ended
+}
+
+// pass tells one line. Nothing of a node follows its outcome, and nothing goes on without a listener.
+func (t *trip) pass(p errand.Progress) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if slices.ContainsFunc(t.ended, func(o errand.Outcome) bool { return o.Node == p.Node }) {
+		return
+	}
+	if p.Outcome != nil {
+		t.ended = append(t.ended, *p.Outcome)
+	}
+	if t.tell(p) != nil {
+		t.cancel()
+	}
+}
+
+// visit returns soon after the deadline, even if the node's disk or daemon hangs.
+func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel context.CancelCauseFunc) errand.Outcome {
+	limit := t.errand.Head().Timeout()
+	defer time.AfterFunc(limit+answerLimit, func() { cancel(errand.Ended(errand.TimedOut, "it has not answered within %v", limit)) }).Stop()
+	tell := func(p errand.Progress) { t.pass(errand.Progress{Node: node, Stdout: p.Stdout, Stderr: p.Stderr}) }
+	if node != t.backend.Self() {
+		go t.awaitLoss(ctx, node, cancel)
+		return t.elsewhere(ctx, node, content, tell)
+	}
+	if t.backend.State().Config.Cluster.Fleet.Off {
+		return errand.Ended(errand.Failed, switchedOff)
+	}
+	done := make(chan errand.Outcome, 1)
+	go func() { done <- t.host.Do(ctx, t.errand, t.via, content, tell) }()
+	select {
+	case out := <-done:
+		return out
+	case <-ctx.Done():
+		return errand.BrokenOff(ctx)
+	}
+}
+
+// elsewhere asks another member.
+//
+// Invariant: there is one connection and no second try, so the errand is done at most once.
+func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, tell func(errand.Progress)) errand.Outcome {
+	conn, err := t.dial(ctx, node)
+	if err != nil {
+		return errand.Ended(errand.Unreached, "%v", err)
+	}
+	defer conn.Close()
+	var out *errand.Outcome
+	err = t.ask(ctx, conn, t.errand, content, func(p errand.Progress) {
+		if p.Outcome != nil {
+			out = p.Outcome
+		} else if p.Node != "" {
+			tell(p)
+		}
+	})
+	refusal, _ := errors.AsType[*apitypes.Error](err)
+	switch {
+	case out != nil:
+		return *out
+	case ctx.Err() != nil:
+		return errand.BrokenOff(ctx)
+	case refusal != nil && refusal.Kind == apitypes.NoSuch:
+		return errand.Ended(errand.Unreached, "it runs an older version of Holdfast, which cannot do this")
+	case refusal != nil && (refusal.Kind == apitypes.Privilege || refusal.Kind == apitypes.BadRequest):
+		return errand.Ended(errand.Unreached, "it refuses: %v", refusal)
+	}
+	return errand.Ended(errand.Unknown, "the connection to it broke")
+}
+
+func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
+	members, can := t.backend.(backend.WithMembers)
+	switch m := memberNamed(t.members, node); {
+	case !can:
+		return nil, errors.New("this daemon cannot ask other members")
+	case m.State == "lost" && m.LastHeard.IsZero():
+		return nil, errors.New("it is lost")
+	case m.State == "lost":
+		return nil, errors.New("it is lost since " + m.LastHeard.Format(lookup.TimeFormat))
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialLimit)
+	defer cancel()
+	switch conn, err := members.DialMember(ctx, node); {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return nil, errors.New("its daemon does not run")
+	case err != nil && ctx.Err() != nil:
+		return nil, errors.New("it does not answer")
+	default:
+		return conn, err
+	}
+}
