@@ -5,8 +5,10 @@ import (
 	"net"
 )
 
-// WithMembers is a backend that can reach the API of other members.
-type WithMembers interface {
+// WithErrands is a backend that can bring commands and files to other members.
+type WithErrands interface {
+	// StateFolder is the absolute path of this node's state.
+	StateFolder() string
 	// DialMember opens a new connection to a member.
 	DialMember(ctx context.Context, node string) (net.Conn, error)
 }
