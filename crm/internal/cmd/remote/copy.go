@@ -1,0 +1,88 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+)
+
+// copying is "crm cp" with its flags.
+type copying struct {
+	where
+	mode, owner string
+}
+
+// Copy is "crm cp".
+func Copy(app *console.App) *cobra.Command {
+	c := &copying{}
+	cmd := &cobra.Command{
+		Use: "cp --on NODES FILE [PATH]", Short: "Copy a file to several nodes, once",
+		Long: `Copy a file of up to 4GiB to several nodes, once. Each has the old file or the whole
+new one. For a file that shall stay the same everywhere, use a file block.
+
+Without PATH the file gets the path, mode and owner that it has here. With PATH, a file
+that is replaced keeps its mode and owner, and a new one belongs to root. A PATH that
+ends with a slash is a folder. Folders that are missing are made.`,
+		Example: "  crm cp --on @all /etc/chrony/chrony.conf\n  crm cp --on @web --mode 0640 --owner root:www-data site.key /etc/nginx/",
+		Args:    console.Takes(1, 2, "a file, and perhaps its path on the nodes"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := c.needNodes(); err != nil {
+				return err
+			}
+			last := &c.on[len(c.on)-1]
+			if nodes, path, joined := strings.Cut(*last, ":/"); joined && len(args) == 1 { // as scp has it
+				*last, args = nodes, append(args, "/"+path)
+			}
+			return c.copy(cmd.Context(), app, args[0], append(args, "")[1])
+		},
+	}
+	c.addFlags(app, cmd, "")
+	cmd.Flags().StringVar(&c.mode, "mode", "", "the file's `MODE` on the nodes, such as 0640")
+	cmd.Flags().StringVar(&c.owner, "owner", "", "its owner there: `USER`, USER:GROUP or :GROUP")
+	return cmd
+}
+
+func (c *copying) copy(ctx context.Context, app *console.App, file, path string) error {
+	put := errand.Put{Order: c.order(), Path: path, Mode: c.mode, Owner: c.owner}
+	info, err := os.Stat(file)
+	switch {
+	case err != nil:
+	case path == "":
+		st := info.Sys().(*syscall.Stat_t)
+		put.Mode, put.Owner = cmp.Or(put.Mode, fmt.Sprintf("%04o", st.Mode&0o7777)), cmp.Or(put.Owner, ownerOf(st))
+		put.Path, err = filepath.Abs(file)
+	case strings.HasSuffix(path, "/"):
+		put.Path += filepath.Base(file)
+	}
+	if err != nil {
+		return console.FileError(err)
+	}
+	s := newSession(app)
+	all, err := s.follow(ctx, func() (errand.Outcomes, error) { return app.API().CopyFile(ctx, file, put, s.tell) })
+	if err != nil {
+		return err
+	}
+	return all.show(app, all.folded("written: "+visible(put.Path)))
+}
+
+// ownerOf prefers names, because the numbers of one account may differ between nodes.
+func ownerOf(st *syscall.Stat_t) string {
+	name, group := fmt.Sprint(st.Uid), fmt.Sprint(st.Gid)
+	if u, err := user.LookupId(name); err == nil {
+		name = u.Username
+	}
+	if g, err := user.LookupGroupId(group); err == nil {
+		group = g.Name
+	}
+	return name + ":" + group
+}

@@ -1,0 +1,112 @@
+package remote
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"hash"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+)
+
+// comparing is "crm diff" with its flags.
+type comparing struct {
+	where
+	checksum bool
+}
+
+// Diff is "crm diff".
+func Diff(app *console.App) *cobra.Command {
+	c := &comparing{}
+	cmd := &cobra.Command{
+		Use: "diff PATH", Short: "Compare a file between nodes",
+		Long: `Compare a file between nodes: the most common content is the measure for the others.
+Of a file that is no text, or larger than 1MiB, only checksums are compared. The exit
+code is 1 if it differs or is missing somewhere.`,
+		Example: "  crm diff /etc/sysctl.conf\n  crm diff /usr/local/bin/crm --on @voters",
+		Args:    console.Takes(1, 1, "the path of a file"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.compare(cmd.Context(), app, args[0]) },
+	}
+	c.addFlags(app, cmd, " (default @all)")
+	c.addChecksum(cmd)
+	return cmd
+}
+
+func (c *comparing) addChecksum(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&c.checksum, "checksum", false, "show checksums, and no lines")
+}
+
+func (c *comparing) compare(ctx context.Context, app *console.App, path string) error {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return console.FileError(err)
+	}
+	s, sums := newSession(app), map[string]hash.Hash{}
+	keep := s.take
+	s.take = func(p errand.Progress) {
+		for _, node := range p.Nodes {
+			sums[node] = sha256.New()
+		}
+		if sum := sums[p.Node]; sum != nil {
+			sum.Write(p.Stdout)
+		}
+		if len(s.stdout[p.Node]) <= errand.MaxOutput {
+			keep(p)
+		}
+	}
+	all, err := s.follow(ctx, func() (errand.Outcomes, error) {
+		return app.API().FetchFile(ctx, errand.Get{Order: c.order(), Path: path}, s.tell)
+	})
+	if err != nil {
+		return err
+	}
+	noText := func(a answer) bool { return len(a.Stdout) > errand.MaxOutput || strings.Contains(a.Stdout, "\x00") }
+	bySum := c.checksum || slices.ContainsFunc(all, noText)
+	for i, a := range all {
+		if a.Result == errand.OK {
+			all[i].Sum = fmt.Sprintf("%x", sums[a.Node].Sum(nil))
+		}
+		if bySum || a.Result != errand.OK {
+			all[i].Stdout = ""
+		}
+	}
+	rows := differences(all, false)
+	if bySum {
+		rows = all.folded("")
+	}
+	if err := all.show(app, rows); err != nil || len(rows) == 1 {
+		return err
+	}
+	return &exit.Error{Code: exit.Failure}
+}
+
+// differences has a row for the most common answer, in full or in a word, and rows for how the others differ from it.
+func differences(all answers, full bool) []row {
+	rows, groups := all.folded("ok"), all.groups()
+	output := func(g group) []byte { return []byte(g.Stdout + g.Stderr) }
+	for i, g := range groups {
+		switch {
+		case i == 0 && !full && g.Result == errand.OK:
+			rows[0].lines = []string{"equal"}
+			if len(g.nodes) == 1 && len(groups) > 1 {
+				rows[0].lines = []string{"the measure"}
+			}
+		case i > 0 && (g.Result == errand.OK || len(output(g)) > 0):
+			changes := visibleLines(string(diff.Diff("", output(groups[0]), "", output(g))))
+			const heading = 3 // lines that name the two texts
+			if len(changes) > heading {
+				g.Stdout, g.Stderr, g.Sum = "", "", ""
+				rows[i].lines = append(g.lines(), changes[heading:]...)
+			}
+		}
+	}
+	return rows
+}

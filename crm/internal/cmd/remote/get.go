@@ -1,0 +1,90 @@
+package remote
+
+import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+)
+
+// Get is "crm get".
+func Get(app *console.App) *cobra.Command {
+	w := &where{}
+	cmd := &cobra.Command{
+		Use: "get PATH [FOLDER]", Short: "Fetch a file from several nodes",
+		Long: `Fetch a file of up to 4GiB from several nodes. Each node's copy goes into a folder with
+its name, below FOLDER or the current one, and only you can read it. Replacing a
+file needs -F.`,
+		Example: "  crm get /var/log/app.log logs\n  crm get --on @web /etc/nginx/nginx.conf",
+		Args:    console.Takes(1, 2, "the path of a file, and perhaps a folder"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return fetch(cmd.Context(), app, errand.Get{Order: w.order(), Path: args[0]}, append(args, ".")[1])
+		},
+	}
+	w.addFlags(app, cmd, " (default @all)")
+	return cmd
+}
+
+func fetch(ctx context.Context, app *console.App, get errand.Get, folder string) error {
+	s, files := newSession(app), map[string]*download{}
+	s.take = func(p errand.Progress) {
+		if files[p.Node] == nil && (len(p.Stdout) > 0 || p.Outcome != nil && p.Outcome.Result == errand.OK) {
+			files[p.Node] = startDownload(app, filepath.Join(folder, filepath.Base("/"+p.Node), filepath.Base(get.Path)))
+		}
+		if d := files[p.Node]; d != nil {
+			_, _ = d.pipe.Write(p.Stdout) // end tells
+		}
+	}
+	all, err := s.follow(ctx, func() (errand.Outcomes, error) { return app.API().FetchFile(ctx, get, s.tell) })
+	if err != nil {
+		return err
+	}
+	for i := range all {
+		if d := files[all[i].Node]; d != nil {
+			d.end(&all[i])
+		}
+	}
+	return all.show(app, all.folded(""))
+}
+
+// download is the file of one node while it is written.
+type download struct {
+	path    string
+	pipe    *io.PipeWriter
+	written chan error
+}
+
+func startDownload(app *console.App, path string) *download {
+	r, w := io.Pipe()
+	d := &download{path: path, pipe: w, written: make(chan error, 1)}
+	go func() {
+		err := os.MkdirAll(filepath.Dir(path), 0o755)
+		if err == nil {
+			err = app.WriteStream(path, func(f io.Writer) error { _, err := io.Copy(f, r); return err }, 0o600)
+		}
+		r.Close()
+		d.written <- err
+	}()
+	return d
+}
+
+// end keeps the file only if the node has sent all of it, and completes the node's answer.
+func (d *download) end(a *answer) {
+	if a.Result != errand.OK {
+		d.pipe.CloseWithError(a.Outcome)
+		<-d.written
+		return
+	}
+	d.pipe.Close()
+	if err := <-d.written; err != nil {
+		a.Result, a.Code, a.Why = errand.Failed, int(exit.Failure), err.Error()
+		return
+	}
+	a.File = d.path
+}

@@ -1,0 +1,90 @@
+package remote
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+)
+
+// running is "crm run" with its flags.
+type running struct {
+	where
+	user              string
+	live, diff, stdin bool
+}
+
+// Run is "crm run".
+func Run(app *console.App) *cobra.Command {
+	r := &running{}
+	cmd := &cobra.Command{
+		Use: "run --on NODES [--] COMMAND [ARGUMENT...]", Short: "Run a command on several nodes",
+		Long: `Run a command on several nodes at the same time, and show equal answers together.
+A single argument with blanks is read by /bin/sh. The deadline, Ctrl-C and a lost
+connection end the command, and what it leaves in the background ends with it.
+
+The exit code is the worst one: 102 if a node gave no answer, else 124 if one was
+too slow, else the highest of the command.`,
+		Example: `  crm run --on @all -- systemctl is-active nginx
+  crm run --on 'n[1-3]' 'dmesg | tail -3'
+  crm run --on @web --live -- journalctl -f -u nginx
+  crm run --on @all --diff -- sysctl -a`,
+		Annotations:       map[string]string{console.ForeignWords: "yes"},
+		Args:              console.Takes(1, -1, "a command"),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := r.needNodes(); err != nil {
+				return err
+			}
+			if len(args) == 1 && strings.ContainsAny(args[0], " \t\n") {
+				args = errand.Shell(args[0])
+			}
+			return r.run(cmd.Context(), app, args)
+		},
+	}
+	r.addFlags(app, cmd, "")
+	f := cmd.Flags()
+	f.SetInterspersed(false) // flags after the program's name are its own
+	f.StringVar(&r.user, "as", "", "run it as this `USER`, not as root")
+	f.BoolVar(&r.live, "live", false, "show each line at once, behind its node")
+	f.BoolVar(&r.diff, "diff", false, "show the most common output, and the others as differences from it")
+	f.BoolVar(&r.stdin, "stdin", false, "give standard input to the command on each node, up to 4MiB")
+	return cmd
+}
+
+func (r *running) run(ctx context.Context, app *console.App, command []string) (err error) {
+	run := errand.Run{Order: r.order(), Command: command, User: r.user, Live: r.live}
+	switch {
+	case r.live && r.diff:
+		return exit.Errorf(exit.Usage, "--diff needs the whole output, so it does not go with --live")
+	case slices.ContainsFunc(command, func(word string) bool { return !utf8.ValidString(word) }): // JSON would change it
+		return exit.Errorf(exit.Usage, "a command is text in UTF-8; nothing was run")
+	case r.stdin:
+		if run.Input, err = io.ReadAll(io.LimitReader(app.In, errand.MaxInput+1)); err != nil {
+			return console.FileError(err)
+		}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	s := newSession(app)
+	if r.live {
+		s.take, s.quiet = (&liveOutput{app: app, broken: cancel}).take, true
+	}
+	answers, err := s.follow(ctx, func() (errand.Outcomes, error) { return app.API().Exec(ctx, run, s.tell) })
+	switch {
+	case err != nil:
+		return err
+	case r.live:
+		return answers.endLive(app)
+	case r.diff:
+		return answers.show(app, differences(answers, true))
+	}
+	return answers.show(app, answers.folded("ok"))
+}
