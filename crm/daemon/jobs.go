@@ -1,13 +1,14 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
@@ -66,9 +67,9 @@ func jumped(from, to time.Time) bool {
 	return (to.Round(0).Sub(from.Round(0)) - to.Sub(from)).Abs() > time.Second
 }
 
-// order says whether the log has taken the scheduler's orders.
+// order says whether the log has taken what this node has decided as the leader of a term.
 func (d *Daemon) order(ctx context.Context, term uint64, cmd state.Command) bool {
-	cmd.By, cmd.Term = d.name, term
+	cmd.By, cmd.Term = cmp.Or(cmd.By, d.name), term
 	data, err := cmd.EncodeFor(d.member.View().Format)
 	if err != nil {
 		return false
@@ -130,16 +131,20 @@ func (d *Daemon) runRunner(ctx context.Context) {
 
 // reportRun returns when the log no longer has an attempt as running, or ctx ends.
 func (d *Daemon) reportRun(ctx context.Context, token uint64, end book.End) {
-	report := &book.Report{Node: d.name, Incarnation: d.member.View().Incarnation, Token: token, End: end}
-	if d.machine.await(ctx, func(s *state.State) bool {
-		return s.Nodes[d.name] != nil && s.Nodes[d.name].Incarnation == report.Incarnation
-	}) != nil {
+	d.reportEnd(ctx, token, end, func(r book.Report) state.Command { return state.Command{RunEnded: &r} })
+}
+
+// reportEnd proposes the end of a supervised command, once this daemon is known, if the state still waits for it.
+func (d *Daemon) reportEnd(ctx context.Context, token uint64, end book.End, as func(book.Report) state.Command) {
+	incarnation := d.member.View().Incarnation
+	cmd := as(book.Report{Node: d.name, Incarnation: incarnation, Token: token, End: end})
+	cmd.By = d.name
+	if d.machine.await(ctx, func(s *state.State) bool { return s.Nodes[d.name] != nil && s.Nodes[d.name].Incarnation == incarnation }) != nil ||
+		state.Rehearse(d.State(), cmd) != nil {
 		return
 	}
-	if slices.ContainsFunc(d.State().Jobs.On(d.name), func(duty book.Duty) bool { return duty.Token == token }) {
-		if err := d.proposeWithRetry(ctx, state.Command{By: d.name, RunEnded: report}); err != nil && !errors.Is(err, context.Canceled) {
-			d.log.Debug("the end of an attempt came too late", "token", token, "reason", err)
-		}
+	if err := d.proposeWithRetry(ctx, cmd); err != nil && !errors.Is(err, context.Canceled) {
+		d.log.Debug("the end of a command came too late", "token", token, "reason", err)
 	}
 }
 
@@ -153,9 +158,15 @@ func (d *Daemon) endRuns(why string) {
 // RunOutput asks a member for an attempt's output.
 func (d *Daemon) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
 	if node == d.name {
-		data, from := d.runs.Read(token, offset)
+		data, from := runner.Read(d.runs.OutputDir, token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
+	return d.outputOf(ctx, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
+		return c.RunOutput(ctx, job, token, offset)
+	})
+}
+
+func (d *Daemon) outputOf(ctx context.Context, node string, ask func(context.Context, *api.Client) (*apitypes.RunOutput, error)) (*apitypes.RunOutput, error) {
 	client, err := d.peer(node)
 	if err != nil {
 		return nil, err
@@ -163,5 +174,5 @@ func (d *Daemon) RunOutput(ctx context.Context, node, job string, token uint64, 
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 	defer cancel()
-	return client.RunOutput(ctx, job, token, offset)
+	return ask(ctx, client)
 }

@@ -40,8 +40,8 @@ func (a *attempt) halt(why string) {
 	}
 }
 
-// attend begins to look after an attempt, unless that is done already. Without a duty it starts nothing.
-func (r *Runner) attend(token uint64, d *book.Duty) *attempt {
+// attend begins to look after an attempt, unless that is done already. Without a task it starts nothing.
+func (r *Runner) attend(token uint64, d *Task) *attempt {
 	if a := r.attempts[token]; a != nil {
 		return a
 	}
@@ -66,7 +66,7 @@ func (r *Runner) family(token uint64) proc.Family {
 }
 
 // see sees an attempt through to its report.
-func (r *Runner) see(a *attempt, d *book.Duty) {
+func (r *Runner) see(a *attempt, d *Task) {
 	end, err := r.carryOut(a, d)
 	for ; err != nil && r.life.Err() == nil; end, err = r.carryOut(a, d) {
 		r.Log.Error("it is not known how an attempt stands", "token", a.token, "error", err)
@@ -96,7 +96,7 @@ func (r *Runner) see(a *attempt, d *book.Duty) {
 }
 
 // carryOut starts the attempt unless its file says that it was, and returns when it has no process.
-func (r *Runner) carryOut(a *attempt, d *book.Duty) (book.End, error) {
+func (r *Runner) carryOut(a *attempt, d *Task) (book.End, error) {
 	_ = os.MkdirAll(r.RunDir, 0o700) // the next step says what is wrong
 	file, err := openNotes(r.path(a.token))
 	if err != nil {
@@ -158,18 +158,19 @@ func (r *Runner) await(a *attempt, file *os.File, exited <-chan struct{}) error 
 }
 
 // launch starts the supervisor. It gets its order after its limits and priority, so the command inherits those.
-func (r *Runner) launch(file *os.File, d book.Duty) (exited chan struct{}, err error) {
-	o, err := r.orderFor(d)
+func (r *Runner) launch(file *os.File, d Task) (exited chan struct{}, err error) {
+	o, err := d.Order()
 	if err != nil {
 		return nil, err
 	}
+	o.Output = outputPath(r.OutputDir, d.Token)
 	_ = os.MkdirAll(r.OutputDir, 0o700) // a command runs without a place for its output too
 	var text bytes.Buffer
 	if err := json.NewEncoder(&text).Encode(o); err != nil {
 		return nil, err
 	}
 	cmd := &exec.Cmd{
-		Path: "/proc/self/exe", Args: []string{SupervisorName, fmt.Sprintf("%s/%d", d.Job.Name, d.Run.ID)}, Env: []string{}, Dir: "/",
+		Path: "/proc/self/exe", Args: []string{SupervisorName, d.Title}, Env: []string{}, Dir: "/",
 		ExtraFiles: []*os.File{file}, SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
 	in, err := cmd.StdinPipe()

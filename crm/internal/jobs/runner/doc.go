@@ -1,4 +1,4 @@
-// Package runner carries out the attempts of one node.
+// Package runner carries out the attempts of one node: those of jobs, and in a second runner those of a roll.
 //
 //	daemon: lock the attempt's file ─▶ start the supervisor, which inherits the lock ─▶ wait for the lock ─▶ report
 //	supervisor: note its pid ─▶ start the command ─▶ keep its output ─▶ end what it has left ─▶ note the result

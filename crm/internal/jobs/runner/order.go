@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
-// order is what the supervisor reads on its standard input.
-type order struct {
+// Order is what the supervisor reads on its standard input.
+type Order struct {
 	Words       []string
 	Environment []string
 	Secrets     []string // stay out of the record
@@ -23,7 +23,7 @@ type order struct {
 	User        string
 	Directory   string
 	Timeout     time.Duration
-	Output      string // the path of its segments, without their numbers
+	Output      string // the path of its segments, without their numbers; the runner sets it
 }
 
 // ownVariable matches $NAME and ${NAME}.
@@ -32,9 +32,9 @@ var ownVariable = regexp.MustCompile(`\$(\w+|\{\w+\})`)
 // orderFor makes the command line and environment of an attempt.
 //
 // Invariant: submitted arguments are words of their own, in which nothing is replaced. A shell gets them as $1, $2, …
-func (r *Runner) orderFor(d book.Duty) (order, error) {
+func (r *Runner) orderFor(d book.Duty) (Order, error) {
 	j := d.Job
-	o := order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout, Output: outputPath(r.OutputDir, d.Token)}
+	o := Order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout}
 	for _, name := range mapkeys.Sorted(j.Environment) {
 		value, secret, isRef := secretref.Parse(j.Environment[name])
 		if isRef {
@@ -56,16 +56,21 @@ func (r *Runner) orderFor(d book.Duty) (order, error) {
 		return o, err
 	}
 	words, err := program.Words(j.Command)
+	o.Words = append(Expand(words, own), d.Run.Arguments...)
+	return o, err
+}
+
+// Expand replaces some variables in the words of a command that no shell reads.
+func Expand(words []string, own map[string]string) (out []string) {
 	for _, word := range words {
-		o.Words = append(o.Words, ownVariable.ReplaceAllStringFunc(word, func(found string) string {
+		out = append(out, ownVariable.ReplaceAllStringFunc(word, func(found string) string {
 			if value, ok := own[strings.Trim(found, "${}")]; ok {
 				return value
 			}
 			return found
 		}))
 	}
-	o.Words = append(o.Words, d.Run.Arguments...)
-	return o, err
+	return out
 }
 
 func variablesOf(d book.Duty) map[string]string {

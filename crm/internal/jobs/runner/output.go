@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -115,13 +116,13 @@ func segments(dir string) (all []kept) {
 }
 
 // Read returns the next part of an attempt's output, and where it begins. That is after offset if some was dropped.
-func (r *Runner) Read(token uint64, offset int64) (data []byte, from int64) {
-	path := outputPath(r.OutputDir, token)
+func Read(dir string, token uint64, offset int64) (data []byte, from int64) {
+	path := outputPath(dir, token)
 	data, err := os.ReadFile(segmentPath(path, offset/segment))
 	if err == nil && (offset%segment < int64(len(data)) || len(data) == 0) {
 		return data[min(offset%segment, int64(len(data))):], offset
 	}
-	for _, s := range segments(r.OutputDir) {
+	for _, s := range segments(dir) {
 		if s.token == token && s.number > offset/segment {
 			if data, err := os.ReadFile(segmentPath(path, s.number)); !errors.Is(err, os.ErrNotExist) {
 				return data, s.number * segment
@@ -131,25 +132,33 @@ func (r *Runner) Read(token uint64, offset int64) (data []byte, from int64) {
 	return nil, offset
 }
 
-// sweep removes the output of attempts that have no record any more, and the oldest beyond the node's limit.
-func sweep(dir string, b book.Book) {
-	recorded := map[uint64]bool{}
-	for _, j := range b.Jobs {
-		for run := range j.All {
-			for _, p := range run.Parts {
-				for _, a := range p.Attempts {
-					recorded[a.Token] = true
+// unrecorded tells the attempts of which a book has no record any more. It reads the book only when it is asked.
+func unrecorded(b book.Book) func(token uint64) bool {
+	recorded := sync.OnceValue(func() map[uint64]bool {
+		tokens := map[uint64]bool{}
+		for _, j := range b.Jobs {
+			for run := range j.All {
+				for _, p := range run.Parts {
+					for _, a := range p.Attempts {
+						tokens[a.Token] = true
+					}
 				}
 			}
 		}
-	}
+		return tokens
+	})
+	return func(token uint64) bool { return token <= b.Token && !recorded()[token] }
+}
+
+// sweep removes the output that is no longer needed, and the oldest beyond the node's limit.
+func sweep(dir string, gone func(token uint64) bool) {
 	var total int64
 	for _, s := range slices.Backward(segments(dir)) {
 		path := filepath.Join(dir, s.name)
 		if info, err := os.Stat(path); err == nil {
 			total += max(info.Size(), 4<<10)
 		}
-		if s.token <= b.Token && !recorded[s.token] || total > maxOutputs {
+		if gone(s.token) || total > maxOutputs {
 			_ = os.Remove(path) // the next sweep tries again
 		}
 	}

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"strconv"
 	"sync"
@@ -31,9 +32,9 @@ type Runner struct {
 
 	mu       sync.Mutex
 	attempts map[uint64]*attempt
-	looked   bool       // for the files of an earlier daemon
-	ended    chan bool  // one value: there may be output to remove; true if it was large
-	book     *book.Book // the latest
+	looked   bool                    // for the files of an earlier daemon
+	ended    chan bool               // one value: there may be output to remove; true if it was large
+	gone     func(token uint64) bool // by the latest call of Carry
 }
 
 // sweepPause is the least time between two sweeps, unless an output was large.
@@ -55,17 +56,35 @@ func (r *Runner) Close() {
 	r.work.Wait()
 }
 
-// Sync starts and ends commands as a book says. The book must be at least as new as this daemon's join:
-// an older one has attempts as running whose files are gone.
+// Task is a command that the log has as running in this boot of this node.
+type Task struct {
+	Token uint64
+	Title string // in the list of processes
+	Halt  string // why it has to end
+	Order func() (Order, error)
+}
+
+// Sync is Carry for the attempts of a book.
 func (r *Runner) Sync(b book.Book, boot uint64) {
+	var tasks []Task
+	for _, d := range b.On(r.Node) {
+		if d.Boot == boot {
+			tasks = append(tasks, Task{d.Token, fmt.Sprintf("%s/%d", d.Job.Name, d.Run.ID), d.Halt, func() (Order, error) { return r.orderFor(d) }})
+		}
+	}
+	r.Carry(tasks, unrecorded(b))
+}
+
+// Carry starts the commands of some tasks, and ends all others. gone tells whose output is no longer needed.
+// The tasks must be at least as new as this daemon's join: older ones include some whose files are gone.
+func (r *Runner) Carry(tasks []Task, gone func(token uint64) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.book = &b
+	r.gone = gone
 	wanted := map[uint64]bool{}
-	for _, d := range b.On(r.Node) {
-		if wanted[d.Token] = d.Boot == boot; wanted[d.Token] {
-			r.attend(d.Token, &d).halt(d.Halt)
-		}
+	for _, t := range tasks {
+		wanted[t.Token] = true
+		r.attend(t.Token, &t).halt(t.Halt)
 	}
 	r.adopt()
 	for token, a := range r.attempts {
@@ -141,8 +160,8 @@ func (r *Runner) sweepAfterEnds() {
 		}
 		due = nil
 		r.mu.Lock()
-		b := r.book
+		gone := r.gone
 		r.mu.Unlock()
-		sweep(r.OutputDir, *b)
+		sweep(r.OutputDir, gone)
 	}
 }

@@ -186,16 +186,16 @@ func TestMuchOutputKeepsItsBeginningAndEnd(t *testing.T) {
 	n := newNode(t, shell(fmt.Sprintf("echo first; head -c %d /dev/zero; printf '\\nlast\\n'", size)))
 	end := n.expect("ok 0 : last\n")
 	var all []byte
-	for data, from := n.Read(1, 0); len(data) > 0; data, from = n.Read(1, from+int64(len(data))) {
+	for data, from := Read(n.OutputDir, 1, 0); len(data) > 0; data, from = Read(n.OutputDir, 1, from+int64(len(data))) {
 		all = append(all, data...)
 	}
 	if end.Output != size+12 || len(all) > 10*segment || !bytes.HasPrefix(all, []byte("first\n")) || !bytes.HasSuffix(all, []byte("last\n")) {
 		t.Errorf("of %d bytes %d are kept", end.Output, len(all))
 	}
 	t.Logf("%d bytes in %d ms", end.Output, end.TookMS)
-	sweep(n.OutputDir, n.book)
+	sweep(n.OutputDir, unrecorded(n.book))
 	kept, _ := filepath.Glob(n.OutputDir + "/*")
-	sweep(n.OutputDir, book.Book{Token: 1})
+	sweep(n.OutputDir, unrecorded(book.Book{Token: 1}))
 	if left, _ := filepath.Glob(n.OutputDir + "/*"); len(kept) != 10 || len(left) > 0 {
 		t.Errorf("with a record there are %d files, and without: %s", len(kept), strings.Join(left, " "))
 	}

@@ -35,7 +35,7 @@ func Supervise(in io.Reader) int {
 	signal.Notify(asked, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	syscall.CloseOnExec(3)
 	file := os.NewFile(3, "attempt")
-	var o order
+	var o Order
 	me, err := proc.Read(os.Getpid())
 	if err != nil || json.NewDecoder(in).Decode(&o) != nil || addNotes(file, notes{PID: me.PID, Born: me.Born}) != nil {
 		return 1 // the daemon has died meanwhile, and the next one starts again
@@ -52,7 +52,7 @@ func Supervise(in io.Reader) int {
 }
 
 // run returns when the command and all its descendants have ended.
-func (o order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
+func (o Order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
 	began, out := time.Now(), &output{path: o.Output}
 	pid, err := o.start(out)
 	if err != nil {
@@ -95,7 +95,7 @@ func unstartable(err error) book.End {
 }
 
 // start starts the command as a child. Orphans among its descendants become children too.
-func (o order) start(out *output) (pid int, err error) {
+func (o Order) start(out *output) (pid int, err error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return 0, fmt.Errorf("its descendants could not be kept track of: %w", err)
 	}
