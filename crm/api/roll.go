@@ -1,3 +1,58 @@
 package api
 
-func (s *Server) rollRoutes() []route { return nil }
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+)
+
+func (s *Server) rollRoutes() []route {
+	configure := access{role: RoleConfigure}
+	return []route{
+		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, (*ops.Request).StartRoll))},
+		{"GET /v1/roll", access{role: RoleLook}, s.answer(bare(s, (*ops.Request).Roll))},
+		{"GET /v1/roll/output/{node}", configure.orMember(), s.answer(s.getRollOutput)},
+		{"POST /v1/roll/{verb}", configure, s.answer(withBody(s.postRoll))},
+	}
+}
+
+func (s *Server) getRollOutput(r *http.Request) (any, error) {
+	offset, err := number(r, "offset", "0")
+	if err != nil {
+		return nil, err
+	}
+	return s.request(r).RollOutput(r.PathValue("node"), int64(offset))
+}
+
+func (s *Server) postRoll(r *http.Request, body apitypes.SteerRequest) (any, error) {
+	return s.request(r).SteerRoll(r.PathValue("verb"), body)
+}
+
+// PlanRoll says in which order a roll would take its nodes, and what each would move or wait for now.
+func (c *Client) PlanRoll(ctx context.Context, req apitypes.RollRequest) (*apitypes.Roll, error) {
+	return call[apitypes.Roll](ctx, c, http.MethodPost, "roll?dry-run=1", req)
+}
+
+// StartRoll begins a roll, and does not wait for it.
+func (c *Client) StartRoll(ctx context.Context, req apitypes.RollRequest) (*apitypes.Roll, error) {
+	return call[apitypes.Roll](ctx, c, http.MethodPost, "roll", req)
+}
+
+// Roll is the latest roll.
+func (c *Client) Roll(ctx context.Context) (*apitypes.Roll, error) {
+	return call[apitypes.Roll](ctx, c, http.MethodGet, "roll", nil)
+}
+
+// SteerRoll is "resume", "skip" or "abort".
+func (c *Client) SteerRoll(ctx context.Context, verb string, req apitypes.SteerRequest) (*apitypes.Roll, error) {
+	return call[apitypes.Roll](ctx, c, http.MethodPost, "roll/"+url.PathEscape(verb), req)
+}
+
+// RollOutput is the next part of what the latest roll's command has printed on a node.
+func (c *Client) RollOutput(ctx context.Context, node string, offset int64) (*apitypes.RunOutput, error) {
+	return call[apitypes.RunOutput](ctx, c, http.MethodGet, fmt.Sprintf("roll/output/%s?offset=%d", url.PathEscape(node), offset), nil)
+}

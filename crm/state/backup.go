@@ -21,6 +21,10 @@ func (s *State) Saved() *State {
 	out.Settings = Settings{Cluster: s.Settings.Cluster, Nodes: s.Settings.Nodes, Resources: s.Settings.Resources, Rules: s.Settings.Rules, Servers: s.Settings.Servers, Jobs: s.Settings.Jobs}
 	for name, n := range s.Nodes {
 		out.Nodes[name] = &Node{Name: name, Phase: PhaseDown, Lasting: n.Lasting}
+		if set := s.Settings.Nodes[name]; s.Roll.Holds(name) { // no roll would end that standby
+			set.Standby = false
+			(&transition{s: out}).setting(name, set)
+		}
 	}
 	for part := range backupParts {
 		part.save(s, out)

@@ -1,18 +1,298 @@
 package state
 
-// StartRoll begins a roll.
-type StartRoll struct{}
+import (
+	"cmp"
+	"slices"
+	"strings"
 
-// StepRoll is the controller's next step of a roll.
-type StepRoll struct{}
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+)
+
+// StartRoll begins a roll.
+type StartRoll struct {
+	roll.Spec
+	Nodes []string `json:"nodes"` // in their order
+}
+
+// StepRoll is the leader's next step of a roll. It has one of To, Stop and Waits, or else ends a wait.
+type StepRoll struct {
+	Seen  uint64    `json:"seen"` // the index of the state on which it was decided
+	Nodes []string  `json:"nodes,omitempty"`
+	To    roll.Step `json:"to,omitempty"`
+	Stop  string    `json:"stop,omitempty"` // the turns of Nodes have failed
+	Waits string    `json:"waits,omitempty"`
+
+	// What runs as a wave begins; see [roll.Baseline].
+	Ran      map[string][]string `json:"ran,omitempty"`
+	Promoted []string            `json:"promoted,omitempty"`
+}
 
 // ReportRoll is a node's report on its part of a roll.
-type ReportRoll struct{}
+type ReportRoll struct{ book.Report }
 
-// SteerRoll is an operator's request to a roll.
-type SteerRoll struct{}
+// SteerRoll is an operator's request to a roll. Without Abort it lets a stopped roll go on.
+type SteerRoll struct {
+	Roll  uint64 `json:"roll"`
+	Abort bool   `json:"abort,omitempty"`
+	Skip  string `json:"skip,omitempty"`  // a node
+	Again bool   `json:"again,omitempty"` // the turns that have failed begin anew
+}
 
-func (t *transition) startRoll(*StartRoll) *Refusal   { return nil }
-func (t *transition) stepRoll(*StepRoll) *Refusal     { return nil }
-func (t *transition) reportRoll(*ReportRoll) *Refusal { return nil }
-func (t *transition) steerRoll(*SteerRoll) *Refusal   { return nil }
+// WhyNoRoll says why the cluster changes no node now, or is "".
+func (s *State) WhyNoRoll() string {
+	switch {
+	case s.Config.Cluster.Fleet.Off:
+		return "the block fleet of the configuration forbids commands on the nodes"
+	case s.Shutdown != nil:
+		return "the whole cluster is being stopped"
+	}
+	return ""
+}
+
+// InStandby says whether a setting keeps a node in standby.
+func (s *State) InStandby(node string) bool {
+	return s.Settings.Nodes[node].Standby || s.Settings.Nodes[node].StandbyReboot
+}
+
+// roll is a private copy of the roll, made on first use.
+func (t *transition) roll() *roll.Roll {
+	if t.once("roll") {
+		own := *t.s.Roll
+		own.Turns, own.Moved, own.Waits = slices.Clone(own.Turns), t.s.Index, ""
+		t.s.Roll = &own
+	}
+	return t.s.Roll
+}
+
+func (t *transition) auditRoll(node, format string, args ...any) {
+	t.audit(AuditRecord{Node: node}, "roll %d"+format, append([]any{t.s.Roll.ID}, args...)...)
+}
+
+func (t *transition) startRoll(c *StartRoll) *Refusal {
+	last := cmp.Or(t.s.Roll, &roll.Roll{})
+	switch {
+	case t.s.Roll.Open():
+		return refuse(Conflict, "roll %d is not over: see 'crm roll status', or end it with 'crm roll abort'", last.ID)
+	case t.s.WhyNoRoll() != "":
+		return refuse(Conflict, "%s", t.s.WhyNoRoll())
+	case len(c.Nodes) == 0 || c.AtOnce < 1:
+		return refuse(Invalid, "a roll needs nodes, and takes at least one at a time")
+	}
+	r := &roll.Roll{ID: last.ID + 1, By: t.c.By, Spec: c.Spec, Began: t.c.At, Moved: t.s.Index, Token: last.Token}
+	for _, node := range c.Nodes {
+		if t.s.Nodes[node] == nil || r.Turn(node) != nil {
+			return refuse(NoSuch, "there is no node %.80s, or it is named twice", node)
+		}
+		r.Turns = append(r.Turns, roll.Turn{Node: node, Step: roll.Queued})
+	}
+	t.s.Roll = r
+	t.auditRoll("", " on %s: %s", strings.Join(c.Nodes, ", "), c.What())
+	return nil
+}
+
+// stepRoll takes the leader's step.
+//
+// Invariant: a step counts only for the roll, the nodes and the settings on which it was decided. So it may be
+// proposed twice, and no node is taken out after another one was lost.
+func (t *transition) stepRoll(c *StepRoll) *Refusal {
+	switch r := t.s.Roll; {
+	case !r.Open() || max(r.Moved, t.s.Changed["nodes"], t.s.Changed["config"]) > c.Seen:
+		return refuse(Stale, "a roll's step was decided at index %d, and the roll or the cluster has changed since", c.Seen)
+	case slices.ContainsFunc(c.Nodes, func(node string) bool { return r.Turn(node) == nil || t.s.Nodes[node] == nil && c.To != "" }):
+		return refuse(NoSuch, "not all of %v are in roll %d", c.Nodes, r.ID)
+	case c.Stop != "":
+		t.stopRoll(c.Nodes, c.Stop)
+	case c.To == "":
+		moved := r.Moved
+		t.roll().Waits, t.roll().Moved = c.Waits, moved
+	default:
+		if c.To == roll.Draining {
+			t.takeBaseline(c.Ran, c.Promoted)
+		}
+		for _, node := range c.Nodes {
+			t.advance(t.roll().Turn(node), c.To)
+		}
+		t.concludeRoll()
+	}
+	return nil
+}
+
+func (t *transition) takeBaseline(ran map[string][]string, promoted []string) {
+	b := roll.Baseline{Boots: map[string]uint64{}, Failures: map[string]int64{}, Ran: ran, Promoted: promoted}
+	for name, n := range t.s.Nodes {
+		if n.Phase == PhaseMember {
+			b.Boots[name] = n.Boot
+		}
+		for key, f := range n.Failures {
+			b.Failures[name+" "+key] = f.Last
+		}
+	}
+	t.roll().Before = b
+}
+
+// advance brings a turn to a step, with all that belongs to that.
+func (t *transition) advance(turn *roll.Turn, to roll.Step) {
+	r := t.roll()
+	if slices.Contains(roll.Out, turn.Step) {
+		turn.TookMS = clone(turn.TookMS)
+		turn.TookMS[turn.Step] = max(t.c.At-turn.Since, 0)
+	}
+	turn.Step, turn.Since, turn.Failed = to, t.c.At, ""
+	switch to {
+	case roll.Draining:
+		if r.Drain && !t.s.InStandby(turn.Node) { // a standby that is there already is not the roll's to end
+			t.setOneNode(&SetNode{Node: turn.Node, Standby: new(true)})
+			turn.Holds = true
+		}
+	case roll.Asking, roll.Running:
+		r.Token = max(r.Token+1, uint64(t.c.At)) // so it also grows in a cluster that was built again
+		turn.Token, turn.Boot, turn.End = r.Token, t.s.Nodes[turn.Node].Boot, book.End{}
+		if to == roll.Running {
+			turn.Tried = true
+			t.auditRoll(turn.Node, ": %s begins: %s", turn.Node, r.What())
+		}
+	case roll.Checking:
+		r.Before.Boots = clone(r.Before.Boots)
+		r.Before.Boots[turn.Node] = t.s.Nodes[turn.Node].Boot
+		t.endHold(turn)
+	case roll.Done:
+		t.auditRoll(turn.Node, ": %s is done, and well", turn.Node)
+	}
+}
+
+// endHold ends a standby that is the roll's own.
+func (t *transition) endHold(turn *roll.Turn) {
+	if turn.Holds {
+		t.setOneNode(&SetNode{Node: turn.Node, Standby: new(false)})
+	}
+	turn.Holds = false
+}
+
+// spare gives a node back if nothing was done to it, since a recovery may need it.
+func (t *transition) spare(turn *roll.Turn) {
+	if turn.Step == roll.Draining || turn.Step == roll.Asking {
+		t.advance(turn, roll.Queued)
+	}
+	if !turn.Tried {
+		t.endHold(turn)
+	}
+}
+
+func (t *transition) stopRoll(failed []string, why string) {
+	r := t.roll()
+	r.Stopped = cmp.Or(r.Stopped, why)
+	t.auditRoll("", " stops: %s", why)
+	for i := range r.Turns {
+		if slices.Contains(failed, r.Turns[i].Node) {
+			r.Turns[i].Failed = why
+		}
+		t.spare(&r.Turns[i])
+	}
+}
+
+// concludeRoll ends a roll whose turns are all over.
+func (t *transition) concludeRoll() {
+	if r := t.roll(); !slices.ContainsFunc(r.Turns, func(turn roll.Turn) bool { return !turn.Step.Over() }) {
+		r.Ended, r.Before = max(t.c.At, 1), roll.Baseline{}
+		t.auditRoll("", " is done")
+	}
+}
+
+// reportRoll takes the end of a node's command. As for a job, only the node's present daemon is believed.
+func (t *transition) reportRoll(c *ReportRoll) *Refusal {
+	n := t.s.Nodes[c.Node]
+	if n == nil || n.Incarnation != c.Incarnation || t.s.Roll.Order(c.Node, n.Boot) == nil || t.s.Roll.Turn(c.Node).Token != c.Token {
+		return refuse(Stale, "order %d of a roll is over, or node %s has another daemon", c.Token, c.Node)
+	}
+	turn := t.roll().Turn(c.Node)
+	if turn.End = c.End; turn.Step == roll.Asking && c.Result == book.Failed && c.Code == 1 {
+		turn.Needs = turn.Boot
+	}
+	return nil
+}
+
+func (t *transition) steerRoll(c *SteerRoll) *Refusal {
+	switch r := t.s.Roll; {
+	case !r.Open() || r.ID != c.Roll:
+		return refuse(Conflict, "no roll is under way, or another one than was meant: see 'crm roll status'")
+	case c.Abort:
+		t.abortRoll()
+		return nil
+	case c.Skip != "":
+		return t.skipTurn(c.Skip)
+	case r.Stopped == "":
+		return refuse(Conflict, "roll %d has not stopped: see 'crm roll status'", r.ID)
+	}
+	t.resumeRoll(c.Again)
+	return nil
+}
+
+// abortRoll leaves a node in standby whose change has begun, and is not known to be good.
+func (t *transition) abortRoll() {
+	r := t.roll()
+	for i := range r.Turns {
+		t.spare(&r.Turns[i])
+	}
+	r.Ended, r.Aborted, r.Before = max(t.c.At, 1), true, roll.Baseline{}
+	t.auditRoll("", " is aborted")
+}
+
+// underWay says whether a node's command or reboot may be at work.
+func (t *transition) underWay(turn *roll.Turn) bool {
+	n := t.s.Nodes[turn.Node]
+	if n == nil || n.Boot != turn.Boot || n.Fenced || turn.Step != roll.Running {
+		return false
+	}
+	return turn.Ordered() || t.s.Roll.Reboots() && turn.Failed == ""
+}
+
+// skipTurn leaves a node out. A stopped roll goes on, unless another turn has failed too.
+func (t *transition) skipTurn(node string) *Refusal {
+	switch turn := t.s.Roll.Turn(node); {
+	case turn == nil || turn.Step.Over():
+		return refuse(NoSuch, "roll %d has nothing left to do on %.80s", t.s.Roll.ID, node)
+	case t.underWay(turn) && (turn.Failed == "" || t.s.Nodes[node].Phase == PhaseMember):
+		return refuse(Conflict, "the change of %s is under way: wait for its end, or end the roll with 'crm roll abort'", node)
+	}
+	r := t.roll()
+	t.spare(r.Turn(node))
+	t.advance(r.Turn(node), roll.Skipped)
+	r.Turn(node).Holds = false // a standby that is left is the operator's now
+	t.auditRoll(node, ": %s is skipped", node)
+	if r.Stopped != "" && !slices.ContainsFunc(r.Turns, func(turn roll.Turn) bool { return turn.Failed != "" }) {
+		t.resumeRoll(false)
+	}
+	r.Before.Boots = clone(r.Before.Boots)
+	delete(r.Before.Boots, node)
+	t.concludeRoll()
+	return nil
+}
+
+// resumeRoll takes the cluster as it is now for good.
+//
+// Invariant: a command runs again only if it certainly never began, or if the operator says so.
+func (t *transition) resumeRoll(again bool) {
+	r := t.roll()
+	for i := range r.Turns {
+		switch turn := &r.Turns[i]; {
+		case turn.Failed == "":
+		case t.underWay(turn):
+			turn.Failed = ""
+		case again || turn.Step == roll.Running && t.neverBegan(turn):
+			t.advance(turn, roll.Queued)
+		case turn.Step == roll.Running && !r.Reboots():
+			t.advance(turn, roll.Returning)
+		default:
+			turn.Failed = ""
+		}
+	}
+	r.Stopped = ""
+	t.takeBaseline(nil, nil)
+	t.auditRoll("", " goes on")
+}
+
+func (t *transition) neverBegan(turn *roll.Turn) bool {
+	n := t.s.Nodes[turn.Node]
+	return turn.End.Result == book.Unstartable || t.s.Roll.Reboots() && turn.End.Result == book.Failed && n != nil && n.Boot == turn.Boot
+}

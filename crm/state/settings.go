@@ -35,8 +35,8 @@ func (t *transition) setOneNode(c *SetNode) *Refusal {
 			said, changed = append(said, f.name+onOff(*f.to)), append(changed, f.key+"="+strconv.FormatBool(*f.to))
 		}
 	}
-	if len(said) == 0 && c.Standby != nil && set.Quarantine != "" {
-		said, changed = []string{"standby on, until a person ends it"}, []string{"standby=true"} // the cluster may end a quarantine by itself
+	if len(said) == 0 && c.Standby != nil && (set.Quarantine != "" || *c.Standby && t.s.Roll.Holds(c.Node)) {
+		said, changed = []string{"standby on, until a person ends it"}, []string{"standby=true"} // the cluster may end the others by itself
 	}
 	if len(said) == 0 {
 		return nil
@@ -44,6 +44,9 @@ func (t *transition) setOneNode(c *SetNode) *Refusal {
 	set.By, set.At = t.c.By, t.c.At
 	if c.Standby != nil {
 		set.Quarantine = "" // an explicit standby setting replaces the quarantine
+		if t.s.Roll.Holds(c.Node) {
+			t.roll().Turn(c.Node).Holds = false
+		}
 	}
 	t.setting(c.Node, set)
 	t.touch("nodes")

@@ -40,6 +40,11 @@ func (s *Service) settle(ctx context.Context, answers *inquiry.Answers, f func(*
 	s.inquire(ctx, answers, func(a *inquiry.Answers) bool { return a.Settled(func() { f(a) }) })
 }
 
+// Settle is for the daemon's own loops: it calls f until the nodes have answered all its questions.
+func Settle(ctx context.Context, b backend.Extended, f func(*inquiry.Answers)) {
+	(&Service{backend: b}).settle(ctx, &inquiry.Answers{}, f)
+}
+
 // checkSpare is how much less time a node takes than a question may last, so that what it has found by then arrives.
 const checkSpare = 2 * time.Second
 

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -54,6 +56,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	s.list("Left to Clean Up", cleanupLines(st))
 	s.list("Replication", stringsOf(st.Replication))
 	s.list("Jobs", jobLines(st))
+	s.list("Rolling Change", rollLines(st))
 	s.list("Wrong Fence Devices", DoubtLines(st))
 	s.list("Fencing in Progress", FencingLines(st))
 	s.list("Last Proof of Fencing", proofLine(st))
@@ -78,6 +81,16 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 type sections struct {
 	out     *strings.Builder
 	headers bool
+}
+
+func rollLines(st *api.Status) []string {
+	switch r := st.Roll; {
+	case r == nil:
+		return nil
+	case r.State == apitypes.RollRunning && r.Why != "": // why one has stopped is among the warnings
+		return []string{rollview.Headline(r), "it waits: " + r.Why}
+	}
+	return []string{rollview.Headline(st.Roll)}
 }
 
 // jobLines name the first jobs that are at work or paused.

@@ -76,6 +76,7 @@ Nothing outside of this process is touched.`,
 	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced by reservations of their shared disks alone, and run on")
 	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&o.Jobs, "with-jobs", false, "the clusters run jobs of every kind, and the seed chooses 2 to 5 nodes")
+	f.BoolVar(&o.Rolls, "with-rolls", false, "an operator rolls commands and reboots, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&trace, "trace", false, "show all that happens")
 	return cmd
 }
@@ -173,6 +174,9 @@ func simText(s simSummary) string {
 	if s.Stats.Attempts > 0 {
 		text += fmt.Sprintf("%d commands of jobs started\n", s.Stats.Attempts)
 	}
+	if s.Stats.Turns > 0 {
+		text += fmt.Sprintf("%d rolls done, %d commands and reboots of rolls started\n", s.Stats.Rolls, s.Stats.Turns)
+	}
 	return text
 }
 
@@ -224,7 +228,8 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	var out, complaint bytes.Buffer
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
-		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs))
+		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs),
+		"--with-rolls="+strconv.FormatBool(o.Rolls))
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
@@ -47,6 +48,9 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	b.describe()
 	b.describeStore(node)
 	b.out.Jobs = jobview.List(b.state, now)
+	if b.state.Roll.Open() {
+		b.out.Roll = rollview.Of(b.state, now, false)
+	}
 	b.run(checks...)
 	publish(b.found, b.out)
 	return b.out

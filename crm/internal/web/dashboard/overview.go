@@ -191,6 +191,7 @@ func newFrame(st *api.Status, events []history.Event, silent []string, before *f
 	f.render("nodes", itemsOf(nodes, func(n nodeCard) string { return n.Name }), before)
 	f.render("resources", itemsOf(rows, func(r resourceRow) string { return r.ID }), before)
 	f.render("settings", itemsOf(settingsOf(st.Manual), func(s setting) string { return s.Kind + s.ID }), before)
+	f.render("roll", itemsOf(rollRows(st.Roll), func(r rollRow) string { return r.Node }), before)
 	f.render("incidents", itemsOf(incidentsOf(st, events), func(e eventRow) string { return e.Link + e.What }), before)
 	f.render("events", itemsOf(eventRows(events[max(0, len(events)-8):]), func(e eventRow) string { return e.Link }), before)
 	f.seal()

@@ -1,0 +1,148 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/groups"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// maxRollCommand bounds the bytes of a command, which every member keeps.
+const maxRollCommand = 16 << 10
+
+func rollSpec(q apitypes.RollRequest) (roll.Spec, error) {
+	settle, wrong := *cmp.Or(q.SettleMS, new(int64(30_000))), ""
+	switch words := strings.Join(q.Command, " "); {
+	case q.Reboot == (len(q.Command) > 0) || len(q.Command) > 0 && q.Command[0] == "":
+		wrong = "a roll has either a command or a reboot"
+	case len(words) > maxRollCommand || strings.Contains(words, "\x00"):
+		wrong = "a roll's command has at most 16 KiB, and no zero byte: bring a script along as its file"
+	case q.IfNeeded && !q.Reboot || q.File != "" && q.Reboot:
+		wrong = "only a reboot can be left out where it is not needed, and only a command can have a file"
+	case q.File != "" && !roll.IsFile(q.File):
+		wrong = "a roll's file has a path such as " + roll.Folders + "RANDOM/NAME"
+	case q.AtOnce < 0 || q.TimeoutMS < 0 || q.TimeoutMS > 7*24*time.Hour.Milliseconds():
+		wrong = "a roll takes at least one node at a time, and its command has up to a week"
+	case settle < 0 || settle > 24*time.Hour.Milliseconds():
+		wrong = "a roll's settle time is between none and a day"
+	}
+	if wrong != "" {
+		return roll.Spec{}, apitypes.Errorf(apitypes.BadRequest, "%s", wrong)
+	}
+	return roll.Spec{
+		Command: q.Command, File: q.File, IfNeeded: q.IfNeeded, Drain: q.Drain || q.Reboot, Force: q.Force, AtOnce: max(q.AtOnce, 1), NotBefore: max(q.NotBefore.UnixMilli(), 0),
+		Settle: time.Duration(settle) * time.Millisecond, Timeout: cmp.Or(time.Duration(q.TimeoutMS)*time.Millisecond, time.Hour),
+	}, nil
+}
+
+// StartRoll begins a roll. The rules judge each node when its turn has come; a dry run tells what they would say now.
+func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.Roll, error) {
+	spec, err := rollSpec(q)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.catchUp(r.Ctx); err != nil {
+		return nil, err
+	}
+	st, w := r.backend.State(), r.world()
+	nodes, err := groups.Resolve(cmp.Or(q.On, "@all"), st, w.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	cmd := state.Command{By: r.By, StartRoll: &state.StartRoll{Spec: spec, Nodes: roller.Order(st, w, nodes)}}
+	begun, err := lookup.Imagine(st, cmd, w.Now)
+	if err == nil && w.Cluster.Format != 0 {
+		_, err = cmd.EncodeFor(w.Cluster.Format) // before anybody uploads a file
+	}
+	if err != nil {
+		return nil, apitypes.AsError(err)
+	}
+	if r.DryRun {
+		plan := rollview.Of(begun, w.Now, true)
+		roller.Foresee(st, w, spec, plan.Nodes)
+		return plan, nil
+	}
+	return r.afterRollChange("a roll begins: "+spec.What(), cmd)
+}
+
+func (r *Request) afterRollChange(text string, cmd state.Command) (*apitypes.Roll, error) {
+	if _, err := r.record("", text, cmd); err != nil {
+		return nil, err
+	}
+	return r.Roll()
+}
+
+// latestRoll returns a state that has a roll. Without a majority it is what this node has.
+func (r *Request) latestRoll() (*state.State, error) {
+	if st, _ := backend.Fresh(r.Ctx, r.backend); st.Roll != nil {
+		return st, nil
+	}
+	return nil, apitypes.Errorf(apitypes.NoSuch, "there has been no roll yet: see 'crm roll --help'")
+}
+
+// Roll is the latest roll.
+func (r *Request) Roll() (*apitypes.Roll, error) {
+	st, err := r.latestRoll()
+	if err != nil {
+		return nil, err
+	}
+	out := rollview.Of(st, time.Now(), r.RightsOf(r.Person).Has(apitypes.RoleConfigure))
+	if out.State == apitypes.RollRunning && !r.backend.Cluster().Quorum {
+		out.Why = "this node has no majority, and may not know the latest"
+	}
+	return out, nil
+}
+
+// SteerRoll is "resume", "skip" or "abort".
+func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.Roll, error) {
+	if verb != "resume" && verb != "skip" && verb != "abort" {
+		return nil, apitypes.Errorf(apitypes.NoSuch, "a roll knows resume, skip and abort, not %.40q", verb)
+	} else if (q.Node != "") != (verb == "skip") || q.Again && verb != "resume" {
+		return nil, apitypes.Errorf(apitypes.BadRequest, "skip needs a node, and only resume takes again")
+	}
+	st, err := r.latestRoll()
+	if err != nil {
+		return nil, err
+	}
+	steer := &state.SteerRoll{Roll: cmp.Or(q.Roll, st.Roll.ID), Abort: verb == "abort", Skip: q.Node, Again: q.Again}
+	return r.afterRollChange(fmt.Sprintf("roll %d: %s", steer.Roll, verb), state.Command{SteerRoll: steer})
+}
+
+// withRollOutput is a backend whose nodes keep what a roll's commands have printed.
+type withRollOutput interface {
+	RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error)
+}
+
+// RollOutput is what a node's command has printed from an offset on. If the node does not answer, it is the end that the state has.
+func (r *Request) RollOutput(node string, offset int64) (*apitypes.RunOutput, error) {
+	st, err := r.latestRoll()
+	if err != nil {
+		return nil, err
+	}
+	t := st.Roll.Turn(node)
+	nodes, keeps := r.backend.(withRollOutput)
+	if t == nil {
+		return nil, apitypes.Errorf(apitypes.NoSuch, "%.80s is not a node of roll %d", node, st.Roll.ID)
+	} else if t.Token == 0 || !keeps {
+		return &apitypes.RunOutput{Ended: true}, nil
+	}
+	out, err := nodes.RollOutput(r.Ctx, node, t.Token, offset)
+	switch ended := !t.Ordered() || !st.Roll.Open(); {
+	case err == nil:
+		out.Ended = ended
+		return out, nil
+	case !ended:
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is on %s, which does not answer", node)
+	}
+	return &apitypes.RunOutput{Data: []byte(t.End.Tail), Offset: max(t.End.Output-int64(len(t.End.Tail)), 0), Ended: true, Tail: node + " does not answer"}, nil
+}

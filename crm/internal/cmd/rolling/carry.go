@@ -1,0 +1,47 @@
+package rolling
+
+import (
+	"context"
+	"crypto/rand"
+	"os"
+	"path/filepath"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/nodeset"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+)
+
+// placeFor makes up the path that a local file gets on the nodes. It is "" for "".
+func placeFor(local string) (string, error) {
+	if local == "" {
+		return "", nil
+	}
+	if info, err := os.Stat(local); err != nil {
+		return "", console.FileError(err)
+	} else if !info.Mode().IsRegular() {
+		return "", exit.Errorf(exit.NoInput, "%s is no regular file: pack a folder into an archive", local)
+	}
+	return filepath.Join(roll.Folders+rand.Text(), filepath.Base(local)), nil
+}
+
+// carry brings a file to all nodes of a roll, or takes it away again.
+func carry(ctx context.Context, app *console.App, local, path string, nodes []string) error {
+	on := errand.Order{On: nodeset.Fold(nodes)}
+	app.Note("carrying %s to %s", filepath.Base(path), on.On)
+	outcomes, err := app.API().CopyFile(ctx, local, errand.Put{Order: on, Path: path}, nil)
+	for _, o := range outcomes {
+		if o.Result != errand.OK {
+			takeAway(ctx, app, path, nodes)
+			return exit.Errorf(exit.Code(outcomes.Code()), "no roll has begun, since the file has not come to %s: %s", o.Node, o.Why)
+		}
+	}
+	return err
+}
+
+// takeAway removes the file of a roll that has not begun. What it misses, the nodes remove after a day.
+func takeAway(ctx context.Context, app *console.App, path string, nodes []string) {
+	order := errand.Order{On: nodeset.Fold(nodes), TimeoutMS: 5000}
+	_, _ = app.API().Exec(context.WithoutCancel(ctx), errand.Run{Order: order, Command: []string{"rm", "-rf", filepath.Dir(path)}}, nil)
+}

@@ -1,0 +1,147 @@
+package rolling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+)
+
+func status(app *console.App) *cobra.Command {
+	var follows bool
+	cmd := &cobra.Command{
+		Use: "status", Short: "Show how the latest roll stands", Example: "  crm roll status\n  crm roll status -f", Args: console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			r, err := app.API().Roll(cmd.Context())
+			if err != nil {
+				return err
+			} else if follows {
+				return follow(cmd.Context(), app, r)
+			}
+			return app.Show(r, func() string { return statusText(r) })
+		},
+	}
+	cmd.Flags().BoolVarP(&follows, "follow", "f", false, "go on until it is over or has stopped; the exit code is 0 only if it is done")
+	return cmd
+}
+
+func goOn(ctx context.Context, app *console.App, verb string, req apitypes.SteerRequest) error {
+	r, err := app.API().SteerRoll(ctx, verb, req)
+	if err != nil {
+		return err
+	}
+	return follow(ctx, app, r)
+}
+
+func resume(app *console.App) *cobra.Command {
+	var req apitypes.SteerRequest
+	cmd := &cobra.Command{
+		Use: "resume", Short: "Let a stopped roll go on",
+		Long: `Let a stopped roll go on, with the cluster as it is now. A node on which the command has
+failed counts as mended by hand: it goes online, and must be well. Without --again a
+command runs a second time only if it certainly never began.`,
+		Example: "  crm roll resume\n  crm roll resume --again", Args: console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error { return goOn(cmd.Context(), app, "resume", req) },
+	}
+	cmd.Flags().BoolVar(&req.Again, "again", false, "run the command, or reboot, once more where that has failed")
+	return cmd
+}
+
+func skip(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "skip NODE", Short: "Leave a node out of a roll, and go on",
+		Long:    "Leave a node out of a roll, and go on. If its change has begun, a drained node stays in\nstandby until 'crm node online'.",
+		Example: "  crm roll skip n2", Args: console.Takes(1, 1, "a node"), ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return goOn(cmd.Context(), app, "skip", apitypes.SteerRequest{Node: args[0]})
+		},
+	}
+}
+
+func abort(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "abort", Short: "End a roll where it is",
+		Long:    "End a roll where it is. A command that is running is ended, after a question. A drained\nnode whose change has begun stays in standby until 'crm node online'.",
+		Example: "  crm roll abort", Args: console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			r, err := app.API().Roll(cmd.Context())
+			if err != nil {
+				return err
+			}
+			running := func(n apitypes.RollNode) bool { return n.Step == string(roll.Running) && n.Failed == "" }
+			if i := slices.IndexFunc(r.Nodes, running); i >= 0 && !r.Reboot && r.Ended.IsZero() {
+				if err := app.Confirm("", "The command is running on "+r.Nodes[i].Node+". End it?"); err != nil {
+					return err
+				}
+			}
+			if r, err = app.API().SteerRoll(cmd.Context(), "abort", apitypes.SteerRequest{Roll: r.ID}); err != nil {
+				return err
+			}
+			return app.Show(r, func() string { return statusText(r) })
+		},
+	}
+}
+
+// piece is a line of 'crm roll log -o json'.
+type piece struct {
+	Node   string `json:"node"`
+	Offset int64  `json:"offset"`
+	Text   string `json:"text"`
+}
+
+func log(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "log [NODE...]", Short: "Print what the latest roll's command has written so far",
+		Example: "  crm roll log\n  crm roll log n2", Args: cobra.ArbitraryArgs, ValidArgsFunction: app.CompleteNodes,
+		RunE: func(cmd *cobra.Command, nodes []string) error {
+			r, err := app.API().Roll(cmd.Context())
+			if err != nil {
+				return err
+			}
+			headed := len(nodes) != 1
+			if len(nodes) == 0 {
+				for _, n := range r.Nodes {
+					nodes = append(nodes, n.Node)
+				}
+			}
+			for _, node := range nodes {
+				if err := printOutput(cmd.Context(), app, node, headed); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+}
+
+func printOutput(ctx context.Context, app *console.App, node string, headed bool) error {
+	for offset := int64(0); ; {
+		out, err := app.API().RollOutput(ctx, node, offset)
+		if err != nil || len(out.Data) == 0 {
+			return err
+		}
+		head := ""
+		if headed && offset == 0 {
+			head = "==> " + node + " <==\n"
+		}
+		if out.Tail != "" {
+			app.Note("%s, so this is only the end of its output", out.Tail)
+		} else if out.Offset > offset {
+			head += fmt.Sprintf("\n==> %s of the output were not kept <==\n", bytesize.About(out.Offset-offset))
+		}
+		if app.Output == console.JSON {
+			err = app.PrintLine(piece{node, out.Offset, string(out.Data)})
+		} else {
+			_, err = fmt.Fprint(app.Out, head, app.Source(string(out.Data)))
+		}
+		if offset = out.Offset + int64(len(out.Data)); err != nil || out.Tail != "" || !out.Ended && len(out.Data) < 64<<10 {
+			return err
+		}
+	}
+}
