@@ -41,12 +41,12 @@ func comeBack(w *world, _ Fault, h, _ *host) {
 // does: one that leaves and was lost meanwhile joins again, to finish that.
 func (d *daemon) wantsIn() bool {
 	n := d.state.Nodes[d.h.name]
-	return !d.joined() && (!d.h.leaving || n != nil && n.Phase == state.PhaseLost)
+	return !d.joined() && (!d.h.leaving && !d.h.stopping || n != nil && n.Phase == state.PhaseLost)
 }
 
 // askToLeave says once that this node wants to go.
 func (d *daemon) askToLeave() {
-	if n := d.state.Nodes[d.h.name]; d.h.leaving && d.joined() && !n.Leaving && d.view.Quorum && !d.joining {
+	if n := d.state.Nodes[d.h.name]; (d.h.leaving || d.h.stopping) && d.joined() && !n.Leaving && d.view.Quorum && !d.joining {
 		d.h.endCommands()
 		d.joining = true
 		d.propose(state.Command{By: d.h.name, Leave: &state.Leave{Node: d.h.name, Reason: "the daemon is stopped"}}, 0,

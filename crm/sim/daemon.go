@@ -38,6 +38,7 @@ type daemon struct {
 	selfFencing
 	storeDriver
 	jobDriver
+	rollDriver
 }
 
 // reply is what became of a proposal or a read.
@@ -85,6 +86,9 @@ func (h *host) startDaemon() {
 	}
 	d.after(250*time.Millisecond, d.joinLoop)
 	d.startFenceLoop()
+	if h.w.opts.Rolls {
+		d.after(0, d.rollLoop)
+	}
 	if h.w.opts.Watchdogs {
 		d.after(0, d.serviceWatchdog)
 	}

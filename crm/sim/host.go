@@ -41,7 +41,11 @@ type host struct {
 	open       []*fake.Operation   // under way
 	runs       executor.Runs       // since it was switched on
 	processes  map[uint64]*attempt // of jobs, by token
+	order      *rollOrder          // the latest one of a roll, in this boot
+	rebooting  bool                // for a roll
+	stopping   bool                // that reboot has come to the daemon
 	daemon     *daemon
+	silent     time.Time // when the last daemon ended
 	frozen     time.Time // the daemon does nothing before that
 	skew       time.Duration
 	drift      int64             // parts per million
@@ -109,13 +113,13 @@ func (h *host) stop(why string) {
 	h.w.log(h.name, "is off: %s", why)
 	h.endDaemon()
 	h.up, h.agent, h.open, h.frozen = false, nil, nil, time.Time{}
-	h.disk.hang, h.processes = time.Time{}, nil
+	h.disk.hang, h.processes, h.order, h.rebooting, h.stopping = time.Time{}, nil, nil, false, false
 }
 
 // endDaemon ends the daemon and nothing else.
 func (h *host) endDaemon() {
 	if h.daemon != nil {
-		h.daemon = nil
+		h.daemon, h.silent = nil, h.w.now
 		h.disk.tear(h.w)
 	}
 }

@@ -44,6 +44,8 @@ type mutant struct {
 	runsStaleOrders bool
 	// runsBeforeJoin starts the attempts of jobs while the log is replayed.
 	runsBeforeJoin bool
+	// asksOnce lets a roll judge all its nodes on the cluster as it was at the beginning.
+	asksOnce bool
 	// heartbeatsSuffice lets the empty messages that prove a stream pass wherever heartbeats do.
 	heartbeatsSuffice bool
 }

@@ -32,6 +32,8 @@ type Options struct {
 	Clients bool
 	// Jobs adds jobs of every kind, an application that submits runs, and clocks that mostly agree. Then the seed chooses 2 to 5 nodes.
 	Jobs bool
+	// Rolls adds an operator who rolls commands and reboots, and a loss at some steps. Then the seed chooses 2 to 5 nodes.
+	Rolls bool
 	// Trace gets one line for all that happens.
 	Trace io.Writer
 
@@ -62,7 +64,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I31, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I36, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -88,6 +90,9 @@ type Stats struct {
 	Locks   int `json:"locks,omitempty"`   // commands started under a guarded lock
 
 	Attempts int `json:"attempts,omitempty"` // commands of jobs that were started
+
+	Rolls int `json:"rolls,omitempty"` // that were done
+	Turns int `json:"turns,omitempty"` // commands and reboots of rolls that were started
 }
 
 // Add sums up runs.
@@ -104,6 +109,8 @@ func (s *Stats) Add(o Stats) {
 	s.Watched += o.Watched
 	s.Locks += o.Locks
 	s.Attempts += o.Attempts
+	s.Rolls += o.Rolls
+	s.Turns += o.Turns
 }
 
 // Result is what came of a run.
@@ -133,15 +140,21 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	if o.Jobs {
 		w.after(0, w.askForRuns)
 	}
+	if o.Rolls {
+		w.rolls.inject = w.inject
+		w.after(0, w.operateRolls)
+	}
 	for end := w.now.Add(w.opts.Duration); w.now.Before(end) && w.violation == nil; {
 		if err := ctx.Err(); err != nil {
 			return Result{}, err
 		}
 		w.run(time.Second)
 	}
+	w.endRollLosses()
 	w.heal()
 	w.endApplications()
 	w.jobTruth.over = true
+	w.settleRolls()
 	w.settle(Settle)
 	w.settleJobs()
 	w.checkHistories()
@@ -165,16 +178,18 @@ func (o Options) withEveryday(faults []Fault) []Fault {
 
 func newWorld(o Options) *world {
 	rng := rand.New(rand.NewPCG(o.Seed, 1))
-	if (o.Clients || o.Jobs) && !o.Watchdogs {
+	if (o.Clients || o.Jobs || o.Rolls) && !o.Watchdogs {
 		o.Nodes = cmp.Or(o.Nodes, 2+rng.IntN(4))
 	}
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
-	if o.Faults == nil {
+	if o.Faults == nil && o.Rolls && o.Seed%2 == 0 { // in a storm few rolls get far
+		o.Faults = []Fault{}
+	} else if o.Faults == nil {
 		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
-	calm := !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
+	calm := !o.Rolls && !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
 	return &world{opts: o, rng: rng, begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), jobTruth: newJobTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
 }
 

@@ -129,6 +129,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	}
 	t.checkCommand(w, before, e, out)
 	w.jobTruth.applied(w, before, next)
+	w.rollApplied(before, next, out.Command)
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])
 		t.interrupts(w, next.Pending[id])

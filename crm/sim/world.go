@@ -31,6 +31,7 @@ type world struct {
 	stats Stats
 
 	jobTruth jobTruth
+	rolls    rollTruth
 
 	machine machine
 	trace   io.Writer // nil: nobody reads it
