@@ -40,9 +40,8 @@ type Errands struct {
 
 // NewErrands also ends the commands that an earlier daemon has left.
 func NewErrands(s *Service, ask AskMember) *Errands {
-	x := &Errands{Service: s, ask: ask, host: errand.NewHost(s.backend.Self(), "", s.log)}
-	if d, is := s.backend.(backend.WithErrands); is {
-		x.host = errand.NewHost(s.backend.Self(), d.StateFolder(), s.log)
+	x := &Errands{Service: s, ask: ask, host: errand.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
+	if _, isDaemon := s.backend.(backend.WithMembers); isDaemon {
 		x.host.EndOrphans()
 	}
 	return x
@@ -238,7 +237,7 @@ func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, te
 }
 
 func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
-	members, can := t.backend.(backend.WithErrands)
+	members, can := t.backend.(backend.WithMembers)
 	switch m := memberNamed(t.members, node); {
 	case !can:
 		return nil, errors.New("this daemon cannot ask other members")

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,9 +115,6 @@ type Put struct {
 	Mode    string `json:"mode,omitempty"`     // such as 0640; by default that of the file that is replaced
 	NewMode string `json:"new-mode,omitempty"` // the default where none is replaced; else 0644
 	Owner   string `json:"owner,omitempty"`    // USER, USER:GROUP or :GROUP; by default that of the file that is replaced, else root
-
-	// InState says that Path is relative, and lies in the folder of the daemon's own state.
-	InState bool `json:"in-state,omitempty"`
 }
 
 // Check implements Errand.
@@ -129,11 +126,6 @@ func (p *Put) Check() error {
 		if mode != "" && modeBits(mode) == 0 {
 			return fmt.Errorf("%.20q is no mode such as 0640", mode)
 		}
-	}
-	if p.InState && !filepath.IsLocal(p.Path) {
-		return fmt.Errorf("%.80q is no path within the state folder", p.Path)
-	} else if p.InState {
-		return cmp.Or(checkPath("/"+p.Path), p.check())
 	}
 	return cmp.Or(checkPath(p.Path), p.check())
 }
@@ -177,7 +169,7 @@ func (g *Get) Summary() string { return "read " + plain.Line(g.Path, 200) }
 func (g *Get) String() string { return "read " + g.Path }
 
 func checkPath(p string) error {
-	if !filepath.IsAbs(p) || strings.HasSuffix(p, "/") || len(p) > 4096 || strings.Contains(p, "\x00") {
+	if !path.IsAbs(p) || strings.HasSuffix(p, "/") || len(p) > 4096 || strings.Contains(p, "\x00") {
 		return fmt.Errorf("%.80q is no absolute path of a file", p)
 	}
 	return nil

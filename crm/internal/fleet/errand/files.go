@@ -11,7 +11,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/place"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
@@ -25,15 +24,12 @@ func (p *Put) Measure(content io.Reader) (err error) {
 	return err
 }
 
-func (p *Put) do(ctx context.Context, h *Host, content io.Reader, _ func(Progress)) Outcome {
-	path, mode := p.Path, p.Mode
-	if p.InState {
-		path = filepath.Join(h.stateDir, path)
-	}
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+func (p *Put) do(ctx context.Context, _ *Host, content io.Reader, _ func(Progress)) Outcome {
+	mode := p.Mode
+	if _, err := os.Lstat(p.Path); errors.Is(err, fs.ErrNotExist) {
 		mode = cmp.Or(mode, p.NewMode)
 	}
-	staged, err := place.Stage(path, &verified{ctx, io.LimitReader(content, p.Size), sha256.New(), p.Sum}, place.Mode(modeBits(mode)), p.Owner)
+	staged, err := place.Stage(p.Path, &verified{ctx, io.LimitReader(content, p.Size), sha256.New(), p.Sum}, place.Mode(modeBits(mode)), p.Owner)
 	if err != nil {
 		return fileOutcome(ctx, err)
 	}

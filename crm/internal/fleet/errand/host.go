@@ -17,8 +17,8 @@ const maxAtOnce = 64
 
 // Host does the errands of one node.
 type Host struct {
-	node, stateDir string
-	log            hclog.Logger
+	node, cluster string
+	log           hclog.Logger
 
 	life context.Context
 	stop context.CancelCauseFunc
@@ -28,9 +28,9 @@ type Host struct {
 	slots chan struct{}
 }
 
-// NewHost makes the host of a node.
-func NewHost(node, stateDir string, log hclog.Logger) *Host {
-	h := &Host{node: node, stateDir: stateDir, log: log, slots: make(chan struct{}, maxAtOnce)}
+// NewHost makes the host of a node. cluster is the cluster's id.
+func NewHost(node, cluster string, log hclog.Logger) *Host {
+	h := &Host{node: node, cluster: cluster, log: log, slots: make(chan struct{}, maxAtOnce)}
 	h.life, h.stop = context.WithCancelCause(context.Background())
 	return h
 }

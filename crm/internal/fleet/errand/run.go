@@ -35,7 +35,7 @@ const (
 
 // mark is in the environment of all commands of this node.
 func (h *Host) mark() program.Mark {
-	return program.Mark{Variable: program.MarkPrefix + "ERRANDS", Value: h.stateDir}
+	return program.Mark{Variable: program.MarkPrefix + "ERRANDS", Value: h.cluster + "/" + h.node}
 }
 
 // EndOrphans ends the commands that an earlier daemon has left when it died. Call it before the first errand.

@@ -5,10 +5,8 @@ import (
 	"net"
 )
 
-// WithErrands is a backend that can bring commands and files to other members.
-type WithErrands interface {
-	// StateFolder is the absolute path of this node's state.
-	StateFolder() string
+// WithMembers is a backend that can reach the API of other members.
+type WithMembers interface {
 	// DialMember opens a new connection to a member.
 	DialMember(ctx context.Context, node string) (net.Conn, error)
 }
