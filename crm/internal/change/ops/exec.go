@@ -244,7 +244,7 @@ func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 	case m.State == "lost" && m.LastHeard.IsZero():
 		return nil, errors.New("it is lost")
 	case m.State == "lost":
-		return nil, errors.New("it is lost since " + m.LastHeard.Format(lookup.TimeFormat))
+		return nil, errors.New("lost since " + m.LastHeard.Format(lookup.TimeFormat))
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialLimit)
 	defer cancel()

@@ -171,7 +171,7 @@ func (all answers) worst() error {
 	if len(failed) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("no success on %s", plain.Line(nodeset.Fold(failed), 80))
+	text := "no success on " + plain.Line(nodeset.Fold(failed), 80)
 	if len(failed) < len(all) {
 		text += fmt.Sprintf(" (%d of %d nodes); to try again only there: --on @failed", len(failed), len(all))
 	}
