@@ -148,6 +148,8 @@ func (s *service) guard(most int64, h http.HandlerFunc) http.HandlerFunc {
 				send(w, http.StatusInternalServerError, apitypes.Errorf(Internal, "the daemon failed on this request: %v; its log has more", p))
 			}
 		}()
+		// The server must keep its own body. Only then does it let a client that still sends read an early answer.
+		r = r.WithContext(r.Context())
 		r.Body = http.MaxBytesReader(w, r.Body, most)
 		h(w, r)
 	}
