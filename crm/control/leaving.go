@@ -16,13 +16,16 @@ import (
 // Invariant: what a node leaves running counts as running there (see [holdKept]), so
 // nothing is active twice because somebody did not want to wait.
 func (t *turn) finishLeaving(d *decide.Decision, moved *search) {
+	if t.c.state.Shutdown.UnderWay() {
+		t.finishShutdown(d, moved)
+		return
+	}
 	for _, name := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
 		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || len(t.c.state.Jobs.On(name)) > 0 || hasProbes(d, name) || moved.nodes[name] || !drained(d, name) && !t.stuck(d, name) {
 			continue
 		}
-		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: decide.KeptOn(d.Plan, t.c.state.InForce(), name)}
-		left.Recalls = len(left.Kept) > 0
+		left := t.leftOf(d, n)
 		if !t.propose(fmt.Sprintf("left %s %d", name, n.Boot), state.Command{Left: left}) {
 			continue
 		}
@@ -32,6 +35,12 @@ func (t *turn) finishLeaving(d *decide.Decision, moved *search) {
 			t.note("node %s is drained and may go", name)
 		}
 	}
+}
+
+// leftOf is the command that takes a node out as it is now.
+func (t *turn) leftOf(d *decide.Decision, n *state.Node) *state.Left {
+	kept := decide.KeptOn(d.Plan, t.c.state.InForce(), n.Name)
+	return &state.Left{Node: n.Name, Boot: n.Boot, Seen: t.c.state.Index, Kept: kept, Recalls: len(kept) > 0}
 }
 
 // drained says whether the plan lets a node go.

@@ -51,7 +51,7 @@ func (d *Daemon) joined() bool {
 // stopping joins too, unless the node has left: only a member takes the orders that drain it.
 // It may have been lost meanwhile, or have been told to stop just after a restart.
 func (d *Daemon) wantsIn() bool {
-	if d.joined() {
+	if d.joined() || d.stoppedWithCluster() {
 		return false
 	}
 	n := d.machine.State().Nodes[d.name]
@@ -68,7 +68,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	}
 	wait, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if err := d.member.Barrier(wait); err != nil || !d.wantsIn() {
+	if err := d.member.Barrier(wait); err != nil || !d.wantsIn() || d.othersAreEnding() {
 		return told
 	}
 	if n := d.machine.State().Nodes[d.name]; n != nil && n.Boot < v.Boot {

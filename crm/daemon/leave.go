@@ -39,15 +39,21 @@ func (d *Daemon) handOver(ctx context.Context) {
 }
 
 // leave ends the commands that hold locks, since nobody will guard them, and drains this node.
-// Runs get as much of the drain's time as leaves enough to end them.
 // idle reports that nothing runs here any more.
 func (d *Daemon) leave() (idle bool) {
 	d.leaving.Store(true)
 	unlocked := d.locks.EndAll()
-	late := time.AfterFunc(max(d.cfg.DrainLimit-2*runner.Grace, 0), func() { d.endRuns("the daemon of " + d.name + " was stopped") })
+	late := time.AfterFunc(d.runLimit(), func() { d.endRuns("the daemon of " + d.name + " was stopped") })
 	defer late.Stop()
-	return d.drain() && unlocked
+	idle = d.drain() && unlocked
+	if d.stoppedWithCluster() {
+		d.endWithCluster(idle)
+	}
+	return idle
 }
+
+// runLimit is as much of a drain's time as leaves enough to end the runs.
+func (d *Daemon) runLimit() time.Duration { return max(d.cfg.DrainLimit-2*runner.Grace, 0) }
 
 // drain empties this node: it transfers leadership, asks the controller to move its resources,
 // and waits until none runs. Without a majority, or after the limit, it stops what it can by
@@ -90,9 +96,11 @@ func (d *Daemon) drain() (idle bool) {
 		}
 	}
 	d.log.Info("drained", "took", time.Since(started).Round(time.Millisecond))
-	d.logKept()
-	d.awaitOtherDrains(ctx)
-	d.giveVoteBack(ctx)
+	if !d.stoppedWithCluster() {
+		d.logKept()
+		d.awaitOtherDrains(ctx)
+		d.giveVoteBack(ctx)
+	}
 	return d.idle()
 }
 
@@ -180,9 +188,12 @@ func keptNames(n *state.Node) string {
 	return strings.Join(names, ", ")
 }
 
+// giveBackLimit is how long a daemon tries to give its vote back.
+const giveBackLimit = 5 * time.Second
+
 // giveVoteBack lets the other one of two nodes go on alone.
 func (d *Daemon) giveVoteBack(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, giveBackLimit)
 	defer cancel()
 	if err := d.member.SuspendVote(ctx); err != nil {
 		d.log.Warn("this node could not give its vote back: the other one may fence it to go on", "error", err)

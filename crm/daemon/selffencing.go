@@ -218,8 +218,11 @@ func (d *Daemon) answers(ctx context.Context) error {
 }
 
 // endSelfFencing ends self-fencing at shutdown. If a resource may still run, the watchdog stays armed
-// and resets the machine unless a new daemon starts in time.
+// and resets the machine unless a new daemon starts in time. A second call does nothing.
 func (d *Daemon) endSelfFencing(idle bool) {
-	d.retire <- idle
-	<-d.selfFencingEnded
+	select {
+	case d.retire <- idle:
+		<-d.selfFencingEnded
+	case <-d.selfFencingEnded:
+	}
 }

@@ -48,6 +48,12 @@ func (t *transition) join(j *Join) *Refusal {
 			return nil // a duplicate
 		}
 	}
+	if t.s.Shutdown.Ends(j.Node, j.Incarnation) {
+		return refuse(Conflict, "the cluster has stopped, and this daemon of node %s ends with it", j.Node)
+	}
+	if j.Cold || !t.s.Shutdown.UnderWay() {
+		t.s.Shutdown = nil
+	}
 	if j.Cold {
 		t.startCold()
 	}
@@ -80,6 +86,7 @@ func (t *transition) join(j *Join) *Refusal {
 		}
 	}
 	n.Joined, n.Leaving, n.LeaveReason, n.Kept = t.s.Index, false, "", nil // what was kept is found by the probes
+	t.leaveWithCluster(n)
 	t.touch("nodes")
 	return nil
 }
@@ -135,11 +142,20 @@ func (t *transition) leave(l *Leave) *Refusal {
 	return nil
 }
 
-// left takes a drained node out. It is refused while the node has runs, or operations in flight,
+// left takes a drained node out.
+func (t *transition) left(l *Left) *Refusal {
+	refused := t.mayGo(l)
+	if refused == nil {
+		t.takeOut(l)
+	}
+	return refused
+}
+
+// mayGo refuses to take a node out while the node has runs, or operations in flight,
 // which could start something on a node believed empty. It is also refused if anything has
 // changed since the node was found empty, because a dropped history does not mean that the
-// resources have stopped. A fencing that was requested but not begun is cancelled.
-func (t *transition) left(l *Left) *Refusal {
+// resources have stopped.
+func (t *transition) mayGo(l *Left) *Refusal {
 	n := t.s.Nodes[l.Node]
 	switch {
 	case n == nil:
@@ -160,7 +176,12 @@ func (t *transition) left(l *Left) *Refusal {
 			return refuse(Stale, "leave of %s: found empty at index %d, but %s changed at %d", l.Node, l.Seen, topic, t.s.Changed[topic])
 		}
 	}
-	n = t.node(l.Node)
+	return nil
+}
+
+// takeOut also cancels a fencing that was requested but not begun.
+func (t *transition) takeOut(l *Left) {
+	n := t.node(l.Node)
 	said, report := n.Attributes, n.Report
 	t.forgetBoot(n)
 	if l.Recalls {
@@ -171,7 +192,6 @@ func (t *transition) left(l *Left) *Refusal {
 		delete(t.fencings(), l.Node)
 	}
 	t.touch("nodes")
-	return nil
 }
 
 // watched records a node's watchdog promise.

@@ -16,19 +16,21 @@ func (t *transition) restart(c *Restart) *Refusal {
 	if r == nil {
 		return refuse(NoSuch, "there is no resource %s", c.Resource)
 	}
-	parts, found := tree.Descendants(r), false
+	parts, found, promoted := tree.Descendants(r), false, false
 	for _, node := range mapkeys.Sorted(t.s.Nodes) {
 		for _, name := range mapkeys.Sorted(t.s.Nodes[node].History) {
-			if parts[tree.BaseName(name)] {
+			if parts[tree.BaseName(name)] && (c.Node == "" || c.Node == node) {
+				last, _ := t.s.Nodes[node].History[name].LastRecord(name)
+				promoted = promoted || leavesPromoted(last)
 				found = t.restartOne(node, name) || found
 			}
 		}
 	}
 	if found {
-		if t.keepPromotedRole(parts) {
+		if promoted && t.keepPromotedRole(parts) {
 			t.touch("config")
 		}
-		t.audit(AuditRecord{Resource: c.Resource}, "restart of %s", c.Resource)
+		t.audit(AuditRecord{Resource: c.Resource, Node: c.Node}, "restart of %s", c)
 	}
 	return nil
 }
@@ -119,4 +121,12 @@ func keepDigests(n *Node, op *Operation, rec *policy.OpRecord) {
 type Restart struct {
 	Resource string `json:"resource"`
 	Node     string `json:"node,omitempty"` // only the instance on this node
+}
+
+// String names what restarts: "web", or "web on n2".
+func (c *Restart) String() string {
+	if c.Node == "" {
+		return c.Resource
+	}
+	return c.Resource + " on " + c.Node
 }

@@ -19,6 +19,12 @@ type MaintenanceRequest struct {
 	Off bool `json:"off,omitempty"` // maintenance is over
 }
 
+// ShutdownRequest is what is wanted of a stop of the whole cluster.
+type ShutdownRequest struct {
+	Cancel bool `json:"cancel,omitempty"` // take back one that is under way
+	Force  bool `json:"force,omitempty"`  // though a node is lost, or something keeps running
+}
+
 // NodeRequest are the arguments of a verb on a node.
 type NodeRequest struct {
 	UntilReboot bool   `json:"until-reboot,omitempty"` // standby
@@ -33,7 +39,7 @@ type NodeRequest struct {
 
 // ResourceRequest are the arguments of a verb on a resource.
 type ResourceRequest struct {
-	Node      string `json:"node,omitempty"`      // move, ban, prefer, clear, cleanup
+	Node      string `json:"node,omitempty"`      // move, ban, prefer, clear, cleanup, restart
 	For       int64  `json:"for,omitempty"`       // ban, prefer: seconds; 0: until cleared
 	Score     string `json:"score,omitempty"`     // prefer: default 100
 	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"

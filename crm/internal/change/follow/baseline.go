@@ -129,6 +129,9 @@ func Before(b backend.Backend, cmd state.Command, now time.Time) *Baseline {
 		removed = []state.Remains{{Gone: mapkeys.Sorted(state.Descendants(state.FindResource(from.Config.Policy, r.Resource)))}}
 	}
 	base.leaving = leaving(removed, d.Plan.Current)
+	if r := cmd.Restart; r != nil && r.Node != "" {
+		base.leaving = slices.DeleteFunc(base.leaving, func(x apitypes.Ended) bool { return x.Node != r.Node })
+	}
 	return base
 }
 

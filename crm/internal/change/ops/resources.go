@@ -139,12 +139,17 @@ func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.
 	if !r.backend.Cluster().Quorum {
 		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s can not be restarted now: this node has no quorum", name)
 	}
-	if len(r.activeOn(name)) == 0 {
+	switch where := r.activeOn(name); {
+	case len(where) == 0:
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
+	case req.Node != "" && r.backend.State().Nodes[req.Node] == nil:
+		return nil, backend.NoNode(r.backend, req.Node)
+	case req.Node != "" && !slices.Contains(where, req.Node):
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s does not run on %s, but on %s", name, req.Node, strings.Join(where, ", "))
 	}
-	cmd := state.Command{Restart: &state.Restart{Resource: name}}
-	ch := ofResource(guard.Restart, name, req, name+" restarts", cmd)
-	if cmd.TooNew(r.backend.Cluster().Format) != nil {
+	cmd := state.Command{Restart: &state.Restart{Resource: name, Node: req.Node}}
+	ch := ofResource(guard.Restart, name, req, cmd.Restart.String()+" restarts", cmd)
+	if req.Node == "" && cmd.TooNew(r.backend.Cluster().Format) != nil {
 		ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.stopAndStart(name) }
 	}
 	return r.Submit(ch)
@@ -194,8 +199,9 @@ func (s *Service) awaitStop(ctx context.Context, index uint64, name string) bool
 // ignored would widen the request: "stop" with a node would stop all instances of a clone.
 var (
 	resourceFields = verbFields{
-		"start": nil, "stop": nil, "restart": nil, "promote": nil, "demote": nil, "manage": nil, "unmanage": nil,
+		"start": nil, "stop": nil, "promote": nil, "demote": nil, "manage": nil, "unmanage": nil,
 		"maintenance": {"off"},
+		"restart":     {"node"},
 		"move":        {"node"},
 		"ban":         {"node", "for"},
 		"prefer":      {"node", "for", "score"},

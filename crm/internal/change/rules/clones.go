@@ -17,7 +17,7 @@ import (
 var CloneRestarts = guard.Rule{
 	Code: "clone-restarts", Level: finding.Ask, On: guard.Restart | guard.Apply | guard.Move | guard.Evict,
 	Meaning: "All instances of a clone stop before the first one starts again, so none of them serves meanwhile.",
-	Remedy:  "To restart one at a time: 'crm resource ban NAME NODE', then 'crm resource clear NAME', for each node.",
+	Remedy:  "'crm resource restart NAME --rolling' restarts one instance at a time. For new parameters there is no such way.",
 	Judge: func(c *guard.Case) {
 		stopped, starts := map[lookup.Arrival]bool{}, map[string]bool{}
 		for _, a := range c.Actions {
@@ -36,8 +36,16 @@ var CloneRestarts = guard.Rule{
 				continue
 			}
 			if r := state.FindResource(c.To.Config.Policy, name); r != nil && r.Class != "stonith" && !track.DeletesAttribute(r) && nodetest.TestedAttributes(c.To.Config.Policy)[name] == nil { // a test serves nobody
-				c.Report(name, "", "all %d instances of %s stop together, and none serves until they have started again", len(all), name)
+				c.Report(name, "", "all %d instances of %s stop together, and none serves until they have started again%s", len(all), name, rollingAdvice(c, name))
 			}
 		}
 	},
+}
+
+// rollingAdvice names the better way, if it is the clone's own restart that is asked for.
+func rollingAdvice(c *guard.Case, name string) string {
+	if c.Verb != guard.Restart || !state.Descendants(state.FindResource(c.To.Config.Policy, c.Resource))[name] {
+		return ""
+	}
+	return "; --rolling restarts one at a time"
 }

@@ -23,7 +23,7 @@ var RestartImpossible = guard.Rule{
 	Judge: func(c *guard.Case) {
 		name, parts := c.Resource, state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))
 		for _, node := range mapkeys.Sorted(c.From.Nodes) {
-			if c.From.Nodes[node].Phase == state.PhaseMember && lookup.CannotRestartOn(c.From, name, node) {
+			if c.From.Nodes[node].Phase == state.PhaseMember && (len(c.Nodes) == 0 || node == c.Nodes[0]) && lookup.CannotRestartOn(c.From, name, node) {
 				c.Report(name, node, "%s is not restarted, as its last monitor on %s said: %s; try again when 'crm status' no longer warns of that", name, node, lookup.DegradedOn(c.From, name, node))
 				return
 			}

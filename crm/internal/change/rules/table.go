@@ -19,6 +19,8 @@ var All = []guard.Rule{
 
 	// What would cost a service.
 	MajorityNeeded,
+	ShutdownUnclean,
+	ShutdownKeeps,
 	lbrules.LastServer,
 	lbrules.DrainsLastServer,
 	lbrules.ServerFails,

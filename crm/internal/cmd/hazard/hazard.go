@@ -23,6 +23,7 @@ const (
 	UnprovenOff      finding.Code = "unproven-off"
 	MinorityRecovery finding.Code = "minority-recovery"
 	MemberLeaves     finding.Code = "member-leaves"
+	StopsCluster     finding.Code = "stops-cluster"
 	LeaveUnagreed    finding.Code = "leave-unagreed"
 	AlreadyMember    finding.Code = "already-member"
 	ClusterExists    finding.Code = "cluster-exists"
@@ -52,6 +53,7 @@ var Codes = []finding.Explanation{
 	{Code: UnprovenOff, Meaning: "The cluster takes your word that a node is off. If it is not, two nodes write the same data.", Remedy: "Look at the machine's power, then type the node's name or give it with --typed."},
 	{Code: MinorityRecovery, Meaning: "This node goes on without a majority. What only the other nodes know is lost.", Remedy: "Switch all other nodes off, recover on the one with the longest log, and name the others with --off."},
 	{Code: MemberLeaves, Meaning: "A node or a witness leaves the cluster for good, and can only return as a new member.", Remedy: "To take it out for a while, stop its daemon instead."},
+	{Code: StopsCluster, Meaning: "The daemon of this node ends, or with --all every service and every daemon. No crm command can start them again.", Remedy: "Make sure that you can reach the machines: a boot or 'systemctl start holdfast' brings each one back."},
 	{Code: LeaveUnagreed, Meaning: "No majority can let this node go, because it has no quorum or its daemon does not answer.", Remedy: "Bring the daemon and the quorum back. If the cluster is gone, use 'crm cluster leave -F', and 'crm cluster remove' on any member that is left."},
 	{Code: AlreadyMember, Meaning: "This machine is a node of a cluster already.", Remedy: "Use 'crm cluster leave' first. A witness belongs on a machine that is no node of its cluster."},
 	{Code: ClusterExists, Meaning: "This machine has left a cluster of that name, which still runs. A second one would mount the same disks.", Remedy: "Join it with a token from 'crm cluster token', or choose another name."},

@@ -1,9 +1,147 @@
 package setup
 
 import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/packaging"
 )
 
-func newClusterStop(*console.App) *cobra.Command { return &cobra.Command{Use: "stop"} }
+func newClusterStop(app *console.App) *cobra.Command {
+	var all, cancel bool
+	cmd := &cobra.Command{
+		Use:   "stop",
+		Short: "Stop this node's daemon, or the whole cluster",
+		Long: `Move everything away from this node and end its daemon, as 'systemctl stop holdfast'
+does.
+
+With --all every resource stops where it is, in order, and then all daemons end. The
+machines stay on. Nobody is fenced when they boot again, in any order and however late.
+Services start as soon as a majority is back: after a boot, or after
+'systemctl start holdfast' on each node. Ctrl-C does not take the stop back; --cancel does.`,
+		Example: "  crm cluster stop\n  crm cluster stop --all",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case cancel:
+				return app.ShowChange(app.API().Shutdown(cmd.Context(), api.ShutdownRequest{Cancel: true}, false))
+			case all:
+				return stopCluster(cmd.Context(), app)
+			}
+			return stopNode(cmd.Context(), app)
+		},
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "all resources and all nodes")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "take back a stop of all nodes that is under way")
+	return cmd
+}
+
+// stopCluster asks, and waits until all nodes have left.
+func stopCluster(ctx context.Context, a *console.App) error {
+	req := api.ShutdownRequest{Force: a.Force}
+	dry, err := a.API().Shutdown(ctx, req, true)
+	if err != nil {
+		return err
+	}
+	a.Tell(dry.Findings...)
+	if err := a.Confirm(hazard.StopsCluster, "All services stop, and the daemons of all nodes end. Continue?"); err != nil {
+		return err
+	}
+	wait := ctx
+	if a.Wait > 0 {
+		var cancel context.CancelFunc
+		wait, cancel = context.WithTimeout(ctx, time.Duration(a.Wait))
+		defer cancel()
+	}
+	stop := tellWaits(wait, a, stoppingText)
+	c, err := a.API().Shutdown(wait, req, false)
+	const goesOn = "the cluster goes on stopping; see 'crm status', or take it back with 'crm cluster stop --cancel'"
+	switch stop(); {
+	case err != nil && ctx.Err() != nil:
+		return exit.Errorf(exit.Failure, "interrupted: "+goesOn)
+	case err != nil && wait.Err() != nil:
+		return exit.Errorf(exit.Timeout, "not done after %s: "+goesOn, time.Duration(a.Wait))
+	case err != nil:
+		return err
+	}
+	submit.TellNotes(a, c)
+	if err := a.ShowChange(c, nil); err != nil || len(c.Held) == 0 {
+		return err
+	}
+	return exit.Errorf(exit.Failure, "not everything has stopped: %s", strings.Join(c.Held, "; "))
+}
+
+// stoppingText says what a cluster that stops is waiting for.
+func stoppingText(st *api.Status) string {
+	var waits []string
+	for _, op := range st.Pending {
+		waits = append(waits, fmt.Sprintf("%s of %s on %s", op.Task, op.Resource, op.Node))
+	}
+	for _, f := range st.Fencing {
+		waits = append(waits, strings.TrimSuffix("fencing of "+f.Target+": "+f.LastError, ": "))
+	}
+	switch {
+	case !st.Cluster.Quorum:
+		return "Waiting for a majority"
+	case len(waits) == 0:
+		return "Waiting for jobs, lock holders or a node: see 'crm status'"
+	}
+	return "Waiting for: " + strings.Join(waits, ", ")
+}
+
+// tellWaits prints what text makes of the status whenever that changes, until stop is called.
+func tellWaits(ctx context.Context, a *console.App, text func(*api.Status) string) (stop func()) {
+	last := ""
+	return console.Meanwhile(ctx, leavePause, func(ctx context.Context) {
+		if st, err := a.API().Status(ctx); err == nil {
+			if now := text(st); now != "" && now != last {
+				a.Note("%s", now)
+				last = now
+			}
+		}
+	})
+}
+
+// stopNode has systemd stop this machine's daemon, which drains its node.
+func stopNode(ctx context.Context, a *console.App) error {
+	if own := daemon.DefaultConfig(); a.IsRemote() || a.Socket != own.SocketPath() || !startsUnits() {
+		return exit.Errorf(exit.NotApplicable, "one node is stopped by its systemd: run this there as root, or stop all nodes with --all")
+	}
+	c, err := a.API().Cluster(ctx)
+	if err != nil {
+		return err
+	}
+	if err := a.Confirm(hazard.StopsCluster, "The services of "+c.Self+" move away or stop, and its daemon ends. Continue?"); err != nil {
+		return err
+	}
+	conn, err := systemd.NewSystemConnectionContext(ctx)
+	if err != nil {
+		return exit.Errorf(exit.Unavailable, "asking systemd to stop %s: %w", packaging.Node, err)
+	}
+	defer conn.Close()
+	done := make(chan string, 1)
+	if _, err := conn.StopUnitContext(ctx, packaging.Node, "replace", done); err != nil {
+		return exit.Errorf(exit.Unavailable, "stopping %s: %w", packaging.Node, err)
+	}
+	defer tellWaits(ctx, a, func(st *api.Status) string { return leavingText(st, c.Self) })()
+	select {
+	case <-done:
+	case <-ctx.Done():
+		return exit.Errorf(exit.Failure, "interrupted: node %s goes on stopping", c.Self)
+	}
+	if left, _ := daemon.LeftRunning(console.RunDir()); len(left) > 0 {
+		a.Note("note: left running here: %s", strings.Join(left, ", "))
+	}
+	return a.ShowChange(&api.Change{Changed: true, Object: c.Self, Text: "the daemon of " + c.Self + " has ended; 'systemctl start holdfast' starts it"}, nil)
+}

@@ -1,0 +1,63 @@
+package ops
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// Shutdown stops the whole cluster, or takes that back. The answer comes when all members have left, since no
+// daemon can be asked after that.
+func (r *Request) Shutdown(req apitypes.ShutdownRequest) (*apitypes.Change, error) {
+	name := "cluster " + r.backend.Cluster().Name
+	ch := Change{
+		Intent: guard.Intent{Verb: guard.Shutdown, Force: req.Force}, Text: name + " stops",
+		Commands: []state.Command{{SetShutdown: &state.SetShutdown{Cancel: req.Cancel}}},
+	}
+	if req.Cancel {
+		ch.Verb, ch.Text = guard.Record, name+" goes on"
+	}
+	before := r.backend.State()
+	answer, err := r.Submit(ch)
+	if err != nil || req.Cancel || r.DryRun || r.Hurried {
+		return answer, err
+	}
+	for {
+		changed := r.backend.Changed()
+		switch st := r.backend.State(); {
+		case st.Shutdown == nil:
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s goes on: its stop was taken back", name)
+		case st.Shutdown.Over:
+			answer.Text = name + " has stopped"
+			tellOfShutdown(answer, before, st)
+			return answer, nil
+		}
+		select {
+		case <-changed:
+		case <-r.Ctx.Done():
+			return nil, apitypes.Errorf(apitypes.Unavailable, "%s is still stopping: see 'crm status'", name)
+		}
+	}
+}
+
+// tellOfShutdown notes the nodes that have not left in good order. What may still run is held.
+func tellOfShutdown(answer *apitypes.Change, before, after *state.State) {
+	for _, name := range mapkeys.Sorted(after.Nodes) {
+		switch n, was := after.Nodes[name], before.Nodes[name]; {
+		case len(n.Kept) > 0:
+			var kept []string
+			for _, k := range n.Kept {
+				kept = append(kept, state.BaseName(k.Resource))
+			}
+			answer.Held = append(answer.Held, fmt.Sprintf("%s may still run on %s", strings.Join(kept, ", "), name))
+		case n.Phase == state.PhaseLost:
+			answer.Notes = append(answer.Notes, name+" was lost, and has not left with the others")
+		case n.Fenced && was != nil && !was.Fenced:
+			answer.Notes = append(answer.Notes, name+" was fenced meanwhile, and may boot again: see 'crm history' after the next start")
+		}
+	}
+}

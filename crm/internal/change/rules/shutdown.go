@@ -1,0 +1,42 @@
+package rules
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// ShutdownUnclean finds a node that cannot leave with the others.
+var ShutdownUnclean = guard.Rule{
+	Code: "shutdown-unclean", Level: finding.NeedsForce, On: guard.Shutdown,
+	Meaning: "A node is lost and not fenced, so nobody knows what it runs. The cluster would stop half-way and wait for its fencing; in maintenance it would be fenced after the next start.",
+	Remedy:  "Wait for the fencing. Or switch the machine off, and run 'crm node confirm-off NODE'.",
+	Judge: func(c *guard.Case) {
+		for _, name := range mapkeys.Sorted(c.From.Nodes) {
+			if c.From.Nodes[name].Phase == state.PhaseLost {
+				c.Report("", name, "%s is lost and not fenced, so it can not leave with the others; once it is off: crm node confirm-off %[1]s", name)
+			}
+		}
+	},
+}
+
+// ShutdownKeeps finds what goes on running when the cluster has stopped.
+var ShutdownKeeps = guard.Rule{
+	Code: "shutdown-keeps", Level: finding.NeedsForce, On: guard.Shutdown,
+	Meaning: "The cluster may not stop a resource that is unmanaged or in maintenance. After the next start it runs nowhere else until its node is back.",
+	Remedy:  "End the maintenance first, or use 'crm resource manage'.",
+	Judge: func(c *guard.Case) {
+		d, err := c.Decide(c.To)
+		if err != nil {
+			return
+		}
+		devices := lookup.FenceDevices(c.To)
+		for _, p := range d.Plan.Current {
+			if name := state.BaseName(p.Resource); p.Unmanaged && lookup.Active(p) && !devices[name] {
+				c.Report(name, p.Node, "%s would keep running on %s, as it is unmanaged or in maintenance", name, p.Node)
+			}
+		}
+	},
+}
