@@ -18,7 +18,7 @@ func Resource(app *console.App) *cobra.Command {
 		newResourceStatus(app), newResourceStop(app), newResourceMove(app), newResourceRule(app, "ban"), newResourceRule(app, "prefer"),
 		newResourceCleanup(app), newResourceMaintenance(app),
 		resourceVerb(app, "start", "Let a resource run", "Let a resource run: takes back an earlier stop.", false),
-		resourceVerb(app, "restart", "Stop a resource and start it again", restartHelp, true),
+		newResourceRestart(app),
 		resourceVerb(app, "promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
 		resourceVerb(app, "demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
 		newResourceClear(app), newResourceTrace(app), newResourceUntrace(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
@@ -28,12 +28,6 @@ func Resource(app *console.App) *cobra.Command {
 	)
 }
 
-const restartHelp = `Stop a resource, and what depends on it, and start it again where it is.
-
-All instances of a clone stop together, so nothing serves until they have started
-again. To restart one at a time: 'crm resource ban NAME NODE', then
-'crm resource clear NAME', for each node.`
-
 // resourceVerb is a change of resources that has no arguments of its own.
 func resourceVerb(a *console.App, verb, short, long string, shows bool) *cobra.Command {
 	return &cobra.Command{
@@ -42,7 +36,7 @@ func resourceVerb(a *console.App, verb, short, long string, shows bool) *cobra.C
 		Args:              console.Takes(1, -1, "a resource"),
 		ValidArgsFunction: a.CompleteResources,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return submit.Resources(cmd.Context(), a, args, verb, api.ResourceRequest{Force: a.Force && (verb == "restart" || verb == "stop")}, shows)
+			return submit.Resources(cmd.Context(), a, args, verb, api.ResourceRequest{}, shows)
 		},
 	}
 }

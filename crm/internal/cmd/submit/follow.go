@@ -42,12 +42,7 @@ func FollowTolerating(ctx context.Context, a *console.App, c *api.Change, tolera
 	}
 	begun := time.Now()
 	var events []*api.Event
-	final, err := a.API().Wait(ctx, c, time.Duration(a.Wait), func(e *api.Event) {
-		events = append(events, e)
-		if line := eventLine(e); line != "" && a.Output == console.Text {
-			_ = a.Print("%s", line) // the verdict matters more than a lost line
-		}
-	})
+	final, err := a.API().Wait(ctx, c, time.Duration(a.Wait), collect(a, &events))
 	if ctx.Err() != nil {
 		return exit.Errorf(exit.Failure, "interrupted: the change is accepted and goes on; see 'crm status'")
 	}

@@ -1,0 +1,53 @@
+package hosts_test
+
+import (
+	"os/exec"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+)
+
+// importImage makes an image of a web server that tells its host's name, without a registry.
+const importImage = `set -e
+mkdir -p /tmp/image/www; cd /tmp/image
+cp /usr/bin/busybox .; hostname >www/index.html; tar cf ../image.tar .
+podman import -q --change 'CMD ["/busybox", "httpd", "-f", "-h", "/www"]' ../image.tar localhost/web`
+
+// TestContainer: the template's container serves, comes back when it is killed, and leaves nothing where it stops.
+func TestContainer(t *testing.T) {
+	alongside(t)
+	for tool, from := range map[string]string{"podman": "podman", "busybox": "busybox-static", "catatonit": "catatonit"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skipf("left out: needs %s (package %s)", tool, from)
+		}
+	}
+	c := newCluster(t, 2, // the hosts are containers themselves
+		hosts.File{Path: "/etc/containers/storage.conf", Data: []byte("[storage]\ndriver = \"vfs\"\nrunroot = \"/run/containers\"\ngraphroot = \"/var/lib/containers\"\n")},
+		hosts.File{Path: "/etc/containers/containers.conf", Data: []byte("[containers]\ncgroups = \"disabled\"\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n")},
+	)
+	for _, name := range c.lab.Hosts() {
+		mustExec(t, c.lab, name, "sh", "-c", importImage)
+	}
+	c.configure("", mustExec(t, c.lab, "n1", "crm", "new", "container", "--var", "image=localhost/web", "--var", "address=10.77.0.100/24"))
+	serving := func() string {
+		at := holder(c.await("the container runs", time.Minute, func(s *api.Status) bool { return c.settled(s) && holder(s, "app_ip") != "" }), "app_ip")
+		answer, err := c.asked.AwaitAnswer(t.Context(), time.Now())
+		if c.must(err); answer.Text != at {
+			t.Fatalf("%q answers, and the address is on %s", answer.Text, at)
+		}
+		return at
+	}
+	first, began := serving(), time.Now()
+	mustExec(t, c.lab, first, "podman", "kill", "app")
+	c.await("the end is noticed", time.Minute, func(s *api.Status) bool { return len(s.Failures) > 0 })
+	first = serving()
+	t.Logf("a killed container: no answer for %s", ms(c.outage(began)))
+	began = time.Now()
+	mustExec(t, c.lab, first, "crm", "-y", "resource", "move", "app")
+	if left := mustExec(t, c.lab, first, "sh", "-c", "podman ps -q; pgrep -x busybox || true"); left != "" || serving() == first {
+		t.Errorf("left on %s: %q", first, left)
+	}
+	t.Logf("a move: no answer for %s", ms(c.outage(began)))
+}

@@ -1,0 +1,39 @@
+package submit
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+)
+
+// ReviewSteps shows what a command of several changes will do, and asks once.
+func ReviewSteps(a *console.App, lines []string, found finding.List, disturbs bool) error {
+	return review(a, question{summary: strings.Join(lines, "\n"), found: found, always: disturbs || a.Interactive, why: hazard.AffectsOthers})
+}
+
+// AwaitStep follows one of several changes. It prints the operations as text, but neither JSON nor a last line.
+func AwaitStep(ctx context.Context, a *console.App, c *api.Change) (events []*api.Event, err error) {
+	final, err := a.API().Wait(ctx, c, time.Duration(a.Wait), collect(a, &events))
+	if err != nil {
+		return events, err
+	}
+	return events, tellVerdict(a, final, false, 0)
+}
+
+// collect keeps the events of a change, and prints them as text.
+func collect(a *console.App, events *[]*api.Event) func(*api.Event) {
+	return func(e *api.Event) {
+		*events = append(*events, e)
+		if line := eventLine(e); line != "" && a.Output == console.Text {
+			_ = a.Print("%s", line) // the verdict matters more than a lost line
+		}
+	}
+}
+
+// Restarting names the resources that a plan stops and starts again where they are, except some.
+func Restarting(p *api.Plan, except map[string]bool) []string { return restarting(p, except) }
