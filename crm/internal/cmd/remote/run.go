@@ -52,6 +52,9 @@ too slow, else the highest of the command.`,
 	r.addFlags(app, cmd, "")
 	f := cmd.Flags()
 	f.SetInterspersed(false) // flags after the program's name are its own
+	// The global -w finds its optional time by a look at all words, and would so change "ping -w 5".
+	f.VarP(&r.timeout, "wait", "w", "the same as --timeout")
+	f.Lookup("wait").DefValue = ""
 	f.StringVar(&r.user, "as", "", "run it as this `USER`, not as root")
 	f.BoolVar(&r.live, "live", false, "show each line at once, behind its node")
 	f.BoolVar(&r.diff, "diff", false, "show the most common output, and the others as differences from it")
