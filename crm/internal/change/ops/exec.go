@@ -251,7 +251,7 @@ func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 	switch conn, err := members.DialMember(ctx, node); {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return nil, errors.New("its daemon does not run")
-	case err != nil && ctx.Err() != nil:
+	case errors.Is(err, context.DeadlineExceeded), err != nil && ctx.Err() != nil:
 		return nil, errors.New("it does not answer")
 	default:
 		return conn, err
