@@ -21,6 +21,10 @@ var blocks = [][2]string{
 	{`tag "NAME" { }`, "a name for several objects"},
 	{`alert "script|mail|webhook|otlp" "NAME" { }`, "who is told of what happens"},
 	{`acl_role, acl_user, acl_group "NAME" { }`, "who may do what, with enable-acl = true; see crm access"},
+	{`file "PATH" { }`, "a file that the nodes keep, from its content or a source; see crm file"},
+	{`attachment "SOURCE" { }`, "the content of a source, which crm apply appends to the document"},
+	{`secret "NAME" { }`, "a secret that the cluster makes up; see crm secret"},
+	{`fleet { }`, "who may run commands on the nodes; see crm run"},
 	{`coordination { }`, "the store for applications: where it listens for etcd's and ZooKeeper's clients, its quotas, and who may use which keys"},
 	{`variable "NAME" { }, locals { }`, "values that have a name: var.NAME, local.NAME"},
 }

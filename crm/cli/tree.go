@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/files"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
@@ -55,6 +56,8 @@ func tasks() []task {
 			{"cp", remote.Copy},
 			{"get", remote.Get},
 			{"diff", remote.Diff},
+			{"file", files.File},
+			{"secret", files.Secret},
 			{"roll", rolling.Roll},
 		}},
 		{"Serve applications", []command{

@@ -47,6 +47,7 @@ var shapes = map[string][]string{
 	"location": {"NAME"}, "colocation": {"NAME"}, "order": {"NAME"}, "spread": {"NAME"}, "ticket": {"NAME"},
 	"tag": {"NAME"}, "alert": {"script|mail|webhook|otlp", "NAME"},
 	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"}, "coordination": {}, "job": {"NAME"},
+	"file": {"PATH"}, "attachment": {"SOURCE"}, "secret": {"NAME"}, "fleet": {},
 }
 
 // BlockTypes lists the kinds of blocks that a document can have.
@@ -83,8 +84,12 @@ func (d *decoder) declareBlock(b *block) {
 // declareInstance enters the names of one object; false when it has none.
 func (d *decoder) declareInstance(in instance) bool {
 	switch in.Type {
-	case "cluster", "options", "defaults", "coordination":
+	case "cluster", "options", "defaults", "coordination", "attachment", "secret", "fleet":
 		return true
+	case "file":
+		if strings.HasPrefix(in.name, "/") { // a path is no name
+			return true
+		}
 	case "node":
 		return d.declareNode(in)
 	case "fence_topology":

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	fleet "github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -19,6 +20,8 @@ type Decoded struct {
 	Fences  []Fence        `json:"fences,omitempty"` // also in Policy.Resources, with class "stonith"
 	Alerts  []Alert        `json:"alerts,omitempty"`
 	Jobs    []Job          `json:"jobs,omitempty"`
+	Files   []File         `json:"files,omitempty"`
+	Secrets []SecretBlock  `json:"secrets,omitempty"`
 	Roles   []ACLRole      `json:"acl-roles,omitempty"`
 	Users   []ACLSubject   `json:"acl-users,omitempty"` // users and groups
 	Names   Names          `json:"names"`
@@ -46,6 +49,9 @@ type Cluster struct {
 
 	Coordination    *settings.Coordination `json:"coordination,omitempty"` // nil: there is no such block
 	CoordinationPos policy.Pos             `json:"coordination-pos,omitzero"`
+
+	Fleet    fleet.Fleet `json:"fleet,omitzero"`
+	FleetPos policy.Pos  `json:"fleet-pos,omitzero"`
 }
 
 // Network is one link between the nodes.

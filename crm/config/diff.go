@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/internal/linediff"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -165,8 +167,11 @@ func (c Change) String() string {
 	return b.String()
 }
 
-// String is one line without its end.
+// String is one line without its end. Of a file's content it has the lines that differ.
 func (a ArgumentChange) String() string {
+	if a.Name = plain.OneLine(a.Name); (a.Name == "content" || a.Name == "template") && strings.Contains(a.Old+a.New, "\n") {
+		return string(a.Sign) + " " + a.Name + ":" + strings.ReplaceAll("\n"+strings.TrimSuffix(linediff.Unified(a.Old, a.New), "\n"), "\n", "\n        ")
+	}
 	switch a.Sign {
 	case Added:
 		return "+ " + a.Name + " = " + shownText(a.New)

@@ -84,6 +84,7 @@ func (w *writer) document(d *Decoded) []byte {
 	for _, j := range d.Jobs {
 		w.job(j.Spec)
 	}
+	w.fleet(d)
 	w.alerts(d)
 	return Format([]byte(w.b.String()))
 }

@@ -92,6 +92,7 @@ func (d *Decoded) objects() []object {
 	for _, j := range d.Jobs {
 		l.job(j)
 	}
+	l.fleet()
 	l.alerts()
 	return l.all
 }

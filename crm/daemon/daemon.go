@@ -61,6 +61,7 @@ type Daemon struct {
 	runs           *runner.Runner
 	fenceExec      *fenceexec.Executor
 	reports        chan reported
+	looks          chan look // at files and secrets
 	unmanagedCache unmanagedCache
 	strays         strays
 	asides         strays     // by resource, the other directory on which its disk is mounted
@@ -139,7 +140,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), reports: make(chan reported), looks: make(chan look), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
 	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
 		d.log.Debug("the state folder is not watched", "error", err)
@@ -289,7 +290,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner, d.runRoll,
+		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
 	} {
 		d.work.Go(func() { loop(life) })
 	}

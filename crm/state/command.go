@@ -66,6 +66,8 @@ type Command struct {
 	StopRuns  *StopRuns     `json:"stop-runs,omitempty"`
 	SetJob    *SetJob       `json:"set-job,omitempty"`
 
+	SetSecret   *SetSecret   `json:"set-secret,omitempty"`
+	Delivered   *Delivered   `json:"delivered,omitempty"`
 	RecordExec  *RecordExec  `json:"record-exec,omitempty"`
 	StartRoll   *StartRoll   `json:"start-roll,omitempty"`
 	StepRoll    *StepRoll    `json:"step-roll,omitempty"`
@@ -195,6 +197,8 @@ var commands = []kind{
 	row[SetJob]{since: 9, apply: (*transition).setJob, unchanged: sameJobPause},
 
 	// Commands, files and updates on all nodes.
+	row[SetSecret]{since: 9, apply: (*transition).setSecret},
+	row[Delivered]{since: 9, apply: (*transition).delivered},
 	row[RecordExec]{since: 9, apply: (*transition).recordExec},
 	row[StartRoll]{since: 9, apply: (*transition).startRoll},
 	row[StepRoll]{since: 9, apply: (*transition).stepRoll},

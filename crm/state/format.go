@@ -91,7 +91,7 @@ func (c *Command) Fit(inForce uint64) {
 
 // format returns the log format that the text of a configuration needs, whether it is applied or restored.
 func (c *SetConfig) format() uint64 {
-	if len(c.Jobs) > 0 {
+	if len(c.Jobs)+len(c.Files) > 0 {
 		return 9
 	}
 	return max(c.Cluster.format(), agentsFormat(c.Policy))
@@ -99,7 +99,7 @@ func (c *SetConfig) format() uint64 {
 
 func (c *Cluster) format() uint64 {
 	switch {
-	case c.Coordination != nil:
+	case c.Coordination != nil, c.Fleet.Off, len(c.Fleet.Allow) > 0:
 		return 9
 	case c.HealthPort != 0, c.ACLs, c.NoRemoteAccess, len(c.RemoteNames) > 0:
 		return 8

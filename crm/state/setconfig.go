@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
@@ -44,6 +45,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.noteUntried(c.Untried)
 	t.forgetUnfencingErrors()
 	t.configureJobs(c.Jobs)
+	t.configureFiles(c.Files)
 	// From here on every decision made before is out of date for the configuration's
 	// sake, so the older reasons can go: names of long gone resources do not pile up.
 	t.s.Changed = map[string]uint64{"nodes": t.s.Changed["nodes"]}
@@ -88,6 +90,7 @@ type SetConfig struct {
 	Policy    *policy.Config `json:"policy"`
 	Cluster   Cluster        `json:"cluster,omitzero"`
 	Jobs      []book.Spec    `json:"jobs,omitempty"`
+	Files     []file.Spec    `json:"files,omitempty"`
 	Comment   string         `json:"comment,omitempty"`
 
 	// Parted are all separations that last with this configuration.

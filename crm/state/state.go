@@ -52,6 +52,9 @@ type State struct {
 	// Jobs are the jobs and their runs. No decision on resources looks at them.
 	Jobs book.Book `json:"jobs,omitzero"`
 
+	// Deliveries are the files and secrets of the nodes.
+	Deliveries Deliveries `json:"deliveries,omitzero"`
+
 	// Roll is the latest rolling change, also when it is over.
 	Roll *roll.Roll `json:"roll,omitempty"`
 
@@ -225,6 +228,7 @@ type Node struct {
 	Failures   map[string]Failure          `json:"failures,omitempty"`   // by "RSC#OP_INTERVALMS"
 	Flaps      map[string]Flap             `json:"flaps,omitempty"`      // by primitive; until the next boot
 	Report     FaultReport                 `json:"report,omitzero"`      // until the next boot; read it with [Node.Faults]
+	Receipt    Receipt                     `json:"receipt,omitzero"`     // for files and secrets
 }
 
 // Watchdog is a node's current watchdog promise; see [Watched].

@@ -28,6 +28,7 @@ var tables = [][]finding.Explanation{
 	hazard.Codes,
 	syntax.Codes,
 	fault.Codes,
+	fault.DeliveryCodes,
 	lint.Codes,
 	decide.Codes,
 	health.Codes,

@@ -45,6 +45,7 @@ func UnfitNodes(s *state.State, now time.Time) (out []Unfit) {
 		if n.Phase != state.PhaseMember {
 			continue
 		}
+		out = append(out, lackingFiles(s, n)...)
 		for _, f := range n.Faults() {
 			switch f.Code {
 			case fault.SecretMissing, fault.CannotStart:

@@ -61,6 +61,22 @@ const (
 	StoreUnserved finding.Code = "store-not-listening" // Object is the address
 )
 
+// Faults of files and secrets. Object is the path, or the secret's name.
+const (
+	FileNotPlaced    finding.Code = "file-not-placed"
+	FileChanged      finding.Code = "file-changed"
+	ThenFailed       finding.Code = "file-then-failed"
+	SecretNotCarried finding.Code = "secret-not-carried"
+)
+
+// DeliveryCodes explains them.
+var DeliveryCodes = []finding.Explanation{
+	{Code: FileNotPlaced, Meaning: "A node cannot write a file of the configuration, or the file fails its check there. A commit with such a file is refused. A node that finds it later keeps its old file, and the resources in the file's 'on' start elsewhere if they can.", Remedy: "Mend the file or the node. The node tries again each minute, and at 'crm file status'."},
+	{Code: FileChanged, Meaning: "A file on a node differs from what the cluster has put there. The next version of the file replaces it, and the node keeps a copy.", Remedy: "See it with 'crm file diff'. Adopt it with 'crm file take', or undo it with 'crm file repair'."},
+	{Code: ThenFailed, Meaning: "A new file is in place, and its command 'then' has failed. The service may still use the old one.", Remedy: "Mend the cause; 'crm file repair' runs the command again."},
+	{Code: SecretNotCarried, Meaning: "A node has not got the present value of a secret, and goes on with what it had.", Remedy: "Bring a node back that has it, or run 'crm secret set' again."},
+}
+
 // Groups of codes, for [List.Of].
 var (
 	// Lacks are the faults for which a start on the node would fail.

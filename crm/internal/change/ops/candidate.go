@@ -103,7 +103,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	cluster := state.Cluster{
 		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
 		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: grant.Enforces(&now, dec.Policy),
-		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames, Coordination: dec.Cluster.Coordination,
+		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames, Coordination: dec.Cluster.Coordination, Fleet: dec.Cluster.Fleet,
 	}
 	for _, n := range dec.Cluster.Networks {
 		cluster.Priorities = append(cluster.Priorities, n.Priority)
@@ -116,7 +116,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	}
 	change := &state.SetConfig{
 		Base: c.Base, Documents: c.Documents, Policy: dec.Policy, Comment: dec.Hide(plain.OneLine(c.Comment)), Cluster: cluster,
-		Jobs: lists.Map(dec.Jobs, func(j config.Job) book.Spec { return j.Spec }),
+		Jobs: lists.Map(dec.Jobs, func(j config.Job) book.Spec { return j.Spec }), Files: config.FileSpecs(dec.Files),
 	}
 	change.Part(s.backend.State())
 	change.Parted = health.PartedAfter(&now, dec.Policy)

@@ -107,6 +107,14 @@ func (r *Request) applying(c *candidate) (Change, error) {
 	return Change{
 		Intent: guard.Intent{Verb: guard.Apply, Force: c.Force}, Commands: []state.Command{cmd},
 		Text: "the configuration", Already: "the configuration is in force already" + nothingChanges,
+		Carry: func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) {
+			for _, name := range r.toMakeUp(c, dec) {
+				if err := r.makeUp(name); err != nil {
+					return nil, err
+				}
+			}
+			return propose()
+		},
 		Describe: func(p *preview.Preview) {
 			p.Plan.Diagnostics, p.Plan.Ends = diags, endedSettings(p.From, cmd.SetConfig, p.Now)
 			if r.DryRun || len(p.Plan.Exposed) > 0 { // the differences cost a second reading, which few rules need

@@ -120,6 +120,7 @@ const (
 	AskPorts                     // do programs listen on these ports?
 	AskUnfinished                // what would its primary have to finish?
 	AskJob                       // does it have the user, the program and the secrets of a job?
+	AskFile                      // can it write this file, and does that pass its check?
 )
 
 // kinds says how each kind travels, how a node answers it, and the code of a bad answer.
@@ -144,6 +145,7 @@ var kinds = [...]struct {
 	AskPorts:         {agents.Spec{Class: "check", Type: "ports"}, Machine.takenPorts, PortInUse},
 	AskUnfinished:    {agents.Spec{Class: "primary", Type: "unfinished"}, Machine.unfinished, ""}, // the caller judges it
 	AskJob:           {agents.Spec{Class: "job", Type: "needs"}, Machine.jobLacks, JobUnstartable},
+	AskFile:          {agents.Spec{Class: "file", Type: "stage"}, Machine.tryFile, fault.FileNotPlaced},
 }
 
 // about makes a question of this kind. params are names and values in turn.

@@ -145,7 +145,7 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 			return err
 		}
 	}
-	followed := submit.Follow(ctx, a, change) // the text is in force, whatever became of its plan
+	followed := cmp.Or(tellFiles(ctx, a, plan, change.Version), submit.Follow(ctx, a, change)) // the text is in force, whatever became of its plan
 	if err := cmp.Or(giveWay(ctx, a, settings, true), followed); err != nil || a.NoWait {
 		return err
 	}

@@ -51,10 +51,11 @@ func documentsIn(a *console.App, paths []string, texts map[string][]byte) ([]con
 			if slices.ContainsFunc(docs, func(o config.Document) bool { return o.Name == d.Name }) {
 				return nil, exit.Errorf(exit.Usage, "two of the files are named %s, and documents are told apart by their names", d.Name)
 			}
-			docs = append(docs, d)
-			if a.Origins[d.Name] == "" {
-				a.Origins[d.Name] = path
+			a.Origins[d.Name] = cmp.Or(a.Origins[d.Name], path)
+			if d, err = attach(d, a.Origins[d.Name]); err != nil {
+				return nil, err
 			}
+			docs = append(docs, d)
 		}
 	}
 	return docs, nil

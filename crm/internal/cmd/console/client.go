@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/membership/storage"
@@ -46,6 +47,7 @@ func (a *App) API() *api.Client {
 // is printed as it was written, and types that remove control characters themselves.
 var verbatim = []reflect.Type{
 	reflect.TypeFor[state.Document](), reflect.TypeFor[config.Diagnostic](), reflect.TypeFor[agents.Metadata](),
+	reflect.TypeFor[config.ArgumentChange](), reflect.TypeFor[apitypes.FileDifference](),
 }
 
 // Readable makes an answer of the daemon fit for a terminal: comments, reasons

@@ -81,6 +81,9 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 			s.plainValues(r.ID, set.Pairs)
 		}
 	}
+	for _, f := range d.Files {
+		s.remark(f.Name, "Pacemaker keeps no files: it stays on the nodes as it is")
+	}
 	for _, j := range d.Jobs {
 		s.remark(j.Name, "Pacemaker has no jobs: left out")
 	}

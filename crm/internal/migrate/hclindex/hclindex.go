@@ -62,13 +62,13 @@ func add(out []Entry, b *hclsyntax.Block, top bool) []Entry {
 		e.Key, e.Name = "defaults "+e.Name, ""
 	case "cluster":
 		e.Key = Cluster
-	case "coordination":
+	case "coordination", "fleet":
 		e.Key, e.Name = b.Type, b.Type
 	case "fence_topology":
 		e.Key = Topology
 	case "node":
 		e.Key = NodeKey(e.Name)
-	case "variable", "locals":
+	case "variable", "locals", "attachment", "secret":
 		e.Key = b.Type + " " + e.Name
 	default:
 		e.Key = e.Name

@@ -16,7 +16,7 @@ import (
 // referring lists, by block type, the arguments that name objects other than nodes.
 var referring = map[string][]string{
 	"resource": {"with", "after", "servers"}, "group": {"with", "after"}, "clone": {"with", "after"}, "master": {"with", "after"},
-	"job": {"with", "after"}, "location": {"resource"}, "colocation": {"resource", "with"}, "order": {"first", "then"}, "ticket": {"resource"},
+	"job": {"with", "after"}, "file": {"on"}, "location": {"resource"}, "colocation": {"resource", "with"}, "order": {"first", "then"}, "ticket": {"resource"},
 	"set": {"resources"}, "spread": {"resources"}, "tag": {"members"}, "level": {"devices"},
 	"acl_role": {"operate"}, "acl_user": {"roles"}, "acl_group": {"roles"}, "permission": {"reference"},
 }

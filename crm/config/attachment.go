@@ -1,0 +1,173 @@
+package config
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/convert"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// The command that reads a document appends to it the files that its file blocks name as their source, as
+// attachment blocks. So the stored text says it all, and versions, drafts and backups need nothing else.
+
+// maxTextAttachment is the size up to which an attachment is readable. The parser is slow on longer heredocs.
+const maxTextAttachment = 64 << 10
+
+// Attach brings the attachments of a document up to date. One whose file does not exist stays as it is.
+func Attach(doc Document, read func(source string) ([]byte, error)) (Document, error) {
+	if !bytes.Contains(doc.Text, []byte("source")) {
+		return doc, nil
+	}
+	var sources []string
+	for _, b := range topBlocks(doc, "file") {
+		if a := b.Body.Attributes["source"]; a != nil && constant(a.Expr) != "" && !slices.Contains(sources, constant(a.Expr)) {
+			sources = append(sources, constant(a.Expr))
+		}
+	}
+	for _, source := range sources {
+		content, err := read(source)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return doc, err
+		}
+		doc = withAttachment(doc, source, content)
+	}
+	return doc, nil
+}
+
+// WithContent gives the file at a path another content. source is the file that it was read from, if any.
+func WithContent(set Set, path string, content []byte) (_ Set, source string, err error) {
+	label := path
+	dec, _ := Decode(set, Options{NoLints: true})
+	if i := slices.IndexFunc(dec.Files, func(f File) bool { return f.Path == path }); i >= 0 {
+		label = dec.Files[i].Name
+	}
+	for _, doc := range set.Documents {
+		for _, b := range topBlocks(doc, "file") {
+			if b.Labels[0] != label {
+				continue
+			}
+			template, inline := b.Body.Attributes["template"], b.Body.Attributes["content"]
+			if template != nil && constant(template.Expr) != "false" || inline != nil && constant(inline.Expr) == "" {
+				return set, "", fmt.Errorf("%s is made from a template: change that, in %s", label, doc.Name)
+			}
+			if inline == nil {
+				source = constant(b.Body.Attributes["source"].Expr)
+				return set.With(withAttachment(doc, source, content)), source, nil
+			}
+			text, ok := textExpression(content)
+			if !ok {
+				return set, "", fmt.Errorf("the new content is long or no text: fetch it with 'crm get', and name it as source in %s", doc.Name)
+			}
+			return set.With(replaceRange(doc, inline.Expr.Range(), text)), "", nil
+		}
+	}
+	return set, "", fmt.Errorf("%w: %s", ErrNoObject, label)
+}
+
+// topBlocks are those of a type that have one label. A document that cannot be read has none; decoding it says why.
+func topBlocks(doc Document, typ string) hclsyntax.Blocks {
+	if _, why := checkLimits(doc.Text, doc.Name); why != "" {
+		return nil
+	}
+	f, diags := hclsyntax.ParseConfig(doc.Text, doc.Name, hcl.InitialPos)
+	if diags.HasErrors() {
+		return nil
+	}
+	return slices.DeleteFunc(f.Body.(*hclsyntax.Body).Blocks, func(b *hclsyntax.Block) bool { return b.Type != typ || len(b.Labels) != 1 })
+}
+
+// constant is the text of an expression that needs no variable, or "".
+func constant(e hcl.Expression) string {
+	v, _ := new(decoder).value(e, nil)
+	if text, err := convert.Convert(v, cty.String); err == nil && text.IsKnown() && !text.IsNull() {
+		return text.AsString()
+	}
+	return ""
+}
+
+func withAttachment(doc Document, source string, content []byte) Document {
+	for _, b := range topBlocks(doc, "attachment") {
+		if b.Labels[0] == source {
+			return replaceRange(doc, b.Range(), attachmentText(source, content))
+		}
+	}
+	doc.Text = slices.Concat(doc.Text, []byte("\n"+attachmentText(source, content)+"\n"))
+	return doc
+}
+
+func replaceRange(doc Document, rng hcl.Range, text string) Document {
+	doc.Text = slices.Concat(doc.Text[:rng.Start.Byte], []byte(text), doc.Text[rng.End.Byte:])
+	return doc
+}
+
+func attachmentText(source string, content []byte) string {
+	if text, ok := textExpression(content); ok {
+		return fmt.Sprintf("attachment %s {\n  text = %s\n}", quoted(source), text)
+	}
+	return fmt.Sprintf("attachment %s {\n  base64 = \"%s\"\n}", quoted(source), base64.StdEncoding.EncodeToString(content))
+}
+
+// textExpression writes a content for people, if that gives back the very same bytes and survives an editor.
+func textExpression(content []byte) (string, bool) {
+	text := string(content)
+	if len(text) > maxTextAttachment || plain.Text(text) != text {
+		return "", false
+	}
+	expr := quoted(text)
+	if strings.HasSuffix(text, "\n") {
+		expr = heredoc(strings.NewReplacer("${", "$${", "%{", "%%{").Replace(text))
+	}
+	e, err := parseTemplate([]byte(expr))
+	if err != nil {
+		return "", false
+	}
+	return expr, constant(e) == text
+}
+
+// attached is the content of the attachment, in the same document, that a source names.
+func (d *decoder) attached(source hcl.Expression) ([]byte, bool) {
+	name, at := constant(source), source.Range()
+	i := slices.IndexFunc(d.instances, func(in instance) bool {
+		return in.Type == "attachment" && in.name == name && in.head().Filename == at.Filename
+	})
+	switch {
+	case name == "":
+		d.errorf(at, syntax.WrongValue, "Wrong value", "source is the plain name of a file beside this document, without variables")
+	case i < 0:
+		d.errorf(at, syntax.WrongReference, "No such file", "there is no file %q beside this document", name)
+	default:
+		return d.attachment(d.block(d.instances[i].Block, d.base))
+	}
+	return nil, false
+}
+
+// attachment reads a content. It is no value of the language, whose values are smaller.
+func (d *decoder) attachment(b *block) ([]byte, bool) {
+	text, encoded := b.attr("text"), b.attr("base64")
+	if b.done(); (text == nil) != (encoded == nil) {
+		if v, _ := cmp.Or(text, encoded).Expr.Value(nil); v.Type() == cty.String && v.IsKnown() && !v.IsNull() {
+			if text != nil {
+				return []byte(v.AsString()), true
+			}
+			if content, err := base64.StdEncoding.DecodeString(v.AsString()); err == nil {
+				return content, true
+			}
+		}
+	}
+	d.errorf(b.head(), syntax.WrongValue, "Wrong attachment", "an attachment has either text, with $${ for ${, or base64; apply the document beside its sources again")
+	return nil, false
+}

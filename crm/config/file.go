@@ -1,0 +1,161 @@
+package config
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	nodefile "github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// File is a file block.
+type File struct {
+	nodefile.Spec
+	Name   string     `json:"name"`             // its label: the path, or a name if the path is computed
+	Masked bool       `json:"masked,omitempty"` // its content must not be shown
+	Pos    policy.Pos `json:"pos,omitzero"`
+}
+
+// FileSpecs are the blocks as the nodes get them.
+func FileSpecs(files []File) []nodefile.Spec {
+	return lists.Map(files, func(f File) nodefile.Spec { return f.Spec })
+}
+
+var fileOwner = regexp.MustCompile(`^([\w.@$-]+)?(:[\w.@$-]+)?$`)
+
+// file reads a file block.
+func (d *decoder) file(b instance) {
+	f := File{Name: b.name, Pos: posOf(b.head())}
+	if f.Path = b.name; !strings.HasPrefix(b.name, "/") {
+		f.Path = b.required("path", `"/etc/motd"`)
+	}
+	d.filePath(b.block, f.Path)
+	d.fileContent(b.block, &f)
+	if b.attr("on") != nil {
+		f.On = slices.Compact(slices.Sorted(slices.Values(b.members("on", []string{"resource", "group", "clone"}, "resource"))))
+	}
+	if text := b.text("mode"); text != "" {
+		mode, err := strconv.ParseUint(text, 8, 12)
+		if f.Mode = uint32(mode); err != nil || mode == 0 || len(text) < 3 {
+			d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is no mode; write it as chmod takes it, such as \"0640\"", text)
+		}
+	}
+	if f.Owner = b.text("owner"); !fileOwner.MatchString(f.Owner) {
+		d.errorf(b.rangeOf("owner"), syntax.WrongValue, "Wrong value", "%.40q is neither USER nor USER:GROUP", f.Owner)
+	}
+	if len(f.Secrets) > 0 && f.Mode == 0 { // the default would show the secret to all users
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a file with a secret needs a mode, such as mode = \"0600\"")
+	}
+	b.ctx = b.ctx.NewChild()
+	b.ctx.Variables = map[string]cty.Value{"path": cty.StringVal("${path}")} // the shell fills it in
+	f.Check, f.Then, f.Repair = b.text("check"), b.text("then"), b.word("drift", "show", "repair") == "repair"
+	b.done()
+	d.out.Files = append(d.out.Files, f)
+}
+
+func (d *decoder) filePath(b *block, path string) {
+	i := slices.IndexFunc(d.out.Files, func(o File) bool { return nodefile.Within(path, o.Path) || nodefile.Within(o.Path, path) })
+	switch err := nodefile.CheckPath(path); {
+	case path == "": // reported as missing
+	case err != nil:
+		d.errorf(b.head(), syntax.WrongValue, "Wrong path", "%v", err)
+	case i >= 0:
+		first := d.out.Files[i]
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate file", "%s is a file already, at %s:%d", first.Path, first.Pos.File, first.Pos.Line)
+	case len(d.out.Files) == nodefile.MaxFiles:
+		d.errorf(b.head(), syntax.TooLarge, "Too many files", "at most %d files are possible; 'crm roll' carries archives", nodefile.MaxFiles)
+	}
+}
+
+// fileContent reads content, or the attachment that source names.
+func (d *decoder) fileContent(b *block, f *File) {
+	content, source, template := b.attr("content"), b.attr("source"), b.isTrue("template")
+	switch {
+	case (content == nil) == (source == nil):
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a file needs either content = \"…\" or source = \"FILE\"")
+		return
+	case content != nil:
+		rng := content.Expr.Range()
+		d.fileTemplate(f, content.Expr, d.files[rng.Filename].text, b.ctx, nil)
+	default:
+		text, ok := d.attached(source.Expr)
+		if f.Content = text; ok && template {
+			d.attachedTemplate(f, source.Expr, b.ctx)
+		}
+	}
+	total := len(f.Content)
+	for _, o := range d.out.Files {
+		total += len(o.Content)
+	}
+	if len(f.Content) > nodefile.MaxSize || total > nodefile.MaxTotal && total-len(f.Content) <= nodefile.MaxTotal {
+		d.errorf(b.head(), syntax.TooLarge, "File too large", "a file has at most %s, and all together %s; use 'crm cp' for larger ones", bytesize.Text(nodefile.MaxSize), bytesize.Text(nodefile.MaxTotal))
+	}
+	if bytes.Contains(f.Content, []byte("PRIVATE KEY-----")) {
+		f.Masked = true
+		d.warnf(cmp.Or(content, source).NameRange, syntax.SecretInTheOpen, "Key in the configuration", "this private key would be in the log and in backups; use 'crm secret set NAME', and content = \"${secret(\"NAME\")}\\n\"")
+	}
+}
+
+// SecretBlock asks the cluster to make up a secret.
+type SecretBlock struct {
+	Name string     `json:"name"`
+	Pos  policy.Pos `json:"pos,omitzero"`
+}
+
+// secretBlock reads one. Two documents may ask for the same secret.
+func (d *decoder) secretBlock(b instance) {
+	if !validName(b.name) {
+		d.errorf(b.head(), syntax.WrongName, "Wrong name", "%q cannot name a secret; use letters, digits, _ - and .", b.name)
+	}
+	if b.done(); !slices.ContainsFunc(d.out.Secrets, func(s SecretBlock) bool { return s.Name == b.name }) {
+		d.out.Secrets = append(d.out.Secrets, SecretBlock{b.name, posOf(b.head())})
+	}
+}
+
+// fleet reads the block that says who may run commands on the nodes.
+func (d *decoder) fleet(b instance) {
+	c := &d.out.Cluster
+	if first := c.FleetPos; first.File != "" {
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "there is one fleet block; the first is at %s:%d", first.File, first.Line)
+		return
+	}
+	c.FleetPos, c.Fleet.Off = posOf(b.head()), b.word("run", "root", "off") == "off"
+	if a := b.attr("allow"); a != nil {
+		pairs, diags := hcl.ExprMap(a.Expr)
+		if diags.HasErrors() {
+			d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong value", "write it as: allow = { GROUP = [\"systemctl status *\"] }")
+		}
+		for _, p := range pairs {
+			d.allowed(p, b.ctx)
+		}
+	}
+	b.done()
+}
+
+func (d *decoder) allowed(p hcl.KeyValuePair, ctx *hcl.EvalContext) {
+	group, named := d.scalar(p.Key, ctx)
+	f := &d.out.Cluster.Fleet
+	for _, e := range d.elements(p.Value, ctx) {
+		pattern, ok := d.scalar(e, ctx)
+		if !named || !ok {
+			continue
+		}
+		if strings.TrimSpace(pattern.text) == "" {
+			d.errorf(e.Range(), syntax.WrongValue, "Wrong value", "a pattern begins with a program, as in \"journalctl *\"")
+		}
+		if f.Allow == nil {
+			f.Allow = map[string][]string{}
+		}
+		f.Allow[group.text] = append(f.Allow[group.text], pattern.text)
+	}
+}

@@ -1,0 +1,115 @@
+package ops
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// deliveryLimit is how long a node has to answer about its files. It reports after 15 s, finished or not.
+const deliveryLimit = 20 * time.Second
+
+// delivered is what one node has answered.
+type delivered struct {
+	node string
+	apitypes.DeliveryAnswer
+	err error
+}
+
+// deliver puts a request to some nodes at the same time. Those that are no members are not asked.
+func (r *Request) deliver(st *state.State, nodes []string, req apitypes.DeliveryRequest) []delivered {
+	ctx, cancel := context.WithTimeout(r.Ctx, deliveryLimit)
+	defer cancel()
+	req.Index = st.Deliveries.Index
+	return atOnce(nodes, func(node string) delivered {
+		if st.Nodes[node].Phase != state.PhaseMember {
+			return delivered{node: node, err: errAway}
+		}
+		a, err := backend.Deliver(ctx, r.backend, node, req)
+		if err != nil {
+			return delivered{node: node, err: err}
+		}
+		return delivered{node: node, DeliveryAnswer: *a}
+	})
+}
+
+var errAway = apitypes.Errorf(apitypes.Unavailable, "it is offline, and catches up when it returns")
+
+// copyOf is what the answer to a look says of a file.
+func (d delivered) copyOf(path string) apitypes.Copy {
+	if d.err != nil {
+		return apitypes.Copy{Node: d.node, State: apitypes.CopyAway, Why: d.err.Error()}
+	}
+	for _, f := range d.Faults {
+		if f.Object == path {
+			return apitypes.Copy{Node: d.node, State: string(f.Code), Why: f.Text}
+		}
+	}
+	return apitypes.Copy{Node: d.node, State: apitypes.CopyOK}
+}
+
+// Deliver answers another member.
+func (r *Request) Deliver(req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
+	return backend.Deliver(r.Ctx, r.backend, r.backend.Self(), req)
+}
+
+// Files has the nodes compare their files now.
+func (r *Request) Files() ([]apitypes.File, error) {
+	st, _ := backend.Fresh(r.Ctx, r.backend)
+	out, gets := []apitypes.File{}, st.GetsFile(time.Now())
+	if len(st.Deliveries.Files) == 0 {
+		return out, nil
+	}
+	answers := r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})
+	for _, f := range st.Deliveries.Files {
+		own := lists.Filter(answers, func(d delivered) bool { return gets(f.Spec, d.node) })
+		out = append(out, apitypes.File{Path: f.Path, Version: f.Version, Nodes: lists.Map(own, func(d delivered) apitypes.Copy { return d.copyOf(f.Path) })})
+	}
+	return out, nil
+}
+
+// askAbout puts a request about a file to one node that gets it.
+func (r *Request) askAbout(req apitypes.FileRequest, verb apitypes.DeliveryVerb) (delivered, error) {
+	st := r.backend.State()
+	i := slices.IndexFunc(st.Deliveries.Files, func(f state.File) bool { return f.Path == req.Path })
+	switch {
+	case i < 0:
+		return delivered{}, backend.Unknown(finding.Finding{}, "the configuration has no file %s: see 'crm file status'", plain.Line(req.Path, 80))
+	case st.Nodes[req.Node] == nil:
+		return delivered{}, backend.NoNode(r.backend, req.Node)
+	case !st.GetsFile(time.Now())(st.Deliveries.Files[i].Spec, req.Node):
+		return delivered{}, apitypes.Errorf(apitypes.NotApplicable, "%s does not get %s", req.Node, req.Path)
+	}
+	d := r.deliver(st, []string{req.Node}, apitypes.DeliveryRequest{Verb: verb, Name: req.Path})[0]
+	if d.err != nil {
+		return d, apitypes.Errorf(apitypes.AsError(d.err).Kind, "%s: %v", req.Node, d.err)
+	}
+	return d, nil
+}
+
+// CompareFile shows how a node's file differs from the wanted one.
+func (r *Request) CompareFile(req apitypes.FileRequest) (*apitypes.FileDifference, error) {
+	d, err := r.askAbout(req, apitypes.DeliveryCompare)
+	if err != nil {
+		return nil, err
+	}
+	return &apitypes.FileDifference{Node: req.Node, Content: d.Value, Lines: strings.FieldsFunc(d.Difference, func(r rune) bool { return r == '\n' })}, nil
+}
+
+// RepairFile has a node undo a change by hand, or run a failed "then" again.
+func (r *Request) RepairFile(req apitypes.FileRequest) (apitypes.Copy, error) {
+	d, err := r.askAbout(req, apitypes.DeliveryLook)
+	if err == nil {
+		r.log.Info("repaired a file", "author", r.By, "path", req.Path, "node", req.Node)
+	}
+	return d.copyOf(req.Path), err
+}

@@ -1,0 +1,170 @@
+package ops
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// SecretInUse refuses to delete a secret.
+const SecretInUse finding.Code = "secret-in-use"
+
+// Secrets lists those that the cluster carries, that a node has a file of, or that the configuration names.
+func (r *Request) Secrets() ([]apitypes.Secret, error) {
+	st, _ := backend.Fresh(r.Ctx, r.backend)
+	answers := r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})
+	used := usedSecrets(r.decodeInForce())
+	names := slices.Clone(used)
+	for _, d := range answers {
+		names = slices.AppendSeq(names, maps.Keys(d.Secrets))
+	}
+	out := []apitypes.Secret{}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		s := apitypes.Secret{Name: name, Used: slices.Contains(used, name)}
+		if carried := st.Deliveries.Secrets[name]; carried.ID != "" {
+			s.Carried, s.By, s.At = true, carried.By, lookup.Time(carried.At)
+		}
+		s.Nodes = lists.Map(answers, func(d delivered) apitypes.Copy {
+			c := d.copyOf(name)
+			if d.err == nil {
+				c.State = cmp.Or(d.Secrets[name], apitypes.CopyMissing)
+			}
+			return c
+		})
+		out = append(out, s)
+	}
+	return out, nil
+}
+
+// reference finds a secret in the JSON of a decoded configuration, also among the arguments of a check.
+var reference = regexp.MustCompile(`["=]secret:([A-Za-z_][\w.-]*)(?:["\\ ])`)
+
+func usedSecrets(dec *config.Decoded) (names []string) {
+	text, _ := json.Marshal(dec) // it is plain data
+	for _, found := range reference.FindAllSubmatch(text, -1) {
+		names = append(names, string(found[1]))
+	}
+	for _, f := range dec.Files {
+		names = append(names, f.Secrets...)
+	}
+	return names
+}
+
+// SetSecret carries a value to all nodes, or deletes a secret. It answers when the members have done that.
+func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.Change, error) {
+	// Agents read a value without what an editor puts around it.
+	value := bytes.TrimRight(bytes.TrimPrefix(req.Value, []byte("\ufeff")), "\r\n")
+	switch {
+	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: take it out there first, or say -F", name))
+	case req.Delete:
+		return r.carrySecret(name, nil, "deleted the secret "+name)
+	case req.Generate:
+		value = []byte(rand.Text())
+	case len(value) == 0 || len(value) > delivery.MaxSecret || bytes.Contains(value, []byte{0}):
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the value of a secret is text of 1 to %d bytes, without NUL; encode other data", delivery.MaxSecret)
+	}
+	return r.carrySecret(name, value, "set the secret "+name)
+}
+
+// carrySecret offers a value to the members, and then makes it current. Without one it deletes the secret.
+//
+// Invariant: the log names a value only when every member has it on disk.
+func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes.Change, error) {
+	cmd := state.Command{SetSecret: &state.SetSecret{Name: name}}
+	if value != nil {
+		cmd.SetSecret.ID = rand.Text()
+	}
+	if refused := cmp.Or(cmd.TooNew(r.backend.Cluster().Format), state.Rehearse(r.backend.State(), cmd)); refused != nil {
+		return nil, apitypes.FromRefusal(refused)
+	}
+	return r.Submit(Change{
+		Intent: guard.Intent{Verb: guard.Record}, Commands: []state.Command{cmd}, Text: text,
+		Carry: func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) {
+			if err := r.offer(cmd.SetSecret.ID, value); err != nil {
+				return nil, err
+			}
+			answer, err := propose()
+			if err != nil {
+				return nil, err
+			}
+			st := r.backend.State()
+			for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook}) {
+				if c := d.copyOf(name); c.State != apitypes.CopyOK {
+					answer.Notes = append(answer.Notes, d.node+": "+c.Why)
+				}
+			}
+			return answer, nil
+		},
+	})
+}
+
+func (r *Request) offer(id string, value []byte) error {
+	if err := r.catchUp(r.Ctx); err != nil || id == "" { // without a majority no node gets the value
+		return err
+	}
+	st, holders := r.backend.State(), 0
+	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryOffer, Name: id, Value: value}) {
+		if d.err == nil {
+			holders++
+		} else if d.err != errAway {
+			return apitypes.Errorf(apitypes.Unavailable, "%s has not taken the value, so nothing changes: %v", d.node, d.err)
+		}
+	}
+	if holders == 0 {
+		return apitypes.Errorf(apitypes.Unavailable, "no node is online to keep the value")
+	}
+	return nil
+}
+
+// toMakeUp are the secrets whose blocks a configuration brings, and that the cluster does not carry yet. A restore makes up
+// none: its databases know the old values.
+func (s *Service) toMakeUp(c *candidate, dec *config.Decoded) (names []string) {
+	for _, block := range dec.Secrets {
+		if !c.restored && s.backend.State().Deliveries.Secrets[block.Name].ID == "" &&
+			!slices.ContainsFunc(s.decodeInForce().Secrets, func(o config.SecretBlock) bool { return o.Name == block.Name }) {
+			names = append(names, block.Name)
+		}
+	}
+	return names
+}
+
+// makeUp carries a random value, or the one that somebody has put on nodes already.
+func (r *Request) makeUp(name string) error {
+	st := r.backend.State()
+	var value []byte
+	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
+		switch {
+		case d.err != nil && d.err != errAway:
+			return apitypes.Errorf(apitypes.Unavailable, "%s does not say whether it has the secret %s: %v", d.node, name, d.err)
+		case len(d.Value) == 0:
+		case value != nil && !bytes.Equal(value, d.Value):
+			return apitypes.Errorf(apitypes.NotApplicable, "the nodes have different files for the secret %s: choose its value with 'crm secret set %[1]s'", name)
+		default:
+			value = d.Value
+		}
+	}
+	if value == nil {
+		value = []byte(rand.Text())
+	}
+	own := *r
+	own.Ctx = context.WithValue(r.Ctx, onceKey{}, nil) // an idempotency key belongs to the commit
+	_, err := own.carrySecret(name, value, "made up the secret "+name)
+	return err
+}

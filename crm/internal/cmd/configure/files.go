@@ -1,0 +1,48 @@
+package configure
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+)
+
+// attach adds the sources of a document's file blocks, which lie beside its origin. They are taken byte for byte.
+func attach(doc config.Document, origin string) (config.Document, error) {
+	return config.Attach(doc, func(source string) ([]byte, error) {
+		if !filepath.IsAbs(source) {
+			source = filepath.Join(filepath.Dir(origin), source)
+		}
+		content, err := console.ReadFile(source)
+		if len(content) > file.MaxSize {
+			return nil, exit.Errorf(exit.Data, "%s has more than %s; use 'crm cp' for such files", source, bytesize.Text(file.MaxSize))
+		}
+		return content, err
+	})
+}
+
+// tellFiles waits until the nodes have the files that a commit has changed, and fails if one has not.
+func tellFiles(ctx context.Context, a *console.App, plan *api.Plan, version int64) (failed error) {
+	if a.NoWait || !slices.ContainsFunc(plan.Changes, func(c config.Change) bool { return c.Kind == "file" && c.Sign != config.Removed }) {
+		return nil
+	}
+	all, err := a.API().Files(ctx)
+	for _, f := range all {
+		if f.Version != version {
+			continue
+		}
+		if a.Note("  file %s  %s", f.Path, strings.Join(apitypes.FoldCopies(f.Nodes), "; ")); slices.ContainsFunc(f.Nodes, apitypes.Copy.Faulty) {
+			failed = exit.Errorf(exit.Failure, "the configuration is in force, but not all is well with its files: see 'crm file status'")
+		}
+	}
+	return cmp.Or(err, failed)
+}

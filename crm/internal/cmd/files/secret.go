@@ -1,0 +1,135 @@
+package files
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
+
+// Secret is "crm secret".
+func Secret(app *console.App) *cobra.Command {
+	cmd := console.Noun("secret", "Carry passwords and keys to all nodes", newSet(app), newList(app), newDelete(app))
+	cmd.Example = "  crm secret set ipmi\n  crm secret list"
+	return cmd
+}
+
+func newSet(app *console.App) *cobra.Command {
+	var req apitypes.SecretRequest
+	cmd := &cobra.Command{
+		Use:   "set NAME",
+		Short: "Give all nodes the value of secret(\"NAME\")",
+		Long: `Give all nodes the value of secret("NAME"), also those that return or join later. The
+value is asked for, or read from standard input. It enters neither the log nor a backup,
+so keep a copy. Nothing restarts; files that are made of it are written anew.`,
+		Example:           "  crm secret set ipmi\n  crm secret set tls-key < key.pem\n  crm secret set cookie --generate",
+		ValidArgsFunction: completeSecrets(app),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 { // the usual error would repeat the word
+				return exit.Errorf(exit.Usage, "the value is no argument, since all users could read it in the list of processes: type it when asked, or pipe it in")
+			}
+			return console.Takes(1, 1, "the name of a secret")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if !req.Generate {
+				if req.Value, err = readValue(app); err != nil {
+					return exit.Errorf(exit.NoInput, "reading the value: %w", err)
+				}
+			}
+			return change(cmd.Context(), app, args[0], req)
+		},
+	}
+	cmd.Flags().BoolVar(&req.Generate, "generate", false, "make up a random value of 26 letters and digits")
+	return cmd
+}
+
+// readValue shows nothing of what is typed, and gives the terminal its echo back after an interrupt too.
+func readValue(app *console.App) ([]byte, error) {
+	in, isFile := app.In.(*os.File)
+	if !isFile || !term.IsTerminal(int(in.Fd())) {
+		return io.ReadAll(io.LimitReader(app.In, 2*delivery.MaxSecret))
+	}
+	before, err := term.MakeRaw(int(in.Fd()))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = term.Restore(int(in.Fd()), before) }() // nothing more can be done
+	value, err := term.NewTerminal(struct {
+		io.Reader
+		io.Writer
+	}{in, app.Err}, "").ReadPassword("Value: ")
+	return []byte(value), err
+}
+
+func change(ctx context.Context, app *console.App, name string, req apitypes.SecretRequest) error {
+	c, err := app.API().SetSecret(ctx, name, req)
+	if err == nil {
+		submit.TellNotes(app, c)
+	}
+	return app.ShowChange(c, err)
+}
+
+func completeSecrets(app *console.App) console.Completer {
+	return console.CompleteOne(app.Offer(func(ctx context.Context, a *console.App, _ []string) []string {
+		all, _ := a.API().Secrets(ctx) // completion offers what it can
+		return lists.Map(all, func(s apitypes.Secret) string { return s.Name })
+	}))
+}
+
+func newDelete(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "delete NAME",
+		Short:             "Remove a secret from all nodes",
+		Long:              "Remove a secret that the cluster carries from all nodes. One that the configuration uses needs -F.",
+		Example:           "  crm secret delete ipmi",
+		Args:              console.Takes(1, 1, "the name of a secret"),
+		ValidArgsFunction: completeSecrets(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return change(cmd.Context(), app, args[0], apitypes.SecretRequest{Delete: true, Force: app.Force})
+		},
+	}
+}
+
+func newList(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "Show which nodes have which secret",
+		Long: `Show which nodes have which secret, never a value. A node is ok, behind, or away. It may
+also have changed its copy by hand, have its own file of a secret that the cluster does not
+carry, or be missing one that the configuration uses.`,
+		Example: "  crm secret list",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			all, err := app.API().Secrets(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return app.Show(all, func() string { return secretsText(all) })
+		},
+	}
+}
+
+func secretsText(all []apitypes.Secret) string {
+	if len(all) == 0 {
+		return "There are no secrets.\n"
+	}
+	rows := [][]string{{"SECRET", "USED", "SET", "NODES"}}
+	for _, s := range all {
+		set := "not carried"
+		if s.Carried {
+			set = fmt.Sprintf("%s by %s", console.Stamp(s.At), s.By)
+		}
+		rows = append(rows, beside([]string{s.Name, map[bool]string{true: "yes", false: "no"}[s.Used], set}, apitypes.FoldCopies(s.Nodes))...)
+	}
+	return console.Table(rows)
+}

@@ -1,0 +1,41 @@
+package decide
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// awaitFiles holds back starts on a node that has not yet dealt with its files and secrets. The node reports within
+// seconds even if a command or a disk hangs, so nothing is told as blocked. A fence device never waits.
+func awaitFiles(s *state.State, plan *policy.Plan, held map[string]bool) {
+	if s.Deliveries.Index == 0 {
+		return
+	}
+	for i := range plan.Actions {
+		if a := &plan.Actions[i]; a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && a.Class != "stonith" && s.FilesBehind(a.Node) {
+			held[a.ID] = true
+		}
+	}
+}
+
+// lackingFiles makes a node unfit for the resources of each file that it could not put in place.
+func lackingFiles(s *state.State, n *state.Node) (out []Unfit) {
+	for _, f := range n.Receipt.Faults.Of(fault.FileNotPlaced) {
+		i := slices.IndexFunc(s.Deliveries.Files, func(o state.File) bool { return o.Path == f.Object })
+		if i < 0 {
+			continue
+		}
+		for _, resource := range s.Deliveries.Files[i].On {
+			for _, name := range mapkeys.Sorted(state.Descendants(state.FindResource(s.Config.Policy, resource))) {
+				if state.FindResource(s.Config.Policy, name).Kind == policy.Primitive {
+					out = append(out, Unfit{n.Name, name, fault.CannotStart, n.Name + " lacks the present " + f.Object + ": " + f.Text})
+				}
+			}
+		}
+	}
+	return out
+}

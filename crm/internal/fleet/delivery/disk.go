@@ -1,0 +1,201 @@
+package delivery
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/place"
+	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/internal/linediff"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
+)
+
+const (
+	recordsFolder  = "files"
+	replacedFolder = "replaced"
+)
+
+// disk is a [file.Disk] on the real machine.
+type disk struct {
+	Node
+	file.Spec
+	ctx     context.Context
+	secrets map[string]string
+	content []byte
+	record  file.Record
+	changed time.Time // when the file in place was last written
+}
+
+// disk renders a file. The result is never nil.
+func (n Node) disk(ctx context.Context, spec file.Spec, facts file.Facts) (d *disk, err error) {
+	d = &disk{Node: n, Spec: spec, ctx: ctx, secrets: map[string]string{}}
+	if file.Within(spec.Path, n.StateDir) {
+		return d, errors.New("it lies in the cluster's own folder")
+	}
+	if text, err := os.ReadFile(n.recordPath(spec.Path)); err == nil {
+		_ = json.Unmarshal(text, &d.record) // without a record the file counts as new
+	}
+	for _, name := range spec.Secrets {
+		if d.secrets[name], err = n.Secret(name); err != nil {
+			return d, err
+		}
+	}
+	d.content, err = config.RenderFile(spec, facts, d.secrets)
+	return d, err
+}
+
+func (n Node) recordPath(path string) string {
+	return filepath.Join(n.StateDir, recordsFolder, fmt.Sprintf("%x.json", sha256.Sum256([]byte(path))))
+}
+
+// ReplacedPath is where a node keeps the file that it has set aside.
+func (n Node) ReplacedPath(path string) string {
+	return filepath.Join(n.StateDir, replacedFolder, path)
+}
+
+// Sums cover mode and owner only as far as the block sets them.
+func (d *disk) Sums() (want, have string, err error) {
+	unset := place.Access{UID: -1, GID: -1}
+	wanted, err := unset.With(place.Mode(d.Mode), d.Owner)
+	if err != nil {
+		return "", "", err
+	}
+	want = fmt.Sprintf("%x %v", sha256.Sum256(d.content), wanted)
+	content, is, err := d.read()
+	if errors.Is(err, fs.ErrNotExist) {
+		return want, "", nil
+	}
+	if wanted.Mode == unset.Mode {
+		is.Mode = unset.Mode
+	}
+	if wanted.UID == unset.UID {
+		is.UID = unset.UID
+	}
+	if wanted.GID == unset.GID {
+		is.GID = unset.GID
+	}
+	return want, fmt.Sprintf("%x %v", sha256.Sum256(content), is), err
+}
+
+// read returns the file in place. One that is too large to be right is cut.
+func (d *disk) read() ([]byte, place.Access, error) {
+	f, access, err := place.Open(d.Path)
+	if err != nil {
+		return nil, access, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err == nil {
+		d.changed = info.ModTime()
+	}
+	content, err := io.ReadAll(io.LimitReader(f, file.MaxSize+1))
+	return content, access, err
+}
+
+func (d *disk) Stage() (file.Staged, error) {
+	staged, err := place.Stage(d.Path, bytes.NewReader(d.content), place.Mode(d.Mode), d.Owner)
+	if err != nil || d.Check == "" {
+		return staged, err
+	}
+	if err := errand.RunLine(d.ctx, d.Name, d.StateDir, d.Check, staged.Path(), CheckLimit); err != nil {
+		defer staged.Discard()
+		return nil, errors.New("its check fails: " + strings.ReplaceAll(err.Error(), staged.Path(), d.Path)) // the staged name is random
+	}
+	return staged, nil
+}
+
+func (d *disk) SetAside() error {
+	f, _, err := place.Open(d.Path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return place.Write(d.ReplacedPath(d.Path), f, 0o600, "")
+}
+
+func (d *disk) Record() file.Record { return d.record }
+
+// Save refuses once the daemon ends. A "then" that this has cut off stays due.
+func (d *disk) Save(r file.Record) error {
+	text, err := json.Marshal(r)
+	if err = errors.Join(err, d.ctx.Err()); err == nil {
+		err = place.Write(d.recordPath(d.Path), bytes.NewReader(text), 0o600, "")
+	}
+	if err == nil {
+		d.record = r
+	}
+	return err
+}
+
+func (d *disk) hide(text string) string {
+	return fenceagent.Hide(append(slices.Collect(maps.Values(d.secrets)), secretive.Inside(string(d.content))...), text)
+}
+
+// discreet makes an error fit for the log: one line without secrets, and without the path, which stands beside it.
+func (d *disk) discreet(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(plain.Line(plain.OneLine(d.hide(strings.TrimPrefix(err.Error(), d.Path+": "))), 600))
+}
+
+// Try stages and checks a file, and leaves nothing. foreign says that it would replace one which the cluster has not placed.
+func (n Node) Try(ctx context.Context, spec file.Spec, facts file.Facts) (foreign bool, err error) {
+	d, err := n.disk(ctx, spec, facts)
+	if err != nil {
+		return false, d.discreet(err)
+	}
+	want, have, err := d.Sums()
+	if err != nil {
+		return false, d.discreet(err)
+	}
+	staged, err := d.Stage()
+	if err != nil {
+		return false, d.discreet(err)
+	}
+	staged.Discard()
+	return have != "" && have != want && have != d.record.Placed, nil
+}
+
+// Compare shows how the file in place differs from the wanted one, and returns its content unless that has secrets.
+func (n Node) Compare(ctx context.Context, spec file.Spec, facts file.Facts) (difference string, content []byte, err error) {
+	d, err := n.disk(ctx, spec, facts)
+	if err != nil {
+		return "", nil, d.discreet(err)
+	}
+	content, is, err := d.read()
+	if err != nil {
+		return "", nil, d.discreet(err)
+	}
+	if wanted, _ := is.With(place.Mode(d.Mode), d.Owner); wanted != is { // a missing owner is a fault of its own
+		difference = fmt.Sprintf("mode and owner are %v, not %v\n", is, wanted)
+	}
+	switch {
+	case bytes.Equal(content, d.content):
+	case len(content) > file.MaxSize || bytes.Contains(content, []byte{0}) || bytes.Contains(d.content, []byte{0}):
+		difference += "the contents differ, and are long or no text\n"
+	case len(d.secrets) > 0: // the file in place may have an earlier value
+		difference += "the contents differ, and have secrets\n"
+	default:
+		difference += linediff.Unified(string(d.content), string(content))
+	}
+	if len(d.secrets) > 0 {
+		content = nil
+	}
+	return difference, content, nil
+}

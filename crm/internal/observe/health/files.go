@@ -1,0 +1,29 @@
+package health
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// deliveryTexts have the object and the cause.
+var deliveryTexts = map[finding.Code]string{
+	fault.FileNotPlaced:    "%s: %s is not in place: %s",
+	fault.FileChanged:      "%s: %s was %s; see 'crm file diff %[2]s'",
+	fault.ThenFailed:       "%s: the command after %s has failed: %s",
+	fault.SecretNotCarried: "%s: the secret %s is out of date: %s",
+}
+
+// deliveries finds the files and secrets that members do not have as they should.
+func (b *builder) deliveries() {
+	for _, name := range mapkeys.Sorted(b.state.Nodes) {
+		if n := b.state.Nodes[name]; n.Phase == state.PhaseMember {
+			for _, f := range n.Receipt.Faults {
+				if text, known := deliveryTexts[f.Code]; known {
+					b.warn(f.Code, text, name, f.Object, f.Text).on(name)
+				}
+			}
+		}
+	}
+}

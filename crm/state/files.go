@@ -1,0 +1,167 @@
+package state
+
+import (
+	"cmp"
+	"net"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Deliveries are what each node has to have on its disk.
+type Deliveries struct {
+	Index   uint64            `json:"index,omitempty"` // of their last change
+	Files   []File            `json:"files,omitempty"`
+	Secrets map[string]Secret `json:"secrets,omitempty"`
+}
+
+// File is a file block in force.
+type File struct {
+	file.Spec
+	Version int64 `json:"version"` // of the configuration that last changed it
+}
+
+// Secret names the present value of a secret. The value itself passes only from node to node.
+type Secret struct {
+	ID string `json:"id,omitempty"` // random; "" once it is deleted, so that nodes which return delete it too
+	By string `json:"by,omitempty"`
+	At int64  `json:"at,omitempty"`
+}
+
+// SetSecret makes a value current that the nodes have been given, or with the ID "" deletes the secret.
+type SetSecret struct {
+	Name string `json:"name"`
+	ID   string `json:"id,omitempty"`
+}
+
+// Delivered is a node's report that it has dealt with the deliveries up to an index.
+type Delivered struct {
+	Node        string `json:"node"`
+	Incarnation uint64 `json:"incarnation"`
+	Receipt
+}
+
+// Receipt is the latest [Delivered] of a node.
+type Receipt struct {
+	Index  uint64     `json:"index,omitempty"`
+	Boot   uint64     `json:"boot,omitempty"`
+	Faults fault.List `json:"faults,omitempty"` // their objects are paths, or names of secrets
+}
+
+// MaxSecrets limits the secrets that the cluster carries, with the deleted ones.
+const MaxSecrets = 1000
+
+var secretName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,199}$`)
+
+// FilesBehind reports whether a member has yet to deal with a change of files or secrets, or to look at them after a boot.
+func (s *State) FilesBehind(node string) bool {
+	n := s.Nodes[node]
+	return s.Deliveries.Index > 0 && n != nil && n.Phase == PhaseMember && (n.Receipt.Index < s.Deliveries.Index || n.Receipt.Boot != n.Boot)
+}
+
+// FileSpecs are the file blocks in force.
+func (s *State) FileSpecs() []file.Spec {
+	return lists.Map(s.Deliveries.Files, func(f File) file.Spec { return f.Spec })
+}
+
+// GetsFile returns a function that says whether a node gets a file under this configuration.
+func (s *State) GetsFile(now time.Time) func(f file.Spec, node string) bool {
+	var ruledOut func(resource, node string) bool
+	return func(f file.Spec, node string) bool {
+		if len(f.On) > 0 && ruledOut == nil {
+			ruledOut = policy.RuledOut(s.AsConfigured(now))
+		}
+		return len(f.On) == 0 || slices.ContainsFunc(f.On, func(resource string) bool { return !ruledOut(resource, node) })
+	}
+}
+
+// FileFacts are those of each node, for templates. Of the attributes it has those of the node blocks that depend on no rule,
+// and the permanent ones: the others would change files all the time.
+func (s *State) FileFacts(addresses map[string][]string) map[string]file.Facts {
+	var all []file.Node
+	for _, name := range mapkeys.Sorted(s.Nodes) {
+		n := file.Node{Name: name, Attr: map[string]string{}}
+		for _, a := range addresses[name] {
+			host, _, _ := net.SplitHostPort(a)
+			n.Addresses = append(n.Addresses, cmp.Or(host, a))
+		}
+		for _, block := range lists.Filter(s.Config.Policy.Nodes, func(b policy.Node) bool { return b.Name == name }) {
+			for _, set := range lists.Filter(block.Attributes, func(set policy.NVSet) bool { return len(set.Rules) == 0 }) {
+				for _, p := range set.Pairs {
+					n.Attr[p.Name] = p.Value
+				}
+			}
+		}
+		for key, value := range s.Nodes[name].Lasting {
+			n.Attr[key] = value
+		}
+		all = append(all, n)
+	}
+	out := map[string]file.Facts{}
+	for _, n := range all {
+		out[n.Name] = file.Facts{Node: n, Nodes: all}
+	}
+	return out
+}
+
+// configureFiles counts every new configuration as a change if a file follows resources, or is a template.
+func (t *transition) configureFiles(specs []file.Spec) {
+	old, d := t.s.Deliveries.Files, &t.s.Deliveries
+	if d.Files = nil; len(specs) != len(old) {
+		d.Index = t.s.Index
+	}
+	for _, spec := range specs {
+		f := File{spec, t.s.Config.Version}
+		if i := slices.IndexFunc(old, func(o File) bool { return o.Path == spec.Path }); i >= 0 && sameJSON(old[i].Spec, spec) {
+			f.Version = old[i].Version
+		}
+		if d.Files = append(d.Files, f); f.Version == t.s.Config.Version || f.Template || len(f.On) > 0 {
+			d.Index = t.s.Index
+		}
+	}
+}
+
+func sameFiles(c *SetConfig, is *State) bool {
+	return slices.EqualFunc(c.Files, is.Deliveries.Files, func(a file.Spec, b File) bool { return sameJSON(a, b.Spec) })
+}
+
+func (t *transition) setSecret(c *SetSecret) *Refusal {
+	old, known := t.s.Deliveries.Secrets[c.Name]
+	switch {
+	case !secretName.MatchString(c.Name):
+		return refuse(Invalid, "%.80q can not name a secret: use letters, digits, _ - and ., and begin with a letter", c.Name)
+	case c.ID == "" && old.ID == "":
+		return refuse(NoSuch, "the cluster carries no secret %s: see 'crm secret list'", c.Name)
+	case !known && len(t.s.Deliveries.Secrets) >= MaxSecrets:
+		return refuse(Conflict, "a cluster keeps at most %d names of secrets: use one of them again", MaxSecrets)
+	}
+	d := &t.s.Deliveries
+	d.Index, d.Secrets = t.s.Index, clone(d.Secrets)
+	d.Secrets[c.Name] = Secret{ID: c.ID, By: t.c.By, At: t.c.At}
+	if c.ID == "" {
+		t.audit(AuditRecord{}, "deleted the secret %s", c.Name)
+	} else {
+		t.audit(AuditRecord{}, "set the secret %s", c.Name)
+	}
+	return nil
+}
+
+// delivered takes a node's report.
+//
+// Invariant: only its present daemon is believed, and a report that was delayed does not replace a later one.
+func (t *transition) delivered(c *Delivered) *Refusal {
+	if n := t.s.Nodes[c.Node]; n == nil || n.Incarnation != c.Incarnation || c.Index < n.Receipt.Index {
+		return refuse(Stale, "node %s has another daemon, or has reported on its files since", c.Node)
+	}
+	if n := t.node(c.Node); !slices.Equal(n.Receipt.Faults, c.Faults) {
+		t.touch("nodes") // placement avoids a node that lacks a file
+	}
+	t.node(c.Node).Receipt = c.Receipt
+	return nil
+}
