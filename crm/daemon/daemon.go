@@ -267,7 +267,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 		return err
 	}
 	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
-	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.leaving.Load, d.log.Named("locks"))
+	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.departs, d.log.Named("locks"))
 	d.etcd, d.names = etcd.NewServer(d.store), dns.NewServer(d.namesCopy)
 	d.etcd.Names = d.names
 	d.zk = zookeeper.NewServer(d.store, d.name, d.member.View().Boot, d.log.Named("zookeeper"))
@@ -301,6 +301,8 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		if !d.restarts() {
 			idle = d.leave()
 		}
+	case <-d.followShutdown(life):
+		idle = d.leave()
 	case <-d.otherKeys:
 		err = errOtherKeys
 	case <-d.dissolved:

@@ -34,7 +34,7 @@ func (c Config) delivery(node string) delivery.Node {
 	return delivery.Node{Name: node, StateDir: c.StateDir, Secret: c.secret}
 }
 
-func (d *Daemon) order(s *state.State) delivery.Order {
+func (d *Daemon) deliveryOrder(s *state.State) delivery.Order {
 	gets := s.GetsFile(time.Now())
 	return delivery.Order{
 		Index: s.Deliveries.Index, Secrets: s.Deliveries.Secrets, Facts: s.FileFacts(d.Cluster().Addresses())[d.name],
@@ -61,7 +61,7 @@ func (d *Daemon) runDeliveries(ctx context.Context) {
 		// Before this daemon has joined, the state may be old, and would bring old files back.
 		if me := s.Nodes[d.name]; s.Deliveries.Index > 0 && me != nil && me.Incarnation == d.member.View().Incarnation {
 			if now := [3]uint64{s.Deliveries.Index, s.Changed["config"], s.Changed["nodes"]}; now != seen {
-				next := d.order(s)
+				next := d.deliveryOrder(s)
 				due, order, seen = due || !reflect.DeepEqual(next, order), next, now
 			}
 			if due = due || len(asking) > 0; due && patience == nil {
@@ -169,7 +169,7 @@ func (d *Daemon) answerDelivery(ctx context.Context, req apitypes.DeliveryReques
 		value, _ := d.secret(req.Name) // none is an answer too
 		a.Value = []byte(value)
 	case apitypes.DeliveryCompare:
-		order := d.order(s)
+		order := d.deliveryOrder(s)
 		i := slices.IndexFunc(order.Files, func(f file.Spec) bool { return f.Path == req.Name })
 		if i < 0 {
 			return errors.New("this node does not get that file")

@@ -104,7 +104,7 @@ func (p *Plan) Grants() []string {
 	var out []string
 	for _, c := range p.Changes {
 		for _, a := range c.Arguments {
-			if a.Sign != config.Removed && a.Name != "description" && (strings.HasPrefix(c.Kind, "acl_") || c.Kind == "options" && a.Name == "enable-acl") {
+			if a.Sign != config.Removed && a.Name != "description" && (strings.HasPrefix(c.Kind, "acl_") || c.Kind == "fleet" && a.Name != "run" || c.Kind == "options" && a.Name == "enable-acl") {
 				out = append(out, fmt.Sprintf("%s gets %s = %q", c.ID, a.Name, a.New))
 			}
 		}

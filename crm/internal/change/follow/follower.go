@@ -273,6 +273,9 @@ func (f *Follower) waiting(s *state.State) []string {
 		}
 	}
 	for _, name := range mapkeys.Sorted(s.Nodes) {
+		if s.FilesBehind(name) { // its starts wait for that
+			out = append(out, "files and secrets on "+name)
+		}
 		if u := s.Nodes[name].Unfencing; u.Running && u.LastError == "" {
 			out = append(out, "letting "+name+" in by its fence devices")
 		}

@@ -52,12 +52,12 @@ func (r *Request) Secrets() ([]apitypes.Secret, error) {
 	return out, nil
 }
 
-// reference finds a secret in the JSON of a decoded configuration, also among the arguments of a check.
-var reference = regexp.MustCompile(`["=]secret:([A-Za-z_][\w.-]*)(?:["\\ ])`)
+// secretReference finds a secret in the JSON of a decoded configuration, also among the arguments of a check.
+var secretReference = regexp.MustCompile(`["=]secret:([A-Za-z_][\w.-]*)(?:["\\ ])`)
 
 func usedSecrets(dec *config.Decoded) (names []string) {
 	text, _ := json.Marshal(dec) // it is plain data
-	for _, found := range reference.FindAllSubmatch(text, -1) {
+	for _, found := range secretReference.FindAllSubmatch(text, -1) {
 		names = append(names, string(found[1]))
 	}
 	for _, f := range dec.Files {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -81,7 +82,7 @@ func ReviewCommit(a *console.App, p *api.Plan) error {
 		q.text = "Commit, and stop " + strings.Join(stopping(p), ", ") + "?"
 	case a.Loads && a.Interactive && len(gone) > 0: // in maintenance nothing stops yet
 		q.always, q.text = true, "Commit, and remove "+strings.Join(gone, ", ")+"?"
-	case a.Loads && len(p.Grants()) > 0:
+	case a.Loads && len(p.Grants()) > 0, a.Interactive && slices.ContainsFunc(p.Changes, func(c config.Change) bool { return c.Kind == "file" }):
 		q.always = true
 	}
 	return review(a, q)

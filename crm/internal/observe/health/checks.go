@@ -53,6 +53,7 @@ var checks = []func(*builder){
 	(*builder).brokenPaths,
 	(*builder).fillingStore,
 	(*builder).jobs,
+	(*builder).deliveries,
 	(*builder).stoppedRoll,
 	(*builder).addressesWithoutVIP,
 	(*builder).failedServers,
