@@ -3,12 +3,14 @@ package hosts_test
 import (
 	"context"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
@@ -40,6 +42,39 @@ func (c *cluster) boots() map[string]uint64 {
 	return boots
 }
 
+// upgradeBy rolls one of the commands of docs/install.md.
+func (c *cluster) upgradeBy(file, command string) {
+	c.t.Helper()
+	c.untouched("the upgrade", func() {
+		ctx, cancel := context.WithTimeout(c.t.Context(), 6*time.Minute)
+		defer cancel()
+		out, err := c.lab.Exec(ctx, "n1", "crm", "-y", "roll", "--settle", "0", "--with", file, "--", command)
+		c.t.Logf("%s", out)
+		c.must(err)
+	})
+}
+
+func TestRollInstallsThePackage(t *testing.T) {
+	onlyInAFullRun(t)
+	found, _ := filepath.Glob("../../dist/holdfast_*.deb")
+	if len(found) != 1 {
+		t.Skip("left out: needs 'make dist'")
+	}
+	began, c := time.Now(), newCluster(t, 3, hosts.File{Path: "/root/holdfast_1.deb", From: found[0]})
+	c.configure("", group(), workers)
+	c.awaitOn(began, time.Minute)
+	for _, flags := range []string{"", "--reinstall "} { // over an installation without a package, and over one with it
+		before := c.await("all vote", time.Minute, c.whole)
+		c.upgradeBy("/root/holdfast_1.deb", "apt-get -y install "+flags+"./holdfast_*.deb")
+		for _, n := range c.await("all is quiet", time.Minute, c.settled).Nodes {
+			runs := mustExec(t, c.lab, n.Name, "sh", "-c", "readlink /proc/$(systemctl show -p MainPID --value holdfast)/exe")
+			if runs != "/usr/bin/crm" || n.Incarnation <= nodeOf(before, n.Name).Incarnation {
+				t.Errorf("%s runs %s, as daemon %d", n.Name, runs, n.Incarnation)
+			}
+		}
+	}
+}
+
 // A roll replaces the very program that drives it, and touches no service. Then it reboots the one node that needs it.
 func TestRollUpgradesAndReboots(t *testing.T) {
 	alongside(t)
@@ -48,14 +83,7 @@ func TestRollUpgradesAndReboots(t *testing.T) {
 	c.awaitOn(began, time.Minute)
 	c.await("all vote", time.Minute, c.whole)
 	mustExec(t, c.lab, "n1", "sh", "-c", "cp /usr/local/bin/crm /root/crm-new && echo new >>/root/crm-new")
-	c.untouched("the upgrade", func() {
-		ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
-		defer cancel()
-		out, err := c.lab.Exec(ctx, "n1", "crm", "-y", "roll", "--settle", "0", "--with", "/root/crm-new", "--",
-			"./crm-new version && install -m 755 crm-new /usr/local/bin/crm && systemctl restart holdfast")
-		t.Logf("%s", out)
-		c.must(err)
-	})
+	c.upgradeBy("/root/crm-new", "./crm-new version && install -m 755 crm-new /usr/local/bin/crm && systemctl restart holdfast")
 	for _, name := range c.lab.Hosts() {
 		if got := mustExec(t, c.lab, name, "sh", "-c", "tail -c 4 /proc/$(systemctl show -p MainPID --value holdfast)/exe"); got != "new" {
 			t.Errorf("the daemon of %s is the old one", name)

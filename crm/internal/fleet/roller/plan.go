@@ -3,6 +3,7 @@ package roller
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
@@ -40,8 +41,20 @@ func Foresee(st *state.State, w preview.World, spec roll.Spec, nodes []apitypes.
 		}
 		for _, m := range p.Moves {
 			if !devices[m.Resource] {
-				n.Moves = append(n.Moves, m.String())
+				n.Moves = append(n.Moves, moveText(m, n.Node))
 			}
 		}
 	}
+}
+
+// moveText tells a movement without the instances of a clone that stay.
+func moveText(m lookup.Movement, node string) string {
+	from, to := lookup.PromotedNodes(m.From), lookup.PromotedNodes(m.To)
+	switch {
+	case len(to) > 0 && !slices.Equal(from, to):
+		return m.Resource + ": " + strings.Join(to, ", ") + " is promoted"
+	case len(m.To) > 0 && len(m.To) < len(m.From):
+		return m.Resource + ": stops on " + node + " only"
+	}
+	return m.String()
 }

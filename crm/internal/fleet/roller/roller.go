@@ -226,7 +226,7 @@ func (l *look) begin() state.StepRoll {
 	queue := l.r.In(roll.Queued)
 	if l.r.IfNeeded {
 		if unasked := slices.DeleteFunc(slices.Clone(queue), func(node string) bool {
-			return l.whyAway(node) != "" || l.r.Turn(node).Needs == l.st.Nodes[node].Boot
+			return l.whyAway(node) != "" || l.r.Turn(node).Tried || l.r.Turn(node).Needs == l.st.Nodes[node].Boot
 		}); len(unasked) > 0 {
 			return advance(roll.Asking, unasked...)
 		}
