@@ -42,7 +42,7 @@ stop that have no other node. It never gives up the majority.`,
 			case len(args) == 0:
 				return exit.Errorf(exit.Usage, "say what to roll: 'crm roll -- COMMAND' or 'crm roll reboot'; 'crm roll status' shows the latest roll")
 			case cmd.ArgsLenAtDash() != 0: // or a mistyped "status" would run on all nodes
-				return exit.Errorf(exit.Usage, "crm roll knows reboot, status, log, resume, skip and abort, not %.40q; a command follows '--'", args[0])
+				return exit.Errorf(exit.Usage, "%.40q is none of reboot, status, log, resume, skip and abort; a command follows '--'", args[0])
 			case slices.ContainsFunc(args, func(a string) bool { return !utf8.ValidString(a) }): // JSON would change it
 				return exit.Errorf(exit.Usage, "a command is text in UTF-8; nothing was done")
 			}

@@ -95,7 +95,7 @@ type Roll struct {
 	By string `json:"by,omitempty"`
 	Spec
 	Turns   []Turn   `json:"turns"`
-	Before  Baseline `json:"before,omitzero"`
+	Before  Baseline `json:"before"`
 	Began   int64    `json:"began"`
 	Ended   int64    `json:"ended,omitempty"`
 	Aborted bool     `json:"aborted,omitempty"`
