@@ -33,23 +33,23 @@ func (s *Server) postRoll(r *http.Request, body apitypes.SteerRequest) (any, err
 }
 
 // PlanRoll says in which order a roll would take its nodes, and what each would move or wait for now.
-func (c *Client) PlanRoll(ctx context.Context, req apitypes.RollRequest) (*apitypes.Roll, error) {
-	return call[apitypes.Roll](ctx, c, http.MethodPost, "roll?dry-run=1", req)
+func (c *Client) PlanRoll(ctx context.Context, req apitypes.RollRequest) (*apitypes.RollStatus, error) {
+	return call[apitypes.RollStatus](ctx, c, http.MethodPost, "roll?dry-run=1", req)
 }
 
 // StartRoll begins a roll, and does not wait for it.
-func (c *Client) StartRoll(ctx context.Context, req apitypes.RollRequest) (*apitypes.Roll, error) {
-	return call[apitypes.Roll](ctx, c, http.MethodPost, "roll", req)
+func (c *Client) StartRoll(ctx context.Context, req apitypes.RollRequest) (*apitypes.RollStatus, error) {
+	return call[apitypes.RollStatus](ctx, c, http.MethodPost, "roll", req)
 }
 
 // Roll is the latest roll.
-func (c *Client) Roll(ctx context.Context) (*apitypes.Roll, error) {
-	return call[apitypes.Roll](ctx, c, http.MethodGet, "roll", nil)
+func (c *Client) Roll(ctx context.Context) (*apitypes.RollStatus, error) {
+	return call[apitypes.RollStatus](ctx, c, http.MethodGet, "roll", nil)
 }
 
 // SteerRoll is "resume", "skip" or "abort".
-func (c *Client) SteerRoll(ctx context.Context, verb string, req apitypes.SteerRequest) (*apitypes.Roll, error) {
-	return call[apitypes.Roll](ctx, c, http.MethodPost, "roll/"+url.PathEscape(verb), req)
+func (c *Client) SteerRoll(ctx context.Context, verb string, req apitypes.SteerRequest) (*apitypes.RollStatus, error) {
+	return call[apitypes.RollStatus](ctx, c, http.MethodPost, "roll/"+url.PathEscape(verb), req)
 }
 
 // RollOutput is the next part of what the latest roll's command has printed on a node.

@@ -15,7 +15,7 @@ import (
 )
 
 // awaitRoll asks the hosts in turn until the latest roll pleases.
-func (c *cluster) awaitRoll(what string, pleases func(*apitypes.Roll) bool) (r *apitypes.Roll) {
+func (c *cluster) awaitRoll(what string, pleases func(*apitypes.RollStatus) bool) (r *apitypes.RollStatus) {
 	c.t.Helper()
 	c.await(what, 6*time.Minute, func(*api.Status) bool {
 		c.askAny(func(ctx context.Context, client *api.Client) (err error) {
@@ -30,8 +30,8 @@ func (c *cluster) awaitRoll(what string, pleases func(*apitypes.Roll) bool) (r *
 	return r
 }
 
-func rollIs(state apitypes.RollState) func(*apitypes.Roll) bool {
-	return func(r *apitypes.Roll) bool { return r.State == state }
+func rollIs(state apitypes.RollState) func(*apitypes.RollStatus) bool {
+	return func(r *apitypes.RollStatus) bool { return r.State == state }
 }
 
 func (c *cluster) boots() map[string]uint64 {
@@ -124,7 +124,7 @@ func TestRollRebootsUnderClients(t *testing.T) {
 
 	before, began := c.boots(), time.Now()
 	t.Log(mustExec(t, c.lab, "n1", "crm", "-y", "--no-wait", "roll", "reboot", "--settle", "10s"))
-	c.awaitRoll("the first node is back", func(r *apitypes.Roll) bool {
+	c.awaitRoll("the first node is back", func(r *apitypes.RollStatus) bool {
 		return slices.ContainsFunc(r.Nodes, func(n apitypes.RollNode) bool { return n.Step == "checking" })
 	})
 	leader := c.await("a replica may take over", 3*time.Minute, db.ready).Cluster.Leader

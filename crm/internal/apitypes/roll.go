@@ -36,8 +36,8 @@ const (
 	RollAborted   RollState = "aborted"
 )
 
-// Roll is a rolling change, or the plan of one.
-type Roll struct {
+// RollStatus is a rolling change, or the plan of one.
+type RollStatus struct {
 	ID        uint64     `json:"id"`
 	By        string     `json:"by,omitempty"`
 	What      string     `json:"what"` // "reboot", or the program; for the role configure with its arguments

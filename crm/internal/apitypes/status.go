@@ -81,8 +81,8 @@ type Status struct {
 
 	Store *Store `json:"store,omitempty"` // of applications, once it is configured or used
 
-	Jobs []Job `json:"jobs,omitempty"`
-	Roll *Roll `json:"roll,omitempty"` // while one is not over
+	Jobs []Job       `json:"jobs,omitempty"`
+	Roll *RollStatus `json:"roll,omitempty"` // while one is not over
 
 	// For displays: the configuration's shape without parameters, and where every
 	// instance is.

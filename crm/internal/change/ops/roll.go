@@ -46,7 +46,7 @@ func rollSpec(q apitypes.RollRequest) (roll.Spec, error) {
 }
 
 // StartRoll begins a roll. The rules judge each node when its turn has come; a dry run tells what they would say now.
-func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.Roll, error) {
+func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.RollStatus, error) {
 	spec, err := rollSpec(q)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.Roll, error) {
 	return r.afterRollChange("a roll begins: "+spec.What(), cmd)
 }
 
-func (r *Request) afterRollChange(text string, cmd state.Command) (*apitypes.Roll, error) {
+func (r *Request) afterRollChange(text string, cmd state.Command) (*apitypes.RollStatus, error) {
 	if _, err := r.record("", text, cmd); err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (r *Request) latestRoll() (*state.State, error) {
 }
 
 // Roll is the latest roll.
-func (r *Request) Roll() (*apitypes.Roll, error) {
+func (r *Request) Roll() (*apitypes.RollStatus, error) {
 	st, err := r.latestRoll()
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (r *Request) Roll() (*apitypes.Roll, error) {
 }
 
 // SteerRoll is "resume", "skip" or "abort".
-func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.Roll, error) {
+func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.RollStatus, error) {
 	if verb != "resume" && verb != "skip" && verb != "abort" {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "a roll knows resume, skip and abort, not %.40q", verb)
 	} else if (q.Node != "") != (verb == "skip") || q.Again && verb != "resume" {

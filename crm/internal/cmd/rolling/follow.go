@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 )
 
-func planText(r *apitypes.Roll) string {
+func planText(r *apitypes.RollStatus) string {
 	pace, before := "one node at a time", "keeps its services"
 	if r.AtOnce > 1 {
 		pace = fmt.Sprintf("up to %d nodes at a time", r.AtOnce)
@@ -41,7 +41,7 @@ func planText(r *apitypes.Roll) string {
 		r.What, pace, before, time.Duration(r.SettleMS)*time.Millisecond, console.Table(rows))
 }
 
-func statusText(r *apitypes.Roll) string {
+func statusText(r *apitypes.RollStatus) string {
 	var rows [][]string
 	for _, n := range r.Nodes {
 		rows = append(rows, []string{"  " + n.Node, rollview.Story(r, n)})
@@ -56,7 +56,7 @@ func statusText(r *apitypes.Roll) string {
 }
 
 // advice names the ways out of a stop.
-func advice(r *apitypes.Roll) string {
+func advice(r *apitypes.RollStatus) string {
 	for _, n := range r.Nodes {
 		if n.Failed != "" {
 			return fmt.Sprintf("See 'crm roll log %s'. Then: crm roll resume --again | resume (mended by hand) | skip %[1]s | abort", n.Node)
@@ -71,7 +71,7 @@ type follower struct {
 	told map[string]string // by node; "" has what the roll waits for
 }
 
-func (f *follower) tell(r *apitypes.Roll) {
+func (f *follower) tell(r *apitypes.RollStatus) {
 	say := func(key, text, line string) {
 		if f.told[key] != text && text != "" && f.app.Output != console.JSON {
 			_ = f.app.Print("%s\n", line) // the roll goes on without a reader
@@ -95,7 +95,7 @@ func (f *follower) tell(r *apitypes.Roll) {
 }
 
 // follow returns when a roll is over or has stopped. One that begins later is not waited for.
-func follow(ctx context.Context, app *console.App, r *apitypes.Roll) error {
+func follow(ctx context.Context, app *console.App, r *apitypes.RollStatus) error {
 	if app.NoWait || r.State == apitypes.RollScheduled {
 		return app.Show(r, func() string { return rollview.Headline(r) + "; see 'crm roll status'\n" })
 	}
@@ -125,7 +125,7 @@ func follow(ctx context.Context, app *console.App, r *apitypes.Roll) error {
 	}
 }
 
-func conclude(app *console.App, r *apitypes.Roll) error {
+func conclude(app *console.App, r *apitypes.RollStatus) error {
 	text := rollview.Headline(r) + "\n"
 	if r.State == apitypes.RollStopped {
 		text = fmt.Sprintf("Roll %d has stopped: %s\n%s\n", r.ID, r.Why, advice(r))

@@ -20,6 +20,8 @@ func (j *judge) whyNotWell(wave []string, before roll.Baseline) string {
 	for _, node := range wave {
 		if why := j.whyAway(node); why != "" {
 			return why
+		} else if j.st.FilesBehind(node) {
+			return "the managed files of " + node + " are not in place"
 		}
 	}
 	if why := j.whyBusy(); why != "" {

@@ -15,9 +15,9 @@ import (
 )
 
 // Of is the latest roll of a state, which must have one. whole adds the command's arguments, and the end of its output.
-func Of(st *state.State, now time.Time, whole bool) *apitypes.Roll {
+func Of(st *state.State, now time.Time, whole bool) *apitypes.RollStatus {
 	r := st.Roll
-	out := &apitypes.Roll{
+	out := &apitypes.RollStatus{
 		ID: r.ID, By: r.By, What: r.What(), Reboot: r.Reboots(), Drain: r.Drain, AtOnce: r.AtOnce, SettleMS: r.Settle.Milliseconds(),
 		State: stateOf(r, now), Why: cmp.Or(r.Stopped, r.Waits), NotBefore: lookup.Time(r.NotBefore), Began: lookup.Time(r.Began), Ended: lookup.Time(r.Ended),
 	}
@@ -60,7 +60,7 @@ func stateOf(r *roll.Roll, now time.Time) apitypes.RollState {
 }
 
 // Headline says in one line how a roll stands.
-func Headline(r *apitypes.Roll) string {
+func Headline(r *apitypes.RollStatus) string {
 	text := fmt.Sprintf("roll %d (%s): ", r.ID, plain.Line(r.What, 40))
 	if r.State == apitypes.RollScheduled {
 		return text + "begins " + r.NotBefore.UTC().Format("Mon 2006-01-02 15:04 MST")
@@ -77,7 +77,7 @@ func Headline(r *apitypes.Roll) string {
 }
 
 // Doing says what a node is at, or is "" if its turn is over or has failed.
-func Doing(r *apitypes.Roll, n apitypes.RollNode) string {
+func Doing(r *apitypes.RollStatus, n apitypes.RollNode) string {
 	switch step := roll.Step(n.Step); {
 	case step.Over() || n.Failed != "":
 		return ""
@@ -102,7 +102,7 @@ func Doing(r *apitypes.Roll, n apitypes.RollNode) string {
 }
 
 // Story tells what a node has been through, and what it is at.
-func Story(r *apitypes.Roll, n apitypes.RollNode) string {
+func Story(r *apitypes.RollStatus, n apitypes.RollNode) string {
 	var parts []string
 	add := func(what string, ms *int64) {
 		if ms != nil {

@@ -14,7 +14,7 @@ type rollRow struct {
 	Node, Text, Why string
 }
 
-func rollRows(r *apitypes.Roll) []rollRow {
+func rollRows(r *apitypes.RollStatus) []rollRow {
 	if r == nil {
 		return nil
 	}
