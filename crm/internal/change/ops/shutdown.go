@@ -57,7 +57,7 @@ func tellOfShutdown(answer *apitypes.Change, before, after *state.State) {
 		case n.Phase == state.PhaseLost:
 			answer.Notes = append(answer.Notes, name+" was lost, and has not left with the others")
 		case n.Fenced && was != nil && !was.Fenced:
-			answer.Notes = append(answer.Notes, name+" was fenced meanwhile, and may boot again: see 'crm history' after the next start")
+			answer.Notes = append(answer.Notes, name+" was fenced meanwhile: it may be off, or booting")
 		}
 	}
 }

@@ -219,12 +219,20 @@ func (r *rolling) whyNoTakeover(ctx context.Context, node string) string {
 	return ""
 }
 
-// awaitRotation waits until a director sends connections to a server again.
+// awaitRotation waits until a director sends connections to a server again, and the log says so: the next drain is judged by that.
 func (r *rolling) awaitRotation(ctx context.Context, vs, server string) error {
 	return r.await(ctx, "server "+server+" of "+vs, func() string {
-		if _, s, err := findServer(ctx, r.App, vs, server); err != nil {
+		_, atDirector, err := findServer(ctx, r.App, vs, server)
+		if err != nil {
 			return err.Error()
-		} else if s.State != balance.Good {
+		}
+		st, err := r.API().Status(ctx)
+		if err != nil {
+			return err.Error()
+		}
+		good := func(s balance.ServerStatus) bool { return s.Name == server && s.State == balance.Good }
+		logged := func(v api.VirtualServer) bool { return v.Resource == vs && slices.ContainsFunc(v.Servers, good) }
+		if !good(atDirector) || !slices.ContainsFunc(st.VirtualServers, logged) {
 			return "it has not passed its checks"
 		}
 		return ""
