@@ -42,7 +42,7 @@ func (d *daemon) rollLoop() {
 }
 
 func (d *daemon) driveRoll() {
-	st, world := d.state, preview.World{Cluster: clusterOf(d.view), Now: d.clock()}
+	st, world := d.state, preview.World{Cluster: clusterOf(d.node.View()), Now: d.clock()}
 	d.looked, d.lookedAt = d.clock(), st.Index
 	if d.h.w.opts.mutant.asksOnce {
 		st, world = d.h.w.rolls.asFirstSeen(st, world)
@@ -154,6 +154,8 @@ func (w *world) operateRolls() {
 	switch luck := w.rng.IntN(8); {
 	case !r.Open() && !w.rolls.over && len(w.rolls.held) == 0 && !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.rebooting }):
 		w.startRoll()
+	case r.Open() && w.rolls.over && r.Waits != "" && len(w.truth.state.FenceDoubts) > 0: // it rightly waits until the device is mended
+		w.operate(state.Command{SteerRoll: &state.SteerRoll{Roll: r.ID, Abort: true}})
 	case !r.Open() || r.Stopped == "":
 	case luck == 0 && !w.rolls.over:
 		w.operate(state.Command{SteerRoll: &state.SteerRoll{Roll: r.ID, Abort: true}})

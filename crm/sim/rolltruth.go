@@ -148,7 +148,7 @@ func (w *world) settleRolls() {
 	const limit = 5 * time.Minute
 	for end := w.now.Add(limit); w.violation == nil && (w.truth.state.Roll.Open() || len(w.rolls.held) > 0); w.run(time.Second) {
 		if r := w.truth.state.Roll; w.now.After(end) {
-			w.violate("I36", "roll %d is not over %v after the last fault: %s", r.ID, limit, cmp.Or(r.Stopped, r.Waits, w.missing()))
+			w.violate("I36", "roll %d is not over %v after the last fault: %s", r.ID, limit, cmp.Or(w.missing(), r.Stopped, r.Waits))
 		}
 	}
 }
