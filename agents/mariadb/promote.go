@@ -60,7 +60,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	if rec.Primary == "" {
-		if err := c.anchorPosition(ctx); err != nil {
+		if err := errors.Join(c.makeAccount(ctx, op.s), c.anchorPosition(ctx)); err != nil {
 			return err
 		}
 	}

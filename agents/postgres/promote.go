@@ -98,6 +98,9 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 // configuration takes no new settings and never gets there. It is the recorded primary all the same, and its commits
 // wait, so the promotion ends: a monitor names the error, and the watch goes on when it is corrected.
 func (a *Agent) settle(ctx context.Context, op operation, c session, r *running) error {
+	if err := a.makeRole(ctx, op, c); err != nil {
+		return err
+	}
 	for began := time.Now(); ; {
 		more, err := a.lead(ctx, op, c, r)
 		if err != nil || !more {

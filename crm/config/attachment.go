@@ -22,8 +22,8 @@ import (
 // The command that reads a document appends to it the files that its file blocks name as their source, as
 // attachment blocks. So the stored text says it all, and versions, drafts and backups need nothing else.
 
-// maxTextAttachment is the size up to which an attachment is readable. The parser is slow on longer heredocs.
-const maxTextAttachment = 64 << 10
+// maxHeredoc is the size of a template, and of an attachment as text. The parser's time grows with the square of it.
+const maxHeredoc = 64 << 10
 
 // Attach brings the attachments of a document up to date. One whose file does not exist stays as it is.
 func Attach(doc Document, read func(source string) ([]byte, error)) (Document, error) {
@@ -124,7 +124,7 @@ func attachmentText(source string, content []byte) string {
 // textExpression writes a content for people, if that gives back the very same bytes and survives an editor.
 func textExpression(content []byte) (string, bool) {
 	text := string(content)
-	if len(text) > maxTextAttachment || plain.Text(text) != text {
+	if len(text) > maxHeredoc || plain.Text(text) != text {
 		return "", false
 	}
 	expr := quoted(text)

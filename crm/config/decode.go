@@ -136,7 +136,7 @@ var readers = map[string]func(*decoder, instance){
 	"ticket": (*decoder).ticket, "tag": (*decoder).tag, "alert": (*decoder).alert, "acl_role": (*decoder).aclRole,
 	"acl_user": (*decoder).aclSubject, "acl_group": (*decoder).aclSubject, "coordination": (*decoder).coordination,
 	"job": (*decoder).job, "file": (*decoder).file, "secret": (*decoder).secretBlock, "fleet": (*decoder).fleet,
-	"attachment": func(*decoder, instance) {}, // a file block reads it
+	"attachment": func(d *decoder, in instance) { d.attachment(in.block) },
 }
 
 // finishNames fills in the words for completion.

@@ -26,8 +26,8 @@ import (
 // attachedTemplate reads the content, which is an attachment's text, as a template. Faults are told at its source.
 func (d *decoder) attachedTemplate(f *File, source hcl.Expression, ctx *hcl.EvalContext) {
 	at := source.Range()
-	if !utf8.Valid(f.Content) {
-		d.errorf(at, syntax.WrongValue, "Wrong template", "a template is text in UTF-8, and this file is not")
+	if !utf8.Valid(f.Content) || len(f.Content) > maxHeredoc {
+		d.errorf(at, syntax.WrongValue, "Wrong template", "a template is text in UTF-8 of at most %d KiB, and this file is not", maxHeredoc>>10)
 		return
 	}
 	text := []byte(heredoc(string(f.Content)))

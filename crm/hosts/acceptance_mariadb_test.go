@@ -15,11 +15,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
-// prepareMariaDB is what the manual asks for on each node, with memory for a test.
+// prepareMariaDB gives n1 a database, and each server memory for a test.
 const prepareMariaDB = `set -e
 cat >/etc/mysql/mariadb.conf.d/70-test.cnf <<END
 [mariadbd]
-bind-address = 0.0.0.0
 innodb_buffer_pool_size = 32M
 END
 mkdir -p /etc/systemd/system/mariadb.service.d
@@ -28,8 +27,6 @@ systemctl daemon-reload
 if [ "$(hostname)" = n1 ]; then
 	systemctl start mariadb
 	mariadb <<END
-CREATE USER replicator@'%' IDENTIFIED BY 'secret';
-GRANT SELECT, RELOAD, PROCESS, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER, EXECUTE, REPLICATION SLAVE, BINLOG MONITOR, SLAVE MONITOR ON *.* TO replicator@'%';
 CREATE DATABASE shop;
 CREATE TABLE shop.written (id int);
 GRANT ALL ON shop.* TO app@'%' IDENTIFIED BY 'secret';
@@ -155,7 +152,7 @@ func mariadbCluster(t *testing.T, count int) (*cluster, *database) {
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "bash", "-c", prepareMariaDB)
 	}
-	c.configure("", strings.NewReplacer("192.0.2.104/24", "10.77.0.100/24", "192.0.2.105/24", "10.77.0.101/24", `secret("replicator")`, `"secret"`).Replace(string(text)))
+	c.configure("", strings.NewReplacer("192.0.2.104/24", "10.77.0.100/24", "192.0.2.105/24", "10.77.0.101/24").Replace(string(text)))
 	return c, &database{
 		resource: "db", process: "mariadbd", connect: connectMariaDB,
 		ready:   func(s *api.Status) bool { return c.mayFail(s) && c.takesOver() },

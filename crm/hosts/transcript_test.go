@@ -11,7 +11,7 @@ import (
 )
 
 // typed is a command of a transcript, "n1# COMMAND", and the lines behind it. In those "…" stands for any
-// part of a line, and the number of blanks does not count.
+// part of a line, or alone for any lines, and the number of blanks does not count.
 type typed struct{ host, command, prints string }
 
 var promptLine = regexp.MustCompile(`^(n\d)# (.*)\n`)
@@ -30,10 +30,11 @@ func readTranscript(text string) (list []typed) {
 
 func (l typed) matches(out string) bool {
 	plain := func(text string) string { return strings.TrimSpace(manyBlanks.ReplaceAllString(text, " ")) }
-	return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(plain(l.prints)), "…", ".*") + "$").MatchString(plain(out))
+	pattern := anyLines.ReplaceAllString(regexp.QuoteMeta(plain(l.prints)), `(?s:.*)`)
+	return regexp.MustCompile("^" + strings.ReplaceAll(pattern, "…", ".*") + "$").MatchString(plain(out))
 }
 
-var manyBlanks = regexp.MustCompile(` +`)
+var manyBlanks, anyLines = regexp.MustCompile(` +`), regexp.MustCompile(`(?m)\n?^…$\n? ?`)
 
 // shell is one bash on a host, so that variables and jobs last from command to command.
 type shell struct {

@@ -41,7 +41,7 @@ func (s *State) Paused(job string, now time.Time) (JobPause, bool) {
 
 // OnlyRuns says whether a command changes nothing that a decision on resources looks at.
 func (s *State) OnlyRuns(c *Command) bool {
-	if c == nil || c.AskRun == nil && c.OrderRuns == nil && c.RunEnded == nil {
+	if c == nil || c.AskRun == nil && c.OrderRuns == nil && c.RunEnded == nil && c.RecordExec == nil {
 		return false
 	}
 	for _, n := range s.Nodes {

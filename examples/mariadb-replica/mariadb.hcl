@@ -6,18 +6,13 @@
 # Stands beside the description of the nodes and their fencing.
 # A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
-# To be prepared, with the same version of MariaDB (10.6 to 12.3) on every node:
+# To be prepared, from the node that has the data (here n1), with the same version (10.6 to 12.3) on every node:
 #
-#   1. systemctl disable --now mariadb
-#   2. in the server's configuration, such as /etc/mysql/mariadb.conf.d/50-server.cnf,
-#                              bind-address = 0.0.0.0
-#   3. where the data is that counts, while MariaDB runs there for a moment
-#                              CREATE USER replicator@'%' IDENTIFIED BY '…';
-#                              GRANT SELECT, RELOAD, PROCESS, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER, EXECUTE,
-#                                REPLICATION SLAVE, BINLOG MONITOR, SLAVE MONITOR ON *.* TO replicator@'%';
-#   4. on the other nodes, empty the data folder while no server runs: they make a copy
-#      by themselves. Debian's package has put a new database there, in /var/lib/mysql or /var/lib/mariadb
-#   5. the password into /var/lib/holdfast/secrets/replicator on every node
+#   crm run --on @all -- apt-get install -y mariadb-server
+#   crm run --on @all -- systemctl disable --now mariadb
+#   crm run --on '@all!n1' 'rm -rf /var/lib/mysql/* /var/lib/mariadb/*'
+#
+# The last line DELETES the database that the package has made on the other nodes: they copy that of n1.
 #
 # The cluster logs in as root@localhost through the socket. If root needs a password, keep that login:
 #   ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('…');
@@ -30,6 +25,20 @@ variable "read_address" { default = "192.0.2.105/24" } # where clients read
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
+}
+
+# The cluster makes up this password, and the first primary makes the account replicator with it.
+secret "replicator" {}
+
+# The folder is Debian's; Red Hat's is /etc/my.cnf.d.
+file "db_listen" {
+  path    = "/etc/mysql/mariadb.conf.d/90-holdfast-db.cnf"
+  on      = [db]
+  check   = "ls /etc/mysql/my.cnf"
+  content = <<-EOT
+    [mariadbd]
+    bind-address = 0.0.0.0
+  EOT
 }
 
 resource "mariadb" "db" {

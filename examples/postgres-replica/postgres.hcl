@@ -6,19 +6,14 @@
 # Stands beside the description of the nodes and their fencing.
 # A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
-# To be prepared, with the same version of PostgreSQL on every node:
+# To be prepared, from the node that has the data (here n1), with the same version on every node:
 #
-#   1. systemctl disable --now postgresql
-#   2. in postgresql.conf      listen_addresses = '*'
-#      in pg_hba.conf          host all         replicator samenet scram-sha-256
-#                              host replication replicator samenet scram-sha-256
-#      and keep, as first rule local all postgres peer
-#   3. where the data is that counts, while PostgreSQL runs there for a moment
-#                              SET password_encryption = 'scram-sha-256';
-#                              CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD '…';
-#   4. on the other nodes, empty the data folder while no server runs: they make a copy
-#      by themselves. Debian's package has put a new database there
-#   5. the password into /var/lib/holdfast/secrets/replicator on every node
+#   crm run --on @all -- apt-get install -y postgresql
+#   crm run --on @all -- systemctl disable --now postgresql
+#   crm run --on '@all!n1' 'rm -r /var/lib/postgresql/15/main/*'
+#
+# The last line DELETES the database that the package has made on the other nodes: they copy that of n1.
+# This document replaces pg_hba.conf. If you have rules of your own, add them below first.
 
 variable "data" { default = "/var/lib/postgresql/15/main" } # the data folder
 variable "address" { default = "192.0.2.102/24" }           # where clients write
@@ -28,6 +23,37 @@ variable "read_address" { default = "192.0.2.103/24" }      # where clients read
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
+}
+
+# The cluster makes up this password, and the first primary makes the role replicator with it.
+secret "replicator" {}
+
+# Where Debian keeps the server's configuration. If it lies in the data folder, as on Red Hat, delete the
+# two files and edit it on the first primary: replicas copy it.
+locals {
+  db_settings = "/etc/postgresql/${trimprefix(var.data, "/var/lib/postgresql/")}"
+}
+
+file "db_listen" {
+  path    = "${local.db_settings}/conf.d/holdfast.conf"
+  on      = [db]
+  check   = "ls ${local.db_settings}/postgresql.conf"
+  content = "listen_addresses = '*'\n"
+}
+
+file "db_hba" {
+  path    = "${local.db_settings}/pg_hba.conf"
+  on      = [db]
+  mode    = "0640"
+  owner   = "postgres"
+  then    = "pkill -HUP -u postgres -f 'postgres .*-D ${var.data}( |$)' || true"
+  content = <<-EOT
+    # The cluster keeps this file. The first rule is for its own login.
+    local all         postgres           peer
+    local all         all                peer
+    host  all         all        samenet scram-sha-256
+    host  replication replicator samenet scram-sha-256
+  EOT
 }
 
 resource "postgres" "db" {

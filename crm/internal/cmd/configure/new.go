@@ -116,7 +116,7 @@ func (t template) renamed(text, name string) (string, error) {
 		return "", fmt.Errorf("--name replaces the name db, which the template %s does not have: edit the names in its file", t.Name)
 	}
 	if name != "db" { // each database has a password of its own
-		text = strings.NewReplacer(`secret("replicator")`, `secret("db_replicator")`, "secrets/replicator", "secrets/db_replicator").Replace(text)
+		text = strings.NewReplacer(`secret("replicator")`, `secret("db_replicator")`, `secret "replicator"`, `secret "db_replicator"`, "secrets/replicator", "secrets/db_replicator").Replace(text)
 	}
 	var b strings.Builder
 	for line := range strings.Lines(text) {
