@@ -13,17 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 )
 
-// execRoutes take a person's errand to its nodes. From a member they take it for this node alone.
-// An observer may ask as well: root there controls the cluster anyway.
-func (s *Server) execRoutes() []route {
-	configure := access{role: RoleConfigure}.orMember().lasting()
-	return []route{
-		{"POST /v1/exec", configure.by(s.execNeed), func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Run), nil) }},
-		{"POST /v1/exec/get", configure, func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Get), nil) }},
-		{"POST /v1/exec/put", configure.withContent(errand.MaxFile), s.postFile},
-	}
-}
-
 // execNeed lets the fleet block allow single commands to local users who may look.
 func (s *Server) execNeed(r *http.Request) need {
 	n := need{role: RoleConfigure}

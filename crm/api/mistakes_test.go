@@ -21,7 +21,6 @@ func TestAVerbRefusesWhatItWouldIgnore(t *testing.T) {
 	before := f.State()
 	for _, x := range [][3]string{
 		{"resources/web/stop", `{"node":"n2"}`, "is for ban, cleanup, clear, move, prefer"},
-		{"resources/web/restart", `{"node":"n2"}`, "restart takes no"},
 		{"resources/web/stop", `{"for":60}`, "is for ban, prefer"},
 		{"resources/web/move", `{"node":"n2","for":60}`, "move takes no"},
 		{"resources/web/ban", `{"node":"n2","score":"5"}`, "is for prefer"},

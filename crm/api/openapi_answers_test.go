@@ -61,6 +61,10 @@ func (answering) Directed(context.Context, string, string, uint64) (*balance.Sta
 	return &balance.Status{}, nil
 }
 
+func (answering) Deliver(context.Context, string, apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
+	return &apitypes.DeliveryAnswer{Secrets: map[string]string{"ipmi": "own"}, Difference: "+hello\n"}, nil
+}
+
 func (a answering) Locks() backend.Locks { return a }
 
 func (answering) List(context.Context, bool) []apitypes.Lock {
@@ -136,6 +140,7 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	o.script(changeRequests)
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})
 	o.script(readRequests)
+	o.try(200, "POST /v1/config?force=1", candidate(f.State().Config.Version, richLab+`file "/etc/motd" { content = "" }`))
 	for _, r := range Routes() {
 		if request := routeTexts[r.Pattern].try; request != "" {
 			o.script("200 " + request)

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
@@ -304,6 +305,59 @@ var routeTexts = map[string]routeText{
 	"POST /v1/jobs/{job}/{verb}": {
 		id: "changeJob", summary: "Stop a job's runs, pause it, or resume it", body: apitypes.JobRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch),
 		params: []param{{name: "verb", kind: "string", text: "What to do.", values: []string{"stop", "pause", "resume"}}}, try: `POST /v1/jobs/backup/pause {"reason":"migration"}`,
+	},
+	"POST /v1/cluster/stop": {
+		id: "stopCluster", summary: "Stop all resources and all daemons", body: ShutdownRequest{}, answer: Change{}, errors: changeErrorsAnd(Unsafe),
+		more: "The answer comes when all nodes have left, and the daemons end after it. `held` names what may still run. `cancel` takes back a stop that is under way.",
+		try:  "POST /v1/cluster/stop?dry-run=1 {}",
+	},
+	"POST /v1/exec": {
+		id: "runCommand", summary: "Run a command on nodes", body: errand.Run{}, answer: errand.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		more: "The first line names the nodes. Their output follows as it comes, and for each node one outcome. Closing the connection ends the command. " +
+			"It needs no quorum. The `fleet` block can allow single commands to local users with the role `look`.",
+		try: `POST /v1/exec {"on":"n1","command":["true"]}`,
+	},
+	"POST /v1/exec/get": {
+		id: "getFile", summary: "Read a file of nodes", body: errand.Get{}, answer: errand.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		more: "The answer is that of a command which prints the file. A node's file is whole only if its outcome is `ok`.",
+		try:  `POST /v1/exec/get {"on":"n1","path":"/etc/os-release"}`,
+	},
+	"POST /v1/exec/put": {
+		id: "putFile", summary: "Write a file on nodes", body: errand.Put{}, answer: errand.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		more: "The JSON stands on the first line of the body, and the bytes of the file follow it. Each node has the old file or the new one. The answer is that of a command.",
+		try:  `POST /v1/exec/put {"on":"n1","path":"/dev/null/motd","size":0,"sum":"e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"}`,
+	},
+	"POST /v1/roll": {
+		id: "startRoll", summary: "Begin a command or a reboot on one node after the other", body: apitypes.RollRequest{}, answer: apitypes.RollStatus{}, errors: changeErrorsAnd(NoSuch, Invalid),
+		more: "The answer comes when the roll is in the log. A dry run says what each node's turn would move or wait for now.",
+		try:  `POST /v1/roll {"on":"n[1-2]","command":["apt-get","-y","upgrade"],"drain":true}`,
+	},
+	"GET /v1/roll": {id: "getRoll", summary: "Get the latest roll", answer: apitypes.RollStatus{}, errors: []Kind{NoSuch}, try: "GET /v1/roll"},
+	"GET /v1/roll/output/{node}": {
+		id: "getRollOutput", summary: "Get a part of what the latest roll's command has printed on a node", answer: apitypes.RunOutput{}, errors: []Kind{NoSuch},
+		params: []param{{name: "offset", kind: "integer", text: "From this byte on."}}, try: "GET /v1/roll/output/n1",
+	},
+	"POST /v1/roll/{verb}": {
+		id: "steerRoll", summary: "Let a stopped roll go on, leave a node out, or end the roll", body: apitypes.SteerRequest{}, answer: apitypes.RollStatus{}, errors: changeErrorsAnd(NoSuch),
+		params: []param{{name: "verb", kind: "string", text: "What to do.", values: []string{"resume", "skip", "abort"}}}, try: "POST /v1/roll/abort {}",
+	},
+	"GET /v1/files": {id: "listFiles", summary: "Have the nodes compare the files of the configuration now", answer: []apitypes.File{}, try: "GET /v1/files"},
+	"GET /v1/files/difference": {
+		id: "compareFile", summary: "Get how a node's file differs from the configuration", answer: apitypes.FileDifference{}, errors: []Kind{NoSuch, NotApplicable},
+		params: []param{{name: "path", kind: "string!", text: "The file."}, {name: "node", kind: "string!", text: "The node."}}, try: "GET /v1/files/difference?path=/etc/motd&node=n1",
+	},
+	"POST /v1/files/repair": {
+		id: "repairFile", summary: "Undo a change by hand, or run a failed `then` again", body: apitypes.FileRequest{}, answer: apitypes.Copy{}, errors: []Kind{NoSuch, NotApplicable},
+		try: `POST /v1/files/repair {"path":"/etc/motd","node":"n1"}`,
+	},
+	"GET /v1/secrets": {id: "listSecrets", summary: "List which nodes have which secret", answer: []apitypes.Secret{}, try: "GET /v1/secrets"},
+	"POST /v1/secrets/{secret}": {
+		id: "setSecret", summary: "Carry a secret to all nodes, or delete it", body: apitypes.SecretRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe, Invalid),
+		params: []param{{name: "secret", kind: "string", text: "The name of a secret."}}, try: `POST /v1/secrets/ipmi {"generate":true}`,
+	},
+	"POST /v1/delivery": {
+		id: "deliver", summary: "Ask this node about its files and secrets", body: apitypes.DeliveryRequest{}, answer: apitypes.DeliveryAnswer{}, errors: []Kind{NotApplicable},
+		more: "Members use it among each other.", try: `POST /v1/delivery {"verb":"look"}`,
 	},
 	"GET /v1/clock": {id: "getClock", summary: "Get this node's time", answer: apitypes.Clock{}, try: "GET /v1/clock", more: "The leader asks the members, and fires jobs by the middle one of their clocks."},
 

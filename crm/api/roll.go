@@ -7,18 +7,7 @@ import (
 	"net/url"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 )
-
-func (s *Server) rollRoutes() []route {
-	configure := access{role: RoleConfigure}
-	return []route{
-		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, (*ops.Request).StartRoll))},
-		{"GET /v1/roll", access{role: RoleLook}, s.answer(bare(s, (*ops.Request).Roll))},
-		{"GET /v1/roll/output/{node}", configure.orMember(), s.answer(s.getRollOutput)},
-		{"POST /v1/roll/{verb}", configure, s.answer(withBody(s.postRoll))},
-	}
-}
 
 func (s *Server) getRollOutput(r *http.Request) (any, error) {
 	offset, err := number(r, "offset", "0")

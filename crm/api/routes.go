@@ -2,19 +2,20 @@ package api
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 )
 
 // table is the API of a node, with who may use each route.
 func (s *Server) table() []route {
 	look, operate, configure, all := access{role: RoleLook}, access{role: RoleOperate}, access{role: RoleConfigure}, access{role: RoleAll}
-	return slices.Concat(s.execRoutes(), s.rollRoutes(), s.shutdownRoutes(), []route{
+	errands := configure.orMember().lasting()
+	return []route{
 		{"GET /v1/whoami", access{anybody: true}, s.answer(s.getWhoami)},
 		{"GET /v1/access", look, s.answer(s.getAccess)},
 		{"GET /v1/refusals", look.orMember(), s.answer(s.getRefusals)},
@@ -44,6 +45,7 @@ func (s *Server) table() []route {
 		{"GET /v1/cluster/ailments", look, s.answer(bare(s, (*ops.Request).AllAilments))},
 		{"POST /v1/cluster/token", all, s.answer(posted(s, (*ops.Request).Token))},
 		{"POST /v1/cluster/leave", all, s.answer(s.postLeave)},
+		{"POST /v1/cluster/stop", all.withDryRun(), s.answer(posted(s, (*ops.Request).Shutdown))},
 		{"POST /v1/cluster/rekey", all, s.answer(bare(s, (*ops.Request).Rekey))},
 		{"POST /v1/cluster/maintenance", operate.withDryRun().by(maintenanceNeed), s.answer(s.once(posted(s, (*ops.Request).Maintenance)))},
 		{"POST /v1/cluster/remove", all, s.answer(posted(s, (*ops.Request).Remove))},
@@ -79,6 +81,13 @@ func (s *Server) table() []route {
 		{"GET /v1/jobs/{job}/output/{token}", operate.orMember().by(jobNeed), s.answer(s.getRunOutput)},
 		{"POST /v1/jobs/{job}/runs", operate.by(runNeed), s.answer(withBody(s.postRun))},
 		{"POST /v1/jobs/{job}/{verb}", operate.by(jobNeed), s.answer(withBody(s.postJob))},
+		{"POST /v1/exec", errands.by(s.execNeed), func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Run), nil) }},
+		{"POST /v1/exec/get", errands, func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Get), nil) }},
+		{"POST /v1/exec/put", errands.withContent(errand.MaxFile), s.postFile},
+		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, (*ops.Request).StartRoll))},
+		{"GET /v1/roll", look, s.answer(bare(s, (*ops.Request).Roll))},
+		{"GET /v1/roll/output/{node}", configure.orMember(), s.answer(s.getRollOutput)},
+		{"POST /v1/roll/{verb}", configure, s.answer(withBody(s.postRoll))},
 		{"GET /v1/files", look, s.answer(bare(s, (*ops.Request).Files))},
 		{"GET /v1/files/difference", configure, s.answer(s.getFileDifference)},
 		{"POST /v1/files/repair", configure, s.answer(posted(s, (*ops.Request).RepairFile))},
@@ -91,7 +100,7 @@ func (s *Server) table() []route {
 		{"GET /v1/openapi.json", access{anybody: true}, getOpenAPI},
 		{"GET /v1/events", look, s.getEvents},
 		{"GET /v1/wait", look, s.getWait},
-	})
+	}
 }
 
 // The handlers below take arguments from several places of a request, or need nothing of package ops.

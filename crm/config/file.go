@@ -64,7 +64,9 @@ func (d *decoder) file(b instance) {
 }
 
 func (d *decoder) filePath(b *block, path string) {
-	i := slices.IndexFunc(d.out.Files, func(o File) bool { return o.Path != "" && nodefile.Within(path, o.Path) || nodefile.Within(o.Path, path) })
+	i := slices.IndexFunc(d.out.Files, func(o File) bool {
+		return o.Path != "" && nodefile.Within(path, o.Path) || nodefile.Within(o.Path, path)
+	})
 	switch err := nodefile.CheckPath(path); {
 	case path == "": // reported as missing
 	case err != nil:

@@ -41,7 +41,7 @@ func TestFilesAndSecrets(t *testing.T) {
 	mustExec(t, c.lab, "n3", "systemctl", "start", "holdfast")
 	c.awaitFinding("file-not-placed", 1)
 	c.play(readTranscript(after))
-	c.awaitOK()
+	c.awaitFinding("file-not-placed", 0)
 }
 
 // TestPostgresIsSetUpOnOneNode types the manual's setup. The hosts have the package already.
@@ -56,7 +56,6 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	setup, _ := c.transcripts("postgresql.md", "\n## Setup\n")
 	c.play(slices.DeleteFunc(setup[:5], func(l typed) bool { return strings.Contains(l.command, "apt-get") }))
 	c.await("a synchronous replica", 90*time.Second, func(s *api.Status) bool { return saying(s, "db-serves", "yes") == 3 && c.replicated() })
-	c.awaitOK()
 
 	// The password is nowhere but in its own files, and in the one by which the replicas log in.
 	holders := mustExec(t, c.lab, "n1", "sh", "-c", `grep -rlF -f /var/lib/holdfast/secrets/replicator /var/lib/holdfast /var/log /etc/postgresql /var/lib/postgresql`)

@@ -99,7 +99,7 @@ func (c *SetConfig) format() uint64 {
 
 func (c *Cluster) format() uint64 {
 	switch {
-	case c.Coordination != nil, c.Fleet.Off, len(c.Fleet.Allow) > 0:
+	case c.Coordination != nil, c.Fleet.Off, c.Fleet.Allow != nil:
 		return 9
 	case c.HealthPort != 0, c.ACLs, c.NoRemoteAccess, len(c.RemoteNames) > 0:
 		return 8

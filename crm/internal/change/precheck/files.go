@@ -67,8 +67,32 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 				answers[node] = Answer{Finding: fault.FileNotPlaced, Reason: err.Error()}
 			}
 		}
+		if len(answers) == 0 {
+			continue
+		}
 		r.judges = append(r.judges, func() finding.List { return judgeFile(f, answers) })
+		for _, resource := range f.On {
+			for part := range state.Descendants(state.FindResource(r.after, resource)) {
+				r.awaited[part] = f.Path
+			}
+		}
 	}
+}
+
+// beforeFiles weighs what nodes have said of a resource whose files are not in place yet. A lack is only a warning then,
+// and a remark is left out: if it still holds afterwards, the status has it.
+func (r *Round) beforeFiles(found finding.List) (out finding.List) {
+	for _, f := range found {
+		switch path := r.awaited[f.Resource]; {
+		case path == "":
+		case f.Code == AgentRemark:
+			continue
+		case f.Level == finding.NeedsForce && slices.Contains([]finding.Code{ValidationFailed, AgentNotOnNode, CheckProgramMissing}, f.Code):
+			f.Level, f.Text = finding.Warn, f.Text+"; "+path+" may bring that"
+		}
+		out = append(out, f)
+	}
+	return out
 }
 
 func (t fileTrial) question() Question {

@@ -36,12 +36,13 @@ type Round struct {
 	sorryAsked   map[string]bool // by virtual server
 	own          map[string]bool // the addresses of nodes and resources
 	drops        string
+	awaited      map[string]string // by resource, a file that the change brings for it
 }
 
 func newRound(st *state.State, now time.Time) *Round {
 	return &Round{
 		Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now,
-		remarks: remarks{}, sorryAsked: map[string]bool{},
+		remarks: remarks{}, sorryAsked: map[string]bool{}, awaited: map[string]string{},
 	}
 }
 
@@ -216,7 +217,7 @@ func (r *Round) Findings(silent map[string]string) finding.List {
 	for _, judge := range r.judges {
 		out = append(out, judge()...)
 	}
-	out = append(out, r.remarks.findings()...)
+	out = r.beforeFiles(append(out, r.remarks.findings()...))
 	for _, node := range mapkeys.Sorted(silent) {
 		if about := r.resourcesAsked(node); len(about) > 0 {
 			out = append(out, NotAsked("not asked whether it could run "+some(about)+": "+silent[node], node))
