@@ -62,7 +62,8 @@ func (d *Daemon) runDeliveries(ctx context.Context) {
 		if me := s.Nodes[d.name]; s.Deliveries.Index > 0 && me != nil && me.Incarnation == d.member.View().Incarnation {
 			if now := [3]uint64{s.Deliveries.Index, s.Changed["config"], s.Changed["nodes"]}; now != seen {
 				next := d.deliveryOrder(s)
-				due, order, seen = due || !reflect.DeepEqual(next, order), next, now
+				lacks := len(me.Receipt.Faults.Of(fault.SecretNotCarried)) > 0 // a node that has the value may have returned
+				due, order, seen = due || lacks || !reflect.DeepEqual(next, order), next, now
 			}
 			if due = due || len(asking) > 0; due && patience == nil {
 				patience = time.After(deliveryPatience)
@@ -114,11 +115,11 @@ func (d *Daemon) reportDelivery(ctx context.Context, index uint64, faults fault.
 	return d.proposeOnce(ctx, state.Command{Delivered: &state.Delivered{Node: d.name, Incarnation: view.Incarnation, Receipt: receipt}})
 }
 
-// fetchSecret asks all other members for a value, and takes the first answer.
+// fetchSecret asks all other members for a value, and takes the first answer. A new daemon may not know yet who is up.
 func (d *Daemon) fetchSecret(ctx context.Context, id string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchLimit)
 	defer cancel()
-	others := lists.Filter(d.Cluster().Members, func(m apitypes.Member) bool { return m.Name != d.name && !m.Witness && m.State == "up" })
+	others := lists.Filter(d.Cluster().Members, func(m apitypes.Member) bool { return m.Name != d.name && !m.Witness })
 	answers := make(chan *apitypes.DeliveryAnswer, len(others))
 	for _, m := range others {
 		go func() {

@@ -72,7 +72,7 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 	value := bytes.TrimRight(bytes.TrimPrefix(req.Value, []byte("\ufeff")), "\r\n")
 	switch {
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
-		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: take it out there first, or say -F", name))
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: take it out there first", name))
 	case req.Delete:
 		return r.carrySecret(name, nil, "deleted the secret "+name)
 	case req.Generate:
