@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -94,7 +95,7 @@ func (d *decoder) fileTemplate(f *File, e hclsyntax.Expression, text []byte, ctx
 	case v.IsKnown() && len(f.Secrets) == 0:
 		f.Content = []byte(v.AsString())
 	default:
-		f.Content, f.Template = closed, true
+		f.Content, f.Template = bytes.TrimSpace(Format(append(closed, '\n'))), true // so that "crm fmt" changes no file
 	}
 }
 

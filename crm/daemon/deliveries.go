@@ -18,8 +18,8 @@ import (
 const (
 	// deliverEvery is how often the files are compared when nothing changes.
 	deliverEvery = time.Minute
-	// deliveryPatience is how long starts on this node wait for its files. Then it reports what it has not come to.
-	deliveryPatience = 15 * time.Second
+	// reportWithin is how long starts on this node wait for its files. Then it reports what it has not come to.
+	reportWithin = 15 * time.Second
 	// fetchLimit is how long other members have to give the value of a secret.
 	fetchLimit = 3 * time.Second
 )
@@ -50,7 +50,7 @@ func (d *Daemon) runDeliveries(ctx context.Context) {
 		seen           [3]uint64 // what the order was made of
 		pass           *delivery.Pass
 		ended          <-chan struct{}  // while the pass runs
-		patience       <-chan time.Time // while a report is owed
+		report         <-chan time.Time // while a report is owed
 		due            bool
 		asking, served []look
 	)
@@ -65,8 +65,8 @@ func (d *Daemon) runDeliveries(ctx context.Context) {
 				lacks := len(me.Receipt.Faults.Of(fault.SecretNotCarried)) > 0 // a node that has the value may have returned
 				due, order, seen = due || lacks || !reflect.DeepEqual(next, order), next, now
 			}
-			if due = due || len(asking) > 0; due && patience == nil {
-				patience = time.After(deliveryPatience)
+			if due = due || len(asking) > 0; due && report == nil {
+				report = time.After(reportWithin)
 			}
 			if due && ended == nil {
 				pass = &delivery.Pass{Node: d.cfg.delivery(d.name), Order: order, Fetch: d.fetchSecret}
@@ -86,14 +86,14 @@ func (d *Daemon) runDeliveries(ctx context.Context) {
 		case l := <-d.looks:
 			asking = append(asking, l)
 			continue
-		case <-patience:
+		case <-report:
 			served, asking = append(served, asking...), nil
 		case <-ended:
 			ended, reported = nil, pass.Order
 		}
 		faults := pass.Faults(reported.Files)
-		if patience = nil; d.reportDelivery(ctx, reported.Index, faults) != nil {
-			patience = time.After(time.Second)
+		if report = nil; d.reportDelivery(ctx, reported.Index, faults) != nil {
+			report = time.After(time.Second)
 		}
 		for _, l := range served {
 			l.answer <- faults

@@ -1,8 +1,7 @@
 package state
 
 import (
-	"cmp"
-	"net"
+	"net/netip"
 	"regexp"
 	"slices"
 	"time"
@@ -88,8 +87,10 @@ func (s *State) FileFacts(addresses map[string][]string) map[string]file.Facts {
 	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n := file.Node{Name: name, Attr: map[string]string{}}
 		for _, a := range addresses[name] {
-			host, _, _ := net.SplitHostPort(a)
-			n.Addresses = append(n.Addresses, cmp.Or(host, a))
+			if with, err := netip.ParseAddrPort(a); err == nil {
+				a = with.Addr().String()
+			}
+			n.Addresses = append(n.Addresses, a)
 		}
 		for _, block := range lists.Filter(s.Config.Policy.Nodes, func(b policy.Node) bool { return b.Name == name }) {
 			for _, set := range lists.Filter(block.Attributes, func(set policy.NVSet) bool { return len(set.Rules) == 0 }) {

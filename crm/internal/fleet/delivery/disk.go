@@ -112,11 +112,20 @@ func (d *disk) Stage() (file.Staged, error) {
 	if err != nil || d.Check == "" {
 		return staged, err
 	}
-	if err := errand.RunLine(d.ctx, d.Name, d.StateDir, d.Check, staged.Path(), CheckLimit); err != nil {
-		defer staged.Discard()
-		return nil, errors.New("its check fails: " + strings.ReplaceAll(err.Error(), staged.Path(), d.Path)) // the staged name is random
+	if err := d.run(d.Check, staged.Path(), CheckLimit); err != nil {
+		staged.Discard()
+		return nil, fmt.Errorf("its check fails: %w", err)
 	}
 	return staged, nil
+}
+
+// run runs a line of the block on a file. What it prints names the file's place, since a staged name is random.
+func (d *disk) run(line, path string, limit time.Duration) error {
+	output, err := errand.RunLine(d.ctx, d.Name, d.StateDir, line, path, limit)
+	if output = strings.TrimSpace(strings.ReplaceAll(output, path, d.Path)); err != nil && output != "" {
+		return fmt.Errorf("%w: %s", err, output)
+	}
+	return err
 }
 
 func (d *disk) SetAside() error {
@@ -151,7 +160,10 @@ func (d *disk) discreet(err error) error {
 	if err == nil {
 		return nil
 	}
-	return errors.New(plain.Line(plain.OneLine(d.hide(strings.TrimPrefix(err.Error(), d.Path+": "))), 600))
+	if own, is := errors.AsType[*place.Error](err); is && own.Path == d.Path {
+		err = own.Err
+	}
+	return errors.New(plain.Line(plain.OneLine(d.hide(err.Error())), 600))
 }
 
 // Try stages and checks a file, and leaves nothing. foreign says that it would replace one which the cluster has not placed.

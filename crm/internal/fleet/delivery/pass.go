@@ -19,7 +19,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -97,7 +96,7 @@ func (p *Pass) Start(ctx context.Context) <-chan struct{} {
 	go func() {
 		defer close(ended)
 		p.keepSecrets(ctx) // files may be made of them
-		p.finish(ctx, p.keepFiles(ctx))
+		p.finish(p.keepFiles(ctx))
 		p.forgetOthers()
 	}()
 	return ended
@@ -130,13 +129,13 @@ func (p *Pass) keepFiles(ctx context.Context) (placed []*disk) {
 }
 
 // finish runs each "then" that is due. That is after all files, and once for files with the same line, so a service reads them together.
-func (p *Pass) finish(ctx context.Context, placed []*disk) {
+func (p *Pass) finish(placed []*disk) {
 	ran := map[string]error{}
 	for _, d := range placed {
 		err := file.Finish(d, func() error {
 			line := strings.NewReplacer("${path}", d.Path, "$path", d.Path).Replace(d.Then)
 			if _, done := ran[line]; !done && line != "" {
-				ran[line] = d.discreet(errand.RunLine(ctx, p.Name, p.StateDir, d.Then, d.Path, ThenLimit))
+				ran[line] = d.discreet(d.run(d.Then, d.Path, ThenLimit))
 			}
 			return ran[line]
 		})

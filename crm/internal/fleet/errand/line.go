@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
 
-// RunLine runs a line of the configuration on this node as "crm run" would, with $path set. The error has the end of its output.
-func RunLine(ctx context.Context, node, stateDir, line, path string, limit time.Duration) error {
+// RunLine runs a line of the configuration on this node as "crm run" would, with $path set. It returns the end of the output.
+func RunLine(ctx context.Context, node, stateDir, line, path string, limit time.Duration) (string, error) {
 	const kept = 4096
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -27,9 +26,9 @@ func RunLine(ctx context.Context, node, stateDir, line, path string, limit time.
 	})
 	switch {
 	case out.Result == OK:
-		return nil
+		return string(said), nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return fmt.Errorf("no end within %v", limit)
+		return string(said), fmt.Errorf("no end within %v", limit)
 	}
-	return errors.New(strings.TrimSuffix(fmt.Sprintf("exit %d: %s%s", out.Code, said, out.Why), ": "))
+	return string(said) + out.Why, fmt.Errorf("exit %d", out.Code)
 }

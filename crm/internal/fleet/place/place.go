@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -177,5 +176,14 @@ func failure(path string, err error) error {
 	if own, ok := err.(*fs.PathError); ok && own.Path == path {
 		err = own.Err
 	}
-	return fmt.Errorf("%s: %w", path, err)
+	return &Error{path, err}
 }
+
+// Error is why a file cannot be written or read.
+type Error struct {
+	Path string
+	Err  error
+}
+
+func (e *Error) Error() string { return e.Path + ": " + e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
