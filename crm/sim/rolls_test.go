@@ -11,8 +11,8 @@ import (
 
 func TestRollsKeepTheirPromises(t *testing.T) {
 	var sum Stats
-	for seed := range uint64(8) {
-		r, err := Run(t.Context(), Options{Seed: seed + 1, Rolls: true, Duration: 40 * time.Second})
+	for _, seed := range []uint64{1, 2, 3, 4, 5, 6, 7, 1431} { // the last one replaces a node in its reboot
+		r, err := Run(t.Context(), Options{Seed: seed, Rolls: true, Duration: 40 * time.Second})
 		if err != nil || r.Violation != nil {
 			t.Errorf("seed %d, %d nodes: %v, %v\n%v", r.Seed, r.Nodes, r.Violation, err, r.Faults)
 		}

@@ -259,6 +259,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 	delete(t.s.Nodes, f.Node)
 	t.dropDoubts(func(d FenceDoubt) bool { return d.Target == f.Node })
 	t.endPowerOn(f.Node)
+	t.forgetTurn(f.Node)
 	if _, ok := t.s.Settings.Nodes[f.Node]; ok {
 		t.s.Settings.Nodes = clone(t.s.Settings.Nodes)
 		delete(t.s.Settings.Nodes, f.Node)

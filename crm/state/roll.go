@@ -193,7 +193,7 @@ func (t *transition) stopRoll(failed []string, why string) {
 
 // concludeRoll ends a roll whose turns are all over.
 func (t *transition) concludeRoll() {
-	if r := t.roll(); !slices.ContainsFunc(r.Turns, func(turn roll.Turn) bool { return !turn.Step.Over() }) {
+	if r := t.roll(); r.Open() && !slices.ContainsFunc(r.Turns, func(turn roll.Turn) bool { return !turn.Step.Over() }) {
 		r.Ended, r.Before = max(t.c.At, 1), roll.Baseline{}
 		t.auditRoll("", " is done")
 	}
@@ -269,6 +269,17 @@ func (t *transition) skipTurn(node string) *Refusal {
 	return nil
 }
 
+// forgetTurn takes a removed node out of the roll. A machine that joins under its name counts its boots anew.
+func (t *transition) forgetTurn(node string) {
+	if r := t.s.Roll; !r.Open() || r.Turn(node) == nil || r.Turn(node).Step.Over() {
+		return
+	}
+	turn := t.roll().Turn(node)
+	t.advance(turn, roll.Skipped)
+	turn.Holds = false
+	t.stopRoll(nil, node+" was removed")
+}
+
 // resumeRoll takes the cluster as it is now for good.
 //
 // Invariant: a command runs again only if it certainly never began, or if the operator says so.
@@ -290,6 +301,7 @@ func (t *transition) resumeRoll(again bool) {
 	r.Stopped = ""
 	t.takeBaseline(nil, nil)
 	t.auditRoll("", " goes on")
+	t.concludeRoll()
 }
 
 func (t *transition) neverBegan(turn *roll.Turn) bool {
