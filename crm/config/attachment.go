@@ -160,8 +160,8 @@ func (d *decoder) attachment(b *block) ([]byte, bool) {
 	text, encoded := b.attr("text"), b.attr("base64")
 	if b.done(); (text == nil) != (encoded == nil) {
 		if v, _ := cmp.Or(text, encoded).Expr.Value(nil); v.Type() == cty.String && v.IsKnown() && !v.IsNull() {
-			if text != nil {
-				return []byte(v.AsString()), true
+			if text != nil { // a content with carriage returns is written as base64, so an editor has added these
+				return []byte(strings.ReplaceAll(v.AsString(), "\r\n", "\n")), true
 			}
 			if content, err := base64.StdEncoding.DecodeString(v.AsString()); err == nil {
 				return content, true

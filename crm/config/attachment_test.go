@@ -50,6 +50,15 @@ func TestASourceArrivesAsItIs(t *testing.T) {
 	})
 }
 
+func TestADocumentFromWindowsGivesTheSameFile(t *testing.T) {
+	attached, _ := fileFrom(t, []byte("a\nb\n"), "")
+	for _, text := range []string{string(attached.Text), "file \"/etc/a\" {\n  content = <<-EOT\n    a\n    ${\"b\"}\n  EOT\n}\n"} {
+		if got := rendered(t, Document{"a.hcl", []byte(strings.ReplaceAll(text, "\n", "\r\n"))}); string(got) != "a\nb\n" {
+			t.Errorf("%q gives %q", text, got)
+		}
+	}
+}
+
 func TestTemplatesKeepTheirLines(t *testing.T) {
 	long := strings.Repeat("a line of thirty-two characters\n", 2000)
 	for source, want := range map[string]string{

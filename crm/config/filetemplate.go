@@ -73,10 +73,10 @@ func templateError(diags hcl.Diagnostics) error {
 
 // fileTemplate makes e, which was parsed from text, the content. at is where faults are told if e is in no document.
 func (d *decoder) fileTemplate(f *File, e hclsyntax.Expression, text []byte, ctx *hcl.EvalContext, at *hcl.Range) {
-	if at == nil {
-		at = new(e.Range())
-	}
 	closed, err := withValues(f, e, text, ctx)
+	if at == nil { // the ends of a document's lines are the editor's choice, not the author's
+		at, closed = new(e.Range()), bytes.ReplaceAll(closed, []byte("\r\n"), []byte("\n"))
+	}
 	if err == nil {
 		e, err = parseTemplate(closed)
 	}
