@@ -89,15 +89,15 @@ func TestTheNodesAreAsked(t *testing.T) {
 		"all is well": {},
 		"a secret on no node": {
 			answers: map[string]precheck.Answer{"alone": lacks},
-			errors:  `c.hcl:4 n1, n2, n3: no secret "db": put it into /var/lib/holdfast/secrets/db (-F takes it all the same)`,
+			errors:  `c.hcl:4 n1, n2, n3: no secret "db": run 'crm secret set db' (-F takes it all the same)`,
 		},
 		"forced": {
 			answers: map[string]precheck.Answer{"alone": lacks}, force: true,
-			warns: `c.hcl:4 n1, n2, n3: no secret "db": put it into /var/lib/holdfast/secrets/db`,
+			warns: `c.hcl:4 n1, n2, n3: no secret "db": run 'crm secret set db'`,
 		},
 		"a secret on one of three": {
 			answers: map[string]precheck.Answer{"n1 alone": lacks, "n3 alone": lacks},
-			warns:   `c.hcl:4 n1, n3: no secret "db": put it into /var/lib/holdfast/secrets/db`,
+			warns:   `c.hcl:4 n1, n3: no secret "db": run 'crm secret set db'`,
 		},
 		"not configured, and nothing explains it": {
 			answers: map[string]precheck.Answer{"alone": no},
@@ -127,7 +127,7 @@ func TestTheNodesAreAsked(t *testing.T) {
 			answers: map[string]precheck.Answer{"n1 alone": lacks, "n2 alone": lacks},
 			silent:  map[string]error{"n3": context.DeadlineExceeded},
 			warns: `n3: not asked whether it could run alone: it did not answer in time
-c.hcl:4 n1, n2: no secret "db": put it into /var/lib/holdfast/secrets/db`,
+c.hcl:4 n1, n2: no secret "db": run 'crm secret set db'`,
 		},
 		"an older node": {
 			silent: map[string]error{"n3": apitypes.Errorf(NoSuch, "there is no POST /v1/check in this API")},

@@ -83,6 +83,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.twoWatchdogs()
 	d.checkACLs()
 	d.checkJobs()
+	d.checkFiles()
 	d.lint()
 	d.out.Masked = slices.Sorted(maps.Keys(d.masked))
 	return d.out, d.finish()

@@ -90,7 +90,7 @@ func walkBody(at place, body *hclsyntax.Body, visit func(place) bool) bool {
 
 // named says whether a block of this type has a name as its last label.
 func named(b *hclsyntax.Block, nested bool) bool {
-	if len(b.Labels) == 0 || b.Type == "defaults" || b.Type == "variable" || b.Type == "cluster" || b.Type == "fence_topology" {
+	if len(b.Labels) == 0 || slices.Contains([]string{"defaults", "variable", "cluster", "fence_topology", "secret", "attachment"}, b.Type) {
 		return false
 	}
 	if nested {

@@ -12,6 +12,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	nodefile "github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -82,6 +84,7 @@ func (d *decoder) filePath(b *block, path string) {
 // fileContent reads content, or the attachment that source names.
 func (d *decoder) fileContent(b *block, f *File) {
 	content, source, template := b.attr("content"), b.attr("source"), b.isTrue("template")
+	var text []byte // of the source
 	switch {
 	case (content == nil) == (source == nil):
 		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a file needs either content = \"…\" or source = \"FILE\"")
@@ -90,7 +93,8 @@ func (d *decoder) fileContent(b *block, f *File) {
 		rng := content.Expr.Range()
 		d.fileTemplate(f, content.Expr, d.files[rng.Filename].text, b.ctx, nil)
 	default:
-		text, ok := d.attached(source.Expr)
+		var ok bool
+		text, ok = d.attached(source.Expr)
 		if f.Content = text; ok && template {
 			d.attachedTemplate(f, source.Expr, b.ctx)
 		}
@@ -102,10 +106,45 @@ func (d *decoder) fileContent(b *block, f *File) {
 	if len(f.Content) > nodefile.MaxSize || total > nodefile.MaxTotal && total-len(f.Content) <= nodefile.MaxTotal {
 		d.errorf(b.head(), syntax.TooLarge, "File too large", "a file has at most %s, and all together %s; use 'crm cp' for larger ones", bytesize.Text(nodefile.MaxSize), bytesize.Text(nodefile.MaxTotal))
 	}
+	if first, _, _ := bytes.Cut(text, []byte("\n")); bytes.HasSuffix(first, []byte("\r")) || bytes.HasPrefix(first, []byte("\ufeff")) {
+		d.warnf(source.Expr.Range(), syntax.WrongValue, "Saved on Windows", "this file has CRLF line ends or a byte order mark, and the nodes get it so; most programs need it converted, as by dos2unix")
+	}
 	if bytes.Contains(f.Content, []byte("PRIVATE KEY-----")) {
 		f.Masked = true
 		d.warnf(cmp.Or(content, source).NameRange, syntax.SecretInTheOpen, "Key in the configuration", "this private key would be in the log and in backups; use 'crm secret set NAME', and content = \"${secret(\"NAME\")}\\n\"")
 	}
+}
+
+// startsUnits finds the arguments of a systemctl that starts units which do not run.
+var startsUnits = regexp.MustCompile(`\bsystemctl(?:\s+-\S+)*\s+(?:start|restart|reload-or-restart|enable\s+--now)\s([^;&|\n]*)`)
+
+// checkFiles objects to a "then" that starts, on each node of its file, a unit which may run only once.
+func (d *decoder) checkFiles() {
+	for _, f := range d.out.Files {
+		for _, found := range startsUnits.FindAllStringSubmatch(f.Then, -1) {
+			for _, unit := range strings.Fields(found[1]) {
+				report := d.warnf
+				if d.opt.ToRun && !d.opt.Force {
+					report = d.errorf
+				}
+				if name := d.singleUserOf(strings.Trim(unit, `"'`)); name != "" {
+					report(d.lineRange(f.Pos), lint.MayRunTwice, "Runs twice", "then runs on every node of this file, and would start a second copy of %s: use try-restart or try-reload-or-restart", name)
+				}
+			}
+		}
+	}
+}
+
+// singleUserOf is the resource that runs a unit and is no clone, or "".
+func (d *decoder) singleUserOf(unit string) string {
+	for _, top := range d.out.Policy.Resources {
+		for _, r := range static.Primitives(top) {
+			if top.Kind != policy.Clone && r.Class == "systemd" && strings.TrimSuffix(r.Type, ".service") == strings.TrimSuffix(unit, ".service") {
+				return r.ID
+			}
+		}
+	}
+	return ""
 }
 
 // SecretBlock asks the cluster to make up a secret.

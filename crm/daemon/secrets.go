@@ -33,7 +33,7 @@ func (c Config) secret(name string) (string, error) {
 			return text, nil
 		}
 	}
-	return "", fmt.Errorf("this node has no secret %q: put it into %s", name, filepath.Join(c.secretsDir(), name))
+	return "", fmt.Errorf("this node has no secret %q: run 'crm secret set %[1]s'", name)
 }
 
 // reveal resolves a parameter value that may refer to a secret. On error it returns the

@@ -63,6 +63,9 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 		t.Errorf("the password is in:\n%s", rest)
 	}
 
+	// The synchronous replica changes twice in a rolling restart.
+	mustExec(t, c.lab, "n1", "crm", "-y", "resource", "restart", "db", "--rolling")
+
 	// A new rule is in force without a restart.
 	c.play(readTranscript(`n1# sed -i 's/^ *local all  *all .*/local all all reject/' db.hcl; crm -y apply db.hcl >/dev/null
 …

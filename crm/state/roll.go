@@ -45,7 +45,7 @@ func (s *State) WhyNoRoll() string {
 	case s.Config.Cluster.Fleet.Off:
 		return "the block fleet of the configuration forbids commands on the nodes"
 	case s.Shutdown != nil:
-		return "the whole cluster is being stopped"
+		return "somebody has asked to stop the whole cluster"
 	}
 	return ""
 }
@@ -280,7 +280,8 @@ func (t *transition) forgetTurn(node string) {
 	t.stopRoll(nil, node+" was removed")
 }
 
-// resumeRoll takes the cluster as it is now for good.
+// resumeRoll takes the cluster as it is now for good, but for the instances of clones on the nodes that are out: without
+// them the next node would take the last redundancy.
 //
 // Invariant: a command runs again only if it certainly never began, or if the operator says so.
 func (t *transition) resumeRoll(again bool) {
@@ -299,7 +300,13 @@ func (t *transition) resumeRoll(again bool) {
 		}
 	}
 	r.Stopped = ""
-	t.takeBaseline(nil, nil)
+	owed := map[string][]string{}
+	for name, nodes := range r.Before.Ran {
+		if len(nodes) > 1 && slices.ContainsFunc(r.In(roll.Out...), func(out string) bool { return slices.Contains(nodes, out) }) {
+			owed[name] = nodes
+		}
+	}
+	t.takeBaseline(owed, nil)
 	t.auditRoll("", " goes on")
 	t.concludeRoll()
 }

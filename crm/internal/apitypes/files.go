@@ -61,7 +61,7 @@ type SecretRequest struct {
 	Value    []byte `json:"value,omitempty"`
 	Generate bool   `json:"generate,omitempty"`
 	Delete   bool   `json:"delete,omitempty"`
-	Force    bool   `json:"force,omitempty"` // delete one that the configuration names
+	Force    bool   `json:"force,omitempty"` // delete or generate one that the configuration names
 }
 
 // DeliveryRequest is what one member asks another about files and secrets.

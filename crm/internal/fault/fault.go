@@ -91,7 +91,7 @@ var (
 
 // Codes explains them.
 var Codes = []finding.Explanation{
-	{Code: SecretMissing, Meaning: "A node lacks a secret of a resource. The resource starts on another node if one can take it.", Remedy: "Put the secret's file on that node."},
+	{Code: SecretMissing, Meaning: "A node lacks a secret of a resource. The resource starts on another node if one can take it.", Remedy: "Run 'crm secret set NAME', or put its file into /var/lib/holdfast/secrets on that node."},
 	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when its unit is masked, or a program, user, device or mount point is missing. The resource starts on another node if one can take it.", Remedy: "Mend what the message names. The node notices that within 15 seconds, and tries a start again that has failed for it."},
 	{Code: FenceLogin, Meaning: "A fence device refuses a node since the device's secret changed there, so that node cannot fence with it.", Remedy: "Correct the secret on that node, then run 'crm fence test'."},
 	{Code: Balancing, Meaning: "A node's firewall or kernel keeps it from balancing as configured.", Remedy: "Change the rule or setting that the message names."},

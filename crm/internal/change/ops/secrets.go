@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-// SecretInUse refuses to delete a secret.
+// SecretInUse refuses to delete a secret, or to replace it by a random value.
 const SecretInUse finding.Code = "secret-in-use"
 
 // Secrets lists those that the cluster carries, that a node has a file of, or that the configuration names.
@@ -73,6 +73,8 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 	switch {
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
 		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: take it out there first", name))
+	case req.Generate && !req.Force && r.backend.State().Deliveries.Secrets[name].ID != "" && slices.Contains(usedSecrets(r.decodeInForce()), name):
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: its value would be gone, and no service knows the new one", name))
 	case req.Delete:
 		return r.carrySecret(name, nil, "deleted the secret "+name)
 	case req.Generate:

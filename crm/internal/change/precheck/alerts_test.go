@@ -20,7 +20,7 @@ func TestEveryMemberIsAskedForWhatAlertsNeed(t *testing.T) {
 		before, after config.Alert
 		want          string
 	}{
-		{after: chat, want: `[n2: the alert chat is lost while the DC is there: no secret "url": put it into /s/url]`},
+		{after: chat, want: `[n2: the alert chat is lost while the DC is there: no secret "url": run 'crm secret set url']`},
 		{chat, chat, "[]"},
 		{after: off, want: "[]"},
 		{after: config.Alert{Name: "log", Kind: "script", Path: "/bin/true"}, want: "[]"},

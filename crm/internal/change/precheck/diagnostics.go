@@ -27,7 +27,7 @@ var (
 		AlertUndeliverable: runsBut, fault.NoWatchdog: runsBut, fault.Balancing: runsBut,
 		JobUnstartable: "May not run", CheckFails: "The check fails now", ServersFail: "The check fails now", ScriptFails: "The script fails now",
 		DiskAlias: "Two owners of a disk", UnitAlias: "Two owners of a unit", PortInUse: "The port is in use", FirewallDoubt: "Check the firewall",
-		fault.FileNotPlaced: "File refused", FileReplaced: "File replaced",
+		fault.FileNotPlaced: "File refused", FileReplaced: "File replaced", FileStays: "File stays",
 	}
 	levelTitles = map[finding.Level]string{finding.Warn: "May not run", finding.NeedsForce: "Can not run", finding.Refuse: "Wrong parameter"}
 )
@@ -87,6 +87,7 @@ const (
 	CheckFails          finding.Code = "new-check-fails"
 	CheckProgramMissing finding.Code = fault.CheckProgramMissing
 	ScriptFails         finding.Code = "new-script-fails"
+	FileStays           finding.Code = "file-stays"
 	FileReplaced        finding.Code = "file-replaced"
 	JobUnstartable      finding.Code = "job-unstartable"
 	AlertUndeliverable  finding.Code = fault.AlertUndeliverable
@@ -115,7 +116,8 @@ var Codes = []finding.Explanation{
 	{Code: CheckFails, Meaning: "A new check fails where its resource runs, so a healthy service would be restarted. That is only a warning if other resources change too.", Remedy: "Correct the check, or mend the service first."},
 	{Code: CheckProgramMissing, Meaning: "A node lacks the program, user or ca-file of a check. The service would go unchecked there.", Remedy: "Install it on every node that may run the resource."},
 	{Code: ScriptFails, Meaning: "A new or changed tracked script fails where the resources that go by it run. It is tried if its timeout is at most 8 s. The change is refused if it passes on no node, and only scripts and virtual servers change.", Remedy: "Correct the script, or mend what it tests first."},
-	{Code: FileReplaced, Meaning: "A file of the configuration replaces one that came with a package or was changed by hand. The node keeps the last such file of each path.", Remedy: "Compare them first, with 'crm file diff' or 'crm get', and carry over what matters."},
+	{Code: FileStays, Meaning: "A file block is removed, also by a rollback. The file stays on the nodes with its present content, and nothing puts an earlier one back.", Remedy: "Remove or replace it with 'crm run'. Each node has the file from before the block below /var/lib/holdfast/replaced."},
+	{Code: FileReplaced, Meaning: "A file of the configuration replaces one that came with a package or was changed by hand. The node keeps the first and the last such file of each path.", Remedy: "Compare them first, with 'crm file diff' or 'crm get', and carry over what matters."},
 	{Code: JobUnstartable, Meaning: "A node lacks the user, the program or a secret of a job. A run that comes there goes on to another node, and fails if none has them.", Remedy: "Install them, or add the node to the job's avoids."},
 	{Code: AlertUndeliverable, Meaning: "A node lacks a secret or the script of an alert, so alerts are lost while that node is the DC.", Remedy: "Install them on every node."},
 	{Code: ServersFail, Meaning: "Servers of a changed virtual server do not pass from its director or a backup. The change is refused if it would leave no good server, or lose the quorum.", Remedy: "Correct the check, the port or the server, or open the way to it."},

@@ -49,6 +49,12 @@ func (r *Round) fileTrials(c *policy.Config, files []file.Spec, addresses map[st
 //
 // Invariant: a new version of a file is committed only if it has passed on every member that gets it. No answer is no pass.
 func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses map[string][]string) {
+	for _, f := range before {
+		if !slices.ContainsFunc(after, func(o config.File) bool { return o.Path == f.Path }) {
+			stays := finding.New(FileStays, finding.Warn, "%s stays on the nodes as it is now; a file that it replaced is /var/lib/holdfast/replaced%[1]s", f.Path)
+			r.judges = append(r.judges, func() finding.List { return finding.List{stays} })
+		}
+	}
 	if len(after) == 0 {
 		return
 	}

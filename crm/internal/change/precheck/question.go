@@ -100,7 +100,9 @@ type Secret struct {
 }
 
 // String says that the secret is missing.
-func (s Secret) String() string { return fmt.Sprintf("no secret %q: put it into %s", s.Name, s.Path) }
+func (s Secret) String() string {
+	return fmt.Sprintf("no secret %q: run 'crm secret set %[1]s'", s.Name)
+}
 
 // Kind is what a question asks.
 type Kind int

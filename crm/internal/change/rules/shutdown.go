@@ -1,8 +1,11 @@
 package rules
 
 import (
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -18,6 +21,18 @@ var ShutdownUnclean = guard.Rule{
 			if c.From.Nodes[name].Phase == state.PhaseLost {
 				c.Report("", name, "%s is lost and not fenced, so it can not leave with the others; once it is off: crm node confirm-off %[1]s", name)
 			}
+		}
+	},
+}
+
+// ShutdownBreaksRoll finds a command of a roll that would be cut off.
+var ShutdownBreaksRoll = guard.Rule{
+	Code: "shutdown-breaks-roll", Level: finding.NeedsForce, On: guard.Shutdown,
+	Meaning: "A roll is changing a node. The stop would end its command half-way, such as an upgrade of packages.",
+	Remedy:  "Wait for the roll, or end it with 'crm roll abort'.",
+	Judge: func(c *guard.Case) {
+		if r := c.From.Roll; r.Open() && r.Stopped == "" && len(r.In(roll.Out...)) > 0 {
+			c.Report("", "", "roll %d is changing %s, and would be broken off: see 'crm roll status'", r.ID, strings.Join(r.In(roll.Out...), ", "))
 		}
 	},
 }

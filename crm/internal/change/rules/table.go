@@ -21,6 +21,7 @@ var All = []guard.Rule{
 	MajorityNeeded,
 	ShutdownUnclean,
 	ShutdownKeeps,
+	ShutdownBreaksRoll,
 	lbrules.LastServer,
 	lbrules.DrainsLastServer,
 	lbrules.ServerFails,

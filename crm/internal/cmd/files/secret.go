@@ -41,7 +41,7 @@ so keep a copy. Nothing restarts; files that are made of it are written anew.`,
 			return console.Takes(1, 1, "the name of a secret")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if !req.Generate {
+			if req.Force = app.Force; !req.Generate {
 				if req.Value, err = readValue(app); err != nil {
 					return exit.Errorf(exit.NoInput, "reading the value: %w", err)
 				}

@@ -3,7 +3,9 @@ package operate
 import (
 	"cmp"
 	"context"
+	"os/signal"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
@@ -45,6 +47,11 @@ func restartRolling(ctx context.Context, a *console.App, name string, drainLimit
 	turns, err := r.plan(ctx)
 	if err != nil {
 		return err
+	}
+	if !signal.Ignored(syscall.SIGHUP) { // a terminal that goes away must leave no ban behind
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE)
+		defer stop()
 	}
 	began := time.Now()
 	for _, t := range turns {
@@ -105,6 +112,10 @@ func (r *rolling) relieve(ctx context.Context, node string) (t turn, err error) 
 		return r.turnOf(ctx, st, node)
 	}
 	if t, err = look(); err == nil && t.promoted {
+		// The restart of a synchronous replica has passed that duty to another, which takes a moment to be ready.
+		if err = r.await(ctx, "a successor of "+node, func() string { return r.whyNoTakeover(ctx, "") }); err != nil {
+			return t, err
+		}
 		if err = r.change(ctx, r.Resource, "move", api.ResourceRequest{}); err != nil {
 			return t, err
 		}
@@ -204,7 +215,7 @@ func (r *rolling) failedCheck(ctx context.Context, node string) string {
 	return ""
 }
 
-// whyNoTakeover says why the promoted role could not go to a node now, or is "". The rules of a move know that.
+// whyNoTakeover says why the promoted role could not go to a node now, or with "" to any; or it is "". The rules of a move know that.
 func (r *rolling) whyNoTakeover(ctx context.Context, node string) string {
 	st, err := r.API().Status(ctx)
 	if err != nil {
@@ -213,7 +224,7 @@ func (r *rolling) whyNoTakeover(ctx context.Context, node string) string {
 	if promoted := lookup.PromotedNodes(instancesOf(st, r.Resource)); len(promoted) == 0 || slices.Contains(promoted, node) {
 		return ""
 	}
-	if _, err := r.API().Resource(api.Strictly(ctx), r.Resource, "move", api.ResourceRequest{Node: node}, true); err != nil {
+	if _, err := r.API().Resource(api.Strictly(ctx), r.Resource, "move", api.ResourceRequest{Node: node, Force: r.Force && node == ""}, true); err != nil {
 		return err.Error()
 	}
 	return ""

@@ -32,7 +32,7 @@ new one. For a file that shall stay the same everywhere, use a file block.
 
 Without PATH the file gets the path, mode and owner that it has here. With PATH, a file
 that is replaced keeps its mode and owner, and a new one belongs to root. A PATH that
-ends with a slash is a folder. Folders that are missing are made.`,
+is a folder, or ends with a slash, gets the file inside. Folders that are missing are made.`,
 		Example: "  crm cp --on @all /etc/chrony/chrony.conf\n  crm cp --on @web --mode 0640 --owner root:www-data site.key /etc/nginx/",
 		Args:    console.Takes(1, 2, "a file, and perhaps its path on the nodes"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -63,6 +63,8 @@ func (c *copying) copy(ctx context.Context, app *console.App, file, path string)
 		put.Path, err = filepath.Abs(file)
 	case strings.HasSuffix(path, "/"):
 		put.Path += filepath.Base(file)
+	default:
+		put.Name = filepath.Base(file)
 	}
 	if err != nil {
 		return console.FileError(err)

@@ -46,7 +46,11 @@ stop that have no other node. It never gives up the majority.`,
 			case slices.ContainsFunc(args, func(a string) bool { return !utf8.ValidString(a) }): // JSON would change it
 				return exit.Errorf(exit.Usage, "a command is text in UTF-8; nothing was done")
 			}
-			s.req.Command, s.req.TimeoutMS = args, s.timeout.Milliseconds()
+			if line := strings.Join(args, " "); (line == "reboot" || line == "systemctl reboot") && s.with == "" {
+				s.req.Reboot = true // as a command it would drain nothing, and count as a lost node
+			} else {
+				s.req.Command, s.req.TimeoutMS = args, s.timeout.Milliseconds()
+			}
 			return s.start(cmd.Context())
 		},
 	}

@@ -134,7 +134,11 @@ func (d *disk) SetAside() error {
 		return err
 	}
 	defer f.Close()
-	return place.Write(d.ReplacedPath(d.Path), f, 0o600, "")
+	aside := d.ReplacedPath(d.Path)
+	if _, err := os.Lstat(aside); err == nil { // the first one, mostly the package's, stays for good
+		aside += ".last"
+	}
+	return place.Write(aside, f, 0o600, "")
 }
 
 func (d *disk) Record() file.Record { return d.record }

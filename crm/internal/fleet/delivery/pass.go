@@ -1,10 +1,11 @@
 // Package delivery keeps the files and secrets of one node as the cluster wants them.
 //
-// In the state folder, files/ has a record for each file, replaced/ the last file of each path that the cluster has
+// In the state folder, files/ has a record for each file, replaced/ the first and the last file of each path that the cluster has
 // replaced without having placed it, and carried/ the values of secrets for nodes that return or join.
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,19 +132,36 @@ func (p *Pass) keepFiles(ctx context.Context) (placed []*disk) {
 // finish runs each "then" that is due. That is after all files, and once for files with the same line, so a service reads them together.
 func (p *Pass) finish(placed []*disk) {
 	ran := map[string]error{}
+	once := func(d *disk, line string) error {
+		key := strings.NewReplacer("${path}", d.Path, "$path", d.Path).Replace(line)
+		if _, done := ran[key]; !done && line != "" {
+			ran[key] = d.discreet(d.run(line, d.Path, ThenLimit))
+		}
+		return ran[key]
+	}
+	for _, d := range placed { // before any "then", which may restart a unit
+		if d.Record().Due {
+			_ = once(d, reload(d.Path)) // the next call has the result
+		}
+	}
 	for _, d := range placed {
-		err := file.Finish(d, func() error {
-			line := strings.NewReplacer("${path}", d.Path, "$path", d.Path).Replace(d.Then)
-			if _, done := ran[line]; !done && line != "" {
-				ran[line] = d.discreet(d.run(d.Then, d.Path, ThenLimit))
-			}
-			return ran[line]
-		})
+		err := file.Finish(d, func() error { return cmp.Or(once(d, reload(d.Path)), once(d, d.Then)) })
 		if failed := d.Record().Failed; failed != "" {
 			err = errors.New(failed)
 		}
 		p.note(fault.ThenFailed, d.Path, err)
 	}
+}
+
+// unitFolders are where systemd reads units, and podman's generator its own.
+var unitFolders = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system", "/etc/containers/systemd"}
+
+// reload is the line that a file needs before its "then". Without it systemd would go on with the old unit, even across a restart.
+func reload(path string) string {
+	if slices.ContainsFunc(unitFolders, func(folder string) bool { return file.Within(path, folder) }) {
+		return "systemctl daemon-reload"
+	}
+	return ""
 }
 
 // forgetOthers removes the records of files that are no longer kept. The files stay.

@@ -110,6 +110,7 @@ func (r *Run) String() string {
 type Put struct {
 	Order
 	Path    string `json:"path"`
+	Name    string `json:"name,omitempty"`     // of the file, for nodes on which the path is a folder
 	Size    int64  `json:"size"`               // up to 4 GiB
 	Sum     string `json:"sum"`                // SHA-256, in hexadecimal
 	Mode    string `json:"mode,omitempty"`     // such as 0640; by default that of the file that is replaced

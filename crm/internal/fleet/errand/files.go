@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/place"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
@@ -25,11 +26,14 @@ func (p *Put) Measure(content io.Reader) (err error) {
 }
 
 func (p *Put) do(ctx context.Context, _ *Host, content io.Reader, _ func(Progress)) Outcome {
-	mode := p.Mode
-	if _, err := os.Lstat(p.Path); errors.Is(err, fs.ErrNotExist) {
+	mode, path := p.Mode, p.Path
+	if info, err := os.Stat(path); err == nil && info.IsDir() && p.Name != "" {
+		path = filepath.Join(path, filepath.Base(p.Name))
+	}
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		mode = cmp.Or(mode, p.NewMode)
 	}
-	staged, err := place.Stage(p.Path, &verified{ctx, io.LimitReader(content, p.Size), sha256.New(), p.Sum}, place.Mode(modeBits(mode)), p.Owner)
+	staged, err := place.Stage(path, &verified{ctx, io.LimitReader(content, p.Size), sha256.New(), p.Sum}, place.Mode(modeBits(mode)), p.Owner)
 	if err != nil {
 		return fileOutcome(ctx, err)
 	}

@@ -103,6 +103,11 @@ func (j *judge) mayGo(nodes []string) (p *preview.Preview, why string) {
 	if down := p.Down(); len(down) > 0 && !j.spec.Force {
 		return p, "no other node would run " + plain.Few(down, 3)
 	}
+	for _, at := range j.decision.Plan.Current {
+		if name := state.BaseName(at.Resource); !j.spec.Force && slices.Contains(nodes, at.Node) && lookup.CannotRestartOn(j.st, name, at.Node) {
+			return p, name + " would not start again on " + at.Node + ": " + lookup.DegradedOn(j.st, name, at.Node)
+		}
+	}
 	if name := j.serviceOn(p.After.Plan.Placement, nodes...); name != "" && j.spec.Drain {
 		return p, name + " would stay there, since it is in maintenance, unmanaged or blocked"
 	}

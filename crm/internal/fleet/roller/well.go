@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
@@ -22,6 +23,12 @@ func (j *judge) whyNotWell(wave []string, before roll.Baseline) string {
 			return why
 		} else if j.st.FilesBehind(node) {
 			return "the managed files of " + node + " are not in place"
+		}
+		for _, f := range j.st.Nodes[node].Receipt.Faults.Of(fault.FileNotPlaced) {
+			return f.Object + " is not in place on " + node
+		}
+		for _, name := range mapkeys.Sorted(j.st.Nodes[node].Strays()) {
+			return name + " runs on " + node + ", where the cluster has not started it"
 		}
 	}
 	if why := j.whyBusy(); why != "" {
@@ -63,7 +70,7 @@ func (j *judge) whyMissing(before roll.Baseline, back []string) string {
 		case slices.Contains(before.Promoted, name) && !slices.Contains(promoted, name):
 			return name + " is promoted nowhere"
 		case len(is) < len(was) && len(within(back, is)) < len(within(back, was)):
-			return name + " does not run again on " + within(back, was)[0]
+			return name + " does not run again on " + within(back, was)[0] + "; a failed start needs 'crm resource cleanup'"
 		}
 	}
 	return ""
