@@ -55,7 +55,9 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	c.configure("")
 	setup, _ := c.transcripts("postgresql.md", "\n## Setup\n")
 	c.play(slices.DeleteFunc(setup[:5], func(l typed) bool { return strings.Contains(l.command, "apt-get") }))
-	c.await("a synchronous replica", 90*time.Second, func(s *api.Status) bool { return saying(s, "db-serves", "yes") == 3 && c.replicated() })
+	c.await("a synchronous replica", 90*time.Second, func(s *api.Status) bool {
+		return saying(s, "db-serves", "yes") == 3 && c.replicated() && saying(s, "master-db", "") > 1
+	})
 
 	// The password is nowhere but in its own files, and in the one by which the replicas log in.
 	holders := mustExec(t, c.lab, "n1", "sh", "-c", `grep -rlF -f /var/lib/holdfast/secrets/replicator /var/lib/holdfast /var/log /etc/postgresql /var/lib/postgresql`)

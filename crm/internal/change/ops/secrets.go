@@ -111,6 +111,11 @@ func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes
 				if c := d.copyOf(name); c.State != apitypes.CopyOK {
 					answer.Notes = append(answer.Notes, d.node+": "+c.Why)
 				}
+				for _, f := range st.Deliveries.Files {
+					if c := d.copyOf(f.Path); c.Faulty() && slices.Contains(f.Secrets, name) {
+						answer.Notes = append(answer.Notes, d.node+": "+f.Path+" does not have the new value in use: "+c.Why)
+					}
+				}
 			}
 			return answer, nil
 		},

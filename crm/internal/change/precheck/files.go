@@ -79,7 +79,7 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 		r.judges = append(r.judges, func() finding.List { return judgeFile(f, answers) })
 		for _, resource := range f.On {
 			for part := range state.Descendants(state.FindResource(r.after, resource)) {
-				r.awaited[part] = f.Path
+				r.awaited[part] = true
 			}
 		}
 	}
@@ -89,12 +89,12 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 // and a remark is left out: if it still holds afterwards, the status has it.
 func (r *Round) beforeFiles(found finding.List) (out finding.List) {
 	for _, f := range found {
-		switch path := r.awaited[f.Resource]; {
-		case path == "":
+		switch {
+		case !r.awaited[f.Resource]:
 		case f.Code == AgentRemark:
 			continue
 		case f.Level == finding.NeedsForce && slices.Contains([]finding.Code{ValidationFailed, AgentNotOnNode, CheckProgramMissing}, f.Code):
-			f.Level, f.Text = finding.Warn, f.Text+"; "+path+" may bring that"
+			f.Level, f.Text = finding.Warn, f.Text+"; its new files may bring that"
 		}
 		out = append(out, f)
 	}

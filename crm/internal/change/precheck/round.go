@@ -36,13 +36,13 @@ type Round struct {
 	sorryAsked   map[string]bool // by virtual server
 	own          map[string]bool // the addresses of nodes and resources
 	drops        string
-	awaited      map[string]string // by resource, a file that the change brings for it
+	awaited      map[string]bool // the resources for which the change brings a file
 }
 
 func newRound(st *state.State, now time.Time) *Round {
 	return &Round{
 		Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now,
-		remarks: remarks{}, sorryAsked: map[string]bool{}, awaited: map[string]string{},
+		remarks: remarks{}, sorryAsked: map[string]bool{}, awaited: map[string]bool{},
 	}
 }
 

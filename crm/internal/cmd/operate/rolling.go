@@ -3,6 +3,7 @@ package operate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os/signal"
 	"slices"
 	"syscall"
@@ -112,11 +113,7 @@ func (r *rolling) relieve(ctx context.Context, node string) (t turn, err error) 
 		return r.turnOf(ctx, st, node)
 	}
 	if t, err = look(); err == nil && t.promoted {
-		// The restart of a synchronous replica has passed that duty to another, which takes a moment to be ready.
-		if err = r.await(ctx, "a successor of "+node, func() string { return r.whyNoTakeover(ctx, "") }); err != nil {
-			return t, err
-		}
-		if err = r.change(ctx, r.Resource, "move", api.ResourceRequest{}); err != nil {
+		if err = r.handOver(ctx, node); err != nil {
 			return t, err
 		}
 		if t, err = look(); err == nil && t.promoted {
@@ -139,6 +136,19 @@ func (r *rolling) relieve(ctx context.Context, node string) (t turn, err error) 
 		}
 	}
 	return t, nil
+}
+
+// handOver moves the promoted role away. After the restart of a synchronous replica the primary chooses one anew, and for a
+// moment none may take over. A refusal has had no effect, so it is asked again.
+func (r *rolling) handOver(ctx context.Context, node string) (err error) {
+	waited := r.await(ctx, "a successor of "+node, func() string {
+		err = r.change(ctx, r.Resource, "move", api.ResourceRequest{})
+		if refusal, is := errors.AsType[*api.Error](err); is && (refusal.Kind == api.NotApplicable || refusal.Kind == api.Unsafe) {
+			return refusal.Message
+		}
+		return ""
+	})
+	return cmp.Or(err, waited)
 }
 
 // drain returns when a server has no connections, or has had its time.
@@ -215,7 +225,7 @@ func (r *rolling) failedCheck(ctx context.Context, node string) string {
 	return ""
 }
 
-// whyNoTakeover says why the promoted role could not go to a node now, or with "" to any; or it is "". The rules of a move know that.
+// whyNoTakeover says why the promoted role could not go to a node now, or is "". The rules of a move know that.
 func (r *rolling) whyNoTakeover(ctx context.Context, node string) string {
 	st, err := r.API().Status(ctx)
 	if err != nil {
@@ -224,7 +234,7 @@ func (r *rolling) whyNoTakeover(ctx context.Context, node string) string {
 	if promoted := lookup.PromotedNodes(instancesOf(st, r.Resource)); len(promoted) == 0 || slices.Contains(promoted, node) {
 		return ""
 	}
-	if _, err := r.API().Resource(api.Strictly(ctx), r.Resource, "move", api.ResourceRequest{Node: node, Force: r.Force && node == ""}, true); err != nil {
+	if _, err := r.API().Resource(api.Strictly(ctx), r.Resource, "move", api.ResourceRequest{Node: node}, true); err != nil {
 		return err.Error()
 	}
 	return ""

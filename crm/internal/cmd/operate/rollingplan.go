@@ -74,6 +74,9 @@ func (r *rolling) plan(ctx context.Context) (turns []turn, err error) {
 	}
 	for _, node := range nodes {
 		t, err := r.turnOf(ctx, st, node)
+		if err == nil && t.promoted {
+			_, err = r.try(ctx, r.Resource, "move", "")
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -100,8 +103,7 @@ func (r *rolling) turnOf(ctx context.Context, st *api.Status, node string) (turn
 		}
 	}
 	if t.promoted = slices.Equal(lookup.PromotedNodes(instancesOf(st, r.Resource)), []string{node}); t.promoted {
-		_, err := r.try(ctx, r.Resource, "move", "")
-		return t, err
+		return t, nil
 	}
 	p, err := r.try(ctx, r.Resource, "restart", node)
 	if err != nil {

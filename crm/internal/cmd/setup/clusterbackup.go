@@ -24,8 +24,8 @@ func newClusterBackup(app *console.App) *cobra.Command {
 		Short: "Write what was set in the cluster to a file",
 		Long: `Write what was set in the cluster to a file: the configuration, what was asked of
 nodes and resources, lasting attributes, who changed what, and the keys and znodes of applications.
-The file may hold secrets, so only its owner can read it. "-" is the standard output. An
-existing file is replaced only with -F.`,
+It lacks the values of 'crm secret', but may hold passwords, so only its owner can read it.
+"-" is the standard output. An existing file is replaced only with -F.`,
 		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -46,6 +46,9 @@ existing file is replaced only with -F.`,
 			}
 			if err := app.WriteStream(args[0], file.write, 0o600); err != nil {
 				return err
+			}
+			if app.Interactive { // cron would mail it every night
+				app.Note("The backup has no secrets, also none that the cluster has made up: keep a copy of /var/lib/holdfast/secrets.")
 			}
 			if file.keys != nil {
 				what += " with " + keys.Contents(file.keys.Keys, file.keys.Znodes)

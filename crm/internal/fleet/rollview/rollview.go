@@ -65,15 +65,17 @@ func Headline(r *apitypes.RollStatus) string {
 	if r.State == apitypes.RollScheduled {
 		return text + "begins " + r.NotBefore.UTC().Format("Mon 2006-01-02 15:04 MST")
 	}
-	finished, now := 0, ""
+	finished, skipped, now := 0, "", ""
 	for _, n := range r.Nodes {
 		if step := roll.Step(n.Step); step.Over() {
-			finished++
+			if finished++; step == roll.Skipped {
+				skipped += ", " + n.Node + " skipped"
+			}
 		} else if now == "" && step != roll.Queued && r.State == apitypes.RollRunning {
 			now = "; " + n.Node + " " + Doing(r, n)
 		}
 	}
-	return text + fmt.Sprintf("%s, %d of %d nodes%s", r.State, finished, len(r.Nodes), now)
+	return text + fmt.Sprintf("%s, %d of %d nodes%s", r.State, finished, len(r.Nodes), skipped+now)
 }
 
 // Doing says what a node is at, or is "" if its turn is over or has failed.
