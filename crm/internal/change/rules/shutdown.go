@@ -37,6 +37,20 @@ var ShutdownBreaksRoll = guard.Rule{
 	},
 }
 
+// ShutdownFewerVoters finds a node whose vote is suspended, and which therefore cannot help to start the cluster again.
+var ShutdownFewerVoters = guard.Rule{
+	Code: "shutdown-fewer-voters", Level: finding.Ask, On: guard.Shutdown,
+	Meaning: "A fenced node has no vote until it has been back for 10 s. After a stop, the cluster starts only with a majority of the other nodes.",
+	Remedy:  "Bring the node back first, or boot the others after the stop.",
+	Judge: func(c *guard.Case) {
+		for _, m := range c.Cluster.Members {
+			if m.Rests {
+				c.Report("", m.Name, "%s has no vote since it was fenced: the next start needs a majority of the other nodes", m.Name)
+			}
+		}
+	},
+}
+
 // ShutdownKeeps finds what goes on running when the cluster has stopped.
 var ShutdownKeeps = guard.Rule{
 	Code: "shutdown-keeps", Level: finding.NeedsForce, On: guard.Shutdown,

@@ -22,6 +22,7 @@ var All = []guard.Rule{
 	ShutdownUnclean,
 	ShutdownKeeps,
 	ShutdownBreaksRoll,
+	ShutdownFewerVoters,
 	lbrules.LastServer,
 	lbrules.DrainsLastServer,
 	lbrules.ServerFails,

@@ -86,11 +86,13 @@ func TestAWaveKeepsTheMajority(t *testing.T) {
 }
 
 func TestASuspendedVoteIsMissing(t *testing.T) {
-	b := newBench(t, upgrade, "n1", "n2", "n3")
-	b.Cluster.Alone, b.Cluster.Members[2].Voter, b.Cluster.Members[2].Rests = apitypes.AloneReady, false, true
-	b.after(time.Hour)
-	if b.want(roll.Running); b.st.Roll.Waits == "" || b.st.Roll.Stopped != "" {
-		t.Errorf("it does not wait: %+v", b.st.Roll)
+	for _, suspended := range []bool{true, false} { // or not given yet
+		b := newBench(t, upgrade, "n1", "n2", "n3")
+		b.Cluster.Alone, b.Cluster.Members[2].Voter, b.Cluster.Members[2].Rests = apitypes.AloneReady, false, suspended
+		b.after(time.Hour)
+		if b.want(roll.Running); b.st.Roll.Waits == "" || b.st.Roll.Stopped != "" {
+			t.Errorf("it does not wait: %+v", b.st.Roll)
+		}
 	}
 }
 
