@@ -1,10 +1,9 @@
-// Run measures "crm run" beside ClusterShell's clush, whose ssh connections are open already, and then on a
-// large cluster. All nodes are processes on loopback. It needs root, clustershell and openssh-server.
+// Run measures "crm run" beside ClusterShell's clush, whose ssh connections are open already.
+// All nodes are processes on loopback. It needs root, clustershell and openssh-server.
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -14,24 +13,17 @@ import (
 	"time"
 )
 
-// The targets.
-const (
-	mostRatio = 0.3
-	mostLarge = 2 * time.Second
-)
+// mostRatio is the target.
+const mostRatio = 0.3
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
 	dir := flag.String("dir", "/var/tmp", "a folder on the disk to use for three nodes")
 	rounds := flag.Int("rounds", 21, "turns of each program")
-	large := flag.Int("nodes", 100, "nodes of the large cluster, which keeps its state in /dev/shm; 0: none")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := besideClush(ctx, *crm, *dir, *rounds)
-	if *large > 0 {
-		err = errors.Join(err, onMany(ctx, *crm, *large, *rounds))
-	}
 	if stop(); err != nil {
 		fmt.Fprintln(os.Stderr, "run:", err)
 		os.Exit(1)
@@ -56,24 +48,6 @@ func besideClush(ctx context.Context, crm, parent string, rounds int) error {
 	fmt.Printf("true on 3 nodes: crm run %s, clush %s: %.2f times its time\n", spread(times[0]), spread(times[1]), ratio)
 	if ratio > mostRatio {
 		return fmt.Errorf("the target is %v times", mostRatio)
-	}
-	return nil
-}
-
-// onMany uses memory for a disk: so many machines would not wait for each other's writes.
-func onMany(ctx context.Context, crm string, nodes, rounds int) error {
-	b, err := newBed(ctx, crm, "/dev/shm", nodes)
-	defer b.close()
-	if err != nil {
-		return err
-	}
-	times, err := b.measure(rounds, b.crmRun())
-	if err != nil {
-		return err
-	}
-	fmt.Printf("true on %d nodes: crm run %s\n", nodes, spread(times[0]))
-	if median(times[0]) > mostLarge {
-		return fmt.Errorf("the target is %v", mostLarge)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 )
 
 // TestHundred forms a cluster of a hundred processes, of which many join at the same time,
@@ -48,6 +49,7 @@ func TestHundred(t *testing.T) {
 		if a.err != nil {
 			t.Fatal(a.err)
 		}
+		a.node.apart = os.Geteuid() == 0 // a daemon looks through /proc after each command
 		a.node.start()
 		nodes = append(nodes, a.node)
 	}
@@ -87,6 +89,15 @@ func TestHundred(t *testing.T) {
 	t.Logf("idle: the DC uses %.1f %% of a processor", shares[0])
 	slices.Sort(shares)
 	t.Logf("idle: %.1f %% (median), %.1f %% (most)", shares[count/2], shares[count-1])
+
+	for range 5 {
+		asked := time.Now()
+		outcomes, err := first.client.Exec(t.Context(), errand.Run{Order: errand.Order{On: "@all"}, Command: []string{"true"}}, func(errand.Progress) {})
+		if err != nil || len(outcomes.Failed()) > 0 {
+			t.Fatalf("a command on all nodes: %v; it has failed on %v", err, outcomes.Failed())
+		}
+		t.Logf("%d nodes have run a command after %v", len(outcomes), time.Since(asked))
+	}
 
 	victim := nodes[count-1]
 	victim.kill()

@@ -56,6 +56,7 @@ type node struct {
 	dir    string
 	cmd    *exec.Cmd
 	client *api.Client
+	apart  bool // it sees only its own processes, as on a machine of its own; that needs root
 }
 
 // freeAddress is a loopback address that nobody uses.
@@ -102,7 +103,10 @@ func (n *node) start() {
 		n.t.Fatal(err)
 	}
 	defer log.Close()
-	n.cmd = exec.Command(os.Args[0])
+	if n.cmd = exec.Command(os.Args[0]); n.apart {
+		n.cmd = exec.Command("sh", "-c", `mount -t proc proc /proc && exec "$0"`, os.Args[0])
+		n.cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS}
+	}
 	n.cmd.Env = append(os.Environ(), beDaemon+"="+n.dir)
 	n.cmd.Stdout, n.cmd.Stderr = log, log
 	if err := n.cmd.Start(); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -72,15 +73,12 @@ func (j *judge) whyAway(node string) string {
 	return ""
 }
 
-// maxVoters is the size up to which every member that may vote gets a vote.
-const maxVoters = 7
-
 // whyNeeded says why the others cannot go on without some nodes. A vote that is suspended while its node is away
 // counts as missing: a roll does not use up the reserve that the suspension has made. So does one that a new member has yet to get.
 func (j *judge) whyNeeded(nodes []string) string {
 	votes, left := 0, 0
 	for _, m := range j.Cluster.Members {
-		votes += count(m.Voter || m.Rests || !m.Observer && !m.Witness && len(j.Cluster.Members) <= maxVoters)
+		votes += count(m.Voter || m.Rests || !m.Observer && !m.Witness && len(j.Cluster.Members) <= core.MaxVoters)
 		sound := m.State == "up" && !m.DiskHangs && len(m.CutFrom) == 0 && (m.Witness || j.whyAway(m.Name) == "")
 		left += count(m.Voter && sound && !slices.Contains(nodes, m.Name))
 	}
