@@ -91,7 +91,8 @@ func (w *world) rollApplied(before, next *state.State, c *state.Command) {
 	}
 	held := map[string]bool{}
 	for name, set := range next.Settings.Nodes {
-		if set.Standby && (t.held[name] || next.Roll.Holds(name)) {
+		takenOver := c.SetNode != nil && c.SetNode.Node == name && c.SetNode.Standby != nil && t.begun[name] == 0 // by an operator
+		if set.Standby && (t.held[name] && !takenOver || next.Roll.Holds(name)) {
 			held[name] = true
 		}
 	}
