@@ -12,7 +12,7 @@ const replicaRights = "SELECT, RELOAD, PROCESS, LOCK TABLES, SHOW VIEW, EVENT, T
 // makeAccount gives the first primary the account for its replicas, unless it has one of that name. The binary log
 // gets the hash of the password, as mysql_native_password makes it.
 func (c session) makeAccount(ctx context.Context, s settings) error {
-	if s.replPass == "" {
+	if !s.makesUser || s.replPass == "" {
 		return nil
 	}
 	row, err := c.row(ctx, "SELECT COUNT(*) AS n FROM mysql.global_priv WHERE User = "+literal(s.replUser))

@@ -36,6 +36,7 @@ type settings struct {
 	port        string
 	user        string // of the system: the server's owner
 	replUser    string
+	makesUser   bool
 	replPass    string
 	replication string
 	returns     string
@@ -55,7 +56,8 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{
 		user: cmp.Or(values["user"], "mysql"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
-		data: replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
+		makesUser: r.Bool("make-replication-user", false),
+		data:      replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
 		socket: r.Path("socket", ""), first: values["first"], untested: r.Bool(replicated.AllowUntested, false),
 		replication: r.Word("replication", Sync, Strict), returns: r.Word("return", Manual, Copy),
 		verifies: r.Bool("verify-primary", false), syncTimeout: r.Duration("patience", 3*time.Second), port: r.PortNumber("port", "3306"),

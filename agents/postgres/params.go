@@ -38,6 +38,7 @@ type settings struct {
 	port        string // "" is the one in the configuration
 	user        string // of the system, and of the database: the server's owner
 	replUser    string
+	makesUser   bool
 	replPass    string
 	passFile    string // holds replPass for the server and its programs
 	replication string
@@ -59,7 +60,8 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{
 		user: cmp.Or(values["user"], "postgres"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
-		data: replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
+		makesUser: r.Bool("make-replication-user", false),
+		data:      replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
 		first: values["first"], maxLag: defaultLag,
 	}
 	if values["data"] == "" {

@@ -8,7 +8,10 @@ import (
 // makeRole gives a database that has never had a primary in this cluster the role for its replicas, unless it has one.
 // A role that is dropped later stays dropped.
 func (a *Agent) makeRole(ctx context.Context, op operation, c session) error {
-	if rec, err := a.record(op.s); err != nil || rec.Primary != "" || op.s.replPass == "" {
+	if !op.s.makesUser || op.s.replPass == "" {
+		return nil
+	}
+	if rec, err := a.record(op.s); err != nil || rec.Primary != "" {
 		return err
 	}
 	row, err := c.row(ctx, 2, "SELECT quote_ident(name), name IN (SELECT rolname FROM pg_roles) FROM (SELECT E"+literal(op.s.replUser)+"::name) AS wanted (name)")

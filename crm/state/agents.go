@@ -47,6 +47,8 @@ var agents = []agent{
 	{class: "holdfast", name: "mariadb", format: 8, traits: recordsPrimary},
 	{class: "holdfast", name: VirtualServerType, format: 8, traits: balances},
 	{class: "holdfast", name: "vip", format: 8, params: []string{"routes", "rules", "mac", "namespace", "track-interfaces", "link-wait", "announce-every"}},
+	{class: "holdfast", name: "postgres", format: 9, params: []string{"make-replication-user"}},
+	{class: "holdfast", name: "mariadb", format: 9, params: []string{"make-replication-user"}},
 	{class: "holdfast", name: "track", format: 9},
 	{class: "holdfast", name: "ping", format: 9},
 }

@@ -45,6 +45,7 @@ resource "mariadb" "db" {
   data                 = var.data
   replication          = "sync" # a confirmed commit is on a replica, too
   replication-password = secret("replicator")
+  make-replication-user = true
   return               = "copy" # data that can not follow the primary is copied anew
 
   promotable {}

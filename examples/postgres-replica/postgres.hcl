@@ -60,6 +60,7 @@ resource "postgres" "db" {
   data                 = var.data
   replication          = "sync" # a confirmed commit is on the next primary
   replication-password = secret("replicator")
+  make-replication-user = true
   return               = "copy" # a former primary is rewound, or copied anew
 
   promotable {}
