@@ -42,11 +42,11 @@ file "db_listen" {
 }
 
 resource "mariadb" "db" {
-  data                 = var.data
-  replication          = "sync" # a confirmed commit is on a replica, too
-  replication-password = secret("replicator")
+  data                  = var.data
+  replication           = "sync" # a confirmed commit is on a replica, too
+  replication-password  = secret("replicator")
   make-replication-user = true
-  return               = "copy" # data that can not follow the primary is copied anew
+  return                = "copy" # data that can not follow the primary is copied anew
 
   promotable {}
   op "start" { timeout = "300s" } # recovery after a crash has to fit in

@@ -57,11 +57,11 @@ file "db_hba" {
 }
 
 resource "postgres" "db" {
-  data                 = var.data
-  replication          = "sync" # a confirmed commit is on the next primary
-  replication-password = secret("replicator")
+  data                  = var.data
+  replication           = "sync" # a confirmed commit is on the next primary
+  replication-password  = secret("replicator")
   make-replication-user = true
-  return               = "copy" # a former primary is rewound, or copied anew
+  return                = "copy" # a former primary is rewound, or copied anew
 
   promotable {}
   op "start" { timeout = "300s" } # recovery after a crash has to fit in
