@@ -82,7 +82,8 @@ func (u *unmounting) isCopy(m *mountinfo.Info) bool {
 		return u.src.is(m)
 	}
 	tr := u.src.trace
-	if tr == nil || u.src.kind == binding || numberOf(m) != tr.FS || m.Root != tr.Root {
+	// The kernel gives the number of a file system without a device to the next one, as to a container's /dev.
+	if tr == nil || u.src.kind == binding || numberOf(m) != tr.FS || m.Root != tr.Root || tr.Type != "" && m.FSType != tr.Type {
 		return false
 	}
 	t, err := readTable()
