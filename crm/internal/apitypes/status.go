@@ -74,6 +74,8 @@ type Status struct {
 
 	VirtualServers []VirtualServer `json:"virtual-servers,omitempty"` // without connections
 
+	Databases []Database `json:"databases,omitempty"` // each instance's role, state and lag
+
 	Replication []Replication `json:"replication,omitempty"` // of the built-in database agents
 	NoTakeover  []string      `json:"no-takeover,omitempty"` // for which of them no replica may take over, and why
 
@@ -140,6 +142,7 @@ type Resource struct {
 	ID          string             `json:"id"`
 	Kind        policy.Kind        `json:"kind"`
 	Agent       string             `json:"agent,omitempty"`
+	Address     string             `json:"address,omitempty"` // of an address or a virtual server: the one parameter that every role sees
 	Description string             `json:"description,omitempty"`
 	Role        policy.Role        `json:"role"` // the highest of all instances
 	Instances   []policy.Placement `json:"instances,omitempty"`
