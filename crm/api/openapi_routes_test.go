@@ -1,12 +1,15 @@
 package api
 
 import (
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
@@ -54,6 +57,14 @@ var (
 )
 
 func changeErrorsAnd(more ...Kind) []Kind { return append(more, changeErrors...) }
+
+func metricNames() string {
+	var names []string
+	for _, m := range figures.All {
+		names = append(names, "`"+string(m.Metric)+"`")
+	}
+	return strings.Join(names, ", ")
+}
 
 var routeTexts = map[string]routeText{
 	"GET /v1/openapi.json": {id: "getOpenAPI", summary: "Get this description", answer: map[string]any{}},
@@ -214,6 +225,20 @@ var routeTexts = map[string]routeText{
 	"GET /v1/ailments":         {id: "getAilments", summary: "List this node's problems, such as bad links or a full disk", answer: []string{}},
 	"GET /v1/cluster/ailments": {id: "getAllAilments", summary: "List the problems of all nodes", answer: []string{}},
 	"GET /v1/report":           {id: "getReport", summary: "Get this node's log, machine and view of the cluster", answer: NodeReport{}, params: period},
+	"GET /v1/figures": {
+		id: "getFigures", summary: "Get series of what the nodes have measured", answer: figures.Graphs{}, errors: []Kind{NoSuch}, try: "GET /v1/figures?span=24h",
+		more: "All series share one time axis, and null is a gap. Of a node that does not answer, other members have the last hour.",
+		params: []param{
+			{name: "span", kind: "string", text: "How far back, from `1m` to `8784h`. The default is `1h`."},
+			{name: "until", kind: "time", text: "The end of the span. The default is now."},
+			{name: "points", kind: "integer", text: "At most so many steps."},
+			{name: "node", kind: "list", text: "Only these nodes."},
+			resourceFilter,
+			{name: "sum", kind: "flag", text: "Add the nodes up. Of a ratio the highest is taken."},
+			{name: "metric", kind: "list", text: "Only these. The default is those of resources with `resource`, all for one `node`, and else those of nodes: " + metricNames() + "."},
+		},
+	},
+	"GET /v1/figures/latest": {id: "getLatestFigures", summary: "Get the newest measurement of each node", answer: figures.Latest{}, try: "GET /v1/figures/latest"},
 	"GET /v1/cluster/report": {
 		id: "getReports", summary: "Get the reports of all members", answer: []NodeReport{}, errors: []Kind{NoSuch},
 		params: append([]param{{name: "node", kind: "list", text: "Only these members."}}, period...),

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 )
 
 type object = map[string]any
@@ -44,6 +46,8 @@ func (s *schemas) of(t reflect.Type, inbound bool) object {
 		return object{"type": "string", "format": "date-time"}
 	case reflect.TypeFor[time.Duration]():
 		return object{"type": "integer", "format": "int64", "description": "Nanoseconds."}
+	case reflect.TypeFor[figures.Values]():
+		return object{"type": "array", "items": orNull(object{"type": "number"})}
 	case reflect.TypeFor[json.RawMessage]():
 		return object{}
 	}

@@ -94,6 +94,8 @@ func (s *Server) table() []route {
 		{"GET /v1/secrets", configure, s.answer(bare(s, (*ops.Request).Secrets))},
 		{"POST /v1/secrets/{secret}", configure, s.answer(withBody(s.postSecret))},
 		{"POST /v1/delivery", all.orMember(), s.answer(posted(s, (*ops.Request).Deliver))},
+		{"GET /v1/figures", look, s.answer(s.getFigures)},
+		{"GET /v1/figures/latest", look, s.answer(s.getLatestFigures)},
 		{"GET /v1/clock", look.orMember(), s.answer(getClock)},
 		{"GET /v1/names", look, s.answer(bare(s, (*ops.Request).Names))},
 		{"GET /v1/watch", look, s.getWatch},

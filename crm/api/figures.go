@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+)
+
+// Figures are series of what the nodes have measured.
+func (c *Client) Figures(ctx context.Context, q figures.Query) (*figures.Graphs, error) {
+	return call[figures.Graphs](ctx, c, http.MethodGet, "figures?"+q.Encode(), nil)
+}
+
+// LatestFigures is the newest measurement of each node.
+func (c *Client) LatestFigures(ctx context.Context) (*figures.Latest, error) {
+	return call[figures.Latest](ctx, c, http.MethodGet, "figures/latest", nil)
+}
+
+func (s *Server) getFigures(r *http.Request) (any, error) {
+	q, err := figures.ParseQuery(r.URL.Query())
+	if err != nil {
+		return nil, apitypes.Errorf(BadRequest, "%v", err)
+	}
+	known := backend.KnownNodes(s.backend)
+	for _, name := range q.Nodes {
+		if !slices.Contains(known, name) {
+			return nil, backend.NoNode(s.backend, name)
+		}
+	}
+	if b, ok := s.backend.(backend.WithFigures); ok {
+		return b.Figures().Series(r.Context(), q), nil
+	}
+	return &figures.Graphs{Series: []figures.Series{}}, nil
+}
+
+func (s *Server) getLatestFigures(r *http.Request) (any, error) {
+	if b, ok := s.backend.(backend.WithFigures); ok {
+		return b.Figures().Latest(r.Context()), nil
+	}
+	return &figures.Latest{Nodes: []figures.Sample{}}, nil
+}

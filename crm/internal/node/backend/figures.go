@@ -1,0 +1,20 @@
+package backend
+
+import (
+	"context"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+)
+
+// WithFigures is a backend that measures its node.
+type WithFigures interface {
+	Figures() Figures
+}
+
+// Figures are the measurements of all members.
+type Figures interface {
+	// Series asks the members that the query names.
+	Series(ctx context.Context, q figures.Query) *figures.Graphs
+	// Latest is the newest measurement of each member.
+	Latest(ctx context.Context) *figures.Latest
+}
