@@ -189,23 +189,29 @@ var errDropped = errors.New("the replication was stopped before all that was rec
 // drops its relay log when a fully stopped replication starts again, so transactions that are only there count only
 // while they are being applied.
 func (c session) position(ctx context.Context) (position, error) {
+	at, _, err := c.positionAndStatus(ctx)
+	return at, err
+}
+
+// positionAndStatus also returns the row of SHOW SLAVE STATUS from which the position was made.
+func (c session) positionAndStatus(ctx context.Context) (position, map[string]string, error) {
 	applied, err := c.value(ctx, "SELECT @@GLOBAL.gtid_current_pos")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	status, err := c.row(ctx, "SHOW SLAVE STATUS")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	all, err := parsePosition(applied + "," + status["Gtid_IO_Pos"])
 	if err != nil || status["Slave_SQL_Running"] == "Yes" {
-		return all, err
+		return all, status, err
 	}
 	at, err := parsePosition(applied)
 	if err == nil && !at.Covers(all) {
 		err = errDropped
 	}
-	return at, err
+	return at, status, err
 }
 
 // apply restarts the thread that applies transactions, if only that was stopped.
@@ -235,6 +241,7 @@ type peer struct {
 	at      position
 	replica bool
 	managed bool
+	status  map[string]string // SHOW SLAVE STATUS
 }
 
 // managed says whether a server writes the cluster's binary log. One that was started by hand does not.
@@ -258,7 +265,7 @@ func (s *settings) ask(ctx context.Context, n Node) (p peer, err error) {
 	if p.managed, err = c.managed(ctx); err != nil {
 		return p, err
 	}
-	p.at, err = c.position(ctx)
+	p.at, p.status, err = c.positionAndStatus(ctx)
 	return p, err
 }
 

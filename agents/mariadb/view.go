@@ -23,6 +23,7 @@ type view struct {
 	missed replicated.Trouble // why a primary needs this replica, which a lock keeps from following it
 
 	alone   replicated.Alone
+	lags    replicated.Lags // of a primary's replicas
 	backlog replicated.Backlog[position]
 	applied atomic.Pointer[position] // how far the data of a replica goes; nil if that is not known
 	gaveWay atomic.Pointer[rival]    // whose transactions the last promotion could not fetch

@@ -225,6 +225,7 @@ const surveyEvery = 2 * time.Second
 
 // survey notes which of the other servers does not let this node in: while replicas stay connected,
 // a password that was changed shows nowhere else, and nobody could take over.
+// A primary also measures the lags.
 func (a *Agent) survey(op operation) {
 	if !op.hold.surveying.TryLock() {
 		return
@@ -239,10 +240,11 @@ func (a *Agent) survey(op operation) {
 		defer op.hold.surveying.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
 		defer cancel()
-		why, by := "", []string{}
+		why, by, statuses := "", []string{}, map[string]map[string]string{}
 		for _, r := range a.runs(op) {
 			n, known := replicated.Find(a.cfg.Cluster, nodeOf(r))
-			_, err := op.s.ask(ctx, n)
+			p, err := op.s.ask(ctx, n)
+			statuses[n.Name] = p.status
 			if known && objects(err) {
 				why = fmt.Sprintf("the server on %s: %s", n.Name, inWords(err))
 			}
@@ -254,6 +256,7 @@ func (a *Agent) survey(op operation) {
 		op.hold.view.others.Is(why)
 		if !op.hold.justRefused() { // the watch's connection outlives root's login, and a promotion needs a new one
 			if c, err := a.local(ctx, op.s); err == nil {
+				a.measureLags(ctx, op, c, statuses)
 				c.close()
 			}
 		}

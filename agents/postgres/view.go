@@ -24,6 +24,7 @@ type view struct {
 	gone     bool      // the primary has not kept what it lacks, so that only a new copy helps
 
 	unconfirmed replicated.Alone // of a primary
+	lags        replicated.Lags  // of its replicas
 
 	alone    replicated.Trouble // why a replica follows nobody at the moment
 	void     replicated.Trouble // why it may not become primary, although the record names it

@@ -247,10 +247,11 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 	v.marked = row[4] == strconv.FormatUint(v.timeline, 10)
 	now := time.Now()
 	v.barrier = op.hold.view.waiting(v.waits, v.end, now)
-	rows, err := c.rows(ctx, "SELECT application_name, state, coalesce(flush_lsn, '0/0'), coalesce(reply_time::text, ''), coalesce(flush_lsn > pg_current_wal_flush_lsn(), false) FROM pg_stat_replication")
+	rows, err := c.rows(ctx, "SELECT application_name, state, coalesce(flush_lsn, '0/0'), coalesce(reply_time::text, ''), coalesce(flush_lsn > pg_current_wal_flush_lsn(), false), "+lagColumns+" FROM pg_stat_replication")
 	if err != nil {
 		return v, err
 	}
+	lags := map[string]Lag{}
 	for _, row := range rows {
 		if _, member := a.node(row[0]); !member || row[0] == op.Node { // a copy under way, or an archive
 			continue
@@ -258,6 +259,9 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		flushed, err := parsePosition(row[2])
 		if err != nil {
 			return v, err
+		}
+		if lag, known := parseLag(row[5], row[6]); known {
+			lags[row[0]] = lag
 		}
 		v.connected = v.connected || row[0] == v.waits && row[1] == "streaming"
 		silence := op.hold.view.heard(row[0], row[3], now)
@@ -268,6 +272,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 			healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f", // one that is ahead has other data
 		})
 	}
+	op.hold.view.lags.Note(lags, now)
 	passOverHindered(v.replicas)
 	passOverUnwanted(v.replicas)
 	return v, nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 )
@@ -66,6 +67,15 @@ func (c *Client) Check(ctx context.Context, questions []precheck.Question, limit
 // Directed asks the node behind the client about a virtual server that it runs.
 func (c *Client) Directed(ctx context.Context, resource string, index uint64) (*balance.Status, error) {
 	return call[balance.Status](ctx, c, http.MethodGet, "virtual-servers/"+url.PathEscape(resource)+"/local?index="+strconv.FormatUint(index, 10), nil)
+}
+
+// Lags asks the node behind the client how far the replicas of its primary lag.
+func (c *Client) Lags(ctx context.Context, resource string) (apitypes.Lags, error) {
+	lags, err := call[apitypes.Lags](ctx, c, http.MethodGet, "databases/"+url.PathEscape(resource)+"/lags", nil)
+	if err != nil {
+		return nil, err
+	}
+	return *lags, nil
 }
 
 // Ailments is what is wrong with the node that answers (see [Cluster.Ailments]).

@@ -205,6 +205,8 @@ const readRequests = `
 200 GET /v1/attribute?node=n1&name=rack&lasting=1
 200 GET /v1/virtual-servers
 200 GET /v1/virtual-servers/front/local
+200 GET /v1/databases/web/lags
+404 GET /v1/databases/nothing/lags
 200 GET /v1/cluster
 200 GET /v1/ailments
 200 GET /v1/cluster/ailments

@@ -192,6 +192,10 @@ var routeTexts = map[string]routeText{
 		id: "getDirected", summary: "Get the servers of a virtual server that runs on this node", answer: balance.Status{},
 		params: []param{{name: "index", kind: "integer", text: "Answer only when this entry of the log has taken effect."}},
 	},
+	"GET /v1/databases/{rsc}/lags": {
+		id: "getLags", summary: "Get the lags of the replicas that follow a primary on this node", more: "The status of any node has them too.",
+		answer: apitypes.Lags{}, errors: []Kind{NoSuch},
+	},
 	"POST /v1/virtual-servers/{rsc}/{server}/{verb}": {
 		id: "changeServer", summary: "Drain a server or set its weight", body: ServerRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe),
 		params: []param{{name: "verb", kind: "string", values: []string{"drain", "ready", "weight"}, text: "`drain` gives it no new connections until `ready`. `weight` overrides the configured weight."}},

@@ -40,6 +40,7 @@ func (s *Server) table() []route {
 		{"GET /v1/virtual-servers", look, s.answer(named(s, "resource", (*ops.Request).VirtualServers))},
 		{"GET /v1/virtual-servers/{rsc}/local", look.orMember(), s.answer(s.getDirected)},
 		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun().by(namedNeed), s.answer(withBody(s.postServer))},
+		{"GET /v1/databases/{rsc}/lags", look.orMember(), s.answer(named(s, "rsc", (*ops.Request).Lags))},
 		{"GET /v1/ailments", look.orMember(), s.answer(s.getAilments)},
 		{"GET /v1/cluster", look, s.answer(s.getCluster)},
 		{"GET /v1/cluster/ailments", look, s.answer(bare(s, (*ops.Request).AllAilments))},

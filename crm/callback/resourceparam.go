@@ -43,7 +43,11 @@ func (r *resourceCall) valueOf(ctx context.Context, what string) (string, error)
 		}
 		return *got.Value, nil
 	}
-	all, err := r.daemon.State(ctx)
+	read := r.daemon.State
+	if r.meta { // no parameter is needed
+		read = r.daemon.StateAsAllowed
+	}
+	all, err := read(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -62,6 +62,7 @@ type Daemon struct {
 	fenceExec      *fenceexec.Executor
 	reports        chan reported
 	looks          chan look // at files and secrets
+	lags           sync.Map  // heardLags by lagSource
 	unmanagedCache unmanagedCache
 	strays         strays
 	asides         strays     // by resource, the other directory on which its disk is mounted
@@ -291,6 +292,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
+		d.runLags,
 	} {
 		d.work.Go(func() { loop(life) })
 	}

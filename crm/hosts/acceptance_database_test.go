@@ -330,3 +330,25 @@ func (c *cluster) agree(s *api.Status) bool {
 	}
 	return true
 }
+
+// awaitLags waits until every node knows that each replica of an idle database has caught up.
+func (c *cluster) awaitLags() {
+	c.t.Helper()
+	for _, name := range c.lab.Hosts() {
+		client := c.client(name)
+		c.await("the lags on "+name, 90*time.Second, func(*api.Status) bool {
+			s, err := client.Status(c.t.Context())
+			if err != nil || len(s.Databases) != 1 {
+				return false
+			}
+			level := 0
+			for _, i := range s.Databases[0].Instances {
+				if i.Lag != nil && i.Lag.Bytes == 0 {
+					level++
+				}
+			}
+			return level == len(c.lab.Hosts())-1
+		})
+		client.Close()
+	}
+}

@@ -91,6 +91,7 @@ func TestMariaDB(t *testing.T) {
 	alongside(t)
 	onHosts(t, 2, func(t *testing.T, count int) {
 		c, db := mariadbCluster(t, count)
+		c.awaitLags()
 		c.primaryFails(db)
 		c.runsAsPackaged("n1") // the first primary, whose host was killed
 		c.refusesToLeaveBusyPrimary()

@@ -153,6 +153,7 @@ func postgresFails(t *testing.T, mode string) {
 		t.Run(fmt.Sprint(count), func(t *testing.T) {
 			c, db := postgresCluster(t, count, mode)
 			c.await("a primary with replicas", 90*time.Second, db.ready)
+			c.awaitLags()
 			for _, name := range c.lab.Hosts() {
 				want := map[bool]string{true: "/primary", false: "/replica?lag=16MB"}[name == c.promoted("db")]
 				for _, path := range []string{"/primary", "/replica?lag=16MB"} {

@@ -145,6 +145,9 @@ func (d *display) line(r resourceLine) string {
 	if flags := d.flags(sum, active); len(flags) > 0 {
 		words = append(words, "("+strings.Join(flags, ", ")+")")
 	}
+	if address := d.Addresses[baseName(r.id)]; address != "" {
+		words = append(words, "["+address+"]")
+	}
 	return strings.Join(words, " ")
 }
 

@@ -204,6 +204,9 @@ type View struct {
 	// Agents names the agents of removed resources, by resource:
 	// "ocf:heartbeat:IPaddr2". Only the history still knows them.
 	Agents map[string]string
+
+	// Addresses are shown at the end of their resources' lines. Displays that scripts read as crm_mon's have none.
+	Addresses map[string]string
 }
 
 // Summary is the head of a status display.

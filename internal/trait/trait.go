@@ -20,6 +20,9 @@ const (
 	AsksAllReplicas // a Database whose next primary must reach every replica
 	ServesDemoted   // a Database whose primary goes on answering readers when it is demoted
 
+	ForeignDatabase // replicates too, by an agent of which only the roles and promotion scores are known
+	AllPrimaries    // a ForeignDatabase that runs only where it is promoted, and takes writes on all of those nodes
+
 	Light            // its operations take no process and hardly any processor time, so many may run at once
 	ProbeChecksNode  // a probe also finds out whether the node could start the resource
 	Interruptible    // a start may be ended at any moment; that of another agent may be in a recovery
@@ -41,7 +44,8 @@ var byAgent = map[[2]string]Set{
 	{"holdfast", "ping"}:           NodeTest,
 	{"holdfast", "systemd"}:        Unit,
 	{"systemd", ""}:                Unit | Interruptible,
-	{"ocf", "redis"}:               Interruptible | CopiesPrimary,
+	{"ocf", "redis"}:               Interruptible | CopiesPrimary | ForeignDatabase,
+	{"ocf", "galera"}:              ForeignDatabase | AllPrimaries,
 	{"service", ""}:                Unit,
 	{"lsb", ""}:                    Unit,
 }

@@ -60,6 +60,9 @@ type Lag struct {
 	Seconds float64 `json:"seconds"`
 }
 
+// Lags are those of a database's replicas, by node.
+type Lags map[string]Lag
+
 // String is "0", or "12.3 MiB, 4.2 s". It is "" for a lag that is not known.
 func (l *Lag) String() string {
 	switch {

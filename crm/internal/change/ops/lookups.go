@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -99,9 +100,6 @@ func (s *Service) StoppedLast(origins []string) []string {
 	return append(up, down...)
 }
 
-// addressParams name the parameter with the address, by the type of the agent.
-var addressParams = map[string]string{"vip": "ip", "IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
-
 // Holders are the primitives that put an address on a node.
 func (s *Service) Holders(address netip.Addr) []string {
 	var names []string
@@ -109,7 +107,7 @@ func (s *Service) Holders(address netip.Addr) []string {
 		for _, set := range r.Params {
 			for _, p := range set.Pairs {
 				text, _, _ := strings.Cut(p.Value, "/")
-				if a, err := netip.ParseAddr(text); err == nil && a == address && p.Name == addressParams[r.Type] {
+				if a, err := netip.ParseAddr(text); err == nil && a == address && p.Name == lookup.AddressParam(r.Type) {
 					names = append(names, r.ID)
 				}
 			}

@@ -68,7 +68,7 @@ The exit code is 105 for an option without a value or default.`,
 }
 
 func showOptions(ctx context.Context, a *console.App, names []string, asBoolean bool) error {
-	d, err := PresentDecoded(ctx, a)
+	c, err := Outline(ctx, a)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func showOptions(ctx context.Context, a *console.App, names []string, asBoolean 
 	var values []NamedValue
 	var text strings.Builder
 	for _, name := range names {
-		value := optionValue(d.Policy, name)
+		value := optionValue(c, name)
 		if set, ok := live[name]; ok && agentsProperty(name) {
 			value = set
 		}

@@ -39,6 +39,7 @@ func proofLine(st *api.Status) []string {
 func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	var b strings.Builder
 	view := st.View()
+	view.Addresses = addressesOf(st.Resources, map[string]string{})
 	if !v.has("fencing") && len(view.Fencing) > 3 {
 		view.Fencing = view.Fencing[:3]
 	}
@@ -54,7 +55,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	}
 	s := &sections{out: &b, headers: !v.words["noheaders"]}
 	s.list("Left to Clean Up", cleanupLines(st))
-	s.list("Replication", stringsOf(st.Replication))
+	s.list("Replication", replicationLines(st))
 	s.list("Jobs", jobLines(st))
 	s.list("Rolling Change", rollLines(st))
 	s.list("Wrong Fence Devices", DoubtLines(st))

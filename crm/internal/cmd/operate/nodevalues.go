@@ -89,11 +89,11 @@ func setTransient(ctx context.Context, a *console.App, v configure.NamedValue) e
 
 // nodeSets are the configured sets of a node, or nil if they cannot be had.
 func nodeSets(ctx context.Context, a *console.App, node, kind string) []policy.NVSet {
-	d, err := configure.PresentDecoded(ctx, a)
+	c, err := configure.Outline(ctx, a)
 	if err != nil {
 		return nil
 	}
-	for _, n := range d.Policy.Nodes {
+	for _, n := range c.Nodes {
 		if n.Name == node {
 			return map[string][]policy.NVSet{"attributes": n.Attributes, "utilization": n.Utilization}[kind]
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -100,15 +99,11 @@ rules that 'ban' and 'prefer' have made.`,
 		Args:              console.Takes(1, 1, "a resource"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteResources),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			set, err := configure.PresentSet(cmd.Context(), app)
+			blocks, err := configure.ConstraintsOn(cmd.Context(), app, args[0])
 			if err != nil {
 				return err
 			}
-			blocks, err := configure.SelectBlocks(cmd.Context(), app, set, "related:"+args[0], nil)
-			if err != nil {
-				return err
-			}
-			if blocks = slices.DeleteFunc(blocks, func(b configure.ShownBlock) bool { return b.Key == args[0] }); len(blocks) == 0 {
+			if len(blocks) == 0 {
 				app.Note("No constraint applies to %s.", args[0])
 			}
 			return configure.ShowBlocks(app, blocks)
@@ -131,11 +126,11 @@ func newResourceScores(app *console.App) *cobra.Command {
 		ValidArgsFunction: app.CompleteResources,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if len(names) == 0 {
-				d, err := configure.PresentDecoded(cmd.Context(), app)
+				c, err := configure.Outline(cmd.Context(), app)
 				if err != nil {
 					return err
 				}
-				for _, r := range d.Policy.Resources {
+				for _, r := range c.Resources {
 					names = append(names, r.ID)
 				}
 			}

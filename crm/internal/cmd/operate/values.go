@@ -195,11 +195,15 @@ It also finds what 'stop', 'unmanage' and 'maintenance' have set.`,
 }
 
 func resourceSets(ctx context.Context, a *console.App, name, kind string) ([]policy.NVSet, error) {
-	d, err := configure.PresentDecoded(ctx, a)
+	read := configure.Outline
+	if kind == "params" {
+		read = configure.PresentPolicy
+	}
+	c, err := read(ctx, a)
 	if err != nil {
 		return nil, err
 	}
-	r := state.FindResource(d.Policy, name)
+	r := state.FindResource(c, name)
 	if r == nil {
 		return nil, exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
 	}

@@ -77,6 +77,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	heedUnfit(out, st, now)
 	tellUnreached(x, st, rsc.ID)
 	tellAvoided(x, d, node)
+	tellReplication(x, st, c.Quorum, d, parts)
 	return out, nil
 }
 

@@ -8,8 +8,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -19,6 +21,26 @@ const NoTakeover finding.Code = "no-takeover"
 
 var databaseCodes = []finding.Explanation{
 	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Mend what the message names for each replica. A replica that has just started needs some seconds. If the last primary never comes back, see \"The only promotable node is gone for good\" in the manual."},
+}
+
+// listDatabases describes every instance of each replicated database. Only the primary of the record is
+// believed about lags: another one that still runs has been replaced.
+func (b *builder) listDatabases(node backend.Backend) {
+	state.EachResource(b.config, func(c *policy.Resource) {
+		if !db.Replicated(c) || !lookup.Promotable(b.config, c.ID) {
+			return
+		}
+		views := lists.Map(b.out.Nodes, func(n apitypes.Node) policy.NodeView { return n.NodeView })
+		d := db.Scene{State: b.state, Config: b.config, Nodes: views, Placed: b.placed[c.ID], Quorum: b.cluster.Quorum}.Describe(c)
+		lags := backend.LagsOf(node, c.ID, db.ReadReplication(b.state, c).Primary)
+		for i := range d.Instances {
+			in := &d.Instances[i]
+			if lag, known := lags[in.Node]; known && in.Role != "" && in.Role != apitypes.Primary {
+				in.Lag = &lag
+			}
+		}
+		b.out.Databases = append(b.out.Databases, d)
+	})
 }
 
 // replication lists the databases that have a promoted instance, and finds those where no replica may take over.

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -47,6 +48,7 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	}
 	b.describe()
 	b.describeStore(node)
+	b.listDatabases(node)
 	b.out.Jobs = jobview.List(b.state, now)
 	if b.state.Roll.Open() {
 		b.out.Roll = rollview.Of(b.state, now, false)
@@ -121,10 +123,16 @@ func (b *builder) resource(c *policy.Resource, configured map[string]bool) apity
 	r := apitypes.Resource{ID: c.ID, Kind: c.Kind, Description: c.Description, Role: policy.RoleStopped}
 	if c.Kind == policy.Primitive {
 		class, provider, typ := c.Class, c.Provider, c.Type
+		params := c.Params
 		if t := template(b.config, c.Template); t != nil {
 			class, provider, typ = t.Class, t.Provider, t.Type
+			params = slices.Concat(params, t.Params)
 		}
 		r.Agent = render.Agent(class, provider, typ)
+		r.Address = lookup.Address(params, lookup.AddressParam(typ))
+		if trait.Balancer.Has(class, typ) {
+			r.Address = lookup.Address(params, "address")
+		}
 		r.StandsBy = b.decision.StandsBy(c.ID)
 		for _, p := range b.placed[c.ID] {
 			addInstance(&r, p)

@@ -16,6 +16,16 @@ import (
 // KeepsRecord says whether a resource is a database of a built-in agent.
 func KeepsRecord(c *policy.Resource) bool { return trait.Database.Of(c) }
 
+// WithRecords lists those of a configuration.
+func WithRecords(config *policy.Config) (databases []*policy.Resource) {
+	state.EachResource(config, func(c *policy.Resource) {
+		if KeepsRecord(c) {
+			databases = append(databases, c)
+		}
+	})
+	return databases
+}
+
 // AllUnfit says whether none of some replicas would be promoted, although they have the commits. A promotion
 // score that is missing may be about to come, unless the agent has also found a fault.
 func AllUnfit(st *state.State, resource string, nodes []string) bool {

@@ -1,0 +1,123 @@
+package daemon
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// The primary's agent measures how far its replicas lag. That changes with every commit, so it is not in the log.
+// Every other daemon asks in the background, and a status takes the last answer: it waits for no node.
+
+// lagSource is a database on the node of its primary.
+type lagSource struct{ resource, node string }
+
+// heardLags is an answer that counts until some time.
+type heardLags struct {
+	lags  apitypes.Lags
+	until time.Time
+}
+
+// Lags are those of a database's replicas, as the primary on a node has lately measured them.
+func (d *Daemon) Lags(resource, primary string) apitypes.Lags {
+	if primary == d.name {
+		return d.ownLags(resource)
+	}
+	if v, ok := d.lags.Load(lagSource{resource, primary}); ok && time.Now().Before(v.(heardLags).until) {
+		return v.(heardLags).lags
+	}
+	return nil
+}
+
+func (d *Daemon) ownLags(resource string) apitypes.Lags {
+	c := state.FindResource(d.machine.State().Config.Policy, resource)
+	if !db.KeepsRecord(c) {
+		return nil
+	}
+	measured := d.agents.databases.Lags
+	if c.Type == "mariadb" {
+		measured = d.agents.mariadb.Lags
+	}
+	lags := apitypes.Lags{}
+	for node, lag := range measured(resource) {
+		lags[node] = apitypes.Lag{Bytes: lag.Bytes, Seconds: lag.Time.Seconds()}
+	}
+	return lags
+}
+
+// runLags keeps one asker for each database whose primary is on another member. Without one it sets no timer.
+func (d *Daemon) runLags(ctx context.Context) {
+	var (
+		askers    sync.WaitGroup
+		stops     = map[lagSource]context.CancelFunc{}
+		config    *policy.Config
+		databases []*policy.Resource
+	)
+	defer askers.Wait()
+	for {
+		changed, st := d.machine.changes.wait(), d.machine.State()
+		if st.Config.Policy != config {
+			config, databases = st.Config.Policy, db.WithRecords(st.Config.Policy)
+		}
+		wanted := map[lagSource]bool{}
+		for _, c := range databases {
+			node := db.ReadReplication(st, c).Primary
+			if n := st.Nodes[node]; n != nil && n.Phase == state.PhaseMember && node != d.name {
+				wanted[lagSource{c.ID, node}] = true
+			}
+		}
+		for source, stop := range stops {
+			if !wanted[source] {
+				stop()
+				delete(stops, source)
+			}
+		}
+		for source := range wanted {
+			if stops[source] == nil {
+				asking, stop := context.WithCancel(ctx)
+				stops[source] = stop
+				askers.Go(func() { d.askLags(asking, source) })
+			}
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// askLags asks once a second over one connection. In a large cluster it asks less often, so that a primary's
+// daemon answers ten questions a second at most.
+func (d *Daemon) askLags(ctx context.Context, from lagSource) {
+	var client *api.Client
+	defer func() {
+		if d.lags.Delete(from); client != nil {
+			client.Close()
+		}
+	}()
+	for {
+		period := max(time.Second, time.Duration(len(d.member.View().Members))*time.Second/10)
+		if client == nil {
+			client, _ = d.peer(from.node) // the next round tries again
+		}
+		if client != nil {
+			limited, cancel := context.WithTimeout(ctx, 2*period)
+			if lags, err := client.Lags(limited, from.resource); err == nil {
+				d.lags.Store(from, heardLags{lags, time.Now().Add(3 * period)})
+			}
+			cancel()
+		}
+		select {
+		case <-time.After(period):
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,18 @@
+package ops
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// Lags answers another member about the replicas of a primary that runs here. Any other resource has none.
+func (r *Request) Lags(name string) (apitypes.Lags, error) {
+	if st := r.backend.State(); state.FindResource(st.Config.Policy, name) == nil {
+		return nil, backend.NoResource(st, name)
+	}
+	if lags := backend.LagsOf(r.backend, name, r.backend.Self()); lags != nil {
+		return lags, nil
+	}
+	return apitypes.Lags{}, nil
+}

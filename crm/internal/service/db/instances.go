@@ -1,0 +1,148 @@
+package db
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Scene is the cluster at one moment, as far as the description of a database needs it.
+type Scene struct {
+	State  *state.State
+	Config *policy.Config     // with the settings
+	Nodes  []policy.NodeView  // sorted by name
+	Placed []policy.Placement // of this database
+	Quorum bool
+}
+
+// Replicated says whether a resource is a database whose instances [Scene.Describe] can tell apart.
+func Replicated(c *policy.Resource) bool { return (trait.Database | trait.ForeignDatabase).Of(c) }
+
+// Describe gives each instance its role and state, and says which could take over. Lags are not in the state.
+// Nodes without an instance are listed if the clone has room for all of them.
+func (s Scene) Describe(c *policy.Resource) apitypes.Database {
+	d := describer{Scene: s, c: c, family: lookup.Relatives(s.Config, c), record: ReadReplication(s.State, c)}
+	instances := []apitypes.Instance{}
+	for _, n := range s.Nodes {
+		at := slices.IndexFunc(s.Placed, func(p policy.Placement) bool { return p.Node == n.Name && lookup.Active(p) })
+		switch {
+		case at >= 0:
+			instances = append(instances, d.instance(n, s.Placed[at]))
+		case len(s.Placed) >= len(s.Nodes):
+			instances = append(instances, apitypes.Instance{Node: n.Name, State: apitypes.InstanceStopped})
+		}
+	}
+	return apitypes.Database{Resource: c.ID, Kind: c.Type, Instances: instances}
+}
+
+type describer struct {
+	Scene
+	c      *policy.Resource
+	family []*policy.Resource   // it, and its clone
+	record apitypes.Replication // empty unless the agent is built in
+}
+
+func (d describer) instance(n policy.NodeView, p policy.Placement) apitypes.Instance {
+	i := apitypes.Instance{Node: n.Name, Role: apitypes.Replica, State: d.state(n, p)}
+	switch {
+	case p.Role == policy.RolePromoted:
+		i.Role = apitypes.Primary
+	case trait.AllPrimaries.Of(d.c): // its server runs only once it is promoted
+		i.Role = ""
+	default:
+		if d.record.Synchronous && slices.Contains(d.record.Replicas, n.Name) {
+			i.Role = apitypes.SynchronousReplica
+		}
+		i.Why = cmp.Or(d.keptOut(n, p), d.unfit(i))
+		i.CanTakeOver = i.Why == ""
+	}
+	return i
+}
+
+func (d describer) state(n policy.NodeView, p policy.Placement) apitypes.InstanceState {
+	builtIn, promoted := KeepsRecord(d.c), p.Role == policy.RolePromoted
+	serves := d.attribute(n.Name, d.c.ID+"-serves")
+	switch {
+	case !d.Quorum || n.Unclean || !n.Online:
+		return apitypes.InstanceUnknown
+	case p.Failed:
+		return apitypes.InstanceFailed
+	case p.Pending != "" && p.Pending != policy.TaskMonitor && p.Pending != policy.TaskNotify:
+		return apitypes.InstanceChanging
+	case builtIn && promoted && (serves == "" || d.attribute(n.Name, d.c.ID+"-stalled") != ""):
+		return apitypes.InstanceStalled
+	case builtIn && serves == "", trait.AllPrimaries.Of(d.c) && (!promoted || serves == "no"):
+		return apitypes.InstanceNotReady
+	case !builtIn || promoted:
+		return apitypes.InstanceRunning
+	case d.attribute(n.Name, d.c.ID+"-detached") != "" || !d.hasPrimary():
+		return apitypes.InstanceDetached
+	}
+	return apitypes.InstanceStreaming
+}
+
+// hasPrimary says whether an instance is promoted on a node that is there.
+func (d describer) hasPrimary() bool {
+	promoted := lookup.PromotedNodes(d.Placed)
+	return slices.ContainsFunc(d.Nodes, func(n policy.NodeView) bool { return n.Online && !n.Unclean && slices.Contains(promoted, n.Name) })
+}
+
+// keptOut says why the cluster would not promote a replica, whatever data it has, or is "".
+func (d describer) keptOut(n policy.NodeView, p policy.Placement) string {
+	switch {
+	case !d.Quorum:
+		return "nothing is promoted without quorum"
+	case n.Unclean || !n.Online:
+		return n.Name + " is not online"
+	case n.KeptEmpty() || n.Shutdown:
+		return n.Name + " is being emptied"
+	case p.Unmanaged:
+		return "the replica on " + n.Name + " is in maintenance"
+	case p.Failed:
+		return "the replica on " + n.Name + " has failed"
+	case d.banned(n.Name):
+		return d.c.ID + " is banned from being promoted on " + n.Name
+	}
+	return ""
+}
+
+// banned says whether a location names a node and forbids it to the database or its clone. Rules are left to 'crm explain'.
+func (d describer) banned(node string) bool {
+	return slices.ContainsFunc(d.Config.Constraints, func(c policy.Constraint) bool {
+		l := c.Location
+		return l != nil && l.Node == node && strings.EqualFold(l.Score, "-INFINITY") &&
+			slices.ContainsFunc(d.family, func(r *policy.Resource) bool { return r.ID == l.Resource })
+	})
+}
+
+// unfit says why the agent would not have a replica promoted, or is "".
+func (d describer) unfit(i apitypes.Instance) string {
+	r, score := d.record, d.attribute(i.Node, "master-"+d.c.ID)
+	recorded := r.Primary == "" || r.Primary == i.Node || slices.Contains(r.Replicas, i.Node)
+	switch {
+	case recorded && score != "" && !strings.HasPrefix(score, "-"):
+		return ""
+	case lookup.DegradedOn(d.State, d.c.ID, i.Node) != "":
+		return "the replica on " + i.Node + " is not ready; see its warning"
+	case recorded || i.State == apitypes.InstanceNotReady:
+		return "the replica on " + i.Node + " is not ready"
+	case r.Synchronous && trait.OneSuccessor.Of(d.c):
+		return i.Node + " is not the synchronous replica"
+	case Replicates(d.c, "async") && trait.OneSuccessor.Of(d.c):
+		return "the replica on " + i.Node + " is not known to be within max-lag of " + r.Primary
+	}
+	return "the replica on " + i.Node + " may lack what was committed on " + r.Primary
+}
+
+func (d describer) attribute(node, name string) string {
+	if n := d.State.Nodes[node]; n != nil {
+		return cmp.Or(n.Attributes[name], n.Lasting[name])
+	}
+	return ""
+}
