@@ -85,10 +85,13 @@ type button struct {
 	Label string
 	Title string
 	Link  string
+	Plain bool // the viewer may only see the plan, so it looks like any link
+
+	action action
 }
 
 func (a action) button() button {
-	return button{Label: verbs[a.Do].label + "…", Title: a.title(), Link: link("plan", "do", a.Do, "resource", a.Resource, "node", a.Node, "version", a.Version)}
+	return button{Label: verbs[a.Do].label + "…", Title: a.title(), Link: link("plan", "do", a.Do, "resource", a.Resource, "node", a.Node, "version", a.Version), action: a}
 }
 
 // nodeIsOptional says whether a node narrows the action down.
@@ -209,6 +212,21 @@ func (d *Dashboard) offer(ctx context.Context, actions []action) offers {
 		}
 	}
 	return o
+}
+
+// restrict makes links of the buttons whose actions the viewer may not carry out.
+func (d *Dashboard) restrict(ctx context.Context, notices []notice, settings []setting) {
+	judge := func(b *button) { b.Plain = b.action.Do != "" && d.lacking(ctx, b.action) != "" }
+	for _, n := range notices {
+		for i := range n.Remedies {
+			judge(&n.Remedies[i])
+		}
+	}
+	for _, s := range settings {
+		if s.Button != nil {
+			judge(s.Button)
+		}
+	}
 }
 
 // setting is what an operator has asked for, with the button that takes it back.

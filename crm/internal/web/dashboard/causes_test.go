@@ -229,11 +229,11 @@ func TestAnOutageSaysSinceWhen(t *testing.T) {
 func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
 	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
 	st.Resources = []api.Resource{{ID: "lb", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
-	if s := newFrame(st, nil, nil, nil).Summary; s.Word != "OK" {
+	if s := newFrame(st, nil, nil, extras{}, nil).Summary; s.Word != "OK" {
 		t.Errorf("without a finding: %+v", s)
 	}
 	st.Findings = []api.Finding{{Code: health.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no good server: new connections are refused"}}
-	if s := newFrame(st, nil, nil, nil).Summary; s.Word != "Critical" || s.Headline != st.Findings[0].Text || resourceRows(st, nil)[0].badge != noServer {
+	if s := newFrame(st, nil, nil, extras{}, nil).Summary; s.Word != "Critical" || s.Headline != st.Findings[0].Text || resourceRows(st, nil)[0].badge != noServer {
 		t.Errorf("%+v", s)
 	}
 }
@@ -249,9 +249,9 @@ func TestTheHeadNamesWhatIsStoppedOnPurpose(t *testing.T) {
 func TestAnOutageLastsWhileAFailedStartIsTriedAgain(t *testing.T) {
 	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
 	st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n2", Role: policy.RoleStarted, Pending: policy.TaskStart}}}}
-	first := newFrame(st, nil, nil, nil).Summary
+	first := newFrame(st, nil, nil, extras{}, nil).Summary
 	st.Findings = []api.Finding{{Code: health.Down, Critical: true, Resource: "web", Node: "n1"}}
-	if again := newFrame(st, nil, nil, nil).Summary; first.Word != "Working" || again.Headline != "web is down" {
+	if again := newFrame(st, nil, nil, extras{}, nil).Summary; first.Word != "Working" || again.Headline != "web is down" {
 		t.Errorf("%+v, then %+v", first, again)
 	}
 }
@@ -272,7 +272,7 @@ func TestHeadAndBadgeFollowTheFindings(t *testing.T) {
 		st := &api.Status{Time: now, Cluster: api.Cluster{Quorum: true}, Findings: []api.Finding{x.finding}}
 		st.Nodes = []api.Node{{NodeView: policy.NodeView{Name: "n1", Online: true}, FailCounts: []api.FailCount{{Resource: "web", Operation: "monitor_10000", Count: 1}}}}
 		st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
-		head := newFrame(st, nil, nil, nil).Summary
+		head := newFrame(st, nil, nil, extras{}, nil).Summary
 		if got := head.Word + ": " + head.Headline + "; " + resourceRows(st, nil)[0].Word; got != x.want {
 			t.Errorf("%s: %q", x.finding.Code, got)
 		}

@@ -35,11 +35,12 @@ type Dashboard struct {
 
 // New makes a dashboard. It costs nothing while nobody looks at it.
 func New(c Config) *Dashboard {
-	d := &Dashboard{server: c.API, client: c.API.InProcess(), permits: c.API.Permits(), store: c.Store, log: c.Log, overview: newOverview(c.API.Feed()), mux: http.NewServeMux()}
+	d := &Dashboard{server: c.API, client: c.API.InProcess(), permits: c.API.Permits(), store: c.Store, log: c.Log, overview: newOverview(c.API.Feed(), c.API.InProcess()), mux: http.NewServeMux()}
 	for pattern, build := range map[string]builder{
 		"GET /{$}":              d.overviewPage,
 		"GET /ui/node":          d.nodePage,
 		"GET /ui/resource":      d.resourcePage,
+		"GET /ui/graphs":        d.graphsPage,
 		"GET /ui/timeline":      d.timelinePage,
 		"GET /ui/moment":        d.momentPage,
 		"GET /ui/what-if":       d.whatIfPage,
@@ -109,7 +110,10 @@ type page struct {
 	Template string
 	Data     any
 	Live     bool // the script loads it again when the cluster changes
+	Measured bool // and for each new measurement
 	Status   int  // 0: OK
+
+	shows *frame // if that is newer than the one that the builder was given
 }
 
 // builder makes a page from a request and the present overview.
@@ -131,7 +135,7 @@ func (d *Dashboard) show(build builder) http.HandlerFunc {
 		if r.URL.Path == "/ui/do" { // the head shows the cluster after the action
 			now = d.overview.current()
 		}
-		if err := sendPage(w, r, p, now, d.rights(r)); err != nil {
+		if err := sendPage(w, r, p, cmp.Or(p.shows, now), d.rights(r)); err != nil {
 			d.log.Error("a page could not be rendered: this is a bug", "page", r.URL.Path, "error", err)
 		}
 	}

@@ -2,7 +2,9 @@ package dashboard
 
 import (
 	"encoding/json"
+	"fmt"
 	"html/template"
+	"maps"
 	"net/http"
 	"reflect"
 	"slices"
@@ -19,6 +21,7 @@ type frame struct {
 	Status  *api.Status
 	Summary summary
 	Tag     string // equal for frames that look the same, on any node
+	Facts   string // like Tag, but for what is measured all the time
 
 	events []history.Event
 	silent []string          // nodes whose heartbeats have stopped, and that are not lost yet
@@ -91,23 +94,25 @@ func renderPart(name string, it item) part {
 	return p
 }
 
-// seal computes the tag, once all lists are rendered.
-func (f *frame) seal() {
-	var versions []string
-	for _, list := range f.lists {
-		var b strings.Builder
-		for _, p := range list {
-			b.WriteString(p.version)
+// seal computes the tags, once all lists are rendered. The lists of nodes and databases have measurements,
+// so the nodes' states stand for them among the facts.
+func (f *frame) seal(nodes []nodeCard) {
+	var all, facts strings.Builder
+	fmt.Fprint(&facts, nodes)
+	for _, name := range slices.Sorted(maps.Keys(f.lists)) {
+		for _, p := range f.lists[name] {
+			if all.WriteString(p.version); name != "nodes" && name != "databases" {
+				facts.WriteString(p.version)
+			}
 		}
-		versions = append(versions, b.String())
 	}
-	slices.Sort(versions)
-	f.Tag = digest(strings.Join(versions, " "))
+	f.Tag, f.Facts = digest(all.String()), digest(facts.String())
 }
 
 // update is one line of /ui/live: what turns one frame into the next.
 type update struct {
 	Tag     string                `json:"tag"`
+	Facts   string                `json:"facts"`
 	Index   uint64                `json:"index"` // of the state
 	Summary summary               `json:"summary"`
 	Lists   map[string]listUpdate `json:"lists,omitempty"`
@@ -135,7 +140,7 @@ func (f *frame) updateFrom(old *frame, headOnly bool) []byte {
 	if line, ok := f.updates[key]; ok {
 		return line
 	}
-	u := update{Tag: f.Tag, Index: f.Status.Index, Summary: f.Summary, Lists: map[string]listUpdate{}}
+	u := update{Tag: f.Tag, Facts: f.Facts, Index: f.Status.Index, Summary: f.Summary, Lists: map[string]listUpdate{}}
 	for name, list := range f.lists {
 		if headOnly && name != headList {
 			continue

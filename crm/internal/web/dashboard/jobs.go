@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -19,19 +20,10 @@ const (
 	axisWidth  = 1000
 )
 
-// spans are the lengths that the time axis can have.
-var spans = []span{{"hour", time.Hour, "15:04"}, {"day", 24 * time.Hour, "15:04"}, {"week", 7 * 24 * time.Hour, "Mon 15:04"}, {"month", 30 * 24 * time.Hour, "Jan 2"}}
-
-type span struct {
-	Name   string
-	length time.Duration
-	layout string // of its marks
-}
-
 type jobsView struct {
 	Span    string
 	Spans   []span
-	Marks   []string // times, evenly spread over the axis
+	Ticks   []chart.Tick
 	Rows    []jobRow
 	Further string // the link to the next jobs
 
@@ -61,11 +53,9 @@ func runTone(state string) string {
 // jobsPage shows each job's runs on a time axis; with a name only that job, with its runs and an output.
 func (d *Dashboard) jobsPage(r *http.Request, f *frame) (*page, error) {
 	name, from, now := r.Form.Get("name"), r.Form.Get("from"), time.Now()
-	axis := spans[max(slices.IndexFunc(spans, func(s span) bool { return s.Name == cmp.Or(r.Form.Get("span"), "day") }), 0)]
-	v := &jobsView{Span: axis.Name, Spans: spans}
-	for i := range 5 {
-		v.Marks = append(v.Marks, now.Add(-axis.length*time.Duration(4-i)/4).UTC().Format(axis.layout))
-	}
+	kept := spans[:len(spans)-1] // no runs are kept for a year
+	axis := kept[max(slices.IndexFunc(kept, func(s span) bool { return s.Name == cmp.Or(r.Form.Get("span"), "day") }), 0)]
+	v := &jobsView{Span: axis.Name, Spans: kept, Ticks: chart.Axis{From: now.Add(-axis.length), To: now}.Ticks(5)}
 	names := []string{name}
 	if name == "" {
 		names = nil

@@ -66,7 +66,7 @@ func TestUpdatesAddUpToThePage(t *testing.T) {
 		}
 		v.take(t, f.updateFrom(shown, false))
 		shown = f
-		fresh := newFrame(f.Status, f.events, f.silent, nil)
+		fresh := newFrame(f.Status, f.events, f.silent, extras{}, nil)
 		for name := range maps.Keys(fresh.lists) {
 			if got, want := v.list(name), string(fresh.List(name)); got != want {
 				t.Fatalf("list %s is\n%s\nwant\n%s", name, got, want)

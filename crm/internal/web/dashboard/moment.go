@@ -79,15 +79,11 @@ func (m *moment) find(r *http.Request, events []history.Event) (int, error) {
 	at := slices.IndexFunc(events, func(e history.Event) bool {
 		return e.Cursor().String() == r.FormValue("event") || e.ConfigVersion > 0 && strconv.FormatInt(e.ConfigVersion, 10) == r.FormValue("version")
 	})
-	if text := r.FormValue("time"); text != "" {
-		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-			if t, err := time.Parse(layout, text); err == nil {
-				m.Asked = t
-			}
-		}
-		if m.Asked.IsZero() {
-			return 0, badRequest("%q is no time such as 2026-03-01T14:00", text)
-		}
+	var err error
+	if m.Asked, err = readTime(r); err != nil {
+		return 0, err
+	}
+	if !m.Asked.IsZero() {
 		for i, e := range events {
 			if !e.At.After(m.Asked) {
 				at = i
@@ -98,6 +94,17 @@ func (m *moment) find(r *http.Request, events []history.Event) (int, error) {
 		return 0, &api.Error{Kind: api.NoSuch, Message: "the history of this node does not reach back to that moment: it keeps a month"}
 	}
 	return at, nil
+}
+
+// readTime is zero if a request names none.
+func readTime(r *http.Request) (time.Time, error) {
+	text := r.FormValue("time")
+	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02T15:04"} {
+		if t, err := time.Parse(layout, text); err == nil || text == "" {
+			return t, nil
+		}
+	}
+	return time.Time{}, badRequest("%q is no time such as 2026-03-01T14:00", text)
 }
 
 // decided finds the transition that an event belongs to.

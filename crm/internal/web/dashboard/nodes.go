@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -142,24 +141,29 @@ func (d *Dashboard) nodePage(r *http.Request, now *frame) (*page, error) {
 		Notices   []notice
 		Resources []resourceRow
 		Events    []eventRow
+		Graphs    *graphs
 	}{Card: cards[at]}
+	p, err := readPeriod(r, "node")
+	if err != nil {
+		return nil, err
+	}
 	if at < len(st.Nodes) { // the witness comes after them
 		data.Node = st.Nodes[at]
 		data.offers = d.offer(r.Context(), nodeActions(data.Node))
-		events, err := d.client.History(r.Context(), api.HistoryQuery{Node: name, Since: time.Now().AddDate(0, 0, -7), Limit: 15})
-		if err != nil {
+		if data.Events, err = d.latestEvents(r, st, api.HistoryQuery{Node: name}); err != nil {
 			return nil, err
 		}
-		data.Events = eventRows(events)
+		data.Graphs = d.nodeGraphs(r, st, p, name)
 	}
 	rows := resourceRows(st, cards)
 	data.Notices = about(noticesOf(st, cards, rows, now.events), link("node", "name", name), func(n notice) bool { return n.Node == name })
+	d.restrict(r.Context(), data.Notices, nil)
 	here := map[string]bool{}
 	for _, instance := range data.Node.Resources {
 		here[state.BaseName(instance)] = true
 	}
 	data.Resources = slices.DeleteFunc(rows, func(row resourceRow) bool { return !here[row.primitive] })
-	return &page{Title: "Node " + name, Template: "node", Data: data, Live: true}, nil
+	return &page{Title: "Node " + name, Template: "node", Data: data, Live: true, Measured: p.moves()}, nil
 }
 
 func nodeActions(n api.Node) []action {

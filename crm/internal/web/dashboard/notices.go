@@ -33,6 +33,10 @@ type notice struct {
 	Node     string
 	Resource string
 	Remedies []button
+	Effects  []notice // of which it is the cause
+	More     int      // effects that are not listed
+
+	waitsFor string // the node whose fencing would end an outage
 }
 
 // noticesOf lists first the services that are down, then the silent nodes, then the findings of the status.

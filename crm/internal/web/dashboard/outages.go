@@ -62,8 +62,10 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Code, n.Detail = health.NoQuorum, "Nothing starts without quorum."
 	case row.badge == nodeLost:
 		n.Code, n.Detail = health.AwaitsFencing, row.ID+" was on "+row.Places[0].Node+", which does not answer."
+		n.waitsFor = row.Places[0].Node
 	case row.badge == notPromoted && len(st.Fencing) > 0:
 		n.Code, n.Detail = health.AwaitsFencing, "No instance of "+row.primitive+" is promoted before "+st.Fencing[0].Target+" is fenced."
+		n.waitsFor = st.Fencing[0].Target
 	case row.badge == crashing:
 		n.Code, n.Since, n.Detail = f.Code, f.Since, f.Text
 		if len(failures) > 0 {
@@ -86,6 +88,7 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Code, n.Detail = health.NotPromoted, "No instance of "+row.primitive+" is promoted."
 	case next && len(st.Fencing) > 0:
 		n.Code, n.Detail = health.AwaitsFencing, row.ID+" starts once "+st.Fencing[0].Target+" is fenced."
+		n.waitsFor = st.Fencing[0].Target
 	case next || len(row.Places) > 0:
 		n.Code, n.Detail = f.Code, row.ID+" has not come up yet."
 	default:
@@ -140,36 +143,4 @@ func (n notice) afterChange(st *api.Status, failures []api.Finding) notice {
 		n.Remedies = append(n.Remedies, action{Do: "rollback", Version: strconv.FormatInt(st.Config.Version-1, 10)}.button())
 	}
 	return n
-}
-
-// A node that is fenced and comes back leaves a healthy cluster, and its events soon leave the
-// overview. Somebody who was woken by it must still find it there.
-const (
-	incidentsLast = 24 * time.Hour
-	maxIncidents  = 5
-)
-
-// incidentsOf lists the recent fencings, and the crashes that nobody saw, the newest first.
-func incidentsOf(st *api.Status, events []history.Event) []eventRow {
-	var out []eventRow
-	for _, x := range st.FenceLog {
-		what := x.Target + " was fenced"
-		if x.ByBoot() {
-			what = x.Target + " was lost, and has booted again"
-		}
-		if x.OK {
-			out = append(out, eventRow{
-				badge: badge{warning, "Fencing"}, At: x.Ended, What: what, Why: x.Reason,
-				Link: link("moment", "time", x.Ended.UTC().Format(time.RFC3339Nano)),
-			})
-		}
-	}
-	for _, e := range events {
-		if e.Turn == history.Rebooted {
-			out = append(out, rowOf(e))
-		}
-	}
-	out = slices.DeleteFunc(out, func(e eventRow) bool { return st.Time.Sub(e.At) > incidentsLast })
-	slices.SortStableFunc(out, func(a, b eventRow) int { return b.At.Compare(a.At) })
-	return out[:min(len(out), maxIncidents)]
 }

@@ -1,13 +1,16 @@
 package dashboard
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 )
 
 const (
@@ -23,11 +26,17 @@ const (
 	slowReading = 200 * time.Millisecond
 	// eventsRead are searched for the time at which a resource stopped.
 	eventsRead = 200
+	// eventsShown are the rows of the latest events.
+	eventsShown = 6
+	// extrasLimit is how long the figures are waited for while a page is open. Without that, a viewer is
+	// waiting for the page, and slowReading holds.
+	extrasLimit = 2 * time.Second
 )
 
 // overview keeps the current frame. A goroutine renews it while pages are open.
 type overview struct {
 	feed   api.Feed
+	client *api.Client
 	closed chan struct{}
 	work   sync.WaitGroup
 
@@ -36,17 +45,19 @@ type overview struct {
 	readAt  time.Time
 	cost    time.Duration // of the last reading
 
-	mu      sync.Mutex
-	frame   *frame
-	renewed chan struct{} // closed when frame is replaced
-	slow    bool          // the last reading was
-	viewers int
-	watched time.Time     // since when there have been viewers
-	stop    chan struct{} // closed when the last viewer goes
+	mu       sync.Mutex
+	frame    *frame
+	extras   extras
+	extrasAt time.Time     // when their reading began
+	renewed  chan struct{} // closed when frame is replaced
+	slow     bool          // the last reading was
+	viewers  int
+	watched  time.Time     // since when there have been viewers
+	stop     chan struct{} // closed when the last viewer goes
 }
 
-func newOverview(f api.Feed) *overview {
-	return &overview{feed: f, closed: make(chan struct{}), renewed: make(chan struct{})}
+func newOverview(f api.Feed, c *api.Client) *overview {
+	return &overview{feed: f, client: c, closed: make(chan struct{}), renewed: make(chan struct{})}
 }
 
 func (o *overview) close() {
@@ -98,7 +109,7 @@ func (o *overview) read(spare bool) {
 		events, _ = o.feed.Events(eventsRead) // the timeline says why the history can not be read
 	}
 	o.mu.Lock()
-	o.publish(newFrame(status, events, silentNodes(o.feed.Cluster(), time.Now()), o.frame))
+	o.publish(newFrame(status, events, silentNodes(o.feed.Cluster(), time.Now()), o.extras, o.frame))
 	o.readAt = time.Now()
 	o.cost = o.readAt.Sub(begun)
 	o.slow = o.cost > slowReading
@@ -110,8 +121,29 @@ func (o *overview) listen() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if silent := silentNodes(o.feed.Cluster(), time.Now()); o.frame != nil && !slices.Equal(silent, o.frame.silent) {
-		o.publish(newFrame(o.frame.Status, o.frame.events, silent, o.frame))
+		o.publish(newFrame(o.frame.Status, o.frame.events, silent, o.extras, o.frame))
 	}
+}
+
+// measure renews the figures and locks once they are older than a measurement. Other nodes have to be
+// asked for them, so no status waits for this.
+func (o *overview) measure(limit time.Duration) {
+	o.mu.Lock()
+	f, due := o.frame, o.frame != nil && time.Since(o.extrasAt) >= figures.Interval
+	if due {
+		o.extrasAt = time.Now()
+	}
+	o.mu.Unlock()
+	if !due {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	x := readExtras(ctx, o.client, f.Status)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.extras = x
+	o.publish(newFrame(o.frame.Status, o.frame.events, o.frame.silent, x, o.frame))
 }
 
 // publish is called with o.mu held.
@@ -143,6 +175,7 @@ func (o *overview) watch() (leave func()) {
 		if !isClosed(o.closed) {
 			o.work.Go(func() { o.repeat(stop, func() { o.read(true) }) })
 			o.work.Go(func() { o.repeat(stop, o.listen) })
+			o.work.Go(func() { o.repeat(stop, func() { o.measure(extrasLimit) }) })
 		}
 	}
 	return func() {
@@ -179,22 +212,27 @@ func isClosed(c <-chan struct{}) bool {
 }
 
 // newFrame renders the overview.
-func newFrame(st *api.Status, events []history.Event, silent []string, before *frame) *frame {
+func newFrame(st *api.Status, events []history.Event, silent []string, x extras, before *frame) *frame {
 	f := &frame{Status: st, events: events, silent: silent, lists: map[string][]part{}, updates: map[updateKey][]byte{}}
 	nodes := nodeCards(st, silent)
 	rows := resourceRows(st, nodes)
 	notices := noticesOf(st, nodes, rows, events)
 	f.Summary = summarize(st, nodes, rows, notices)
+	notices = gathered(nodes, notices)
+	f.Summary.Unlisted = max(0, len(notices)-maxNotices)
+	failovers := timeline.Failovers(events, st.Resources)
+	incidents := incidentsOf(st, events, failovers)
 	f.render(headList, []item{{"health", f.Summary}}, before)
 	f.render("verdict", []item{{"verdict", f.Summary}}, before)
 	f.render("notices", itemsOf(notices[:min(len(notices), maxNotices)], func(n notice) string { return n.Text }), before)
-	f.render("nodes", itemsOf(nodes, func(n nodeCard) string { return n.Name }), before)
+	f.render("nodes", itemsOf(wallCards(st, nodes, rows, x), func(n wallCard) string { return n.Name }), before)
+	f.render("databases", itemsOf(databasesOf(st, silent), func(d database) string { return d.Resource }), before)
 	f.render("resources", itemsOf(rows, func(r resourceRow) string { return r.ID }), before)
 	f.render("settings", itemsOf(settingsOf(st.Manual), func(s setting) string { return s.Kind + s.ID }), before)
 	f.render("roll", itemsOf(rollRows(st.Roll), func(r rollRow) string { return r.Node }), before)
-	f.render("incidents", itemsOf(incidentsOf(st, events), func(e eventRow) string { return e.Link + e.What }), before)
-	f.render("events", itemsOf(eventRows(events[max(0, len(events)-8):]), func(e eventRow) string { return e.Link }), before)
-	f.seal()
+	f.render("incidents", itemsOf(incidents, func(e eventRow) string { return e.Link + e.What }), before)
+	f.render("events", itemsOf(besides(incidents, folded(events, failovers, false), eventsShown), func(e eventRow) string { return e.Link + e.What }), before)
+	f.seal(nodes)
 	return f
 }
 
@@ -206,6 +244,13 @@ func itemsOf[T any](list []T, key func(T) string) []item {
 	return out
 }
 
-func (d *Dashboard) overviewPage(_ *http.Request, now *frame) (*page, error) {
-	return &page{Title: "Overview", Section: "overview", Template: "overview", Data: now}, nil
+// overviewPage has one frame for all viewers. The style sheet makes links of the buttons that a role may not use.
+func (d *Dashboard) overviewPage(r *http.Request, _ *frame) (*page, error) {
+	d.overview.measure(slowReading)
+	now, _ := d.overview.latest()
+	data := struct {
+		*frame
+		Rights api.Rights
+	}{now, d.rights(r)}
+	return &page{Title: "Overview", Section: "overview", Template: "overview", Data: data, shows: now}, nil
 }

@@ -3,7 +3,6 @@ package dashboard
 import (
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -25,12 +24,17 @@ type resourceData struct {
 	Problem   string // why there is no explanation
 	Servers   []api.VirtualServer
 	Events    []eventRow
+	Databases []database
+	Graphs    *graphs
 }
 
 func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
 	name, st := state.BaseName(r.FormValue("name")), now.Status
 	data := resourceData{Name: name}
-	var err error
+	p, err := readPeriod(r, "resource")
+	if err != nil {
+		return nil, err
+	}
 	data.Explain, err = d.client.Explain(r.Context(), name, "")
 	path := find(st.Resources, name)
 	if path == nil && err != nil {
@@ -52,10 +56,11 @@ func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
 		}
 		data.offers = d.offer(r.Context(), slices.Concat(resumptions(data.Settings), resourceActions(path[len(path)-1])))
 		data.MayMove = d.lacking(r.Context(), action{Do: "move", Resource: data.Moves}) == ""
+		d.restrict(r.Context(), data.Notices, data.Settings)
+		data.Graphs = d.resourceGraphs(r, st, p, name)
 	}
-	events, err := d.client.History(r.Context(), api.HistoryQuery{Resource: name, Since: time.Now().AddDate(0, 0, -7), Limit: 15})
-	data.Events = eventRows(events)
-	return &page{Title: "Resource " + name, Template: "resource", Data: data, Live: true}, err
+	data.Events, err = d.latestEvents(r, st, api.HistoryQuery{Resource: name})
+	return &page{Title: "Resource " + name, Template: "resource", Data: data, Live: true, Measured: p.moves()}, err
 }
 
 func (data *resourceData) describe(now *frame, path []*api.Resource) {
@@ -72,7 +77,24 @@ func (data *resourceData) describe(now *frame, path []*api.Resource) {
 	data.Notices = about(noticesOf(st, nodes, rows, now.events), link("resource", "name", data.Name), func(n notice) bool { return related(n.Resource) })
 	data.Rows = slices.DeleteFunc(rows, func(row resourceRow) bool { return !parts[row.ID] && !parts[row.primitive] })
 	data.Settings = slices.DeleteFunc(settingsOf(st.Manual), func(s setting) bool { return s.Kind == "node" || !related(s.Object) })
+	data.Databases = slices.DeleteFunc(databasesOf(st, now.silent), func(db database) bool { return !parts[db.Resource] })
 	data.Servers = slices.DeleteFunc(slices.Clone(st.VirtualServers), func(v api.VirtualServer) bool { return !parts[v.Resource] })
+}
+
+// Verdict is the word for a node in the explanation. All nodes of a database are chosen, so each has its role.
+func (data resourceData) Verdict(v policy.NodeVerdict) badge {
+	if v.Word == policy.Impossible {
+		return badge{warning, "Not possible"}
+	}
+	if v.Word != policy.Chosen {
+		return badge{idle, "Possible"}
+	}
+	for _, db := range data.Databases {
+		if at := slices.IndexFunc(db.Instances, func(i instanceRow) bool { return i.Node == v.Node && i.Role != "" }); at >= 0 {
+			return badge{good, "Runs as " + db.Instances[at].Role}
+		}
+	}
+	return badge{good, "Chosen"}
 }
 
 // targets are the nodes to which a resource could be moved.

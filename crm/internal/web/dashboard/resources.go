@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -24,6 +25,7 @@ type resourceRow struct {
 	Depth       int
 	Kind        string // the agent, or "group"
 	Description string
+	Address     string
 	Places      []place
 	More        int // places that are not named
 	Note        string
@@ -56,6 +58,8 @@ var conditions = []finding.Code{health.CrashLoop, decide.PromotionFails, health.
 type place struct {
 	Node string
 	Word string // unless it is simply started
+
+	promoted bool
 }
 
 // rowMaker has what the rows of one status have in common.
@@ -67,12 +71,13 @@ type rowMaker struct {
 	blocked  map[string]api.Finding
 	reasons  map[string][]policy.Reason
 	noServer map[string]bool
+	roles    map[instance]string
 	rows     []resourceRow
 }
 
 func resourceRows(st *api.Status, nodes []nodeCard) []resourceRow {
 	m := rowMaker{
-		status: st, unknown: map[string]bool{}, starting: map[string]bool{}, noServer: map[string]bool{},
+		status: st, roles: rolesOf(st), unknown: map[string]bool{}, starting: map[string]bool{}, noServer: map[string]bool{},
 		found: map[string]api.Finding{}, blocked: map[string]api.Finding{}, reasons: map[string][]policy.Reason{},
 	}
 	for _, f := range slices.Backward(st.Findings) { // the critical ones are the first
@@ -137,13 +142,16 @@ func sumUp(group *resourceRow, members []resourceRow) {
 }
 
 func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
-	row.primitive, row.Note = r.ID, noteOf(r)
+	row.primitive, row.Note, row.Address = r.ID, noteOf(r), r.Address
 	row.condition, row.blocked, row.reasons = m.found[r.ID], m.blocked[r.ID], m.reasons[r.ID]
 	var serving, promoted, lost int
 	pending := ""
 	for _, p := range r.Instances {
 		word := placeWord(p, m.unknown[p.Node])
-		row.Places = append(row.Places, place{p.Node, word})
+		if role := m.roles[instance{r.ID, p.Node}]; role != string(apitypes.Replica) && (word == "" || word == "promoted") {
+			word = cmp.Or(role, word)
+		}
+		row.Places = append(row.Places, place{p.Node, word, p.Role == policy.RolePromoted})
 		switch {
 		case m.unknown[p.Node]:
 			lost++
@@ -156,7 +164,9 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 			}
 		}
 	}
-	slices.SortStableFunc(row.Places, func(a, b place) int { return len(b.Word) - len(a.Word) })
+	slices.SortStableFunc(row.Places, func(a, b place) int {
+		return cmp.Or(truth(b.promoted)-truth(a.promoted), len(b.Word)-len(a.Word))
+	})
 	if len(row.Places) > maxPlaces {
 		row.Places, row.More = row.Places[:maxPlaces], len(row.Places)-maxPlaces
 	}

@@ -24,7 +24,7 @@ type summary struct {
 }
 
 func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []notice) summary {
-	s := summary{Cluster: st.Cluster.Name, ID: st.Cluster.ID, Node: st.Node, Quorum: st.Cluster.Quorum, Unlisted: max(0, len(notices)-maxNotices)}
+	s := summary{Cluster: st.Cluster.Name, ID: st.Cluster.ID, Node: st.Node, Quorum: st.Cluster.Quorum}
 	var down, changing, unwatched, stopped []string
 	primitives, running := 0, 0
 	var top resourceRow

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -21,11 +22,12 @@ const (
 // eventRow is a line of the timeline.
 type eventRow struct {
 	badge
-	At   time.Time
-	What string
-	Why  string
-	By   string // a person
-	Link string
+	At    time.Time
+	What  string
+	Why   string
+	By    string // a person
+	Link  string
+	Steps *failoverSteps // of a failover
 }
 
 // eventRows are the newest first.
@@ -93,27 +95,22 @@ type bar struct {
 	Link         string
 }
 
-type timeline struct {
+type timelineView struct {
 	Days           string
 	Only           string
 	Node, Resource string
 	Spans          []string
 	Filters        any
 	From           time.Time
+	Ticks          []chart.Tick
 	Bars           []bar
 	Events         []eventRow
 	Older          string // the link to the next page
 }
 
-func (d *Dashboard) timelinePage(r *http.Request, _ *frame) (*page, error) {
-	t := &timeline{Days: r.FormValue("days"), Only: r.FormValue("only"), Node: r.FormValue("node"), Resource: r.FormValue("resource"), Spans: []string{"1", "3", "7", "31"}, Filters: filters}
-	if !slices.Contains(t.Spans, t.Days) {
-		t.Days = "3"
-	}
-	days, _ := strconv.Atoi(t.Days) // it is one of Spans
-	step := time.Duration(days) * 24 * time.Hour / bars
-	t.From = time.Now().Truncate(step).Add(-(bars - 1) * step)
-	events, err := d.client.History(r.Context(), api.HistoryQuery{Since: t.From, Node: t.Node, Resource: t.Resource})
+func (d *Dashboard) timelinePage(r *http.Request, now *frame) (*page, error) {
+	t := &timelineView{Days: r.FormValue("days"), Only: r.FormValue("only"), Node: r.FormValue("node"), Resource: r.FormValue("resource"), Spans: []string{"1", "3", "7", "31"}, Filters: filters}
+	events, err := t.read(r, d.client)
 	if err != nil {
 		return nil, err
 	}
@@ -122,23 +119,48 @@ func (d *Dashboard) timelinePage(r *http.Request, _ *frame) (*page, error) {
 			events = slices.DeleteFunc(events, func(e history.Event) bool { return !f.keeps(e) })
 		}
 	}
-	t.chart(events, step)
+	t.chart(events, time.Now())
 	if until := slices.IndexFunc(events, func(e history.Event) bool { return e.Cursor().String() == r.FormValue("until") }); until >= 0 {
 		events = events[:until+1]
 	}
 	if older := len(events) - eventsPerPage; older > 0 {
 		t.Older, events = t.until(events[older-1]), events[older:]
 	}
-	t.Events = eventRows(events)
+	if t.Events = eventRows(events); t.Only == "" { // who asks for one kind of events gets each of them
+		t.Events = folded(events, d.failoversAround(r, now.Status, events), false)
+	}
 	return &page{Title: "Timeline", Section: "timeline", Template: "timeline", Data: t, Live: true}, nil
 }
 
+// read takes the days that are asked for. Otherwise it takes three, or the month if these were quiet.
+func (t *timelineView) read(r *http.Request, client *api.Client) (events []history.Event, err error) {
+	tries := []string{"3", "31"}
+	if slices.Contains(t.Spans, t.Days) {
+		tries = []string{t.Days}
+	}
+	for _, t.Days = range tries {
+		days, _ := strconv.Atoi(t.Days) // it is one of Spans
+		events, err = client.History(r.Context(), api.HistoryQuery{Since: time.Now().AddDate(0, 0, -days), Node: t.Node, Resource: t.Resource})
+		if err != nil || len(events) > 0 {
+			break
+		}
+	}
+	return events, err
+}
+
 // until is the address of the page that begins with an event.
-func (t *timeline) until(e history.Event) string {
+func (t *timelineView) until(e history.Event) string {
 	return link("timeline", "days", t.Days, "only", t.Only, "node", t.Node, "resource", t.Resource, "until", e.Cursor().String())
 }
 
-func (t *timeline) chart(events []history.Event, step time.Duration) {
+// chart begins just before the first event.
+func (t *timelineView) chart(events []history.Event, now time.Time) {
+	if len(events) == 0 {
+		return
+	}
+	step := max(now.Sub(events[0].At)/(bars-2), time.Second)
+	t.From = now.Add(-bars * step)
+	t.Ticks = chart.Axis{From: t.From, To: now}.Ticks(5)
 	var counts, failures [bars]int
 	var last [bars]history.Event
 	for _, e := range events {
@@ -156,7 +178,7 @@ func (t *timeline) chart(events []history.Event, step time.Duration) {
 		}
 		b := bar{X: 10 * i, Height: 8 + (barHeight-8)*n/most, Tone: busy, Link: t.until(last[i])}
 		b.Y = barHeight - b.Height
-		b.Title = t.From.Add(time.Duration(i)*step).UTC().Format("2006-01-02 15:04 UTC") + ": " + plain.Count(n, "event")
+		b.Title = t.From.Add(time.Duration(i)*step).UTC().Format("2006-01-02 15:04:05 UTC") + ": " + plain.Count(n, "event")
 		if failures[i] > 0 {
 			b.Tone, b.Title = bad, b.Title+", "+plain.Count(failures[i], "failure")
 		}

@@ -23,10 +23,11 @@ function parse(html) {
 // replace swaps an element, and keeps the keyboard where it was.
 function replace(old, fresh) {
   const active = old.contains(document.activeElement) && document.activeElement;
+  for (const e of old.querySelectorAll("details[id][open]")) fresh.querySelector(`#${CSS.escape(e.id)}`)?.setAttribute("open", "");
   old.replaceWith(fresh);
   if (!active) return;
   const name = e => e.id || `${e.tagName} ${e.getAttribute("href") ?? e.textContent}`;
-  const twins = root => [...root.querySelectorAll("[id], a, button, [tabindex]")].filter(e => name(e) === name(active));
+  const twins = root => [...root.querySelectorAll("[id], a, button, summary, [tabindex]")].filter(e => name(e) === name(active));
   const found = twins(fresh);
   (active === old ? fresh : (found[twins(old).indexOf(active)] ?? found[0] ?? $("main")))?.focus({ preventScroll: true });
 }
@@ -41,7 +42,8 @@ function patch(list, { order, parts = [] }) {
   for (const fresh of [...made.children]) {
     const old = items.get(fresh.dataset.key);
     if (old) replace(old, fresh);
-    if (news.length < 50 && fresh.matches("li")) fresh.classList.add("fresh");
+    const measured = fresh.dataset.state && fresh.dataset.state === old?.dataset.state; // new figures are no news
+    if (news.length < 50 && fresh.matches("li") && !measured) fresh.classList.add("fresh");
     items.set(fresh.dataset.key, fresh);
   }
   if (!order) return;
@@ -60,10 +62,10 @@ function patch(list, { order, parts = [] }) {
 function update(line) {
   const begun = performance.now();
   for (const [name, change] of Object.entries(line.lists ?? {})) if ($(name)?.hasAttribute("data-list")) patch($(name), change);
-  const changed = line.tag !== tag || String(line.index) !== $("main").dataset.index;
+  const changed = line.facts !== $("main").dataset.facts || String(line.index) !== $("main").dataset.index;
   tag = line.tag;
   summary = line.summary;
-  $("main").dataset.index = line.index;
+  Object.assign($("main").dataset, { index: line.index, facts: line.facts });
   $("source").textContent = `Live from ${summary.node}`;
   entitle();
   if ($("filter")?.value) filter();
@@ -254,7 +256,7 @@ document.addEventListener("click", event => {
   const url = event.target.closest("a")?.getAttribute("href");
   if (!url?.startsWith("/") || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
-  go(url, "push");
+  go(url, event.target.closest("[data-in-place]") ? "replace" : "push");
 });
 
 document.addEventListener("submit", event => {
@@ -265,7 +267,7 @@ document.addEventListener("submit", event => {
   event.preventDefault();
   const fields = new URLSearchParams(new FormData(form, event.submitter));
   if (fields.get("time")) fields.set("time", new Date(fields.get("time")).toISOString());
-  if (form.getAttribute("method") !== "post") go(`${url}?${fields}`, form.hasAttribute("data-at-once") ? "replace" : "push");
+  if (form.getAttribute("method") !== "post") go(`${url}?${fields}`, form.matches("[data-at-once], [data-in-place] *") ? "replace" : "push");
   else if (!document.body.hasAttribute("aria-busy")) go(url, "push", fields);
 });
 
@@ -273,7 +275,7 @@ document.addEventListener("change", event => event.target.closest("[data-at-once
 document.addEventListener("input", event => (event.target.id === "filter" ? filter() : saveDraft(event.target.form)));
 document.addEventListener("visibilitychange", follow);
 addEventListener("popstate", () => location.hash || ($("navigation") ? go(location.pathname + location.search, "") : location.reload()));
-const timers = [setInterval(refresh, 1000), setInterval(glance, 5000), setInterval(() => localTimes(document), 10000), setInterval(checkStandbys, 60000)];
+const timers = [setInterval(refresh, 1000), setInterval(() => (owed ||= "measured" in $("main").dataset), 10000), setInterval(glance, 5000), setInterval(() => localTimes(document), 10000), setInterval(checkStandbys, 60000)];
 
 // The page outlives its node only if the browser accepts the certificate of another one.
 async function checkStandbys() {

@@ -2,6 +2,8 @@
 
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+const minute = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
+const ticks = { second: clock, day, minute: new Intl.DateTimeFormat(undefined, minute), weekday: new Intl.DateTimeFormat(undefined, { ...minute, weekday: "short" }) };
 
 // moment has the day only if that is not today.
 export function moment(at) {
@@ -16,6 +18,10 @@ function age(at) {
 }
 
 export function localTimes(root) {
+  for (const e of root.querySelectorAll("text[data-at]")) {
+    e.textContent = ticks[e.dataset.shows].format(new Date(e.dataset.at));
+    delete e.dataset.at;
+  }
   for (const e of root.querySelectorAll("time")) {
     const at = new Date(e.dateTime);
     const text = e.hasAttribute("data-age") ? `${moment(at)} (${age(at)})` : moment(at);

@@ -1,0 +1,215 @@
+package dashboard
+
+import (
+	"math"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
+)
+
+// panel says what one graph shows.
+type panel struct {
+	Name, Title string
+	lines       []panelLine
+	limit       figures.Metric // what there is of it, if that is measured
+}
+
+type panelLine struct {
+	metric figures.Metric
+	label  string
+}
+
+var (
+	cpuPanel      = panel{"cpu", "Processors", []panelLine{{figures.CPU, "in use"}}, figures.CPUs}
+	memoryPanel   = panel{"memory", "Memory", []panelLine{{figures.Memory, "in use"}}, figures.MemorySize}
+	ioPanel       = panel{"io", "Disk traffic", []panelLine{{figures.Written, "written"}, {figures.Read, "read"}}, ""}
+	networkPanel  = panel{"network", "Network", []panelLine{{figures.Received, "received"}, {figures.Sent, "sent"}}, ""}
+	loadPanel     = panel{"load", "Load", []panelLine{{figures.Load1, "average"}}, ""}
+	pressurePanel = panel{"pressure", "Time spent waiting", []panelLine{{figures.CPUPressure, "processor"}, {figures.MemoryPressure, "memory"}, {figures.IOPressure, "disks"}}, ""}
+	fullestPanel  = panel{"space", "Fullest disk", []panelLine{{figures.Fullest, "in use"}}, ""}
+	swapPanel     = panel{"swap", "Swap", []panelLine{{figures.Swap, "in use"}}, ""}
+
+	// mainPanels are those of a sum, and of a few nodes side by side.
+	mainPanels = []panel{cpuPanel, memoryPanel, ioPanel, networkPanel}
+	nodePanels = []panel{cpuPanel, memoryPanel, ioPanel, networkPanel, loadPanel, pressurePanel, fullestPanel, swapPanel}
+
+	diskPanels = []panel{
+		{"", "Space", []panelLine{{figures.DiskUsed, "in use"}}, figures.DiskSize},
+		{"", "Traffic", []panelLine{{figures.DiskWritten, "written"}, {figures.DiskRead, "read"}}, ""},
+		{"", "Busy", []panelLine{{figures.DiskBusy, "with work"}}, ""},
+	}
+	interfacePanels = []panel{{"", "Traffic", []panelLine{{figures.InterfaceReceived, "received"}, {figures.InterfaceSent, "sent"}}, ""}}
+)
+
+func metricsOf(panels ...panel) (out []figures.Metric) {
+	for _, p := range panels {
+		for _, l := range p.lines {
+			out = append(out, l.metric)
+		}
+		if p.limit != "" {
+			out = append(out, p.limit)
+		}
+	}
+	return out
+}
+
+// measured are series on one time axis, with what has happened on it.
+type measured struct {
+	*figures.Graphs
+	axis   chart.Axis
+	ticks  []chart.Tick
+	marks  []mark
+	series map[seriesKey]figures.Series
+}
+
+type seriesKey struct {
+	node   string
+	metric figures.Metric
+	of     string
+}
+
+func newMeasured(g *figures.Graphs) *measured {
+	m := &measured{Graphs: g, series: make(map[seriesKey]figures.Series, len(g.Series))}
+	m.axis = chart.Axis{From: g.Start, To: m.timeOf(g.Points)}
+	m.ticks = m.axis.Ticks(4)
+	for _, s := range g.Series {
+		m.series[seriesKey{s.Node, s.Metric, s.Of}] = s
+	}
+	return m
+}
+
+func (m *measured) timeOf(point int) time.Time {
+	return m.Start.Add(time.Duration(point*m.Step) * time.Second)
+}
+
+// plot is one graph.
+type plot struct {
+	Title, Link string
+	Of          string // the disk or interface
+	Width       int
+	Top, Half   string // of the scale
+	Limit       string // the path of what there is
+	Size        string // the same in words
+	Curves      []curve
+	Ticks       []chart.Tick
+	Marks       []mark
+	Short       *shortage
+
+	unit    figures.Unit
+	limit   figures.Values
+	highest float64
+}
+
+// curve is a series in a plot. Its line is the mean of each step, and its area reaches up to the peak.
+type curve struct {
+	Label, Last, Peak string
+	Line, Area        string
+
+	series figures.Series
+}
+
+// plot collects the series of a panel. It has no curve if nothing of it was measured. draw completes it.
+func (m *measured) plot(p panel, node, of string) *plot {
+	out := m.emptyPlot(p.Title)
+	out.Of, out.limit = of, m.series[seriesKey{node, p.limit, of}].Peak
+	for _, l := range p.lines {
+		out.add(l.label, m.series[seriesKey{node, l.metric, of}])
+	}
+	return out
+}
+
+func (m *measured) emptyPlot(title string) *plot {
+	return &plot{Title: title, Width: 2 * m.Points, Ticks: m.ticks, Marks: m.marks}
+}
+
+func (p *plot) add(label string, s figures.Series) {
+	if peak, at := chart.Highest(s.Peak); at >= 0 {
+		p.unit, p.highest = s.Metric.Info().Unit, max(p.highest, peak)
+		p.Curves = append(p.Curves, curve{Label: label, Last: p.unit.Format(chart.Last(s.Mean)), Peak: p.unit.Format(peak), series: s})
+	}
+}
+
+// top is where a plot's own scale would end: at what there is, or at a round number.
+func (p *plot) top() float64 {
+	if size, _ := chart.Highest(p.limit); size > 0 {
+		return max(size, p.highest)
+	}
+	return chart.Top(p.highest, p.unit == figures.Bytes || p.unit == figures.BytesPerSecond)
+}
+
+// draw gives plots one scale, so that they can be compared.
+func draw(plots ...*plot) []*plot {
+	top := math.SmallestNonzeroFloat64
+	for _, p := range plots {
+		if len(p.Curves) > 0 {
+			top = max(top, p.top())
+		}
+	}
+	for _, p := range plots {
+		p.Top, p.Half, p.Limit = p.unit.Format(top), p.unit.Format(top/2), chart.Line(p.limit, top)
+		if size := chart.Last(p.limit); size > 0 {
+			p.Size = p.unit.Format(size)
+		}
+		for i := range p.Curves {
+			c := &p.Curves[i]
+			c.Line, c.Area = chart.Line(c.series.Mean, top), chart.Area(c.series.Peak, top)
+		}
+	}
+	return plots
+}
+
+// plots draws those panels of which something was measured, each on its own scale.
+func (m *measured) plots(panels []panel, node, of string) (out []*plot) {
+	for _, each := range panels {
+		if p := m.plot(each, node, of); len(p.Curves) > 0 {
+			p.Short = m.shortage(each.Name, node)
+			out = append(out, draw(p)...)
+		}
+	}
+	return out
+}
+
+// tight is the share in use from which a page points a node out.
+const tight = 0.9
+
+// shortage is the moment at which a node had least left of something.
+type shortage struct {
+	Node, Of, Share string
+	At              time.Time
+}
+
+// scarce is what a node can run out of, by the name of its panel. Processors are left out: a step's peak
+// reaches their number on any machine that works.
+var scarce = map[string]struct {
+	word       string
+	used, size figures.Metric
+}{"memory": {"memory", figures.Memory, figures.MemorySize}, "space": {"disk space", figures.Fullest, ""}}
+
+// shortage is nil if the node always had enough. A sum has none, since its peaks may be of different moments.
+func (m *measured) shortage(panel, node string) *shortage {
+	what, can := scarce[panel]
+	if !can || node == "" {
+		return nil
+	}
+	share, at := chart.Highest(m.shares(m.series[seriesKey{node, what.used, ""}].Peak, node, what.size))
+	if at < 0 || share < tight {
+		return nil
+	}
+	return &shortage{node, what.word, figures.Ratio.Format(share), m.timeOf(at)}
+}
+
+// shares divides values by a node's size. Without a size they are shares already.
+func (m *measured) shares(values figures.Values, node string, size figures.Metric) figures.Values {
+	if size == "" {
+		return values
+	}
+	sizes := m.series[seriesKey{node, size, ""}].Peak
+	out := make(figures.Values, min(len(values), len(sizes)))
+	for i := range out {
+		if out[i] = float32(math.NaN()); sizes[i] > 0 {
+			out[i] = values[i] / sizes[i]
+		}
+	}
+	return out
+}

@@ -1,0 +1,184 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+const (
+	// largeCards is how many nodes get a card with graphs and with what they run. The style sheet has the same number.
+	largeCards = 12
+	// maxTenants are named on a card.
+	maxTenants  = 8
+	sparkPoints = 120
+)
+
+// extras are what the overview shows beside the status. They change without an entry in the log.
+type extras struct {
+	latest []figures.Sample
+	hour   *measured // nil in a large cluster
+	locks  []apitypes.Lock
+}
+
+// readExtras reads as the role look, since all viewers share the result. What can not be read is left out.
+func readExtras(ctx context.Context, client *api.Client, st *api.Status) (x extras) {
+	ctx = api.WithPerson(ctx, api.Person{Name: "dashboard", Roles: []string{"look"}})
+	if st.Store != nil {
+		x.locks, _ = client.Locks(ctx)
+	}
+	if latest, err := client.LatestFigures(ctx); err == nil {
+		x.latest = latest.Nodes
+	}
+	if len(st.Nodes) <= largeCards {
+		if hour, err := client.Figures(ctx, figures.Query{Span: time.Hour, Points: sparkPoints, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
+			x.hour = newMeasured(hour)
+		}
+	}
+	return x
+}
+
+// wallCard is a node on the overview.
+type wallCard struct {
+	nodeCard
+	Dials   []dial
+	Traffic string
+	Tenants []tenant
+	More    int // tenants that are not named
+}
+
+// dial is how much of something a node uses.
+type dial struct {
+	Label, Share, Amount string
+	Percent              int
+	Tight                bool
+	Peak                 string // of the last hour, if that was tight
+	Width                int
+	Line, Area           string
+}
+
+// tenant is a resource, a running job or a lock on its node.
+type tenant struct {
+	Tone             tone
+	Name, Link, Note string
+	Leads            bool // it is promoted
+}
+
+func wallCards(st *api.Status, nodes []nodeCard, rows []resourceRow, x extras) []wallCard {
+	var on map[string][]tenant
+	if len(nodes) <= largeCards {
+		on = tenantsOf(st, nodes, rows, x.locks)
+	}
+	out := make([]wallCard, len(nodes))
+	for i, n := range nodes {
+		c := wallCard{nodeCard: n, Tenants: on[n.Name], More: max(len(on[n.Name])-maxTenants, 0)}
+		c.Tenants = c.Tenants[:len(c.Tenants)-c.More]
+		if at := slices.IndexFunc(x.latest, func(s figures.Sample) bool { return s.Node == n.Name }); at >= 0 {
+			c.addLoad(x.latest[at], x.hour)
+		}
+		out[i] = c
+	}
+	return out
+}
+
+// addLoad shows no present value of a node that does not answer. Its last hour stays.
+func (c *wallCard) addLoad(s figures.Sample, hour *measured) {
+	now := s.Values
+	if s.Stale || c.Unknown {
+		now = nil
+	}
+	for _, d := range []struct {
+		label string
+		panel panel
+	}{{"CPU", cpuPanel}, {"Memory", memoryPanel}, {"Disk", fullestPanel}} {
+		used, size := d.panel.lines[0].metric, d.panel.limit
+		share, amount := now.Get(used), "the fullest"
+		if size != "" {
+			share, amount = share/now.Get(size), "of "+s.Values.Text(size)
+		}
+		if size == figures.CPUs {
+			amount = strings.TrimSuffix(amount, ".00") + " cores"
+		}
+		one := dial{Label: d.label, Share: figures.Ratio.Format(share), Amount: amount, Tight: share >= tight}
+		if !math.IsNaN(share) {
+			one.Percent = int(100 * min(share, 1))
+		}
+		if hour != nil {
+			series := hour.series[seriesKey{c.Name, used, ""}]
+			one.Width, one.Line, one.Area = 2*hour.Points, chart.Line(hour.shares(series.Mean, c.Name, size), 1), chart.Area(hour.shares(series.Peak, c.Name, size), 1)
+			if short := hour.shortage(d.panel.Name, c.Name); short != nil && !one.Tight {
+				one.Peak = short.Share
+			}
+		}
+		c.Dials = append(c.Dials, one)
+	}
+	if now != nil && hour != nil {
+		c.Traffic = "load " + now.Text(figures.Load1) + " · in " + now.Text(figures.Received) + " · out " + now.Text(figures.Sent)
+	}
+}
+
+// tenantsOf lists for each node its resources, and then its jobs and locks.
+func tenantsOf(st *api.Status, nodes []nodeCard, rows []resourceRow, locks []apitypes.Lock) map[string][]tenant {
+	on, roles, unknown, byPrimitive := map[string][]tenant{}, rolesOf(st), map[string]bool{}, map[string]resourceRow{}
+	for _, n := range nodes {
+		unknown[n.Name] = n.Unknown
+	}
+	for _, row := range rows {
+		byPrimitive[row.primitive] = row
+	}
+	add := func(node string, t tenant) {
+		if unknown[node] {
+			t.Tone = bad
+		}
+		on[node] = append(on[node], t)
+	}
+	var walk func([]api.Resource)
+	walk = func(list []api.Resource) {
+		for _, r := range list {
+			if walk(r.Children); len(r.Children) > 0 {
+				continue
+			}
+			for _, p := range r.Instances {
+				word, role := placeWord(p, false), roles[instance{state.BaseName(p.Resource), p.Node}]
+				t := tenant{Tone: good, Name: r.ID, Link: link("resource", "name", byPrimitive[r.ID].ID), Note: cmp.Or(role, r.Address, word), Leads: promotedOn(r.Instances, p.Node)}
+				if p.Failed {
+					t.Tone, t.Note = bad, word
+				} else if p.Pending != "" && word != "" && word != "promoted" {
+					t.Tone, t.Note = busy, word
+				} else if strings.HasPrefix(r.Agent, "stonith:") {
+					t.Note = "fence device"
+				}
+				add(p.Node, t)
+			}
+		}
+	}
+	walk(st.Resources)
+	for node, list := range on {
+		if len(list) > maxTenants {
+			slices.SortStableFunc(on[node], func(a, b tenant) int { return b.weight() - a.weight() })
+		}
+	}
+	for _, j := range st.Jobs {
+		for _, node := range slices.Compact(slices.Sorted(slices.Values(j.Running))) {
+			add(node, tenant{Tone: busy, Name: j.Name, Link: link("jobs", "name", j.Name), Note: "job, running"})
+		}
+	}
+	for _, l := range locks {
+		if len(l.Queue) > 0 {
+			add(l.Queue[0].Node, tenant{Tone: idle, Name: l.Name, Link: link("store"), Note: "lock, held by " + l.Queue[0].Who})
+		}
+	}
+	return on
+}
+
+// weight decides what a full card names.
+func (t tenant) weight() int { return 4*truth(t.Tone != good) + 2*truth(t.Leads) + truth(t.Note != "") }
