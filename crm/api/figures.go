@@ -15,9 +15,9 @@ func (c *Client) Figures(ctx context.Context, q figures.Query) (*figures.Graphs,
 	return call[figures.Graphs](ctx, c, http.MethodGet, "figures?"+q.Encode(), nil)
 }
 
-// LatestFigures is the newest measurement of each node.
-func (c *Client) LatestFigures(ctx context.Context) (*figures.Latest, error) {
-	return call[figures.Latest](ctx, c, http.MethodGet, "figures/latest", nil)
+// LatestFigures is the newest measurement of some nodes, or of all.
+func (c *Client) LatestFigures(ctx context.Context, nodes ...string) (*figures.Latest, error) {
+	return call[figures.Latest](ctx, c, http.MethodGet, "figures/latest?"+figures.Query{Nodes: nodes}.Encode(), nil)
 }
 
 func (s *Server) getFigures(r *http.Request) (any, error) {
@@ -25,11 +25,8 @@ func (s *Server) getFigures(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, apitypes.Errorf(BadRequest, "%v", err)
 	}
-	known := backend.KnownNodes(s.backend)
-	for _, name := range q.Nodes {
-		if !slices.Contains(known, name) {
-			return nil, backend.NoNode(s.backend, name)
-		}
+	if err := s.knowsNodes(q.Nodes); err != nil {
+		return nil, err
 	}
 	if b, ok := s.backend.(backend.WithFigures); ok {
 		return b.Figures().Series(r.Context(), q), nil
@@ -38,8 +35,22 @@ func (s *Server) getFigures(r *http.Request) (any, error) {
 }
 
 func (s *Server) getLatestFigures(r *http.Request) (any, error) {
+	nodes := r.URL.Query()["node"]
+	if err := s.knowsNodes(nodes); err != nil {
+		return nil, err
+	}
 	if b, ok := s.backend.(backend.WithFigures); ok {
-		return b.Figures().Latest(r.Context()), nil
+		return b.Figures().Latest(r.Context(), nodes), nil
 	}
 	return &figures.Latest{Nodes: []figures.Sample{}}, nil
+}
+
+func (s *Server) knowsNodes(names []string) error {
+	known := backend.KnownNodes(s.backend)
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return backend.NoNode(s.backend, name)
+		}
+	}
+	return nil
 }

@@ -242,7 +242,10 @@ var routeTexts = map[string]routeText{
 			{name: "metric", kind: "list", text: "Only these. The default is those of resources with `resource`, all for one `node`, and else those of nodes: " + metricNames() + "."},
 		},
 	},
-	"GET /v1/figures/latest": {id: "getLatestFigures", summary: "Get the newest measurement of each node", answer: figures.Latest{}, try: "GET /v1/figures/latest"},
+	"GET /v1/figures/latest": {
+		id: "getLatestFigures", summary: "Get the newest measurement of each node", answer: figures.Latest{}, errors: []Kind{NoSuch}, try: "GET /v1/figures/latest",
+		params: []param{{name: "node", kind: "list", text: "Only these nodes."}},
+	},
 	"GET /v1/cluster/report": {
 		id: "getReports", summary: "Get the reports of all members", answer: []NodeReport{}, errors: []Kind{NoSuch},
 		params: append([]param{{name: "node", kind: "list", text: "Only these members."}}, period...),

@@ -35,6 +35,7 @@ func tasks() []task {
 		{"See what happens, and why", []command{
 			{"status", inspect.Status},
 			{"watch", inspect.Watch},
+			{"top", inspect.Top},
 			{"explain", inspect.Explain},
 			{"doctor", inspect.Doctor},
 			{"check", inspect.Check},

@@ -29,7 +29,7 @@ func (d *decoder) cluster(b instance) {
 	}
 	d.failureTimeout(b.block)
 	d.fenceTest(b.block)
-	c.HealthPort = b.integer("health-port", 0, 1, 65535)
+	d.monitoring(b.block)
 	d.remoteAccess(b.block)
 	d.networks(b.block)
 	if q := b.one("quorum"); q != nil {

@@ -34,18 +34,21 @@ type Decoded struct {
 // Cluster is what the cluster block and the node blocks say to the layers
 // below policy.
 type Cluster struct {
-	Name           string        `json:"name,omitempty"`
-	Networks       []Network     `json:"networks,omitempty"`         // at least one: "main" when none is written
-	Quorum         string        `json:"quorum"`                     // "majority"
-	KeepVotes      bool          `json:"keep-votes,omitempty"`       // last-man-standing = false: a fenced node counts for the majority
-	Watchdog       *Watchdog     `json:"watchdog,omitempty"`         // nil: none configured
-	FailureTimeout time.Duration `json:"failure-timeout"`            // silence after which a node counts as lost; default 3s, at least 1s
-	FenceTest      time.Duration `json:"fence-test,omitempty"`       // how often each node's fencing is tested; 0: only by hand
-	HealthPort     int           `json:"health-port,omitempty"`      // where each node answers load balancers; 0: nowhere
-	NoRemoteAccess bool          `json:"no-remote-access,omitempty"` // remote-access = false: no HTTPS for people
-	RemoteNames    []string      `json:"remote-names,omitempty"`     // further host names and addresses for that HTTPS
-	Members        []Member      `json:"members,omitempty"`          // the node blocks, in document order
-	Pos            policy.Pos    `json:"pos,omitzero"`
+	Name            string        `json:"name,omitempty"`
+	Networks        []Network     `json:"networks,omitempty"`         // at least one: "main" when none is written
+	Quorum          string        `json:"quorum"`                     // "majority"
+	KeepVotes       bool          `json:"keep-votes,omitempty"`       // last-man-standing = false: a fenced node counts for the majority
+	Watchdog        *Watchdog     `json:"watchdog,omitempty"`         // nil: none configured
+	FailureTimeout  time.Duration `json:"failure-timeout"`            // silence after which a node counts as lost; default 3s, at least 1s
+	FenceTest       time.Duration `json:"fence-test,omitempty"`       // how often each node's fencing is tested; 0: only by hand
+	HealthPort      int           `json:"health-port,omitempty"`      // where each node answers load balancers; 0: nowhere
+	MetricsPort     int           `json:"metrics-port,omitempty"`     // where each node answers Prometheus; 0: nowhere
+	DiskWarning     int           `json:"disk-warning,omitempty"`     // percent; 0: the default
+	PressureWarning int           `json:"pressure-warning,omitempty"` // percent; 0: the default
+	NoRemoteAccess  bool          `json:"no-remote-access,omitempty"` // remote-access = false: no HTTPS for people
+	RemoteNames     []string      `json:"remote-names,omitempty"`     // further host names and addresses for that HTTPS
+	Members         []Member      `json:"members,omitempty"`          // the node blocks, in document order
+	Pos             policy.Pos    `json:"pos,omitzero"`
 
 	Coordination    *settings.Coordination `json:"coordination,omitempty"` // nil: there is no such block
 	CoordinationPos policy.Pos             `json:"coordination-pos,omitzero"`

@@ -150,9 +150,7 @@ func (w *writer) cluster(c Cluster) {
 	if c.FenceTest != 0 {
 		w.raw("fence-test", quoted(durationText(c.FenceTest)))
 	}
-	if c.HealthPort != 0 {
-		w.raw("health-port", strconv.Itoa(c.HealthPort))
-	}
+	c.eachMonitoringArgument(w.raw)
 	if c.NoRemoteAccess {
 		w.raw("remote-access", "false")
 	}

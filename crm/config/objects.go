@@ -148,9 +148,7 @@ func (l *listing) cluster() {
 	if c.FenceTest != 0 {
 		o.arg("fence-test", c.FenceTest.String())
 	}
-	if c.HealthPort != 0 {
-		o.arg("health-port", strconv.Itoa(c.HealthPort))
-	}
+	c.eachMonitoringArgument(o.arg)
 	if c.NoRemoteAccess {
 		o.arg("remote-access", "false")
 	}

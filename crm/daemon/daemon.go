@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/gauge"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
@@ -51,6 +52,7 @@ type Daemon struct {
 	etcd    *etcd.Server
 	zk      *zookeeper.Server
 	locks   *lock.Keeper
+	gauge   *gauge.Gauge
 	https   *signin.Server // nil if its keys could not be made
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
@@ -73,6 +75,7 @@ type Daemon struct {
 	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
 	failedLogins   foundFaults                             // at fence devices
 	unserved       foundFaults                             // addresses of the store that can not be opened
+	strained       foundFaults                             // disks that fill, and lasting pressure
 	firewall       firewallWatch
 	stall          stall
 	lostAlerts     dispatch.Losses
@@ -279,7 +282,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 // run starts the loops, waits for a reason to end, and shuts down.
 func (d *Daemon) run(ctx context.Context, ready func()) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	d.runs = d.newRunner()
+	d.runs, d.gauge = d.newRunner(), d.newGauge()
 	servers, err := d.serve(life)
 	if err != nil {
 		end()
@@ -292,7 +295,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
-		d.runLags,
+		d.runLags, d.runFigures,
 	} {
 		d.work.Go(func() { loop(life) })
 	}
@@ -359,6 +362,7 @@ func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	}
 	server := api.NewServer(d, d.log.Named("api"))
 	closePages := d.servePeople(ctx, server)
+	d.work.Go(func() { d.runMetrics(ctx, server) })
 	for _, l := range []net.Listener{local, d.remote} {
 		d.work.Go(func() {
 			if err := server.Serve(l); err != nil && ctx.Err() == nil {

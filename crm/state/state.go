@@ -151,6 +151,11 @@ type Cluster struct {
 	KeepVotes bool `json:"keep-votes,omitempty"`
 	// HealthPort is where each node answers load balancers; 0 is nowhere.
 	HealthPort int `json:"health-port,omitempty"`
+	// MetricsPort is where each node answers Prometheus; 0 is nowhere.
+	MetricsPort int `json:"metrics-port,omitempty"`
+	// DiskWarning and PressureWarning are the percentages above which a node warns; 0 is the default.
+	DiskWarning     int `json:"disk-warning,omitempty"`
+	PressureWarning int `json:"pressure-warning,omitempty"`
 	// ACLs says that the acl blocks count. The first release stored enable-acl without acting on
 	// it, so the option alone does not say that anybody meant to let other users in.
 	ACLs bool `json:"acls,omitempty"`

@@ -28,6 +28,7 @@ func (st *Status) Metrics() []byte {
 	m.spared(st)
 	m.links(st)
 	m.resources(st)
+	m.replication(st.Databases)
 	m.servers(st)
 	m.store(st.Store)
 	m.jobs(st.Jobs)

@@ -48,6 +48,8 @@ const (
 	PortClosed   finding.Code = "cluster-port-closed"
 	AlertsLost   finding.Code = "alerts-lost"
 	DiskFull     finding.Code = "disk-nearly-full"
+	DiskFilling  finding.Code = "disk-filling"     // Object is the mount point
+	Pressure     finding.Code = "lasting-pressure" // Object is the metric
 	Other        finding.Code = "node-fault"
 	LinkDown     finding.Code = "link-down" // Object is the link and the member, as "1:n2"
 	LinkDegraded finding.Code = "link-degraded"
@@ -85,8 +87,10 @@ var (
 	Objections = []finding.Code{Balancing, DropsClients, ServesNobody}
 	// Hazards are the faults with which a resource starts, and is not safe.
 	Hazards = []finding.Code{AgentRemark, CheckProgramMissing, AlertUndeliverable, UnitStartsOther, UnitsConflict}
+	// Strains are what the node's own figures show.
+	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, StoreBroken, StoreUnserved, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -109,6 +113,8 @@ var Codes = []finding.Explanation{
 	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full. With a full disk the node cannot follow the cluster.", Remedy: "Make room on that disk."},
 	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the applications' store. It answers no client of the store and does not shorten its log. Resources are managed as before.", Remedy: "Let clients use other nodes. Bring the node to the others' version; if the fault stays, let it leave the cluster and join again."},
 	{Code: StoreUnserved, Meaning: "A node cannot open an address of the coordination block, mostly because an etcd still runs there. Its applications get no answer, or that of the other program.", Remedy: "End that program, or change the address. The node tries again every 5 seconds."},
+	{Code: DiskFilling, Meaning: "For a minute, more of a file system's space or inodes has been in use than disk-warning allows, by default 90%. The node has the attribute holdfast-disk-filling meanwhile.", Remedy: "Make room; 'crm top NODE' lists the disks. If it is meant to be full, raise disk-warning in the cluster block."},
+	{Code: Pressure, Meaning: "For ten minutes, programs on a node have waited for a processor, memory or disks for more of the time than pressure-warning allows, by default half. The node has the attribute holdfast-cpu-pressure, holdfast-memory-pressure or holdfast-io-pressure meanwhile.", Remedy: "Find the cause with 'crm top NODE', and move or limit it. If that load is meant, raise pressure-warning in the cluster block."},
 	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the message."},
 	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check its cables, switches and interfaces before the next link fails."},
 	{Code: LinkDegraded, Meaning: "A link to a member loses heartbeats or is slow, so other links are preferred.", Remedy: "Check its cables, switches and load."},

@@ -103,6 +103,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	cluster := state.Cluster{
 		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
 		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: grant.Enforces(&now, dec.Policy),
+		MetricsPort: dec.Cluster.MetricsPort, DiskWarning: dec.Cluster.DiskWarning, PressureWarning: dec.Cluster.PressureWarning,
 		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames, Coordination: dec.Cluster.Coordination, Fleet: dec.Cluster.Fleet,
 	}
 	for _, n := range dec.Cluster.Networks {

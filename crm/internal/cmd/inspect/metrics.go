@@ -21,20 +21,22 @@ func Metrics(app *console.App) *cobra.Command {
 		Use:   "metrics",
 		Short: "Print or serve the state of the cluster for Prometheus",
 		Long: `Print the state of the cluster in the text format of Prometheus: nodes, resources,
-links, fencing, and whether all is well. With --listen it is served at /metrics
-until the program is ended; each node tells what it sees, also without quorum. It
-is a process of its own, so that nothing that scrapes can touch the daemon.`,
+links, fencing, replication, and whether all is well; and this node's own load,
+memory, disks and interfaces. Each node tells what it sees, also without quorum.
+
+With --listen it is served at /metrics until the program is ended. With metrics-port
+in the cluster block, the daemons serve it themselves.`,
 		Example: "  crm metrics\n  crm metrics --listen :9664",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if address != "" {
 				return serveMetrics(cmd.Context(), app, address)
 			}
-			st, err := measured(cmd.Context(), app.API())
+			text, err := app.API().Metrics(cmd.Context())
 			if err != nil {
 				return err
 			}
-			return app.PrintAsIs("%s", st.Metrics())
+			return app.PrintAsIs("%s", text)
 		},
 	}
 	cmd.Flags().StringVar(&address, "listen", "", "serve them at this ADDRESS:PORT")
@@ -65,22 +67,13 @@ func serveMetrics(ctx context.Context, a *console.App, address string) error {
 func metricsHandler(daemon *api.Client) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		st, err := measured(r.Context(), daemon)
+		text, err := daemon.Metrics(r.Context())
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", api.MetricsType)
-		_, _ = w.Write(st.Metrics()) // the reader went away
+		_, _ = w.Write(text) // the reader went away
 	})
 	return mux
-}
-
-// measured is the status with the connections of virtual servers, which only their directors know.
-func measured(ctx context.Context, daemon *api.Client) (*api.Status, error) {
-	st, err := daemon.Status(ctx)
-	if err == nil && len(st.VirtualServers) > 0 {
-		st.VirtualServers, err = daemon.VirtualServers(ctx, "")
-	}
-	return st, err
 }

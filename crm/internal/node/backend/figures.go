@@ -15,6 +15,6 @@ type WithFigures interface {
 type Figures interface {
 	// Series asks the members that the query names.
 	Series(ctx context.Context, q figures.Query) *figures.Graphs
-	// Latest is the newest measurement of each member.
-	Latest(ctx context.Context) *figures.Latest
+	// Latest is the newest measurement of some members, or of all. It must not be changed.
+	Latest(ctx context.Context, nodes []string) *figures.Latest
 }

@@ -80,7 +80,7 @@ type Info struct {
 	Title      string
 }
 
-// All are the metrics. A metric's place among those of its kind is its place on the disk, so new ones go last.
+// All are the metrics, by kind. A metric's place in its kind is its place on the disk, so a new one goes last there.
 var All = []Info{
 	{CPU, Node, Cores, "node_cpu_busy_cores", "Processors in use"},
 	{CPUs, Node, Cores, "node_cpu_cores", "Processors"},
@@ -120,16 +120,12 @@ var All = []Info{
 
 // Metrics are those of a kind, in their order. A kind of a later version has none.
 func (k Kind) Metrics() []Info {
-	from := slices.IndexFunc(All, func(i Info) bool { return i.Kind == k })
-	if from < 0 {
-		return nil
-	}
-	to := from
-	for to < len(All) && All[to].Kind == k {
-		to++
-	}
+	from, _ := slices.BinarySearchFunc(All, int(k), byKind)
+	to, _ := slices.BinarySearchFunc(All, int(k)+1, byKind)
 	return All[from:to]
 }
+
+func byKind(i Info, k int) int { return int(i.Kind) - k }
 
 // Info describes the metric. It is zero for an unknown one.
 func (m Metric) Info() Info {

@@ -39,6 +39,7 @@ func (b *builder) ownFaults() {
 		b.warnOn(c.Self, fault.CannotStart, c.Unfit...)
 	}
 	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Hazards...))
+	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Strains...))
 	b.warnOn(c.Self, fault.AlertsLost, c.LostAlerts...)
 }
 

@@ -1,0 +1,144 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/systemd"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/gauge"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/meter"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/membership/identity"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Figures are the measurements of all members.
+func (d *Daemon) Figures() backend.Figures { return d.gauge }
+
+func (d *Daemon) newGauge() *gauge.Gauge {
+	return gauge.New(d.name, filepath.Join(d.cfg.StateDir, "figures"), gaugeCluster{d}, d.log.Named("figures"))
+}
+
+// runFigures measures this node.
+func (d *Daemon) runFigures(ctx context.Context) {
+	m, err := meter.New("/")
+	if err != nil {
+		d.log.Warn("this node does not measure itself", "error", err)
+		return
+	}
+	defer m.Close()
+	frames := make(chan figures.Frame, 1)
+	var strains sync.WaitGroup
+	defer strains.Wait()
+	strains.Go(func() { d.reportStrains(ctx, frames) })
+	var running []meter.Resource
+	var asOf uint64
+	d.gauge.Run(ctx, d.net.Listener(gauge.Protocol), func(now time.Duration) []figures.Subject {
+		if st := d.machine.State(); st.Index != asOf {
+			running, asOf = d.measurable(st), st.Index
+		}
+		return m.Measure(now, running)
+	}, frames)
+}
+
+// withMainProcess is an agent that knows the process of a resource.
+type withMainProcess interface{ MainProcess(agents.Request) int }
+
+// measurable are the resources on this node whose processes can be told from others.
+func (d *Daemon) measurable(st *state.State) (out []meter.Resource) {
+	runs, specs := d.exec.Started(), map[string]agents.Spec{}
+	note := func(r *policy.Resource) {
+		if _, known := specs[r.Template]; known {
+			specs[r.ID] = specs[r.Template]
+		} else {
+			specs[r.ID] = agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}
+		}
+	}
+	for i := range st.Config.Policy.Templates {
+		note(&st.Config.Policy.Templates[i])
+	}
+	state.EachResource(st.Config.Policy, note)
+	for _, name := range mapkeys.Sorted(runs) {
+		r, params := meter.Resource{Name: state.BaseName(name)}, runs[name].Params
+		spec := specs[r.Name]
+		agent, _ := d.agents.Lookup(spec) // an unknown one has no processes
+		if a, ok := agent.(withMainProcess); ok {
+			r.Main = func() int { return a.MainProcess(agents.Request{Resource: name, Params: params}) }
+		} else if spec.Class == "systemd" || spec.Class == "service" {
+			r.Unit, _ = systemd.UnitName(spec.Type) // a wrong name has never started
+		} else if file := cmp.Or(params["pidfile"], params["pid_file"], params["pid"]); filepath.IsAbs(file) {
+			r.Main = func() int { return pidIn(file) }
+		}
+		if (r.Main != nil || r.Unit != "") && (len(out) == 0 || out[len(out)-1].Name != r.Name) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// pidIn is the number in the first line of a file, or 0.
+func pidIn(file string) int {
+	f, err := os.Open(file)
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.LimitReader(f, 32))
+	line, _, _ := strings.Cut(string(text), "\n")
+	pid, _ := strconv.Atoi(strings.TrimSpace(line))
+	return pid
+}
+
+// gaugeCluster is the cluster without its witnesses.
+type gaugeCluster struct{ *Daemon }
+
+// figuresFormat is the log format of the first version that measures.
+const figuresFormat = 9
+
+// Members implements gauge.Cluster.
+func (c gaugeCluster) Members() (out []gauge.Member) {
+	v := c.member.View()
+	for _, m := range v.Members {
+		if !m.Witness {
+			out = append(out, gauge.Member{Name: m.Name, Up: m.ID == v.Self || m.State == core.Up, Older: m.Format != 0 && m.Format < figuresFormat})
+		}
+	}
+	return out
+}
+
+// Dial implements gauge.Cluster.
+func (c gaugeCluster) Dial(ctx context.Context, node string) (net.Conn, error) {
+	return c.net.Dial(ctx, c.member.View().Named(node).ID, gauge.Protocol)
+}
+
+// Caller implements gauge.Cluster.
+func (c gaugeCluster) Caller(conn net.Conn) string {
+	hash, err := identity.CertHashOf(conn.(*tls.Conn).ConnectionState())
+	peer, _ := c.net.PeerByCert(hash)
+	if m := c.member.View().Named(peer.Name); err == nil && m.ID == peer.ID && !m.Witness {
+		return m.Name
+	}
+	return ""
+}
+
+// Parts implements gauge.Cluster. A resource that has been deleted may still have figures.
+func (c gaugeCluster) Parts(resource string) []string {
+	if r := state.FindResource(c.machine.State().Config.Policy, resource); r != nil {
+		return mapkeys.Sorted(state.Descendants(r))
+	}
+	return []string{resource}
+}

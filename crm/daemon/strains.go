@@ -1,0 +1,105 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// The defaults of disk-warning and pressure-warning, in percent.
+const (
+	diskWarning     = 90
+	pressureWarning = 50
+)
+
+// strainKinds have the attribute by which placement can read each strain, and what is short.
+var strainKinds = []struct {
+	metric          figures.Metric
+	attribute, what string
+}{
+	{figures.DiskFull, "holdfast-disk-filling", ""},
+	{figures.CPUPressure, "holdfast-cpu-pressure", "a processor"},
+	{figures.MemoryPressure, "holdfast-memory-pressure", "memory"},
+	{figures.IOPressure, "holdfast-io-pressure", "disks"},
+}
+
+// reportStrains brings disks that fill and lasting pressure to the log, when they begin and when they end.
+func (d *Daemon) reportStrains(ctx context.Context, frames <-chan figures.Frame) {
+	var strains figures.Strains
+	for {
+		var f figures.Frame
+		select {
+		case f = <-frames:
+		case <-ctx.Done():
+			return
+		}
+		st := d.machine.State()
+		me := st.Nodes[d.name]
+		if d.strained.Load() == nil {
+			if me == nil || !d.joined() {
+				continue
+			}
+			for _, told := range me.Faults().Of(fault.Strains...) { // a restart must not draw resources here
+				strains.Resume(strainOf(told))
+			}
+		}
+		c := st.Config.Cluster
+		limits := figures.Limits{Disk: float64(cmp.Or(c.DiskWarning, diskWarning)) / 100, Pressure: float64(cmp.Or(c.PressureWarning, pressureWarning)) / 100}
+		lasting := strains.Step(f, limits)
+		found := strainFaults(lasting)
+		before := d.strained.list()
+		if d.strained.Store(&found); !slices.Equal(before, found) {
+			d.publishFaults(ctx)
+		}
+		if me != nil && me.Phase == state.PhaseMember {
+			d.setStrainAttributes(ctx, me, lasting)
+		}
+	}
+}
+
+// strains are those that this daemon has found, or until it has looked those of its predecessor.
+func (d *Daemon) strains(s *state.State) fault.List {
+	if me := s.Nodes[d.name]; me != nil && d.strained.Load() == nil {
+		return me.Faults().Of(fault.Strains...)
+	}
+	return d.strained.list()
+}
+
+func strainFaults(lasting []figures.Strain) (out fault.List) {
+	for _, kind := range strainKinds {
+		for _, s := range lasting {
+			if s.Metric == kind.metric && s.Metric == figures.DiskFull {
+				out = append(out, fault.Fault{Code: fault.DiskFilling, Object: s.Of, Text: fmt.Sprintf("the file system at %s is filling up: see 'crm top'", plain.OneLine(s.Of))})
+			} else if s.Metric == kind.metric {
+				out = append(out, fault.Fault{Code: fault.Pressure, Object: string(s.Metric), Text: "programs have been waiting for " + kind.what + " for over ten minutes: see 'crm top'"})
+			}
+		}
+	}
+	return out
+}
+
+func strainOf(f fault.Fault) figures.Strain {
+	if f.Code == fault.DiskFilling {
+		return figures.Strain{Metric: figures.DiskFull, Of: f.Object}
+	}
+	return figures.Strain{Metric: figures.Metric(f.Object)}
+}
+
+func (d *Daemon) setStrainAttributes(ctx context.Context, me *state.Node, lasting []figures.Strain) {
+	for _, kind := range strainKinds {
+		lasts := slices.ContainsFunc(lasting, func(s figures.Strain) bool { return s.Metric == kind.metric })
+		if _, isSet := me.Attributes[kind.attribute]; isSet == lasts || !d.member.View().Quorum {
+			continue
+		}
+		set := &state.SetAttribute{Node: d.name, Name: kind.attribute, Value: "true", Delete: !lasts}
+		if err := d.proposeOnce(ctx, state.Command{SetAttribute: set}); err != nil {
+			d.log.Debug("an attribute did not reach the log", "name", kind.attribute, "error", err)
+		}
+	}
+}

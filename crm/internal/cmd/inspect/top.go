@@ -1,0 +1,140 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/screen"
+)
+
+// Top is "crm top".
+func Top(app *console.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "top [NODE|RESOURCE]",
+		Short: "Show how loaded the nodes and resources are, and were",
+		Long: `Show the processors, memory, pressure, disks and network of all nodes, and what each
+resource takes. With a name, show all that is measured of that node or resource. The graphs
+have the peaks of the last hour, or of any period within the last year.
+
+On a terminal it fills the screen and follows each measurement, ten seconds apart; q ends it.
+Into a pipe, with -o json and with --until it prints once.`,
+		Example: "  crm top\n  crm top n2\n  crm top db --since 7d\n  crm top --since 02:00 --until 04:00",
+		Args:    console.Takes(0, 1, "at most one node or resource"),
+		ValidArgsFunction: console.CompleteOne(func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			names := app.Names(cmd)
+			return console.Matching(slices.Concat(names.Nodes, console.Described(names.Resources, names.Objects)), args, prefix), console.WordsOnly
+		}),
+	}
+	period := console.PeriodFlags(cmd, "1h")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		p, err := period()
+		if err != nil {
+			return err
+		}
+		q, err := topQuery(cmd.Context(), app, p, args)
+		if err != nil {
+			return err
+		}
+		first, err := askTop(cmd.Context(), app, q)
+		if err != nil {
+			return err
+		}
+		in, _ := app.In.(*os.File)
+		out, _ := app.Out.(*os.File)
+		if app.Output == console.JSON || !p.Until.IsZero() || !app.Interactive || !app.Terminal || os.Getenv("TERM") == "dumb" || in == nil || out == nil {
+			return app.ShowAsIs(first, first.text)
+		}
+		s, err := screen.Open(in, out)
+		if err != nil {
+			return fmt.Errorf("show the figures on this terminal: %w", err)
+		}
+		defer s.Close()
+		followTop(cmd.Context(), app, s, first)
+		return nil
+	}
+	return cmd
+}
+
+// top is what the command shows.
+type top struct {
+	Latest *figures.Latest `json:"latest"`
+	Graphs *figures.Graphs `json:"graphs"`
+
+	query figures.Query
+}
+
+// graphWidth leaves room for the words around a graph in 80 columns.
+const graphWidth = 24
+
+func topQuery(ctx context.Context, a *console.App, p nodelog.Period, args []string) (figures.Query, error) {
+	q := figures.Query{Span: time.Since(p.Since).Round(time.Second), Until: p.Until}
+	if !p.Until.IsZero() {
+		q.Span = p.Until.Sub(p.Since)
+	}
+	if q.Span < figures.Shortest || q.Span > figures.Longest {
+		return q, exit.Errorf(exit.Usage, "the period from --since to --until, or to now, must be between a minute and a year")
+	}
+	if a.Output != console.JSON {
+		q.Points = graphWidth
+	}
+	if len(args) == 0 {
+		if a.Output != console.JSON {
+			q.Metrics = []figures.Metric{figures.CPU, figures.Memory, figures.MemoryPressure, figures.IOPressure}
+		}
+		return q, nil
+	}
+	names, err := a.API().Names(ctx)
+	switch {
+	case err != nil:
+		return q, err
+	case slices.Contains(names.Nodes, args[0]):
+		q.Nodes = args
+	case slices.Contains(names.Resources, args[0]):
+		q.Resource = args[0]
+	default:
+		hint := "'crm status' lists them"
+		if near := nearest.Name(args[0], slices.Concat(names.Nodes, names.Resources)); near != "" {
+			hint = "did you mean " + near + "?"
+		}
+		return q, exit.Errorf(exit.NoSuchObject, "there is no node or resource %s: %s", plain.OneLine(args[0]), hint)
+	}
+	return q, nil
+}
+
+func askTop(ctx context.Context, a *console.App, q figures.Query) (t top, err error) {
+	t.query = q
+	if t.Latest, err = a.API().LatestFigures(ctx, q.Nodes...); err == nil {
+		t.Graphs, err = a.API().Figures(ctx, q)
+	}
+	return t, err
+}
+
+// followTop asks again shortly after each measurement.
+func followTop(ctx context.Context, a *console.App, s *screen.Screen, last top) {
+	for text := last.text(); ; {
+		s.Show(text)
+		select {
+		case <-time.After(time.Until(time.Now().Truncate(figures.Interval).Add(figures.Interval + 2500*time.Millisecond))):
+		case <-s.Done():
+			return
+		case <-ctx.Done():
+			return
+		}
+		if next, err := askTop(ctx, a, last.query); err != nil {
+			text = fmt.Sprintf("%s: %v\n\nThese were the last figures:\n\n%s", console.Stamp(time.Now()), err, last.text())
+		} else {
+			last, text = next, next.text()
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package meter
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+)
+
+// Two readings that are closer give mostly rounding. Those that are further apart say little of the present step.
+const (
+	shortestRate = time.Second
+	longestRate  = 2 * time.Minute
+)
+
+// rates turns counters into rates.
+type rates struct {
+	at, elapsed time.Duration
+	before, now map[counter]float64
+}
+
+type counter struct {
+	metric figures.Metric
+	of     string
+}
+
+// begin starts a round. It forgets the counters that the last round did not read.
+func (r *rates) begin(at time.Duration) {
+	if r.now == nil {
+		r.before, r.now = map[counter]float64{}, map[counter]float64{}
+	}
+	r.before, r.now, r.elapsed, r.at = r.now, r.before, at-r.at, at
+	clear(r.now)
+}
+
+// of is a counter's growth per second since the last round.
+func (r *rates) of(m figures.Metric, of string, value float64) float64 {
+	before, known := r.before[counter{m, of}]
+	r.now[counter{m, of}] = value
+	if !known || value < before || r.elapsed < shortestRate || r.elapsed > longestRate {
+		return unknown
+	}
+	return (value - before) / r.elapsed.Seconds()
+}
