@@ -28,7 +28,7 @@ TESTRUN  = $(GO) run ./internal/testrun $(RUNFLAGS) -- -vet=off $(TESTFLAGS)
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist unit test soak versions packages layers lint docs race bench sizes failover store adopt demo clean
+.PHONY: build static dist unit test soak versions packages layers lint docs race bench sizes failover store adopt screenshots demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -121,6 +121,11 @@ store: static ## the applications' store beside etcd and ZooKeeper, as the table
 
 adopt: static ## Debian's Pacemaker to Holdfast and back, under a client; needs root on Debian
 	$(GO) run ./bench/adopt -crm bin/crm $(ADOPTFLAGS)
+
+screenshots: export HOLDFAST_LAB = shop
+screenshots: build ## the dashboard's pictures in docs/pictures; ten minutes, as root, with PostgreSQL and Chromium
+	trap 'bin/crm lab down' EXIT; crm/internal/web/dashboard/testdata/scene.sh bin/crm && \
+		$(GO) test ./crm/internal/web/dashboard -count 1 -run TestPictures -pictures $(CURDIR)/bin/crm
 
 demo: ## three nodes, a failure, a failover
 	$(GO) run ./crm demo

@@ -41,6 +41,8 @@ type cluster struct {
 	past  *history.Store
 	store *replica.Service
 
+	gauges gauges
+
 	mu      sync.Mutex
 	state   *state.State
 	changed chan struct{}
@@ -77,7 +79,7 @@ func (c *cluster) apply(cmd state.Command) state.Outcome {
 		c.t.Error(err)
 	}
 	next, out := state.Apply(c.state, state.Entry{Index: c.state.Index + 1, Term: 1, Data: data})
-	c.past.Note(history.Between(c.state, next, alert.Between(c.state, next)))
+	c.past.Note(history.Entry(c.state, next, map[bool]*state.Command{true: &cmd}[out.Refused == nil], alert.Between(c.state, next)))
 	c.state = next
 	close(c.changed)
 	c.changed = make(chan struct{})

@@ -15,5 +15,6 @@
 //     was shown, and at most once however often its confirmation is sent.
 //   - Notices and warnings are the findings of the status and of the rules, each with its code's explanation.
 //     Only what this node's heartbeats tell sooner, a silent node, is added.
+//   - No status waits for figures, and a graph draws nothing where nothing was measured.
 //   - All markup comes from html/template, and the pages allow no inline script.
 package dashboard

@@ -32,7 +32,7 @@ type span struct {
 	length time.Duration
 }
 
-var spans = []span{{"hour", time.Hour}, {"day", 24 * time.Hour}, {"week", 7 * 24 * time.Hour}, {"month", 30 * 24 * time.Hour}, {"year", 365 * 24 * time.Hour}}
+var spans = []span{{"10min", 10 * time.Minute}, {"hour", time.Hour}, {"day", 24 * time.Hour}, {"week", 7 * 24 * time.Hour}, {"month", 30 * 24 * time.Hour}, {"year", 365 * 24 * time.Hour}}
 
 // period is the time that a page's graphs show, with the links to other ones.
 type period struct {
@@ -49,7 +49,7 @@ func readPeriod(r *http.Request, page string) (p period, err error) {
 	name, now := cmp.Or(r.FormValue("span"), "hour"), time.Now()
 	at := slices.IndexFunc(spans, func(s span) bool { return s.Name == name })
 	if at < 0 {
-		return p, badRequest("%q is no span: use hour, day, week, month or year", name)
+		return p, badRequest("%q is no span: use 10min, hour, day, week, month or year", name)
 	}
 	if p.Until, err = readTime(r); p.Until.After(now) {
 		p.Until = time.Time{}

@@ -3,11 +3,17 @@ package dashboard
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 // maxEffects are listed on the card of one incident.
 const maxEffects = 8
+
+// withoutQuorum are the findings that the lack of quorum brings with it, in the order in which its card lists them.
+var withoutQuorum = []finding.Code{
+	health.VotersMissing, health.NoQuorum, health.StatusStale, health.NodeUnclean, health.NodeOffline, health.AwaitsFencing, health.Blocked,
+}
 
 // gathered makes one card of one incident. What follows from a node that does not answer, or from the lack of
 // quorum, becomes a line on the card of that cause.
@@ -25,7 +31,7 @@ func gathered(nodes []nodeCard, notices []notice) (out []notice) {
 	for i, n := range notices {
 		cause, found := causeOf[""]
 		if found {
-			found = n.Code == health.NoQuorum || n.Code == health.StatusStale || n.Code == health.NodeUnclean || n.Code == health.NodeOffline
+			found = slices.Contains(withoutQuorum, n.Code)
 		} else if n.waitsFor != "" {
 			cause, found = causeOf[n.waitsFor]
 		} else if n.Node != "" {
@@ -34,6 +40,11 @@ func gathered(nodes []nodeCard, notices []notice) (out []notice) {
 		if found && cause != i {
 			effects[cause], taken[i] = append(effects[cause], n), true
 		}
+	}
+	if quorum, lacks := causeOf[""]; lacks {
+		slices.SortStableFunc(effects[quorum], func(a, b notice) int {
+			return slices.Index(withoutQuorum, a.Code) - slices.Index(withoutQuorum, b.Code)
+		})
 	}
 	for i, n := range notices {
 		if all := effects[i]; !taken[i] {

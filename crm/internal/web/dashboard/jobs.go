@@ -36,6 +36,8 @@ type jobsView struct {
 type jobRow struct {
 	apitypes.Job
 	Bars []runBar
+
+	runs []apitypes.Run // the newest first
 }
 
 // runBar is an attempt on the axis, or firings that never began.
@@ -53,15 +55,13 @@ func runTone(state string) string {
 // jobsPage shows each job's runs on a time axis; with a name only that job, with its runs and an output.
 func (d *Dashboard) jobsPage(r *http.Request, f *frame) (*page, error) {
 	name, from, now := r.Form.Get("name"), r.Form.Get("from"), time.Now()
-	kept := spans[:len(spans)-1] // no runs are kept for a year
-	axis := kept[max(slices.IndexFunc(kept, func(s span) bool { return s.Name == cmp.Or(r.Form.Get("span"), "day") }), 0)]
-	v := &jobsView{Span: axis.Name, Spans: kept, Ticks: chart.Axis{From: now.Add(-axis.length), To: now}.Ticks(5)}
+	v := &jobsView{Spans: spans[1 : len(spans)-1]} // a schedule has minutes, and no run is kept for a year
 	names := []string{name}
 	if name == "" {
 		names = nil
 		for _, j := range f.Status.Jobs {
 			if j.Name >= from && len(names) == jobRows {
-				v.Further = link("jobs", "span", axis.Name, "from", j.Name)
+				v.Further = link("jobs", "span", r.Form.Get("span"), "from", j.Name)
 				break
 			} else if j.Name >= from {
 				names = append(names, j.Name)
@@ -73,12 +73,43 @@ func (d *Dashboard) jobsPage(r *http.Request, f *frame) (*page, error) {
 		if err != nil {
 			return nil, err
 		}
-		if v.Rows = append(v.Rows, jobRow{j.Job, runBars(j.Runs, now.Add(-axis.length), now)}); name != "" {
+		if v.Rows = append(v.Rows, jobRow{Job: j.Job, runs: j.Runs}); name != "" {
 			v.One = j
 			d.addOutput(r, v)
 		}
 	}
+	v.draw(r.Form.Get("span"), now)
 	return &page{Title: cmp.Or(name, "Jobs"), Section: "jobs", Template: "jobs", Data: v, Live: true}, nil
+}
+
+// draw puts the runs on the span that is asked for, or else on the shortest one that has the last ten of each job.
+func (v *jobsView) draw(asked string, now time.Time) {
+	at := slices.IndexFunc(v.Spans, func(s span) bool { return s.Name == asked })
+	if at < 0 {
+		at = 0
+		for _, row := range v.Rows {
+			for len(row.runs) > 0 && at+1 < len(v.Spans) && now.Sub(row.runs[min(len(row.runs), 10)-1].Due) > v.Spans[at].length {
+				at++
+			}
+		}
+	}
+	axis := chart.Axis{From: now.Add(-v.Spans[at].length), To: now}
+	v.Span, v.Ticks = v.Spans[at].Name, axis.Ticks(5)
+	for i := range v.Rows {
+		v.Rows[i].Bars = runBars(v.Rows[i].runs, axis.From, axis.To)
+	}
+}
+
+// Share is how long a run took, in percent of the longest one.
+func (v *jobsView) Share(run apitypes.Run) int64 {
+	took := func(r apitypes.Run) int64 {
+		return max(r.Ended.Sub(r.Began).Milliseconds(), 0) * int64(truth(!r.Began.IsZero()))
+	}
+	longest := int64(1)
+	for _, other := range v.One.Runs {
+		longest = max(longest, took(other))
+	}
+	return 100 * took(run) / longest
 }
 
 func runBars(runs []apitypes.Run, from, to time.Time) (out []runBar) {

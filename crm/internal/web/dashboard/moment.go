@@ -100,7 +100,7 @@ func (m *moment) find(r *http.Request, events []history.Event) (int, error) {
 func readTime(r *http.Request) (time.Time, error) {
 	text := r.FormValue("time")
 	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		if t, err := time.Parse(layout, text); err == nil || text == "" {
+		if t, err := time.Parse(layout, text); err == nil && t.Year() >= 1972 || text == "" {
 			return t, nil
 		}
 	}

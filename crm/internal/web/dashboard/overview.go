@@ -28,8 +28,7 @@ const (
 	eventsRead = 200
 	// eventsShown are the rows of the latest events.
 	eventsShown = 6
-	// extrasLimit is how long the figures are waited for while a page is open. Without that, a viewer is
-	// waiting for the page, and slowReading holds.
+	// extrasLimit is how long other nodes are waited for.
 	extrasLimit = 2 * time.Second
 )
 
@@ -127,7 +126,7 @@ func (o *overview) listen() {
 
 // measure renews the figures and locks once they are older than a measurement. Other nodes have to be
 // asked for them, so no status waits for this.
-func (o *overview) measure(limit time.Duration) {
+func (o *overview) measure() {
 	o.mu.Lock()
 	f, due := o.frame, o.frame != nil && time.Since(o.extrasAt) >= figures.Interval
 	if due {
@@ -137,13 +136,27 @@ func (o *overview) measure(limit time.Duration) {
 	if !due {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), extrasLimit)
 	defer cancel()
 	x := readExtras(ctx, o.client, f.Status)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.extras = x
 	o.publish(newFrame(o.frame.Status, o.frame.events, o.frame.silent, x, o.frame))
+}
+
+// measured is the latest frame, with new figures if they come soon. Otherwise the stream brings them.
+func (o *overview) measured() *frame {
+	soon, done := context.WithTimeout(context.Background(), slowReading)
+	defer done()
+	o.mu.Lock()
+	if !isClosed(o.closed) {
+		o.work.Go(func() { o.measure(); done() })
+	}
+	o.mu.Unlock()
+	<-soon.Done()
+	f, _ := o.latest()
+	return f
 }
 
 // publish is called with o.mu held.
@@ -175,7 +188,7 @@ func (o *overview) watch() (leave func()) {
 		if !isClosed(o.closed) {
 			o.work.Go(func() { o.repeat(stop, func() { o.read(true) }) })
 			o.work.Go(func() { o.repeat(stop, o.listen) })
-			o.work.Go(func() { o.repeat(stop, func() { o.measure(extrasLimit) }) })
+			o.work.Go(func() { o.repeat(stop, o.measure) })
 		}
 	}
 	return func() {
@@ -222,6 +235,9 @@ func newFrame(st *api.Status, events []history.Event, silent []string, x extras,
 	f.Summary.Unlisted = max(0, len(notices)-maxNotices)
 	failovers := timeline.Failovers(events, st.Resources)
 	incidents := incidentsOf(st, events, failovers)
+	if at := slices.IndexFunc(incidents, func(e eventRow) bool { return e.Steps != nil && len(e.Steps.Outages) > 0 }); at >= 0 {
+		f.Summary.LastFailover = incidents[at].At
+	}
 	f.render(headList, []item{{"health", f.Summary}}, before)
 	f.render("verdict", []item{{"verdict", f.Summary}}, before)
 	f.render("notices", itemsOf(notices[:min(len(notices), maxNotices)], func(n notice) string { return n.Text }), before)
@@ -246,8 +262,7 @@ func itemsOf[T any](list []T, key func(T) string) []item {
 
 // overviewPage has one frame for all viewers. The style sheet makes links of the buttons that a role may not use.
 func (d *Dashboard) overviewPage(r *http.Request, _ *frame) (*page, error) {
-	d.overview.measure(slowReading)
-	now, _ := d.overview.latest()
+	now := d.overview.measured()
 	data := struct {
 		*frame
 		Rights api.Rights

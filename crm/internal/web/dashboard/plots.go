@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // panel says what one graph shows.
@@ -149,7 +150,7 @@ func draw(plots ...*plot) []*plot {
 	for _, p := range plots {
 		p.Top, p.Half, p.Limit = p.unit.Format(top), p.unit.Format(top/2), chart.Line(p.limit, top)
 		if size := chart.Last(p.limit); size > 0 {
-			p.Size = p.unit.Format(size)
+			p.Size = sizeText(p.unit, size)
 		}
 		for i := range p.Curves {
 			c := &p.Curves[i]
@@ -157,6 +158,14 @@ func draw(plots ...*plot) []*plot {
 		}
 	}
 	return plots
+}
+
+// sizeText is "8.0 GiB" or "4 cores".
+func sizeText(u figures.Unit, size float64) string {
+	if u == figures.Cores && size == math.Trunc(size) {
+		return plain.Count(int(size), "core")
+	}
+	return u.Format(size)
 }
 
 // plots draws those panels of which something was measured, each on its own scale.

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/codes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -31,7 +32,7 @@ var files embed.FS
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"link": link, "line": line, "plural": plain.Count, "join": strings.Join, "explain": explain, "size": bytesize.About, "runTone": runTone,
-		"took":  func(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond },
+		"took":  func(ms int64) string { return timeline.Seconds(time.Duration(ms) * time.Millisecond) },
 		"iso":   func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") },
 	}).ParseFS(files, "templates/*.html"))

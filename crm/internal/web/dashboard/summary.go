@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -21,6 +22,8 @@ type summary struct {
 	Counts   string   `json:"counts"`
 	Notices  []string `json:"notices,omitempty"` // the first ones that the headline does not tell
 	Unlisted int      `json:"-"`                 // notices beyond maxNotices
+
+	LastFailover time.Time `json:"-"` // within incidentsLast
 }
 
 func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []notice) summary {

@@ -19,14 +19,15 @@ const (
 	// largeCards is how many nodes get a card with graphs and with what they run. The style sheet has the same number.
 	largeCards = 12
 	// maxTenants are named on a card.
-	maxTenants  = 8
-	sparkPoints = 120
+	maxTenants = 8
+	// recently is the time that a card's graphs show.
+	recently = 10 * time.Minute
 )
 
 // extras are what the overview shows beside the status. They change without an entry in the log.
 type extras struct {
 	latest []figures.Sample
-	hour   *measured // nil in a large cluster
+	recent *measured // nil in a large cluster
 	locks  []apitypes.Lock
 }
 
@@ -40,8 +41,8 @@ func readExtras(ctx context.Context, client *api.Client, st *api.Status) (x extr
 		x.latest = latest.Nodes
 	}
 	if len(st.Nodes) <= largeCards {
-		if hour, err := client.Figures(ctx, figures.Query{Span: time.Hour, Points: sparkPoints, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
-			x.hour = newMeasured(hour)
+		if recent, err := client.Figures(ctx, figures.Query{Span: recently, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
+			x.recent = newMeasured(recent)
 		}
 	}
 	return x
@@ -61,7 +62,7 @@ type dial struct {
 	Label, Share, Amount string
 	Percent              int
 	Tight                bool
-	Peak                 string // of the last hour, if that was tight
+	Peak                 string // of the last minutes, if that was tight
 	Width                int
 	Line, Area           string
 }
@@ -83,15 +84,15 @@ func wallCards(st *api.Status, nodes []nodeCard, rows []resourceRow, x extras) [
 		c := wallCard{nodeCard: n, Tenants: on[n.Name], More: max(len(on[n.Name])-maxTenants, 0)}
 		c.Tenants = c.Tenants[:len(c.Tenants)-c.More]
 		if at := slices.IndexFunc(x.latest, func(s figures.Sample) bool { return s.Node == n.Name }); at >= 0 {
-			c.addLoad(x.latest[at], x.hour)
+			c.addLoad(x.latest[at], x.recent)
 		}
 		out[i] = c
 	}
 	return out
 }
 
-// addLoad shows no present value of a node that does not answer. Its last hour stays.
-func (c *wallCard) addLoad(s figures.Sample, hour *measured) {
+// addLoad shows no present value of a node that does not answer. Its last minutes stay.
+func (c *wallCard) addLoad(s figures.Sample, recent *measured) {
 	now := s.Values
 	if s.Stale || c.Unknown {
 		now = nil
@@ -103,25 +104,22 @@ func (c *wallCard) addLoad(s figures.Sample, hour *measured) {
 		used, size := d.panel.lines[0].metric, d.panel.limit
 		share, amount := now.Get(used), "the fullest"
 		if size != "" {
-			share, amount = share/now.Get(size), "of "+s.Values.Text(size)
-		}
-		if size == figures.CPUs {
-			amount = strings.TrimSuffix(amount, ".00") + " cores"
+			share, amount = share/now.Get(size), "of "+sizeText(size.Info().Unit, s.Values.Get(size))
 		}
 		one := dial{Label: d.label, Share: figures.Ratio.Format(share), Amount: amount, Tight: share >= tight}
 		if !math.IsNaN(share) {
 			one.Percent = int(100 * min(share, 1))
 		}
-		if hour != nil {
-			series := hour.series[seriesKey{c.Name, used, ""}]
-			one.Width, one.Line, one.Area = 2*hour.Points, chart.Line(hour.shares(series.Mean, c.Name, size), 1), chart.Area(hour.shares(series.Peak, c.Name, size), 1)
-			if short := hour.shortage(d.panel.Name, c.Name); short != nil && !one.Tight {
+		if recent != nil {
+			series := recent.series[seriesKey{c.Name, used, ""}]
+			one.Width, one.Line, one.Area = 2*recent.Points, chart.Line(recent.shares(series.Mean, c.Name, size), 1), chart.Area(recent.shares(series.Peak, c.Name, size), 1)
+			if short := recent.shortage(d.panel.Name, c.Name); short != nil && !one.Tight {
 				one.Peak = short.Share
 			}
 		}
 		c.Dials = append(c.Dials, one)
 	}
-	if now != nil && hour != nil {
+	if now != nil && recent != nil {
 		c.Traffic = "load " + now.Text(figures.Load1) + " · in " + now.Text(figures.Received) + " · out " + now.Text(figures.Sent)
 	}
 }

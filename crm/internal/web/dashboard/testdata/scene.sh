@@ -1,16 +1,26 @@
 #!/bin/sh
-# Brings up a lab for pictures: a replicated database, a balancer, jobs, a lock and some load.
-# Usage, as root: scene.sh CRM. 'CRM lab down' ends it. HOLDFAST_LAB names the lab.
+# Sets up the lab that the pictures show: a replicated database under load, a balancer, jobs and a lock.
+# A service on n2 then fills that node's memory, and the node dies. It all takes about SECONDS.
+# Usage, as root: scene.sh CRM [SECONDS]. 'CRM lab down' ends the lab, which HOLDFAST_LAB names.
 set -eu
 crm=$(realpath "$1")
+tenth=$((${2:-600} / 10))
 here=$(dirname "$(realpath "$0")")
+data=$(echo /var/lib/postgresql/*/main)
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
-on() { host=$1; shift; "$crm" lab exec "$host" -- "$@"; }
-data=$(echo /var/lib/postgresql/*/main)
+
+on() { host=$1; shift; "$crm" lab exec "$host" -- "$@" </dev/null; }
+# limit gives a host 2 GiB of its own, in either version of cgroups. Otherwise each has the whole machine's memory.
+limit() {
+	cgroup=hf-$(cat "/run/holdfast-lab/${HOLDFAST_LAB:-lab}/pid")-1-$1
+	file=$(ls "/sys/fs/cgroup/memory/$cgroup/memory.limit_in_bytes" "/sys/fs/cgroup/$cgroup/memory.max" 2>/dev/null) || true
+	[ -n "$file" ] && echo 2G >"$file"
+}
 
 "$crm" lab up --links 2 --disk none
 for node in n1 n2 n3; do
+	limit $node || { echo "scene.sh: $node has no cgroup that limits memory" >&2; exit 1; }
 	on $node sh -c 'mkdir -p $0 && printf "[Service]\nExecStartPre=sysctl -w net.ipv4.ip_forward=1\n" >$0/forward.conf' /etc/systemd/system/holdfast.service.d
 	on $node sysctl -qw net.ipv4.ip_forward=1
 	on $node crm fence test $node >/dev/null
@@ -21,5 +31,17 @@ for node in n1 n3; do on $node sh -c "rm -r $data/*"; done
 
 on n2 runuser -u postgres -- psql -qc "create role shop login password 'shop'" -c "create database shop owner shop"
 on client env PGPASSWORD=shop pgbench -qi -h 10.77.0.102 -U shop shop
-on client setsid -f sh -c 'while :; do PGPASSWORD=shop timeout 12 pgbench -n -T 10 -R $((10 + $(date +%s) / 10 % 7 * 5)) -h 10.77.0.102 -U shop shop; sleep 0.2; done' </dev/null >/dev/null 2>&1
+on client setsid -f sh -c 'while :; do PGPASSWORD=shop timeout 12 pgbench -n -T 10 -R $((10 + $(date +%s) / 10 % 7 * 5)) -h 10.77.0.102 -U shop shop; sleep 0.2; done' >/dev/null 2>&1
 on n1 systemd-run -q crm lock reindex -- sleep infinity
+sleep $((3 * tenth))
+
+# The leak ends at 96 %, short of where the kernel would kill a process.
+used=$(on n2 crm metrics | awk '/^holdfast_node_memory_used_bytes.*"n2"/ { printf "%d", $2 / 2^20 }')
+for step in $(seq 10); do
+	on n2 sh -c "echo $((150 + (1966 - used) * step / 10)) >/run/leak"
+	sleep $((3 * tenth / 10))
+done
+sleep 25
+"$crm" lab kill n2
+for _ in $(seq 600); do limit n2 && break || sleep 0.1; done # the fence device boots it
+sleep $((4 * tenth - 25))

@@ -1,4 +1,4 @@
-# What the pictures show beside the database: web servers behind a balancer, and jobs.
+# What the pictures show beside the database: web servers behind a balancer, a service that leaks memory, and jobs.
 
 group "front" {
   prefers = { n3 = 10 }
@@ -22,8 +22,30 @@ resource "process" "web" {
   op "monitor" { interval = "10s" }
 }
 
+# It takes as many MiB as a file on its node says.
+file "reports_program" {
+  path    = "/usr/local/bin/reports"
+  on      = [reports]
+  mode    = "0755"
+  content = <<-EOT
+    #!/usr/bin/python3
+    import os, time
+    held = []
+    while True:
+        wanted = int(open("/run/leak").read() or 0) if os.path.exists("/run/leak") else 150
+        held += [b"x" * 2**20 for _ in range(wanted - len(held))]
+        time.sleep(1)
+  EOT
+}
+
+resource "process" "reports" {
+  command = "/usr/local/bin/reports"
+  prefers = { n2 = 10 }
+  op "monitor" { interval = "10s" }
+}
+
 job "dump" {
-  command  = "pg_dumpall | gzip | wc -c"
+  command  = "pg_dumpall --schema-only | gzip | wc -c"
   shell    = "/bin/sh"
   user     = "postgres"
   schedule = "*/2 * * * *"

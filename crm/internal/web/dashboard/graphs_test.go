@@ -1,0 +1,215 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/browser"
+)
+
+// gauges answer with made-up figures. Each node has a disk, an interface and a resource for each of parts.
+type gauges struct {
+	backend.Figures
+	nodes, parts []string
+	short        string // the node whose memory was nearly full in the middle of the time, and that then was off
+}
+
+func (c *cluster) Figures() backend.Figures { return c.gauges }
+
+func (c *cluster) measure(short string, parts ...string) {
+	c.gauges = gauges{parts: parts, short: short}
+	for _, m := range c.Cluster().Members {
+		c.gauges.nodes = append(c.gauges.nodes, m.Name)
+	}
+}
+
+var sizes = map[figures.Unit]float64{figures.Cores: 4, figures.Number: 4, figures.Ratio: 1, figures.Bytes: 8 << 30, figures.BytesPerSecond: 1 << 20}
+
+func (g gauges) value(node string, m figures.Info, point, points int) float32 {
+	share := 0.3 + 0.2*math.Sin(float64(point+len(m.Title))*0.7)
+	switch {
+	case node == g.short && point == points/2+1:
+		share = math.NaN()
+	case m.Metric == figures.CPUs || m.Metric == figures.MemorySize || m.Metric == figures.DiskSize:
+		share = 1
+	case node == g.short && point == points/2 && m.Metric == figures.Memory:
+		share = 0.97
+	}
+	return float32(share * sizes[m.Unit])
+}
+
+func (g gauges) Series(_ context.Context, q figures.Query) *figures.Graphs {
+	out := &figures.Graphs{Points: max(q.Points, 60), Start: time.Now().Add(time.Second - q.Span)}
+	out.Step = int(q.Span.Seconds()) / out.Points
+	for _, node := range g.nodes {
+		if len(q.Nodes) > 0 && !slices.Contains(q.Nodes, node) || q.Sum && node != g.nodes[0] {
+			continue
+		}
+		for _, m := range figures.All {
+			names := g.parts
+			if m.Kind == figures.Node {
+				names = []string{""}
+			}
+			if len(q.Metrics) > 0 && !slices.Contains(q.Metrics, m.Metric) || q.Resource != "" && m.Kind != figures.Resource {
+				continue
+			}
+			for _, of := range names {
+				s := figures.Series{Node: map[bool]string{false: node}[q.Sum], Metric: m.Metric, Of: of}
+				for i := range out.Points {
+					s.Mean = append(s.Mean, g.value(node, m, i, out.Points))
+				}
+				s.Peak = s.Mean
+				out.Series = append(out.Series, s)
+			}
+		}
+	}
+	return out
+}
+
+func (g gauges) Latest(context.Context, []string) *figures.Latest {
+	out := &figures.Latest{}
+	for _, node := range g.nodes {
+		out.Nodes = append(out.Nodes, figures.Sample{Node: node, Values: figures.Reading{figures.CPU: 1, figures.CPUs: 4, figures.Memory: 4 << 30, figures.MemorySize: 8 << 30}})
+	}
+	return out
+}
+
+// fence ends the boot of a node that is lost.
+func (c *cluster) fence(node string) {
+	receipt := fencing.Receipt{Action: fencing.Off, Target: node, Boot: 1, Class: fencing.Manual}
+	if out, _ := c.Propose(c.t.Context(), state.Command{FenceConfirm: &state.FenceConfirm{Target: node, Boot: 1, Receipt: receipt}}); out.Refused != nil {
+		c.t.Fatal(out.Refused)
+	}
+}
+
+func TestTheWayFromAFailoverToTheNodeThatWasShortOfMemory(t *testing.T) {
+	c := newCluster(t, 3)
+	c.measure("n2")
+	c.configure("shop.hcl", fencedShop, "")
+	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
+	_, page := c.request(looker, "/", nil)
+	says(t, page, "shop is down front was on n2", "CPU 25%", "Memory 50%", "was at 97%")
+	if n := strings.Count(page, `class="notice bad`); n != 1 {
+		t.Errorf("one incident has %d cards:\n%s", n, words(page))
+	}
+	c.fence("n2")
+	for _, address := range []string{"/", "/ui/timeline", "/ui/resource?name=shop", "/ui/node?name=n2"} {
+		_, page = c.request(looker, address, nil)
+		says(t, page, "away for", "n2 was lost and fenced", "shop was away", "started back on", "graphs before it")
+		if n := strings.Count(words(page), "node n2 is lost"); n != 1 {
+			t.Errorf("%s tells the loss %d times", address, n)
+		}
+	}
+	_, page = c.request(looker, "/ui/graphs?span=day", nil)
+	says(t, page, "n2 was short of memory: 97% in use", "The whole cluster", "Memory of each node", "Failover: shop")
+	lacks(t, page, "n1 was short", "n3 was short")
+}
+
+func TestNamesInGraphsStayText(t *testing.T) {
+	const name = `</text></title></svg><img src=x>"'`
+	c := newCluster(t, 2)
+	c.measure("", name, "other")
+	c.configure("shop.hcl", shop, "comment "+name)
+	for address, want := range map[string][]string{
+		"/ui/node?name=n1":       {name + " · Space", name + " · Traffic", "comment " + name},
+		"/ui/resource?name=shop": {name + " on n1"},
+		"/ui/graphs":             {"comment " + name},
+	} {
+		_, page := c.request(looker, address, nil)
+		if strings.Contains(page, "<img") || strings.Contains(page, "hunter2") {
+			t.Errorf("%s has markup or a parameter", address)
+		}
+		says(t, page, want...)
+	}
+}
+
+func TestGraphsRefuseWhatTheyDoNotKnow(t *testing.T) {
+	c := newCluster(t, 1)
+	for query, want := range map[string]string{"span=decade": "is no span", "metric=luck": "there is no graph", "time=noon": "is no time", "time=0001-02-03T04:05": "is no time"} {
+		status, page := c.request(looker, "/ui/graphs?"+query, nil)
+		if says(t, page, want); status != http.StatusBadRequest {
+			t.Errorf("%s: status %d", query, status)
+		}
+	}
+	_, page := c.request(looker, "/ui/graphs", nil)
+	says(t, page, "Nothing was measured")
+}
+
+func TestADatabaseSaysWhoTakesOver(t *testing.T) {
+	st := &api.Status{Databases: []apitypes.Database{{Resource: "db", Instances: []apitypes.Instance{
+		{Node: "n1", Role: apitypes.Primary, State: apitypes.InstanceRunning},
+		{Node: "n2", Role: apitypes.Replica, State: apitypes.InstanceStreaming, Why: "n2 is not the synchronous replica"},
+		{Node: "n3", Role: apitypes.SynchronousReplica, State: apitypes.InstanceStreaming, CanTakeOver: true, Lag: &apitypes.Lag{Bytes: 2048, Seconds: 0.5}},
+	}}}}
+	before := newFrame(st, nil, nil, extras{}, nil)
+	says(t, string(before.List("databases")), "If n1 fails now, n3 (lag: 2 KiB, 0.5 s) takes over", "n2 replica streaming not known no : n2 is not the synchronous replica")
+	says(t, string(newFrame(st, nil, []string{"n3"}, extras{}, nil).List("databases")), "no replica may take over")
+	st.Databases[0].Instances[2].Lag.Bytes = 0
+	if after := newFrame(st, nil, nil, extras{}, nil); after.Tag == before.Tag || after.Facts != before.Facts {
+		t.Error("a new lag must renew the overview, and no page that does not show it")
+	}
+}
+
+func TestARemedyIsAButtonOnlyForWhoMayUseIt(t *testing.T) {
+	c := newCluster(t, 2)
+	c.broken["mailer"] = "no licence"
+	c.configure("shop.hcl", shop, "")
+	for who, may := range map[*api.Person]bool{&looker: false, &operator: true} {
+		_, page := c.request(*who, "/ui/resource?name=mailer", nil)
+		_, overview := c.request(*who, "/", nil)
+		if says(t, page, "Clean up…"); strings.Contains(page, `class="button" href="/ui/plan`) != may || strings.Contains(overview, "may-not-operate") == may {
+			t.Errorf("%s: %s", who.Name, page)
+		}
+	}
+}
+
+// BenchmarkGraphs gives the figures in docs/measurements.md: the server's time for a page, without that of the nodes' disks.
+func BenchmarkGraphs(b *testing.B) {
+	c := newCluster(b, 100)
+	var parts []string
+	for i := range 8 {
+		parts = append(parts, fmt.Sprint("part", i))
+	}
+	c.measure("n7", parts...)
+	c.configure("shop.hcl", shop, "")
+	for name, address := range map[string]string{"100 nodes": "/ui/graphs?metric=memory", "a year of one": "/ui/node?name=n7&span=year"} {
+		b.Run(name, func(b *testing.B) {
+			used, size := processorTime(), 0
+			for b.Loop() {
+				_, page := c.request(looker, address, nil)
+				size = len(page)
+			}
+			b.ReportMetric(float64((processorTime()-used).Milliseconds())/float64(b.N), "cpu-ms/op")
+			b.ReportMetric(float64(size)/1000, "KB")
+		})
+		b.Run(name+" in a browser", func(b *testing.B) {
+			server := httptest.NewTLSServer(c.as(looker))
+			b.Cleanup(server.Close)
+			tab := browser.Start(b).NewTab()
+			var times []float64
+			for b.Loop() {
+				var ms float64
+				tab.Open(server.URL + "/ui/assets/icon.svg")
+				tab.Open(server.URL + address)
+				tab.Await(`performance.getEntriesByName("first-contentful-paint").length`)
+				tab.Eval(`Math.max(performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd, performance.getEntriesByName("first-contentful-paint")[0].startTime)`, &ms)
+				times = append(times, ms)
+			}
+			slices.Sort(times)
+			b.ReportMetric(times[len(times)/2], "ms/view")
+		})
+	}
+}
