@@ -120,7 +120,7 @@ type Request struct {
 	Meta     map[string]string // meta-attributes and cluster environment, names without the OCF_RESKEY_CRM_meta_ prefix
 	Node     string            // this node's name
 	LetGo    bool              // of a start: another node of the cluster has stopped the resource well a moment ago
-	Released bool              // of a start: the resource was stopped well this very moment, and no node has it
+	Released bool              // of a start: the resource has ended this very moment, by a clean stop or with its node
 	Returns  bool              // of a stop: a start on this node is planned to follow
 
 	// LeftAlone, of a watch, says whether the cluster keeps its hands off the resource now, as in

@@ -128,8 +128,8 @@ func (t *transition) expire(e *Expire) *Refusal {
 // cleanly a moment ago.
 const LetGo = "let-go"
 
-// Released is set to "true" in the Meta of a start when the resource has just stopped
-// cleanly and runs nowhere, so the agent need not check for another holder.
+// Released is set to "true" in the Meta of a start when the resource has just ended, by a clean
+// stop or with its node, so the agent need not check for another holder.
 const Released = "released"
 
 // Begin orders operations. Seen is the state's index on which the decision was
