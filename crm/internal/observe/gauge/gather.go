@@ -92,7 +92,7 @@ func (g *Gauge) about(ctx context.Context, m Member, members []Member, q questio
 	}
 	// Members may have come up between it and its keepers since.
 	for _, copied := range atOnce(after(members, m.Name, 2*keepers), func(keeper string) answer { return g.ask(ctx, keeper, q) }) {
-		if copied.Newest > best.Newest {
+		if copied.Newest > best.Newest || copied.Newest == best.Newest && copied.Frames > best.Frames {
 			copied.Error = best.Error
 			best = copied
 		}

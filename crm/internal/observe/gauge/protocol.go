@@ -40,6 +40,7 @@ type answer struct {
 	Series []figures.Series `json:"series,omitempty"`
 	Sample *figures.Sample  `json:"sample,omitempty"`
 	Newest int64            `json:"newest"` // the time of the last frame that it has used; 0 is none
+	Frames int              `json:"frames"` // how many it has used
 	Error  string           `json:"error,omitempty"`
 }
 
@@ -114,7 +115,7 @@ func (g *Gauge) read(q question) (a answer) {
 	}
 	a.Series = p.Draw(q.Node, func(tell func(figures.Frame)) {
 		file.Each(p.Tier, p.Start, p.End(), func(f figures.Frame) {
-			a.Newest = max(a.Newest, f.At)
+			a.Newest, a.Frames = max(a.Newest, f.At), a.Frames+1
 			tell(f)
 		})
 	})

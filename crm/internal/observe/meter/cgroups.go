@@ -96,9 +96,7 @@ func (m *Meter) workingSet(cgroup string) float64 {
 }
 
 // waited is in seconds. The file's first line is that of some tasks.
-func (m *Meter) waited(cgroup, what string) float64 {
-	return m.files.number(cgroup+"/"+what+".pressure", " total=") / 1e6
-}
+func (m *Meter) waited(file string) float64 { return m.files.number(file, " total=") / 1e6 }
 
 // files reads those of the kernel's files that package procfs does not know, into one buffer.
 type files struct{ buffer []byte }

@@ -124,13 +124,11 @@ var pressures = []struct {
 // pressure is the share of the time in which some task has waited. The kernel's own averages would blur a short shortage.
 func (m *Meter) pressure(node *figures.Subject) {
 	for _, p := range pressures {
-		waited := unknown
+		file := filepath.Join(m.root, "proc/pressure", p.name)
 		if m.cgroups.contained && m.cgroups.unified != "" {
-			waited = m.waited(m.cgroups.unified, p.name)
-		} else if stats, err := m.proc.PSIStatsForResource(p.name); err == nil && stats.Some != nil {
-			waited = float64(stats.Some.Total) / 1e6
+			file = m.cgroups.unified + "/" + p.name + ".pressure"
 		}
-		node.Set(p.node, m.rates.of(p.node, "", waited))
+		node.Set(p.node, m.rates.of(p.node, "", m.waited(file)))
 	}
 }
 

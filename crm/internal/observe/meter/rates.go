@@ -36,7 +36,12 @@ func (r *rates) begin(at time.Duration) {
 func (r *rates) of(m figures.Metric, of string, value float64) float64 {
 	before, known := r.before[counter{m, of}]
 	r.now[counter{m, of}] = value
-	if !known || value < before || r.elapsed < shortestRate || r.elapsed > longestRate {
+	if value < before {
+		// It has wrapped or begun anew. Or a sum has missed a process that was ending, and would leap the next time.
+		delete(r.now, counter{m, of})
+		return unknown
+	}
+	if !known || r.elapsed < shortestRate || r.elapsed > longestRate {
 		return unknown
 	}
 	return (value - before) / r.elapsed.Seconds()

@@ -90,7 +90,7 @@ func (m *Meter) unit(s *figures.Subject, cgroup string) {
 	}
 	m.setUsage(s, cgroup, m.usageOf(pids, usage{cpu: m.cpuTime(cgroup), memory: m.workingSet(cgroup)}))
 	for _, p := range pressures {
-		s.Set(p.resource, m.resources.rates.of(p.resource, cgroup, m.waited(cgroup, p.name)))
+		s.Set(p.resource, m.resources.rates.of(p.resource, cgroup, m.waited(cgroup+"/"+p.name+".pressure")))
 	}
 }
 

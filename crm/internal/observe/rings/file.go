@@ -93,6 +93,7 @@ func (f File) Each(tier int, from, to int64, tell func(figures.Frame)) {
 	defer scratches.Put(s)
 	tier, from = min(tier, len(f.tiers)-1), max(from, 0)
 	t := f.tiers[tier]
+	_ = unix.Fadvise(int(file.Fd()), f.offset(tier, 0), t.Slots*slotSize, unix.FADV_WILLNEED) // saves a spinning disk one seek for each slot
 	for i := range min((to-from)/t.Step+1, t.Slots) {
 		if s.read(file, f.offset(tier, from+i*t.Step)) && s.frame.At >= from && s.frame.At < to {
 			tell(s.frame)

@@ -55,13 +55,19 @@ func decode(b []byte, f *figures.Frame) bool {
 	if length < headSize || length > len(b) || order.Uint32(b) != crc32.ChecksumIEEE(b[4:length]) {
 		return false
 	}
+	before := f.Subjects
 	f.At, f.Subjects = int64(order.Uint64(b[6:])), f.Subjects[:0]
 	for b = b[headSize:length]; len(b) >= subjectHead; {
 		n, values := int(b[1]), subjectHead+int(b[4])
 		if len(b) < values+8*n {
 			return false
 		}
-		s := figures.NewSubject(figures.Kind(b[0]), string(b[subjectHead:values]))
+		s, name := figures.NewSubject(figures.Kind(b[0]), ""), b[subjectHead:values]
+		if i := len(f.Subjects); i < len(before) && before[i].Name == string(name) { // as in most frames
+			s.Name = before[i].Name
+		} else {
+			s.Name = string(name)
+		}
 		s.Count = max(1, order.Uint16(b[2:]))
 		for m := range min(n, len(s.Kind.Metrics())) {
 			s.Mean[m] = math.Float32frombits(order.Uint32(b[values+8*m:]))

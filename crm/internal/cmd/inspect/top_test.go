@@ -1,0 +1,58 @@
+package inspect
+
+import (
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/internal/golden"
+)
+
+// oddName would clear a terminal, and end a label and a line of Prometheus.
+const oddName = "/a\x1b[2J\"} 1\n\\b"
+
+// lastNight has a node that ran out of memory and is lost.
+func lastNight() top {
+	at, gap := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC), float32(math.NaN())
+	sample := func(node string, memory float64) figures.Sample {
+		return figures.Sample{
+			Node: node, At: at,
+			Values: figures.Reading{
+				figures.CPU: 1, figures.CPUs: 8, figures.Load1: 1.25, figures.Memory: memory, figures.MemorySize: 16 << 30, figures.CPUPressure: 0.01,
+				figures.MemoryPressure: 0, figures.IOPressure: 0.02, figures.Fullest: 0.5, figures.Read: 1 << 20, figures.Written: 1 << 19, figures.Received: 1000, figures.Sent: 3000,
+			},
+			Disks:      map[string]figures.Reading{oddName: {figures.DiskUsed: 1 << 30, figures.DiskFull: 0.5}},
+			Interfaces: map[string]figures.Reading{"e\a": {figures.InterfaceSent: 1}, "e\b": {figures.InterfaceSent: 2}},
+			Resources:  map[string]figures.Reading{"db": {figures.ResourceCPU: 0.75, figures.ResourceMemory: memory / 2}},
+		}
+	}
+	lost := sample("n2", 16<<30)
+	lost.Stale = true
+	return top{
+		Latest: &figures.Latest{Nodes: []figures.Sample{sample("n1", 4<<30), lost}},
+		Graphs: &figures.Graphs{Start: at.Add(-40 * time.Minute), Step: 900, Points: 4, Missing: map[string]string{"n3": "its version measures nothing"}, Series: []figures.Series{
+			{Node: "n1", Metric: figures.Memory, Peak: figures.Values{4 << 30, 4 << 30, 5 << 30, 4 << 30}},
+			{Node: "n1", Metric: figures.DiskRead, Of: oddName, Peak: figures.Values{0, 0, 0, 0}},
+			{Node: "n2", Metric: figures.Memory, Peak: figures.Values{4 << 30, 9 << 30, 16 << 30, gap}},
+		}},
+	}
+}
+
+func TestTopAndMetricsShowNamesAsText(t *testing.T) {
+	all, one := lastNight(), lastNight()
+	one.query.Nodes, one.Latest.Nodes, one.Graphs.Series, one.Graphs.Missing = []string{"n1"}, one.Latest.Nodes[:1], one.Graphs.Series[:2], nil
+	st := &apitypes.Status{Databases: []apitypes.Database{{Resource: "db", Instances: []apitypes.Instance{
+		{Node: "n1", Role: apitypes.Primary, State: apitypes.InstanceRunning},
+		{Node: "n3", Role: apitypes.SynchronousReplica, State: apitypes.InstanceStreaming, CanTakeOver: true, Lag: &apitypes.Lag{Bytes: 4096, Seconds: 0.5}},
+	}}}}
+	text := all.text() + "\n" + one.text() + "\n"
+	for line := range strings.Lines(string(apitypes.FigureMetrics(all.Latest.Nodes)) + string(st.Metrics())) {
+		if strings.Contains(line, `node="n`) {
+			text += line
+		}
+	}
+	golden.File(t, "testdata/top.txt", text)
+}
