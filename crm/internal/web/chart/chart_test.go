@@ -36,7 +36,7 @@ func TestScalesEndAtRoundNumbers(t *testing.T) {
 func TestEachLengthHasAFewTicks(t *testing.T) {
 	end := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	for length := time.Minute; length <= 366*day; length += length / 3 {
-		if ticks := (Axis{end.Add(-length), end}).Ticks(4); len(ticks) < 1 || len(ticks) > 5 {
+		if ticks := (Axis{end.Add(-length), end}).Ticks(5); len(ticks) < 1 || len(ticks) > 6 {
 			t.Errorf("%v has %v", length, ticks)
 		}
 	}

@@ -159,19 +159,19 @@ func (d *Dashboard) graphsPage(r *http.Request, now *frame) (*page, error) {
 	sum := d.measure(r, g, figures.Query{Sum: true, Points: points, Metrics: metricsOf(mainPanels...)})
 	wanted := metricsOf(append([]panel{memoryPanel, fullestPanel}, panels...)...) // for the shortages
 	each := d.measure(r, g, figures.Query{Points: points, Metrics: slices.Compact(slices.Sorted(slices.Values(wanted)))})
-	g.Marked = d.happenings(r, now.Status, each.axis)
-	sum.mark(g.Marked)
-	each.mark(g.Marked)
-	g.Marked = gravest(g.Marked, marksListed)
+	happened := d.happenings(r, now.Status, each.axis)
+	sum.mark(happened)
+	each.mark(happened)
 	g.add("The whole cluster", sum.plots(mainPanels, "", ""))
 	for _, one := range panels {
-		if plots := each.sideBySide(one, nodes, p); len(each.Series) > 0 {
+		if plots := each.sideBySide(one, nodes, p); slices.ContainsFunc(plots, func(p *plot) bool { return len(p.Curves) > 0 }) {
 			g.Groups = append(g.Groups, plotGroup{one.Title + " of each node", plots, crowd})
 		}
 	}
 	for _, n := range nodes {
-		g.noteShortages(each, n.Name)
+		g.noteShortages(each, n.Name, happened)
 	}
+	g.Marked = gravest(happened, marksListed)
 	data := struct {
 		*graphs
 		Panels []panel
@@ -190,11 +190,21 @@ func gravest(rows []eventRow, most int) []eventRow {
 	return rows[:min(len(rows), most)]
 }
 
-func (g *graphs) noteShortages(m *measured, node string) {
+// soonAfter is how long after a shortage a failover is named beside it.
+const soonAfter = 15 * time.Minute
+
+func (g *graphs) noteShortages(m *measured, node string, happened []eventRow) {
 	for _, name := range slices.Sorted(maps.Keys(scarce)) {
-		if s := m.shortage(name, node); s != nil {
-			g.Shortages = append(g.Shortages, s)
+		s := m.shortage(name, node)
+		if s == nil {
+			continue
 		}
+		for _, row := range happened {
+			if after := row.At.Sub(s.At); row.Steps != nil && row.Tone == bad && after >= 0 && after < soonAfter {
+				s.Failover = row.At
+			}
+		}
+		g.Shortages = append(g.Shortages, s)
 	}
 }
 
@@ -215,8 +225,9 @@ func (m *measured) sideBySide(one panel, nodes []api.Node, p period) (out []*plo
 func (d *Dashboard) nodeGraphs(r *http.Request, st *api.Status, p period, node string) *graphs {
 	g := &graphs{Period: p}
 	m := d.measure(r, g, figures.Query{Nodes: []string{node}})
-	m.mark(d.happenings(r, st, m.axis))
-	g.noteShortages(m, node)
+	happened := d.happenings(r, st, m.axis)
+	m.mark(happened)
+	g.noteShortages(m, node, happened)
 	g.add("The machine", m.plots(nodePanels, node, ""))
 	g.add("Its resources", m.compared(func(s figures.Series) string { return s.Of }, figures.ResourceCPU, figures.ResourceMemory))
 	g.add("Disks", m.parts(diskPanels, node, figures.Disk))

@@ -26,8 +26,8 @@ const (
 	slowReading = 200 * time.Millisecond
 	// eventsRead are searched for the time at which a resource stopped.
 	eventsRead = 200
-	// eventsShown are the rows of the latest events.
-	eventsShown = 6
+	// eventsShown are the rows of the latest events. The style sheet shows as many as there is room for.
+	eventsShown = 18
 	// extrasLimit is how long other nodes are waited for.
 	extrasLimit = 2 * time.Second
 )

@@ -2,6 +2,8 @@ package dashboard
 
 import (
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
@@ -73,7 +75,7 @@ type seriesKey struct {
 func newMeasured(g *figures.Graphs) *measured {
 	m := &measured{Graphs: g, series: make(map[seriesKey]figures.Series, len(g.Series))}
 	m.axis = chart.Axis{From: g.Start, To: m.timeOf(g.Points)}
-	m.ticks = m.axis.Ticks(4)
+	m.ticks = m.axis.Ticks(5)
 	for _, s := range g.Series {
 		m.series[seriesKey{s.Node, s.Metric, s.Of}] = s
 	}
@@ -131,10 +133,12 @@ func (p *plot) add(label string, s figures.Series) {
 	}
 }
 
-// top is where a plot's own scale would end: at what there is, or at a round number.
+// top is where a plot's own scale would end: at what there was in the end, or at a round number.
 func (p *plot) top() float64 {
-	if size, _ := chart.Highest(p.limit); size > 0 {
-		return max(size, p.highest)
+	for _, size := range slices.Backward(p.limit) {
+		if size > 0 {
+			return max(float64(size), p.highest)
+		}
 	}
 	return chart.Top(p.highest, p.unit == figures.Bytes || p.unit == figures.BytesPerSecond)
 }
@@ -148,7 +152,8 @@ func draw(plots ...*plot) []*plot {
 		}
 	}
 	for _, p := range plots {
-		p.Top, p.Half, p.Limit = p.unit.Format(top), p.unit.Format(top/2), chart.Line(p.limit, top)
+		p.Top, p.Half = strings.TrimSuffix(p.unit.Format(top), ".00"), strings.TrimSuffix(p.unit.Format(top/2), ".00")
+		p.Limit = chart.Line(p.limit, top)
 		if size := chart.Last(p.limit); size > 0 {
 			p.Size = sizeText(p.unit, size)
 		}
@@ -186,6 +191,7 @@ const tight = 0.9
 type shortage struct {
 	Node, Of, Share string
 	At              time.Time
+	Failover        time.Time // one that has followed soon, or zero
 }
 
 // scarce is what a node can run out of, by the name of its panel. Processors are left out: a step's peak
@@ -205,7 +211,7 @@ func (m *measured) shortage(panel, node string) *shortage {
 	if at < 0 || share < tight {
 		return nil
 	}
-	return &shortage{node, what.word, figures.Ratio.Format(share), m.timeOf(at)}
+	return &shortage{Node: node, Of: what.word, Share: figures.Ratio.Format(share), At: m.timeOf(at)}
 }
 
 // shares divides values by a node's size. Without a size they are shares already.

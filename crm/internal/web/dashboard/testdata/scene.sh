@@ -11,16 +11,24 @@ work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
 on() { host=$1; shift; "$crm" lab exec "$host" -- "$@" </dev/null; }
-# limit gives a host 2 GiB of its own, in either version of cgroups. Otherwise each has the whole machine's memory.
+# limit gives a host 2 GiB of its own as soon as it boots, in either version of cgroups. Otherwise each has the
+# whole machine's memory.
 limit() {
-	cgroup=hf-$(cat "/run/holdfast-lab/${HOLDFAST_LAB:-lab}/pid")-1-$1
-	file=$(ls "/sys/fs/cgroup/memory/$cgroup/memory.limit_in_bytes" "/sys/fs/cgroup/$cgroup/memory.max" 2>/dev/null) || true
-	[ -n "$file" ] && echo 2G >"$file"
+	for _ in $(seq 600); do
+		cgroup=hf-$(cat "/run/holdfast-lab/${HOLDFAST_LAB:-lab}/pid" 2>/dev/null)-1-$1 || true
+		for file in "/sys/fs/cgroup/memory/$cgroup/memory.limit_in_bytes" "/sys/fs/cgroup/$cgroup/memory.max"; do
+			[ -e "$file" ] && echo 2G >"$file" && return
+		done
+		sleep 0.1
+	done
+	echo "scene.sh: $1 has no cgroup that limits memory" >&2
+	return 1
 }
 
+limit n1 && limit n2 && limit n3 &
 "$crm" lab up --links 2 --disk none
+wait $!
 for node in n1 n2 n3; do
-	limit $node || { echo "scene.sh: $node has no cgroup that limits memory" >&2; exit 1; }
 	on $node sh -c 'mkdir -p $0 && printf "[Service]\nExecStartPre=sysctl -w net.ipv4.ip_forward=1\n" >$0/forward.conf' /etc/systemd/system/holdfast.service.d
 	on $node sysctl -qw net.ipv4.ip_forward=1
 	on $node crm fence test $node >/dev/null
@@ -43,5 +51,5 @@ for step in $(seq 10); do
 done
 sleep 25
 "$crm" lab kill n2
-for _ in $(seq 600); do limit n2 && break || sleep 0.1; done # the fence device boots it
-sleep $((4 * tenth - 25))
+limit n2 # the fence device boots it
+sleep $((tenth > 12 ? 4 * tenth - 25 : 25))
