@@ -14,9 +14,9 @@ import (
 // Picture is a PNG of what the window shows. It has at most 256 colours, which makes it a third as large.
 func (t *Tab) Picture() []byte {
 	t.b.t.Helper()
-	var shot struct{ Data []byte }
-	t.call("Page.captureScreenshot", nil, &shot)
-	full, err := png.Decode(bytes.NewReader(shot.Data))
+	var answer struct{ Data []byte }
+	t.call("Page.captureScreenshot", nil, &answer)
+	full, err := png.Decode(bytes.NewReader(answer.Data))
 	if err != nil {
 		t.b.t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func (a Axis) Ticks(most int) (out []Tick) {
 	switch {
 	case step < time.Minute:
 		shows, layout = "second", "15:04:05"
-	case step > 2*day:
+	case step >= day:
 		shows, layout = "day", "Jan 2"
 	case length > 36*time.Hour:
 		shows, layout = "weekday", "Mon 15:04"

@@ -117,7 +117,7 @@ func (d *Dashboard) happenings(r *http.Request, st *api.Status, axis chart.Axis)
 	events, _ := d.client.History(r.Context(), api.HistoryQuery{Since: axis.From, Limit: eventsMarked}) // the timeline says why not
 	failovers := timeline.Failovers(events, st.Resources)
 	events = slices.DeleteFunc(events, func(e history.Event) bool {
-		return e.Kind != history.Change && e.Kind != history.Fencing && e.Turn != history.Rebooted
+		return e.Kind != history.Change && e.Kind != history.Fencing && e.Turn != history.Lost && e.Turn != history.Rebooted
 	})
 	rows := folded(events, failovers, true)
 	return slices.DeleteFunc(rows, func(row eventRow) bool { return !axis.Has(row.At) })

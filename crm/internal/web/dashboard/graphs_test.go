@@ -13,8 +13,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/browser"
@@ -116,6 +118,22 @@ func TestTheWayFromAFailoverToTheNodeThatWasShortOfMemory(t *testing.T) {
 	_, page = c.request(looker, "/ui/graphs?span=day", nil)
 	says(t, page, "n2 was short of memory: 97% in use", "The whole cluster", "Memory of each node", "Failover: shop")
 	lacks(t, page, "n1 was short", "n3 was short")
+}
+
+func TestOneCardTellsWhatFollowsFromOneCause(t *testing.T) {
+	blocked := func(resource, node string) notice {
+		return notice{Code: health.Blocked, Tone: bad, Resource: resource, Node: node}
+	}
+	others := []notice{blocked("web", "n1"), blocked("db", "n1"), blocked("web", "n3"), blocked("web", "n2"), {Code: health.DiskSlow, Node: "n1"}}
+	for cause, want := range map[finding.Code]string{health.NodeUnclean: "[1 0 0 1]", health.NoQuorum: "[0 4]"} {
+		var effects []int
+		for _, n := range gathered([]nodeCard{{Name: "n2", Unknown: true}}, append(others, notice{Code: cause, Tone: bad, Node: "n2"})) {
+			effects = append(effects, len(n.Effects))
+		}
+		if fmt.Sprint(effects) != want {
+			t.Errorf("%s: the cards have %v effects", cause, effects)
+		}
+	}
 }
 
 func TestNamesInGraphsStayText(t *testing.T) {

@@ -16,7 +16,7 @@ var withoutQuorum = []finding.Code{
 }
 
 // gathered makes one card of one incident. What follows from a node that does not answer, or from the lack of
-// quorum, becomes a line on the card of that cause.
+// quorum, becomes a line on the card of that cause. The blocked instances of a clone share a card too.
 func gathered(nodes []nodeCard, notices []notice) (out []notice) {
 	causeOf := map[string]int{} // by node, the place of its notice; "" stands for the quorum
 	for i, n := range slices.Backward(notices) {
@@ -27,7 +27,7 @@ func gathered(nodes []nodeCard, notices []notice) (out []notice) {
 			causeOf[n.Node] = i
 		}
 	}
-	effects, taken := map[int][]notice{}, map[int]bool{}
+	effects, taken, firstBlocked := map[int][]notice{}, map[int]bool{}, map[string]int{}
 	for i, n := range notices {
 		cause, found := causeOf[""]
 		if found {
@@ -36,6 +36,11 @@ func gathered(nodes []nodeCard, notices []notice) (out []notice) {
 			cause, found = causeOf[n.waitsFor]
 		} else if n.Node != "" {
 			cause, found = causeOf[n.Node]
+		}
+		if !found && n.Code == health.Blocked && n.Resource != "" {
+			if cause, found = firstBlocked[n.Resource]; !found {
+				firstBlocked[n.Resource] = i
+			}
 		}
 		if found && cause != i {
 			effects[cause], taken[i] = append(effects[cause], n), true
