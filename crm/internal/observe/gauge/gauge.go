@@ -54,8 +54,8 @@ func New(self, folder string, cluster Cluster, log hclog.Logger) *Gauge {
 	}
 }
 
-// farewell is how long the end waits for a disk that hangs.
-const farewell = time.Second
+// endLimit is how long the end waits for a disk that hangs.
+const endLimit = time.Second
 
 // Run calls measure at each interval, and serves the other members at l, until ctx ends. It sends each frame to
 // measured, unless that is full.
@@ -74,7 +74,7 @@ func (g *Gauge) Run(ctx context.Context, l net.Listener, measure func(sinceStart
 	}()
 	select {
 	case <-ended:
-	case <-time.After(farewell):
+	case <-time.After(endLimit):
 	}
 }
 

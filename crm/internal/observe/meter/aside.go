@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// patience is how long a measurement waits for a call that may hang.
-const patience = time.Second
+// hangLimit is how long a measurement waits for a call that may hang.
+const hangLimit = time.Second
 
 // aside has the names of such calls that have not returned.
 type aside struct{ underWay sync.Map }
 
-// ask makes a call that may hang. It gives up after [patience], or at once if the last call of that name still hangs.
+// ask makes a call that may hang. It gives up after [hangLimit], or at once if the last call of that name still hangs.
 func ask[T any](a *aside, name string, call func() T) (answer T, ok bool) {
 	if _, hangs := a.underWay.LoadOrStore(name, nil); hangs {
 		return answer, false
@@ -22,7 +22,7 @@ func ask[T any](a *aside, name string, call func() T) (answer T, ok bool) {
 		a.underWay.Delete(name)
 		done <- answer
 	}()
-	limit := time.NewTimer(patience)
+	limit := time.NewTimer(hangLimit)
 	defer limit.Stop()
 	select {
 	case answer = <-done:

@@ -191,7 +191,7 @@ func TestACallThatHangsIsWaitedForOnce(t *testing.T) {
 		for range 3 {
 			m.measure("memory=3145728 db:resource-memory=NaN")
 		}
-		if synctest.Wait(); calls != 1 || time.Since(began) != patience {
+		if synctest.Wait(); calls != 1 || time.Since(began) != hangLimit {
 			t.Errorf("%d calls in %v", calls, time.Since(began))
 		}
 		close(back)
