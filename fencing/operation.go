@@ -19,6 +19,10 @@ type Timing struct {
 	// so that a living target is missed only if all five are lost. A target that was silent
 	// already costs no waiting.
 	Watch time.Duration
+	// Recent, if set, is how far Watch looks back instead.
+	Recent time.Duration
+	// Heartbeat, if set, is the pause between heartbeats where that is less than 100 ms.
+	Heartbeat time.Duration
 	// Pause comes before an attempt is repeated: time for a BMC to end its
 	// last session.
 	Pause time.Duration

@@ -1,6 +1,7 @@
 package fencing
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -202,7 +203,7 @@ func (o *Operation) verified(now time.Time, r DeviceResult) {
 func (o *Operation) watch(now time.Time) {
 	o.stage = watching
 	until := o.lastSaid.Add(o.spec.Timing.Watch)
-	heard := !o.lastBeat.IsZero() && o.lastBeat.After(o.lastSaid.Add(-o.spec.Timing.Watch))
+	heard := !o.lastBeat.IsZero() && o.lastBeat.After(o.lastSaid.Add(-cmp.Or(o.spec.Timing.Recent, o.spec.Timing.Watch)))
 	if !heard || o.levelClass() != Power || !until.After(now) {
 		o.settle(now)
 		return

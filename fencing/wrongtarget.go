@@ -1,6 +1,7 @@
 package fencing
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -60,11 +61,12 @@ func (e Doubted) String() string { return e.Doubt.Device + " is in doubt from he
 
 const (
 	// inFlight is how long after a device's "off" another member's heartbeat must arrive to
-	// prove that the member is still on. An earlier one may have been in transit.
+	// prove that the member is still on. An earlier one may have been in transit. Quicker
+	// heartbeats need a quicker network, so it is never more than one of them.
 	inFlight = 100 * time.Millisecond
 	// reappear is how long a bystander may be silent after a fencing attempt. It equals the
-	// default failure timeout, after which the member counts as lost anyway.
-	reappear = 3 * time.Second
+	// time that a silent daemon gets, after which the member counts as lost anyway.
+	reappear = 5 * time.Second
 )
 
 // othersHeard records the other members' heartbeats, which the confirmation may be waiting
@@ -91,8 +93,9 @@ func (o *Operation) bystanders(now time.Time) {
 // any declared lost since, because switching one off by mistake has that effect.
 func (o *Operation) silent() []string {
 	var out []string
+	sure := o.lastSaid.Add(min(inFlight, cmp.Or(o.spec.Timing.Heartbeat, inFlight)))
 	for _, name := range slices.Sorted(maps.Keys(o.before)) {
-		if h, there := o.others[name]; there && (h.Boot != o.before[name].Boot || !h.At.After(o.lastSaid.Add(inFlight))) {
+		if h, there := o.others[name]; there && (h.Boot != o.before[name].Boot || !h.At.After(sure)) {
 			out = append(out, name)
 		}
 	}

@@ -55,8 +55,8 @@ type Config struct {
 	Transport Transport
 	// App is fed by the log. Required.
 	App Application
-	// FailureTimeout is the silence after which the leader declares a member
-	// lost: default 3 s, at least 1 s. It overrides Timing.FailureTimeout.
+	// FailureTimeout is the silence of a machine after which the leader declares its member
+	// lost: default 3 s, at least 200 ms. It overrides Timing.FailureTimeout.
 	FailureTimeout time.Duration
 	// Timing holds all other times and limits; see core.DefaultConfig.
 	Timing core.Config

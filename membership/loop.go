@@ -51,13 +51,18 @@ func (h handler) offer(in core.Input) {
 // application.
 func (m *Member) run(first []core.Effect) {
 	defer m.shutdown()
-	ticker := time.NewTicker(m.cfg.timing().Tick)
+	period := m.node.Period()
+	ticker := time.NewTicker(period)
 	defer ticker.Stop()
 	for _, e := range first {
 		m.perform(e)
 	}
 	m.step(core.Tick{})
 	for m.Err() == nil {
+		if p := m.node.Period(); p != period {
+			period = p
+			ticker.Reset(p)
+		}
 		var more <-chan struct{}
 		if len(m.todo) > 0 {
 			more = always
@@ -96,6 +101,11 @@ func (m *Member) run(first []core.Effect) {
 
 func (m *Member) tick() {
 	m.collect()
+	if p, ok := m.transport.(prober); ok {
+		for _, from := range p.Answers() {
+			m.step(core.Answered{From: from})
+		}
+	}
 	m.step(core.Tick{})
 	m.refresh()
 }
@@ -164,7 +174,7 @@ func (m *Member) refresh() {
 
 // workTime is how long the application may keep the loop, but for one entry or snapshot.
 // It is a fifth of a tick.
-const workTime = 20 * time.Millisecond
+func (m *Member) workTime() time.Duration { return m.node.Period() / 5 }
 
 // work carries out what waits for the application, in its order, and leaves the rest for
 // later when it takes long: thousands of entries are replayed when a daemon starts, and its
@@ -175,7 +185,7 @@ const workTime = 20 * time.Millisecond
 func (m *Member) work() {
 	m.working = true
 	defer func() { m.working = false }()
-	for until := time.Now().Add(workTime); len(m.todo) > 0 && m.Err() == nil; {
+	for until := time.Now().Add(m.workTime()); len(m.todo) > 0 && m.Err() == nil; {
 		next := m.todo[0]
 		m.todo[0] = nil
 		if m.todo = m.todo[1:]; len(m.todo) == 0 {
@@ -201,6 +211,10 @@ func (m *Member) perform(e core.Effect) {
 		m.keepPeers(e.Peers)
 	case core.SendDatagram:
 		m.transport.SendDatagram(e.To, e.Link, e.Payload)
+	case core.Probe:
+		if p, ok := m.transport.(prober); ok {
+			p.Probe(e.To)
+		}
 	case core.Prefer:
 		if c, ok := m.transport.(chooser); ok {
 			c.Prefer(e.To, e.Links)

@@ -43,6 +43,14 @@ type chooser interface {
 	Prefer(to core.ID, links []int)
 }
 
+// prober is a Transport that can ask the kernel of a peer whether its machine runs. Neither method blocks.
+type prober interface {
+	// Probe asks on all links.
+	Probe(to core.ID)
+	// Answers returns the peers that have answered since the last call.
+	Answers() []core.ID
+}
+
 // gatherer is a Transport that can buffer datagrams until they are collected or flushed.
 type gatherer interface {
 	// Gather switches buffering on or off.

@@ -64,16 +64,16 @@ func (d *decoder) failureTimeout(b *block) {
 		if text == "" {
 			continue
 		}
-		if v < MinFailureTimeout {
+		if v < ShortestFailureTimeout {
 			d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong duration",
-				"%s = %q is too short: below %s a busy node would be taken for a dead one", name, text, MinFailureTimeout)
+				"%s = %q is too short: below %s a busy node would be taken for a dead one", name, text, ShortestFailureTimeout)
 			continue
 		}
 		if v > usualFailureTimeout {
 			d.warnf(b.Body.Attributes[name].Expr.Range(), syntax.DoubtfulValue, "Long outage",
 				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, static.Spell(DefaultCluster().FailureTimeout))
 		}
-		d.out.Cluster.FailureTimeout = v
+		d.out.Cluster.FailureTimeout, d.out.Cluster.NamesTimeout = v, true
 	}
 	if one, two := b.Body.Attributes["failure-timeout"], b.Body.Attributes["failure-detection"]; one != nil && two != nil {
 		d.errorf(two.NameRange, syntax.WrittenTwice, "Duplicate argument", "failure-detection is another name for failure-timeout, which line %d sets", one.NameRange.Start.Line)

@@ -39,7 +39,8 @@ type Cluster struct {
 	Quorum          string        `json:"quorum"`                     // "majority"
 	KeepVotes       bool          `json:"keep-votes,omitempty"`       // last-man-standing = false: a fenced node counts for the majority
 	Watchdog        *Watchdog     `json:"watchdog,omitempty"`         // nil: none configured
-	FailureTimeout  time.Duration `json:"failure-timeout"`            // silence after which a node counts as lost; default 3s, at least 1s
+	FailureTimeout  time.Duration `json:"failure-timeout"`            // silence of a machine after which its node counts as lost; default 2s, at least 200ms
+	NamesTimeout    bool          `json:"-"`                          // the documents set it
 	FenceTest       time.Duration `json:"fence-test,omitempty"`       // how often each node's fencing is tested; 0: only by hand
 	HealthPort      int           `json:"health-port,omitempty"`      // where each node answers load balancers; 0: nowhere
 	MetricsPort     int           `json:"metrics-port,omitempty"`     // where each node answers Prometheus; 0: nowhere
@@ -86,14 +87,15 @@ func DefaultCluster() Cluster {
 	return Cluster{
 		Networks:       []Network{{Name: "main", Port: DefaultPort}},
 		Quorum:         "majority",
-		FailureTimeout: 3 * time.Second,
+		FailureTimeout: 2 * time.Second,
 	}
 }
 
 // Defaults and floors of the cluster block.
 const (
 	DefaultPort            = 7413
-	MinFailureTimeout      = time.Second
+	MinFailureTimeout      = time.Second // of log formats before 9, and of large clusters
+	ShortestFailureTimeout = 200 * time.Millisecond
 	MinFenceTest           = time.Hour
 	DefaultWatchdogDevice  = "/dev/watchdog"
 	DefaultWatchdogTimeout = 10 * time.Second

@@ -144,7 +144,7 @@ func (w *writer) cluster(c Cluster) {
 		return
 	}
 	w.open("cluster", c.Name)
-	if c.FailureTimeout != 0 && c.FailureTimeout != DefaultCluster().FailureTimeout {
+	if c.NamesTimeout || c.FailureTimeout != 0 && c.FailureTimeout != DefaultCluster().FailureTimeout {
 		w.raw("failure-timeout", quoted(durationText(c.FailureTimeout)))
 	}
 	if c.FenceTest != 0 {

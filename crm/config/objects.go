@@ -144,7 +144,9 @@ func (l *listing) cluster() {
 	if c.KeepVotes {
 		o.arg("last-man-standing", "false")
 	}
-	o.arg("failure-timeout", c.FailureTimeout.String())
+	if c.NamesTimeout { // else it depends on the cluster's age
+		o.arg("failure-timeout", c.FailureTimeout.String())
+	}
 	if c.FenceTest != 0 {
 		o.arg("fence-test", c.FenceTest.String())
 	}

@@ -71,10 +71,10 @@ func (d *Daemon) decisionAt(now time.Time) (*control.Decision, error) {
 // stateOf is a member's state for people and scripts. Only a leader declares a member lost, so
 // without quorum it would stay suspect for ever. It is shown as lost once it has been silent for
 // the failure timeout, or if it is heard and does not hear this node.
-func (d *Daemon) stateOf(v core.View, m core.MemberView) core.State {
+func stateOf(v core.View, m core.MemberView) core.State {
 	silent := time.Since(m.LastHeard)
 	oneWay := silent < core.DefaultConfig().Heartbeat*2
-	if !v.Quorum && m.State == core.StateSuspect && (oneWay || silent >= time.Duration(d.failureTimeout.Load())) {
+	if !v.Quorum && m.State == core.StateSuspect && (oneWay || silent >= v.FailureTimeout) && !m.Answers {
 		return core.StateLost
 	}
 	return m.State
@@ -91,7 +91,8 @@ func (d *Daemon) Cluster() api.Cluster {
 		Name: v.ClusterName, ID: v.ClusterID, Self: v.SelfName, Leader: v.LeaderName, Term: v.Term, Quorum: v.Quorum,
 		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
 	}
-	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), time.Duration(d.failureTimeout.Load())
+	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), v.FailureTimeout
+	c.FailureTimeoutMS = v.FailureTimeout.Milliseconds()
 	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
 	c.ShutOut, c.StoreFaults = d.shutOut(v), d.storeFaults()
@@ -107,9 +108,9 @@ func (d *Daemon) Cluster() api.Cluster {
 	}
 	for _, m := range v.Members {
 		am := api.Member{
-			Name: m.Name, Number: uint64(m.ID), Addresses: m.Addresses, Voter: m.Voter, Witness: m.Witness, Observer: m.Observer, State: d.stateOf(v, m).String(), Boot: m.Boot, Needed: m.State == core.Up && v.Needs(m.Name),
+			Name: m.Name, Number: uint64(m.ID), Addresses: m.Addresses, Voter: m.Voter, Witness: m.Witness, Observer: m.Observer, State: stateOf(v, m).String(), Boot: m.Boot, Needed: m.State == core.Up && v.Needs(m.Name),
 			Incarnation: m.Incarnation, LastHeard: m.LastHeard, Rests: m.Voted && !m.Voter && !m.Witness && c.Voters < core.MaxVoters,
-			CutFrom: m.CutFrom, DiskHangs: m.DiskHangs,
+			CutFrom: m.CutFrom, DiskHangs: m.DiskHangs, Unprobed: m.Unprobed, SilentMS: m.Longest.Machine.Milliseconds(), DaemonSilentMS: m.Longest.Daemon.Milliseconds(),
 		}
 		for i, l := range m.Links {
 			link := api.Link{

@@ -92,10 +92,8 @@ type Daemon struct {
 	keySwitches      int           // restarts with the other pair since then; used only by runKeys while it runs
 	dissolved        chan struct{} // one value: the cluster's last member left
 	work             sync.WaitGroup
-	defaults         core.Config
-	failureTimeout   atomic.Int64 // nanoseconds, as configured now
-	hadUnits         bool         // used only by runSettings
-	retire           chan bool    // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
+	hadUnits         bool      // used only by runSettings
+	retire           chan bool // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
 	unwatched        atomic.Pointer[selfFencingFault]
 	selfFencingEnded chan struct{} // closed when runSelfFencing has ended
 	promises         uint64        // watchdog promises made so far; used only by runSelfFencing
@@ -144,8 +142,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), reports: make(chan reported), looks: make(chan look), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
-	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), reports: make(chan reported), looks: make(chan look), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
 		d.log.Debug("the state folder is not watched", "error", err)
 	}

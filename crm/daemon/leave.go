@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -75,13 +76,13 @@ func (d *Daemon) drain() (idle bool) {
 	for !d.left() {
 		changed := d.machine.changes.wait()
 		waits.tell(d)
-		switch {
-		case d.member.View().Quorum:
+		switch v := d.member.View(); {
+		case v.Quorum:
 			alone = time.Time{}
 			d.askToLeave(ctx)
 		case alone.IsZero():
 			alone = time.Now()
-		case time.Since(alone) >= time.Duration(d.failureTimeout.Load()):
+		case time.Since(alone) >= fenceloop.IsolationLimit(v, v.FailureTimeout):
 			d.log.Warn("no majority to hand the resources to: stopping them here")
 			return d.stopAll(ctx)
 		}

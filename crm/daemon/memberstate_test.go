@@ -8,8 +8,6 @@ import (
 )
 
 func TestWithoutQuorumASilentMemberIsShownAsLost(t *testing.T) {
-	d := &Daemon{}
-	d.failureTimeout.Store(int64(time.Hour))
 	for _, c := range []struct {
 		quorum bool
 		silent time.Duration
@@ -21,7 +19,7 @@ func TestWithoutQuorumASilentMemberIsShownAsLost(t *testing.T) {
 		{false, -time.Minute, core.StateLost}, // it is heard, so it is suspect for not hearing this node
 	} {
 		m := core.MemberView{State: core.StateSuspect, LastHeard: time.Now().Add(-c.silent)}
-		if got := d.stateOf(core.View{Quorum: c.quorum}, m); got != c.want {
+		if got := stateOf(core.View{Quorum: c.quorum, FailureTimeout: time.Hour}, m); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}

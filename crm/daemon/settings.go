@@ -45,13 +45,11 @@ func (d *Daemon) runSettings(ctx context.Context) {
 func (d *Daemon) applyTimeout(s *state.State) {
 	t := time.Duration(s.Config.Cluster.FailureTimeoutMS) * time.Millisecond
 	if t <= 0 {
-		t = d.defaults.FailureTimeout
+		t = config.DefaultCluster().FailureTimeout
 	}
 	if err := d.member.SetFailureTimeout(t); err != nil {
 		d.log.Error("failure-timeout", "error", err)
-		return
 	}
-	d.failureTimeout.Store(int64(t))
 }
 
 // applyPriorities has messages go over the preferred network. A node's links are in the

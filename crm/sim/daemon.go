@@ -16,9 +16,10 @@ import (
 // daemon is one incarnation of the program on a host. It carries out what the
 // pure parts say, as package crm/daemon does with goroutines.
 type daemon struct {
-	h    *host
-	node *core.Node
-	inc  uint64
+	h     *host
+	node  *core.Node
+	inc   uint64
+	began time.Time
 
 	state     *state.State
 	view      core.View
@@ -72,7 +73,7 @@ func (h *host) startDaemon() {
 		return
 	}
 	d := &daemon{
-		h: h, node: n, inc: h.starts, state: h.w.machine.first, waiting: map[uint64]func(reply){},
+		h: h, node: n, inc: h.starts, began: h.w.now, state: h.w.machine.first, waiting: map[uint64]func(reply){},
 		control: *control.New(control.DefaultConfig(h.name)),
 		worker:  newWorker(executor.Ledger{Node: h.name, Incarnation: h.starts}), fenceDriver: newFenceDriver(h),
 		jobDriver: jobDriver{reported: map[uint64]bool{}},
@@ -119,7 +120,7 @@ func (d *daemon) after(wait time.Duration, do func()) {
 
 func (d *daemon) beat() {
 	d.step(core.Tick{})
-	d.after(d.h.w.timing.Tick, d.beat)
+	d.after(d.node.Period(), d.beat)
 }
 
 // step feeds the node and carries out what it asks for, until nothing is left.
@@ -145,6 +146,8 @@ func (d *daemon) perform(e core.Effect) core.Input {
 		w.send(packet{d.h, d.h.id, e.To, e.Payload, e.Link})
 	case core.SendMessage:
 		w.send(packet{d.h, d.h.id, e.To, e.Payload, -1})
+	case core.Probe:
+		d.probe(e.To)
 	case core.Persist:
 		d.persist(e)
 	case core.Apply:

@@ -80,11 +80,7 @@ var kinds = map[string]kind{
 		}
 	}},
 	"restart": {"the daemon of NODE restarts", 2, 3 * time.Second, theNode, func(_ *world, f Fault, h, _ *host) { h.restartDaemon(f.For) }, nothing},
-	"freeze": {"the daemon of NODE freezes", 2, longFreeze, theNode, func(w *world, f Fault, h, _ *host) {
-		if h.up {
-			h.frozen = w.now.Add(f.For)
-		}
-	}, nothing},
+	"freeze":  {"the daemon of NODE freezes", 2, longFreeze, theNode, func(_ *world, f Fault, h, _ *host) { h.freeze(f.For) }, nothing},
 	"cut":     {"NODE is cut off", 3, 20 * time.Second, theLinks, cutAll(1, 1), cutAll(-1, -1)},
 	"deaf":    {"NODE hears nobody", 1, 15 * time.Second, theLinks, cutAll(0, 1), cutAll(0, -1)},
 	"mute":    {"nobody hears NODE", 1, 15 * time.Second, theLinks, cutAll(1, 0), cutAll(-1, 0)},
@@ -163,6 +159,10 @@ var kinds = map[string]kind{
 		w.concern("web", f.For)
 		w.operate(state.Command{StartMove: &state.Move{Resource: "web", Node: h.name, Until: w.now.Add(f.For).Unix()}})
 	}, nothing},
+
+	// These are drawn by drawHiccups.
+	"pause": {"the daemon of NODE pauses", 0, longestHiccup, nobody, hiccup((*host).freeze), nothing},
+	"kill":  {"the daemon of NODE is killed, and away", 0, longestHiccup, nobody, hiccup((*host).restartDaemon), nothing},
 
 	// These are drawn by drawLate.
 	"streams":       {"the streams of NODE are cut, and its heartbeats pass", 0, 45 * time.Second, theLinks, blockAll(1, 1), blockAll(-1, -1)},
@@ -330,6 +330,9 @@ func (w *world) inject(f Fault) {
 	}
 	w.log("", "FAULT %s", f)
 	h, with := w.hosts[f.Node-1], w.hosts[f.With-1]
+	if f.Kind == "delay" && w.timing.FailureTimeout < time.Second { // such a network is too slow for that timeout
+		k.blames = everybody
+	}
 	for _, o := range w.hosts {
 		if k.blames == everybody || k.blames == pendingTargets && w.now.Before(o.blamed) || k.blames >= theNode && o == h || k.blames == both && o == with {
 			o.blamed = later(o.blamed, w.now.Add(f.For+faultGrace))

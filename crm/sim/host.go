@@ -47,6 +47,7 @@ type host struct {
 	daemon     *daemon
 	silent     time.Time // when the last daemon ended
 	frozen     time.Time // the daemon does nothing before that
+	hiccup     time.Time // when the last short pause or restart ends
 	skew       time.Duration
 	drift      int64             // parts per million
 	blamed     time.Time         // a fault gives reason to fence it until then

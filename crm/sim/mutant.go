@@ -48,6 +48,8 @@ type mutant struct {
 	asksOnce bool
 	// heartbeatsSuffice lets the empty messages that prove a stream pass wherever heartbeats do.
 	heartbeatsSuffice bool
+	// silentKernels leaves probes unanswered while a daemon pauses, as if the daemon had to answer them.
+	silentKernels bool
 }
 
 // mutate gives the state and the data that an entry has under a mutant.

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // rollTruth is what rolls have really done to the machines.
@@ -64,7 +65,7 @@ func (t *rollTruth) decided(d *daemon, step *state.StepRoll) {
 		return
 	}
 	for _, h := range w.hosts {
-		if !slices.Contains(step.Nodes, h.name) && (h.daemon != nil || w.now.Sub(h.silent) < w.timing.FailureTimeout) {
+		if !slices.Contains(step.Nodes, h.name) && (h.daemon != nil || w.now.Sub(h.silent) < max(w.timing.FailureTimeout, core.DaemonTimeout)) {
 			staying++
 		}
 	}

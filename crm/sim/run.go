@@ -34,6 +34,8 @@ type Options struct {
 	Jobs bool
 	// Rolls adds an operator who rolls commands and reboots, and a loss at some steps. Then the seed chooses 2 to 5 nodes.
 	Rolls bool
+	// FailureTimeout, if set, replaces 3 s, and adds daemons that pause or restart for a moment.
+	FailureTimeout time.Duration
 	// Trace gets one line for all that happens.
 	Trace io.Writer
 
@@ -45,9 +47,10 @@ const Settle = 60 * time.Second
 
 // timing is the default, but for snapshots, which come often: a run has a few
 // hundred entries. In a calm run nobody tests the links, so half as many heartbeats do.
-func timing(calm bool) core.Config {
+func timing(calm bool, timeout time.Duration) core.Config {
 	c := core.DefaultConfig()
-	if calm {
+	c.FailureTimeout = cmp.Or(timeout, c.FailureTimeout)
+	if calm && timeout == 0 {
 		c.Heartbeat, c.Tick, c.ElectionTicks = 2*c.Heartbeat, 2*c.Tick, 3
 	}
 	c.SnapshotEntries, c.KeepEntries, c.SnapshotChunk = 60, 10, 4096
@@ -187,10 +190,13 @@ func newWorld(o Options) *world {
 		o.Faults = []Fault{}
 	} else if o.Faults == nil {
 		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
+		if o.FailureTimeout != 0 {
+			o.Faults = drawHiccups(rand.New(rand.NewPCG(o.Seed, 8)), o.members(), o.Duration, o.Faults)
+		}
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
 	calm := !o.Rolls && !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
-	return &world{opts: o, rng: rng, begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), jobTruth: newJobTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
+	return &world{opts: o, rng: rng, probeRand: rand.New(rand.NewPCG(o.Seed, 7)), begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), jobTruth: newJobTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm, o.FailureTimeout), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
 }
 
 // Shrink looks for a shorter story in which the promise that r broke is broken

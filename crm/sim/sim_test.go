@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // past are clusters in whose traces something was once wrong; they stay in every
@@ -103,5 +105,25 @@ func TestSameSeedSameTrace(t *testing.T) {
 	}
 	if traces[0].Len() == 0 || !bytes.Equal(traces[0].Bytes(), traces[1].Bytes()) {
 		t.Errorf("two runs of one seed differ, or are empty (%d and %d bytes)", traces[0].Len(), traces[1].Len())
+	}
+}
+
+func TestPromisesAtTheShortestTimeout(t *testing.T) {
+	var sum Stats
+	noticed := false
+	for seed := range uint64(12) {
+		o := Options{Seed: seed, Nodes: 2 + int(seed)%4, Duration: 15 * time.Second, FailureTimeout: core.ShortestFailureTimeout}
+		r, err := Run(t.Context(), o)
+		if err != nil || r.Violation != nil {
+			t.Errorf("seed %d: %v, %v\n%v", seed, err, r.Violation, r.Faults)
+		}
+		sum.Add(r.Stats)
+		if o.mutant.silentKernels = true; !noticed {
+			r, _ = Run(t.Context(), o)
+			noticed = r.Violation != nil && r.Violation.Promise == "I7"
+		}
+	}
+	if sum.Fencings == 0 || !noticed {
+		t.Errorf("%d fencings; a kernel that pauses with its daemon is noticed: %v", sum.Fencings, noticed)
 	}
 }

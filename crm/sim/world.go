@@ -11,20 +11,21 @@ import (
 
 // world is the cluster, its surroundings and their time.
 type world struct {
-	opts   Options
-	rng    *rand.Rand
-	begun  time.Time
-	now    time.Time
-	queue  events
-	order  uint64
-	hosts  []*host
-	net    network
-	power  power
-	calm   bool // only people and agents make mistakes
-	timing core.Config
-	file   file
-	words  map[string]int  // the number of operators' commands, by topic
-	stuck  map[string]bool // resources that no node can stop
+	opts      Options
+	rng       *rand.Rand
+	probeRand *rand.Rand
+	begun     time.Time
+	now       time.Time
+	queue     events
+	order     uint64
+	hosts     []*host
+	net       network
+	power     power
+	calm      bool // only people and agents make mistakes
+	timing    core.Config
+	file      file
+	words     map[string]int  // the number of operators' commands, by topic
+	stuck     map[string]bool // resources that no node can stop
 	shared
 	truth truth
 	apps  applications

@@ -99,7 +99,8 @@ func (c *SetConfig) format() uint64 {
 
 func (c *Cluster) format() uint64 {
 	switch {
-	case c.Coordination != nil, c.Fleet.Off, c.Fleet.Allow != nil, c.MetricsPort != 0, c.DiskWarning != 0, c.PressureWarning != 0:
+	case c.Coordination != nil, c.Fleet.Off, c.Fleet.Allow != nil, c.MetricsPort != 0, c.DiskWarning != 0, c.PressureWarning != 0,
+		c.FailureTimeoutMS > 0 && c.FailureTimeoutMS < 1000:
 		return 9
 	case c.HealthPort != 0, c.ACLs, c.NoRemoteAccess, len(c.RemoteNames) > 0:
 		return 8

@@ -4,7 +4,7 @@
 # where the nodes keep secrets, under the name "ipmi".
 
 cluster "web" {
-  failure-timeout = "3s" # silence after which a node is lost and is fenced
+  failure-timeout = "2s" # silence after which a node is lost and is fenced
 
   # Two networks between the nodes: one may fail without anyone noticing.
   network "main" {}

@@ -34,10 +34,11 @@ type Config struct {
 	// eight heartbeats: 0.078 false suspicions per pair and hour at 20 % loss
 	// on one link, practically none with two.
 	SuspectTimeout time.Duration
-	// FailureTimeout is the silence after which the leader declares a member
-	// lost. The default of 3 s rides out a paused virtual machine or a
-	// restarted daemon; 1 s is the least that leaves time for the members'
-	// observations to reach the leader.
+	// FailureTimeout is the silence of a machine after which the leader declares
+	// its member lost; see probe.go. The default of 3 s rides out a paused virtual
+	// machine. Below 1 s it is quick: a heartbeat leaves every tenth of it, and a
+	// silent machine is suspect after six tenths. The other times stay, for they
+	// have to cover a slow daemon.
 	FailureTimeout time.Duration
 	// PauseLimit is the gap between two of our own ticks that makes us
 	// distrust our own observations. 300 ms is six ticks: no healthy scheduler
@@ -102,6 +103,24 @@ func DefaultConfig() Config {
 	}
 }
 
+// ShortestFailureTimeout gives heartbeats of 20 ms. Schedulers do not keep a shorter period.
+const ShortestFailureTimeout = 200 * time.Millisecond
+
+func (c *Config) quick() bool { return c.FailureTimeout < time.Second }
+
+// beat is the pause between two heartbeats at this failure timeout.
+func (c *Config) beat() time.Duration {
+	if c.quick() {
+		return min(c.Heartbeat, c.FailureTimeout/10)
+	}
+	return c.Heartbeat
+}
+
+// slowTimeout is the failure timeout for whatever has to wait for daemons or disks.
+func (c *Config) slowTimeout() time.Duration { return max(c.FailureTimeout, time.Second) }
+
+func (c *Config) daemonTimeout() time.Duration { return max(c.FailureTimeout, DaemonTimeout) }
+
 // Validate reports everything that is wrong with c, not only the first thing.
 func (c Config) Validate() error {
 	var errs []error
@@ -114,8 +133,8 @@ func (c Config) Validate() error {
 	check(c.LinkMisses >= 2, "link misses %d: must be at least 2", c.LinkMisses)
 	check(c.LinkPongs >= 1, "link pongs %d: must be at least 1", c.LinkPongs)
 	check(c.SuspectTimeout >= 3*c.Heartbeat, "suspect timeout %v: must be at least three heartbeats (%v)", c.SuspectTimeout, 3*c.Heartbeat)
-	check(c.FailureTimeout >= time.Second, "failure timeout %v: must be at least 1s", c.FailureTimeout)
-	check(c.FailureTimeout >= c.SuspectTimeout+2*c.Heartbeat, "failure timeout %v: must exceed the suspect timeout by two heartbeats (%v)", c.FailureTimeout, c.SuspectTimeout+2*c.Heartbeat)
+	check(c.FailureTimeout >= ShortestFailureTimeout, "failure timeout %v: must be at least %v", c.FailureTimeout, ShortestFailureTimeout)
+	check(c.slowTimeout() >= c.SuspectTimeout+2*c.Heartbeat, "failure timeout %v: must exceed the suspect timeout by two heartbeats (%v)", c.FailureTimeout, c.SuspectTimeout+2*c.Heartbeat)
 	check(c.PauseLimit > c.Heartbeat && c.PauseLimit < c.SuspectTimeout, "pause limit %v: must lie between the heartbeat (%v) and the suspect timeout (%v)", c.PauseLimit, c.Heartbeat, c.SuspectTimeout)
 	check(c.Tick > 0 && c.Tick <= c.Heartbeat, "tick %v: must be above 0 and at most a heartbeat (%v)", c.Tick, c.Heartbeat)
 	check(c.HeartbeatTicks >= 1 && c.ElectionTicks >= 3*c.HeartbeatTicks, "election ticks %d: must be at least three times the heartbeat ticks (%d)", c.ElectionTicks, c.HeartbeatTicks)

@@ -60,11 +60,14 @@ type Detector struct {
 	seq           uint64
 	sent          [128]time.Time // when seq was sent, by seq modulo 128
 	leading       bool
+	alert         bool      // see pace
 	hungAt        time.Time // when our own disk was last seen to hang
 	mendedAt      time.Time // when a stalled peer last came back
 	out           []Event
 	priorities    []int    // of the links; what is missing is 0
 	orders        []Prefer // that changed since they were last taken
+	probes        []Probe  // that are due
+	missed        Silence  // the longest of our own, as peers tell
 }
 
 // peerState is what the detector knows about one peer.
@@ -92,6 +95,7 @@ type peerState struct {
 	format      uint64
 	applied     uint64
 	stall
+	probing
 }
 
 // link is one path to one peer.
@@ -179,15 +183,38 @@ func (d *Detector) Tick(now time.Time, own Own) ([]Beat, []Event) {
 		d.chooseLink(now, p)
 		d.judge(now, p)
 	}
+	d.alert = d.verdictIsNear(now)
 	var beats []Beat
 	if !now.Before(d.nextBeat) {
-		d.nextBeat = d.nextBeat.Add(d.cfg.Heartbeat)
+		d.nextBeat = d.nextBeat.Add(d.pace())
 		if d.nextBeat.Before(now) {
-			d.nextBeat = now.Add(d.cfg.Heartbeat)
+			d.nextBeat = now.Add(d.pace())
 		}
 		beats = d.beats(now, own)
+		for _, p := range d.peers {
+			d.probe(now, p)
+		}
 	}
 	return beats, d.take()
+}
+
+// pace is the pause between heartbeats now. A verdict waits for a tick, and a fencing for the next
+// heartbeats of all others. So around a verdict they are as quick as they can be.
+func (d *Detector) pace() time.Duration {
+	if d.alert {
+		return min(d.cfg.beat(), ShortestFailureTimeout/10)
+	}
+	return d.cfg.beat()
+}
+
+func (d *Detector) verdictIsNear(now time.Time) bool {
+	return !Large(len(d.peers)) && slices.ContainsFunc(d.peers, func(p *peerState) bool {
+		if p.state != StateSuspect && p.state != StateLost {
+			return false
+		}
+		over := d.silence(now, p) - d.cfg.FailureTimeout
+		return over >= -d.cfg.beat() && over < time.Second
+	})
 }
 
 // pause is called when our own ticks stopped for a while, and at the start:
@@ -204,6 +231,9 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 		Settled: d.settled(now), Idle: !d.leading, Rightful: own.Rightful, Row: d.Row(now), Format: own.Format, Disk: own.Disk,
 		Waits: own.waits,
 	}
+	if d.leading {
+		h.Timeout = d.cfg.FailureTimeout
+	}
 	if own.Unread {
 		h.Settled, h.Row = false, nil
 	}
@@ -213,6 +243,7 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 		if !d.talksTo(p) {
 			continue
 		}
+		h.Missed = p.longest
 		for i := range p.links {
 			l := &p.links[i]
 			h.Echo, h.EchoDelay = l.seq, 0
@@ -251,12 +282,12 @@ func (d *Detector) settled(now time.Time) bool {
 func (d *Detector) Row(now time.Time) []Sight {
 	row := make([]Sight, 0, len(d.peers))
 	for _, p := range d.peers {
-		s, beating := Sight{ID: p.id, Lost: d.leading && p.state == StateLost}, d.beating(now, p)
+		s, beating := Sight{ID: p.id, Lost: d.leading && p.state == StateLost, Answers: d.answers(now, p)}, d.beating(now, p)
 		if beating {
 			s.Hears = p.streams() < overdue && !p.hung
 			s.Stream, s.Hung, s.Lossy = p.inbound(), p.hung, p.lossy()
 		}
-		if beating || s.Lost {
+		if beating || s.Lost || s.Answers {
 			row = append(row, s)
 		}
 	}
@@ -322,6 +353,7 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 		p.row = append(p.row[:0], h.Row...)
 		p.settled, p.idle, p.hasRight, p.term, p.diskAge, p.format = h.Settled, h.Idle, h.Rightful, h.Term, h.DiskAge, h.Format
 		p.applied, p.waits = h.Applied, h.Waits
+		d.missed.raise(h.Missed)
 		p.theirs, _ = sightOf(p.row, d.self)
 	}
 	p.heard = latest(p.heard, at)
@@ -332,6 +364,9 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 
 // resetForRestart forgets what was learned from the peer's previous incarnation.
 func (p *peerState) resetForRestart(at time.Time, h Heartbeat) {
+	if h.Boot > p.boot {
+		p.ongoing = Silence{}
+	}
 	p.boot, p.incarnation, p.since = h.Boot, h.Incarnation, at
 	p.echoed, p.row, p.settled, p.theirs = time.Time{}, nil, false, Sight{}
 	if p.state != StateLost {

@@ -244,11 +244,12 @@ func TestHeartbeatRoundTrip(t *testing.T) {
 			Echo: rapid.Uint64().Draw(t, "echo"), EchoDelay: time.Duration(rapid.IntRange(0, 1e9).Draw(t, "delay")) * time.Microsecond,
 			Term: rapid.Uint64().Draw(t, "term"), Applied: rapid.Uint64().Draw(t, "applied"), DiskAge: time.Duration(rapid.IntRange(0, 1e9).Draw(t, "disk")) * time.Microsecond,
 			Settled: rapid.Bool().Draw(t, "settled"), Waits: rapid.Bool().Draw(t, "waits"),
+			Timeout: drawMillis(t), Missed: Silence{drawMillis(t), drawMillis(t)},
 		}
 		for range rapid.IntRange(0, 100).Draw(t, "row") {
 			h.Row = append(h.Row, Sight{
 				ID(rapid.Uint64().Draw(t, "id")), rapid.Bool().Draw(t, "hears"), rapid.Bool().Draw(t, "lost"),
-				Stream(rapid.IntRange(0, int(cut)).Draw(t, "stream")), rapid.Bool().Draw(t, "hung"), rapid.Bool().Draw(t, "lossy"),
+				Stream(rapid.IntRange(0, int(cut)).Draw(t, "stream")), rapid.Bool().Draw(t, "hung"), rapid.Bool().Draw(t, "lossy"), rapid.Bool().Draw(t, "answers"),
 			})
 		}
 		b := h.AppendBinary(nil)
@@ -315,4 +316,8 @@ func TestALostMemberReturns(t *testing.T) {
 	if s := seen(); s.State != StateLost || s.Returning {
 		t.Fatalf("it is off again: %+v", s)
 	}
+}
+
+func drawMillis(t *rapid.T) time.Duration {
+	return time.Duration(rapid.IntRange(0, 60_000).Draw(t, "milliseconds")) * time.Millisecond
 }

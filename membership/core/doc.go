@@ -25,6 +25,8 @@
 // at judge. A member whose own ticks stopped for more than 300 ms distrusts what it did not
 // hear, and waits one full window before it suspects any peer. A member that is heard
 // while its streams are cut or its disk hangs counts as silent after a while (stall.go).
+// A silent daemon on a machine that answers gets more time (probe.go), and a failure timeout
+// below a second has quicker heartbeats and elections (election.go).
 //
 // Agreement (agree.go, apply.go, propose.go). raft with PreVote and CheckQuorum
 // and asynchronous storage writes: while a write hangs, time goes on, messages

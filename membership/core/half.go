@@ -37,10 +37,10 @@ func (n *Node) requestOfHalf() TakeoverRequest {
 			return TakeoverRequest{}
 		}
 		_, hearing, unsettled := n.det.survey(n.now, p)
-		switch silent := n.now.Sub(n.det.contact(p)); {
-		case silent >= n.cfg.FailureTimeout && hearing+unsettled == 0:
+		switch {
+		case n.det.silence(n.now, p) >= n.cfg.FailureTimeout && hearing+unsettled == 0:
 			lost = append(lost, l)
-		case silent >= n.cfg.SuspectTimeout || p.hasRight && l.ID < n.self.ID:
+		case n.det.suspects(n.now, p) || p.hasRight && l.ID < n.self.ID:
 			return TakeoverRequest{} // the split is not clear yet, or another member acts
 		}
 	}
@@ -103,7 +103,7 @@ func (n *Node) abandonTakeover() {
 	if n.proxy.peer == 0 || !n.proxy.half {
 		return
 	}
-	if n.proxy.over == 0 && n.now.Sub(n.proxy.since) >= halfLimit*n.cfg.FailureTimeout {
+	if n.proxy.over == 0 && n.now.Sub(n.proxy.since) >= halfLimit*n.cfg.slowTimeout() {
 		n.proxy.over = n.term
 	}
 	counts := n.role == raft.StateLeader || n.role == raft.StateCandidate && n.term == n.proxy.over
@@ -119,7 +119,7 @@ func (n *Node) abandonTakeover() {
 func (n *Node) mayGoOn() bool {
 	here := 1
 	for _, l := range n.right.peers {
-		if p := n.det.find(l.ID); p != nil && n.now.Sub(n.det.contact(p)) < n.cfg.FailureTimeout {
+		if p := n.det.find(l.ID); p != nil && n.det.silence(n.now, p) < n.cfg.FailureTimeout {
 			here++
 		}
 	}

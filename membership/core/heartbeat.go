@@ -26,6 +26,8 @@ type Heartbeat struct {
 	Disk        Disk          // what the sender's disk holds
 	Large       bool          // it is padded, to see whether large packets get through
 	Waits       bool          // the sender has a proposal under way
+	Timeout     time.Duration // the failure timeout, if the sender leads
+	Missed      Silence       // the longest silence of the receiver that the sender has seen
 }
 
 // Sight is one cell of the connectivity matrix: what one member sees of
@@ -39,6 +41,8 @@ type Sight struct {
 	Stream Stream // from this member
 	Hung   bool   // its disk hangs for good
 	Lossy  bool   // its heartbeats are lost on all links
+
+	Answers bool // its daemon is silent, and its machine answers probes
 }
 
 // The first byte of a datagram.
@@ -62,9 +66,9 @@ func (h *Heartbeat) AppendBinary(b []byte) []byte {
 	}
 	for _, s := range h.Row {
 		b = binary.AppendUvarint(b, uint64(s.ID))
-		b = append(b, byte(bit(s.Hears, 1)|bit(s.Lost, 2)|bit(s.Hung, 4)|bit(s.Lossy, 8))|byte(s.Stream)<<4)
+		b = append(b, byte(bit(s.Hears, 1)|bit(s.Lost, 2)|bit(s.Hung, 4)|bit(s.Lossy, 8)|bit(s.Answers, 64))|byte(s.Stream)<<4)
 	}
-	for _, v := range []uint64{h.Format, h.Disk.Term, h.Disk.LastTerm, h.Disk.Last} {
+	for _, v := range []uint64{h.Format, h.Disk.Term, h.Disk.LastTerm, h.Disk.Last, millis(h.Timeout), millis(h.Missed.Daemon), millis(h.Missed.Machine)} {
 		b = binary.AppendUvarint(b, v)
 	}
 	if size := len(b) - begin; h.Large && size < largeBeat {
@@ -97,6 +101,7 @@ func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 		s := Sight{ID: ID(r.uvarint())}
 		flags := r.byte()
 		s.Hears, s.Lost, s.Hung, s.Lossy, s.Stream = flags&1 != 0, flags&2 != 0, flags&4 != 0, flags&8 != 0, Stream(flags>>4&3)
+		s.Answers = flags&64 != 0
 		h.Row = append(h.Row, s)
 	}
 	if len(r.b) > 0 {
@@ -104,6 +109,9 @@ func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 	}
 	if len(r.b) > 0 {
 		h.Disk = Disk{Term: r.uvarint(), LastTerm: r.uvarint(), Last: r.uvarint()}
+	}
+	if len(r.b) > 0 {
+		h.Timeout, h.Missed = r.millis(), Silence{Daemon: r.millis(), Machine: r.millis()}
 	}
 	if r.bad {
 		return Heartbeat{}, errHeartbeat
@@ -128,6 +136,12 @@ func (r *reader) uvarint() uint64 {
 	r.b = r.b[n:]
 	return v
 }
+
+func (r *reader) millis() time.Duration {
+	return time.Duration(min(r.uvarint(), millis(maxAge))) * time.Millisecond
+}
+
+func millis(d time.Duration) uint64 { return uint64(d.Milliseconds()) }
 
 func (r *reader) byte() byte {
 	if len(r.b) == 0 {

@@ -35,6 +35,8 @@ type Node struct {
 	boot uint64
 	inc  uint64
 
+	timeout time.Duration // the failure timeout as it was set; cfg has the one in force
+
 	began    time.Time
 	spoke    time.Time // first heartbeat of this incarnation: began, or earlier, see Voice
 	format   uint64    // the newest of the log that we know
@@ -80,6 +82,7 @@ type Node struct {
 
 	led      bool // there is a leader, as far as this member can tell
 	standing int  // ticks as a candidate since there was a leader
+	hurry    hurry
 
 	now      time.Time
 	nextTick time.Time
@@ -117,7 +120,7 @@ func New(now time.Time, o Options) (*Node, error) {
 		return nil, fmt.Errorf("membership configuration: %w", err)
 	}
 	n := &Node{
-		cfg: o.Config, self: o.Self.Clone(), boot: o.Boot, inc: o.Incarnation, began: now, spoke: now, now: now, nextTick: now,
+		cfg: o.Config, timeout: o.Config.FailureTimeout, self: o.Self.Clone(), boot: o.Boot, inc: o.Incarnation, began: now, spoke: now, now: now, nextTick: now,
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, held: map[ID]*raftpb.Message{}, format: cmp.Or(o.Format, Format),
 		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]diskRecord{}, lapsed: map[ID]lapsed{},
@@ -242,6 +245,8 @@ func (n *Node) dispatch(in Input) {
 		n.tick()
 	case Datagram:
 		n.datagram(in)
+	case Answered:
+		n.det.Answered(n.now, in.From)
 	case Message:
 		n.message(in)
 	case Propose:
@@ -267,9 +272,14 @@ func (n *Node) dispatch(in Input) {
 	}
 }
 
-// tick drives all timers and retries.
+// tick drives all timers and retries. Quick heartbeats bring further ticks, for what a failover waits for.
 func (n *Node) tick() {
 	n.detect()
+	n.hurryElection()
+	if n.Period() < n.cfg.Tick && n.now.Before(n.nextTick) {
+		n.updateTakeoverRequest()
+		return
+	}
 	n.sendAskedMessages()
 	n.requestReadmission()
 	n.goOnRecovering()
@@ -338,6 +348,9 @@ func (n *Node) detect() {
 	for _, b := range beats {
 		n.emit(SendDatagram(b))
 	}
+	for _, p := range n.det.Probes() {
+		n.emit(p)
+	}
 	for _, o := range n.det.Orders() {
 		n.changes++
 		n.emit(o)
@@ -363,6 +376,7 @@ func (n *Node) datagram(in Datagram) {
 	n.notify(n.det.Receive(in.At, in.From, in.Link, h))
 	n.remember(in.From, diskRecord{h.Incarnation, h.Disk, h.Applied})
 	n.introduce(in.From, h.Applied)
+	n.adoptTimeout(in.From, h.Timeout)
 }
 
 func (n *Node) notify(events []Event) {
@@ -421,6 +435,7 @@ func (n *Node) peersChanged() {
 		watched[i].Links = min(watched[i].Links, max(1, len(n.self.Addresses)))
 	}
 	n.det.SetPeers(n.now, selfVoter, watched)
+	n.SetFailureTimeout(n.timeout)
 	n.changes++
 	peers := n.roster.Peers(n.self.ID)
 	for _, g := range n.introducedPeers.Peers { // newer than our own record, if there is one

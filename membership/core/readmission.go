@@ -226,7 +226,7 @@ func (n *Node) tryReadmission() {
 
 // awaits says whether a member's answer is still waited for.
 func (n *Node) awaits(id ID) bool {
-	return n.now.Sub(n.began) < readmitTimeouts*n.cfg.FailureTimeout && n.hears(id)
+	return n.now.Sub(n.began) < readmitTimeouts*n.cfg.slowTimeout() && n.hears(id)
 }
 
 // awaitsNonVoter says whether one may yet tell of a recovery. None is made on a witness.

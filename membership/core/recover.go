@@ -70,9 +70,9 @@ func (n *Node) checkAbsent(off []string) error {
 	for _, a := range n.Prospect().Others {
 		silent := n.now.Sub(latest(a.Heard, n.det.observing))
 		switch {
-		case silent < n.cfg.FailureTimeout && a.Heard.IsZero():
+		case silent < n.cfg.slowTimeout() && a.Heard.IsZero():
 			errs = append(errs, fmt.Errorf("%s: this node has listened for only %v: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
-		case silent < n.cfg.FailureTimeout:
+		case silent < n.cfg.slowTimeout():
 			errs = append(errs, fmt.Errorf("%s was heard %v ago: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
 		case !slices.Contains(off, a.Name):
 			errs = append(errs, fmt.Errorf("%s: %w", a.Name, ErrNotNamed))

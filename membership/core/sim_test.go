@@ -35,6 +35,7 @@ type world struct {
 	cut       map[[2]ID]bool
 	blocked   map[[2]ID]bool // messages do not pass, datagrams do
 	mute      ID             // its packets arrive, its messages do not
+	kernels   bool           // they answer probes
 	most      int            // members at a time
 	bent      mutant
 	power     power
@@ -284,7 +285,7 @@ func (h *machine) tick(n *Node) {
 	if !h.paused {
 		h.step(Tick{})
 	}
-	h.w.after(h.cfg.Tick, func() { h.tick(n) })
+	h.w.after(n.Period(), func() { h.tick(n) })
 }
 
 // crash loses memory and writes under way.
@@ -359,6 +360,8 @@ func (h *machine) perform(n *Node, e Effect) Input {
 			break
 		}
 		w.send(h, e.To, func(to *machine) Input { return Message{From: h.id, Payload: e.Payload} })
+	case Probe:
+		w.probe(h, n, e.To)
 	case Persist:
 		h.persist(n, e)
 	case Apply:

@@ -145,7 +145,7 @@ func (d *Detector) needs(p *peerState, own Own) bool {
 
 // beating says whether heartbeats pass both ways, whatever else does.
 func (d *Detector) beating(now time.Time, p *peerState) bool {
-	return p.contacted() && now.Sub(d.rawContact(p)) < d.cfg.SuspectTimeout
+	return p.contacted() && now.Sub(d.rawContact(p)) < d.cfg.SuspectTimeout && !d.seemsOff(now, p)
 }
 
 // readsItsLog says whether the heartbeats come from a Voice, which has a time limit of its own.
@@ -178,6 +178,8 @@ func (d *Detector) stalledSince(p *peerState) time.Time {
 // trouble says why p counts as silent.
 func (d *Detector) trouble(now time.Time, p *peerState) string {
 	switch {
+	case !p.stalled() && d.outlivesDaemon(p):
+		return "its machine answers, but its daemon is silent"
 	case !p.stalled() || !d.beating(now, p):
 		return "silent on all links"
 	case p.hung:

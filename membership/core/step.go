@@ -11,7 +11,7 @@ type Input interface{ input() }
 
 // The inputs of Node.Step.
 type (
-	// Tick lets time pass; due every Config.Tick.
+	// Tick lets time pass; due every Node.Period.
 	Tick struct{}
 	// Datagram is a heartbeat that arrived. At is when it was read from the
 	// socket, Boot what the sealed packet says about its sender, 0 if nothing.
@@ -22,6 +22,9 @@ type (
 		Payload []byte
 		At      time.Time
 	}
+	// Answered says that a member's machine has answered a Probe. All answers that have arrived
+	// are to be given before a Tick.
+	Answered struct{ From ID }
 	// Message is an ordered message that arrived.
 	Message struct {
 		From    ID
@@ -95,6 +98,7 @@ type (
 
 func (Tick) input()          {}
 func (Datagram) input()      {}
+func (Answered) input()      {}
 func (Message) input()       {}
 func (Propose) input()       {}
 func (Abandon) input()       {}
@@ -124,6 +128,8 @@ type (
 		Link    int
 		Payload []byte
 	}
+	// Probe asks the kernel of a member's machine for any answer, on all links.
+	Probe struct{ To ID }
 	// SendMessage sends an ordered message.
 	SendMessage struct {
 		To      ID
@@ -177,6 +183,7 @@ type (
 func (SetPeers) effect()     {}
 func (SendDatagram) effect() {}
 func (SendMessage) effect()  {}
+func (Probe) effect()        {}
 func (Prefer) effect()       {}
 func (Persist) effect()      {}
 func (Apply) effect()        {}

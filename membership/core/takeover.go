@@ -76,7 +76,7 @@ func (n *Node) updateTakeoverRequest() {
 func (n *Node) requestOfTwo(l life) TakeoverRequest {
 	switch p := n.det.find(l.ID); {
 	case p == nil:
-	case n.now.Sub(n.det.contact(p)) >= n.cfg.FailureTimeout:
+	case n.det.silence(n.now, p) >= n.cfg.FailureTimeout:
 		return n.requestFor(l, n.det.trouble(n.now, p))
 	case n.det.hangs(n.now, p):
 		return n.requestFor(l, "its disk hangs")

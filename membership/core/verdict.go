@@ -8,7 +8,7 @@ import (
 
 // judge decides whether silence makes p suspect and, on the leader, lost.
 //
-// The rule for "lost" (FT is the failure timeout):
+// The rule for "lost" (FT is the failure timeout, and probe.go says which silence counts):
 //
 //	silent for FT, and no live member hears it       -> lost
 //	silent for FT, but a live member still hears it  -> partly reachable; the
@@ -17,6 +17,8 @@ import (
 //	silent for 2 FT, and at most half of the live members, the leader among
 //	    them, hear it                                -> lost
 //	silent for 2 FT, but more than half hear it      -> stays partly reachable
+//
+// While the others are waited for, FT is at least a second.
 //
 // A member that has never been at work and was never heard is not declared lost:
 // it was admitted, and has not started.
@@ -30,13 +32,12 @@ import (
 // settled (it has just started, or paused) may hear p without having said so:
 // it delays the verdict, but not beyond 2 FT.
 func (d *Detector) judge(now time.Time, p *peerState) {
-	silent := now.Sub(d.contact(p))
-	if silent < d.cfg.SuspectTimeout {
+	if !d.suspects(now, p) {
 		return
 	}
 	if p.state == Up {
 		p.state = StateSuspect
-		d.emit(p.event(Suspect, "%s for %v", d.trouble(now, p), d.cfg.SuspectTimeout))
+		d.emit(p.event(Suspect, "%s for %v", d.trouble(now, p), min(d.cfg.SuspectTimeout, now.Sub(d.contact(p)).Round(d.cfg.beat()))))
 	}
 	if !d.leading {
 		// Only a leader's verdict counts, and the next leader gives its own.
@@ -46,7 +47,7 @@ func (d *Detector) judge(now time.Time, p *peerState) {
 		p.partial = false
 		return
 	}
-	fresh := !p.known && p.heard.IsZero()
+	silent, fresh := d.silence(now, p), !p.known && p.heard.IsZero()
 	if silent < d.cfg.FailureTimeout || p.state == StateLost || fresh || now.Sub(d.majoritySince) < d.cfg.SuspectTimeout {
 		return
 	}
@@ -55,17 +56,18 @@ func (d *Detector) judge(now time.Time, p *peerState) {
 
 func (d *Detector) verdict(now time.Time, p *peerState, silent time.Duration) {
 	live, hearing, silentRows := d.survey(now, p)
-	late := silent >= 2*d.cfg.FailureTimeout
+	slow := d.cfg.slowTimeout()
+	late := silent >= 2*slow
 	switch {
 	case hearing == 0 && (silentRows == 0 || late):
 		p.state, p.partial = StateLost, false
-		d.emit(p.event(Lost, "silent for %v and heard by nobody", d.cfg.FailureTimeout))
+		d.emit(p.event(Lost, "silent for %v and heard by nobody", (d.cfg.FailureTimeout + now.Sub(d.contact(p)) - silent).Round(time.Millisecond)))
 	case late && 2*hearing <= live:
 		p.state, p.partial = StateLost, false
-		d.emit(p.event(Lost, "silent for %v and heard by only %d of %d live members", 2*d.cfg.FailureTimeout, hearing, live))
-	case hearing > 0 && !p.partial:
+		d.emit(p.event(Lost, "silent for %v and heard by only %d of %d live members", 2*slow, hearing, live))
+	case hearing > 0 && !p.partial && silent >= slow:
 		p.partial = true
-		d.emit(p.event(Partial, "silent for %v here, heard by %d of %d live members", d.cfg.FailureTimeout, hearing, live))
+		d.emit(p.event(Partial, "silent for %v here, heard by %d of %d live members", slow, hearing, live))
 	}
 }
 
@@ -106,7 +108,11 @@ func (d *Detector) hearsMajority(now time.Time) bool {
 }
 
 func (d *Detector) alive(now time.Time, w *peerState) bool {
-	return w.state == Up && now.Sub(d.contact(w)) < d.cfg.SuspectTimeout
+	return w.state == Up && !d.suspects(now, w)
+}
+
+func (d *Detector) suspects(now time.Time, p *peerState) bool {
+	return now.Sub(d.contact(p)) >= d.cfg.SuspectTimeout || d.seemsOff(now, p)
 }
 
 func (p *peerState) hears(id ID) bool {

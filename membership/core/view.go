@@ -34,6 +34,9 @@ type View struct {
 	Format  uint64        // of the log, see the constant
 	Members []MemberView  // sorted by id, this member included
 	Change  uint64        // grows whenever something but times and ages changed
+
+	FailureTimeout time.Duration // in force; a large cluster has at least 1 s
+	Heartbeat      time.Duration // the pause between two
 }
 
 // MemberView is one member in a View.
@@ -63,6 +66,13 @@ type MemberView struct {
 	DiskHangs bool
 	// Stalled says that it is heard and counts as silent all the same, for one of these two reasons.
 	Stalled bool
+
+	// Answers says that its daemon is silent, and is waited for because its machine answers.
+	Answers bool
+	// Unprobed says that it is up and its machine answers no probes, so a quick timeout does not apply to it.
+	Unprobed bool
+	// Longest is its longest silence that ended within the daemon's time and without a reboot. It is not kept on disk.
+	Longest Silence
 }
 
 // View returns what this member knows now.
@@ -72,6 +82,7 @@ func (n *Node) View() View {
 		Boot: n.boot, Incarnation: n.inc, Term: n.term, Leader: n.leader, Leading: n.leads() && n.proxy.peer == 0,
 		Quorum: n.led && n.proxy.peer == 0, Waiting: n.readmission.waiting, Right: n.mayGoOn(), Fence: n.takeoverRequest,
 		DiskAge: n.DiskAge(), Applied: n.applied, Change: n.changes, Format: n.roster.format(),
+		FailureTimeout: n.cfg.FailureTimeout, Heartbeat: n.cfg.beat(),
 	}
 	seen := n.det.Sightings(n.leader) // sorted by id, as the members are
 	v.Members = make([]MemberView, len(n.roster.Members))
@@ -85,7 +96,7 @@ func (n *Node) View() View {
 		mv.Addresses = slices.Clip(addresses[first:])
 		if m.ID == n.self.ID {
 			mv.State, mv.Boot, mv.Incarnation, mv.DiskAge = Up, n.boot, n.inc, v.DiskAge
-			mv.Format = n.format
+			mv.Format, mv.Longest = n.format, n.det.missed
 		} else {
 			for len(seen) > 0 && seen[0].ID < m.ID {
 				seen = seen[1:]
@@ -98,6 +109,10 @@ func (n *Node) View() View {
 			mv.Format, mv.Returning = n.det.format(m.ID), s.Returning
 			mv.Links, mv.LastHeard, mv.DiskAge = s.Links, s.LastHeard, s.DiskAge
 			mv.Stalled, mv.DiskHangs = s.Stalled, s.DiskAge >= overdueAfter && s.Term != 0 && n.now.Sub(s.LastHeard) < n.cfg.SuspectTimeout
+			if p := n.det.find(m.ID); p != nil {
+				mv.Answers, mv.Longest = n.det.answers(n.now, p), p.longest
+				mv.Unprobed = n.cfg.quick() && p.state == Up && !p.probesPass() && n.now.Sub(p.upSince) >= 2*time.Second
+			}
 		}
 		if m.ID == n.leader {
 			v.LeaderName = m.Name

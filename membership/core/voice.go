@@ -47,6 +47,7 @@ func (v *Voice) Tick(now time.Time) []Beat {
 		return nil
 	}
 	beats, _ := v.det.Tick(now, Own{Unread: true, DiskAge: v.cfg.DiskTransfer + now.Sub(v.began), Format: v.format})
+	v.det.Probes() // it judges nobody
 	return beats
 }
 

@@ -174,3 +174,9 @@ func TestStormWithWitness(t *testing.T) {
 		}
 	}
 }
+
+func TestAWitnessTakesTheFailureTimeoutOfItsLeader(t *testing.T) {
+	w := probed(t, 1, 2, quick)
+	z := w.invite(26)
+	w.runUntil(5*time.Second, "the quick timeout", func() bool { return z.node.View().FailureTimeout == quick })
+}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -156,7 +157,7 @@ func (n *Net) logRefused(c *trackedConn, wanted string, err error) {
 		return
 	}
 	source := sourceOf(c)
-	if errors.Is(err, io.EOF) {
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) { // such as a probe
 		n.log.Debug("a caller hung up during the handshake", "source", source)
 		return
 	}

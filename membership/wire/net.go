@@ -51,7 +51,8 @@ type Net struct {
 	lobby      gate        // handshakes that may be visitors', see enterGate
 	visiting   gate        // open connections of visitors
 	crowded    atomic.Bool // this is a large cluster: idle streams rest, datagrams leave together
-	strays     meter       // datagrams without a known sender, sends without a known peer
+	probes     probes
+	strays     meter // datagrams without a known sender, sends without a known peer
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -193,6 +194,7 @@ func (n *Net) Close() error {
 	}
 	n.closed = true
 	n.cancel()
+	n.probes.close()
 	var errs []error
 	if n.config.Mux == nil {
 		for _, l := range n.links {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // Disk is the file system on which a node keeps its copy of the cluster's state.
@@ -131,7 +132,7 @@ const deafAfter = 10 * time.Second
 // LongUnheard says whether a member has been silent here for longer than a majority takes to declare it
 // lost. If the state still has it online, other nodes hear it.
 func (c Cluster) LongUnheard(m Member, now time.Time) bool {
-	return c.Quorum && c.FailureTimeout > 0 && m.State != "up" && now.Sub(m.LastHeard) > 2*c.FailureTimeout+2*time.Second
+	return c.Quorum && c.FailureTimeout > 0 && m.State != "up" && now.Sub(m.LastHeard) > max(2*c.FailureTimeout, core.DaemonTimeout)+2*time.Second
 }
 
 // UnheardAttribute is the attribute of a node that has its [Cluster.BrokenPaths], separated by spaces.

@@ -44,7 +44,8 @@ type Cluster struct {
 
 	StoreFaults fault.List `json:"-"` // why applications get no answer here
 
-	FailureTimeout time.Duration `json:"-"` // in force; 0: not known
+	FailureTimeout   time.Duration `json:"-"`                            // in force; 0: not known
+	FailureTimeoutMS int64         `json:"failure-timeout-ms,omitempty"` // the same
 
 	MayRun  map[string]bool `json:"-"` // the instances that this node may run, as it knows itself; nil: it does not
 	Demoted map[string]bool `json:"-"` // the instances that this node has demoted without quorum
@@ -166,6 +167,10 @@ type Member struct {
 
 	CutFrom   []string `json:"cut-from,omitempty"`   // the members with which its heartbeats pass, but no messages
 	DiskHangs bool     `json:"disk-hangs,omitempty"` // a write to its log has been under way for some seconds
+
+	SilentMS       int64 `json:"longest-silence-ms,omitempty"`        // of its machine, if it came back without a reboot
+	DaemonSilentMS int64 `json:"longest-daemon-silence-ms,omitempty"` // the same of its daemon
+	Unprobed       bool  `json:"unprobed,omitempty"`                  // its machine answers no probes, so a failure timeout below 1 s does not apply to it
 }
 
 // Link is one path to a member.

@@ -101,7 +101,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 		return state.Command{}, nil, nil, &apitypes.Error{Kind: apitypes.Invalid, Message: err.Error(), Diagnostics: diags}
 	}
 	cluster := state.Cluster{
-		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
+		FailureTimeoutMS: s.failureTimeout(dec.Cluster), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
 		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: grant.Enforces(&now, dec.Policy),
 		MetricsPort: dec.Cluster.MetricsPort, DiskWarning: dec.Cluster.DiskWarning, PressureWarning: dec.Cluster.PressureWarning,
 		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames, Coordination: dec.Cluster.Coordination, Fleet: dec.Cluster.Fleet,
@@ -124,6 +124,16 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	cmd := state.Command{SetConfig: change}
 	cmd.Fit(s.backend.Cluster().Format) // so that a plan shows what will happen
 	return cmd, dec, diags, nil
+}
+
+// failureTimeout is that of a candidate, in milliseconds. The default used to be longer. A cluster
+// keeps the one that it has had, until its documents name a value.
+func (s *Service) failureTimeout(c config.Cluster) int64 {
+	now, next := s.backend.State().Config.Cluster.FailureTimeoutMS, c.FailureTimeout.Milliseconds()
+	if c.NamesTimeout || now == 0 || now == next || s.decodeInForce().Cluster.NamesTimeout {
+		return next
+	}
+	return now
 }
 
 // withMembers adds the members that have no node block to a configuration that has some. The

@@ -33,13 +33,18 @@ starts at boot as well. It tells of links that are down or degraded, of a disk u
 /var/lib/holdfast that is nearly full, and of a database where no replica may take over.
 It names the firewall rules that would stop the clients of a virtual server.
 It lists the dangers of the configuration, such as a service that was untied from its disk,
-and all that makes the status CRITICAL.
+and all that makes the status CRITICAL. It compares failure-timeout with the longest silence
+that the running daemons have seen.
 What is wrong is listed; the exit code is 1 if there is anything. What could not be
 judged, or may be intended, is a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			found, err := examine(cmd.Context(), app)
+			c, err := app.API().Cluster(cmd.Context())
+			if err != nil {
+				return err
+			}
+			found, err := examine(cmd.Context(), app, c)
 			if err != nil {
 				return err
 			}
@@ -49,8 +54,9 @@ judged, or may be intended, is a note and does not change the exit code.`,
 				Findings []string     `json:"findings"`
 				Notes    []string     `json:"notes,omitempty"`
 				Details  finding.List `json:"details"` // both of them, with codes
-			}{len(wrong) == 0, wrong.Texts(), notes.Texts(), found}
-			if err := app.Show(out, func() string { return doctorText(wrong, notes) }); err != nil || out.OK {
+				Silence  *margin      `json:"silence,omitempty"`
+			}{len(wrong) == 0, wrong.Texts(), notes.Texts(), found, marginOf(c)}
+			if err := app.Show(out, func() string { return doctorText(wrong, notes) + out.Silence.String() }); err != nil || out.OK {
 				return err
 			}
 			return &exit.Error{Code: exit.Failure}
@@ -83,11 +89,8 @@ func faults(code finding.Code, texts ...string) (out finding.List) {
 }
 
 // examine gathers the faults, at the level Warn, and the notes.
-func examine(ctx context.Context, a *console.App) (finding.List, error) {
-	c, err := a.API().Cluster(ctx)
+func examine(ctx context.Context, a *console.App, c *api.Cluster) (finding.List, error) {
 	switch {
-	case err != nil:
-		return nil, err
 	case c.Alone.Refused():
 		return faults(health.NodeRefused, c.Alone.String()), nil
 	case !c.Quorum: // nobody could be asked
@@ -100,7 +103,7 @@ func examine(ctx context.Context, a *console.App) (finding.List, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := unsafeIn(st)
+	found := append(unsafeIn(st), timeoutNotes(c)...)
 	for _, n := range st.Nodes {
 		if !st.Options.Fencing || n.Remote || n.Phase == "" {
 			continue

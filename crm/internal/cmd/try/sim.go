@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/sim"
@@ -51,6 +52,8 @@ Nothing outside of this process is touched.`,
 				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: of two, the one that is left has no majority either")
 			case o.Watchdogs && o.Disks:
 				return exit.Errorf(exit.Usage, "say either --watchdogs or --disks")
+			case o.FailureTimeout != 0 && o.FailureTimeout < config.ShortestFailureTimeout:
+				return exit.Errorf(exit.Usage, "--failure-timeout %v: the shortest is %v", o.FailureTimeout, config.ShortestFailureTimeout)
 			case single:
 				seeds = 1
 			}
@@ -70,6 +73,7 @@ Nothing outside of this process is touched.`,
 	f.IntVar(&o.Nodes, "nodes", 0, "members of each cluster (default: the seed chooses 3 to 5)")
 	o.Duration = 2 * time.Minute
 	f.Var((*console.Duration)(&o.Duration), "duration", "how long things go wrong in each run")
+	f.Var((*console.Duration)(&o.FailureTimeout), "failure-timeout", "of the clusters, from 200ms; daemons then also pause and restart for moments (default: 3s)")
 	f.IntVar(&jobs, "jobs", 0, "run so many clusters at the same time (default: one for each processor)")
 	f.BoolVar(&o.Witness, "witness", false, "one more member only votes")
 	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
@@ -229,7 +233,7 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
 		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs),
-		"--with-rolls="+strconv.FormatBool(o.Rolls))
+		"--with-rolls="+strconv.FormatBool(o.Rolls), "--failure-timeout", o.FailureTimeout.String())
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second

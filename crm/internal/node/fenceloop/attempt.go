@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // attempt is one try at fencing a node, for an ordered fencing or for a takeover:
@@ -85,11 +86,22 @@ func (a *attempt) run(levels []fencing.Level) {
 	spec := fencing.Spec{
 		ID: fencing.OpID(fmt.Sprintf("%s.%d", f.ID, f.Attempt)), Target: f.Target, Boot: f.Boot, Action: fencing.Action(f.Action),
 		Levels: levels, Delays: fencing.DrawDelays(levels, time.Duration(f.DelayMS)*time.Millisecond, l.random),
-		Timing: fencing.DefaultTiming(), LastBeat: target.LastHeard, SeenBoot: target.Boot,
+		Timing: timing(l.in.View, target), LastBeat: target.LastHeard, SeenBoot: target.Boot,
 	}
 	fencejob.Suspect(&spec, l.in.State, l.in.View, l.findings, l.in.Now)
 	a.id = l.requestFor(a.job, Fence{spec, f, a.takeover}, a.ended)
 	l.attempts[a.id] = a
+}
+
+// timing fits the waits of a fencing to the heartbeats. A target that is not up has been silent for
+// the failure timeout, so only what was heard of it since then has to be waited out.
+func timing(v core.View, target core.MemberView) fencing.Timing {
+	t := fencing.DefaultTiming()
+	t.Heartbeat = v.Heartbeat
+	if target.State != core.Up {
+		t.Recent = min(t.Watch, v.FailureTimeout)
+	}
+	return t
 }
 
 func (a *attempt) doubted(d fencing.Doubt) {

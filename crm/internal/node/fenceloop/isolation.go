@@ -25,24 +25,40 @@ type isolation struct {
 // Everything is stopped, or an address would be up twice. That is repeated at each check,
 // to catch starts that were under way.
 //
-// This node has had no majority for the failure timeout. The no-quorum-policy says what
+// This node has had no majority for the [IsolationLimit]. The no-quorum-policy says what
 // is stopped.
 func (l *Loop) checkIsolation() {
 	l.sleep(isolationPeriod, l.checkIsolation)
 	s, v := l.in.State, l.in.View
 	n := s.Nodes[l.self]
+	limit := IsolationLimit(v, l.in.FailureTimeout)
 	switch {
 	case l.isolation.stopping:
 	case n != nil && n.Fenced && n.Phase == state.PhaseDown && n.Boot == v.Boot:
 		l.isolation.stopping = true
 		l.request(StopAll{}, func(Done) { l.isolation = isolation{} })
-	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && Joined(n, v), s.Index, l.in.FailureTimeout):
+	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && Joined(n, v), s.Index, limit):
 		l.isolation.stopping = true
-		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", l.in.FailureTimeout)
+		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", limit)
 		stops := control.NewLocalStops(s, l.self, false)
 		stops.IncludeUnprobed(l.in.MayRun(), l.in.Now)
 		l.stopIsolated(stops)
 	}
+}
+
+// IsolationLimit is how long a node may be without a majority: the failure timeout, but at least a
+// second for an election. If the machines of a majority answer, only daemons are slow, and get their time.
+func IsolationLimit(v core.View, failureTimeout time.Duration) time.Duration {
+	there := 0
+	for _, m := range v.Members {
+		if m.Voter && (m.State == core.Up || m.Answers) {
+			there++
+		}
+	}
+	if 2*there > v.Voters() && v.DiskAge < core.DaemonTimeout { // the others give up a node whose disk hangs
+		return max(failureTimeout, core.DaemonTimeout)
+	}
+	return max(failureTimeout, time.Second)
 }
 
 // stopIsolated begins the stops, demotions and notifications that are due, and is called

@@ -172,6 +172,10 @@ func (s *story) change(command string, a args) {
 		next.Settings.Cluster.Maintenance = true
 	case "quorum":
 		v.Quorum = a[""] == "yes"
+	case "others-silent": // [daemons]: their machines answer
+		for i := range v.Members[1:] {
+			v.Members[1+i].State, v.Members[1+i].Answers = core.StateSuspect, a[""] == "daemons"
+		}
 	case "takeover-right":
 		v.Right = true
 	case "two-voters":

@@ -45,6 +45,8 @@ const (
 	DeviceStarting   finding.Code = "fence-device-starting"
 	WatchdogNotArmed finding.Code = "watchdog-not-armed"
 	TrialFailed      finding.Code = "fence-trial-failed"
+	TimeoutTight     finding.Code = "failure-timeout-tight"
+	TimeoutNotQuick  finding.Code = "failure-timeout-not-quick"
 	Untested         finding.Code = "fencing-untested"
 	FencedStillRuns  finding.Code = "fenced-still-runs"
 	StillOff         finding.Code = "node-still-off"
@@ -113,6 +115,8 @@ var Codes = slices.Concat(databaseCodes, balancerCodes, storeCodes, jobCodes, ro
 	{Code: Unfenceable, Meaning: "No working device can fence a node. After its loss, nothing that it ran would start elsewhere.", Remedy: "Add or mend a fence device, then run 'crm fence test NODE'."},
 	{Code: DeviceStarting, Meaning: "A node's fence device is being started and has not answered yet.", Remedy: "Wait."},
 	{Code: WatchdogNotArmed, Meaning: "Only a node's own watchdog could fence it, and that is not armed.", Remedy: "Make the watchdog work on that node, or add another fence device."},
+	{Code: TimeoutTight, Meaning: "A machine was silent for more than half of failure-timeout, and came back. A longer pause gets it fenced.", Remedy: "Unless you know the cause, raise failure-timeout in the cluster block."},
+	{Code: TimeoutNotQuick, Meaning: "A failure-timeout below 1s needs an answer from each machine's kernel. A node that gives none is lost only after 5s.", Remedy: "Open the cluster's port for TCP in both directions."},
 	{Code: TrialFailed, Meaning: "The last test or attempt to fence a node has failed. It counts as unprotected until one succeeds.", Remedy: "Mend the device, then run 'crm fence test NODE'."},
 	{Code: Untested, Meaning: "The fencing of a node was not tested with its present devices, or not for 30 days.", Remedy: "Run 'crm fence test NODE'. That switches nothing off."},
 	{Code: FencedStillRuns, Meaning: "A node was fenced and still sends heartbeats. It cannot join in this boot.", Remedy: "Reboot it."},

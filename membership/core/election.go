@@ -1,0 +1,61 @@
+package core
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+)
+
+// Raft's followers stand for election after half a second and more, and refuse their votes until
+// then. With a quick failure timeout that would be most of the outage. So the followers of a
+// leader whose machine seems off forget it, and stand in turn.
+//
+// Invariant: a member that is mistaken deposes nobody. It only asks for pre-votes, which those that
+// hear the leader refuse.
+
+// hurry is such an election.
+type hurry struct {
+	term  uint64 // of the leader that was forgotten; 0: there is no such election
+	ticks int    // since then
+}
+
+// hurryElection is called at each tick. It ends with the first real vote: from then on slow disks
+// need raft's own pace.
+func (n *Node) hurryElection() {
+	voter, _ := inConf(n.conf, n.self.ID)
+	if p := n.det.find(n.leader); voter && p != nil && n.det.seemsOff(n.now, p) && n.now.Sub(p.heard) >= probeAfter*n.cfg.beat() {
+		_ = n.rn.ForgetLeader() // it does not fail on a follower
+		n.hurry = hurry{term: n.term}
+		return // the others notice within a tick
+	}
+	if n.hurry.term == 0 {
+		return
+	}
+	turns := n.candidates()
+	if n.term != n.hurry.term || n.leader != 0 || n.hurry.ticks >= hurryRounds*2*len(turns) {
+		n.hurry = hurry{}
+		return
+	}
+	mine := n.hurry.ticks%(2*len(turns)) == 2*slices.Index(turns, n.self.ID)
+	if n.hurry.ticks++; mine && n.role != raft.StateCandidate && n.mayStand() {
+		_ = n.rn.Campaign()
+	}
+}
+
+// hurryRounds is how often each candidate stands. The first may be too early for the others.
+const hurryRounds = 3
+
+// candidates are the voters that are heard, in the order in which they stand. A witness would only hand over.
+func (n *Node) candidates() (ids []ID) {
+	for _, m := range n.roster.Members {
+		if m.Role == Voter && !m.Witness && (m.ID == n.self.ID || n.det.Sees(m.ID) == Up) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// mayStand says whether this member may stand for election: it takes part in raft, and its disk does not hang.
+func (n *Node) mayStand() bool {
+	return !n.readmission.waiting && n.DiskAge() <= n.cfg.DiskTransfer
+}
