@@ -11,12 +11,12 @@ import (
 )
 
 type holdfast struct {
-	failureTimeout string
-	fences         bool
+	settings string // of the cluster block
+	fences   bool
 }
 
 const holdfastConfig = `
-cluster "bench" { failure-timeout = %q }
+cluster "bench" { %s }
 %s
 resource "vip" "address" {
   ip = "%s/24"
@@ -50,7 +50,7 @@ func (h holdfast) start(ctx context.Context, lab *hosts.Lab) (err error) {
 	if h.fences {
 		fencing = fenceDevice
 	}
-	if err := lab.Install("n1", hosts.File{Path: "/root/bench.hcl", Data: fmt.Appendf(nil, holdfastConfig, h.failureTimeout, fencing, service.Addr())}); err != nil {
+	if err := lab.Install("n1", hosts.File{Path: "/root/bench.hcl", Data: fmt.Appendf(nil, holdfastConfig, h.settings, fencing, service.Addr())}); err != nil {
 		return err
 	}
 	_, err = lab.Exec(ctx, "n1", "crm", "-y", "apply", "/root/bench.hcl")
@@ -76,5 +76,18 @@ func (holdfast) ready(ctx context.Context, lab *hosts.Lab, _ string) bool {
 
 func (holdfast) move(ctx context.Context, lab *hosts.Lab, holder string) error {
 	_, err := lab.Exec(ctx, holder, "sh", "-c", "crm -y resource move address && crm -y resource clear address")
+	return err
+}
+
+func (holdfast) place(ctx context.Context, lab *hosts.Lab, holder string, onLeader bool) error {
+	client := api.NewClient(lab.Path("n1", "/run/holdfast/crm.sock"))
+	defer client.Close()
+	c, err := client.Cluster(ctx)
+	if err != nil || (holder == c.Leader) == onLeader {
+		return err
+	}
+	all := lab.Hosts()
+	host := all[slices.IndexFunc(all, func(h string) bool { return (h == c.Leader) == onLeader })]
+	_, err = lab.Exec(ctx, "n1", "sh", "-c", `crm -y resource move address "$1" && crm -y resource clear address`, "sh", host)
 	return err
 }

@@ -20,27 +20,29 @@ import (
 var setups = []setup{
 	{"keepalived", "advert_int 1 (its own)", keepalived{"1"}},
 	{"keepalived-fast", "advert_int 0.1", keepalived{"0.1"}},
-	{"holdfast", "failure-timeout 3 s (its own), fencing", holdfast{"3s", true}},
-	{"holdfast-unfenced", "failure-timeout 3 s, no fencing", holdfast{"3s", false}},
-	{"holdfast-fast", "failure-timeout 1 s, fencing", holdfast{"1s", true}},
-	{"holdfast-fast-unfenced", "failure-timeout 1 s, no fencing", holdfast{"1s", false}},
+	{"holdfast", "failure-timeout 2 s (its own), fencing", holdfast{"", true}},
+	{"holdfast-fast", "failure-timeout 200 ms, fencing", holdfast{quick, true}},
+	{"holdfast-fast-unfenced", "failure-timeout 200 ms, no fencing", holdfast{quick, false}},
 }
+
+const quick = `failure-timeout = "200ms"`
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
 	names := flag.String("setups", "", "the setups to measure, separated by commas (default: all)")
 	rounds := flag.Int("rounds", 5, "turns of each setup")
+	planned := flag.Int("planned", 5, "in how many of them a planned move and a stop come before the power cut")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx, *crm, *names, *rounds); err != nil {
+	if err := run(ctx, *crm, *names, *rounds, *planned); err != nil {
 		fmt.Fprintln(os.Stderr, "address:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, crm, names string, rounds int) error {
+func run(ctx context.Context, crm, names string, rounds, planned int) error {
 	chosen, err := choose(names)
 	if err != nil {
 		return err
@@ -59,7 +61,11 @@ func run(ctx context.Context, crm, names string, rounds int) error {
 			if ctx.Err() != nil {
 				break
 			}
-			err := s.turn(ctx, files, func(e event, outage time.Duration) {
+			happen := events
+			if round > planned {
+				happen = []event{killed}
+			}
+			err := s.turn(ctx, files, happen, round%2 == 1, func(e event, outage time.Duration) {
 				fmt.Fprintf(os.Stderr, "round %d, %s, %s: %v\n", round, s.name, e, outage.Round(time.Millisecond))
 				all[trial{s.name, e}] = append(all[trial{s.name, e}], outage)
 			})

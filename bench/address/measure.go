@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/netip"
@@ -48,8 +49,14 @@ type staysOff struct{ hostagent.Power }
 
 func (staysOff) On(context.Context, string) error { return nil }
 
-// turn makes new hosts and lets each event happen once.
-func (s setup) turn(ctx context.Context, files []hosts.File, tell func(event, time.Duration)) (err error) {
+// leaderKnower is a manager with a leader, whose loss needs an election.
+type leaderKnower interface {
+	// place puts the address on the leader, or elsewhere.
+	place(ctx context.Context, lab *hosts.Lab, holder string, onLeader bool) error
+}
+
+// turn makes new hosts and lets each event happen once. onLeader says which host loses its power.
+func (s setup) turn(ctx context.Context, files []hosts.File, events []event, onLeader bool, tell func(event, time.Duration)) (err error) {
 	lab, err := hosts.New(ctx, hosts.Config{Count: 3, WithSystemd: true, Files: files})
 	if err != nil {
 		return err
@@ -71,6 +78,15 @@ func (s setup) turn(ctx context.Context, files []hosts.File, tell func(event, ti
 	probe := lab.ProbeHTTP(service)
 	defer probe.Stop()
 	for _, e := range events {
+		if m, has := s.manager.(leaderKnower); has && e == killed {
+			holder, err := awaitHolder(ctx, probe, func(host string) bool { return s.ready(ctx, lab, host) })
+			if err == nil {
+				err = m.place(ctx, lab, holder, onLeader)
+			}
+			if err != nil {
+				return err
+			}
+		}
 		outage, err := s.measure(ctx, lab, probe, e)
 		if err != nil {
 			return fmt.Errorf("%s: %w", e, err)
@@ -97,6 +113,7 @@ func (s setup) measure(ctx context.Context, lab *hosts.Lab, probe *hosts.Probe, 
 	if err != nil {
 		return 0, fmt.Errorf("before it: %w", err)
 	}
+	time.Sleep(rand.N(time.Second)) // the event falls anywhere between two heartbeats
 	since := time.Now()
 	switch e {
 	case moved:

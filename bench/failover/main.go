@@ -18,8 +18,8 @@ import (
 
 // setups are the managers with their own settings, and with quicker ones.
 var setups = []setup{
-	{"holdfast", "Holdfast", "failure-timeout 3 s (its own)", holdfast{"3s"}},
-	{"holdfast-fast", "Holdfast", "failure-timeout 1 s", holdfast{"1s"}},
+	{"holdfast", "Holdfast", "failure-timeout 2 s (its own)", holdfast{"2s"}},
+	{"holdfast-fast", "Holdfast", "failure-timeout 200 ms", holdfast{"200ms"}},
 	{"pacemaker", "Pacemaker, PAF", "token 3 s (Corosync's own)", pacemaker{3000}},
 	{"pacemaker-fast", "Pacemaker, PAF", "token 1 s", pacemaker{1000}},
 	{"patroni", "Patroni", "ttl 30, loop_wait 10 (its own)", patroni{30, 10, 10}},
