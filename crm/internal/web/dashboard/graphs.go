@@ -224,12 +224,13 @@ func (m *measured) sideBySide(one panel, nodes []api.Node, p period) (out []*plo
 // nodeGraphs are those of a node, of its resources, and of each disk and interface.
 func (d *Dashboard) nodeGraphs(r *http.Request, st *api.Status, p period, node string) *graphs {
 	g := &graphs{Period: p}
-	m := d.measure(r, g, figures.Query{Nodes: []string{node}})
+	used := []figures.Metric{figures.ResourceCPU, figures.ResourceMemory}
+	m := d.measure(r, g, figures.Query{Nodes: []string{node}, Metrics: append(metricsOf(slices.Concat(nodePanels, diskPanels, interfacePanels)...), used...)})
 	happened := d.happenings(r, st, m.axis)
 	m.mark(happened)
 	g.noteShortages(m, node, happened)
 	g.add("The machine", m.plots(nodePanels, node, ""))
-	g.add("Its resources", m.compared(func(s figures.Series) string { return s.Of }, figures.ResourceCPU, figures.ResourceMemory))
+	g.add("Its resources", m.compared(func(s figures.Series) string { return s.Of }, used...))
 	g.add("Disks", m.parts(diskPanels, node, figures.Disk))
 	g.add("Interfaces", m.parts(interfacePanels, node, figures.Interface))
 	return g
