@@ -99,7 +99,7 @@ func BenchmarkQueries(b *testing.B) {
 				var back figures.Graphs
 				text, _ := json.Marshal(c.nodes["n0"].Series(b.Context(), run.Query))
 				if err := json.Unmarshal(text, &back); err != nil || len(back.Missing) > 0 || len(back.Series) < 100 {
-					b.Fatal(err, back.Missing, len(back.Series))
+					b.Fatalf("%d series, %d nodes were too slow: %v", len(back.Series), len(back.Missing), err)
 				}
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -113,6 +114,7 @@ func (g *Gauge) read(q question) (a answer) {
 		}
 		return a
 	}
+	file.NodeOnly = !slices.ContainsFunc(p.Metrics, func(m figures.Metric) bool { return m.Info().Kind != figures.Node })
 	a.Series = p.Draw(q.Node, func(tell func(figures.Frame)) {
 		file.Each(p.Tier, p.Start, p.End(), func(f figures.Frame) {
 			a.Newest, a.Frames = max(a.Newest, f.At), a.Frames+1

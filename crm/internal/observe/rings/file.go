@@ -15,6 +15,9 @@ import (
 type File struct {
 	path  string
 	tiers []figures.Tier
+
+	// NodeOnly has [File.Each] leave out disks, interfaces and resources, which are most of its work.
+	NodeOnly bool
 }
 
 // scratch is the memory for one use of a file.
@@ -25,10 +28,16 @@ type scratch struct {
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }}
 
+// usualRecord is enough for a node with about thirty disks, interfaces and resources.
+const usualRecord = 2 << 10
+
 // read fills s.frame, and reports whether the slot has a record.
-func (s *scratch) read(file *os.File, offset int64) bool {
-	n, _ := file.ReadAt(s.slot[:], offset) // what can not be read is a gap
-	return decode(s.slot[:n], &s.frame)
+func (s *scratch) read(file *os.File, offset int64, nodeOnly bool) bool {
+	n, _ := file.ReadAt(s.slot[:usualRecord], offset) // what can not be read is a gap
+	if n == usualRecord && order.Uint16(s.slot[4:]) > usualRecord {
+		n, _ = file.ReadAt(s.slot[:], offset)
+	}
+	return decode(s.slot[:n], &s.frame, nodeOnly)
 }
 
 // offset is the place of the slot that a time has in a tier.
@@ -65,7 +74,7 @@ func (f File) write(earlier bool, frames ...figures.Frame) error {
 	for _, frame := range frames {
 		for tier, t := range f.tiers {
 			offset, at := f.offset(tier, frame.At), frame.At-frame.At%t.Step
-			used := s.read(file, offset)
+			used := s.read(file, offset, false)
 			if used && (tier == 0 && s.frame.At == at || earlier && s.frame.At > at) {
 				break // no moment counts twice
 			}
@@ -95,7 +104,7 @@ func (f File) Each(tier int, from, to int64, tell func(figures.Frame)) {
 	t := f.tiers[tier]
 	_ = unix.Fadvise(int(file.Fd()), f.offset(tier, 0), t.Slots*slotSize, unix.FADV_WILLNEED) // saves a spinning disk one seek for each slot
 	for i := range min((to-from)/t.Step+1, t.Slots) {
-		if s.read(file, f.offset(tier, from+i*t.Step)) && s.frame.At >= from && s.frame.At < to {
+		if s.read(file, f.offset(tier, from+i*t.Step), f.NodeOnly) && s.frame.At >= from && s.frame.At < to {
 			tell(s.frame)
 		}
 	}

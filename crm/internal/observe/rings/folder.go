@@ -22,11 +22,11 @@ const (
 )
 
 // Own is the file of this node.
-func (d Folder) Own() File { return File{filepath.Join(string(d), "own"), figures.Tiers} }
+func (d Folder) Own() File { return File{path: filepath.Join(string(d), "own"), tiers: figures.Tiers} }
 
 // Copy is the file of another node.
 func (d Folder) Copy(node string) File {
-	return File{filepath.Join(string(d), copyPrefix+url.PathEscape(node)), figures.Tiers[:1]}
+	return File{path: filepath.Join(string(d), copyPrefix+url.PathEscape(node)), tiers: figures.Tiers[:1]}
 }
 
 // Add is [File.Add] for a file of the folder. It makes the folder, and room for a new copy.

@@ -46,8 +46,9 @@ func Append(out []byte, f figures.Frame) []byte {
 	return out
 }
 
-// decode reads the record at the beginning of b into f, whose memory it uses again. It skips the metrics of later versions.
-func decode(b []byte, f *figures.Frame) bool {
+// decode reads the record at the beginning of b into f, whose memory it uses again. It skips the metrics of later versions,
+// and with nodeOnly all other subjects.
+func decode(b []byte, f *figures.Frame, nodeOnly bool) bool {
 	if len(b) < headSize {
 		return false
 	}
@@ -61,6 +62,10 @@ func decode(b []byte, f *figures.Frame) bool {
 		n, values := int(b[1]), subjectHead+int(b[4])
 		if len(b) < values+8*n {
 			return false
+		}
+		if nodeOnly && figures.Kind(b[0]) != figures.Node {
+			b = b[values+8*n:]
+			continue
 		}
 		s, name := figures.NewSubject(figures.Kind(b[0]), ""), b[subjectHead:values]
 		if i := len(f.Subjects); i < len(before) && before[i].Name == string(name) { // as in most frames
@@ -88,7 +93,7 @@ func Read(r io.Reader) (f figures.Frame, err error) {
 	if _, err := io.ReadFull(r, record[headSize:]); err != nil {
 		return f, err
 	}
-	if !decode(record, &f) {
+	if !decode(record, &f, false) {
 		return f, ErrDamaged
 	}
 	return f, nil

@@ -116,6 +116,11 @@ func TestAFolderNeverOutgrows50MiB(t *testing.T) {
 	}
 	crowded.At = 735*12*3600 - 10 // the file's last slot
 	add(t, d, d.Own(), crowded)
+	subjects := 0
+	d.Own().Each(4, 0, math.MaxInt64, func(f figures.Frame) { subjects = len(f.Subjects) })
+	if subjects < 70 {
+		t.Errorf("%d subjects come back from a full slot", subjects)
+	}
 	for i := range 10 {
 		crowded.At = 3690
 		add(t, d, d.Copy(fmt.Sprint("../n", i)), crowded)
