@@ -29,7 +29,7 @@ type Series struct {
 // Values has NaN for a gap, which is null in JSON.
 type Values []float32
 
-// MarshalJSON implements json.Marshaler.
+// MarshalJSON implements json.Marshaler. It leaves out the decimals that no graph shows.
 func (v Values) MarshalJSON() ([]byte, error) {
 	out := append(make([]byte, 0, 2+10*len(v)), '[')
 	for i, x := range v {
@@ -38,8 +38,10 @@ func (v Values) MarshalJSON() ([]byte, error) {
 		}
 		if x := float64(x); math.IsNaN(x) || math.IsInf(x, 0) {
 			out = append(out, "null"...)
+		} else if x >= 1000 && x < math.MaxInt64 {
+			out = strconv.AppendInt(out, int64(x), 10)
 		} else {
-			out = strconv.AppendFloat(out, x, 'f', -1, 32)
+			out = strconv.AppendFloat(out, math.Round(x*1e4)/1e4, 'f', -1, 32)
 		}
 	}
 	return append(out, ']'), nil

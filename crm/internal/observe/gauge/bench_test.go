@@ -6,8 +6,10 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"testing"
 	"time"
 
@@ -68,9 +70,9 @@ func reportProcessorTime(b *testing.B) (end func()) {
 func BenchmarkQueries(b *testing.B) {
 	const day = 24 * time.Hour
 	folder := rings.Folder(b.TempDir())
-	for _, tier := range figures.Tiers {
-		for i := range tier.Slots {
-			if err := folder.Own().Fill([]figures.Frame{{At: time.Now().Unix() - i*tier.Step, Subjects: busyNode(0)}}); err != nil {
+	for _, tier := range slices.Backward(figures.Tiers) {
+		for ago := tier.Slots - 1; ago >= 0; ago-- {
+			if err := folder.Own().Add(figures.Frame{At: time.Now().Unix() - ago*tier.Step, Subjects: busyNode(0)}); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -98,7 +100,7 @@ func BenchmarkQueries(b *testing.B) {
 			for b.Loop() {
 				var back figures.Graphs
 				text, _ := json.Marshal(c.nodes["n0"].Series(b.Context(), run.Query))
-				if err := json.Unmarshal(text, &back); err != nil || len(back.Missing) > 0 || len(back.Series) < 100 {
+				if err := json.Unmarshal(text, &back); err != nil || len(back.Missing) > 0 || len(back.Series) < 100 || math.IsNaN(float64(back.Series[0].Mean[back.Points/2])) {
 					b.Fatalf("%d series, %d nodes were too slow: %v", len(back.Series), len(back.Missing), err)
 				}
 			}

@@ -19,7 +19,9 @@ func (g *Gauge) Series(ctx context.Context, q figures.Query) *figures.Graphs {
 	plot, missing := q.Plot(time.Now(), parts), map[string]string{}
 	var series []figures.Series
 	for node, a := range g.gather(ctx, q.Nodes, &plot) {
-		series = append(series, a.Series...)
+		for _, p := range a.Series {
+			series = append(series, p.series(node))
+		}
 		if a.Error != "" && a.Newest != 0 {
 			missing[node] = a.Error + ", and others have only its last hour"
 		} else if a.Error != "" {

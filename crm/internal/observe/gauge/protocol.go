@@ -38,11 +38,11 @@ type question struct {
 }
 
 type answer struct {
-	Series []figures.Series `json:"series,omitempty"`
-	Sample *figures.Sample  `json:"sample,omitempty"`
-	Newest int64            `json:"newest"` // the time of the last frame that it has used; 0 is none
-	Frames int              `json:"frames"` // how many it has used
-	Error  string           `json:"error,omitempty"`
+	Series []packed        `json:"series,omitempty"`
+	Sample *figures.Sample `json:"sample,omitempty"`
+	Newest int64           `json:"newest"` // the time of the last frame that it has used; 0 is none
+	Frames int             `json:"frames"` // how many it has used
+	Error  string          `json:"error,omitempty"`
 }
 
 func (g *Gauge) serve(ctx context.Context, l net.Listener) {
@@ -115,12 +115,15 @@ func (g *Gauge) read(q question) (a answer) {
 		return a
 	}
 	file.NodeOnly = !slices.ContainsFunc(p.Metrics, func(m figures.Metric) bool { return m.Info().Kind != figures.Node })
-	a.Series = p.Draw(q.Node, func(tell func(figures.Frame)) {
+	series := p.Draw(q.Node, func(tell func(figures.Frame)) {
 		file.Each(p.Tier, p.Start, p.End(), func(f figures.Frame) {
 			a.Newest, a.Frames = max(a.Newest, f.At), a.Frames+1
 			tell(f)
 		})
 	})
+	for _, s := range series {
+		a.Series = append(a.Series, pack(s))
+	}
 	return a
 }
 
