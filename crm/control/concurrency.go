@@ -8,9 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// room is how many more operations may begin on each node. Each decision looks at all
-// resources, so a limit that does not fit the cluster's size makes the start of a large one
-// take quadratic time.
+// room is how many more operations may begin on each node.
 type room struct {
 	limit int // of operations
 	small int // of those that need no process of their own; 0: they count as all others

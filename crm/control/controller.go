@@ -26,6 +26,9 @@ type Config struct {
 	// SmallLimit is the same for operations that take no process, such as those of
 	// addresses. They do not count for NodeLimit, unless that option is set.
 	SmallLimit int
+	// StandsFor is how long a decision may serve further batches, for each resource of the cluster. A
+	// decision takes some 25 µs for each, so most of the time goes to the operations. 0 decides for each batch.
+	StandsFor time.Duration
 	// FenceHangLimit is how long one fencing attempt may run before another
 	// executor takes over.
 	FenceHangLimit time.Duration
@@ -41,7 +44,7 @@ type Config struct {
 func DefaultConfig(self string) Config {
 	return Config{
 		Self: self, AnswerGrace: 15 * time.Second, NodeLimit: 32, SmallLimit: 256, FenceHangLimit: 10 * time.Minute,
-		StaleLimit: 5 * time.Second, JoinLimit: 30 * time.Second,
+		StaleLimit: 5 * time.Second, JoinLimit: 30 * time.Second, StandsFor: time.Millisecond,
 	}
 }
 
@@ -170,6 +173,7 @@ type Controller struct {
 	decidedOn   *state.State
 	decidedWith []string  // nodes that the majority needs
 	progress    *progress // nil: nothing was decided by this leader yet
+	standing    *standing // nil: the next turn decides
 	causes      causes
 	losses      losses
 	tookOver    *state.Node     // until the next decision; see takenOver
@@ -244,6 +248,9 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 		c.since.noteUp(now, c.state, c.members)
 	case Answered:
 		delete(c.proposed, ev.Tag)
+		if ev.Err != "" || tagSubject(ev.Tag) != "begin" {
+			c.standing = nil // only a decision's turn proposes it again
+		}
 		c.noteOrdered(ev)
 		c.awaits = max(c.awaits, ev.Outcome.Index)
 		c.answered(now, ev)
@@ -253,7 +260,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 
 func (c *Controller) forgetProposals() {
 	c.proposed, c.refused, c.ordering, c.ordered = map[string]bool{}, map[string]refusal{}, nil, nil
-	c.progress, c.decided, c.causes, c.distrust = nil, nil, nil, distrust{}
+	c.progress, c.decided, c.standing, c.causes, c.distrust = nil, nil, nil, nil, distrust{}
 	clear(c.unledSince)
 }
 
@@ -266,6 +273,11 @@ func (c *Controller) act(now time.Time) []Effect {
 	if c.ordering != nil && c.decidedOn != c.state {
 		return t.effects // the answer brings the next turn
 	}
+	if c.stands(now) {
+		t.orderBacklog()
+		return append(t.effects, WakeAt{At: t.next})
+	}
+	c.standing = nil
 	d, err := c.decide(now)
 	if err != nil {
 		t.note("no decision: %v", err)
@@ -290,6 +302,9 @@ func (c *Controller) act(now time.Time) []Effect {
 	t.testFencing()
 	t.wake(d.Plan.RecheckAt)
 	t.wake(c.state.NextExpiry(now))
+	if st := c.standing; st != nil {
+		st.due = t.next
+	}
 	if !t.next.IsZero() {
 		t.effects = append(t.effects, WakeAt{At: t.next})
 	}

@@ -12,7 +12,8 @@
 // again, and each action is ordered whose own predecessors are done and that is
 // not in flight. What is in flight is part of the state, so the new decision
 // keeps it, awaits it or reverses it; a slow start of one resource never delays
-// the recovery of another.
+// the recovery of another. Only where the nodes lack room does one decision serve
+// several batches, while all goes as it has foreseen.
 //
 // It never
 //

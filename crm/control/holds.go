@@ -75,6 +75,9 @@ func (c *Controller) hold(d *decide.Decision, draining map[string]bool) {
 // is due or under way. That probe may find the node without its link or its forwarding, so nothing stops
 // for the move until it has answered.
 func (c *Controller) untested(d *decide.Decision) map[string]bool {
+	if !slices.ContainsFunc(d.Ready, func(a policy.Action) bool { return a.Task == policy.TaskStop }) {
+		return nil
+	}
 	type place struct{ resource, node string }
 	probed := map[place]bool{}
 	note := func(a policy.Action, node string) {
@@ -91,9 +94,10 @@ func (c *Controller) untested(d *decide.Decision) map[string]bool {
 	if len(probed) == 0 {
 		return nil
 	}
-	sets := map[string]bool{}
+	sets, runsOn := map[string]bool{}, c.state.WhereRuns()
 	for _, a := range d.Plan.Actions {
-		if a.Task == policy.TaskStart && probed[place{a.Resource, a.Node}] && c.state.RunsElsewhere(state.BaseName(a.Resource), a.Node) {
+		if a.Task == policy.TaskStart && probed[place{a.Resource, a.Node}] &&
+			slices.ContainsFunc(runsOn[state.BaseName(a.Resource)], func(node string) bool { return node != a.Node }) {
 			sets[c.setOf(a)] = true
 		}
 	}

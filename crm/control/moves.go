@@ -109,14 +109,11 @@ func failedOn(n *state.Node, parts map[string]bool) bool {
 	return n != nil && slices.ContainsFunc(mapkeys.Sorted(parts), n.HasFailures)
 }
 
-// markReturns sets [state.Operation.Returns], so that the state knows where a restarted resource belongs.
-// The course knows that too, but it ends with any unexpected event or a change of leader.
+// returnsIn returns the function that gives [state.Operation.Returns], so that the state knows where a restarted
+// resource belongs. The course knows that too, but it ends with any unexpected event or a change of leader.
 //
 // Invariant: a failed instance does not get its promoted role back by right. The agents say who has the best data.
-func markReturns(s *state.State, plan *policy.Plan, ops []state.Operation) {
-	if !slices.ContainsFunc(ops, func(op state.Operation) bool { return decide.Undoes[op.Action.Task] != "" }) {
-		return
-	}
+func returnsIn(s *state.State, plan *policy.Plan) func(*state.Operation) bool {
 	type step struct{ task, primitive, node string }
 	wanted, failed := map[step]bool{}, map[string]bool{}
 	for _, a := range plan.Actions {
@@ -133,15 +130,13 @@ func markReturns(s *state.State, plan *policy.Plan, ops []state.Operation) {
 			failed[top.ID] = true
 		}
 	}
-	for i := range ops {
-		op, name := &ops[i], state.BaseName(ops[i].Action.Resource)
+	return func(op *state.Operation) bool {
+		name := state.BaseName(op.Action.Resource)
 		restarts := wanted[step{policy.TaskStart, name, op.Node}]
-		switch top := tops[name]; {
-		case op.Action.Task == policy.TaskStop:
-			op.Returns = restarts
-		case op.Action.Task == policy.TaskDemote && top != nil:
+		if top := tops[name]; op.Action.Task == policy.TaskDemote && top != nil {
 			_, moving := s.Settings.Moves[top.ID]
-			op.Returns = restarts && wanted[step{policy.TaskPromote, name, op.Node}] && !failed[top.ID] && !moving
+			return restarts && wanted[step{policy.TaskPromote, name, op.Node}] && !failed[top.ID] && !moving
 		}
+		return restarts && op.Action.Task == policy.TaskStop
 	}
 }

@@ -12,64 +12,93 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// order begins every ready operation that is not in flight.
+// order begins every ready operation that is not in flight, as far as there is room.
 func (t *turn) order(d *decide.Decision, moved *search) {
-	s := t.c.state
 	if t.c.ordering != nil {
 		return
 	}
-	flight := t.inFlight()
-	unsettled := t.unsettled(d)
-	behind, early := behindClones(s), earlyMoves(s, d.Plan, &t.c.related)
-	room := t.room()
-	var batch []state.Operation
-	for _, a := range slices.Concat(moved.probes, d.Ready) {
-		set := t.c.related.Of(s, a.Resource)
-		if a.Kind != policy.ResourceAction || moved.holds(a, set) {
-			continue
+	flight, room, waits := t.inFlight(), t.room(), t.waits(d)
+	var batch, roomless, later []*policy.Action
+	for _, list := range [][]policy.Action{moved.probes, d.Ready} {
+		for i := range list {
+			switch a := &list[i]; {
+			case a.Kind != policy.ResourceAction || moved.holds(*a, t.c.related.Of(t.c.state, a.Resource)):
+			case a.Task == policy.TaskClearFailCount || a.Task == policy.TaskLRMDelete:
+				t.tidy(*a)
+			case flight.conflicts(*a) || waits(*a):
+			case !room.has(*a):
+				roomless = append(roomless, a)
+			default:
+				room.take(a.Node, a.Class, a.Type)
+				flight.add(*a)
+				batch = append(batch, a)
+			}
 		}
-		switch a.Task {
-		case policy.TaskClearFailCount, policy.TaskLRMDelete:
-			t.tidy(a)
-			continue
+	}
+	for _, a := range roomless {
+		if !flight.conflicts(*a) {
+			flight.add(*a)
+			later = append(later, a)
 		}
+	}
+	o := &orders{plan: d.Plan, wanted: t.c.keepCauses(d.Plan, len(batch)+len(later) > 0)}
+	if t.beginAll(o, batch) {
+		t.stand(o, later, room)
+	}
+}
+
+// waits returns a function that reports whether a ready action must not begin yet.
+func (t *turn) waits(d *decide.Decision) func(policy.Action) bool {
+	s := t.c.state
+	unsettled, behind, early := t.unsettled(d), behindClones(s), earlyMoves(s, d.Plan, &t.c.related)
+	return func(a policy.Action) bool {
 		n := s.Nodes[a.Node]
-		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || awaitsReprobe(n, a) || !room.has(a) || t.pausing(d, a) || t.repeating(a) {
-			continue
-		}
-		if decide.Begins(a.Task) && unsettled(a.Resource) {
-			continue // something that it may depend on is in the middle of a change that is no longer wanted
-		}
-		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[primitiveTask{a.Task, a.Resource}] || awaitsServers(s, d, a) {
-			continue
-		}
-		if a.Task == policy.TaskStop && early[a.Resource] {
-			continue
-		}
-		room.take(a.Node, a.Class, a.Type)
-		flight.add(a)
-		batch = append(batch, t.operation(a))
+		return n == nil || n.Phase != state.PhaseMember || demoted(n, a) || awaitsReprobe(n, a) || t.pausing(d, a) || t.repeating(a) ||
+			decide.Begins(a.Task) && unsettled(a.Resource) ||
+			(a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[primitiveTask{a.Task, a.Resource}] ||
+			awaitsServers(s, d, a) || a.Task == policy.TaskStop && early[a.Resource]
 	}
-	t.c.explain(d.Plan, batch)
-	for i := range batch {
-		t.c.losses.tell(&batch[i].Action, t.now)
-		tellScore(s, &batch[i].Action)
+}
+
+// orders is what all batches of one decision need to know of it.
+type orders struct {
+	plan    *policy.Plan
+	wanted  causes
+	returns func(*state.Operation) bool // made when it is first needed
+}
+
+// beginAll proposes a batch. It returns false if that has to wait after a refusal.
+func (t *turn) beginAll(o *orders, actions []*policy.Action) bool {
+	if len(actions) == 0 {
+		return true
 	}
-	markReturns(s, d.Plan, batch)
-	if len(batch) == 0 {
-		return
+	s, batch := t.c.state, make([]state.Operation, len(actions))
+	for i, a := range actions {
+		batch[i] = t.operation(*a)
+		op := &batch[i]
+		t.c.explain(o.wanted, &op.Action)
+		t.c.losses.tell(&op.Action, t.now)
+		tellScore(s, &op.Action)
+		if decide.Undoes[a.Task] != "" {
+			if o.returns == nil {
+				o.returns = returnsIn(s, o.plan)
+			}
+			op.Returns = o.returns(op)
+		}
 	}
 	tag := "begin " + strconv.FormatUint(s.Index, 10)
-	if t.propose(tag, state.Command{Begin: &state.Begin{Seen: s.Index, Ops: batch}}) {
-		t.c.ordering = &ordering{tag, batch}
-		for _, op := range batch {
-			t.told(op)
-			if co := t.c.progress.follows[t.c.setOf(op.Action)]; co != nil {
-				co.known[op.Key] = true
-			}
-			t.note("order %s: %s", describe(op.Action), reasons(op.Action.Reasons))
-		}
+	if !t.propose(tag, state.Command{Begin: &state.Begin{Seen: s.Index, Ops: batch}}) {
+		return false
 	}
+	t.c.ordering = &ordering{tag, batch}
+	for _, op := range batch {
+		t.told(op)
+		if co := t.c.progress.follows[t.c.setOf(op.Action)]; co != nil {
+			co.known[op.Key] = true
+		}
+		t.note("order %s: %s", describe(op.Action), reasons(op.Action.Reasons))
+	}
+	return true
 }
 
 func (t *turn) operation(a policy.Action) state.Operation {

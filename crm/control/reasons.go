@@ -64,12 +64,12 @@ func wanted(plan *policy.Plan) causes {
 	return out
 }
 
-// explain gives each operation that is about to be ordered the reasons of the decision that
-// caused it, and forgets those of what is not wanted any more.
-func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
+// keepCauses forgets the reasons of what is not wanted any more, and returns the plan's own if something is
+// to be ordered.
+func (c *Controller) keepCauses(plan *policy.Plan, orders bool) causes {
 	fences := slices.ContainsFunc(plan.Actions, func(a policy.Action) bool { return a.Kind == policy.FenceAction })
-	if len(ops)+len(c.causes) == 0 && !fences {
-		return
+	if !orders && len(c.causes) == 0 && !fences {
+		return nil
 	}
 	now, kept, waits := wanted(plan), causes{}, map[string]bool{}
 	for _, b := range plan.Blocked {
@@ -86,14 +86,17 @@ func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
 		}
 	}
 	c.causes = kept
-	for i := range ops {
-		a := &ops[i].Action
-		if why := kept[causeKey(a.Task, a)].on(a.Node); len(why) > 0 {
-			a.Reasons = why
-		}
-		if key := causeKey(decide.Undoes[a.Task], a); now[key].reasons != nil && kept[key].reasons == nil {
-			kept[key] = now[key]
-		}
+	return now
+}
+
+// explain gives an action that is about to be ordered the reasons of the decision that caused it. now are
+// those of the present one.
+func (c *Controller) explain(now causes, a *policy.Action) {
+	if why := c.causes[causeKey(a.Task, a)].on(a.Node); len(why) > 0 {
+		a.Reasons = why
+	}
+	if key := causeKey(decide.Undoes[a.Task], a); now[key].reasons != nil && c.causes[key].reasons == nil {
+		c.causes[key] = now[key]
 	}
 }
 

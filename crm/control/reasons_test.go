@@ -96,9 +96,9 @@ func TestAReasonStaysWithItsNode(t *testing.T) {
 	} {
 		c := &Controller{}
 		planned, start := action("start", x.stopped, "n1", x.rule, x.why), action("start", x.started, x.on, "", "new")
-		c.explain(&policy.Plan{Actions: []policy.Action{planned}}, []state.Operation{{Action: action("stop", x.stopped, "n1", "", "")}})
+		c.explain(c.keepCauses(&policy.Plan{Actions: []policy.Action{planned}}, true), new(action("stop", x.stopped, "n1", "", "")))
 		ops := []state.Operation{{Action: start}}
-		c.explain(&policy.Plan{Actions: []policy.Action{start}}, ops)
+		c.explain(c.keepCauses(&policy.Plan{Actions: []policy.Action{start}}, true), &ops[0].Action)
 		if got := ops[0].Action.Reasons[0].Text; got != x.want {
 			t.Errorf("%+v: %q", x, got)
 		}

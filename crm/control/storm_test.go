@@ -32,6 +32,9 @@ func TestStorm(t *testing.T) {
 			w := newSkewedWorld(t, seed, cluster(), time.Hour, "n1", "n2", "n3")
 			w.fabric = seed%4 == 0
 			w.unsure = int(seed % 5)
+			if seed%3 == 0 {
+				w.cramp()
+			}
 			w.storm()
 		})
 	}

@@ -33,6 +33,7 @@ type world struct {
 	trace  []string
 
 	fabric   bool                             // fencing cuts a host off its disks and lets it run
+	cramped  bool                             // nodes have room for one operation, and decisions stand long
 	unsure   int                              // of a hundred proposals, how many have no answer in time
 	device   int                              // milliseconds that a fence device may take, if that is longer than usual
 	deaf     bool                             // no fence device works
@@ -294,6 +295,17 @@ func (w *world) startDaemon(h *host) {
 	h.inc++
 	h.control, h.begun, h.seen, h.wake = New(DefaultConfig(h.name)), map[string]bool{}, state.New(), time.Time{}
 	h.hosted = newHosted()
+	if w.cramped {
+		w.cramp()
+	}
+}
+
+// cramp makes most operations begin from a standing decision.
+func (w *world) cramp() {
+	w.cramped = true
+	for _, h := range w.hosts {
+		h.control.cfg.NodeLimit, h.control.cfg.StandsFor = 1, time.Second
+	}
 }
 
 // restartDaemon ends the daemon and what its agents were doing, and nothing

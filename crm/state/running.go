@@ -91,6 +91,20 @@ func (s *State) RunsElsewhere(primitive, node string) bool {
 	return false
 }
 
+// WhereRuns returns, by primitive, the nodes that may run it now, in no order. It is for those who would ask
+// [State.RunsElsewhere] of many, which reads all histories each time.
+func (s *State) WhereRuns() map[string][]string {
+	nodes := map[string][]string{}
+	for name, n := range s.Nodes {
+		for instance, h := range n.History {
+			if primitive := tree.BaseName(instance); n.Phase != PhaseDown && h.mayRun(instance) {
+				nodes[primitive] = append(nodes[primitive], name)
+			}
+		}
+	}
+	return nodes
+}
+
 // ServingNodes lists the nodes on which all parts of a resource run.
 func (s *State) ServingNodes(r *policy.Resource) []string {
 	count, parts := map[string]int{}, 0
