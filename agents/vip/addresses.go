@@ -28,21 +28,23 @@ type tables struct {
 	news int // a socket that hears of IPv4 addresses
 	buf  []byte
 
-	known bool              // ipv4 is in step with the news
-	ipv4  map[int][]address // by interface; a list never changes, so callers may keep it
+	known bool                // ipv4 is in step with the news
+	ipv4  map[int]*addressSet // by interface
 
-	links []iface
-	asked time.Time // when links were asked for
+	reader linkReader
+	links  []iface
+	asked  time.Time // when links were asked for
 }
 
-// read returns all interfaces, in the order of their index, with the addresses of ip's family.
+// read returns all interfaces, in the order of their index, with the addresses of ip's family. Of IPv4 those are
+// only what [addressSet.around] gives.
 func (t *tables) read(ip netip.Addr) ([]iface, error) {
 	began := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.asked.Before(began) { // else somebody has asked since, while we waited
 		asked := time.Now()
-		links, err := readLinks()
+		links, err := t.reader.read()
 		if err != nil {
 			return nil, err
 		}
@@ -65,10 +67,17 @@ func (t *tables) read(ip netip.Addr) ([]iface, error) {
 		if err != nil {
 			return nil, err
 		}
-		t.ipv4, t.known = addrs, t.open
+		t.ipv4, t.known = map[int]*addressSet{}, t.open
+		for index, list := range addrs {
+			for _, a := range list {
+				t.of(index).put(a)
+			}
+		}
 	}
 	for i := range table {
-		table[i].addrs = t.ipv4[table[i].index]
+		if set := t.ipv4[table[i].index]; set != nil {
+			table[i].addrs = set.around(ip)
+		}
 	}
 	return table, nil
 }
@@ -147,18 +156,22 @@ func (t *tables) take(kind uint16, data []byte) bool {
 	if peer != local { // the length is that of the other side's network
 		a.prefix, a.peer = netip.PrefixFrom(local, local.BitLen()), netip.PrefixFrom(peer, int(msg.Prefixlen))
 	}
-	list := slices.Clone(t.ipv4[int(msg.Index)])
-	i := slices.IndexFunc(list, func(b address) bool { return b.prefix == a.prefix && b.peer == a.peer })
-	switch {
-	case kind == unix.RTM_DELADDR && i >= 0:
-		list = slices.Delete(list, i, i+1)
-	case kind == unix.RTM_NEWADDR && i >= 0:
-		list[i] = a
-	case kind == unix.RTM_NEWADDR:
-		list = append(list, a)
+	if kind == unix.RTM_DELADDR {
+		t.of(int(msg.Index)).remove(a)
+	} else if kind == unix.RTM_NEWADDR {
+		t.of(int(msg.Index)).put(a)
 	}
-	t.ipv4[int(msg.Index)] = list
+	if len(t.ipv4[int(msg.Index)].entries) == 0 { // interfaces come and go
+		delete(t.ipv4, int(msg.Index))
+	}
 	return true
+}
+
+func (t *tables) of(index int) *addressSet {
+	if t.ipv4[index] == nil {
+		t.ipv4[index] = &addressSet{}
+	}
+	return t.ipv4[index]
 }
 
 func (t *tables) close() {
@@ -173,6 +186,7 @@ func (t *tables) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.close()
+	t.reader.close()
 }
 
 // readAddresses reads the addresses of a family, by interface. A dump that was disturbed by a
@@ -190,25 +204,6 @@ func readAddresses(family int) (map[int][]address, error) {
 		}
 	}
 	return out, nil
-}
-
-// readLinks reads the interfaces without their addresses, in the order of their index.
-func readLinks() ([]iface, error) {
-	links, err := undisturbed(netlink.LinkList)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the kernel's table of interfaces: %w", err)
-	}
-	table := make([]iface, 0, len(links))
-	for _, l := range links {
-		table = append(table, ifaceOf(l))
-	}
-	slices.SortFunc(table, func(a, b iface) int { return a.index - b.index })
-	return table, nil
-}
-
-func ifaceOf(l netlink.Link) iface {
-	a := l.Attrs()
-	return iface{index: a.Index, name: a.Name, mac: a.HardwareAddr, flags: a.RawFlags}
 }
 
 func undisturbed[T any](dump func() (T, error)) (out T, err error) {

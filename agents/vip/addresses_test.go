@@ -21,7 +21,6 @@ func TestKeptAddressesAreTheKernels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ip4 := netip.MustParseAddr("10.77.0.1")
 	rapid.Check(t, func(t *rapid.T) {
 		kept := &tables{}
 		defer kept.Close()
@@ -43,33 +42,60 @@ func TestKeptAddressesAreTheKernels(t *testing.T) {
 				t.Fatal(err)
 			}
 			if rapid.Bool().Draw(t, "looks") {
-				compareTables(t, kept, ip4)
+				compareTables(t, kept)
 			}
 		}
-		compareTables(t, kept, ip4)
+		compareTables(t, kept)
 	})
 }
 
-func compareTables(t *rapid.T, kept *tables, ip netip.Addr) {
+// compareTables checks for each address what the table tells of it against all that the library reads.
+func compareTables(t *rapid.T, kept *tables) {
 	t.Helper()
-	fresh := &tables{}
-	defer fresh.Close()
-	if got, want := describeTable(t, kept, ip), describeTable(t, fresh, ip); got != want {
-		t.Fatalf("kept:\n%s\nthe kernel has:\n%s", got, want)
-	}
-}
-
-func describeTable(t *rapid.T, from *tables, ip netip.Addr) string {
-	table, err := from.read(ip)
+	links, err := netlink.LinkList()
 	if err != nil {
 		t.Fatal(err)
 	}
+	addrs, err := readAddresses(netlink.FAMILY_V4)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var whole []iface
+	for _, l := range links {
+		i := ifaceOf(l)
+		i.addrs = addrs[i.index]
+		whole = append(whole, i)
+	}
+	for ip := netip.MustParseAddr("10.77.0.50"); ip.As4()[3] <= 54; ip = ip.Next() {
+		table, err := kept.read(ip)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := describeTable(table, ip), describeTable(whole, ip); got != want {
+			t.Fatalf("kept for %s:\n%s\nthe kernel has:\n%s", ip, got, want)
+		}
+	}
+}
+
+// describeTable lists the interfaces, the entries of an address, and the networks that others bring.
+func describeTable(table []iface, ip netip.Addr) string {
 	var lines []string
 	for _, i := range table {
+		lines = append(lines, fmt.Sprintf("%s is %d with MAC %q and flags %x", i.name, i.index, i.mac, i.flags&^unix.IFF_RUNNING))
 		for _, a := range i.addrs {
-			lines = append(lines, fmt.Sprintf("%s %s %x", i.name, a.prefix, a.flags))
+			if a.prefix.Addr() == ip {
+				lines = append(lines, fmt.Sprintf("%s has %s, peer %s, flags %x", i.name, a.prefix, a.peer, a.flags))
+			} else if !a.prefix.IsSingleIP() {
+				lines = append(lines, fmt.Sprintf("%s is in %s", i.name, a.prefix.Masked()))
+			}
 		}
 	}
 	slices.Sort(lines)
-	return strings.Join(lines, "\n")
+	return strings.Join(slices.Compact(lines), "\n")
+}
+
+func linksNow() ([]iface, error) {
+	var r linkReader
+	defer r.close()
+	return r.read()
 }

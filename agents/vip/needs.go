@@ -60,7 +60,7 @@ func (c config) validateNeeds(s spot, paths func() []path) agents.Result {
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "cannot read the kernel's addresses: %v", err)
 	}
-	node := &surroundings{spot: s, cfg: c, addrs: addrs, routes: routes, networks: c.networks(s, routes), paths: paths()}
+	node := &surroundings{spot: s, cfg: c, addrs: addrs, routes: routes, networks: c.networks(s, addrs, routes), paths: paths()}
 	for _, entry := range c.routing {
 		switch r := entry.(type) {
 		case route:
@@ -104,7 +104,7 @@ type connected struct {
 }
 
 // networks are those that the node has once the address is there.
-func (c config) networks(s spot, routes []netlink.Route) []connected {
+func (c config) networks(s spot, addrs []netlink.Addr, routes []netlink.Route) []connected {
 	prefix := s.prefix
 	if c.prefix >= 0 {
 		prefix = c.prefix
@@ -113,6 +113,12 @@ func (c config) networks(s spot, routes []netlink.Route) []connected {
 	for _, i := range s.table {
 		for _, a := range i.addrs {
 			all = append(all, connected{a.prefix, i.name}, connected{a.peer, i.name})
+		}
+		for _, a := range addrs { // the table leaves out other IPv4 addresses that stand alone
+			if own, _ := prefixOf(a.IPNet); a.LinkIndex == i.index && c.ip.Is4() && own.Addr().Is4() && own.IsSingleIP() && own.Addr() != c.ip {
+				peer, _ := prefixOf(a.Peer)
+				all = append(all, connected{own, i.name}, connected{peer, i.name})
+			}
 		}
 		for _, k := range routes {
 			source, _ := netip.AddrFromSlice(k.Src)

@@ -73,7 +73,7 @@ func TestScheduleOfAnnouncements(t *testing.T) {
 
 // kernelState lists the interfaces, routes and rules, and the ARP settings of lan0.
 func kernelState(s *segment) string {
-	links, err := readLinks()
+	links, err := linksNow()
 	s.check(err)
 	arp, err := readARPSettings("lan0")
 	s.check(err)

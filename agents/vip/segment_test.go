@@ -66,7 +66,9 @@ func next(t *testing.T, events <-chan agents.Event) string {
 func here(t *testing.T, name, ip string) bool {
 	t.Helper()
 	cfg, _ := parse(map[string]string{"ip": ip, "interface": name})
-	table, err := new(tables).read(cfg.ip)
+	var fresh tables
+	defer fresh.Close()
+	table, err := fresh.read(cfg.ip)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +85,7 @@ func TestLateReaderFindsTheRival(t *testing.T) {
 		}
 		return changeAddress(netlink.AddrAdd, far, "10.77.0.51/24")
 	})
-	table, err := readLinks()
+	table, err := linksNow()
 	if err != nil {
 		t.Fatal(err)
 	}
