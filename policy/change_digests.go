@@ -3,6 +3,7 @@ package policy
 import (
 	"crypto/md5"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -81,6 +82,9 @@ func appendXML(b []byte, s string) []byte {
 	return b
 }
 
+// metaTimeout is the one meta-attribute that counts for a digest, of recurring operations.
+const metaTimeout = "CRM_meta_timeout"
+
 // digestParams are the parameters that an operation on a node would get.
 func (m *model) digestParams(r *resource, n *node, key opKey) *digests {
 	sameEverywhere := m.fixedParams(r) && !r.nesting
@@ -104,12 +108,16 @@ func (m *model) digestParams(r *resource, n *node, key opKey) *digests {
 	}
 	fillMissing(all, m.paramsFor(r, n))
 	fillMissing(all, m.opParams(info, n))
-	const timeout = "CRM_meta_timeout" // the one meta-attribute that counts, of recurring operations
-	if _, have := all[timeout]; !have && key.interval > 0 {
-		all[timeout] = info.meta["timeout"]
+	if _, have := all[metaTimeout]; !have && key.interval > 0 {
+		all[metaTimeout] = info.meta["timeout"]
 	}
 	dropInternal(all, key.interval > 0)
-	d := &digests{op: key, node: where, all: all, main: parameterDigest(all)}
+	d := &digests{op: key, node: where, all: all}
+	if i := slices.IndexFunc(*known, func(k *digests) bool { return k.node == where && maps.Equal(k.all, all) }); i >= 0 {
+		d.all, d.main = (*known)[i].all, (*known)[i].main // a probe, a start and a stop mostly have the same
+	} else {
+		d.main = parameterDigest(all)
+	}
 	*known = append(*known, d)
 	return d
 }
@@ -135,7 +143,7 @@ func dropInternal(t map[string]string, recurring bool) {
 		case "id", "crm_feature_set", "op-digest", "on_node", "on_node_uuid", "pcmk_external_ip":
 			delete(t, name)
 		default:
-			if strings.HasPrefix(name, "CRM_meta_") && (!recurring || name != "CRM_meta_timeout") {
+			if strings.HasPrefix(name, "CRM_meta_") && (!recurring || name != metaTimeout) {
 				delete(t, name)
 			}
 		}

@@ -68,8 +68,9 @@ type model struct {
 	trace         *trace       // of explanations only
 	version       int          // changes when something gets or loses a node, or an action is made
 	pairings      map[events]*pairing
-	cloneMetas    []*cloneMeta // that operations are told
-	updates       int          // how many updates of actions are left
+	opMetas       []map[string]string // the latest that differ
+	cloneMetas    []*cloneMeta        // that operations are told
+	updates       int                 // how many updates of actions are left
 
 	fenceCauses   []FenceCause
 	standbyCauses []StandbyCause

@@ -123,13 +123,12 @@ func (m *model) describeOperation(a *action, x *Action) {
 
 // forAgent are the parameters that the agent gets.
 func (d *digests) forAgent() map[string]string {
+	if _, timed := d.all[metaTimeout]; !timed {
+		return d.all
+	}
 	if d.public == nil {
-		d.public = map[string]string{}
-		for k, v := range d.all {
-			if k != "CRM_meta_timeout" {
-				d.public[k] = v
-			}
-		}
+		d.public = maps.Clone(d.all)
+		delete(d.public, metaTimeout)
 	}
 	return d.public
 }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -143,8 +144,21 @@ func (m *model) opInfo(r *resource, key opKey) *opInfo {
 	info.meta["timeout"] = strconv.FormatInt(info.timeout, 10)
 	m.validateOnFail(r, key, info)
 	m.readStartDelay(key, info)
+	info.meta = m.sharedMeta(info.meta)
 	r.ops.infos = append(r.ops.infos, info)
 	return info
+}
+
+// sharedMeta returns an equal table of a recent operation if there is one. Thousands of resources mostly have
+// a handful, and a plan keeps them all.
+func (m *model) sharedMeta(meta map[string]string) map[string]string {
+	for _, known := range m.opMetas {
+		if maps.Equal(known, meta) {
+			return known
+		}
+	}
+	m.opMetas = append(m.opMetas[max(0, len(m.opMetas)-7):], meta)
+	return meta
 }
 
 // monitorTimeout is the timeout of the most frequent monitor, which probes
