@@ -81,6 +81,7 @@ func (c *Controller) carryOn(d *decide.Decision) {
 	}
 	next.owed = append(next.owed, c.owedForTakeover(d)...)
 	c.progress, c.ordered = next, nil
+	d.Ready = nil // merge finds them anew
 	merged := c.merge(d, next, fresh)
 	if stuck := c.stuck(merged, next, fresh); len(stuck) > 0 {
 		for _, set := range stuck {

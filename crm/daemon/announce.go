@@ -2,13 +2,14 @@ package daemon
 
 import (
 	"context"
+	"iter"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // announceAfterSplits announces the addresses again when a lost node is heard again, or quorum
@@ -71,55 +72,65 @@ func (d *Daemon) announce(ctx context.Context) {
 	}
 }
 
-// doubtedAddresses are the vip resources that are left alone, or may be on another node.
+// doubtedAddresses follows the doubts about vip resources: those that are left alone, or may be on another node.
 type doubtedAddresses struct {
-	names map[string]bool
-
-	// An entry of the log copies only the nodes that it changes, so the others need not be read again.
-	byNode map[*state.Node][]string
+	was *state.State // at the last look
 }
 
 // settle follows the state, and reports whether the doubt has ended about an address that the node has.
-func (doubted *doubtedAddresses) settle(st *state.State, node string) (ended bool) {
-	me := st.Nodes[node]
-	if me == nil {
+// One that was started here since the last look does not count, for its start is still being announced.
+func (doubted *doubtedAddresses) settle(st *state.State, node string) bool {
+	was, me := doubted.was, st.Nodes[node]
+	if doubted.was = st; was == nil || me == nil {
 		return false
 	}
-	now := doubtedAddresses{map[string]bool{}, map[*state.Node][]string{}}
-	for _, n := range st.Nodes {
-		names, read := doubted.byNode[n]
-		if !read {
-			names = doubtsFrom(n, n != me)
+	for name := range mayBeSettled(was, st, me) {
+		h := me.History[name]
+		if h == nil || !isVIP(h) || !me.MayRun(name) || !inDoubt(was, name, node) || inDoubt(st, name, node) {
+			continue
 		}
-		now.byNode[n] = names
-		for _, name := range names {
-			now.names[name] = true
-		}
-	}
-	for name, h := range me.History {
-		if isVIP(h) && st.Unwatched[state.BaseName(name)] {
-			now.names[name] = true
+		last, _ := h.LastRecord(name)
+		if before := was.Nodes[node]; last.Operation != policy.TaskStart || before == nil || before.MayRun(name) {
+			return true
 		}
 	}
-	for name := range doubted.names {
-		ended = ended || !now.names[name] && me.MayRun(name) && isVIP(me.History[name])
-	}
-	*doubted = now
-	return ended
+	return false
 }
 
-// doubtsFrom names the copies that a node reports, and of another node the addresses that it may have.
-func doubtsFrom(n *state.Node, other bool) []string {
-	names := slices.Collect(maps.Keys(n.Strays()))
-	if !other || n.Phase == state.PhaseDown {
-		return names
-	}
-	for name, h := range n.History {
-		if isVIP(h) && n.MayRun(name) {
-			names = append(names, name)
+// mayBeSettled yields the resources of which a doubt may have ended between two states. An entry of the log
+// copies only the nodes and histories that it changes, so the others need not be read.
+func mayBeSettled(was, is *state.State, me *state.Node) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for node, old := range was.Nodes {
+			n := is.Nodes[node]
+			if n == old {
+				continue
+			}
+			for name := range old.Strays() {
+				if !yield(name) {
+					return
+				}
+			}
+			for name, h := range old.History {
+				if (n == nil || n.Phase != old.Phase || n.History[name] != h) && !yield(name) {
+					return
+				}
+			}
+		}
+		if len(was.Unwatched) > 0 {
+			maps.Keys(me.History)(yield)
 		}
 	}
-	return names
+}
+
+// inDoubt reports whether an address is left alone, reported as a copy, or may be on another node than this.
+func inDoubt(st *state.State, name, node string) bool {
+	for other, n := range st.Nodes {
+		if _, stray := n.Strays()[name]; stray || other != node && n.Phase != state.PhaseDown && n.MayRun(name) {
+			return true
+		}
+	}
+	return st.Unwatched[state.BaseName(name)]
 }
 
 func isVIP(h *state.ResourceHistory) bool { return h.Class == agents.BuiltIn && h.Type == "vip" }

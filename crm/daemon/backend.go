@@ -60,9 +60,12 @@ func (d *Daemon) noteCrashLoops(now crashLoops) {
 }
 
 func (d *Daemon) decisionAt(now time.Time) (*control.Decision, error) {
+	d.deciding.Lock() // the controller may be making this very decision, and two at once take twice the memory
+	last := d.decision.Load()
+	d.deciding.Unlock()
 	v := d.member.View()
 	s := d.machine.State()
-	if last := d.decision.Load(); last != nil && v.Leading && last.Index == s.Index && now.Sub(last.At) < time.Second {
+	if last != nil && v.Leading && last.Index == s.Index && now.Sub(last.At) < time.Second {
 		return last, nil
 	}
 	return control.DecideNeeding(s, now, v.LeaderName, v.Quorum, d.Cluster().NeededNodes()...)

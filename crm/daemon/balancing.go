@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -84,7 +85,9 @@ func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
 	st := d.machine.State()
 	me, task := st.Nodes[d.name], r.Record.Operation
 	if op := st.Pending[r.Op]; op != nil { // the answer to an order, such as a probe, does not name its task
-		task = op.Action.Task
+		if task = op.Action.Task; !trait.Balancer.Has(op.Class, op.Type) {
+			return // which spares a search among all resources
+		}
 	}
 	if me == nil || task != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
 		return

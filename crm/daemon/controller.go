@@ -28,9 +28,12 @@ func (d *Daemon) runController(ctx context.Context) {
 	leading := uint64(0)
 	step := func(ev control.Event) {
 		now, last := time.Now(), d.decision.Load()
+		d.deciding.Lock()
 		d.carryOut(ctx, c.Step(now, ev), answers, timer)
+		d.deciding.Unlock()
 		if _, follows := ev.(control.Follow); follows {
 			d.led.Store(nil)
+			d.decision.Store(nil)
 		} else if decision := d.decision.Load(); decision != last {
 			d.led.Store(&leadership{leading, decision})
 			d.machine.entries.notify()
@@ -204,7 +207,7 @@ func (d *Daemon) leftAlone(resource string) bool {
 		if err != nil {
 			return false
 		}
-		h.last = is
+		h.last = is.OnlyLeftAlone()
 	}
 	return h.last.LeavesAlone(resource, d.name)
 }

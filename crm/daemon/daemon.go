@@ -82,6 +82,7 @@ type Daemon struct {
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]
+	deciding         sync.Mutex                 // held during a step of the controller
 	led              atomic.Pointer[leadership] // nil while this node does not control
 	afterCrash       atomic.Bool                // the daemon before this one did not end by itself; until the first join
 	pauses           atomic.Pointer[crashLoops] // of resources that keep failing; nil if there are none

@@ -96,10 +96,15 @@ func FindReady(d *Decision, s *state.State) {
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)
 	held := gate(d.Input.Config, s, d.Plan, &d.Gated)
 	waits := waiting(d.Plan, InFlightKeys(s))
+	var ready []*policy.Action // they are large, and may be a small part of many thousands
 	for i := range d.Plan.Actions {
 		if a := &d.Plan.Actions[i]; a.Kind != policy.PseudoAction && !waits[a.ID] && !held[a.ID] {
-			d.Ready = append(slices.Grow(d.Ready, len(d.Plan.Actions)-i), *a)
+			ready = append(ready, a)
 		}
+	}
+	d.Ready = slices.Grow(d.Ready, len(ready))
+	for _, a := range ready {
+		d.Ready = append(d.Ready, *a)
 	}
 }
 
@@ -132,4 +137,15 @@ func (d *Decision) LeavesAlone(resource, node string) bool {
 		slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
 			return p.Unmanaged && p.Node == node && state.BaseName(p.Resource) == state.BaseName(resource)
 		})
+}
+
+// OnlyLeftAlone returns the little of a decision that LeavesAlone needs, for those who keep it long.
+func (d *Decision) OnlyLeftAlone() *Decision {
+	plan := &policy.Plan{Nodes: d.Plan.Nodes}
+	for _, p := range d.Plan.Current {
+		if p.Unmanaged {
+			plan.Current = append(plan.Current, p)
+		}
+	}
+	return &Decision{Index: d.Index, At: d.At, Plan: plan}
 }

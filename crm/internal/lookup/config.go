@@ -46,8 +46,8 @@ func Relatives(c *policy.Config, r *policy.Resource) []*policy.Resource {
 
 // CloneOf is the clone that a resource is, or is part of, or "".
 func CloneOf(c *policy.Config, name string) string {
-	for _, top := range c.Resources {
-		if top.Kind == policy.Clone && state.Descendants(&top)[name] {
+	for i := range c.Resources {
+		if top := &c.Resources[i]; top.Kind == policy.Clone && state.Descendants(top)[name] {
 			return top.ID
 		}
 	}

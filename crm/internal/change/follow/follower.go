@@ -23,13 +23,18 @@ import (
 func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan struct{}, tell func(apitypes.Event) error) {
 	settle := time.NewTicker(time.Second)
 	defer settle.Stop()
+	pace := newPace(len(b.State().Config.Policy.Resources))
 	for {
 		changed := b.Changed()
 		now := time.Now()
 		st := b.State()
 		decide := func() *decide.Decision {
+			if !pace.await(ctx, changed) {
+				return nil
+			}
+			began := time.Now()
 			d, err := b.Decision(now)
-			if err != nil {
+			if pace.note(time.Since(began)); err != nil {
 				return nil
 			}
 			return d

@@ -73,7 +73,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		inForce[device] = true
 	}
 	var dependent *needs
-	former := state.FormerNames(before, after)
+	former, runsOn := state.FormerNames(before, after), st.WhereRuns()
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range Possible(input(after)) {
 		r.places[state.BaseName(a.Resource)] = append(r.places[state.BaseName(a.Resource)], a.Node)
@@ -84,7 +84,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		if dependent == nil {
 			dependent = startNeeds(after)
 		}
-		if name := state.BaseName(a.Resource); st.RunsElsewhere(cmp.Or(former[name], name), a.Node) {
+		if name := state.BaseName(a.Resource); slices.ContainsFunc(runsOn[cmp.Or(former[name], name)], func(node string) bool { return node != a.Node }) {
 			a.Meta = with(a.Meta, runsElsewhere)
 		}
 		if takesOver(a.Params, addresses) {

@@ -31,6 +31,9 @@ const (
 type Patrol struct {
 	Node  string
 	posts []*Post
+
+	seen  *state.Node // what sight was made of
+	sight sight
 }
 
 // Post is a question with what is known of it.
@@ -77,7 +80,7 @@ func (p *Patrol) Due(st *state.State, now time.Time) (due []*Post) {
 	if me == nil || me.Phase != state.PhaseMember || Busy(st, p.Node) {
 		return nil
 	}
-	here := sightOf(me)
+	here := p.see(me)
 	for _, post := range p.posts {
 		if !now.Before(post.asked.Add(post.rest(here))) {
 			due = append(due, post)
@@ -119,7 +122,7 @@ func (p *Patrol) Take(post *Post, a precheck.Answer, st *state.State, now time.T
 	if me == nil || Busy(st, p.Node) {
 		return nil
 	}
-	here := sightOf(me)
+	here := p.see(me)
 	post.asked, post.took, post.fresh, post.runs = now, took, false, here.runs[post.Subject]
 	post.retried = post.retried && !post.runs
 	found, known := post.Faults(a)
@@ -185,6 +188,14 @@ type sight struct {
 	runs, degraded map[string]bool
 	barred         map[string][]state.Cleanup // the failed starts and probes
 	notInstalled   map[string]bool            // one of those has said so
+}
+
+// see reads a node's history once for all posts.
+func (p *Patrol) see(n *state.Node) sight {
+	if p.seen != n {
+		p.seen, p.sight = n, sightOf(n)
+	}
+	return p.sight
 }
 
 func sightOf(n *state.Node) sight {

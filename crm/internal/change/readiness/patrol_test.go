@@ -63,6 +63,7 @@ func (b *bed) pass(seconds int) {
 }
 
 func (b *bed) failStart(resource string, code agents.Code) {
+	b.st.Nodes["n2"] = new(*b.st.Nodes["n2"]) // as an entry of the log copies it
 	b.st.Nodes["n2"].History[resource] = &state.ResourceHistory{Records: map[string]policy.OpRecord{
 		resource + "_last_failure_0": {Operation: policy.TaskStart, RC: int64(code), CallID: 1},
 		resource + "_last_0":         {Operation: policy.TaskStop, CallID: 2},

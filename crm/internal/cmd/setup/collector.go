@@ -10,6 +10,7 @@ import (
 // How far a daemon's heap may grow between two collections.
 const (
 	usualGrowth = 50 // percent. An idle heap has a few megabytes: collecting twice as often as usual is cheap, and saves memory
+	largeGrowth = 25 // a decision on thousands of resources needs tens of megabytes, on top of which the heap grows
 	leastGrowth = 20
 	mostGrowth  = 400
 	largeHeap   = 16 << 20
@@ -40,7 +41,7 @@ func paceCollector(before heap) {
 func (h heap) growthAfter(before heap) int {
 	growth := usualGrowth
 	if h.live >= largeHeap {
-		growth = min(max(int(75*h.withPointers/h.live), leastGrowth), usualGrowth)
+		growth = min(max(int(75*h.withPointers/h.live), leastGrowth), largeGrowth)
 	}
 	if float64(h.allocated-before.allocated) > busyRoom*h.at.Sub(before.at).Seconds() {
 		growth = max(growth, min(int(100*busyRoom/max(h.live, 1)), mostGrowth))
