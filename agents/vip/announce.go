@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -69,27 +70,45 @@ func (c *claim) announce() error {
 	}
 	err := a.announceOnce(cfg)
 	ctx, cancel := context.WithCancel(a.life)
-	done := make(chan struct{})
-	c.stopAnn, c.annDone = cancel, done
-	a.busy.Go(func() {
-		defer close(done)
-		defer cancel()
-		a.repeat(ctx, cfg)
-	})
+	c.stopAnn, c.annDone = cancel, a.repeat(ctx, cancel, cfg)
 	return err
 }
 
-func (a *Agent) repeat(ctx context.Context, cfg config) {
-	for last, next := time.Duration(0), nextRepeat(0, cfg.announceEvery); next > 0; last, next = next, nextRepeat(next, cfg.announceEvery) {
-		select {
-		case <-ctx.Done():
+// repeat announces at the times of nextRepeat until ctx ends, and cancels it after the last one. The channel is
+// closed when no announcement is under way or to come. Between two of them it has no goroutine, for thousands
+// of addresses may move at once.
+func (a *Agent) repeat(ctx context.Context, cancel func(), cfg config) chan struct{} {
+	var mu sync.Mutex // held during an announcement
+	var timer *time.Timer
+	mu.Lock()
+	defer mu.Unlock()
+	at := nextRepeat(0, cfg.announceEvery)
+	timer = time.AfterFunc(at, func() {
+		mu.Lock()
+		defer mu.Unlock()
+		if ctx.Err() != nil {
 			return
-		case <-time.After(next - last):
 		}
 		if err := a.tryInside(func() error { return a.announceOnce(cfg) }); err != nil {
 			a.log.Debug("announcement failed", "address", cfg.ip, "error", err)
 		}
-	}
+		if next := nextRepeat(at, cfg.announceEvery); next > 0 {
+			timer.Reset(next - at)
+			at = next
+		} else {
+			cancel()
+		}
+	})
+	done := make(chan struct{})
+	a.busy.Add(1)
+	context.AfterFunc(ctx, func() {
+		mu.Lock()
+		defer mu.Unlock()
+		timer.Stop()
+		close(done)
+		a.busy.Done()
+	})
+	return done
 }
 
 // announceOnce announces the address from cfg.iface.
