@@ -28,9 +28,7 @@ func (d *Daemon) runController(ctx context.Context) {
 	leading := uint64(0)
 	step := func(ev control.Event) {
 		now, last := time.Now(), d.decision.Load()
-		d.deciding.Lock()
-		d.carryOut(ctx, c.Step(now, ev), answers, timer)
-		d.deciding.Unlock()
+		d.carryOut(ctx, d.stepController(c, now, ev), answers, timer)
 		if _, follows := ev.(control.Follow); follows {
 			d.led.Store(nil)
 			d.decision.Store(nil)
@@ -74,6 +72,19 @@ func (d *Daemon) runController(ctx context.Context) {
 			step(control.Members{Nodes: fenceloop.Presence(v), Format: v.Format})
 		}
 	}
+}
+
+// stepController publishes the step's decision, for which others may be waiting, and returns its effects.
+func (d *Daemon) stepController(c *control.Controller, now time.Time, ev control.Event) []control.Effect {
+	d.deciding.Lock()
+	defer d.deciding.Unlock()
+	effects := c.Step(now, ev)
+	for _, e := range effects {
+		if e, ok := e.(control.Decided); ok {
+			d.decision.Store(e.Decision)
+		}
+	}
+	return effects
 }
 
 // gather pauses after a slow decision, so that the next one sees many results at once. With
@@ -137,8 +148,6 @@ func (d *Daemon) carryOut(ctx context.Context, effects []control.Effect, answers
 			go d.suspendVote(ctx, e, answers)
 		case control.WakeAt:
 			timer.Reset(max(time.Until(e.At), 10*time.Millisecond))
-		case control.Decided:
-			d.decision.Store(e.Decision)
 		case control.Note:
 			d.log.Info(e.Text)
 		}

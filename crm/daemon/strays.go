@@ -108,7 +108,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		}
 		st := d.machine.State()
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known {
-			in := st.AsConfigured(time.Now())
+			in := st.Allowed(time.Now())
 			allowed := cheap(in, d.name)
 			all, mayRun, known, next = slices.Concat(allowed, forbidden(in, d.name, allowed)), len(allowed), changed, 0
 			names = map[string]bool{}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -28,8 +29,10 @@ type unfitness struct {
 // follow finds those resources that a node may run when it is not in standby.
 func (u *unfitness) follow(st *state.State, node string) {
 	u.needy = nil
-	for a := range precheck.Possible(st.AsConfigured(time.Now())) {
-		if a.Node == node && (isVirtualServer(a) || len(secretsOf(a)) > 0) {
+	in := st.Allowed(time.Now())
+	ruledOut := sync.OnceValue(func() func(resource, node string) bool { return policy.RuledOut(in) }) // it reads all resources once more
+	for a := range policy.Validations(in) {
+		if a.Node == node && (isVirtualServer(a) || len(secretsOf(a)) > 0) && !ruledOut()(a.Resource, node) {
 			if a.Meta["globally-unique"] != "true" {
 				a.Resource = state.BaseName(a.Resource) // as in the history
 			}
@@ -67,7 +70,7 @@ func (d *Daemon) lacksFor(a policy.Action) (finding.Code, string) {
 
 // ruledOut reports whether the configuration keeps a resource off this node.
 func (d *Daemon) ruledOut(resource string) bool {
-	return policy.RuledOut(d.machine.State().AsConfigured(time.Now()))(resource, d.name)
+	return policy.RuledOut(d.machine.State().Allowed(time.Now()))(resource, d.name)
 }
 
 // isBackup reports whether this node may have to take an address over from another, with its links as they are.

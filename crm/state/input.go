@@ -192,7 +192,9 @@ func (s *State) NextExpiry(now time.Time) time.Time {
 }
 
 // Status converts the state to the policy engine's status.
-func (s *State) Status(dc string, quorum bool) *policy.Status {
+func (s *State) Status(dc string, quorum bool) *policy.Status { return s.status(dc, quorum, true) }
+
+func (s *State) status(dc string, quorum, histories bool) *policy.Status {
 	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc), Careful: true}
 	names := mapkeys.Sorted(s.Nodes)
 	for _, n := range s.Config.Policy.Nodes {
@@ -202,7 +204,11 @@ func (s *State) Status(dc string, quorum bool) *policy.Status {
 	}
 	devices, inFlight := unfencers(s.Config.Policy), s.inFlight()
 	for _, name := range names {
-		st.Nodes = append(st.Nodes, s.nodeState(name, forNode(devices, name), inFlight[name]))
+		ns := s.nodeState(name, forNode(devices, name))
+		if n := s.Nodes[name]; n != nil && histories {
+			ns.History = n.history(inFlight[name])
+		}
+		st.Nodes = append(st.Nodes, ns)
 	}
 	return st
 }
@@ -220,7 +226,7 @@ func (s *State) nodeID(name string) string {
 // has left the membership while it was expected there; everything else, a node that never
 // joined included, is known to be down, because the state, unlike a cluster that starts
 // without memory, knows all nodes that ever joined.
-func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.NodeState {
+func (s *State) nodeState(name, devices string) policy.NodeState {
 	n := s.Nodes[name]
 	ns := policy.NodeState{ID: s.nodeID(name), Name: name}
 	no, offline, online, member, down := "false", "offline", "online", "member", "down"
@@ -235,7 +241,7 @@ func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.No
 	}
 	if n != nil {
 		ns.Attributes = n.transientAttributes(devices, s.shutsDown(n))
-		ns.History, ns.Interrupted = n.history(inFlight), s.interruptedOn(name)
+		ns.Interrupted = s.interruptedOn(name)
 		ns.Without = s.Without(name)
 	}
 	return ns
@@ -366,8 +372,14 @@ func (o *Operation) pendingRecord() policy.OpRecord {
 }
 
 // AsConfigured is the engine's input without the operators' standbys, bans and moves.
-func (s *State) AsConfigured(now time.Time) policy.Input {
+func (s *State) AsConfigured(now time.Time) policy.Input { return s.asConfigured(now, true) }
+
+// Allowed is [State.AsConfigured] without the histories, which are most of a large state. It is enough for
+// asking where resources may run.
+func (s *State) Allowed(now time.Time) policy.Input { return s.asConfigured(now, false) }
+
+func (s *State) asConfigured(now time.Time, histories bool) policy.Input {
 	plain := *s
 	plain.Settings.Nodes, plain.Settings.Rules = nil, nil
-	return plain.Input(now, "", true)
+	return policy.Input{Now: now, Config: plain.Effective(now), Status: plain.status("", true, histories)}
 }

@@ -122,7 +122,7 @@ func Sites(st *state.State, now time.Time, addresses map[string][]string) map[st
 	if len(v.VirtualServers()) == 0 {
 		return nil
 	}
-	return v.Sites(Possible(st.AsConfigured(now)))
+	return v.Sites(Possible(st.Allowed(now)))
 }
 
 // AskFirewalls asks about the firewall for the virtual servers of the round. The round of a configuration also

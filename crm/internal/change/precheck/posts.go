@@ -31,7 +31,7 @@ type Post struct {
 func Posts(st *state.State, now time.Time, node string, alerts []config.Alert) (out []Post) {
 	c := st.Config.Policy
 	needs, ties, mounts := startNeeds(c), unitTiesOf(c), mountPoints(c)
-	for a := range Possible(st.AsConfigured(now)) {
+	for a := range Possible(st.Allowed(now)) {
 		res := needs.primitives[state.BaseName(a.Resource)]
 		if a.Node != node || res == nil {
 			continue

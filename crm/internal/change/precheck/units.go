@@ -153,7 +153,7 @@ func (r *Round) askForStopTimes(before, after *policy.Config) {
 	ruledOut := sync.OnceValue(func() func(resource, node string) bool {
 		next := *r.state
 		next.Config.Policy, next.Removed = after, nil
-		return policy.RuledOut(next.AsConfigured(r.now))
+		return policy.RuledOut(next.Allowed(r.now))
 	})
 	known := map[string]time.Duration{}
 	state.EachResource(before, func(res *policy.Resource) {
