@@ -59,6 +59,9 @@ func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
 		if time.Since(turn) > patrolShare || readiness.Busy(d.machine.State(), d.name) {
 			break
 		}
+		if post.Costly && hasOrders(d.machine.State(), d.name) {
+			continue // it takes a decision, which is large in the middle of a large change
+		}
 		began := time.Now()
 		answer := d.askSelf(ctx, post)
 		mended = append(mended, patrol.Take(post, answer, d.machine.State(), time.Now(), time.Since(began))...)
@@ -73,6 +76,15 @@ func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
 		d.log.Info("this node has again what was lacking", "resource", c.Resource)
 		d.regained(ctx, c.Resource, c.Operation)
 	}
+}
+
+func hasOrders(st *state.State, node string) bool {
+	for _, op := range st.Pending {
+		if op.Node == node {
+			return true
+		}
+	}
+	return false
 }
 
 // askSelf answers a post. An agent's program is not run for a resource that a person may be working on.

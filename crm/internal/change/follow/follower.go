@@ -23,8 +23,9 @@ import (
 func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan struct{}, tell func(apitypes.Event) error) {
 	settle := time.NewTicker(time.Second)
 	defer settle.Stop()
-	pace := newPace(len(b.State().Config.Policy.Resources))
+	pace := pace{cost: perResource * time.Duration(len(b.State().Config.Policy.Resources))}
 	for {
+		pace.look()
 		changed := b.Changed()
 		now := time.Now()
 		st := b.State()
@@ -34,8 +35,11 @@ func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan stru
 			}
 			began := time.Now()
 			d, err := b.Decision(now)
-			if pace.note(time.Since(began)); err != nil {
+			if err != nil {
 				return nil
+			}
+			if len(d.Plan.Placement) >= int(costly/perResource) { // a small cluster is never kept waiting
+				pace.cost = max(pace.cost, time.Since(began))
 			}
 			return d
 		}

@@ -6,28 +6,31 @@ import (
 )
 
 // pace keeps a follower from deciding in each gap between two batches of a large change. Where a decision is
-// costly, the next one waits until the state has rested for longer than the controller needs for its own.
+// costly, it waits until the state has rested for longer than the controller needs for its own.
 type pace struct {
-	cost time.Duration // of the last costly decision
-	at   time.Time     // when that ended
+	cost   time.Duration // of a decision
+	denied int           // so many looks in a row have wanted one in vain
+	asked  bool          // this look has
 }
 
 const (
 	costly      = 10 * time.Millisecond
-	perResource = 25 * time.Microsecond
+	perResource = 25 * time.Microsecond // the cost that is expected of the first decision
 	longestRest = 2 * time.Second
-	restless    = 30 // times the cost: after so long a decision is made though the state never rests
+	mostDenied  = 5 // other changes may never let the state rest
 )
 
-// newPace expects a cost by the number of resources, for the first decision would come with the controller's.
-func newPace(resources int) (p pace) {
-	p.note(time.Duration(resources) * perResource)
-	return p
+// look begins a look at the state.
+func (p *pace) look() {
+	if !p.asked {
+		p.denied = 0
+	}
+	p.asked = false
 }
 
 // await reports whether to decide now. It is false if the state changes meanwhile.
 func (p *pace) await(ctx context.Context, changed <-chan struct{}) bool {
-	if time.Since(p.at) >= restless*p.cost {
+	if p.cost < costly || p.denied >= mostDenied {
 		return true
 	}
 	select {
@@ -36,12 +39,6 @@ func (p *pace) await(ctx context.Context, changed <-chan struct{}) bool {
 	case <-changed:
 	case <-ctx.Done():
 	}
+	p.asked, p.denied = true, p.denied+1
 	return false
-}
-
-// note takes the time of a decision that has just ended.
-func (p *pace) note(took time.Duration) {
-	if took >= costly {
-		p.cost, p.at = took, time.Now()
-	}
 }
