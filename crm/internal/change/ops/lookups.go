@@ -77,10 +77,7 @@ func (r *Request) TestAlerts(req apitypes.AlertTestRequest) ([]apitypes.AlertTes
 // Alerts are those of the configuration in force. They take no part in
 // decisions, so they are read from its text when somebody wants to send them.
 func Alerts(st *state.State) []config.Alert {
-	mayHaveOne := func(d state.Document) bool {
-		return strings.Contains(d.Text, "alert") || strings.Contains(d.Text, `\u`)
-	}
-	if !slices.ContainsFunc(st.Config.Documents, mayHaveOne) { // each node asks, and thousands of resources take a second to read
+	if !mentions(st.Config.Documents, "alert") { // each node asks, and thousands of resources take a second to read
 		return nil
 	}
 	dec, _ := config.Decode(apitypes.SetOf(st.Config.Documents), config.Options{NoLints: true})
