@@ -43,10 +43,10 @@ on client setsid -f sh -c 'while :; do PGPASSWORD=shop timeout 12 pgbench -n -T 
 on n1 systemd-run -q crm lock reindex -- sleep infinity
 sleep $((3 * tenth))
 
-# The leak ends at 96 %, short of where the kernel would kill a process.
+# The leak ends near 95 %, short of where the kernel would kill a process.
 used=$(on n2 crm metrics | awk '/^holdfast_node_memory_used_bytes.*"n2"/ { printf "%d", $2 / 2^20 }')
 for step in $(seq 10); do
-	on n2 sh -c "echo $((150 + (1966 - used) * step / 10)) >/run/leak"
+	on n2 sh -c "echo $((150 + (1925 - used) * step / 10)) >/run/leak"
 	sleep $((3 * tenth / 10))
 done
 sleep 25
