@@ -46,7 +46,7 @@ func databasesOf(st *api.Status, silent []string) (out []database) {
 			}
 			d.Instances = append(d.Instances, row)
 		}
-		d.Outlook = outlook(primaries, heirs)
+		d.Outlook = outlook(st, silent, primaries, heirs)
 		out = append(out, d)
 	}
 	return out
@@ -65,18 +65,46 @@ func lagText(i apitypes.Instance) string {
 }
 
 // outlook is empty where several primaries need no successor.
-func outlook(primaries, heirs []string) badge {
-	switch {
-	case len(primaries) > 1:
+func outlook(st *api.Status, silent, primaries, heirs []string) badge {
+	if len(primaries) > 1 {
 		return badge{}
-	case len(primaries) == 0:
+	} else if len(primaries) == 0 {
 		return badge{warning, "There is no primary."}
-	case len(heirs) == 0:
-		return badge{warning, "If " + primaries[0] + " fails now, no replica may take over."}
-	case len(heirs) == 1:
-		return badge{good, "If " + primaries[0] + " fails now, " + heirs[0] + " takes over."}
 	}
-	return badge{good, "If " + primaries[0] + " fails now, one of these takes over: " + strings.Join(heirs, ", ") + "."}
+	primary, heir := primaries[0], strings.Join(heirs, " or ")
+	switch against := hindrance(st, silent, primary); {
+	case heir == "":
+		return badge{warning, "No replica may take over from " + primary + "."}
+	case against != "":
+		return badge{warning, heir + " has the data to take over from " + primary + ", but " + against + "."}
+	}
+	return badge{good, "If " + primary + " fails now, " + heir + " takes over."}
+}
+
+// hindrance is what would keep the cluster from promoting a replica that has the data. Two voters that are both
+// up go on by a takeover.
+func hindrance(st *api.Status, silent []string, primary string) string {
+	voters, left, away := 0, 0, 0
+	for _, m := range st.Cluster.Members {
+		if voters += truth(m.Voter); m.Voter && m.Name != primary {
+			up := m.State == "up" && !slices.Contains(silent, m.Name)
+			left, away = left+truth(up), away+truth(!up)
+		}
+	}
+	node := func(is func(api.Node) bool) bool {
+		return slices.ContainsFunc(st.Nodes, func(n api.Node) bool { return n.Name == primary && is(n) })
+	}
+	switch {
+	case away > 0 && 2*left <= voters:
+		return "the others may lack a majority without " + primary
+	case st.Options.Maintenance || node(func(n api.Node) bool { return n.Maintenance }):
+		return "a maintenance holds that back"
+	case slices.Contains(silent, primary) || node(func(n api.Node) bool { return n.Unclean }):
+		return primary + " has to be fenced first"
+	case st.Options.Fencing && node(func(n api.Node) bool { return n.Unprotected != "" }):
+		return "nobody could fence " + primary
+	}
+	return ""
 }
 
 // rolesOf has the role of each instance of a database, by primitive and node.

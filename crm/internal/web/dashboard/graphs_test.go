@@ -174,7 +174,12 @@ func TestADatabaseSaysWhoTakesOver(t *testing.T) {
 	}}}}
 	before := newFrame(st, nil, nil, extras{}, nil)
 	says(t, string(before.List("databases")), "If n1 fails now, n3 (lag: 2 KiB, 0.5 s) takes over", "n2 replica streaming not known no : n2 is not the synchronous replica")
-	says(t, string(newFrame(st, nil, []string{"n3"}, extras{}, nil).List("databases")), "no replica may take over")
+	says(t, string(newFrame(st, nil, []string{"n3"}, extras{}, nil).List("databases")), "No replica may take over from n1")
+	says(t, string(newFrame(st, nil, []string{"n1"}, extras{}, nil).List("databases")), "but n1 has to be fenced first")
+	for _, name := range []string{"n1", "n2", "n3"} {
+		st.Cluster.Members = append(st.Cluster.Members, api.Member{Name: name, Voter: true, State: "up"})
+	}
+	says(t, string(newFrame(st, nil, []string{"n2"}, extras{}, nil).List("databases")), "but the others may lack a majority without n1")
 	st.Databases[0].Instances[2].Lag.Bytes = 0
 	if after := newFrame(st, nil, nil, extras{}, nil); after.Tag == before.Tag || after.Facts != before.Facts {
 		t.Error("a new lag must renew the overview, and no page that does not show it")
