@@ -117,6 +117,11 @@ func (d *Daemon) runLinkFaults(ctx context.Context) {
 			continue
 		}
 		told := me.Faults().Of(fault.LinkDown)
+		if len(told) > 0 || slices.ContainsFunc(view.Members, func(m core.MemberView) bool { return len(m.Addresses) > 1 }) {
+			tick.Reset(linkGrace)
+		} else { // no single link can fail until a second one is configured
+			tick.Reset(10 * linkGrace)
+		}
 		down := linksDown(view, told)
 		if !slices.Equal(down, told) && slices.Equal(down, last) {
 			d.publish(ctx, func(_ *state.State, all fault.List) fault.List {

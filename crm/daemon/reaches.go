@@ -31,12 +31,18 @@ func (d *Daemon) runReaches(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
+		changed := d.machine.changes.wait()
 		if now := d.machine.State().Config.Policy; now != config {
 			config, addresses = now, reach.Addresses(reach.Needs(now))
 		}
 		// While the log takes nothing, the other nodes' results are out of date too. So all begin to count anew.
 		if rounds := pingAll(ctx, addresses); ctx.Err() != nil || !d.reportReaches(ctx, rounds, tallies) {
 			clear(tallies)
+		} else if len(addresses) == 0 { // only the log can bring work; an idle daemon sleeps
+			select {
+			case <-ctx.Done():
+			case <-changed:
+			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -18,6 +19,10 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
+
+// startUpTime is when a daemon returns the memory that it needed to read its log. The collector would keep that
+// for minutes, and let garbage fill it.
+const startUpTime = 10 * time.Second
 
 // Agent is "crm agent": the daemon.
 func Agent(app *console.App) *cobra.Command {
@@ -41,6 +46,7 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 			}
 			cfg.Version, cfg.Logger = app.Version, log
 			paceCollector(heap{})
+			defer time.AfterFunc(startUpTime, debug.FreeOSMemory).Stop()
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket
 			}
