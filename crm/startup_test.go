@@ -11,7 +11,7 @@ import (
 // Every command pays for the package-level initializers of all that is linked. What they allocate
 // stands in for their time, which a busy machine would blur. A costly value belongs in a sync.OnceValue.
 func TestStartUpAllocatesLittle(t *testing.T) {
-	const perPackage, inAll = 256 << 10, 3 << 20
+	const perPackage, inAll = 256 << 10, 2 << 20
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
 	cmd.Env = append(os.Environ(), "GODEBUG=inittrace=1")
 	out, err := cmd.CombinedOutput()

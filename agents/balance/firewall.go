@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
@@ -82,13 +83,13 @@ func strictTracking(sites []Site) []Objection {
 		"running connections of %s hang when this node takes them over: set net.netfilter.nf_conntrack_tcp_loose = 1", plain.Few(names, 4))}}
 }
 
-var savedTable = regexp.MustCompile(`(?m)^table inet (holdfast[-.]\S+) \{`)
+var savedTable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^table inet (holdfast[-.]\S+) \{`) })
 
 // savedTables finds this agent's tables in the files that are loaded at boot, as 'nft list ruleset' writes them.
 func savedTables(files ...string) (out []Objection) {
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // a file that is absent has none
-		if m := savedTable.FindSubmatch(text); m != nil {
+		if m := savedTable().FindSubmatch(text); m != nil {
 			out = append(out, Objection{Certain: true, Text: fmt.Sprintf(
 				"%s has the table %q, so the next boot may fail to load the firewall: delete all tables from it whose names begin with holdfast", file, m[1])})
 		}

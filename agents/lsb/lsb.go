@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -123,7 +124,7 @@ func (a *Agent) answer(ctx context.Context, req agents.Request) agents.Result {
 // that it does not know, so the script must name the action where the shell chooses by it.
 func (a *Agent) saysNotRunning(ctx context.Context, req agents.Request, path string) bool {
 	text, err := os.ReadFile(path)
-	if err != nil || !statusAction.Match(text) {
+	if err != nil || !statusAction().Match(text) {
 		return false
 	}
 	r := a.run.Exec(ctx, req, path, "status")
@@ -131,16 +132,20 @@ func (a *Agent) saysNotRunning(ctx context.Context, req agents.Request, path str
 }
 
 // statusAction matches "status" as a pattern of a case statement, in a comparison with the first argument, or the helper of sysvinit-utils that has one.
-var statusAction = regexp.MustCompile(`(?m)^(?:[^#\n]*(?:\bin|;;)[ \t])?[ \t]*\(?(?:[\w"'-]+[ \t]*\|[ \t]*)*["']?status["']?[ \t]*[|)]|^[^#\n]*\$\{?1\}?"? ==? ["']?status\b|^[^#\n]*/lib/init/init-d-script\b|\A#!.*/init-d-script\b`)
+var statusAction = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^(?:[^#\n]*(?:\bin|;;)[ \t])?[ \t]*\(?(?:[\w"'-]+[ \t]*\|[ \t]*)*["']?status["']?[ \t]*[|)]|^[^#\n]*\$\{?1\}?"? ==? ["']?status\b|^[^#\n]*/lib/init/init-d-script\b|\A#!.*/init-d-script\b`)
+})
 
 // shellError matches what dash and bash say when they give a script up: it or a file that it reads in is malformed or missing.
-var shellError = regexp.MustCompile(`(?im)^\S+: (?:line )?\d+: (?:\.: |/etc/\S+: |.*(?:syntax error|unexpected EOF|not set|unbound variable|bad substitution))`)
+var shellError = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?im)^\S+: (?:line )?\d+: (?:\.: |/etc/\S+: |.*(?:syntax error|unexpected EOF|not set|unbound variable|bad substitution))`)
+})
 
 // isBroken reports whether the shell has ended a script. Its codes for that, 1 and 2, are also those of a dead service.
 //
 // Invariant: such an exit never counts as "not running".
 func isBroken(r agents.Result) bool {
-	return r.Status == agents.Done && (r.Code == 1 || r.Code == 2) && shellError.MatchString(r.Reason+"\n"+r.Output)
+	return r.Status == agents.Done && (r.Code == 1 || r.Code == 2) && shellError().MatchString(r.Reason+"\n"+r.Output)
 }
 
 func broken(r agents.Result) agents.Result {

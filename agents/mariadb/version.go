@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -16,7 +17,7 @@ import (
 // known are the series that the agent runs. Before 10.6 a crashed primary keeps the transactions that no replica has.
 var known = replicated.Versions{Product: "MariaDB", Oldest: "10.6", Newest: "12.3"}
 
-var versionWord = regexp.MustCompile(`\bVer (\d+(?:\.\d+)+)`)
+var versionWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\bVer (\d+(?:\.\d+)+)`) })
 
 // unsupported is why the installed server is not started with these options, or "".
 func (s *settings) unsupported(ctx context.Context, o replicated.Owner, options string) string {
@@ -25,7 +26,7 @@ func (s *settings) unsupported(ctx context.Context, o replicated.Owner, options 
 		return ""
 	}
 	version := ""
-	if found := versionWord.FindStringSubmatch(said); found != nil {
+	if found := versionWord().FindStringSubmatch(said); found != nil {
 		version = found[1]
 	}
 	if why := known.Refuses(version, s.untested); why != "" {
@@ -63,13 +64,13 @@ func adaptedTo(data string) (version string) {
 // backupNotes are the files that mariadb-backup leaves in restored data. It may leave out the [upgradeNotes].
 var backupNotes = []string{"mariadb_backup_info", "xtrabackup_info"}
 
-var serverVersion = regexp.MustCompile(`(?m)^server_version = (\d+\.\d+.*)$`)
+var serverVersion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^server_version = (\d+\.\d+.*)$`) })
 
 // backedUpFrom is the version of the server whose backup was restored in the folder, or "".
 func backedUpFrom(data string) string {
 	for _, name := range backupNotes {
 		text, _ := os.ReadFile(filepath.Join(data, name)) // most data is no backup
-		if found := serverVersion.FindSubmatch(text); found != nil {
+		if found := serverVersion().FindSubmatch(text); found != nil {
 			return string(found[1])
 		}
 	}

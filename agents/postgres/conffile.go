@@ -6,23 +6,26 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 var (
-	assignment = regexp.MustCompile(`^\s*([\w.]+)\b\s*=?\s*('(?:[^'\\]|\\.|'')*'|[^\s#'=]+)`)
-	escape     = regexp.MustCompile(`''|\\.`)
+	assignment = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\s*([\w.]+)\b\s*=?\s*('(?:[^'\\]|\\.|'')*'|[^\s#'=]+)`)
+	})
+	escape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`''|\\.`) })
 )
 
 // parseSetting reads a line in the syntax of postgresql.conf. The name is "" if the line sets nothing.
 func parseSetting(line string) (name, value string) {
-	m := assignment.FindStringSubmatch(line)
+	m := assignment().FindStringSubmatch(line)
 	if m == nil {
 		return "", ""
 	}
 	if m[2][0] != '\'' {
 		return m[1], m[2]
 	}
-	return m[1], escape.ReplaceAllStringFunc(m[2][1:len(m[2])-1], func(escaped string) string {
+	return m[1], escape().ReplaceAllStringFunc(m[2][1:len(m[2])-1], func(escaped string) string {
 		if i := strings.IndexByte("bfnrt", escaped[1]); i >= 0 {
 			return "\b\f\n\r\t"[i : i+1]
 		}

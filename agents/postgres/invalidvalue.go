@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
@@ -47,11 +48,11 @@ func (s *settings) unstartable(ctx context.Context, config string) string {
 	return s.placed(said[0]) + ": until that is corrected the server " + agents.CannotRestart
 }
 
-var aboutParameter = regexp.MustCompile(`parameter "([\w.]+)"`)
+var aboutParameter = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`parameter "([\w.]+)"`) })
 
 // placed puts file and line before a server's message about a parameter.
 func (s *settings) placed(text string) string {
-	m := aboutParameter.FindStringSubmatch(text)
+	m := aboutParameter().FindStringSubmatch(text)
 	if m == nil || strings.Contains(text, " in file ") {
 		return text
 	}

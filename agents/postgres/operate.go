@@ -358,7 +358,7 @@ func (s *settings) whyNoProgram(path string) string {
 	}
 	entries, _ := os.ReadDir(s.data) // a folder that is missing has no database below it
 	for _, e := range entries {
-		if below := filepath.Join(s.data, e.Name()); hasData(below) || debian.MatchString(below) && e.IsDir() {
+		if below := filepath.Join(s.data, e.Name()); hasData(below) || debian().MatchString(below) && e.IsDir() {
 			return fmt.Sprintf("parameter data: %s holds no database: did you mean %s?", s.data, below)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/internal/program"
@@ -16,8 +17,10 @@ import (
 // The agent does the same, so that a server which its package can start also starts in the cluster.
 
 var (
-	debianConfig = regexp.MustCompile(`^/etc/postgresql/([0-9.]+)/([^/]+)/postgresql\.conf$`)
-	pgdgData     = regexp.MustCompile(`^/var/lib/pgsql/([0-9.]+)/[^/]+$`)
+	debianConfig = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^/etc/postgresql/([0-9.]+)/([^/]+)/postgresql\.conf$`)
+	})
+	pgdgData = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^/var/lib/pgsql/([0-9.]+)/[^/]+$`) })
 )
 
 // packageRun is the packages' folder for sockets. It is in memory, so a boot removes the folders in it.
@@ -25,7 +28,7 @@ const packageRun = "/run/postgresql"
 
 // debianName is Debian's name of the server, such as "15-main", or "".
 func (s *settings) debianName() string {
-	for _, m := range [][]string{debianConfig.FindStringSubmatch(s.configFile()), debian.FindStringSubmatch(s.data)} {
+	for _, m := range [][]string{debianConfig().FindStringSubmatch(s.configFile()), debian().FindStringSubmatch(s.data)} {
 		if m != nil {
 			return m[1] + "-" + m[2]
 		}
@@ -52,7 +55,7 @@ func (s *settings) besideConfig(name string) string {
 
 // packageDefaults are the settings that pg_ctlcluster gives unless the configuration has them.
 func (s *settings) packageDefaults() (defaults [][2]string) {
-	if !debianConfig.MatchString(s.configFile()) {
+	if !debianConfig().MatchString(s.configFile()) {
 		return nil
 	}
 	for _, file := range [][2]string{{"hba_file", s.besideConfig("pg_hba.conf")}, {"ident_file", s.besideConfig("pg_ident.conf")}} {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -83,14 +84,14 @@ func read(values map[string]string) (settings, []agents.Problem) {
 }
 
 // debian splits a data folder as Debian's packages make it into version and name of the cluster.
-var debian = regexp.MustCompile(`^/var/lib/postgresql/([0-9.]+)/([^/]+)$`)
+var debian = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^/var/lib/postgresql/([0-9.]+)/([^/]+)$`) })
 
 // version is that of the data, "" where there is none yet.
 func (s *settings) version() string {
 	if text, err := os.ReadFile(filepath.Join(s.data, "PG_VERSION")); err == nil {
 		return strings.TrimSpace(string(text))
 	}
-	for _, m := range [][]string{debian.FindStringSubmatch(s.data), pgdgData.FindStringSubmatch(s.data), debianConfig.FindStringSubmatch(s.config)} {
+	for _, m := range [][]string{debian().FindStringSubmatch(s.data), pgdgData().FindStringSubmatch(s.data), debianConfig().FindStringSubmatch(s.config)} {
 		if m != nil {
 			return m[1]
 		}
@@ -118,7 +119,7 @@ func (s *settings) configFile() string {
 	if s.config != "" {
 		return s.config
 	}
-	if m := debian.FindStringSubmatch(s.data); m != nil {
+	if m := debian().FindStringSubmatch(s.data); m != nil {
 		if path := filepath.Join("/etc/postgresql", m[1], m[2], "postgresql.conf"); isFile(path) {
 			return path
 		}

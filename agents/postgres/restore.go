@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -58,7 +59,7 @@ func (a *Agent) markRestored(ctx context.Context, op operation) error {
 // has says whether a file is in the data folder.
 func (s *settings) has(name string) bool { return isFile(filepath.Join(s.data, name)) }
 
-var firstSegment = regexp.MustCompile(`^START WAL LOCATION: \S+ \(file ([0-9A-F]{24})\)`)
+var firstSegment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^START WAL LOCATION: \S+ \(file ([0-9A-F]{24})\)`) })
 
 // wantsArchive says how a backup asks to be recovered from the archive, or is "". Only a person knows how far that
 // should go. alone says that no other node's server will send WAL.
@@ -67,7 +68,7 @@ func (s *settings) wantsArchive(alone bool) string {
 		return "recovery.signal asks for a replay of the archive by restore_command"
 	}
 	label, _ := os.ReadFile(filepath.Join(s.data, "backup_label")) // only a backup that was never started has it
-	m := firstSegment.FindSubmatch(label)
+	m := firstSegment().FindSubmatch(label)
 	if m == nil {
 		return ""
 	}

@@ -219,7 +219,7 @@ func (s *Server) kindOfMember(name string) Caller {
 }
 
 // digestField matches an action's digest in JSON. Inside a string its quotes would be escaped.
-var digestField = regexp.MustCompile(`,"digest":"[0-9a-f]*"`)
+var digestField = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`,"digest":"[0-9a-f]*"`) })
 
 // withoutDigests answers who may not see parameters. Statuses, plans and explanations hold
 // actions, each with a hash of its resource's parameters that a guessed password could be tried
@@ -228,7 +228,7 @@ type withoutDigests struct{ http.ResponseWriter }
 
 // Write passes on all but the digests.
 func (w withoutDigests) Write(text []byte) (int, error) {
-	if _, err := w.ResponseWriter.Write(digestField.ReplaceAll(text, nil)); err != nil {
+	if _, err := w.ResponseWriter.Write(digestField().ReplaceAll(text, nil)); err != nil {
 		return 0, err
 	}
 	return len(text), nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -98,10 +99,10 @@ var defaultsPath = map[string]string{"rsc_defaults": "defaults.resource.", "op_d
 
 // optionName is the form of all cluster options: "no-quorum-policy". What agents keep beside
 // them is named after a resource: "db_REPL_INFO".
-var optionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`)
+var optionName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`) })
 
 func (a *attributeCall) isOption() bool {
-	return a.section == "crm_config" && !a.byAgent() && optionName.MatchString(a.Name) && (a.setName == "" || a.setName == "cib-bootstrap-options")
+	return a.section == "crm_config" && !a.byAgent() && optionName().MatchString(a.Name) && (a.setName == "" || a.setName == "cib-bootstrap-options")
 }
 
 // isSwitch says whether it is one of the node attributes that 'crm node' sets.

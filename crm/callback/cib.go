@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/antchfx/xpath"
 )
@@ -103,7 +104,7 @@ func (c *call) printCIB(ctx context.Context, s selection) error {
 	return nil
 }
 
-var xmlName = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+var xmlName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_][\w.-]*$`) })
 
 // maxPath is the length of the longest XPath that is read. The library bounds the nesting.
 const maxPath = 8 << 10

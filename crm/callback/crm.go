@@ -136,7 +136,7 @@ func (c *call) configureUntil(ctx context.Context, commands [][]string, text, en
 func quoted(words []string) string {
 	out := slices.Clone(words)
 	for i, word := range out {
-		if word != "--" && !xmlName.MatchString(word) {
+		if word != "--" && !xmlName().MatchString(word) {
 			out[i] = "'" + strings.ReplaceAll(word, "'", `'"'"'`) + "'"
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -36,7 +37,7 @@ func (b block) text(titled bool) string {
 }
 
 // resourceLine matches "  * web (holdfast:process): ", where Pacemaker has tabs that scripts cut at.
-var resourceLine = regexp.MustCompile(`^(\s*\* \S+) (\(\S+\):) `)
+var resourceLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\s*\* \S+) (\(\S+\):) `) })
 
 // rendered is a view as the blocks that package render makes of it.
 func rendered(v render.View, o render.Options) []block {
@@ -47,7 +48,7 @@ func rendered(v render.View, o render.Options) []block {
 	for part := range strings.SplitSeq(strings.TrimSpace(text.String()), "\n\n") {
 		lines := strings.Split(part, "\n")
 		for i := range lines {
-			lines[i] = resourceLine.ReplaceAllString(lines[i], "$1\t$2\t ")
+			lines[i] = resourceLine().ReplaceAllString(lines[i], "$1\t$2\t ")
 		}
 		blocks = append(blocks, block{strings.TrimSuffix(lines[0], ":"), lines[1:]})
 	}

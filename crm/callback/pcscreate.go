@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -57,14 +58,14 @@ func (p *pcsCall) checkParameters(ctx context.Context, line string) error {
 	quiet := *p.call
 	quiet.errs = &remarks
 	_ = quiet.run(ctx, crmLine{args: []string{"import", "-"}, input: strings.NewReader(line + "\n"), out: &hcl}) // loading reports any error
-	if !literalAgent.Match(hcl.Bytes()) {
+	if !literalAgent().Match(hcl.Bytes()) {
 		return nil
 	}
 	_, _ = remarks.WriteTo(p.errs) // there is nowhere else to say it
 	return usage("the parameters do not fit the agent, and nothing was created: give --force to pass them on unchecked")
 }
 
-var literalAgent = regexp.MustCompile(`(?m)^\s*(resource|fence) "literal:`)
+var literalAgent = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*(resource|fence) "literal:`) })
 
 // refuseTaken refuses names that an object of the configuration has. That of a deleted resource is
 // free, also before it has stopped.

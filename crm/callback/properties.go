@@ -18,7 +18,7 @@ func settingsOf(words []string) ([]setting, error) {
 	var list []setting
 	for _, word := range words {
 		name, value, ok := strings.Cut(word, "=")
-		if !ok || !xmlName.MatchString(name) {
+		if !ok || !xmlName().MatchString(name) {
 			return nil, usage("NAME=VALUE is expected, not '" + secretive.Remark(word) + "'")
 		}
 		list = append(list, setting{name, value})

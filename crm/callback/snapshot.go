@@ -123,7 +123,7 @@ func (v snapshot) properties() map[string]string {
 		}
 	}
 	for name, value := range v.state.Attributes {
-		if all[name] == "" || !optionName.MatchString(name) { // an option counts as it is configured
+		if all[name] == "" || !optionName().MatchString(name) { // an option counts as it is configured
 			all[name] = value
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
@@ -186,7 +187,9 @@ func (d *decoder) addresses(b *block) []string {
 // maxRemoteNames bounds the listeners of a node and the size of the authority's certificate.
 const maxRemoteNames = 256
 
-var remoteHost = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+var remoteHost = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+})
 
 // remoteAccess reads whether, and under which further names, nodes serve HTTPS for people.
 func (d *decoder) remoteAccess(b *block) {
@@ -201,7 +204,7 @@ func (d *decoder) remoteAccess(b *block) {
 		name := strings.ToLower(strings.TrimSuffix(written, "."))
 		if a, err := netip.ParseAddr(name); err == nil && a.Zone() == "" && !a.IsUnspecified() && !a.IsMulticast() {
 			name = a.Unmap().String()
-		} else if len(name) > 253 || !remoteHost.MatchString(name) {
+		} else if len(name) > 253 || !remoteHost().MatchString(name) {
 			d.errorf(b.rangeOf("remote-names"), syntax.WrongName, "Wrong name", "%q in remote-names is neither a host name nor the address of one host; write it without https://, port or prefix length", written)
 			continue
 		}

@@ -77,7 +77,7 @@ func overlap(a, b netip.AddrPort) bool {
 func (d *decoder) domain(b *block) string {
 	written := b.text("domain")
 	name := strings.ToLower(strings.TrimSuffix(written, "."))
-	if written != "" && (len(name) > settings.MaxDomain || !remoteHost.MatchString(name)) {
+	if written != "" && (len(name) > settings.MaxDomain || !remoteHost().MatchString(name)) {
 		d.errorf(b.rangeOf("domain"), syntax.WrongName, "Wrong name", "%q is no domain of at most %d characters; write for example \"prod.internal\"", written, settings.MaxDomain)
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
@@ -33,7 +34,7 @@ func FileSpecs(files []File) []nodefile.Spec {
 	return lists.Map(files, func(f File) nodefile.Spec { return f.Spec })
 }
 
-var fileOwner = regexp.MustCompile(`^([\w.@$-]+)?(:[\w.@$-]+)?$`)
+var fileOwner = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w.@$-]+)?(:[\w.@$-]+)?$`) })
 
 // file reads a file block.
 func (d *decoder) file(b instance) {
@@ -52,7 +53,7 @@ func (d *decoder) file(b instance) {
 			d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is no mode; write it as chmod takes it, such as \"0640\"", text)
 		}
 	}
-	if f.Owner = b.text("owner"); !fileOwner.MatchString(f.Owner) {
+	if f.Owner = b.text("owner"); !fileOwner().MatchString(f.Owner) {
 		d.errorf(b.rangeOf("owner"), syntax.WrongValue, "Wrong value", "%.40q is neither USER nor USER:GROUP", f.Owner)
 	}
 	if len(f.Secrets) > 0 && f.Mode == 0 { // the default would show the secret to all users
@@ -116,12 +117,14 @@ func (d *decoder) fileContent(b *block, f *File) {
 }
 
 // startsUnits finds the arguments of a systemctl that starts units which do not run.
-var startsUnits = regexp.MustCompile(`\bsystemctl(?:\s+-\S+)*\s+(?:start|restart|reload-or-restart|enable\s+--now)\s([^;&|\n]*)`)
+var startsUnits = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\bsystemctl(?:\s+-\S+)*\s+(?:start|restart|reload-or-restart|enable\s+--now)\s([^;&|\n]*)`)
+})
 
 // checkFiles objects to a "then" that starts, on each node of its file, a unit which may run only once.
 func (d *decoder) checkFiles() {
 	for _, f := range d.out.Files {
-		for _, found := range startsUnits.FindAllStringSubmatch(f.Then, -1) {
+		for _, found := range startsUnits().FindAllStringSubmatch(f.Then, -1) {
 			for _, unit := range strings.Fields(found[1]) {
 				report := d.warnf
 				if d.opt.ToRun && !d.opt.Force {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/hcl/v2"
@@ -77,17 +78,17 @@ func (d *decoder) jobCommand(b *block, j *book.Spec) {
 }
 
 var (
-	inQuotes  = regexp.MustCompile(`'[^']*'|\\.`)
-	inDoubles = regexp.MustCompile(`"[^"]*"`)
-	expansion = regexp.MustCompile("\\$\\{?\\w+|\\$\\(|`")
-	variable  = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+	inQuotes  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`'[^']*'|\\.`) })
+	inDoubles = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"[^"]*"`) })
+	expansion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\\$\\{?\\w+|\\$\\(|`") })
+	variable  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_]\w*$`) })
 )
 
 // meantForShell is the first thing in a command that only a shell would act on, or "". What stands in quotes may
 // be meant for a program such as sh or awk.
 func meantForShell(words []string, line string) string {
-	bare := inDoubles.ReplaceAllString(inQuotes.ReplaceAllString(line, "_"), "_")
-	for _, found := range expansion.FindAllString(bare, -1) {
+	bare := inDoubles().ReplaceAllString(inQuotes().ReplaceAllString(line, "_"), "_")
+	for _, found := range expansion().FindAllString(bare, -1) {
 		if !slices.Contains(book.Variables, strings.TrimLeft(found, "${")) {
 			return found
 		}
@@ -95,7 +96,7 @@ func meantForShell(words []string, line string) string {
 	if i := strings.IndexAny(strings.TrimSpace(bare), "|;<>&\n"); i >= 0 {
 		return strconv.Quote(strings.TrimSpace(bare)[i : i+1])
 	}
-	if name, _, assigns := strings.Cut(cmp.Or(words...), "="); assigns && variable.MatchString(name) {
+	if name, _, assigns := strings.Cut(cmp.Or(words...), "="); assigns && variable().MatchString(name) {
 		return name + "="
 	}
 	return ""
@@ -118,7 +119,7 @@ func (d *decoder) environment(b *block, job string) map[string]string {
 		switch {
 		case !named || !ok || value.null:
 			continue
-		case !variable.MatchString(name.text) || strings.HasPrefix(name.text, program.MarkPrefix):
+		case !variable().MatchString(name.text) || strings.HasPrefix(name.text, program.MarkPrefix):
 			d.errorf(p.Key.Range(), syntax.WrongName, "Wrong name", "%q cannot name a variable; use letters, digits and _, and do not begin with %s", name.text, program.MarkPrefix)
 		case out == nil:
 			out = map[string]string{name.text: value.param()}

@@ -5,14 +5,15 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
-var sizes = regexp.MustCompile(`^([0-9]{1,12}) *([kmgt]?)(?:i?b)?$`)
+var sizes = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([0-9]{1,12}) *([kmgt]?)(?:i?b)?$`) })
 
 // Parse reads "16MB" as PostgreSQL and Patroni do: units are powers of 1024. It is false for
 // what is no size, or is more than a number holds.
 func Parse(text string) (uint64, bool) {
-	m := sizes.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
+	m := sizes().FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
 	if m == nil {
 		return 0, false
 	}

@@ -28,7 +28,7 @@ func (s Settings) Start(cmd *exec.Cmd) error {
 // Launch starts a program that is a service, or may start one. It has the settings before its first instruction,
 // so no child escapes them. A program that a shell would run differently is started as by [Settings.Start].
 func (s Settings) Launch(cmd *exec.Cmd) error {
-	if cmd.Err != nil || !executable(cmd.Path) || slices.ContainsFunc(cmd.Env, func(v string) bool { return !shellVariable.MatchString(v) }) {
+	if cmd.Err != nil || !executable(cmd.Path) || slices.ContainsFunc(cmd.Env, func(v string) bool { return !shellVariable().MatchString(v) }) {
 		return s.Start(cmd)
 	}
 	gate, err := s.Hold(cmd)
@@ -50,7 +50,7 @@ func (s Settings) Output(cmd *exec.Cmd) ([]byte, error) {
 }
 
 // shellVariable matches what a shell passes on. dash drops other names.
-var shellVariable = regexp.MustCompile(`^[A-Za-z_]\w*=`)
+var shellVariable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_]\w*=`) })
 
 // executable says whether the kernel can run a file. If not, a direct start gives the exact error.
 func executable(path string) bool {

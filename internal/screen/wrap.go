@@ -3,19 +3,20 @@ package screen
 import (
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/apparentlymart/go-textseg/v15/textseg"
 	"github.com/mattn/go-runewidth"
 )
 
 // colours take no room on a line.
-var colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
+var colours = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
 
 // Width is how many columns a text takes: some letters take two, and accents that
 // are characters of their own take none.
 func Width(text string) int {
 	if strings.Contains(text, "\x1b") {
-		text = colours.ReplaceAllString(text, "")
+		text = colours().ReplaceAllString(text, "")
 	}
 	return runewidth.StringWidth(text)
 }
@@ -59,12 +60,12 @@ func wrap(line string, limit int, mayCut bool) []string {
 
 // column ends what stands in front of a text: indentation and a bullet, or the columns
 // of a table, which two blanks divide.
-var column = regexp.MustCompile(`^ *\* |^ +| {2,}`)
+var column = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^ *\* |^ +| {2,}`) })
 
 // split takes what stands in front of the text off a line, as far as that leaves room.
 func split(line string, limit int) (head, body string) {
 	end := 0
-	for _, at := range column.FindAllStringIndex(line, -1) {
+	for _, at := range column().FindAllStringIndex(line, -1) {
 		if at[1] < len(line) && (end == 0 && at[0] == 0 || Width(line[:at[1]]) <= limit/2) {
 			end = at[1]
 		}
@@ -77,7 +78,7 @@ func split(line string, limit int) (head, body string) {
 func cut(word string, room int) string {
 	end, taken := 0, 0
 	for end < len(word) {
-		if at := colours.FindStringIndex(word[end:]); at != nil && at[0] == 0 {
+		if at := colours().FindStringIndex(word[end:]); at != nil && at[0] == 0 {
 			end += at[1]
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -20,11 +21,11 @@ const runDir = "/run/holdfast-lab"
 // DefaultName is the lab that is meant where none is named.
 const DefaultName = "lab"
 
-var goodName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,30}$`)
+var goodName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,30}$`) })
 
 // CheckName says what is wrong with the name of a lab.
 func CheckName(name string) error {
-	if !goodName.MatchString(name) {
+	if !goodName().MatchString(name) {
 		return fail(api.BadRequest, "%q can not be the name of a lab: take up to 31 small letters, digits and dashes", name)
 	}
 	return nil

@@ -34,13 +34,13 @@ func (s *Service) reading(c *candidate) config.Options {
 }
 
 // clusterBlock begins the block that names the cluster.
-var clusterBlock = regexp.MustCompile(`(?m)^[ \t]*cluster[ \t]+"?([^"\s{]+)`)
+var clusterBlock = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^[ \t]*cluster[ \t]+"?([^"\s{]+)`) })
 
 // clusterNames are what the cluster is called: by itself, and by the text in force.
 func (s *Service) clusterNames() []string {
 	names := []string{s.backend.Cluster().Name}
 	for _, doc := range s.backend.State().Config.Documents {
-		for _, found := range clusterBlock.FindAllSubmatch([]byte(doc.Text), -1) {
+		for _, found := range clusterBlock().FindAllSubmatch([]byte(doc.Text), -1) {
 			names = append(names, string(found[1]))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -53,11 +54,11 @@ func (r *Request) Secrets() ([]apitypes.Secret, error) {
 }
 
 // secretReference finds a secret in the JSON of a decoded configuration, also among the arguments of a check.
-var secretReference = regexp.MustCompile(`["=]secret:([A-Za-z_][\w.-]*)(?:["\\ ])`)
+var secretReference = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`["=]secret:([A-Za-z_][\w.-]*)(?:["\\ ])`) })
 
 func usedSecrets(dec *config.Decoded) (names []string) {
 	text, _ := json.Marshal(dec) // it is plain data
-	for _, found := range secretReference.FindAllSubmatch(text, -1) {
+	for _, found := range secretReference().FindAllSubmatch(text, -1) {
 		names = append(names, string(found[1]))
 	}
 	for _, f := range dec.Files {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
@@ -66,14 +67,16 @@ func redisKeeps(path string) (bool, error) {
 // and does not know. If the primary is lost as well, that data would be promoted. DRBD prevents it
 // where it has its peer fenced first, or needs a majority for writing (drbd.conf(5), "fencing" and
 // "quorum").
-var drbdIsSafe = regexp.MustCompile(`(?m)^[^#\n]*\b(fencing\s+resource-(and-stonith|only)|quorum\s+(majority|all|\d+))\s*;`)
+var drbdIsSafe = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^[^#\n]*\b(fencing\s+resource-(and-stonith|only)|quorum\s+(majority|all|\d+))\s*;`)
+})
 
 // remarkOnDRBD looks through the folder in which DRBD's configuration is, which may be in any of
 // its files.
 func remarkOnDRBD(etc string) string {
 	files, _ := filepath.Glob(filepath.Join(etc, "drbd.d", "*")) // the pattern is right
 	for _, path := range append(files, filepath.Join(etc, "drbd.conf")) {
-		if text, err := os.ReadFile(path); err == nil && drbdIsSafe.Match(text) {
+		if text, err := os.ReadFile(path); err == nil && drbdIsSafe().Match(text) {
 			return ""
 		}
 	}

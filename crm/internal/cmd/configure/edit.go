@@ -125,7 +125,7 @@ func edited(set config.Set, names []string, text string) (config.Set, error) {
 	switch {
 	case strings.TrimSpace(text) == "":
 		return config.NewSet(), nil
-	case slices.ContainsFunc(strings.Split(text, "\n"), headingLine.MatchString):
+	case slices.ContainsFunc(strings.Split(text, "\n"), headingLine().MatchString):
 		return set, errors.New("there is text before the first heading (# ---- NAME.hcl)")
 	}
 	return set.With(config.Document{Name: "cluster.hcl", Text: []byte(text)}), nil
@@ -227,7 +227,7 @@ func filtered(ctx context.Context, a *console.App, set config.Set, command strin
 		return set, nil
 	case len(bytes.TrimSpace(out)) == 0:
 		return set, exit.Errorf(exit.Data, "the filter printed nothing, and nothing was changed")
-	case len(names) == 0 && len(set.Documents) > 0 && !slices.ContainsFunc(strings.Split(string(out), "\n"), headingLine.MatchString):
+	case len(names) == 0 && len(set.Documents) > 0 && !slices.ContainsFunc(strings.Split(string(out), "\n"), headingLine().MatchString):
 		return set, exit.Errorf(exit.Data, "the filter must keep the lines \"# ---- NAME.hcl\", which name the documents; nothing was changed")
 	}
 	return edited(set, names, string(out))

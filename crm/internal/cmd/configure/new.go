@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -102,14 +103,14 @@ func writeTemplate(a *console.App, t template, file, name string, vars map[strin
 }
 
 var (
-	resourceName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
-	notInAName   = regexp.MustCompile(`^[^A-Za-z]|[^A-Za-z0-9_-]`)
-	databaseName = regexp.MustCompile(`\bdb(\b|_)`) // db, db_ip, db-serves
+	resourceName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`) })
+	notInAName   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^A-Za-z]|[^A-Za-z0-9_-]`) })
+	databaseName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\bdb(\b|_)`) }) // db, db_ip, db-serves
 )
 
 // renamed gives the resource db, and what is named after it, another name. The values of variables stay.
 func (t template) renamed(text, name string) (string, error) {
-	if !resourceName.MatchString(name) {
+	if !resourceName().MatchString(name) {
 		return "", fmt.Errorf("--name %q: use letters, digits and _, and begin with a letter", name)
 	}
 	if !strings.Contains(string(t.text), `" "db" {`) {
@@ -121,14 +122,16 @@ func (t template) renamed(text, name string) (string, error) {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "variable ") {
-			line = databaseName.ReplaceAllString(line, name+"${1}")
+			line = databaseName().ReplaceAllString(line, name+"${1}")
 		}
 		b.WriteString(line)
 	}
 	return b.String(), nil
 }
 
-func variablePrefix(document string) string { return notInAName.ReplaceAllString(document, "_") + "_" }
+func variablePrefix(document string) string {
+	return notInAName().ReplaceAllString(document, "_") + "_"
+}
 
 // prefixed puts a document's name before each variable, so that two templates fit into one cluster.
 func (t template) prefixed(text, document string) string {
@@ -145,7 +148,9 @@ func (t template) prefixed(text, document string) string {
 }
 
 // leftOpen finds a template's variables, which stand in one line each.
-var leftOpen = regexp.MustCompile(`(?m)^variable "([^"]+)" +\{ default = (.+?) \}(?: +# (.*))?$`)
+var leftOpen = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^variable "([^"]+)" +\{ default = (.+?) \}(?: +# (.*))?$`)
+})
 
 // templates are the examples: one file is called by its folder, each of several by its own name.
 func templates() []template {
@@ -163,7 +168,7 @@ func templates() []template {
 				t.Name = own
 			}
 			t.About = firstSentence(string(text))
-			for _, m := range leftOpen.FindAllStringSubmatch(string(text), -1) {
+			for _, m := range leftOpen().FindAllStringSubmatch(string(text), -1) {
 				t.Variables = append(t.Variables, variable{Name: m[1], Default: strings.Trim(m[2], `"`), About: m[3]})
 			}
 			all = append(all, t)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
@@ -136,13 +137,13 @@ func unmasked(set config.Set, text []byte) error {
 
 // headingLine is a heading: its dashes and a name, which is quoted where it would not be told
 // from a comment such as "# ---- Databases" or "# ---- nginx.conf".
-var headingLine = regexp.MustCompile(`^# (-{4,}) ([^\s"/]+\.hcl|"(?:[^"\\]|\\.)+")\s*$`)
+var headingLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^# (-{4,}) ([^\s"/]+\.hcl|"(?:[^"\\]|\\.)+")\s*$`) })
 
 // plainName is one that stands in a heading as it is.
-var plainName = regexp.MustCompile(`^[^\s"/]+\.hcl$`)
+var plainName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^\s"/]+\.hcl$`) })
 
 func heading(dashes, name string) string {
-	if !plainName.MatchString(name) {
+	if !plainName().MatchString(name) {
 		name = strconv.Quote(name)
 	}
 	return "# " + dashes + " " + name + "\n"
@@ -154,7 +155,7 @@ func JoinDocuments(docs []config.Document) string {
 	dashes := "----"
 	for _, d := range docs {
 		for line := range strings.Lines(string(d.Text)) {
-			if m := headingLine.FindStringSubmatch(line); m != nil && len(m[1]) >= len(dashes) {
+			if m := headingLine().FindStringSubmatch(line); m != nil && len(m[1]) >= len(dashes) {
 				dashes = m[1] + "-"
 			}
 		}
@@ -183,7 +184,7 @@ func splitDocuments(text string) (docs []config.Document, ok bool) {
 		body = ""
 	}
 	for line := range strings.Lines(text) {
-		m := headingLine.FindStringSubmatch(line)
+		m := headingLine().FindStringSubmatch(line)
 		switch {
 		case m != nil && (dashes == "" || m[1] == dashes):
 			end(false)

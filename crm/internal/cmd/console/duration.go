@@ -45,14 +45,14 @@ func (w *WaitTime) Set(text string) error {
 }
 
 // inDays is the part of a duration that the configuration does not need: "2d", "1d12h", "P30D".
-var inDays = regexp.MustCompile(`(?i)^p?([0-9]+) *(?:days?|d)(?:t| *)(.*)$`)
+var inDays = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^p?([0-9]+) *(?:days?|d)(?:t| *)(.*)$`) })
 
 // ParseDuration reads every duration of a command line: "10" (seconds), "90s", "2h", "1d12h",
 // "PT5M".
 func ParseDuration(text string) (time.Duration, error) {
 	var days time.Duration
 	rest := strings.TrimSpace(text)
-	if m := inDays.FindStringSubmatch(rest); m != nil {
+	if m := inDays().FindStringSubmatch(rest); m != nil {
 		n, err := strconv.Atoi(m[1])
 		if err != nil || n > 3650 {
 			return 0, fmt.Errorf("%q is longer than ten years", text)

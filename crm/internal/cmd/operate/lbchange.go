@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,7 +48,7 @@ func newLBReady(app *console.App) *cobra.Command {
 }
 
 // negativeNumber ends the error about an argument such as -1, which is taken for a flag.
-var negativeNumber = regexp.MustCompile(` in -\d+$`)
+var negativeNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(` in -\d+$`) })
 
 func newLBWeight(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -70,7 +71,7 @@ func newLBWeight(app *console.App) *cobra.Command {
 		},
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if negativeNumber.MatchString(err.Error()) {
+		if negativeNumber().MatchString(err.Error()) {
 			return exit.Errorf(exit.Usage, "a weight is a number from 0 to %d, or 'default'", balance.MaxWeight)
 		}
 		return cmd.Root().FlagErrorFunc()(cmd, err)

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -21,7 +22,7 @@ import (
 )
 
 // plainFolder matches a path that needs no quoting. The shell library of the OCF agents uses it unquoted.
-var plainFolder = regexp.MustCompile(`^/[\w./-]+$`)
+var plainFolder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^/[\w./-]+$`) })
 
 // traceRequest selects operations of a resource. An empty field selects all.
 type traceRequest struct {
@@ -78,7 +79,7 @@ func traceCommand(a *console.App, off bool, cmd *cobra.Command) *cobra.Command {
 			return exit.Errorf(exit.Usage, "%q is no operation; there are: %s", r.op, strings.Join(configure.Operations, ", "))
 		case (r.op == "stop" || r.op == "demote") && !off:
 			return exit.Errorf(exit.NotApplicable, "a %s gets the parameters of the start; to trace both, which restarts the resource: crm resource trace %s start", r.op, r.resource)
-		case r.folder != "" && !plainFolder.MatchString(r.folder):
+		case r.folder != "" && !plainFolder().MatchString(r.folder):
 			return exit.Errorf(exit.Usage, "the folder %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
 		}
 		return traceAgent(cmd.Context(), a, cmd.Name()+" "+strings.Join(args, " "), r)

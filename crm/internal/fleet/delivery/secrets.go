@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
@@ -32,14 +33,14 @@ const (
 	installedFile = "installed.json" // the ID that was last copied, by name
 )
 
-var valueID = regexp.MustCompile(`^[A-Z2-7]{26}$`)
+var valueID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z2-7]{26}$`) })
 
 func (n Node) carried(name string) string    { return filepath.Join(n.StateDir, "carried", name) }
 func (n Node) secretPath(name string) string { return filepath.Join(n.StateDir, "secrets", name) }
 
 // Offer stores a value, without using it.
 func (n Node) Offer(id string, value []byte) error {
-	if !valueID.MatchString(id) || len(value) > MaxSecret {
+	if !valueID().MatchString(id) || len(value) > MaxSecret {
 		return errors.New("that is no value of a secret")
 	}
 	return place.Write(n.carried(id), bytes.NewReader(value), 0o600, "")
@@ -47,7 +48,7 @@ func (n Node) Offer(id string, value []byte) error {
 
 // Value is one that was offered.
 func (n Node) Value(id string) ([]byte, error) {
-	if !valueID.MatchString(id) {
+	if !valueID().MatchString(id) {
 		return nil, fs.ErrNotExist
 	}
 	return os.ReadFile(n.carried(id))
@@ -79,7 +80,7 @@ func (p *Pass) keepSecrets(ctx context.Context) {
 	}
 	for _, v := range values {
 		info, err := v.Info()
-		if id := v.Name(); err == nil && valueID.MatchString(id) && !slices.Contains(current, id) && (slices.Contains(former, id) || time.Since(info.ModTime()) > offerLasts) {
+		if id := v.Name(); err == nil && valueID().MatchString(id) && !slices.Contains(current, id) && (slices.Contains(former, id) || time.Since(info.ModTime()) > offerLasts) {
 			_ = os.Remove(p.carried(id)) // the next pass tries again
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
@@ -27,7 +28,7 @@ type Order struct {
 }
 
 // ownVariable matches $NAME and ${NAME}.
-var ownVariable = regexp.MustCompile(`\$(\w+|\{\w+\})`)
+var ownVariable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$(\w+|\{\w+\})`) })
 
 // orderFor makes the command line and environment of an attempt.
 //
@@ -63,7 +64,7 @@ func (r *Runner) orderFor(d book.Duty) (Order, error) {
 // Expand replaces some variables in the words of a command that no shell reads.
 func Expand(words []string, own map[string]string) (out []string) {
 	for _, word := range words {
-		out = append(out, ownVariable.ReplaceAllStringFunc(word, func(found string) string {
+		out = append(out, ownVariable().ReplaceAllStringFunc(word, func(found string) string {
 			if value, ok := own[strings.Trim(found, "${}")]; ok {
 				return value
 			}

@@ -50,11 +50,11 @@ type Tail struct {
 }
 
 // ownPrefix is the time, or the journal's priority, with which the daemon begins a record.
-var ownPrefix = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\S+ |<\d>)`)
+var ownPrefix = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\S+ |<\d>)`) })
 
 // Write takes one record.
 func (t *Tail) Write(record []byte) (int, error) {
-	text := ownPrefix.ReplaceAllString(strings.TrimSpace(string(record)), "")
+	text := ownPrefix().ReplaceAllString(strings.TrimSpace(string(record)), "")
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lines, t.size = append(t.lines, Line{time.Now().UTC(), text}), t.size+len(text)

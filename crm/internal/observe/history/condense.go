@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -33,12 +34,12 @@ func (e Event) Teller() string {
 	return e.By
 }
 
-var process = regexp.MustCompile(`process \d+`)
+var process = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`process \d+`) })
 
 // Alike says whether two events tell the same, for the same reason, but for the process that it happened to.
 func (e Event) Alike(other Event) bool {
 	return e.By == other.By && e.Node == other.Node && e.Version == nil && other.Version == nil &&
-		process.ReplaceAllString(e.Text(), "") == process.ReplaceAllString(other.Text(), "")
+		process().ReplaceAllString(e.Text(), "") == process().ReplaceAllString(other.Text(), "")
 }
 
 // repeat is a failure with its later repetitions.
@@ -82,7 +83,7 @@ func Condense(events []Event) []Event {
 			if failures[about] == nil {
 				failures[about] = map[string]*repeat{}
 			}
-			says := process.ReplaceAllString(cmp.Or(e.Result, e.What), "")
+			says := process().ReplaceAllString(cmp.Or(e.Result, e.What), "")
 			r := failures[about][says]
 			if r == nil {
 				r = &repeat{at: len(out) - 1, first: *e}

@@ -21,11 +21,17 @@ const shortest = 4
 
 var (
 	// named matches what can stand before a value: NAME=, "NAME":, and the flags --NAME and -NAME.
-	named = regexp.MustCompile(`([\w.-]+)\\?"?[ \t]*=[ \t]*|([\w.-]+)":[ \t]*|(?:--|\B-)([\w-]+)[ \t]+`)
-	value = regexp.MustCompile(`^(?:secret\(|"((?:[^"\\\n]|\\.)*)"|\\"(.*?)\\"|'([^'\n]*)'|([^\s"]+))`)
+	named = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`([\w.-]+)\\?"?[ \t]*=[ \t]*|([\w.-]+)":[ \t]*|(?:--|\B-)([\w-]+)[ \t]+`)
+	})
+	value = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:secret\(|"((?:[^"\\\n]|\\.)*)"|\\"(.*?)\\"|'([^'\n]*)'|([^\s"]+))`)
+	})
 	// told matches an event that tells the value of an attribute, in the history and in alerts.
-	told  = regexp.MustCompile(`(?:attribute|utilization) (\S+) of (?:node |the )?\S+ is (?:"((?:[^"\\\n]|\\.)*)|\\"(.*?)\\")`)
-	inURL = regexp.MustCompile(`://[^\s/:@"]*:([^\s"]+)@`)
+	told = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?:attribute|utilization) (\S+) of (?:node |the )?\S+ is (?:"((?:[^"\\\n]|\\.)*)|\\"(.*?)\\")`)
+	})
+	inURL = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^\s/:@"]*:([^\s"]+)@`) })
 )
 
 // Masker hides secrets.
@@ -79,20 +85,20 @@ type span struct{ from, to int }
 // marked finds the values that a text itself shows to be secret.
 func (m *Masker) marked(text string) []span {
 	var out []span
-	for _, found := range inURL.FindAllStringSubmatchIndex(text, -1) {
+	for _, found := range inURL().FindAllStringSubmatchIndex(text, -1) {
 		out = append(out, span{found[2], found[3]})
 	}
-	for _, found := range told.FindAllStringSubmatchIndex(text, -1) {
+	for _, found := range told().FindAllStringSubmatchIndex(text, -1) {
 		if v := group(found[2:]); m.hides(text[found[2]:found[3]]) && v.to > v.from {
 			out = append(out, v)
 		}
 	}
-	for _, found := range named.FindAllStringSubmatchIndex(text, -1) {
+	for _, found := range named().FindAllStringSubmatchIndex(text, -1) {
 		name, end := group(found), found[1]
 		if !m.hides(text[name.from:name.to]) {
 			continue
 		}
-		if v := group(value.FindStringSubmatchIndex(text[end:])); v.to > v.from {
+		if v := group(value().FindStringSubmatchIndex(text[end:])); v.to > v.from {
 			out = append(out, span{end + v.from, end + v.to})
 		}
 	}
