@@ -3,7 +3,6 @@ package state
 import (
 	"regexp"
 	"slices"
-	"sync"
 )
 
 // Limits of the drafts, which every member keeps in memory and in each snapshot.
@@ -15,7 +14,7 @@ const (
 // LiveDraft is the name that stands for the configuration in force. No draft has it.
 const LiveDraft = "live"
 
-var draftName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$`) })
+var draftName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
 // Draft is a configuration that somebody is preparing. No decision looks at it.
 type Draft struct {
@@ -57,7 +56,7 @@ type SetDraft struct {
 func (t *transition) setDraft(c *SetDraft) *Refusal {
 	old, exists := t.s.Drafts[c.Name]
 	switch {
-	case c.Name == LiveDraft || !draftName().MatchString(c.Name):
+	case c.Name == LiveDraft || len(c.Name) > 64 || !draftName.MatchString(c.Name):
 		return refuse(Invalid, "%.80q can not name a draft: use up to 64 letters, digits, dots, dashes and underscores, and not %q", c.Name, LiveDraft)
 	case !exists && (c.Seen != 0 || c.Delete):
 		return refuse(NoSuch, "there is no draft %s", c.Name)

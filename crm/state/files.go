@@ -4,7 +4,6 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
@@ -57,7 +56,7 @@ type Receipt struct {
 // MaxSecrets limits the secrets that the cluster carries, with the deleted ones.
 const MaxSecrets = 1000
 
-var secretName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,199}$`) })
+var secretName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
 // FilesBehind reports whether a member has yet to deal with a change of files or secrets, or to look at them after a boot.
 func (s *State) FilesBehind(node string) bool {
@@ -136,7 +135,7 @@ func sameFiles(c *SetConfig, is *State) bool {
 func (t *transition) setSecret(c *SetSecret) *Refusal {
 	old, known := t.s.Deliveries.Secrets[c.Name]
 	switch {
-	case !secretName().MatchString(c.Name):
+	case len(c.Name) > 200 || !secretName.MatchString(c.Name):
 		return refuse(Invalid, "%.80q can not name a secret: use letters, digits, _ - and ., and begin with a letter", c.Name)
 	case c.ID == "" && old.ID == "":
 		return refuse(NoSuch, "the cluster carries no secret %s: see 'crm secret list'", c.Name)

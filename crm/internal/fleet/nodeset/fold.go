@@ -5,13 +5,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // hole stands in a pattern for a number.
 const hole = "\x00"
 
-var digits = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[0-9]+`) })
+var digits = regexp.MustCompile(`[0-9]+`)
 
 // block is all names that a pattern makes with one number of each axis: r[1-2]n[1-4].
 type block struct {
@@ -22,8 +21,8 @@ type block struct {
 // Compare orders names as people count: n9 comes before n10.
 func Compare(a, b string) int {
 	return cmp.Or(
-		cmp.Compare(digits().ReplaceAllString(a, hole), digits().ReplaceAllString(b, hole)),
-		slices.CompareFunc(digits().FindAllString(a, -1), digits().FindAllString(b, -1), compareNumbers))
+		cmp.Compare(digits.ReplaceAllString(a, hole), digits.ReplaceAllString(b, hole)),
+		slices.CompareFunc(digits.FindAllString(a, -1), digits.FindAllString(b, -1), compareNumbers))
 }
 
 func compareNumbers(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
@@ -33,8 +32,8 @@ func Fold(names []string) string {
 	var blocks []block
 	axes := 0
 	for _, name := range slices.Compact(slices.SortedFunc(slices.Values(names), Compare)) {
-		b := block{pattern: digits().ReplaceAllString(name, hole)}
-		for _, number := range digits().FindAllString(name, -1) {
+		b := block{pattern: digits.ReplaceAllString(name, hole)}
+		for _, number := range digits.FindAllString(name, -1) {
 			b.axes = append(b.axes, []string{number})
 		}
 		blocks, axes = append(blocks, b), max(axes, len(b.axes))

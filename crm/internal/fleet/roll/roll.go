@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
@@ -149,7 +148,7 @@ func (r *Roll) Order(node string, boot uint64) *Turn {
 // Folders begins the path of each folder for a roll's file. Letters and digits follow that nobody can guess.
 const Folders = "/var/tmp/holdfast-roll-"
 
-var filePath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + Folders + `[0-9A-Za-z]+/[^/\x00]+$`) })
+var filePath = regexp.MustCompile(`^` + Folders + `[0-9A-Za-z]+/[^/\x00]+$`)
 
 // IsFile says whether a path may be that of a roll's file. Its whole folder is removed in the end.
-func IsFile(p string) bool { return filePath().MatchString(p) && path.Clean(p) == p }
+func IsFile(p string) bool { return filePath.MatchString(p) && path.Clean(p) == p }

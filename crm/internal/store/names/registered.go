@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
-	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 )
@@ -19,7 +18,7 @@ const (
 	maxValue         = 1024 // bytes
 )
 
-var label = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9_-]{1,63}$`) })
+var label = regexp.MustCompile(`^[a-z0-9_-]{1,63}$`)
 
 // Skipped is a registration that is not handed out.
 type Skipped struct {
