@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
 // TestNoFalseFencing keeps a cluster with the shortest failure timeout under every strain that leaves its
@@ -37,8 +39,7 @@ func TestNoFalseFencing(t *testing.T) {
 	}
 	c.configure(quick, group(), fmt.Sprintf(store, storeAddress, "writes-per-second = 1000000\n bytes-per-second = \"1GiB\""))
 	apps.fill(ctx)
-	base := group() + "\n" + fmt.Sprintf(store, storeAddress, "")
-	c.configure(quick, base)
+	c.configure(quick, group(), fmt.Sprintf(store, storeAddress, ""))
 	active := c.awaitOn(time.Now(), time.Minute)
 	apps.run(ctx)
 	for _, disk := range disks {
@@ -50,12 +51,17 @@ func TestNoFalseFencing(t *testing.T) {
 		})
 	}
 	applies := 0
-	apps.repeat(ctx, func(context.Context) error {
-		err := c.commit(c.lab.Hosts()[rand.N(3)], quick, base, addresses(2000*((applies+1)%2)))
+	apps.repeat(ctx, func(ctx context.Context) error {
+		host := c.lab.Hosts()[rand.N(3)]
+		file := hosts.File{Path: "/root/addresses.hcl", Data: []byte(addresses(2000 * ((applies + 1) % 2)))}
+		err := c.lab.Install(host, file)
+		if err == nil {
+			_, err = c.lab.Exec(ctx, host, "crm", "-y", "-F", "--no-wait", "apply", file.Path)
+		}
 		if err == nil {
 			applies++
 			select {
-			case <-time.After(45 * time.Second):
+			case <-time.After(time.Minute):
 			case <-ctx.Done():
 			}
 		}
@@ -64,39 +70,59 @@ func TestNoFalseFencing(t *testing.T) {
 
 	began, measured, hiccups := time.Now(), apps.meter(), 0
 	for ; time.Since(began) < during; hiccups++ {
-		host, away := c.lab.Hosts()[rand.N(3)], rand.N(3*time.Second)
-		incarnation := nodeOf(c.await("a status", time.Minute, func(*api.Status) bool { return true }), host).Incarnation
+		host := c.lab.Hosts()[rand.N(3)]
 		if hiccups%2 == 0 {
-			c.freeze(host, away)
-			incarnation--
+			c.freeze(host, rand.N(3*time.Second))
 		} else {
 			c.killDaemon(host)
 		}
-		s := c.await("all are members", 3*time.Minute, func(s *api.Status) bool {
-			return nodeOf(s, host).Incarnation > incarnation || len(s.FenceLog)+len(s.Fencing) > 0
-		})
-		if len(s.FenceLog)+len(s.Fencing) > 0 {
-			t.Fatalf("after %v and %d pauses and kills: %+v %+v", time.Since(began), hiccups, s.FenceLog, s.Fencing)
-		}
 		c.pass(5 * time.Second)
+		for _, m := range c.awaitMembers(host) {
+			if m.Boot != 1 || m.State == "lost" {
+				t.Fatalf("after %v and %d pauses and kills: %+v", time.Since(began), hiccups, m)
+			}
+		}
 	}
 	_, load := measured()
 	stop()
 	apps.work.Wait()
-	s := c.await("all vote", 3*time.Minute, func(s *api.Status) bool { return s.Cluster.Voters == 3 })
 	t.Logf("%v with %d pauses and kills, %d applies, and %s", time.Since(began).Round(time.Second), hiccups, applies, load)
-	for _, m := range s.Cluster.Members {
+	for _, m := range c.awaitMembers("n1") {
 		t.Logf("%s: its machine was silent for at most %d ms, its daemon for %d ms", m.Name, m.SilentMS, m.DaemonSilentMS)
 	}
-	if now := c.awaitOn(began, time.Minute); len(s.FenceLog) > 0 || now != active || len(c.spans(active, onUnit)) > 2 || applies == 0 {
-		t.Errorf("fenced: %+v; the service ran on %s and runs on %s, in %d spans; %d applies", s.FenceLog, active, now, len(c.spans(active, onUnit)), applies)
+	for _, host := range c.lab.Hosts() {
+		if lines := mustExec(t, c.lab, host, "sh", "-c", "journalctl -u holdfast | grep -e 'node lost' -e 'fencing begins' -e 'no majority:' || true"); lines != "" {
+			t.Errorf("%s:\n%s", host, lines)
+		}
+	}
+	if now := c.awaitOn(began, time.Minute); now != active || len(c.spans(active, onAddress)) > 1 || applies == 0 {
+		t.Errorf("the service ran on %s and runs on %s; its address: %v; %d applies", active, now, c.spans(active, onAddress), applies)
 	}
 	c.neverTwo()
+}
+
+// awaitMembers returns the members once a host's daemon has quorum. A whole status takes too long under this strain.
+func (c *cluster) awaitMembers(host string) []api.Member {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
+	defer cancel()
+	client := c.client(host)
+	defer client.Close()
+	for ; ; c.pass(200 * time.Millisecond) {
+		seen, err := client.Cluster(ctx)
+		if err == nil && seen.Quorum && !slices.ContainsFunc(seen.Members, func(m api.Member) bool { return m.Boot == 0 }) {
+			return seen.Members
+		}
+		if ctx.Err() != nil {
+			c.t.Fatalf("%s has no quorum: %+v, %v", host, seen, err)
+		}
+	}
 }
 
 // addresses is the configuration of so many service addresses.
 func addresses(count int) string {
 	var b strings.Builder
+	b.WriteString("# service addresses\n")
 	for i := range count {
 		fmt.Fprintf(&b, "resource \"vip\" \"v%d\" {\n ip = \"10.88.%d.%d/16\"\n interface = \"eth0\"\n}\n", i, i/250, i%250+1)
 	}
