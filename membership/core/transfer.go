@@ -191,9 +191,7 @@ func (n *Node) compact(s *raftpb.Snapshot) error {
 func (n *Node) kept(entries []*raftpb.Entry) int {
 	count, bytes := 0, uint64(0)
 	for _, e := range slices.Backward(entries) {
-		if bytes += uint64(len(e.GetData())); isData(e) { // applications may write at any time, so theirs count four times
-			bytes += 3 * uint64(len(e.GetData()))
-		}
+		bytes += uint64(len(e.GetData()))
 		if bytes > n.cfg.KeepBytes || uint64(count) >= n.cfg.KeepEntries {
 			break
 		}
