@@ -74,7 +74,7 @@ func (h *host) startDaemon() {
 	}
 	d := &daemon{
 		h: h, node: n, inc: h.starts, began: h.w.now, state: h.w.machine.first, waiting: map[uint64]func(reply){},
-		control: *control.New(control.DefaultConfig(h.name)),
+		control: *control.New(h.w.opts.control(h.name)),
 		worker:  newWorker(executor.Ledger{Node: h.name, Incarnation: h.starts}), fenceDriver: newFenceDriver(h),
 		jobDriver: jobDriver{reported: map[uint64]bool{}},
 	}

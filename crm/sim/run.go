@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -34,7 +35,7 @@ type Options struct {
 	Jobs bool
 	// Rolls adds an operator who rolls commands and reboots, and a loss at some steps. Then the seed chooses 2 to 5 nodes.
 	Rolls bool
-	// FailureTimeout, if set, replaces 3 s, and adds daemons that pause or restart for a moment.
+	// FailureTimeout, if set, replaces 3 s, and adds daemons that pause or restart for a moment, and nodes with little room.
 	FailureTimeout time.Duration
 	// Trace gets one line for all that happens.
 	Trace io.Writer
@@ -54,6 +55,16 @@ func timing(calm bool, timeout time.Duration) core.Config {
 		c.Heartbeat, c.Tick, c.ElectionTicks = 2*c.Heartbeat, 2*c.Tick, 3
 	}
 	c.SnapshotEntries, c.KeepEntries, c.SnapshotChunk = 60, 10, 4096
+	return c
+}
+
+// control is the default. But a small cluster never fills a node's room for operations, so some runs have
+// room for one: then decisions stand for further batches.
+func (o Options) control(self string) control.Config {
+	c := control.DefaultConfig(self)
+	if o.FailureTimeout != 0 && o.Seed%4 == 0 {
+		c.NodeLimit, c.SmallLimit, c.StandsFor = 1, 1, 200*time.Millisecond
+	}
 	return c
 }
 
