@@ -54,6 +54,7 @@ func (m *Member) run(first []core.Effect) {
 	period := m.node.Period()
 	ticker := time.NewTicker(period)
 	defer ticker.Stop()
+	m.gather()
 	for _, e := range first {
 		m.perform(e)
 	}
@@ -113,12 +114,11 @@ func (m *Member) tick() {
 // always is a closed channel: a select case that is always ready.
 var always = func() <-chan struct{} { c := make(chan struct{}); close(c); return c }()
 
-// gather makes the transport of a large cluster buffer heartbeats until the next tick and
-// send them in batches. The detector acts only on ticks, and waking up for each packet is
-// most of the cost.
-func (m *Member) gather(others int) {
+// gather makes the transport buffer heartbeats until the next tick and send them in batches.
+// The detector acts only on ticks, and waking up for each packet is most of an idle daemon's cost.
+func (m *Member) gather() {
 	if g, ok := m.transport.(gatherer); ok {
-		g.Gather(core.Large(others))
+		g.Gather(true)
 	}
 }
 
@@ -206,7 +206,6 @@ func (m *Member) perform(e core.Effect) {
 	switch e := e.(type) {
 	case core.SetPeers:
 		m.transport.SetPeers(e.Self, e.Peers)
-		m.gather(len(e.Peers))
 		m.keepSelf(e.Self)
 		m.keepPeers(e.Peers)
 	case core.SendDatagram:

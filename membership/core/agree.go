@@ -224,7 +224,7 @@ func (n *Node) post(m *raftpb.Message) {
 		n.fatal(fmt.Errorf("raft message to %d: %w", m.GetTo(), err))
 		return
 	}
-	if link := n.det.upLink(ID(m.GetTo())); link >= 0 && n.isBeat(m) && len(b) <= maxBeat {
+	if link := n.det.upLink(ID(m.GetTo())); link >= 0 && isBeat(m) && len(b) <= maxBeat {
 		b[0] = datagram
 		n.emit(SendDatagram{To: ID(m.GetTo()), Link: link, Payload: b})
 		return
@@ -252,12 +252,11 @@ func (n *Node) skipsHeartbeat(m *raftpb.Message) bool {
 }
 
 // isBeat reports whether m is a raft heartbeat, or its response, that can go as a datagram.
-// These are frequent and tolerate loss and reordering, so they need no stream. In a large
-// cluster datagrams may be buffered for a tick, which is too long for a heartbeat that a
-// read waits for.
-func (n *Node) isBeat(m *raftpb.Message) bool {
+// These are frequent and tolerate loss and reordering, so they need no stream. But datagrams
+// may be buffered for a tick, which is too long for a heartbeat that a read waits for.
+func isBeat(m *raftpb.Message) bool {
 	beat := m.GetType() == raftpb.MsgHeartbeat || m.GetType() == raftpb.MsgHeartbeatResp
-	return beat && (len(m.GetContext()) == 0 || !Large(len(n.det.peers)))
+	return beat && len(m.GetContext()) == 0
 }
 
 // message takes what another member sent. Nothing is accepted from a sender

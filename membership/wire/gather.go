@@ -11,7 +11,7 @@ import (
 )
 
 // Gather says how datagrams are delivered. Usually that is as they arrive. While on
-// is true they wait in the kernel for [Net.Collect]: in a large cluster each packet
+// is true they wait in the kernel for [Net.Collect]: otherwise each packet
 // would wake this process, which costs many times as much as reading it does.
 // Addresses that are shared by a [Mux] do not gather. What is sent waits for [Net.Flush]
 // then, and the streams show fewer signs of life while they have nothing to say.

@@ -50,7 +50,7 @@ type Net struct {
 	gate       gate
 	lobby      gate        // handshakes that may be visitors', see enterGate
 	visiting   gate        // open connections of visitors
-	crowded    atomic.Bool // this is a large cluster: idle streams rest, datagrams leave together
+	crowded    atomic.Bool // see Gather: idle streams rest, datagrams leave together
 	probes     probes
 	strays     meter // datagrams without a known sender, sends without a known peer
 
