@@ -65,6 +65,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	round.AskForAlerts(alerts, dec.Alerts)
 	round.AskForJobs(jobs, dec.Jobs)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
+	round.AskForDaemonPorts(dec.Cluster, s.backend.Cluster().Addresses())
 	round.AskForFiles(st.FileSpecs(), dec.Files, s.backend.Cluster().Addresses())
 	round.Suppose(s.toMakeUp(c, dec))
 	var silent map[string]string

@@ -121,6 +121,6 @@ var Codes = []finding.Explanation{
 	{Code: JobUnstartable, Meaning: "A node lacks the user, the program or a secret of a job. A run that comes there goes on to another node, and fails if none has them.", Remedy: "Install them, or add the node to the job's avoids."},
 	{Code: AlertUndeliverable, Meaning: "A node lacks a secret or the script of an alert, so alerts are lost while that node is the DC.", Remedy: "Install them on every node."},
 	{Code: ServersFail, Meaning: "Servers of a changed virtual server do not pass from its director or a backup. The change is refused if it would leave no good server, or lose the quorum.", Remedy: "Correct the check, the port or the server, or open the way to it."},
-	{Code: PortInUse, Meaning: "A program listens on a port that a virtual server would take, and would get no new clients.", Remedy: "Choose another port, move the program, or make it one of the servers."},
+	{Code: PortInUse, Meaning: "A program listens on a port that a virtual server would take, and would get no new clients. Or the daemon would take the port, as metrics-port or health-port, when the program stops.", Remedy: "Choose another port, move the program, or make it one of the servers."},
 	{Code: FirewallDoubt, Meaning: "A firewall rule may affect a virtual server, perhaps on purpose, or could not be judged.", Remedy: "Read the named rule. Nothing needs doing if it is meant."},
 }

@@ -123,6 +123,7 @@ const (
 	AskUnfinished                // what would its primary have to finish?
 	AskJob                       // does it have the user, the program and the secrets of a job?
 	AskFile                      // can it write this file, and does that pass its check?
+	AskDaemonPort                // does a program listen on a port that the daemon is to open?
 )
 
 // kinds says how each kind travels, how a node answers it, and the code of a bad answer.
@@ -148,6 +149,7 @@ var kinds = [...]struct {
 	AskUnfinished:    {agents.Spec{Class: "primary", Type: "unfinished"}, Machine.unfinished, ""}, // the caller judges it
 	AskJob:           {agents.Spec{Class: "job", Type: "needs"}, Machine.jobLacks, JobUnstartable},
 	AskFile:          {agents.Spec{Class: "file", Type: "stage"}, Machine.tryFile, fault.FileNotPlaced},
+	AskDaemonPort:    {agents.Spec{Class: "daemon", Type: "port"}, Machine.daemonPort, PortInUse},
 }
 
 // about makes a question of this kind. params are names and values in turn.
