@@ -60,6 +60,7 @@ type Presence struct {
 	Returning   bool // Lost, but a later daemon of it was heard since
 	Needed      bool // there would be no majority without it
 	Stalled     bool // it is heard, but its streams are cut or its disk hangs
+	Answers     bool // it is lost, although its machine answers
 }
 
 // Event is something that happened. The types are Lead, Follow, Changed,

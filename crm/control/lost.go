@@ -57,7 +57,9 @@ func (t *turn) gone(n *state.Node) string {
 	case mismatch:
 		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "silent on all links since its last boot")
 	}
-	if _, seen := c.since[upKey(n)]; seen {
+	if _, seen := c.since[upKey(n)]; seen && p.Answers {
+		return "its machine answers, but its daemon is silent"
+	} else if seen {
 		return "silent on all links"
 	}
 	// It may have returned a moment ago, and the detector be about to notice.

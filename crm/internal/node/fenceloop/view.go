@@ -29,7 +29,7 @@ func Presence(v core.View) map[string]control.Presence {
 		}
 		out[m.Name] = control.Presence{
 			Boot: m.Boot, Lost: m.State == core.StateLost, Up: m.State == core.Up, Votes: m.Voter && !m.Rests, Incarnation: m.Incarnation, Returning: m.Returning,
-			Needed: m.State == core.Up && v.Needs(m.Name), Stalled: m.Stalled,
+			Needed: m.State == core.Up && v.Needs(m.Name), Stalled: m.Stalled, Answers: m.State == core.StateLost && m.Answers,
 		}
 	}
 	return out
