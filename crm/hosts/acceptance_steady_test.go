@@ -41,6 +41,9 @@ func TestNoFalseFencing(t *testing.T) {
 	apps.fill(ctx)
 	c.configure(quick, group(), fmt.Sprintf(store, storeAddress, ""))
 	active := c.awaitOn(time.Now(), time.Minute)
+	c.seen.Stop() // while thousands of addresses come and go, the kernel's list of them misses some
+	c.seen = c.lab.Observe(onMount)
+	t.Cleanup(c.seen.Stop)
 	apps.run(ctx)
 	for _, disk := range disks {
 		apps.repeat(ctx, func(context.Context) error { return stall(disk) })
@@ -91,12 +94,12 @@ func TestNoFalseFencing(t *testing.T) {
 		t.Logf("%s: its machine was silent for at most %d ms, its daemon for %d ms", m.Name, m.SilentMS, m.DaemonSilentMS)
 	}
 	for _, host := range c.lab.Hosts() {
-		if lines := mustExec(t, c.lab, host, "sh", "-c", "journalctl -u holdfast | grep -e 'node lost' -e 'fencing begins' -e 'no majority:' || true"); lines != "" {
+		if lines := mustExec(t, c.lab, host, "sh", "-c", "journalctl -u holdfast | grep -e 'node lost' -e 'fencing begins' -e 'no majority:' -e 'order stop address' || true"); lines != "" {
 			t.Errorf("%s:\n%s", host, lines)
 		}
 	}
-	if now := c.awaitOn(began, time.Minute); now != active || len(c.spans(active, onAddress)) > 1 || applies == 0 {
-		t.Errorf("the service ran on %s and runs on %s; its address: %v; %d applies", active, now, c.spans(active, onAddress), applies)
+	if spans := c.spans(active, onMount); len(spans) != 1 || !spans[0].Open || applies == 0 {
+		t.Errorf("the service's disk on %s: %v; %d applies", active, spans, applies)
 	}
 	c.neverTwo()
 }
