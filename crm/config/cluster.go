@@ -72,7 +72,7 @@ func (d *decoder) failureTimeout(b *block) {
 		}
 		if v > usualFailureTimeout {
 			d.warnf(b.Body.Attributes[name].Expr.Range(), syntax.DoubtfulValue, "Long outage",
-				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, static.Spell(DefaultCluster().FailureTimeout))
+				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, static.Spell(NewFailureTimeout))
 		}
 		d.out.Cluster.FailureTimeout, d.out.Cluster.NamesTimeout = v, true
 	}

@@ -39,8 +39,8 @@ type Cluster struct {
 	Quorum          string        `json:"quorum"`                     // "majority"
 	KeepVotes       bool          `json:"keep-votes,omitempty"`       // last-man-standing = false: a fenced node counts for the majority
 	Watchdog        *Watchdog     `json:"watchdog,omitempty"`         // nil: none configured
-	FailureTimeout  time.Duration `json:"failure-timeout"`            // silence of a machine after which its node counts as lost; default 2s, at least 200ms
-	NamesTimeout    bool          `json:"-"`                          // the documents set it
+	FailureTimeout  time.Duration `json:"failure-timeout"`            // silence of a machine after which its node counts as lost; at least 200ms
+	NamesTimeout    bool          `json:"-"`                          // the documents set it; else it depends on the cluster, see NewFailureTimeout
 	FenceTest       time.Duration `json:"fence-test,omitempty"`       // how often each node's fencing is tested; 0: only by hand
 	HealthPort      int           `json:"health-port,omitempty"`      // where each node answers load balancers; 0: nowhere
 	MetricsPort     int           `json:"metrics-port,omitempty"`     // where each node answers Prometheus; 0: nowhere
@@ -80,14 +80,13 @@ type Member struct {
 	Pos       policy.Pos `json:"pos,omitzero"`
 }
 
-// DefaultCluster is a cluster whose documents say nothing about it. The
-// failure timeout is long enough for a switch to reconverge a link and short
-// enough that a service is back within seconds.
+// DefaultCluster is a cluster whose documents say nothing about it. The failure
+// timeout is that of clusters which the releases have set up.
 func DefaultCluster() Cluster {
 	return Cluster{
 		Networks:       []Network{{Name: "main", Port: DefaultPort}},
 		Quorum:         "majority",
-		FailureTimeout: 2 * time.Second,
+		FailureTimeout: 3 * time.Second,
 	}
 }
 
@@ -96,6 +95,7 @@ const (
 	DefaultPort            = 7413
 	MinFailureTimeout      = time.Second // of log formats before 9, and of large clusters
 	ShortestFailureTimeout = 200 * time.Millisecond
+	NewFailureTimeout      = 2 * time.Second // of a new cluster whose documents name none; it covers a live migration
 	MinFenceTest           = time.Hour
 	DefaultWatchdogDevice  = "/dev/watchdog"
 	DefaultWatchdogTimeout = 10 * time.Second

@@ -243,7 +243,6 @@ func TestReferenceDefaults(t *testing.T) {
 			place, line := table.places[0], fmt.Sprintf("%s = %q", r.names[0], strings.Split(r.standard, "`")[1])
 			without, _ := decodeAt(place, "")
 			with, said := decodeAt(place, line)
-			with.Cluster.NamesTimeout = false // it matters only to clusters with an earlier default
 			if said != "" || !reflect.DeepEqual(with.Cluster, without.Cluster) {
 				t.Errorf("%s is not the default in %s. %s", line, place, said)
 			}

@@ -45,7 +45,7 @@ func (d *Daemon) runSettings(ctx context.Context) {
 func (d *Daemon) applyTimeout(s *state.State) {
 	t := time.Duration(s.Config.Cluster.FailureTimeoutMS) * time.Millisecond
 	if t <= 0 {
-		t = config.DefaultCluster().FailureTimeout
+		t = config.NewFailureTimeout
 	}
 	if err := d.member.SetFailureTimeout(t); err != nil {
 		d.log.Error("failure-timeout", "error", err)

@@ -129,9 +129,12 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 // failureTimeout is that of a candidate, in milliseconds. The default used to be longer. A cluster
 // keeps the one that it has had, until its documents name a value.
 func (s *Service) failureTimeout(c config.Cluster) int64 {
-	now, next := s.backend.State().Config.Cluster.FailureTimeoutMS, c.FailureTimeout.Milliseconds()
-	if c.NamesTimeout || now == 0 || now == next || s.decodeInForce().Cluster.NamesTimeout {
-		return next
+	if c.NamesTimeout {
+		return c.FailureTimeout.Milliseconds()
+	}
+	now, fresh := s.backend.State().Config.Cluster.FailureTimeoutMS, config.NewFailureTimeout.Milliseconds()
+	if now == 0 || now == fresh || s.decodeInForce().Cluster.NamesTimeout {
+		return fresh
 	}
 	return now
 }

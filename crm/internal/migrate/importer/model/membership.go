@@ -42,6 +42,7 @@ func (c *Cluster) SetCorosync(name, value string) error {
 			return fmt.Errorf("token is a number of milliseconds, not %q", value)
 		}
 		c.Settings.FailureTimeout = max(time.Duration(ms)*time.Millisecond, config.MinFailureTimeout)
+		c.Settings.NamesTimeout = true
 		c.Touch(hclindex.Cluster)
 	case "last_man_standing":
 		c.Settings.KeepVotes = !policy.IsTrue(value)
