@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -100,11 +101,18 @@ func (r *run) endTest(e event, t *test) {
 	delete(r.packages[e.Package], e.Test)
 	r.counts[e.Action]++
 	if name := short(e.Package) + " " + e.Test; e.Action == "fail" {
-		r.failures = append(r.failures, name)
+		r.failures = append(r.failures, name+lastMessages(t.output.String()))
 		fmt.Fprintf(r.out, "%sFAIL %s\n", &t.output, name)
 	} else if e.Elapsed >= slow && !strings.Contains(e.Test, "/") {
 		fmt.Fprintf(r.out, "slow %s: %.0fs\n", name, e.Elapsed)
 	}
+}
+
+// lastMessages returns the first lines of a test's last messages, each behind a line break. The summary repeats
+// them, since the cause of a failure may stand far above, before the journals of several hosts.
+func lastMessages(output string) string {
+	lines := regexp.MustCompile(`\n +\w+\.go:\d+: .{0,300}`).FindAllString("\n"+output, -1)
+	return strings.Join(lines[max(len(lines)-12, 0):], "")
 }
 
 func (r *run) endPackage(e event) {

@@ -30,7 +30,7 @@ func TestReportShowsWhatFailsAndWhatRuns(t *testing.T) {
 {"Action":"skip","Package":"good","Test":"TestLeftOut"}
 {"Action":"output","Package":"good","Output":"processor time: 2s\n"}
 {"Action":"pass","Package":"good","Elapsed":32}
-{"Action":"output","Package":"bad","Test":"TestWrong","Output":"got 1, want 2\n"}
+{"Action":"output","Package":"bad","Test":"TestWrong","Output":"    a_test.go:7: got 1, want 2\n        a journal\n"}
 {"Action":"fail","Package":"bad","Test":"TestWrong"}
 {"Action":"output","Package":"bad","Test":"TestHangs","Output":"goroutine 1\n"}
 {"Action":"pause","Package":"bad","Test":"TestWaits"}`)
@@ -45,12 +45,14 @@ func TestReportShowsWhatFailsAndWhatRuns(t *testing.T) {
 	want := `a.go:1: undefined
 slow good TestSlow: 31s
 ok  	good	32.0s	(processor time: 2s)
-got 1, want 2
+    a_test.go:7: got 1, want 2
+        a journal
 FAIL bad TestWrong
 1 passed; bad TestHangs
 goroutine 1
 failed: broken
 failed: bad TestWrong
+    a_test.go:7: got 1, want 2
 1 passed, 2 failed, 1 skipped
 `
 	if diff := cmp.Diff(want, before+after); diff != "" {
