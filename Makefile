@@ -3,7 +3,9 @@
 GO ?= go
 # Tests, lint and the shipped binary are compiled alike, so each package is compiled once.
 export CGO_ENABLED = 0
-export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+# Tests and the shipped binary are linked without DWARF, so the compiler need not write it.
+COMPILE = -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS)) $(COMPILE)
 
 # What is known of the commit: from git, or else from the file that 'git archive' has filled in.
 ifneq ($(wildcard .git),)

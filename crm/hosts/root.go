@@ -179,6 +179,10 @@ var wanted = []string{
 	"systemd-logind.service", "systemd-journal-flush.service",
 }
 
+// bootGenerators make units for a machine's consoles, boot disks and kernel command line. A host has none of its own,
+// and systemd would run them all at each boot and reload.
+var bootGenerators = []string{"cryptsetup", "debug", "getty", "gpt-auto", "hibernate-resume", "integritysetup", "run", "system-update", "veritysetup"}
+
 // chooseUnits enables the wanted units and no others.
 func (h *host) chooseUnits() error {
 	etc := filepath.Join(h.root(), "etc/systemd/system")
@@ -204,6 +208,9 @@ func (h *host) chooseUnits() error {
 			continue
 		}
 		masks = append(masks, File{Path: "/etc/systemd/system/" + unit, Link: "/dev/null"})
+	}
+	for _, name := range bootGenerators {
+		masks = append(masks, File{Path: "/etc/systemd/system-generators/systemd-" + name + "-generator", Link: "/dev/null"})
 	}
 	masks = append(masks, File{Path: "/etc/systemd/system/default.target", Link: "/usr/lib/systemd/system/multi-user.target"})
 	return writeFiles(h.root(), masks)
