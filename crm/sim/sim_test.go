@@ -108,6 +108,14 @@ func TestSameSeedSameTrace(t *testing.T) {
 	}
 }
 
+// The leader's streams are cut. One follower pauses meanwhile, and so is late to say that it misses them too.
+func TestALeaderWithoutStreamsFencesNoFollower(t *testing.T) {
+	r, err := Run(t.Context(), Options{Seed: 4766, Nodes: 3, Duration: 15 * time.Second, FailureTimeout: core.ShortestFailureTimeout})
+	if err != nil || r.Violation != nil {
+		t.Errorf("%v, %v\n%v", err, r.Violation, r.Faults)
+	}
+}
+
 func TestPromisesAtTheShortestTimeout(t *testing.T) {
 	var sum Stats
 	noticed := false

@@ -47,6 +47,7 @@ type probing struct {
 	unanswered int       // probes
 	countFrom  time.Time // the sign of life since which they are counted
 	ongoing    Silence
+	deaf       bool    // meanwhile nobody else was heard either, so it may have been this member that was cut off
 	longest    Silence // that ended in the same boot, within the daemon's time
 }
 
@@ -58,10 +59,10 @@ func (d *Detector) probe(now time.Time, p *peerState) {
 	}
 	missed := probeAfter * beat
 	if now.Sub(d.rawContact(p)) < missed {
-		if p.ongoing.Daemon < d.cfg.daemonTimeout() {
+		if p.ongoing.Daemon < d.cfg.daemonTimeout() && !p.deaf {
 			p.longest.raise(p.ongoing)
 		}
-		p.ongoing = Silence{}
+		p.ongoing, p.deaf = Silence{}, false
 	}
 	switch silent := now.Sub(d.lastBeat(p)); {
 	case !d.talksTo(p):
@@ -72,6 +73,7 @@ func (d *Detector) probe(now time.Time, p *peerState) {
 	case silent >= missed:
 		p.ongoing.raise(Silence{Daemon: silent, Machine: min(now.Sub(contact), unansweredFor(p, beat))})
 		p.unanswered++
+		p.deaf = p.deaf || len(d.peers) > 1 && !slices.ContainsFunc(d.peers, func(w *peerState) bool { return now.Sub(d.rawContact(w)) < missed })
 	case !d.cfg.quick() || now.Sub(p.answered) < checkEvery || now.Sub(p.asked) < time.Second:
 		return
 	}

@@ -131,6 +131,24 @@ func TestTimeWithoutProbesIsNoEvidence(t *testing.T) {
 	}
 }
 
+func TestAMemberThatWasCutOffBlamesNobodyElse(t *testing.T) {
+	w := probed(t, 1, 3, quick)
+	h := w.aFollower()
+	for _, other := range w.hosts {
+		w.cut[[2]ID{other.id, h.id}], w.cut[[2]ID{h.id, other.id}] = true, true
+	}
+	w.run(700 * time.Millisecond)
+	clear(w.cut)
+	w.run(time.Second)
+	for _, observer := range w.hosts {
+		for _, m := range observer.node.View().Members {
+			if (m.Longest.Machine > 0) != (m.ID == h.id) {
+				t.Errorf("%s says that %s was silent for %v", observer.self.Name, m.Name, m.Longest.Machine)
+			}
+		}
+	}
+}
+
 func TestOneMistakenFollowerDeposesNobody(t *testing.T) {
 	w := probed(t, 1, 3, quick)
 	l, h := w.leader(), w.aFollower()

@@ -20,6 +20,7 @@ import (
 //     our own disk works counts against its disk.
 //   - A member that lags is not stalled while entries or pieces of a snapshot arrive.
 //   - A member that the others may declare lost has no quorum; see shuns.
+//   - A leader whose own streams may be the broken ones declares nobody lost for a cut stream.
 
 // stallFormat is the first log format whose programs send a message when they are asked.
 const stallFormat = 9
@@ -47,6 +48,8 @@ const (
 // stall is what the detector knows about one peer's part in the log.
 type stall struct {
 	quiet    time.Duration // without a message from it
+	messaged time.Time     // its last message; quiet begins anew whenever its heartbeats pause
+	excused  time.Time     // until then, see mayBeOurFault
 	theirs   Sight         // what its row says of us
 	waits    bool          // it has a proposal under way
 	involved bool          // some member misses its messages, or it misses theirs
@@ -165,8 +168,28 @@ func (d *Detector) hangs(now time.Time, p *peerState) bool {
 // heardMessage notes that a message of a member has arrived.
 func (d *Detector) heardMessage(from ID) {
 	if p := d.find(from); p != nil {
-		p.quiet = 0
+		p.quiet, p.messaged = 0, d.lastTick
 	}
+}
+
+// mayBeOurFault says whether the stream with p is cut, and messages come from less than half of the voters,
+// or did so a moment ago: mended streams come back one after the other.
+func (d *Detector) mayBeOurFault(now time.Time, p *peerState) bool {
+	if p.streams() != cut {
+		return false
+	}
+	voters, reached := 1, 1
+	for _, w := range d.peers {
+		if w.voter {
+			if voters++; now.Sub(w.messaged) < overdueAfter {
+				reached++
+			}
+		}
+	}
+	if 2*reached < voters {
+		p.excused = now.Add(reconnectTime)
+	}
+	return now.Before(p.excused)
 }
 
 // stalledSince is from when a stalled member counts as silent. When another has just come

@@ -48,7 +48,7 @@ func (d *Detector) judge(now time.Time, p *peerState) {
 		return
 	}
 	silent, fresh := d.silence(now, p), !p.known && p.heard.IsZero()
-	if silent < d.cfg.FailureTimeout || p.state == StateLost || fresh || now.Sub(d.majoritySince) < d.cfg.SuspectTimeout {
+	if silent < d.cfg.FailureTimeout || p.state == StateLost || fresh || now.Sub(d.majoritySince) < d.cfg.SuspectTimeout || d.mayBeOurFault(now, p) {
 		return
 	}
 	d.verdict(now, p, silent)
