@@ -117,24 +117,21 @@ func (r *activityReader) Read(b []byte) (int, error) {
 // beat, that its stream is being read.
 func (r *activityReader) showLife(beat time.Duration, done <-chan struct{}) {
 	signal(r.heard)
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-done:
-			return
-		case <-timer.C:
-		}
+	for next := time.Now(); ; next = time.Now().Add(beat) {
 		select {
 		case <-done:
 			return
 		case <-r.heard:
 		}
+		select {
+		case <-done:
+			return
+		case <-time.After(time.Until(next)):
+		}
 		r.conn.SetWriteDeadline(time.Now().Add(r.waitLimit))
 		if _, err := r.conn.Write([]byte{1}); err != nil {
 			return // reading will notice
 		}
-		timer.Reset(beat)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -99,5 +100,55 @@ func TestSlowIsNotStalled(t *testing.T) {
 		close(done)
 		receiver.NetConn().Close()
 		work.Wait()
+	})
+}
+
+// An idle stream rests. Messages that nobody answers end it all the same, even if each comes before Stall is over.
+func TestARestHidesNoDeadLink(t *testing.T) {
+	id := founder(t, "prod", "n1")
+	timing := DefaultTiming()
+	synctest.Test(t, func(t *testing.T) {
+		sender, receiver := streamPair(t, id, 0)
+		n := &Net{timing: timing, log: hclog.NewNullLogger(), ctx: context.Background()}
+		n.crowded.Store(true)
+		o := newOutbox(n, 2)
+		defer o.cancel()
+		var work sync.WaitGroup
+		defer work.Wait()
+		defer receiver.NetConn().Close()
+
+		ended, mute := make(chan error, 1), make(chan struct{})
+		var frames atomic.Int64
+		r := newActivityReader(receiver, silences*timing.Stall)
+		work.Go(func() { r.showLife(timing.Beat, mute) })
+		work.Go(func() {
+			for _, err := readFrame(r); err == nil; _, err = readFrame(r) {
+				frames.Add(1)
+			}
+		})
+		work.Go(func() {
+			life, broken := &keepaliveConn{conn: sender, stall: timing.Stall}, make(chan error, 1)
+			work.Go(func() { broken <- o.watch(life) })
+			_, err := o.pump(o.ctx, life, broken, nil)
+			ended <- err
+		})
+		sendFor := func(span time.Duration) (sent int64) {
+			for end := time.Now().Add(span); time.Now().Before(end); sent++ {
+				o.put([]byte("asked"))
+				time.Sleep(timing.Stall * 4 / 5)
+			}
+			return sent
+		}
+		// The peer greets a new stream, and is then silent for a beat. Its answer to a message in that time would
+		// coincide with the sender's beat, and chance would decide whether that is sent.
+		time.Sleep(timing.Beat * 3 / 2)
+		if sent := sendFor(10 * timing.Stall); frames.Load() != sent || len(ended) > 0 {
+			t.Errorf("%d frames for %d messages; ended: %v", frames.Load(), sent, len(ended) > 0)
+		}
+		close(mute)
+		if sendFor(timing.Stall + timing.Beat); len(ended) == 0 || !errors.Is(<-ended, errStalled) {
+			t.Error("the stream has outlived its link")
+			o.cancel()
+		}
 	})
 }

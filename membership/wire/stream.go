@@ -56,7 +56,7 @@ func (o *outbox) pump(ctx context.Context, life *keepaliveConn, broken <-chan er
 	for {
 		wake, batch := o.wake, o.take()
 		if len(batch) > 0 {
-			if life.rest(false) {
+			if life.expect() {
 				beat.Reset(timing.Beat)
 			}
 			if err := o.write(conn, buf, batch); err != nil {
@@ -79,8 +79,9 @@ func (o *outbox) pump(ctx context.Context, life *keepaliveConn, broken <-chan er
 			if idle > timing.Quiet {
 				return attempt{}, errQuiet
 			}
-			if idle > timing.Stall && o.n.crowded.Load() && life.rest(true) {
+			if idle > timing.Beat/2 && o.n.crowded.Load() && life.rest() {
 				beat.Reset(silences * timing.Stall / 2)
+				continue
 			}
 			if _, err := conn.Write(make([]byte, frameHead)); err != nil {
 				return attempt{}, cause(conn, broken, err)
@@ -154,22 +155,35 @@ func (o *outbox) write(conn *tls.Conn, buf []byte, batch [][]byte) error {
 var errStalled = errors.New("the peer stopped reading")
 
 // keepaliveConn is a stream whose peer has to show signs of life, unless it rests.
+//
+// Invariant: it rests only if the peer has shown life since the last message was begun. So a
+// message on a dead link is noticed after Stall, however seldom messages are.
 type keepaliveConn struct {
-	conn    *tls.Conn
-	stall   time.Duration
-	mu      sync.Mutex
-	resting bool
+	conn     *tls.Conn
+	stall    time.Duration
+	mu       sync.Mutex
+	resting  bool
+	answered bool
 }
 
-// rest says whether nothing is expected of the peer, because nothing was sent to it
-// for a while. It returns whether that changed.
-func (l *keepaliveConn) rest(on bool) bool {
+// expect is called before a message. It reports whether that ends a rest.
+func (l *keepaliveConn) expect() (rested bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.resting == on {
+	if rested, l.resting, l.answered = l.resting, false, false; rested {
+		l.extend()
+	}
+	return rested
+}
+
+// rest reports whether a rest begins.
+func (l *keepaliveConn) rest() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.resting || !l.answered {
 		return false
 	}
-	l.resting = on
+	l.resting = true
 	l.extend()
 	return true
 }
@@ -178,6 +192,7 @@ func (l *keepaliveConn) rest(on bool) bool {
 func (l *keepaliveConn) showed() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.answered = true
 	l.extend()
 }
 
@@ -193,8 +208,8 @@ func (l *keepaliveConn) extend() {
 func (o *outbox) watch(life *keepaliveConn) error {
 	conn := life.conn
 	var signs [64]byte
-	for {
-		life.showed()
+	conn.SetReadDeadline(time.Now().Add(life.stall))
+	for ; ; life.showed() {
 		if _, err := conn.Read(signs[:]); err != nil {
 			conn.NetConn().Close() // a writer may be blocked
 			if isTimeout(err) {
