@@ -112,6 +112,7 @@ func (a *Agent) connect(ctx context.Context, op operation) (session, *running, e
 // launchAndAwait starts the server with further arguments, and waits until it is up.
 func (a *Agent) launchAndAwait(ctx context.Context, op operation, args []string) error {
 	op.hold.started.Add(1)
+	op.hold.view.launched()
 	ended, err := a.launch(ctx, op.s, args...)
 	if err != nil {
 		return err

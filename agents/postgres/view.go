@@ -97,6 +97,13 @@ func (v *view) needsCopy() bool {
 	return v.gone
 }
 
+// launched gives a new server its full time to find the primary. The time without a server does not count.
+func (v *view) launched() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.quiet, v.receiver = time.Time{}, ""
+}
+
 // silent returns how long the replica has followed no primary. receiver is its WAL receiver process, or "". A refused
 // receiver shows as streaming for a moment and is then replaced, so the same one must be seen twice.
 func (v *view) silent(receiver string, now time.Time) (silence time.Duration, follows bool) {
