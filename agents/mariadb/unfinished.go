@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -76,12 +77,14 @@ func unfinished(threads []thread, open []map[string]string) string {
 	return ""
 }
 
-var writing = regexp.MustCompile(`(?is)^(?:\s|/\*.*?\*/|(?:--|#)[^\n]*\n|SET\s+STATEMENT\s.*?\sFOR\s)*` +
-	`((?:ALTER|CREATE|DROP|OPTIMIZE|REPAIR|TRUNCATE)(?:\s+(?:TABLE|INDEX|DATABASE))?|INSERT|REPLACE|UPDATE|DELETE|LOAD|ROLLBACK)\b`)
+var writing = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?is)^(?:\s|/\*.*?\*/|(?:--|#)[^\n]*\n|SET\s+STATEMENT\s.*?\sFOR\s)*` +
+		`((?:ALTER|CREATE|DROP|OPTIMIZE|REPAIR|TRUNCATE)(?:\s+(?:TABLE|INDEX|DATABASE))?|INSERT|REPLACE|UPDATE|DELETE|LOAD|ROLLBACK)\b`)
+})
 
 // writingVerb is the first words of a statement that changes data, or "". The rest may be confidential.
 func writingVerb(statement string) string {
-	found := writing.FindStringSubmatch(statement)
+	found := writing().FindStringSubmatch(statement)
 	if found == nil {
 		return ""
 	}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -187,11 +188,11 @@ func (r *Recurring) Look(res agents.Result, why string) (policy.OpRecord, bool) 
 }
 
 // number matches a count, port, address or position, but not the digits in a name such as n1 or db-2.
-var number = regexp.MustCompile(`(^|[^\pL\d_-])\d[\dA-F/.-]*`)
+var number = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^\pL\d_-])\d[\dA-F/.-]*`) })
 
 // withoutNumbers is a reason without the counts and ports in it. A degraded resource is reported again
 // when its cause changes, but not at each monitor.
-func withoutNumbers(reason string) string { return number.ReplaceAllString(reason, "$1") }
+func withoutNumbers(reason string) string { return number().ReplaceAllString(reason, "$1") }
 
 // told completes a monitor's record for the log.
 func (r *Recurring) told(rec policy.OpRecord, why string) policy.OpRecord {

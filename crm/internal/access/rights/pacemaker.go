@@ -35,14 +35,19 @@ func pair(set string) string { return `(?://?` + set + `//?|//)nvpair\[@name='([
 
 // The XPaths that are understood. Each gives the object, if it names one, and the attribute.
 var (
-	ofResources = regexp.MustCompile(section("resources") + `(?://(primitive|group|clone|master)\[@id='([^']+)'\])?` + pair("meta_attributes"))
-	ofNodes     = regexp.MustCompile(section("nodes") + `(?://?node(?:\[@uname='([^'*]+)'\])?)?` + pair("instance_attributes"))
-	ofCluster   = regexp.MustCompile(section("crm_config") + pair("cluster_property_set"))
-	ofLocations = regexp.MustCompile(section("constraints") + `//?rsc_location(?:\[@rsc='([^']+)'\])?$`)
+	ofResources = section("resources") + `(?://(primitive|group|clone|master)\[@id='([^']+)'\])?` + pair("meta_attributes")
+	ofNodes     = section("nodes") + `(?://?node(?:\[@uname='([^'*]+)'\])?)?` + pair("instance_attributes")
+	ofCluster   = section("crm_config") + pair("cluster_property_set")
+	ofLocations = section("constraints") + `//?rsc_location(?:\[@rsc='([^']+)'\])?$`
 
-	misplacedSet = regexp.MustCompile(`/(?:resources|nodes)/\w+_attributes`) // no such set is a child of its section
-	namesObject  = regexp.MustCompile(`@(?:id|rsc)='([^']+)'`)
+	misplacedSet = `/(?:resources|nodes)/\w+_attributes` // no such set is a child of its section
+	namesObject  = `@(?:id|rsc)='([^']+)'`
 )
+
+// match compiles its pattern only now. Few clusters have such permissions, and every command would pay for them.
+func match(pattern, path string) []string {
+	return regexp.MustCompile(pattern).FindStringSubmatch(path)
+}
 
 // path is the XPath of a permission in one spelling; "" if it has none that is understood.
 func (p Permission) path() string {
@@ -101,19 +106,19 @@ func written(path string, c *policy.Config) (g Grant) {
 			g.Add(Grant{Verbs: map[string][]string{noun + " " + verb: {object}}})
 		}
 	}
-	if !strings.HasPrefix(path, "//") && !strings.HasPrefix(path, "/cib/") || misplacedSet.MatchString(path) {
+	if !strings.HasPrefix(path, "//") && !strings.HasPrefix(path, "/cib/") || match(misplacedSet, path) != nil {
 		return g
 	}
-	if m := ofResources.FindStringSubmatch(path); m != nil && (m[2] == "" || kindOf(m[2], c.Resources) == strings.Replace(m[1], "master", "clone", 1)) {
+	if m := match(ofResources, path); m != nil && (m[2] == "" || kindOf(m[2], c.Resources) == strings.Replace(m[1], "master", "clone", 1)) {
 		allow("resource", resourceVerbs[m[3]], m[2])
 	}
-	if m := ofNodes.FindStringSubmatch(path); m != nil {
+	if m := match(ofNodes, path); m != nil {
 		allow("node", nodeVerbs[m[2]], m[1])
 	}
-	if m := ofCluster.FindStringSubmatch(path); m != nil && m[1] == "maintenance-mode" {
+	if m := match(ofCluster, path); m != nil && m[1] == "maintenance-mode" {
 		allow("cluster", []string{"maintenance"}, "")
 	}
-	if m := ofLocations.FindStringSubmatch(path); m != nil && (m[1] == "" || kindOf(m[1], c.Resources) != "") {
+	if m := match(ofLocations, path); m != nil && (m[1] == "" || kindOf(m[1], c.Resources) != "") {
 		allow("resource", PlacingVerbs, m[1])
 	}
 	return g
@@ -134,7 +139,7 @@ func kindOf(name string, list []policy.Resource) string {
 
 func insteadOfWrite(p Permission, c *policy.Config) string {
 	name := p.Reference
-	if m := namesObject.FindStringSubmatch(p.path()); m != nil {
+	if m := match(namesObject, p.path()); m != nil {
 		name = m[1]
 	}
 	if len(Operating([]string{name}, c).Resources) == 0 {

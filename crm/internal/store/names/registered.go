@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"regexp"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 )
@@ -18,7 +18,9 @@ const (
 	maxValue         = 1024 // bytes
 )
 
-var label = regexp.MustCompile(`^[a-z0-9_-]{1,63}$`)
+func isLabel(s string) bool {
+	return len(s) >= 1 && len(s) <= 63 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789_-") == ""
+}
 
 // Skipped is a registration that is not handed out.
 type Skipped struct {

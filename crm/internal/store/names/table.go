@@ -91,7 +91,7 @@ func (t *Table) add(name string, endpoints []Endpoint) {
 // Invariant: the name of a resource is not open, so no application can draw its clients away.
 func (t *Table) Open(name string) bool {
 	_, taken := t.resources[name]
-	return !taken && label.MatchString(name)
+	return !taken && isLabel(name)
 }
 
 // Lookup finds a name in lower case. It reads the store only for an open one. The caller must not change the endpoints.
