@@ -30,15 +30,9 @@ func (e *Executor) adopt(s *state.State) []string {
 	return names
 }
 
-func (e *Executor) busyLane(name string) bool {
-	l := e.lanes[name]
-	return l != nil && (l.running || len(l.queue) > 0)
-}
+func (e *Executor) busyLane(name string) bool { return e.lanes[name] != nil }
 
-func (e *Executor) owes(name string) bool {
-	l := e.out[name]
-	return l != nil && (l.running || len(l.queue) > 0)
-}
+func (e *Executor) owes(name string) bool { return e.out[name] != nil }
 
 // End carries out a stop, demote or notify without an order, because it has lost the majority and
 // its policy says so. The result goes to the log once there is a majority again.

@@ -148,35 +148,28 @@ func (e *Executor) owed(id string) bool {
 	return e.ledger.Owed(id)
 }
 
-// lane runs functions one after the other, in a goroutine that lives only while
+// lane runs functions one after the other. It and its goroutine exist only while
 // there is something to run.
-type lane struct {
-	queue   []func()
-	running bool
-}
+type lane struct{ queue []func() }
 
 // enqueue adds work to a lane. e.mu is held.
 func (e *Executor) enqueue(lanes map[string]*lane, name string, f func()) {
 	if e.ctx.Err() != nil {
 		return
 	}
-	l := lanes[name]
-	if l == nil {
-		l = &lane{}
-		lanes[name] = l
-	}
-	l.queue = append(l.queue, f)
-	if l.running {
+	if l := lanes[name]; l != nil {
+		l.queue = append(l.queue, f)
 		return
 	}
-	l.running = true
+	l := &lane{queue: []func(){f}}
+	lanes[name] = l
 	e.wg.Add(1)
 	go func() {
 		defer e.wg.Done()
 		for {
 			e.mu.Lock()
 			if len(l.queue) == 0 || e.ctx.Err() != nil {
-				l.running = false
+				delete(lanes, name)
 				e.mu.Unlock()
 				return
 			}

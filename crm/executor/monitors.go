@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -9,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// monitorSet holds the goroutines of a monitored resource: one for each recurring monitor,
-// and one for the watch. All fields are guarded by the executor's mutex.
+// monitorSet holds what looks after a monitored resource: its recurring monitors,
+// and the watch. All fields are guarded by the executor's mutex.
 type monitorSet struct {
 	resource  *MonitoredResource
 	recurring map[*Recurring]*recurringMonitor
@@ -19,13 +20,16 @@ type monitorSet struct {
 	ctx       context.Context
 }
 
-// recurringMonitor is one recurring monitor's goroutine.
+// recurringMonitor runs one recurring monitor. Between two looks it has no goroutine, for a node may have thousands.
 type recurringMonitor struct {
+	ctx    context.Context
 	cancel context.CancelFunc
-	now    chan string // look now, and why
+	busy   bool   // a look is in the lane
+	due    bool   // another one is to follow it
+	why    string // the reason for that one, if it is early
 }
 
-// syncMonitors starts and stops a resource's goroutines to match e.monitored. e.mu is held.
+// syncMonitors starts and stops a resource's monitors to match e.monitored. e.mu is held.
 func (e *Executor) syncMonitors(name string) {
 	w, c := e.monitored[name], e.monitors[name]
 	if c != nil && c.resource != w {
@@ -60,52 +64,71 @@ func (e *Executor) syncMonitors(name string) {
 // beat runs a recurring monitor until it is cancelled. e.mu is held.
 func (e *Executor) beat(name string, c *monitorSet, r *Recurring) {
 	ctx, cancel := context.WithCancel(c.ctx)
-	b := &recurringMonitor{cancel: cancel, now: make(chan string, 1)}
+	b := &recurringMonitor{ctx: ctx, cancel: cancel}
 	c.recurring[r] = b
 	if r.isCheck() {
 		e.wg.Go(func() { e.repeatCheck(ctx, name, r) })
 		return
 	}
-	e.wg.Go(func() {
-		tick := time.NewTicker(time.Duration(r.Op.Action.IntervalMS) * time.Millisecond)
-		defer tick.Stop()
-		for {
-			why := ""
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			case why = <-b.now:
-			}
-			e.checkInLane(ctx, name, func(ctx context.Context) { e.reportChange(ctx, name, r, e.run(ctx, r.Op), why) })
+	interval := time.Duration(r.Op.Action.IntervalMS) * time.Millisecond
+	var timer *time.Timer
+	timer = time.AfterFunc(interval, func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if ctx.Err() == nil {
+			timer.Reset(interval)
+			e.monitor(name, r, b, "")
+		}
+	})
+	context.AfterFunc(ctx, func() { timer.Stop() })
+}
+
+// monitor puts a look into the resource's lane. While one is there, the next waits outside, so that
+// an order goes before it. e.mu is held.
+func (e *Executor) monitor(name string, r *Recurring, b *recurringMonitor, why string) {
+	if b.busy {
+		b.due, b.why = true, cmp.Or(b.why, why)
+		return
+	}
+	b.busy, b.due, b.why = true, false, ""
+	e.enqueue(e.lanes, name, func() {
+		e.check(b.ctx, name, func(ctx context.Context) { e.reportChange(ctx, name, r, e.run(ctx, r.Op), why) })
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if b.busy = false; b.due {
+			e.monitor(name, r, b, b.why)
 		}
 	})
 }
 
-// checkInLane runs a check when the resource's lane is free, and waits for it. The
-// check's own context ends when an order has to go first.
+// checkInLane runs a check when the resource's lane is free, and waits for it.
 func (e *Executor) checkInLane(ctx context.Context, name string, check func(context.Context)) {
 	done := make(chan struct{})
 	e.mu.Lock()
 	e.enqueue(e.lanes, name, func() {
 		defer close(done)
-		own, end := context.WithCancel(ctx)
-		defer end()
-		e.mu.Lock()
-		e.checks[name] = end
-		e.mu.Unlock()
-		if own.Err() == nil {
-			check(own)
-		}
-		e.mu.Lock()
-		delete(e.checks, name)
-		e.mu.Unlock()
+		e.check(ctx, name, check)
 	})
 	e.mu.Unlock()
 	select {
 	case <-done:
 	case <-ctx.Done():
 	}
+}
+
+// check runs a check whose turn has come. Its own context ends when an order has to go first.
+func (e *Executor) check(ctx context.Context, name string, check func(context.Context)) {
+	own, end := context.WithCancel(ctx)
+	defer end()
+	e.mu.Lock()
+	e.checks[name] = end
+	e.mu.Unlock()
+	if own.Err() == nil {
+		check(own)
+	}
+	e.mu.Lock()
+	delete(e.checks, name)
+	e.mu.Unlock()
 }
 
 // interrupt ends the check that an order would have to wait for. A monitor may take
@@ -180,10 +203,7 @@ func (e *Executor) look(c *monitorSet, name, why string) {
 		return
 	}
 	if r := c.resource.Nearest(); r != nil {
-		select {
-		case c.recurring[r].now <- why:
-		default: // it is about to look anyway
-		}
+		e.monitor(name, r, c.recurring[r], why)
 		return
 	}
 	e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, why) })

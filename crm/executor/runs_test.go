@@ -209,7 +209,7 @@ func overtake(t *testing.T, task string) {
 	n.order("a", policy.TaskMonitor, 10000, 0)
 	synctest.Wait()
 	n.agent.Script("a", agents.Monitor, fake.Answer{Delay: fake.Forever})
-	time.Sleep(11 * time.Second) // the second monitor is under way
+	time.Sleep(21 * time.Second) // the second monitor is under way, and the third is due
 	begun := time.Now()
 	n.order("a", task, 0, 0)
 	n.want("a rc 0", "a rc 0", "a rc 0")
