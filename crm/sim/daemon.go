@@ -166,7 +166,7 @@ func (d *daemon) perform(e core.Effect) core.Input {
 	case core.TakeSnapshot:
 		data, err := w.machine.snapshot(d.state)
 		if err == nil {
-			data, err = datalane.Snapshot(nil, data, d.copy.Store())
+			data, err = datalane.Snapshot(data, 0, d.copy.Store())
 		}
 		return core.SnapshotTaken{Index: e.Index, Data: data, Err: err, Rereadable: w.opts.Clients}
 	case core.ReadSnapshot:

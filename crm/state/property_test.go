@@ -217,6 +217,10 @@ func TestApply(t *testing.T) {
 			if restored, err := Restore(snapshotOf(t, next)); err != nil || !bytes.Equal(snapshotOf(t, restored), snapshotOf(t, next)) {
 				t.Fatalf("a restored snapshot is another state (%v)", err)
 			}
+			inParts, _ := next.AppendSnapshot([]byte("head"))
+			if restored, err := Restore(inParts[len("head"):]); err != nil || !bytes.Equal(snapshotOf(t, restored), snapshotOf(t, next)) {
+				t.Fatalf("a snapshot that was rendered in parts is another state (%v): %s", err, inParts)
+			}
 			s = next
 		}
 	})

@@ -2,9 +2,13 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Format is the version of the snapshot's form. A binary reads its own and all earlier
@@ -23,6 +27,32 @@ func (s *State) Snapshot() ([]byte, error) {
 		return nil, fmt.Errorf("snapshot of the state: %w", err)
 	}
 	return b, nil
+}
+
+// AppendSnapshot renders the same behind some bytes, with less memory. encoding/json takes four times the size
+// of what it renders, so the nodes, which are most of a large state, come first and one by one.
+func (s *State) AppendSnapshot(head []byte) ([]byte, error) {
+	var failed error
+	render := func(v any) []byte {
+		b, err := json.Marshal(v)
+		failed = cmp.Or(failed, err)
+		return b
+	}
+	parts := [][]byte{head, fmt.Appendf(nil, `{"format":%d,"state":{"nodes":{`, Format)}
+	for i, name := range mapkeys.Sorted(s.Nodes) {
+		if i > 0 {
+			parts = append(parts, []byte(","))
+		}
+		parts = append(parts, render(name), []byte(":"), render(s.Nodes[name]))
+	}
+	rest := render(struct {
+		*State
+		Nodes struct{} `json:"nodes,omitzero"` // hides those of the state
+	}{State: s})
+	if failed != nil {
+		return nil, fmt.Errorf("snapshot of the state: %w", failed)
+	}
+	return slices.Concat(append(parts, []byte("},"), rest[len("{"):], []byte("}"))...), nil
 }
 
 // Restore reads a snapshot.

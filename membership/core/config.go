@@ -98,7 +98,7 @@ func DefaultConfig() Config {
 		Tick: 100 * time.Millisecond, ElectionTicks: 5, HeartbeatTicks: 1,
 		ProposalRetry: time.Second, NoQuorumWait: 3 * time.Second,
 		DiskTransfer: time.Second, DiskSilence: 2 * time.Second, DiskFailure: 30 * time.Second, StableTime: 10 * time.Second,
-		SnapshotEntries: 10000, SnapshotBytes: 16 << 20, KeepEntries: 2000, KeepBytes: 8 << 20,
+		SnapshotEntries: 10000, SnapshotBytes: 16 << 20, KeepEntries: 2000, KeepBytes: 4 << 20,
 		SnapshotChunk: 1 << 20, SnapshotWait: 2 * time.Second,
 	}
 }

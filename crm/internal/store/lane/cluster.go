@@ -59,12 +59,12 @@ func (c Cluster) Concerns(recoveries int) bool {
 // snapshot, and the store's. Without a store in use it is the state's alone, as older programs read it.
 var magic = []byte("HFDATA1\n")
 
-// Snapshot puts the snapshot of a state and a store together, behind head.
-func Snapshot(head, ofState []byte, s *kv.Store) ([]byte, error) {
+// Snapshot adds a store to the snapshot of a state, which is b[at:]. It does not change b.
+func Snapshot(b []byte, at int, s *kv.Store) ([]byte, error) {
 	if !s.InUse {
-		return append(head, ofState...), nil
+		return b, nil
 	}
-	return s.AppendSnapshot(append(binary.AppendUvarint(append(head, magic...), uint64(len(ofState))), ofState...))
+	return s.AppendSnapshot(slices.Concat(b[:at], []byte(magic), binary.AppendUvarint(nil, uint64(len(b)-at)), b[at:]))
 }
 
 // Split takes a snapshot apart. ofStore is nil if no store was in use.

@@ -148,7 +148,7 @@ func TestOnlyAMachineWithoutPowerIsOff(t *testing.T) {
 
 func TestAStoreThatNobodyUsesIsNotInTheSnapshot(t *testing.T) {
 	cluster, ofState := Cluster{State: state.New(), Recoveries: 1}, []byte(`{"format":1}`)
-	if got, err := Snapshot(nil, ofState, kv.New().Follow(1, cluster)); err != nil || !bytes.Equal(got, ofState) {
+	if got, err := Snapshot(ofState, 0, kv.New().Follow(1, cluster)); err != nil || !bytes.Equal(got, ofState) {
 		t.Errorf("an older program can not read %q (%v)", got, err)
 	}
 }

@@ -152,11 +152,11 @@ func (c *Copy) Freeze(s *state.State) func(head []byte) ([]byte, error) {
 	c.run(func() { frozen <- c.Store() })
 	return func(head []byte) ([]byte, error) {
 		store := <-frozen
-		ofState, err := s.Snapshot()
+		b, err := s.AppendSnapshot(head)
 		if err = cmp.Or(err, c.Err()); err != nil {
 			return nil, err
 		}
-		return lane.Snapshot(head, ofState, store)
+		return lane.Snapshot(b, len(head), store)
 	}
 }
 
