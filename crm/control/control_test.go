@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -485,6 +486,29 @@ func TestAWrongClockExpiresNothing(t *testing.T) {
 		}
 		if !expires(at.Add(36 * time.Second)) {
 			t.Fatalf("skew %v: it does not expire", skew)
+		}
+	}
+}
+
+// A daemon is killed with a stop under way, and the next one takes long to read its log.
+func TestASlowRestartIsNoFailedStop(t *testing.T) {
+	at := time.Unix(1_800_000_000, 0)
+	c, w := steady(t, at)
+	members := map[string]Presence{}
+	for name, n := range w.s.Nodes {
+		members[name] = Presence{Boot: n.Boot, Up: true, Incarnation: n.Incarnation + 1}
+	}
+	c.Step(at, Together{Members{Nodes: members}, Lead{Term: w.term}})
+	for _, step := range []struct {
+		after   time.Duration
+		expires bool
+	}{{time.Minute, false}, {66 * time.Second, true}} {
+		got := slices.ContainsFunc(c.Step(at.Add(step.after), Tick{}), func(e Effect) bool {
+			p, ok := e.(Propose)
+			return ok && p.Command.Expire != nil
+		})
+		if got != step.expires {
+			t.Errorf("after %v it expires: %v", step.after, got)
 		}
 	}
 }

@@ -88,11 +88,15 @@ func (t *turn) afterwards(key sinceKey, limit time.Duration, why string) string 
 	return why
 }
 
-// expireOperations gives up on answers that are overdue.
+// expireOperations gives up on answers that are overdue. A later daemon that is heard gets time to read its
+// log and join, which voids the order. Otherwise a slow restart would count as a failed stop, and cost a fencing.
 func (t *turn) expireOperations() {
 	for _, id := range mapkeys.Sorted(t.c.state.Pending) {
 		op := t.c.state.Pending[id]
 		limit := time.Duration(op.Deadline-op.At) * time.Millisecond
+		if p := t.c.members[op.Node]; p.Up && p.Incarnation > op.Incarnation {
+			limit += t.c.cfg.JoinLimit
+		}
 		deadline := t.c.since.begun(opKey(id), t.now).Add(limit)
 		if t.now.Before(deadline) {
 			t.wake(deadline)
