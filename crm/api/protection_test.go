@@ -142,6 +142,28 @@ func TestTheFirstPlanIsWhatHappens(t *testing.T) {
 	f.on(t, "db")
 }
 
+// A management board may take seconds to answer. Meanwhile the service runs on, as before a standby.
+func TestALeavingNodeStopsItsServiceAfterTheFenceDeviceHasMoved(t *testing.T) {
+	f, c := guardedLab(t, "n1", "n2")
+	device := f.on(t, "power")
+	if _, err := c.Resource(t.Context(), "web", "move", ResourceRequest{Node: device}, false); err != nil {
+		t.Fatal(err)
+	}
+	f.frozen = true
+	f.must(t, state.Command{Leave: &state.Leave{Node: f.on(t, "web"), Reason: "shutdown"}})
+	d, err := control.Decide(f.State(), time.Now(), "n1", true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(d.Ready) != 1 || d.Ready[0].Resource != "power" {
+		t.Errorf("ready: %+v", d.Ready)
+	}
+	f.order(t, "power", policy.TaskStop)
+	if f.answer(t, "power"); f.on(t, "web") == device {
+		t.Error("the service has not moved")
+	}
+}
+
 // A node that left with a service is fenced when somebody asks for it; one that runs nothing
 // is not.
 func TestFencingANodeThatLeft(t *testing.T) {

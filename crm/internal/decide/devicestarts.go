@@ -110,7 +110,7 @@ const RuleNoRestart = "no-restart"
 // same commit.
 //
 // Invariant: a resource that has failed or must leave is still stopped, and so are its
-// dependents.
+// dependents. One whose node leaves waits only for the device's start.
 func (w *awaited) spareRestarts(unprotected, held map[string]bool, blocked *[]policy.Blocked) {
 	again := w.again(unprotected, held)
 	if len(again) == 0 {
@@ -133,7 +133,7 @@ func (w *awaited) spareRestarts(unprotected, held map[string]bool, blocked *[]po
 				Rule: RuleNoRestart, Object: a.Resource, Text: "it runs on as it is, for it could not begin again",
 			}}})
 			continue
-		case a.Kind == policy.PseudoAction, a.Kind == policy.ResourceAction && !Ends(a.Task) && a.Class != "stonith":
+		case a.Kind == policy.PseudoAction, a.Kind == policy.NodeAction, a.Kind == policy.ResourceAction && !Ends(a.Task) && a.Class != "stonith":
 			continue
 		}
 		for _, id := range a.After {
