@@ -1,7 +1,5 @@
 package policy
 
-import "slices"
-
 // fenceNode decides that a node must be fenced before anyone relies on it. For
 // guest nodes that means to recover what runs them. The first reason stays.
 func (m *model) fenceNode(n *node, why string, priorityDelay bool) {
@@ -196,7 +194,7 @@ func (m *model) orderAgainstFencing(r *resource, n *node, fence *action) {
 		a := r.actions[i]
 		switch a.needs {
 		case needFencing:
-			if a.task == TaskStart && !r.top.isClone() && !r.bundled() && slices.Contains(n.without, r.id) {
+			if a.task == TaskStart && !r.top.isClone() && !r.bundled() && n.without[r.id] {
 				continue // whatever the node does, it does not run this
 			}
 			m.orderActions(fence, a, ordered)

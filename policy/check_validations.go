@@ -16,7 +16,10 @@ const TaskValidate = "validate-all"
 // A node that is down, in standby or leaving may run nothing, and neither may one that a
 // location forbids for the resource or for what moves with it as a group. Scores, failures,
 // the places of others, and bans by the date or by an attribute that agents set do not count: they change.
-func Validations(in Input) iter.Seq[Action] {
+func Validations(in Input) iter.Seq[Action] { return ValidationsOn(in, "") }
+
+// ValidationsOn are the [Validations] of one node, or with "" those of all.
+func ValidationsOn(in Input, node string) iter.Seq[Action] {
 	return func(yield func(Action) bool) {
 		if in.Config == nil || in.Status == nil {
 			return
@@ -28,7 +31,7 @@ func Validations(in Input) iter.Seq[Action] {
 				return // the instances of a clone are asked the same
 			}
 			for _, n := range m.nodes {
-				if !more || n.remote || !n.online || n.unclean || n.shutdown || n.standby || !allowedWhole(r, n) {
+				if !more || node != "" && n.name != node || n.remote || !n.online || n.unclean || n.shutdown || n.standby || !allowedWhole(r, n) {
 					continue
 				}
 				x := Action{Kind: ResourceAction, Task: TaskValidate, Resource: r.id, Node: n.name}

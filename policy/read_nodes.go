@@ -40,7 +40,7 @@ type node struct {
 	historyRead   bool
 	owners        []*resource // of the entries of its history that have their id
 	uncleanWhy    string
-	without       []string // see NodeState.Without
+	without       map[string]bool // see NodeState.Without
 
 	score       int // what every resource starts from
 	probe       probeMode

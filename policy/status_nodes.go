@@ -68,7 +68,10 @@ func (m *model) readNodeState(s *NodeState) {
 		return
 	}
 	m.noteState(n, s)
-	n.without = s.Without
+	n.without = make(map[string]bool, len(s.Without))
+	for _, name := range s.Without {
+		n.without[name] = true
+	}
 	for _, id := range s.Interrupted {
 		m.interrupted[id] = append(m.interrupted[id], n)
 	}

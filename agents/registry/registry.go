@@ -100,20 +100,20 @@ func (s Set) Lookup(spec agents.Spec) (agents.Agent, error) {
 var example = map[string]string{"ocf": "ocf:heartbeat:IPaddr2", "systemd": "systemd:nginx", "lsb": "lsb:nginx", "service": "service:nginx"}
 
 func (s Set) lookupBuiltIn(spec agents.Spec) (agents.Agent, error) {
+	all := s.builtIn()
+	i := slices.IndexFunc(all, func(b named) bool { return b.name == spec.Type && spec.Provider == "" })
+	if i >= 0 && all[i].agent != nil {
+		return all[i].agent, nil
+	}
 	var have []string
-	for _, b := range s.builtIn() {
+	for _, b := range all {
 		if b.agent != nil {
 			have = append(have, b.name)
 		}
 	}
 	slices.Sort(have)
-	for _, b := range s.builtIn() {
-		if b.name == spec.Type && spec.Provider == "" {
-			if b.agent == nil {
-				return nil, fmt.Errorf("agent %q: this program was built without it; it has %s", spec.Type, strings.Join(have, ", "))
-			}
-			return b.agent, nil
-		}
+	if i >= 0 {
+		return nil, fmt.Errorf("agent %q: this program was built without it; it has %s", spec.Type, strings.Join(have, ", "))
 	}
 	if near := nearest.Name(spec.Type, have); near != "" {
 		return nil, fmt.Errorf("there is no agent %q; did you mean %q?", spec.Type, near)

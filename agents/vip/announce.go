@@ -62,7 +62,7 @@ func (a *Agent) Announce(ctx context.Context) error {
 // announce tells the neighbours now, and starts the repetitions. The caller holds the claim.
 func (c *claim) announce() error {
 	c.silence()
-	a, cfg := c.agent, c.cfg
+	a, cfg := c.agent, *c.cfg
 	if cfg.mac == nil {
 		cfg.iface = c.place.iface.name
 	} else {

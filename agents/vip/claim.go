@@ -24,7 +24,7 @@ type claim struct {
 	wanted  bool        // it is to be here
 	stopper string      // the resource whose stop removed it last
 	place   place       // where, when wanted
-	cfg     config      // what, when wanted
+	cfg     *config     // what, when wanted
 	repairs []time.Time // those of the last minute
 	resign  bool        // too many: the cluster decides now
 	stopAnn context.CancelFunc
@@ -54,7 +54,7 @@ func (c *claim) release() { <-c.lock }
 
 // hold remembers that the address is to be here from now on.
 func (c *claim) hold(p place, cfg config) {
-	c.known, c.wanted, c.stopper, c.place, c.cfg = true, true, "", p, cfg
+	c.known, c.wanted, c.stopper, c.place, c.cfg = true, true, "", p, &cfg
 	c.ours.Store(true)
 	c.repairs, c.resign = nil, false
 }

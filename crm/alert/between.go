@@ -12,10 +12,20 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Between lists the events that one log entry caused, in a fixed order. Consecutive states
-// share their unchanged parts, so the comparison is cheap.
+// Between is [Of] for a caller without the outcome. It looks at all histories.
 func Between(before, after *state.State) []Event {
+	var all state.Outcome
+	for _, n := range after.Nodes {
+		all.Recorded = slices.AppendSeq(all.Recorded, maps.Keys(n.History))
+	}
+	return Of(before, after, all)
+}
+
+// Of lists the events that one log entry caused, in a fixed order. Consecutive states
+// share their unchanged parts, so the comparison is cheap.
+func Of(before, after *state.State, out state.Outcome) []Event {
 	var events []Event
+	recorded := slices.Compact(slices.Sorted(slices.Values(out.Recorded)))
 	at := time.UnixMilli(after.Clock)
 	for _, name := range slices.Sorted(maps.Keys(after.Nodes)) {
 		old, now := before.Nodes[name], after.Nodes[name]
@@ -28,7 +38,7 @@ func Between(before, after *state.State) []Event {
 		events = append(events, membership(old, now)...)
 		events = append(events, attributes(old, now)...)
 		events = append(events, strays(old, now)...)
-		events = append(events, operations(old, now, after.Index)...)
+		events = append(events, operations(old, now, after.Index, recorded)...)
 		events = append(events, lastStops(before, after, now)...)
 	}
 	events = slices.Concat(events, servers(before, after), jobs(before, after))
@@ -120,23 +130,19 @@ func (e Event) Stray() bool {
 
 // operations finds the results that this entry brought. Monitors with the expected result
 // cause no event.
-func operations(old, now *state.Node, index uint64) []Event {
+func operations(old, now *state.Node, index uint64, recorded []string) []Event {
 	var events []Event
-	var changed []string // a node may have thousands of resources, and one entry is about few
-	for name, h := range now.History {
-		if h != old.History[name] {
-			changed = append(changed, name)
-		}
-	}
-	slices.Sort(changed)
-	for _, name := range changed {
+	for _, name := range recorded {
 		h := now.History[name]
+		if h == nil || h == old.History[name] {
+			continue
+		}
 		for _, id := range slices.Sorted(maps.Keys(h.Records)) {
 			r := h.Records[id]
 			if r.CallID != int64(index) || r.Status == policy.OpPending {
 				continue
 			}
-			if quiet(r) && !remark(old.History[name], id, r) || slices.ContainsFunc(events, func(e Event) bool { return e.Resource == name }) {
+			if quiet(r) && !remark(old.History[name], id, r) || len(events) > 0 && events[len(events)-1].Resource == name {
 				continue // a failure stands in two records
 			}
 			r.Operation = h.Task(r)

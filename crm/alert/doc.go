@@ -4,7 +4,7 @@
 // finds the same events by itself. The designated controller sends them and
 // writes into the log how far it came; the next one goes on from there.
 //
-//	state ──Between──> events ──Wants──> one call per recipient: script, mail, webhook, OTLP
+//	state ────Of─────> events ──Wants──> one call per recipient: script, mail, webhook, OTLP
 //
 // Promises:
 //

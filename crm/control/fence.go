@@ -180,9 +180,14 @@ func (t *turn) executor(d *decide.Decision, target string, attempt int) string {
 			order = append(order, node)
 		}
 	}
+	devices := map[string]bool{}
+	state.EachResource(s.Config.Policy, func(r *policy.Resource) {
+		if r.Class == "stonith" && state.CanTarget(r, target) {
+			devices[r.ID] = true
+		}
+	})
 	for _, p := range d.Plan.Current {
-		r := state.FindResource(s.Config.Policy, p.Resource)
-		if r != nil && r.Class == "stonith" && decide.Works(p) && state.CanTarget(r, target) {
+		if devices[p.Resource] && decide.Works(p) {
 			add(p.Node)
 		}
 	}

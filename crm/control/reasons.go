@@ -150,11 +150,13 @@ type loss struct {
 // observe records new fencings, and forgets resources that run again. States may be skipped, or replayed after
 // a restart of the daemon, so it uses the times in the state and not the time of the call.
 func (l losses) observe(now time.Time, was, is *state.State) {
+	fenced := false
 	for node, n := range is.Nodes {
 		old := was.Nodes[node]
 		if !n.Fenced || old == nil || old.Fenced {
 			continue
 		}
+		fenced = true
 		for instance := range old.History {
 			one := loss{node, instance, time.UnixMilli(n.Since)}
 			if old.MayRun(instance) {
@@ -166,7 +168,10 @@ func (l losses) observe(now time.Time, was, is *state.State) {
 		}
 	}
 	maps.DeleteFunc(l, func(d primitiveTask, one loss) bool {
-		for _, n := range is.Nodes {
+		for node, n := range is.Nodes {
+			if old := was.Nodes[node]; !fenced && old != nil && (old == n || old.History[one.instance] == n.History[one.instance]) {
+				continue // an entry is about few of thousands
+			}
 			if n.Promoted(one.instance) || d.task == policy.TaskStart && n.MayRun(one.instance) {
 				return true
 			}

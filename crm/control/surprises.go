@@ -79,12 +79,12 @@ func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 		}
 	}
 	for topic, at := range is.Changed {
-		name, isResource := strings.CutPrefix(topic, "rsc:")
-		if !isResource || at <= was.Index {
+		if at <= was.Index || !strings.HasPrefix(topic, "rsc:") { // most are old, and their text need not be read
 			continue
 		}
-		for _, node := range mapkeys.Sorted(is.Nodes) {
-			before, after := was.Nodes[node], is.Nodes[node]
+		name := strings.TrimPrefix(topic, "rsc:")
+		for node, after := range is.Nodes {
+			before := was.Nodes[node]
 			if old.fencedAsPlanned(before, after) {
 				continue
 			}

@@ -26,15 +26,13 @@ type sinceKey struct {
 
 // observe notes what is new and forgets what is over.
 func (p waitTimers) observe(now time.Time, s *state.State) {
-	here := make(map[sinceKey]bool, len(p)+1)
+	here := map[sinceKey]bool{} // but for the operations, which may be many
 	note := func(key sinceKey) {
 		here[key] = true
-		if _, ok := p[key]; !ok {
-			p[key] = now
-		}
+		p.begun(key, now)
 	}
 	for id := range s.Pending {
-		note(opKey(id))
+		p.begun(opKey(id), now)
 	}
 	for _, f := range s.Fencing {
 		note(fenceKey(f))
@@ -61,7 +59,7 @@ func (p waitTimers) observe(now time.Time, s *state.State) {
 		}
 	}
 	for key := range p {
-		if !here[key] {
+		if flying := key == opKey(key.name) && s.Pending[key.name] != nil; !flying && !here[key] {
 			delete(p, key)
 		}
 	}

@@ -36,7 +36,7 @@ func (m *machine) State() *state.State { return m.current.Load() }
 func (m *machine) Apply(e core.Entry) any {
 	before := m.current.Load()
 	next, out := state.Apply(before, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
-	news := alert.Between(before, next)
+	news := alert.Of(before, next, out)
 	m.past.Note(history.Entry(before, next, out.Command, news))
 	m.news.Add(news) // whoever sees a state finds its events
 	m.current.Store(next)

@@ -147,9 +147,9 @@ func (d *Daemon) runStrays(ctx context.Context) {
 func cheap(in policy.Input, node string) []policy.Action {
 	var out []policy.Action
 	cloned := clonedIn(in.Config)
-	for a := range policy.Validations(in) {
+	for a := range policy.ValidationsOn(in, node) {
 		ours := a.Class == "systemd" || a.Class == agents.BuiltIn && (a.Type == "filesystem" || a.Type == "vip")
-		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !cloned[a.Resource] {
+		if ours && !strings.Contains(a.Resource, ":") && !cloned[a.Resource] {
 			out = append(out, a)
 		}
 	}

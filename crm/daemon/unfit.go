@@ -31,8 +31,8 @@ func (u *unfitness) follow(st *state.State, node string) {
 	u.needy = nil
 	in := st.Allowed(time.Now())
 	ruledOut := sync.OnceValue(func() func(resource, node string) bool { return policy.RuledOut(in) }) // it reads all resources once more
-	for a := range policy.Validations(in) {
-		if a.Node == node && (isVirtualServer(a) || len(secretsOf(a)) > 0) && !ruledOut()(a.Resource, node) {
+	for a := range policy.ValidationsOn(in, node) {
+		if (isVirtualServer(a) || len(secretsOf(a)) > 0) && !ruledOut()(a.Resource, node) {
 			if a.Meta["globally-unique"] != "true" {
 				a.Resource = state.BaseName(a.Resource) // as in the history
 			}

@@ -49,7 +49,8 @@ type Outcome struct {
 	Run      uint64 `json:"run,omitempty"`      // of a job, that was asked for
 	Repeated bool   `json:"repeated,omitempty"` // an earlier request with the same key has made it
 
-	Command *Command `json:"-"` // what the entry says; nil when it was refused
+	Command  *Command `json:"-"` // what the entry says; nil when it was refused
+	Recorded []string `json:"-"` // the histories that have got a result, on whichever node
 }
 
 // Apply is the state machine: the state after a committed entry. It never

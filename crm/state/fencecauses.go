@@ -73,13 +73,13 @@ func (t *transition) noteCauses(f *FenceBegin) {
 		return
 	}
 	causes := slices.Clone(f.Causes)
-	history := t.s.Nodes[f.Target].History
+	history, inForce := t.s.Nodes[f.Target].History, t.s.InForce()
 	for _, name := range mapkeys.Sorted(history) {
 		last, _ := history[name].LastRecord(name)
 		if last.Operation != policy.TaskStop || !failed(last) || last.NeverRan {
 			continue
 		}
-		if cause := CauseOf(t.s.InForce(), name); !slices.Contains(causes, cause) {
+		if cause := CauseOf(inForce, name); !slices.Contains(causes, cause) {
 			causes = append(causes, cause)
 		}
 	}

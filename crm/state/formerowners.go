@@ -20,6 +20,7 @@ type Former struct {
 // last start although they are no longer configured with it.
 func (s *State) FormerOwners(c *policy.Config, wanted map[string]bool) map[string][]Former {
 	out := map[string][]Former{}
+	var configured map[string]*policy.Resource
 	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
 		if n.Phase == PhaseDown {
@@ -31,12 +32,15 @@ func (s *State) FormerOwners(c *policy.Config, wanted map[string]bool) map[strin
 				instances = append(instances, instance)
 			}
 		}
+		if len(instances) > 0 && configured == nil {
+			configured, _ = tree.Index(c)
+		}
 		slices.Sort(instances)
 		for _, instance := range instances {
 			h := n.History[instance]
 			for _, name := range mapkeys.Sorted(h.Last.Params) {
 				for _, mark := range reconfig.Marks(name, h.Last.Params[name]) {
-					if !wanted[mark] || !h.mayRun(instance) || configuredWith(c, tree.BaseName(instance), mark) {
+					if !wanted[mark] || !h.mayRun(instance) || configuredWith(c, configured[tree.BaseName(instance)], mark) {
 						continue
 					}
 					if f := (Former{tree.BaseName(instance), node}); !slices.Contains(out[mark], f) {
@@ -63,8 +67,7 @@ func (h *ResourceHistory) wasGiven(marks map[string]bool) bool {
 }
 
 // configuredWith says whether a primitive that stays is configured with a mark.
-func configuredWith(c *policy.Config, name, mark string) bool {
-	r := tree.FindResource(c, name)
+func configuredWith(c *policy.Config, r *policy.Resource, mark string) bool {
 	if r == nil || reconfig.Removing(r) {
 		return false
 	}

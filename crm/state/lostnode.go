@@ -1,8 +1,6 @@
 package state
 
 import (
-	"slices"
-
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -21,18 +19,18 @@ func (s *State) Without(node string) []string {
 		return nil
 	}
 	var out []string
-	strays := n.Strays()
+	strays, ordered := n.Strays(), map[string]bool{}
+	for _, op := range s.Pending {
+		if op.Node == n.Name {
+			ordered[tree.BaseName(op.Action.Resource)] = true
+		}
+	}
 	for _, name := range mapkeys.Sorted(n.History) {
-		if tree.BaseName(name) != name || !n.History[name].stoppedForCertain(name) {
+		if tree.BaseName(name) != name || ordered[name] || !n.History[name].stoppedForCertain(name) {
 			continue
 		}
 		if _, reported := strays[name]; !reported && !s.Unwatched[name] {
 			out = append(out, name)
-		}
-	}
-	for _, op := range s.Pending {
-		if op.Node == n.Name {
-			out = slices.DeleteFunc(out, func(name string) bool { return name == tree.BaseName(op.Action.Resource) })
 		}
 	}
 	return out

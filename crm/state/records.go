@@ -41,6 +41,7 @@ func (t *transition) store(n *Node, name, class, provider, typ string, rec polic
 	}
 	h.Records[rec.ID] = rec
 	n.History[name] = h
+	t.out.Recorded = append(t.out.Recorded, name)
 	t.touch("rsc:" + name)
 	return rec
 }

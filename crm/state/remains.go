@@ -11,7 +11,8 @@ import (
 
 // InForce is the configuration that counts now. That is the one that was set last,
 // but where something was removed that still runs: there, what belongs together stays
-// as it was, with the removed resources stopped, until they have stopped.
+// as it was, with the removed resources stopped, until they have stopped. Then each call takes
+// time in proportion to the configuration, so it does not belong into a loop.
 func (s *State) InForce() *policy.Config {
 	if len(s.Removed) == 0 {
 		return s.Config.Policy
@@ -34,6 +35,17 @@ type Remains struct {
 
 	// On says where each of Gone may still run. Only Apply writes it.
 	On map[string][]string `json:"on,omitempty"`
+}
+
+// GoneIn returns the primitives that are to stop for some removals.
+func GoneIn(removed []Remains) map[string]bool {
+	gone := map[string]bool{}
+	for _, r := range removed {
+		for _, name := range r.Gone {
+			gone[name] = true
+		}
+	}
+	return gone
 }
 
 // keepRemains stores what a new configuration removes. It keeps the nodes that an earlier
@@ -128,11 +140,20 @@ func (r *Remains) stillOn(where *whereabouts) map[string][]string {
 
 // forgetRemoved drops what the nodes know of removed primitives.
 func (t *transition) forgetRemoved(gone []string) {
+	isGone := map[string]bool{}
+	for _, name := range gone {
+		isGone[name] = true
+	}
 	for _, node := range mapkeys.Sorted(t.s.Nodes) {
-		for _, instance := range mapkeys.Sorted(t.s.Nodes[node].History) {
-			if slices.Contains(gone, tree.BaseName(instance)) {
-				t.dropHistory(t.node(node), instance)
+		var instances []string
+		for instance := range t.s.Nodes[node].History {
+			if isGone[tree.BaseName(instance)] {
+				instances = append(instances, instance)
 			}
+		}
+		slices.Sort(instances)
+		for _, instance := range instances {
+			t.dropHistory(t.node(node), instance)
 		}
 	}
 }

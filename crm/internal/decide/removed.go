@@ -14,21 +14,11 @@ const RuleRemoved = "removed"
 // TellRemoved rewrites reasons about removed resources to say that they were removed. The
 // engine sees them only as target-role = Stopped.
 func TellRemoved(reasons []policy.Reason, removed []state.Remains) {
-	goneOf(removed).tell(reasons)
+	gone(state.GoneIn(removed)).tell(reasons)
 }
 
 // gone are the names of removed primitives.
 type gone map[string]bool
-
-func goneOf(removed []state.Remains) gone {
-	g := gone{}
-	for _, r := range removed {
-		for _, name := range r.Gone {
-			g[name] = true
-		}
-	}
-	return g
-}
 
 func (g gone) tell(reasons []policy.Reason) {
 	for i := range reasons {
@@ -45,7 +35,7 @@ func tellRemoved(plan *policy.Plan, c *policy.Config, removed []state.Remains) {
 	if len(removed) == 0 {
 		return
 	}
-	g := goneOf(removed)
+	g := gone(state.GoneIn(removed))
 	for i := range plan.Actions {
 		g.tell(plan.Actions[i].Reasons)
 	}

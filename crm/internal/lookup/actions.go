@@ -27,7 +27,7 @@ func Blocked(d *decide.Decision) []policy.Blocked {
 // executor needs. Their After names real actions only.
 func RealActions(p *policy.Plan) []policy.Action {
 	through := map[string][]string{} // pseudo action -> the real ones that it stands for
-	var out []policy.Action
+	out := slices.Grow([]policy.Action(nil), len(p.Actions))
 	for _, a := range p.Actions { // predecessors come first
 		var after []string
 		for _, id := range a.After {

@@ -113,8 +113,9 @@ func (x *refreshing) asConfigured(st *state.State, wanted func(resource, node st
 
 // adoptChanged probes the resources that would be restarted for their new parameters.
 func (x *refreshing) adoptChanged(ctx context.Context) error {
+	inForce := x.from.InForce()
 	wanted := func(instance, node string) bool {
-		h, r := x.from.Nodes[node].History[instance], state.FindResource(x.from.InForce(), state.BaseName(instance))
+		h, r := x.from.Nodes[node].History[instance], state.FindResource(inForce, state.BaseName(instance))
 		return h != nil && h.Last != nil && r != nil && !state.Removing(r) && x.isNamed(r.ID) && x.mayTouch(instance, node)
 	}
 	candidates := map[string]bool{}

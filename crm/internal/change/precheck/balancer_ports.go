@@ -41,13 +41,13 @@ func (r *Round) askForPorts() {
 	var taken finding.List
 	r.judges = append(r.judges, func() finding.List { return taken })
 	var inForce []balance.Service
-	holders := map[string][]string{} // by address
+	holders := map[string][]string{} // resources, by address
 	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
 		if s, ok := lb.Service(res); ok {
 			inForce = append(inForce, s)
 		} else if res.Kind == policy.Primitive {
 			for _, address := range lb.AddressesOf(res) {
-				holders[address] = slices.AppendSeq(holders[address], maps.Keys(r.state.Instances(res.ID)))
+				holders[address] = append(holders[address], res.ID)
 			}
 		}
 	})
@@ -64,7 +64,11 @@ func (r *Round) askForPorts() {
 		if err != nil || len(n.Ports) == 0 {
 			return
 		}
-		for _, node := range holders[s.Address.String()] {
+		var nodes []string
+		for _, holder := range holders[s.Address.String()] {
+			nodes = slices.AppendSeq(nodes, maps.Keys(r.state.Instances(holder)))
+		}
+		for _, node := range nodes {
 			r.ask(node, AskPorts.about(res.ID, "ports", string(text)), func(a Answer) {
 				if a.Reason != "" {
 					taken = append(taken, r.portInUse(res.ID, node, a))

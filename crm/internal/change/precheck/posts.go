@@ -2,6 +2,7 @@ package precheck
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,12 +32,17 @@ type Post struct {
 func Posts(st *state.State, now time.Time, node string, alerts []config.Alert) (out []Post) {
 	c := st.Config.Policy
 	needs, ties, mounts := startNeeds(c), unitTiesOf(c), mountPoints(c)
-	for a := range Possible(st.Allowed(now)) {
+	var given, asked map[string]string // most resources have equal meta-attributes, and their posts share them
+	for a := range possibleOn(st.Allowed(now), node) {
 		res := needs.primitives[state.BaseName(a.Resource)]
-		if a.Node != node || res == nil {
+		if res == nil {
 			continue
 		}
 		if !trait.Balancer.Has(a.Class, a.Type) {
+			if asked == nil || !maps.Equal(given, a.Meta) {
+				given, asked = a.Meta, with(with(a.Meta, runsElsewhere), hasAddress)
+			}
+			a.Meta = asked
 			out = append(out, validationPost(a, needs, ties))
 		}
 		if checks := checksWithFiles(res, mounts); len(checks) > 0 {
@@ -69,7 +75,7 @@ func validationPost(a policy.Action, needs *needs, ties unitTies) Post {
 	c := &Case{Resource: name, Agent: specOf(a), Params: a.Params, Alone: needs.alone(name), needs: needs}
 	p := Post{
 		Question: Question{
-			Resource: a.Resource, Agent: c.Agent, Params: a.Params, Meta: with(with(a.Meta, runsElsewhere), hasAddress),
+			Resource: a.Resource, Agent: c.Agent, Params: a.Params, Meta: a.Meta,
 			Timeout: time.Duration(a.TimeoutMS) * time.Millisecond,
 		},
 		Subject: name, Costly: !c.ours() || trait.Database.Has(a.Class, a.Type),

@@ -117,10 +117,12 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 }
 
 // Possible are the [policy.Validations] without the nodes that a colocation rules out.
-func Possible(in policy.Input) iter.Seq[policy.Action] {
+func Possible(in policy.Input) iter.Seq[policy.Action] { return possibleOn(in, "") }
+
+func possibleOn(in policy.Input, node string) iter.Seq[policy.Action] {
 	return func(yield func(policy.Action) bool) {
 		ruledOut := policy.RuledOut(in)
-		for a := range policy.Validations(in) {
+		for a := range policy.ValidationsOn(in, node) {
 			if !ruledOut(a.Resource, a.Node) && !yield(a) {
 				return
 			}

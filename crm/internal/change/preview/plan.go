@@ -39,16 +39,19 @@ func newActions(before *decide.Decision, steps []*decide.Decision, removed []sta
 	for _, a := range before.Plan.Actions {
 		known[a.ID] = !heldBefore(a)
 	}
+	gone := state.GoneIn(removed)
 	var last []string // stops of what was removed
 	for _, d := range steps {
 		held := lookup.HeldIn(d)
 		var stops []string
-		for _, a := range lookup.RealActions(d.Plan) {
+		real := lookup.RealActions(d.Plan)
+		out = slices.Grow(out, len(real))
+		for _, a := range real {
 			if known[a.ID] || held(a) {
 				continue
 			}
 			known[a.ID] = true
-			if a.Task == policy.TaskStop && slices.ContainsFunc(removed, func(r state.Remains) bool { return slices.Contains(r.Gone, state.BaseName(a.Resource)) }) {
+			if a.Task == policy.TaskStop && gone[state.BaseName(a.Resource)] {
 				stops = append(stops, a.ID)
 			}
 			a.After = append(slices.Clip(a.After), last...)

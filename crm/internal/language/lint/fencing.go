@@ -30,7 +30,9 @@ func FencingOff(c *policy.Config) bool {
 // fences are the fence devices, cloned ones included.
 func (c *config) fences() (out []policy.Resource) {
 	for _, top := range c.Config.Resources {
-		out = append(out, slices.DeleteFunc(static.Primitives(top), func(r policy.Resource) bool { return r.Class != static.FenceClass })...)
+		if top.Kind != policy.Primitive || top.Class == static.FenceClass {
+			out = append(out, slices.DeleteFunc(static.Primitives(top), func(r policy.Resource) bool { return r.Class != static.FenceClass })...)
+		}
 	}
 	return out
 }

@@ -68,7 +68,8 @@ func (c *config) separationLasts() func(Separation) bool {
 // Standing are the warnings that last while a configuration is in force. Those with a code of [NeedsBeside] have
 // the resource as their Object that their own must run with.
 func Standing(inForce *policy.Config, parted []Separation) (out finding.List) {
-	c := newConfig(Input{Config: inForce, InForce: inForce})
+	c := index(Input{Config: inForce, InForce: inForce})
+	c.old = c
 	for _, x := range parted {
 		f := finding.New(UntiedAddress, finding.Warn, "%s was untied from %s, so its clients may reach no service: put both into one group", x.Resource, x.From)
 		if from := c.byID[x.From]; from != nil && from.is(trait.Mount) {

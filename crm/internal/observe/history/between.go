@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -42,6 +43,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			add(Event{Kind: Fencing, By: f.Requested, Node: target, Task: f.Action, What: fmt.Sprintf("%s of node %s ordered", f.Action, target), Why: f.Reason})
 		}
 	}
+	orders := ordersIn(before)
 	for _, e := range news {
 		switch e.Kind {
 		case alert.Node:
@@ -51,7 +53,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			if e.Stray() {
 				continue // it is told with the node's other reports
 			}
-			add(endedAlone(after, operation(before, e), e.Reason))
+			add(endedAlone(after, operation(before, orders()[e.Resource], e), e.Reason))
 		case alert.JobFailed, alert.JobMissed, alert.JobLate:
 			add(Event{Kind: Job, By: cmp.Or(e.Node, "cluster"), Node: e.Node, Task: string(e.Kind), What: e.Text, Failed: e.Kind != alert.JobLate})
 		case alert.Servers:
@@ -198,12 +200,12 @@ func newRecords(before, after []state.AuditRecord) []state.AuditRecord {
 }
 
 // operation is what became of an order to a node, or what a monitor found.
-func operation(before *state.State, e alert.Event) Event {
+func operation(before *state.State, orders []*state.Operation, e alert.Event) Event {
 	out := Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, Failed: e.Status != policy.OpDone || e.RC != e.Expected}
 	out.TookMS = e.Took.Milliseconds()
 	mount := false
-	for _, op := range before.Pending {
-		if op.Node == e.Node && op.Action.HistoryID == e.Resource && op.Action.Task == e.Task && op.Action.IntervalMS == e.Interval.Milliseconds() {
+	for _, op := range orders {
+		if op.Node == e.Node && op.Action.Task == e.Task && op.Action.IntervalMS == e.Interval.Milliseconds() {
 			out.Why, out.Ordered, mount = reasons(before, &op.Action), milli(op.At), trait.Mount.Has(op.Class, op.Type)
 		}
 	}
@@ -228,6 +230,17 @@ func operation(before *state.State, e alert.Event) Event {
 		}
 	}
 	return out
+}
+
+// ordersIn returns the operations in flight by their history, which it finds when they are first needed.
+func ordersIn(s *state.State) func() map[string][]*state.Operation {
+	return sync.OnceValue(func() map[string][]*state.Operation {
+		orders := make(map[string][]*state.Operation, len(s.Pending))
+		for _, op := range s.Pending {
+			orders[op.Action.HistoryID] = append(orders[op.Action.HistoryID], op)
+		}
+		return orders
+	})
 }
 
 // failedOn is the sentence of an operation that has failed on some nodes.

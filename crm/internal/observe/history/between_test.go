@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,7 +36,10 @@ func (l *story) apply(c state.Command) state.Outcome {
 	if l.s, out = state.Apply(before, state.Entry{Index: before.Index + 1, Term: 1, Data: data}); out.Refused != nil {
 		l.t.Fatal(out.Refused)
 	}
-	news := alert.Between(before, l.s)
+	news := alert.Of(before, l.s, out)
+	if all := alert.Between(before, l.s); !slices.Equal(news, all) {
+		l.t.Errorf("by the outcome: %v\nby all histories: %v", news, all)
+	}
 	l.events, l.alerts = append(l.events, Entry(before, l.s, out.Command, news)...), append(l.alerts, news...)
 	return out
 }

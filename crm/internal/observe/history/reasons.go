@@ -127,11 +127,14 @@ func failedStop(s *state.State, n *state.Node) string {
 	if n == nil {
 		return ""
 	}
+	inForce := s.InForce()
 	for _, key := range mapkeys.Sorted(n.Failures) {
 		instance, stop := strings.CutSuffix(key, "#stop_0")
-		if stop && slices.ContainsFunc(s.FencedFor, func(f state.FencedFor) bool {
-			return f.Node == n.Name && f.Boot == n.Boot && f.Cause == state.CauseOf(s.InForce(), instance)
-		}) {
+		if !stop {
+			continue
+		}
+		cause := state.CauseOf(inForce, instance)
+		if slices.ContainsFunc(s.FencedFor, func(f state.FencedFor) bool { return f.Node == n.Name && f.Boot == n.Boot && f.Cause == cause }) {
 			return state.BaseName(instance) + " could not be stopped there"
 		}
 	}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -47,5 +48,20 @@ func TestReasonsReadWithoutThePlan(t *testing.T) {
 	s.FencedFor = []state.FencedFor{{Cause: "db", Node: "n1", Boot: 1}}
 	if got := failedStop(s, n); got != "db could not be stopped there" {
 		t.Error(got)
+	}
+}
+
+// The history is written in the loop that sends the heartbeats, and again at each start of a daemon.
+func TestManyFailedStopsCostOneReadingOfARemoval(t *testing.T) {
+	s, n := state.New(), &state.Node{Name: "n1", Boot: 1, Failures: map[string]state.Failure{}}
+	for i := range 100 {
+		name := fmt.Sprint("v", i)
+		s.Removed = append(s.Removed, state.Remains{Gone: []string{name}, Resources: []policy.Resource{{ID: name, Kind: policy.Primitive}}})
+		s.FencedFor = append(s.FencedFor, state.FencedFor{Cause: "other", Node: "n1", Boot: 1})
+		n.Failures[name+"#stop_0"] = state.Failure{Count: 1}
+	}
+	reading := testing.AllocsPerRun(1, func() { s.InForce() })
+	if all := testing.AllocsPerRun(1, func() { failedStop(s, n) }); all > 2*reading {
+		t.Errorf("%.0f allocations, and one reading has %.0f", all, reading)
 	}
 }

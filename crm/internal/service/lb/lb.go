@@ -86,8 +86,9 @@ func (v View) VirtualServers() (all []*policy.Resource) {
 	state.EachResource(v.State.Config.Policy, func(r *policy.Resource) { all = append(all, r) })
 	for _, remains := range v.State.Removed {
 		for _, name := range remains.Gone {
-			if v.Deleted(name) && v.LastDirector(name) != "" {
-				all = append(all, v.Find(name))
+			r := state.FindResource(&policy.Config{Resources: remains.Resources}, name)
+			if Params(r) != nil && v.Deleted(name) && v.LastDirector(name) != "" {
+				all = append(all, r)
 			}
 		}
 	}
