@@ -65,10 +65,22 @@ func (d *Daemon) decisionAt(now time.Time) (*control.Decision, error) {
 	d.deciding.Unlock()
 	v := d.member.View()
 	s := d.machine.State()
-	if last != nil && v.Leading && last.Index == s.Index && now.Sub(last.At) < time.Second {
+	if v.Leading && servesReaders(last, s, now) {
 		return last, nil
 	}
 	return control.DecideNeeding(s, now, v.LeaderName, v.Quorum, d.Cluster().NeededNodes()...)
+}
+
+// servesReaders reports whether the controller's decision may be shown in place of a new one. It may for a second.
+// A large one is costly, and serves longer unless a rule or a move ends meanwhile.
+func servesReaders(d *control.Decision, s *state.State, now time.Time) bool {
+	const perResource = time.Millisecond
+	if d == nil || d.Index != s.Index {
+		return false
+	}
+	passed := func(t time.Time) bool { return !t.IsZero() && !now.Before(t) }
+	age, life := now.Sub(d.At), perResource*time.Duration(len(d.Plan.Placement))
+	return age < time.Second || age < life && !passed(d.Plan.RecheckAt) && !passed(s.NextExpiry(d.At))
 }
 
 // stateOf is a member's state for people and scripts. Only a leader declares a member lost, so

@@ -216,7 +216,9 @@ func (d *Daemon) leftAlone(resource string) bool {
 		if err != nil {
 			return false
 		}
-		h.last = is.OnlyLeftAlone()
+		if h.last == nil || h.last.Index != is.Index || !h.last.At.Equal(is.At) { // a leader may serve the same one again
+			h.last = is.OnlyLeftAlone()
+		}
 	}
 	return h.last.LeavesAlone(resource, d.name)
 }

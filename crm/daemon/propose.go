@@ -85,7 +85,7 @@ type answered struct {
 
 // maxResults limits the results in one entry. Hundreds take no longer than one, but larger
 // entries would delay the heartbeats that share their stream.
-const maxResults = 128
+const maxResults = 256
 
 // report brings an executor's result to the log. A refusal is an answer: the
 // result is void, and asking again would not change that.
@@ -122,14 +122,7 @@ func (d *Daemon) runReports(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		for more := true; more && len(all) < maxResults; {
-			select {
-			case r := <-d.reports:
-				all = append(all, r)
-			default:
-				more = false
-			}
-		}
+		all = gatherResults(all, d.reports, d.machine.State(), d.name)
 		cmd := state.Command{Result: &all[0].result}
 		if len(all) > 1 {
 			results := make(state.Results, len(all))
@@ -143,6 +136,48 @@ func (d *Daemon) runReports(ctx context.Context) {
 			r.answer <- answered{index, err}
 		}
 	}
+}
+
+// waitPerHistory makes 50 ms in the largest cluster, and next to nothing in a usual one.
+const waitPerHistory = 5 * time.Microsecond
+
+// gatherResults adds the results that are there. Each entry makes all members copy the node's table of
+// histories, so it also waits for the node's other orders, for a time in proportion to that table.
+func gatherResults(all []reported, more <-chan reported, st *state.State, node string) []reported {
+	owed, wait := ordersOf(st, node), time.Duration(0)
+	if me := st.Nodes[node]; me != nil {
+		wait = waitPerHistory * time.Duration(len(me.History))
+	}
+	if wait < time.Millisecond { // no timer is that exact
+		owed = 0
+	}
+	for over := time.After(wait); len(all) < min(owed, maxResults); {
+		select {
+		case r := <-more:
+			all = append(all, r)
+		case <-over:
+			owed = 0
+		}
+	}
+	for len(all) < maxResults {
+		select {
+		case r := <-more:
+			all = append(all, r)
+		default:
+			return all
+		}
+	}
+	return all
+}
+
+// ordersOf counts a node's operations in flight.
+func ordersOf(st *state.State, node string) (n int) {
+	for _, op := range st.Pending {
+		if op.Node == node {
+			n++
+		}
+	}
+	return n
 }
 
 // proposeResults proposes results once.

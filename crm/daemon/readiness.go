@@ -18,6 +18,9 @@ const (
 	patrolEvery = 2 * time.Second
 	patrolShare = 40 * time.Millisecond // no further question begins in a turn after this time
 	patrolLimit = 20 * time.Second      // for one answer
+
+	// With more operations in flight the patrol rests. Each turn would read all histories anew.
+	patrolYields = 100
 )
 
 // runPatrol asks what this node would lack in a failover, a few questions at a time.
@@ -37,6 +40,9 @@ func (d *Daemon) runPatrol(ctx context.Context) {
 		st := d.machine.State()
 		me := st.Nodes[d.name]
 		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != d.member.View().Incarnation {
+			continue
+		}
+		if len(st.Pending) > patrolYields {
 			continue
 		}
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, d.name) {
@@ -59,7 +65,7 @@ func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
 		if time.Since(turn) > patrolShare || readiness.Busy(d.machine.State(), d.name) {
 			break
 		}
-		if post.Costly && hasOrders(d.machine.State(), d.name) {
+		if post.Costly && ordersOf(d.machine.State(), d.name) > 0 {
 			continue // it takes a decision, which is large in the middle of a large change
 		}
 		began := time.Now()
@@ -76,15 +82,6 @@ func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
 		d.log.Info("this node has again what was lacking", "resource", c.Resource)
 		d.regained(ctx, c.Resource, c.Operation)
 	}
-}
-
-func hasOrders(st *state.State, node string) bool {
-	for _, op := range st.Pending {
-		if op.Node == node {
-			return true
-		}
-	}
-	return false
 }
 
 // askSelf answers a post. An agent's program is not run for a resource that a person may be working on.

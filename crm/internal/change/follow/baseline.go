@@ -98,11 +98,11 @@ func (b *Baselines) get(index uint64) *Baseline {
 	return &Baseline{}
 }
 
-// Before takes the baseline for a change that is about to be made.
-func Before(b backend.Backend, cmd state.Command, now time.Time) *Baseline {
+// Before takes the baseline for a change that is about to be made. foreseen may be nil.
+func Before(b backend.Backend, cmd state.Command, foreseen *Reach, now time.Time) *Baseline {
 	from, w := b.State(), preview.World{Cluster: b.Cluster(), Now: now}
 	base := &Baseline{ready: map[string]bool{}, blocked: map[string]bool{}, move: moveOf(w, from, cmd)}
-	base.Scope = sync.OnceValue(func() map[string]bool { return scopeOf(w, from, cmd) }) // for waiting clients
+	base.Scope = sync.OnceValue(func() map[string]bool { return scopeOf(w, from, cmd, foreseen) }) // for waiting clients
 	d, err := b.Decision(now)
 	if err != nil {
 		return base
@@ -152,15 +152,35 @@ func brought(before, after *policy.Config) map[string]bool {
 	return out
 }
 
+// Reach is the little of a change's preview that a wait needs.
+type Reach struct {
+	resources map[string]bool
+	blocked   []policy.Blocked
+}
+
+// ReachOf finds the resources that a preview acts on.
+func ReachOf(p *preview.Preview) *Reach {
+	plan, names := p.Plan, map[string]bool{}
+	for _, a := range plan.Actions {
+		names[state.BaseName(a.Resource)] = true
+		if a.Task == policy.TaskDemote { // the agents' new scores can move or stop more than was planned
+			maps.Copy(names, decide.Related(p.To, a.Resource))
+		}
+	}
+	for _, name := range plan.AfterPromotion {
+		names[name] = true
+	}
+	for _, m := range slices.Concat(plan.Moves, cmp.Or(plan.Later, &apitypes.Later{}).Moves) {
+		names[state.BaseName(m.Resource)] = true
+	}
+	return &Reach{names, plan.Blocked}
+}
+
 // scopeOf are the resources that a change is about: those for which the plan with it
 // differs from the plan without. What happens to any other one meanwhile is no outcome of
 // the change, and must not decide on the exit code of the command that made it. Nil: it can
 // not be told, and all counts.
-func scopeOf(w preview.World, from *state.State, cmd state.Command) map[string]bool {
-	to, err := lookup.Imagine(from, cmd, w.Now)
-	if err != nil {
-		return nil
-	}
+func scopeOf(w preview.World, from *state.State, cmd state.Command, with *Reach) map[string]bool {
 	w.Cluster.Quorum = true
 	d, err := w.Decide(from)
 	if err != nil {
@@ -170,41 +190,29 @@ func scopeOf(w preview.World, from *state.State, cmd state.Command) map[string]b
 	if err != nil {
 		return nil
 	}
-	with, err := without.Instead(to)
-	if err != nil {
-		return nil
-	}
-	before, plan := without.Plan, with.Plan
-	scope := map[string]bool{}
-	for _, a := range plan.Actions {
-		scope[state.BaseName(a.Resource)] = true
-		if a.Task == policy.TaskDemote { // the agents' new scores can move or stop more than was planned
-			maps.Copy(scope, decide.Related(to, a.Resource))
+	if with == nil {
+		to, err := lookup.Imagine(from, cmd, w.Now)
+		if err != nil {
+			return nil
 		}
+		p, err := without.Instead(to)
+		if err != nil {
+			return nil
+		}
+		with = ReachOf(p)
 	}
-	for _, name := range plan.AfterPromotion {
-		scope[name] = true
-	}
-	for _, m := range slices.Concat(plan.Moves, cmp.Or(plan.Later, &apitypes.Later{}).Moves) {
-		scope[state.BaseName(m.Resource)] = true
-	}
-	was, is := blockedKeys(before.Blocked), blockedKeys(plan.Blocked)
-	for _, b := range slices.Concat(before.Blocked, plan.Blocked) { // only with the change, or only without it
+	was, is := blockedKeys(without.Plan.Blocked), blockedKeys(with.blocked)
+	for _, b := range slices.Concat(without.Plan.Blocked, with.blocked) { // only with the change, or only without it
 		if key := blockedKey(b); was[key] != is[key] {
-			scope[state.BaseName(b.Resource)] = true
+			with.resources[state.BaseName(b.Resource)] = true
 		}
 	}
-	return scope
+	return with.resources
 }
 
 // leaving lists stops, the last member of a group first.
 func leaving(removed []state.Remains, now []policy.Placement) []apitypes.Ended {
-	gone := map[string]bool{}
-	for _, r := range removed {
-		for _, name := range r.Gone {
-			gone[name] = true
-		}
-	}
+	gone := state.GoneIn(removed)
 	var out []apitypes.Ended
 	for _, p := range now {
 		name := state.BaseName(p.Resource)

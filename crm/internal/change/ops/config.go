@@ -113,7 +113,11 @@ func (r *Request) applying(c *candidate) (Change, error) {
 					return nil, err
 				}
 			}
-			return propose()
+			answer, err := propose()
+			if st := r.backend.State(); err == nil && st.Config.Version == answer.Version {
+				r.declare(st, dec)
+			}
+			return answer, err
 		},
 		Describe: func(p *preview.Preview) {
 			p.Plan.Diagnostics, p.Plan.Ends = diags, endedSettings(p.From, cmd.SetConfig, p.Now)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -17,25 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// Names are the words for completion.
-func (r *Request) Names() (*apitypes.Names, error) {
-	st := r.backend.State()
-	dec := r.decodeInForce()
-	out := &apitypes.Names{Names: dec.Names, Agents: r.Catalog.Agents()}
-	out.Nodes = backend.KnownNodes(r.backend)
-	for _, a := range dec.Alerts {
-		out.Alerts = append(out.Alerts, a.Name)
-	}
-	for _, r := range health.Shape(st.Config.Policy).Resources {
-		text := string(r.Kind)
-		if r.Type != "" {
-			text = agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}.String()
-		}
-		out.Objects = append(out.Objects, apitypes.Object{Name: r.ID, Text: text})
-	}
-	return out, nil
-}
 
 // Explain says why a resource is where it is. Without a node it is about all.
 func (r *Request) Explain(name, node string) (*apitypes.Explanation, error) {

@@ -167,14 +167,14 @@ func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
 	stop := state.Command{By: r.By, SetResource: &state.SetResource{Resource: name, TargetRole: &stopped}}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
 	defer cancel()
-	first, err := r.propose(ctx, stop, name, name+" stops, to start again")
+	first, err := r.propose(ctx, stop, nil, name, name+" stops, to start again")
 	if err != nil {
 		return nil, err
 	}
 	stoppedAll := r.awaitStop(ctx, first.Index, name)
 	again := state.Command{By: stop.By, SetResource: &state.SetResource{Resource: name, TargetRole: &before}}
 	markOnce(r.Ctx, &again, name, name+" restarts")
-	second, err := r.propose(context.WithoutCancel(ctx), again, name, name+" starts again")
+	second, err := r.propose(context.WithoutCancel(ctx), again, nil, name, name+" starts again")
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but could not be started again: %v; 'crm resource start %s'", name, err, name)
 	}

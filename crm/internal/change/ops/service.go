@@ -2,6 +2,7 @@ package ops
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -34,6 +35,7 @@ type Service struct {
 	ended   <-chan struct{}
 
 	before   follow.Baselines
+	declared atomic.Pointer[declared]
 	checked  checked // the last configuration about whose resources the nodes were asked
 	planned  checked // the last one that has passed as a plan
 	delayed  dampener

@@ -92,7 +92,7 @@ func (r *Request) submitOn(from *state.State, ch Change) (*apitypes.Change, erro
 		answer.Text = ch.already()
 	}
 	if !r.DryRun {
-		if answer, err = r.carry(from, ch); err != nil {
+		if answer, err = r.carry(from, ch, reachOf(ch, p)); err != nil {
 			return nil, err
 		}
 	} else if answer.Plan = p.Plan; p.Plan != nil {
@@ -169,7 +169,7 @@ func (r *Request) unchanged(st *state.State, ch Change) *apitypes.Change {
 		verdict.FillChange(answer)
 		answer.Partly = len(answer.Held) > 0 && managesSome(p, ch.Intent)
 	}
-	r.before.PutUnchanged(st.Index, ch.Object, follow.Before(r.backend, cmd, time.Now()))
+	r.before.PutUnchanged(st.Index, ch.Object, follow.Before(r.backend, cmd, nil, time.Now()))
 	return answer
 }
 
@@ -185,8 +185,16 @@ func managesSome(p *preview.Preview, in guard.Intent) bool {
 	})
 }
 
+// reachOf spares the wait for a configuration a second preview, which is large for a large one.
+func reachOf(ch Change, p *preview.Preview) *follow.Reach {
+	if ch.Verb != guard.Apply || p.Plan == nil || !p.Cluster.Quorum {
+		return nil
+	}
+	return follow.ReachOf(p)
+}
+
 // carry brings an accepted change about.
-func (r *Request) carry(judgedOn *state.State, ch Change) (*apitypes.Change, error) {
+func (r *Request) carry(judgedOn *state.State, ch Change, foreseen *follow.Reach) (*apitypes.Change, error) {
 	propose := func() (answer *apitypes.Change, err error) {
 		for i, cmd := range ch.Commands {
 			if i == 0 && ch.Verb.In(inTurn) {
@@ -195,7 +203,7 @@ func (r *Request) carry(judgedOn *state.State, ch Change) (*apitypes.Change, err
 			if i == len(ch.Commands)-1 { // so that a repetition finishes a request that broke off
 				markOnce(r.Ctx, &cmd, ch.Object, ch.Text)
 			}
-			if answer, err = r.propose(r.Ctx, cmd, ch.Object, ch.Text); err != nil {
+			if answer, err = r.propose(r.Ctx, cmd, foreseen, ch.Object, ch.Text); err != nil {
 				break
 			}
 		}
@@ -208,7 +216,7 @@ func (r *Request) carry(judgedOn *state.State, ch Change) (*apitypes.Change, err
 }
 
 // propose waits until a command is in the log and applied here.
-func (s *Service) propose(ctx context.Context, cmd state.Command, object, text string) (*apitypes.Change, error) {
+func (s *Service) propose(ctx context.Context, cmd state.Command, foreseen *follow.Reach, object, text string) (*apitypes.Change, error) {
 	select {
 	case s.changing <- struct{}{}:
 		defer func() { <-s.changing }()
@@ -217,7 +225,7 @@ func (s *Service) propose(ctx context.Context, cmd state.Command, object, text s
 	}
 	wait, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	before := follow.Before(s.backend, cmd, time.Now())
+	before := follow.Before(s.backend, cmd, foreseen, time.Now())
 	out, err := s.backend.Propose(wait, cmd)
 	if err != nil {
 		return nil, err

@@ -25,12 +25,14 @@ const (
 	confirmAfter = time.Second      // a new fault
 	mendedEvery  = 4 * time.Second  // while a start is barred
 	costlyAfter  = 10 * time.Second // the least for a costly question, and the time until its first turn
+	settleFor    = 5 * time.Second  // after a change of the configuration or the nodes, no costly question competes with the controller
 )
 
 // Patrol is the round of one node. The zero value has no posts. It is not safe for concurrent use.
 type Patrol struct {
 	Node  string
 	posts []*Post
+	since time.Time // of the posts
 
 	seen  *state.Node // what sight was made of
 	sight sight
@@ -61,7 +63,7 @@ func (p *Patrol) Follow(posts []precheck.Post, told fault.List, now time.Time) {
 	for _, old := range p.posts {
 		known[key{old.Kind(), old.Subject}] = old
 	}
-	p.posts = nil
+	p.posts, p.since = nil, now
 	for _, q := range posts {
 		post := known[key{q.Kind(), q.Subject}]
 		if post == nil {
@@ -82,7 +84,7 @@ func (p *Patrol) Due(st *state.State, now time.Time) (due []*Post) {
 	}
 	here := p.see(me)
 	for _, post := range p.posts {
-		if !now.Before(post.asked.Add(post.rest(here))) {
+		if !now.Before(post.asked.Add(post.rest(here))) && (!post.Costly || now.Sub(p.since) >= settleFor) {
 			due = append(due, post)
 		}
 	}
@@ -202,9 +204,13 @@ func sightOf(n *state.Node) sight {
 	s := sight{map[string]bool{}, map[string]bool{}, map[string][]state.Cleanup{}, map[string]bool{}}
 	for instance, h := range n.History {
 		name := state.BaseName(instance)
-		s.runs[name] = s.runs[name] || n.MayRun(instance) && !n.LastFailed(instance)
+		if n.MayRun(instance) && !n.LastFailed(instance) {
+			s.runs[name] = true
+		}
 		for id, r := range h.Records {
-			s.degraded[name] = s.degraded[name] || r.Degraded()
+			if r.Degraded() {
+				s.degraded[name] = true
+			}
 			probe := r.Operation == policy.TaskMonitor && r.IntervalMS == 0 && n.LastFailed(instance)
 			if state.IsLastFailure(id) && (r.Operation == policy.TaskStart || probe) {
 				s.barred[name] = append(s.barred[name], state.Cleanup{Resource: instance, Node: n.Name, Operation: r.Operation + "_0", Regained: true})

@@ -145,6 +145,18 @@ func TestAPatrolIsCheapAndQuiet(t *testing.T) {
 	}
 }
 
+func TestACostlyQuestionWaitsAfterAChange(t *testing.T) {
+	b := newBed(t)
+	b.pass(9)
+	b.patrol.Follow(precheck.Posts(b.st, b.now, "n2", nil), nil, b.now)
+	if b.pass(4); b.asked["other"] != 0 || b.asked["nginx"] != 2 {
+		t.Errorf("asked just after a change: %v", b.asked)
+	}
+	if b.pass(1); b.asked["other"] != 1 {
+		t.Errorf("asked five seconds after it: %v", b.asked)
+	}
+}
+
 func TestACauseThatNoTurnSawGivesOneMoreTry(t *testing.T) {
 	for code, want := range map[agents.Code]int{agents.ErrInstalled: 1, agents.ErrGeneric: 0} {
 		b := newBed(t)
