@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents/ocf"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/collector"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
 )
@@ -39,6 +40,8 @@ type Config struct {
 	Machine watcher.Machine
 	// RecentLog holds the last lines that Logger wrote, for reports; it may be nil.
 	RecentLog *nodelog.Tail
+	// Collector is told the size of the cluster; it may be nil.
+	Collector *collector.Pacer
 	// Version of the binary.
 	Version string
 	Logger  hclog.Logger

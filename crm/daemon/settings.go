@@ -9,11 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// runSettings applies the daemon's own settings: the failure timeout, the network priorities,
+// runSettings applies the daemon's own settings: the failure timeout, the heap's budget, the network priorities,
 // and the drop-ins of managed units. It runs when the configuration changes, and again when
 // removed resources have stopped, so a commit costs at most two reloads of systemd.
 func (d *Daemon) runSettings(ctx context.Context) {
@@ -28,6 +29,7 @@ func (d *Daemon) runSettings(ctx context.Context) {
 		if s.Config.Version != done {
 			done = s.Config.Version
 			d.applyTimeout(s)
+			d.applyBudget(s)
 			d.applyPriorities(s)
 			d.applyDropIns(ctx, s)
 			if s.Config.Version > 0 { // before that nothing is known
@@ -49,6 +51,12 @@ func (d *Daemon) applyTimeout(s *state.State) {
 	}
 	if err := d.member.SetFailureTimeout(t); err != nil {
 		d.log.Error("failure-timeout", "error", err)
+	}
+}
+
+func (d *Daemon) applyBudget(s *state.State) {
+	if d.cfg.Collector != nil {
+		d.cfg.Collector.Expect(limits.Of(s.Config.Policy, 0).Resources, len(s.Nodes))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/collector"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -45,7 +46,7 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			paceCollector(heap{})
+			cfg.Collector = collector.Start()
 			defer time.AfterFunc(startUpTime, debug.FreeOSMemory).Stop()
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/collector"
 	"github.com/holdfast-ha/holdfast/crm/witness"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/packaging"
@@ -62,7 +63,7 @@ the unit holdfast-witness.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			paceCollector(heap{})
+			collector.Start()
 			if cmd.Flags().Changed("socket") {
 				cfg.Socket = app.Socket
 			}
