@@ -50,7 +50,6 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
 		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun}
-		in.FailureTimeout = in.View.FailureTimeout
 		if in.View.Fence != judged {
 			judged = in.View.Fence
 			in.CutOff = judged.ID != 0 && d.cutOffFrom(in.View.Named(judged.Name))

@@ -82,7 +82,7 @@ func (d *Daemon) drain() (idle bool) {
 			d.askToLeave(ctx)
 		case alone.IsZero():
 			alone = time.Now()
-		case time.Since(alone) >= fenceloop.IsolationLimit(v, v.FailureTimeout):
+		case time.Since(alone) >= fenceloop.IsolationLimit(v):
 			d.log.Warn("no majority to hand the resources to: stopping them here")
 			return d.stopAll(ctx)
 		}

@@ -43,7 +43,7 @@ func (d *daemon) stepFencing(events ...fenceloop.Event) {
 		return
 	}
 	for ; len(d.fenceEvents) > 0 && d.h.daemon == d; d.fenceEvents = d.fenceEvents[1:] {
-		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), FailureTimeout: d.h.w.timing.FailureTimeout, MayRun: d.h.runs.Names}
+		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), MayRun: d.h.runs.Names}
 		for _, effect := range d.fenceLoop.Step(in, d.fenceEvents[0]) {
 			d.applyFenceEffect(effect)
 		}

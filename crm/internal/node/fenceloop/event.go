@@ -10,10 +10,9 @@ import (
 
 // Input is what the node knows at the moment of a step.
 type Input struct {
-	Now            time.Time
-	State          *state.State
-	View           core.View
-	FailureTimeout time.Duration
+	Now   time.Time
+	State *state.State
+	View  core.View
 
 	// CutOff says that this node's own firewall stops the heartbeats of the node that View.Fence names.
 	CutOff bool

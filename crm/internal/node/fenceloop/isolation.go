@@ -31,7 +31,7 @@ func (l *Loop) checkIsolation() {
 	l.sleep(isolationPeriod, l.checkIsolation)
 	s, v := l.in.State, l.in.View
 	n := s.Nodes[l.self]
-	limit := IsolationLimit(v, l.in.FailureTimeout)
+	limit := IsolationLimit(v)
 	switch {
 	case l.isolation.stopping:
 	case n != nil && n.Fenced && n.Phase == state.PhaseDown && n.Boot == v.Boot:
@@ -48,7 +48,7 @@ func (l *Loop) checkIsolation() {
 
 // IsolationLimit is how long a node may be without a majority: the failure timeout, but at least a
 // second for an election. If the machines of a majority answer, only daemons are slow, and get their time.
-func IsolationLimit(v core.View, failureTimeout time.Duration) time.Duration {
+func IsolationLimit(v core.View) time.Duration {
 	there := 0
 	for _, m := range v.Members {
 		if m.Voter && (m.State == core.Up || m.Answers) {
@@ -56,9 +56,9 @@ func IsolationLimit(v core.View, failureTimeout time.Duration) time.Duration {
 		}
 	}
 	if 2*there > v.Voters() && v.DiskAge < core.DaemonTimeout { // the others give up a node whose disk hangs
-		return max(failureTimeout, core.DaemonTimeout)
+		return max(v.FailureTimeout, core.DaemonTimeout)
 	}
-	return max(failureTimeout, time.Second)
+	return max(v.FailureTimeout, time.Second)
 }
 
 // stopIsolated begins the stops, demotions and notifications that are due, and is called

@@ -104,7 +104,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"a fenced boot stops everything", "isolation.go", "n.Fenced", never},
 	{"a later boot does not", "isolation.go", "n.Boot == v.Boot", always},
 	{"one sequence of stops at a time", "isolation.go", "case l.isolation.stopping", "@ && !BROKEN"},
-	{"stops wait for the failure timeout", "isolation.go", "limit := IsolationLimit(v, l.in.FailureTimeout)", "@; if BROKEN { limit = 0 }"},
+	{"stops wait for the failure timeout", "isolation.go", "limit := IsolationLimit(v)", "@; if BROKEN { limit = 0 }"},
 	{"only a member stops resources", "isolation.go", "Joined(n, v)", always},
 	{"the right to take over keeps resources", "isolation.go", "v.Right", never},
 	{"a new entry ends the stops", "isolation.go", "s.Index == index", always},

@@ -85,7 +85,7 @@ var epoch = time.Unix(1000, 0)
 
 func newStory(t *testing.T, out *strings.Builder) *story {
 	s := &story{t: t, out: out, loop: New("n1", func() float64 { return 0 }), ops: map[fencing.OpID]bool{}, in: Input{
-		Now: epoch, State: state.New(), FailureTimeout: 3 * time.Second, View: core.View{SelfName: "n1", Boot: 1, Incarnation: 1, Quorum: true},
+		Now: epoch, State: state.New(), View: core.View{FailureTimeout: 3 * time.Second, SelfName: "n1", Boot: 1, Incarnation: 1, Quorum: true},
 		MayRun: func() map[string]bool { return nil },
 	}}
 	for _, name := range []string{"n1", "n2", "n3"} {
