@@ -62,7 +62,7 @@ const usualFailureTimeout = 30 * time.Second
 func (d *decoder) failureTimeout(b *block) {
 	for _, name := range []string{"failure-timeout", "failure-detection"} {
 		text, v := b.duration(name, true)
-		if text == "" {
+		if _, err := static.Duration(text); text == "" || err != nil { // it is not set, or has its error already
 			continue
 		}
 		if v < ShortestFailureTimeout {
