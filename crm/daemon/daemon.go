@@ -74,6 +74,7 @@ type Daemon struct {
 	patrolled      foundFaults
 	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
 	failedLogins   foundFaults                             // at fence devices
+	unopened       foundFaults                             // ports of the cluster block
 	unserved       foundFaults                             // addresses of the store that can not be opened
 	strained       foundFaults                             // disks that fill, and lasting pressure
 	firewall       firewallWatch
@@ -290,10 +291,10 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	defer d.markRunning()()
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
-		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
+		d.runSettings, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
-		d.runLags, d.runFigures,
+		d.runLags, d.runFigures, d.runFenceMetadata,
 	} {
 		d.work.Go(func() { loop(life) })
 	}
@@ -360,7 +361,7 @@ func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	}
 	server := api.NewServer(d, d.log.Named("api"))
 	closePages := d.servePeople(ctx, server)
-	d.work.Go(func() { d.runMetrics(ctx, server) })
+	d.work.Go(func() { d.runHTTPPorts(ctx, server) })
 	for _, l := range []net.Listener{local, d.remote} {
 		d.work.Go(func() {
 			if err := server.Serve(l); err != nil && ctx.Err() == nil {

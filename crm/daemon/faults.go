@@ -57,7 +57,7 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	add(fault.PortClosed, c.ShutOut...)
 	add(fault.AlertsLost, c.LostAlerts...)
 	add(fault.DiskFull, api.Cluster{Disk: c.Disk}.ForOthers())
-	out = slices.Concat(out, c.StoreFaults, d.strains(s))
+	out = slices.Concat(out, c.StoreFaults, d.unopened.list(), d.strains(s))
 	for _, member := range c.BrokenPaths(s, time.Now()) {
 		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})
 	}

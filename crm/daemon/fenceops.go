@@ -64,6 +64,17 @@ func (f *fenceDriver) switchOn(ctx context.Context, spec fencing.Spec) (stillOff
 	return stillOff, err
 }
 
+// runFenceMetadata asks the agents of each configuration what they can, so that no fencing waits for that.
+func (d *Daemon) runFenceMetadata(ctx context.Context) {
+	for ctx.Err() == nil {
+		st := d.machine.State()
+		for _, dev := range fencejob.Devices(st.Config.Policy) {
+			d.agents.stonith.run.Remember(ctx, dev.Agent)
+		}
+		_ = d.machine.await(ctx, func(s *state.State) bool { return s.Config.Version != st.Config.Version }) // it fails when ctx has ended
+	}
+}
+
 // learnDevices asks the agent of each configured device what it can do for the target.
 func (d *Daemon) learnDevices(ctx context.Context, s *state.State, target string) fenceloop.Devices {
 	out := fenceloop.Devices{LacksSecret: map[string]bool{}}

@@ -1,43 +1,13 @@
 package daemon
 
 import (
-	"context"
-	"errors"
-	"net"
-	"net/http"
-	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/roles"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// runRoles answers load balancers on the configured port.
-func (d *Daemon) runRoles(ctx context.Context) {
-	ports := func() []int {
-		return slices.DeleteFunc([]int{d.machine.State().Config.Cluster.HealthPort}, func(port int) bool { return port == 0 })
-	}
-	listen := func(port int) (func(context.Context), error) {
-		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort("", strconv.Itoa(port)))
-		return func(ctx context.Context) {
-			server := &http.Server{Handler: roles.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
-			context.AfterFunc(ctx, func() { _ = server.Close() }) // load balancers retry
-			if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-				d.log.Error("load balancers get no answer any more", "error", err)
-			}
-		}, err
-	}
-	keepListening(ctx, &d.machine.changes, ports, listen, func(failed []unopened[int]) {
-		if len(failed) > 0 && failed[0].first {
-			d.log.Error("load balancers get no answer", "error", failed[0].err)
-		}
-	})
-}
 
 // roleSource provides this node's answers to load balancers.
 type roleSource struct{ *Daemon }

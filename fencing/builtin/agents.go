@@ -40,11 +40,13 @@ type Device interface {
 type Agents struct {
 	Devices  map[string]Device
 	Programs agent.Runner
+
+	known *remembered
 }
 
 // New returns the built-in devices beside the given programs.
 func New(programs agent.Runner) Agents {
-	return Agents{Programs: programs, Devices: map[string]Device{
+	return Agents{Programs: programs, known: &remembered{}, Devices: map[string]Device{
 		fencing.ManualAgent:     manual{},
 		fencing.HeuristicsAgent: heuristics.Device{},
 		watchdogonly.Name:       watchdogonly.Device{},
@@ -61,14 +63,6 @@ func (a Agents) Installed() []string {
 	names := slices.AppendSeq(a.Programs.Installed(), maps.Keys(a.Devices))
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// Metadata returns what an agent says about itself.
-func (a Agents) Metadata(ctx context.Context, name string) (agent.Metadata, error) {
-	if d, ok := a.Devices[name]; ok {
-		return d.Metadata(), nil
-	}
-	return a.Programs.Metadata(ctx, name)
 }
 
 // List asks a device for its plugs.

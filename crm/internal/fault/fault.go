@@ -46,6 +46,7 @@ const (
 	NoWatchdog   finding.Code = "watchdog-unusable"
 	TableDamaged finding.Code = "table-damaged"
 	PortClosed   finding.Code = "cluster-port-closed"
+	PortUnopened finding.Code = "port-not-opened" // Object is the argument of the cluster block
 	AlertsLost   finding.Code = "alerts-lost"
 	DiskFull     finding.Code = "disk-nearly-full"
 	DiskFilling  finding.Code = "disk-filling"     // Object is the mount point
@@ -90,7 +91,7 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -109,6 +110,7 @@ var Codes = []finding.Explanation{
 	{Code: NoWatchdog, Meaning: "A node cannot use the watchdog that the configuration asks for.", Remedy: "Load the watchdog's driver, or end the program that holds the device."},
 	{Code: TableDamaged, Meaning: "The kernel's table of a virtual server was changed during maintenance, when nothing repairs it.", Remedy: "End the maintenance."},
 	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
+	{Code: PortUnopened, Meaning: "A node cannot open the health-port or the metrics-port, mostly because a program has it. The daemon takes the port as soon as it is free, and that program could not start again.", Remedy: "Configure another port, or end that program."},
 	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the recipient. The message has its last error."},
 	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full. With a full disk the node cannot follow the cluster.", Remedy: "Make room on that disk."},
 	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the applications' store. It answers no client of the store and does not shorten its log. Resources are managed as before.", Remedy: "Let clients use other nodes. Bring the node to the others' version; if the fault stays, let it leave the cluster and join again."},

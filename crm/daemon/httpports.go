@@ -1,0 +1,61 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"golang.org/x/net/netutil"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/roles"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
+
+// httpPort is a port of the cluster block, at which each node answers without a login.
+type httpPort struct {
+	argument string
+	number   int
+}
+
+// maxScrapers bounds the descriptors that Prometheus' port can take from the daemon.
+const maxScrapers = 32
+
+// runHTTPPorts answers load balancers and Prometheus.
+func (d *Daemon) runHTTPPorts(ctx context.Context, server *api.Server) {
+	const health, metrics = "health-port", "metrics-port"
+	ports := func() []httpPort {
+		c := &d.machine.State().Config.Cluster
+		return slices.DeleteFunc([]httpPort{{health, c.HealthPort}, {metrics, c.MetricsPort}}, func(p httpPort) bool { return p.number == 0 })
+	}
+	listen := func(p httpPort) (func(context.Context), error) {
+		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort("", strconv.Itoa(p.number)))
+		s := &http.Server{Handler: roles.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
+		if p.argument == metrics {
+			l, s.Handler, s.WriteTimeout = netutil.LimitListener(l, maxScrapers), server.Scrapes(), 30*time.Second
+		}
+		return func(ctx context.Context) {
+			context.AfterFunc(ctx, func() { _ = s.Close() }) // both kinds of caller try again
+			if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+				d.log.Error("a port gives no answer any more", "which", p.argument, "error", err)
+			}
+		}, err
+	}
+	keepListening(ctx, &d.machine.changes, ports, listen, func(failed []unopened[httpPort]) {
+		d.unopened.Store(new(fault.List(lists.Map(failed, d.portNotOpen))))
+	})
+}
+
+// portNotOpen is the fault for a port that can not be opened. It is logged when it is new.
+func (d *Daemon) portNotOpen(u unopened[httpPort]) fault.Fault {
+	if u.first {
+		d.log.Error("a port can not be opened", "which", u.at.argument, "error", u.err)
+	}
+	return fault.Fault{Code: fault.PortUnopened, Object: u.at.argument, Text: fmt.Sprintf("its %s can not be opened (%v): configure another one", u.at.argument, u.err)}
+}
