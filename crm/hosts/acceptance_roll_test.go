@@ -3,9 +3,13 @@ package hosts_test
 import (
 	"context"
 	"net/netip"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -54,6 +58,25 @@ func (c *cluster) upgradeBy(file, command string) {
 	})
 }
 
+// keepsProgram fails the test if a host is without an executable crm during a change. Agents may call it at any moment.
+func (c *cluster) keepsProgram(change func()) {
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	ctx, cancel := context.WithCancel(c.t.Context())
+	defer cancel()
+	for _, name := range c.lab.Hosts() {
+		watchers.Go(func() {
+			for tick := time.Tick(5 * time.Millisecond); ctx.Err() == nil; <-tick {
+				if _, err := exec.LookPath(c.lab.Path(name, "/usr/local/bin/crm")); err != nil {
+					c.t.Errorf("%s was without its program: %v", name, err)
+					return
+				}
+			}
+		})
+	}
+	change()
+}
+
 func TestRollInstallsThePackage(t *testing.T) {
 	onlyInAFullRun(t)
 	found, _ := filepath.Glob("../../dist/holdfast_*.deb")
@@ -83,7 +106,13 @@ func TestRollUpgradesAndReboots(t *testing.T) {
 	c.awaitOn(began, time.Minute)
 	c.await("all vote", time.Minute, c.whole)
 	mustExec(t, c.lab, "n1", "sh", "-c", "cp /usr/local/bin/crm /root/crm-new && echo new >>/root/crm-new")
-	c.upgradeBy("/root/crm-new", "./crm-new version && install -m 755 crm-new /usr/local/bin/crm && systemctl restart holdfast")
+	manual, err := os.ReadFile("../../docs/install.md")
+	c.must(err)
+	command := regexp.MustCompile(`crm roll --with crm-new -- '([^']+)'`).FindSubmatch(manual)
+	if command == nil {
+		t.Fatal("the manual has no roll that upgrades without a package")
+	}
+	c.keepsProgram(func() { c.upgradeBy("/root/crm-new", string(command[1])) })
 	for _, name := range c.lab.Hosts() {
 		if got := mustExec(t, c.lab, name, "sh", "-c", "tail -c 4 /proc/$(systemctl show -p MainPID --value holdfast)/exe"); got != "new" {
 			t.Errorf("the daemon of %s is the old one", name)

@@ -23,8 +23,9 @@ const firstFormat = 7
 
 // The steps of docs/install.md for one node.
 const (
-	upgradeSteps = "install -m 755 /opt/crm-new /usr/local/bin/crm && systemctl kill --kill-who=main --signal=KILL holdfast"
-	goBackSteps  = "install -m 755 /opt/crm-old /usr/local/bin/crm && systemctl restart holdfast && rm -rf /run/holdfast/started"
+	intoPlace    = "/usr/local/bin/crm.next && mv /usr/local/bin/crm.next /usr/local/bin/crm"
+	upgradeSteps = "install -m 755 /opt/crm-new " + intoPlace + " && systemctl kill --kill-who=main --signal=KILL holdfast"
+	goBackSteps  = "install -m 755 /opt/crm-old " + intoPlace + " && systemctl restart holdfast && rm -rf /run/holdfast/started"
 )
 
 // workers run on every node, so that each daemon that is replaced has a process to adopt.

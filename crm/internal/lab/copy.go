@@ -111,7 +111,7 @@ func copyTree(source *os.Root, name, target string, keep bool) error {
 	})
 }
 
-func copyFile(source *os.Root, name, target string, mode fs.FileMode, keep bool) (err error) {
+func copyFile(source *os.Root, name, target string, mode fs.FileMode, keep bool) error {
 	in, err := source.Open(name)
 	if err != nil {
 		return err
@@ -122,15 +122,29 @@ func copyFile(source *os.Root, name, target string, mode fs.FileMode, keep bool)
 		replace = os.O_EXCL
 	}
 	out, err := os.OpenFile(target, os.O_CREATE|os.O_WRONLY|replace, mode)
-	if errors.Is(err, unix.ETXTBSY) { // a program that runs keeps its file, and the next start takes the new one
-		if err := os.Remove(target); err != nil {
-			return err
-		}
-		out, err = os.OpenFile(target, os.O_CREATE|os.O_WRONLY|os.O_EXCL, mode)
+	if errors.Is(err, unix.ETXTBSY) {
+		return replaceProgram(target, in, mode)
+	} else if err != nil {
+		return err
 	}
+	return fill(out, in, mode)
+}
+
+// replaceProgram replaces a program that runs. It may be started again at any moment, so the copy gets its name only when it is whole.
+func replaceProgram(target string, in io.Reader, mode fs.FileMode) error {
+	out, err := os.CreateTemp(filepath.Dir(target), ".copy-")
 	if err != nil {
 		return err
 	}
+	defer os.Remove(out.Name())
+	if err := fill(out, in, mode); err != nil {
+		return err
+	}
+	return os.Rename(out.Name(), target)
+}
+
+// fill writes a file and closes it.
+func fill(out *os.File, in io.Reader, mode fs.FileMode) (err error) {
 	defer func() { err = errors.Join(err, out.Close()) }()
 	if err := out.Chmod(mode); err != nil { // whatever the umask is, and what was there
 		return err
