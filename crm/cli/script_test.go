@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 func TestMain(m *testing.M) {
@@ -94,7 +96,7 @@ func awaitNodes(ts *testscript.TestScript, neg bool, args []string) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if st, err := client.Status(ctx); err == nil && online(st) == want && st.Cluster.Quorum {
+		if st, err := client.Status(ctx); err == nil && online(st) == want && st.Cluster.Quorum && !slices.Contains(st.WarningCodes, health.CatchingUp) {
 			return
 		}
 		select {
@@ -115,7 +117,10 @@ func untilPrinted(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	tick, limit := time.NewTicker(50*time.Millisecond), time.After(20*time.Second)
 	defer tick.Stop()
-	for {
+	for began := time.Now(); ; {
+		if time.Since(began) > time.Second { // each attempt starts a program, and a long wait would fill a processor
+			tick.Reset(200 * time.Millisecond)
+		}
 		// Not by ts.Exec, which logs each attempt.
 		cmd := exec.Command(filepath.Join(filepath.SplitList(ts.Getenv("PATH"))[0], "crm"), args[1:]...)
 		for _, name := range []string{"PATH", "HOLDFAST_SOCKET", "TZ"} {

@@ -235,7 +235,15 @@ func (c *cluster) client(host string) *api.Client {
 	return api.NewClient(c.lab.Path(host, "/run/holdfast/crm.sock"))
 }
 
-// anyClient asks a host that is on and has quorum.
+// catchesUp says that a status still has its own node's former daemon as a member. It does not go by
+// the finding, which the releases lack.
+func catchesUp(s *api.Status) bool {
+	self := nodeOf(s, s.Cluster.Self)
+	later := func(m api.Member) bool { return m.Name == self.Name && m.Incarnation > self.Incarnation }
+	return self.Phase == "member" && slices.ContainsFunc(s.Cluster.Members, later)
+}
+
+// status asks a host that is on, has quorum and has caught up.
 func (c *cluster) status(ctx context.Context) (*api.Status, error) {
 	var last error
 	for _, name := range c.lab.Hosts() {
@@ -247,7 +255,7 @@ func (c *cluster) status(ctx context.Context) (*api.Status, error) {
 		s, err := client.Status(one)
 		cancel()
 		client.Close()
-		if err == nil && s.Cluster.Quorum {
+		if err == nil && s.Cluster.Quorum && !catchesUp(s) {
 			return s, nil
 		}
 		last = err

@@ -32,6 +32,7 @@ var checks = []func(*builder){
 	(*builder).dangerousConfiguration,
 	(*builder).stoppedByHand,
 	(*builder).notConfigured,
+	(*builder).catchingUp,
 	(*builder).slowDisk,
 	(*builder).missingVoters,
 	(*builder).slowOperations,

@@ -32,12 +32,21 @@ func (b *builder) riskyOptions() {
 }
 
 func (b *builder) notConfigured() {
-	switch {
-	case b.state.Config.Version > 0:
-	case b.joined():
+	if b.state.Config.Version == 0 && b.joined() {
 		b.warn(NotConfigured, "nothing is configured yet: 'crm apply FILE'")
-	default:
-		b.warn(CatchingUp, "%s is catching up with the cluster, and has not read the configuration yet", b.cluster.Self).on(b.cluster.Self)
+	}
+}
+
+// catchingUp warns of a state from before this daemon's start. The daemon has quorum as soon as it hears a leader,
+// but its state may still show it as the member that it was before it was fenced.
+func (b *builder) catchingUp() {
+	self := b.cluster.Self
+	switch n := b.state.Nodes[self]; {
+	case b.joined():
+	case b.state.Config.Version == 0:
+		b.warn(CatchingUp, "%s is catching up with the cluster, and has not read the configuration yet", self).on(self)
+	case b.cluster.Quorum && n != nil && n.Phase == state.PhaseMember:
+		b.warn(CatchingUp, "%s is catching up with the cluster, so this status may be out of date", self).on(self)
 	}
 }
 

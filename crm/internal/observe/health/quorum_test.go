@@ -54,3 +54,24 @@ func TestAColdStartIsToldBeforeAnybodyIsLost(t *testing.T) {
 		}
 	}
 }
+
+// The state has n1 as a member in its first boot, and lacks all that happened while it was away.
+func TestAStateFromBeforeTheStartIsNoReasonForAnOK(t *testing.T) {
+	for story, x := range map[string]struct {
+		boot, incarnation uint64
+		quorum, warns     bool
+	}{
+		"it has run all the time":            {1, 1, true, false},
+		"it has booted again":                {2, 2, true, true},
+		"its daemon has restarted":           {1, 2, true, true},
+		"without quorum, status-stale tells": {2, 2, false, false},
+	} {
+		self := apitypes.Member{Name: "n1", Boot: x.boot, Incarnation: x.incarnation}
+		b := builder{state: state.New(), cluster: apitypes.Cluster{Self: "n1", Quorum: x.quorum, Members: []apitypes.Member{self}}}
+		b.state.Config.Version = 1
+		b.state.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, Boot: 1, Incarnation: 1}
+		if b.catchingUp(); b.found.Has(CatchingUp) != x.warns {
+			t.Errorf("%s: %q", story, b.found.Texts())
+		}
+	}
+}
