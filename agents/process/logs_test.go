@@ -36,25 +36,23 @@ func TestChattyProcess(t *testing.T) {
 		line, 5*process.MaxLog, up, more))
 	req.Params["ready"] = up
 	r.started(req)
-	log := filepath.Join(r.dir, "chatty.log")
-	size := func() int64 {
-		var sum int64
-		for _, file := range []string{log, log + ".1"} {
-			if info, err := os.Stat(file); err == nil {
-				sum += info.Size()
-			}
-		}
-		return sum
-	}
-	until(t, "the logs are short", func() bool { return size() <= 2*process.MaxLog })
+	// A rotation empties the log last. Until then, the old one may be missing or half written.
+	until(t, "the log is short", func() bool {
+		info, err := os.Stat(filepath.Join(r.dir, "chatty.log"))
+		return err == nil && info.Size() <= process.MaxLog
+	})
 	old := r.read("chatty.log.1")
-	if len(old) < process.MaxLog/2 || !strings.HasPrefix(old, line+"\n") {
+	if len(old) < process.MaxLog/2 || len(old) > process.MaxLog || !strings.HasPrefix(old, line+"\n") {
 		t.Errorf("%d bytes are left of the old log, beginning with %.20q", len(old), old)
+	}
+	next := "chatty.log"
+	if len(r.read(next)+"further\n") > process.MaxLog { // that line causes one more rotation
+		next = "chatty.log.1"
 	}
 	if err := os.WriteFile(more, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the next line", func() bool { return strings.HasSuffix(r.read("chatty.log"), "further\n") })
+	until(t, "the next line", func() bool { return strings.HasSuffix(r.read(next), "further\n") })
 	if bytes.ContainsRune([]byte(r.read("chatty.log")), 0) {
 		t.Error("there is a hole in the log")
 	}
