@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -120,13 +119,13 @@ func (l *countingListener) count(uid uint32, n int) bool {
 	return true
 }
 
-// turnAway answers without reading a request, and never waits for the caller.
+// turnAway answers without reading a request, and never waits for the caller: the answer fits into
+// the smallest buffer that a new socket can have.
 func (l *countingListener) turnAway(c *net.UnixConn, uid uint32) {
 	defer c.Close()
 	e := apitypes.Errorf(Unavailable, "too many connections to the control socket: a user may hold %d, and all users but root %d", connectionsPerUser, connectionsOfUsers)
 	l.server.Refused(l.server.accounts.Known(uid)+"@"+l.server.self, "a connection", e.Message)
 	body, _ := json.Marshal(e) // two strings always encode
-	_ = c.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
 	fmt.Fprintf(c, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 }
 
