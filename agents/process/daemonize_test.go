@@ -15,7 +15,7 @@ import (
 // has left its session and has no environment. Another resource is not touched.
 func TestACommandThatDaemonizes(t *testing.T) {
 	r := newRunner(t)
-	other := r.started(request("other", "", "sleep 1000"))
+	other := r.started(request("other", "", "sleep 1000.7"))
 	script := filepath.Join(r.dir, "daemonize")
 	text := `pid=$(setsid -f env -i sh -c 'echo $$; exec sleep 1000 >/dev/null'); echo $pid >"$0.pid"`
 	if err := os.WriteFile(script, []byte(text), 0o600); err != nil {

@@ -69,7 +69,7 @@ func TestLogsOfDeletedResources(t *testing.T) {
 		return strings.Join(files, " ")
 	}
 	for _, name := range []string{"old", "old.log", "web", "web-2", "clone:1", "running"} {
-		req := request(name, "", "sleep 1000")
+		req := request(name, "", "sleep 1000.7")
 		r.started(req)
 		if name != "running" {
 			r.do(req, agents.Stop, "ok")
@@ -82,7 +82,7 @@ func TestLogsOfDeletedResources(t *testing.T) {
 		r.Keep([]string{"web", "clone"})
 		return left() == "clone:1.log running.log web.log"
 	})
-	r.do(request("running", "", "sleep 1000"), agents.Stop, "ok")
+	r.do(request("running", "", "sleep 1000.7"), agents.Stop, "ok")
 	until(t, "the last one goes", func() bool { return left() == "clone:1.log web.log" })
 }
 

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 		if err != nil {
 			panic(err)
 		}
-		fmt.Println(a.Run(context.Background(), request("web", agents.Start, "sleep 1000")))
+		fmt.Println(a.Run(context.Background(), request("web", agents.Start, "sleep 1000.7")))
 		select {}
 	}
 	os.Exit(m.Run())
@@ -107,7 +107,7 @@ func TestContract(t *testing.T) {
 	n := 0
 	fresh := func(*testing.T) agents.Request {
 		n++
-		return request(fmt.Sprintf("p%d", n), "", "sleep 1000")
+		return request(fmt.Sprintf("p%d", n), "", "sleep 1000.7")
 	}
 	contract.Test(t, contract.Subject{
 		Agent: r.Agent,
@@ -217,7 +217,7 @@ func TestSurvivesTheDaemon(t *testing.T) {
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	_ = daemon.Process.Kill()
 	_ = daemon.Wait()
-	req := request("web", "", "sleep 1000")
+	req := request("web", "", "sleep 1000.7")
 	t.Cleanup(func() { r.do(req, agents.Stop, "ok") })
 	if line != "ok\n" {
 		t.Fatalf("the daemon's start says %q", line)
@@ -278,7 +278,7 @@ func TestWatchTellsHow(t *testing.T) {
 // A process that has the recorded pid, but is not the recorded process, is left alone.
 func TestRecycledPidIsNotOurs(t *testing.T) {
 	r := newRunner(t)
-	req := request("web", "", "sleep 1000")
+	req := request("web", "", "sleep 1000.7")
 	r.started(req)
 	record := r.read("web.pid")
 	unrelated := exec.Command("sleep", "3600")
@@ -305,7 +305,7 @@ func TestRecycledPidIsNotOurs(t *testing.T) {
 // The pid file is lost; the process is found by its mark, not started again, and stopped.
 func TestLostPidfile(t *testing.T) {
 	r := newRunner(t)
-	req := request("web", "", "sleep 1000")
+	req := request("web", "", "sleep 1000.7")
 	pid := r.started(req)
 	if err := os.Remove(filepath.Join(r.dir, "web.pid")); err != nil {
 		t.Fatal(err)
@@ -443,10 +443,10 @@ func TestReady(t *testing.T) {
 	r.do(deep, agents.Monitor, "error: process")
 	r.do(req, agents.Monitor, "ok")
 
-	tcp := request("tcp", "", "sleep 1000")
+	tcp := request("tcp", "", "sleep 1000.7")
 	tcp.Params["ready"] = "tcp:" + reserve(t)
 	tcp.Timeout = time.Second
-	t.Cleanup(func() { r.do(request("tcp", "", "sleep 1000"), agents.Stop, "ok") })
+	t.Cleanup(func() { r.do(request("tcp", "", "sleep 1000.7"), agents.Stop, "ok") })
 	r.do(tcp, agents.Start, "Timed Out: process")
 }
 
@@ -457,7 +457,7 @@ func TestReadyFileOfAnEarlierRun(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	req := request("web", "", "sleep 1000")
+	req := request("web", "", "sleep 1000.7")
 	req.Params["ready"], req.Timeout = file, 3*time.Second
 	t.Cleanup(func() { req.Timeout = 10 * time.Second; r.do(req, agents.Stop, "ok") })
 	if got := r.do(req, agents.Start, "Timed Out: process"); !strings.Contains(got.Reason, "earlier run; it still runs") {
@@ -471,7 +471,7 @@ func TestLargeLogIsMovedAside(t *testing.T) {
 	if err := os.WriteFile(log, bytes.Repeat([]byte("x\n"), process.MaxLog/2+1), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r.started(request("web", "", "sleep 1000"))
+	r.started(request("web", "", "sleep 1000.7"))
 	if info, err := os.Stat(log); err != nil || info.Size() != 0 {
 		t.Errorf("the new log: %v, %v", info, err)
 	}
@@ -483,7 +483,7 @@ func TestLargeLogIsMovedAside(t *testing.T) {
 // No zombie is left of a process that ended by itself or was stopped.
 func TestChildrenAreReaped(t *testing.T) {
 	r := newRunner(t)
-	req := request("web", "", "sleep 1000")
+	req := request("web", "", "sleep 1000.7")
 	pid := r.started(req)
 	r.do(req, agents.Stop, "ok")
 	if _, err := os.Stat(fmt.Sprintf("/proc/%d", pid)); err == nil {

@@ -63,9 +63,9 @@ func TestSomebodyElseAnswers(t *testing.T) {
 
 		// One that goes on without its port is not ready either, and the reason names the port's
 		// owner.
-		req = request("patient", "", "sleep 1000")
+		req = request("patient", "", "sleep 1000.7")
 		req.Params["ready"], req.Timeout = ready, 3*time.Second
-		t.Cleanup(func() { r.do(request("patient", "", "sleep 1000"), agents.Stop, "ok") })
+		t.Cleanup(func() { r.do(request("patient", "", "sleep 1000.7"), agents.Stop, "ok") })
 		if got := r.do(req, agents.Start, "Timed Out: "); !strings.Contains(got.Reason, who+"in its place; it still runs") {
 			t.Errorf("%s: %s", ready, got)
 		}
@@ -108,7 +108,7 @@ func TestAReadyThatTheRunningProcessDoesNotPass(t *testing.T) {
 func TestAnswersThatBeginAfterTheStart(t *testing.T) {
 	r := newRunner(t)
 	address := reserve(t)
-	req := request("container", "", "sleep 1000")
+	req := request("container", "", "sleep 1000.7")
 	req.Params["ready"] = "tcp:" + address
 	engine := make(chan net.Listener, 1)
 	go func() {
@@ -182,7 +182,7 @@ func serve(address, ill string) {
 
 func TestThePidFileOfAnotherProgram(t *testing.T) {
 	r := newRunner(t)
-	req := request("job", "", "sleep 1000")
+	req := request("job", "", "sleep 1000.7")
 	req.Params["pidfile"] = filepath.Join(t.TempDir(), "nginx.pid")
 	for text, warned := range map[string]bool{fmt.Sprintln(os.Getpid()): true, "2147483647\n": false, "0\n": false, "": false} {
 		if err := os.WriteFile(req.Params["pidfile"], []byte(text), 0o600); err != nil {

@@ -16,7 +16,7 @@ func TestNoThreadWaitsForAProcess(t *testing.T) {
 	results := make([]agents.Result, processes)
 	var starts sync.WaitGroup
 	for i := range processes {
-		req := request(fmt.Sprint("p", i), agents.Start, fmt.Sprint("sleep ", 3000+i))
+		req := request(fmt.Sprint("p", i), agents.Start, fmt.Sprint("sleep ", 3000+i, ".7"))
 		t.Cleanup(func() { r.do(req, agents.Stop, "ok") })
 		starts.Go(func() { results[i] = r.Run(t.Context(), req) })
 	}

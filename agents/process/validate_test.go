@@ -37,7 +37,7 @@ func TestValidate(t *testing.T) {
 		{"user", "nobdy", `not installed: parameter user: user "nobdy" does not exist on this node`},
 		{"user", "nobody:", `not configured: web: parameter user: "nobody:" is neither USER nor USER:GROUP`},
 	} {
-		req := request("web", "", "sleep 1000")
+		req := request("web", "", "sleep 1000.7")
 		params := maps.Clone(req.Params)
 		params[c.name] = c.value
 		req.Params = params
@@ -59,7 +59,7 @@ func TestAStartOverwritesOnlyPidFiles(t *testing.T) {
 		{"web.lock", "4711\n", "ok"},
 		{"web.pid", "damaged", "ok"},
 	} {
-		req := request("web", "", "sleep 1000")
+		req := request("web", "", "sleep 1000.7")
 		file := filepath.Join(r.dir, c.name)
 		if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {
 			t.Fatal(err)
