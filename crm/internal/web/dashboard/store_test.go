@@ -70,7 +70,7 @@ func TestTheStoreShowsKeysOnlyToThoseWhoMayReadThem(t *testing.T) {
 	}
 	page := c.crawl(looker)["/ui/store"]
 	if says(t, page, "102 keys", "of 64MiB", "ab of patroni through n2", "need the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "/a/") {
-		t.Errorf("a key is shown without the right to read it: %s", words(page))
+		t.Errorf("a key is shown without the right to read it: %s", page)
 	}
 	pages := c.crawl(admin)
 	if says(t, pages["/ui/store"], "/a/<img>", `"hunter2 <img>\x1b[2J"`, "session ab", "ää …"); strings.Contains(pages["/ui/store"], "<img") {
@@ -86,20 +86,21 @@ func TestTheTreeShowsZnodesOnlyToThoseWhoMayReadThem(t *testing.T) {
 	c, session := newCluster(t, 2), znode.Session{ID: 0xab, Timeout: 600_000, Node: "n2", From: "192.0.2.9:4711"}
 	ops, acl := znode.Ops{{Kind: znode.Open, Session: session}}, []zkwire.ACL{{Perms: zkwire.MayAll, ID: znode.Digest([]byte("ann:secret"))}}
 	for i := range storeRows + 1 {
-		r := zkwire.Request{Type: zkwire.Create, Path: fmt.Sprintf("/%03d<img>", i), Data: []byte("hunter2 <img>"), ACL: acl, Mode: zkwire.Ephemeral}
+		r := zkwire.Request{Type: zkwire.Create, Path: fmt.Sprintf("/%03d-private<img>", i), Data: []byte("hunter2 <img>"), ACL: acl, Mode: zkwire.Ephemeral}
 		ops = append(ops, znode.Op{Kind: znode.Write, Session: session, Frame: zkwire.Append(nil, &r)})
 	}
 	if err := c.store.Do(t.Context(), kv.Op{Tree: ops}).Err; err != nil {
 		t.Fatal(err)
 	}
+	// The markup has hashes in base 36, which spell short words now and then. No hash has a hyphen.
 	page := c.crawl(looker)["/ui/znodes"]
-	if says(t, page, "101 znodes", "0xab from 192.0.2.9:4711 through n2", "need the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "img") {
-		t.Errorf("a znode is shown without the right to read it: %s", words(page))
+	if says(t, page, "101 znodes", "0xab from 192.0.2.9:4711 through n2", "need the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "-private") {
+		t.Errorf("a znode is shown without the right to read it: %s", page)
 	}
 	_, page = c.request(admin, "/ui/znodes", nil)
-	if says(t, page, "000<img>", "hunter2 <img>", "session 0xab", "Further children"); strings.Contains(page, "<img") {
+	if says(t, page, "000-private<img>", "hunter2 <img>", "session 0xab", "Further children"); strings.Contains(page, "<img") {
 		t.Error("a znode has become markup")
 	}
-	_, page = c.request(admin, link("znodes", "path", "/100<img>"), nil)
+	_, page = c.request(admin, link("znodes", "path", "/100-private<img>"), nil)
 	says(t, page, "ACL digest:ann:x:cdrwa")
 }
