@@ -34,7 +34,7 @@ const (
 	greeting   phase = iota // no handshake has come
 	connecting              // the handshake waits for the log
 	serving
-	ended // it has no session, and only its last reply is left to send
+	ended // it has no session, and only its last replies are left to send
 	closed
 )
 
@@ -115,9 +115,9 @@ func (s *Server) Close(c *Conn, why string) {
 	c.Wake(c)
 }
 
-// HangUp says that a client sends no more. What it has sent is still carried out, such as the end of its session.
+// HangUp says that a client sends no more. What it has sent is still carried out and answered, such as the end of its session.
 func (s *Server) HangUp(c *Conn) {
-	if c.last = true; c.phase != serving || len(c.queue) == 0 && len(c.out)+c.inFlight == 0 {
+	if c.last = true; c.phase < serving || len(c.queue) == 0 && len(c.out)+c.inFlight == 0 {
 		s.Close(c, "")
 	}
 	c.finished = len(c.queue) == 0

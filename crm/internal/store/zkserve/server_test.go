@@ -161,6 +161,23 @@ func TestASlowReaderGetsAllItsReplies(t *testing.T) {
 	}
 }
 
+func TestAHangUpLosesNoReplyWheneverItComes(t *testing.T) {
+	for _, last := range []zkwire.Type{zkwire.Close, zkwire.Sync, zkwire.Ping} {
+		for moment := range 3 {
+			n := newNode()
+			c, replies := n.connect(), 0
+			n.ask(c, create("/a", 0), zkwire.Request{Type: last})
+			steps := []func(){func() { n.commit() }, func() { replies = len(n.read(c)) }}
+			for _, step := range slices.Insert(steps, moment, func() { n.HangUp(c) }) {
+				step()
+			}
+			if replies != 2 || !c.Closed() {
+				t.Errorf("last request %v, hang-up after %d steps: %d replies, closed: %t", last, moment, replies, c.Closed())
+			}
+		}
+	}
+}
+
 func TestAllConnectionsTogetherAreBounded(t *testing.T) {
 	n := newNode()
 	modest := n.connect()
