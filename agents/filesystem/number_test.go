@@ -13,13 +13,14 @@ func TestNumber(t *testing.T) {
 	if err := os.Symlink(device, link); err != nil {
 		t.Fatal(err)
 	}
-	command(t, "tune2fs", "-L", "my data", device)
 	uuid := command(t, "blkid", "-p", "-o", "value", "-s", "UUID", device)
+	label := "my data " + uuid[:8] // findfs sees all devices of the machine, and caches their labels
+	command(t, "tune2fs", "-L", label, device)
 	want := Number(t.Context(), device)
 	if want == "" || want == Number(t.Context(), other) {
 		t.Fatalf("%s has the number %q", device, want)
 	}
-	for _, name := range []string{link, "UUID=" + uuid, `UUID="` + uuid + `"`, "LABEL=my data"} {
+	for _, name := range []string{link, "UUID=" + uuid, `UUID="` + uuid + `"`, "LABEL=" + label} {
 		if got := Number(t.Context(), name); got != want {
 			t.Errorf("%s has the number %q, want %q", name, got, want)
 		}
