@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -112,7 +113,9 @@ func openMember(ctx context.Context, t *testing.T, p Place) *Daemon {
 	d.net.HandleJoins(d.admit)
 	views, stop := d.member.Watch()
 	defer stop()
-	for v := d.member.View(); !v.Quorum || v.Format < core.WitnessFormat; {
+	// A leader's entries can arrive before its heartbeats have shown that it is up.
+	away := func(m core.MemberView) bool { return m.State != core.Up }
+	for v := d.member.View(); !v.Quorum || v.Format < core.WitnessFormat || slices.ContainsFunc(v.Members, away); {
 		select {
 		case v = <-views:
 		case <-ctx.Done():
