@@ -21,18 +21,22 @@ const insideEnv = "HOLDFAST_FILESYSTEM_TEST_INSIDE"
 // TestMain runs the tests in a mount namespace of their own, where root is
 // available: the machine's own mounts are never touched, and what a test
 // leaves mounted is gone with the process.
+//
+// They have a PID namespace too. The agent searches all processes, and would take a stranger's
+// new tmpfs for a copy of the one whose number it has got.
 func TestMain(m *testing.M) {
 	if os.Geteuid() != 0 || os.Getenv(insideEnv) != "" {
 		os.Exit(m.Run())
 	}
-	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
+	// The shell stays as process 1, and reaps orphans.
+	cmd := exec.Command("/bin/sh", append([]string{"-c", `mount -n -t proc proc /proc && "$0" "$@"; exit`}, os.Args...)...)
 	cmd.Env = append(os.Environ(), insideEnv+"=1")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	// Unshareflags makes Go turn the new namespace private.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID, Unshareflags: unix.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil {
 		if cmd.ProcessState == nil {
-			fmt.Fprintln(os.Stderr, "cannot make a mount namespace:", err)
+			fmt.Fprintln(os.Stderr, "cannot make namespaces:", err)
 		}
 		os.Exit(1)
 	}
