@@ -78,7 +78,7 @@ func TestLazyUnmount(t *testing.T) {
 	_, ended = process(t, writer)
 	lazily(t, req)
 	expectRun(t, a, req, agents.Start, "ok")
-	bystander, _ := process(t, "cd "+dir+"/.. && echo && exec sleep 3600")
+	bystander, _ := process(t, "cd "+dir+"/.. && "+thenSleep)
 	expectEnded(t, a, req)
 	expectFree(t, device)
 	<-ended
@@ -95,7 +95,7 @@ func TestContainerKeepsTheMount(t *testing.T) {
 	a, device := New(DefaultConfig()), disk(t)
 	req := tmpfs(t, "device", device, "fstype", "ext4", "kill", "none") // so that it gives up early
 	expectRun(t, a, req, agents.Start, "ok")
-	cmd, ended := process(t, "echo && exec sleep 3600", func(c *exec.Cmd) { c.SysProcAttr.Unshareflags = unix.CLONE_NEWNS })
+	cmd, ended := process(t, thenSleep, func(c *exec.Cmd) { c.SysProcAttr.Unshareflags = unix.CLONE_NEWNS })
 	unmountBehind(t, req)
 	who := fmt.Sprintf("in the mount namespace of sleep (process %d) on %s", cmd.Process.Pid, req.Params["directory"])
 	expectPart(t, a, req, agents.Monitor, "error: ", who)
@@ -239,8 +239,8 @@ func TestBindMountIsCertain(t *testing.T) {
 
 	req.Params["kill"] = "none"
 	expectRun(t, a, req, agents.Start, "ok")
-	writer, ended := process(t, "exec 3>>"+dir+"/log; echo; exec sleep 3600")
-	inHome, _ := process(t, "exec 3>>"+bound+"/log; echo; exec sleep 3600")
+	writer, ended := process(t, "exec 3>>"+dir+"/log; "+thenSleep)
+	inHome, _ := process(t, "exec 3>>"+bound+"/log; "+thenSleep)
 	lazily(t, req)
 	expectPart(t, a, req, agents.Stop, "error: "+bound+" is not mounted on "+dir+" any more, but it is still in use: ", fmt.Sprintf("(process %d: open file", writer.Process.Pid))
 	req.Params["kill"] = "holders"

@@ -47,6 +47,9 @@ func tmpfs(t *testing.T, more ...string) agents.Request {
 	return req
 }
 
+// thenSleep ends a script. The process is called sleep as soon as it says that it is ready, which is before the exec.
+const thenSleep = "printf sleep >/proc/$$/comm && echo && exec sleep 3600"
+
 // process runs a shell in a process group of its own, and waits until it says
 // that it is ready. The script must print a line then.
 func process(t *testing.T, script string, attr ...func(*exec.Cmd)) (cmd *exec.Cmd, ended chan error) {
@@ -83,9 +86,9 @@ func TestHoldersAreEndedAndNobodyElse(t *testing.T) {
 	req := tmpfs(t)
 	dir := req.Params["directory"]
 	expectRun(t, a, req, agents.Start, "ok")
-	_, inside := process(t, "cd "+dir+" && echo && exec sleep 3600")
-	_, open := process(t, "exec 3>"+dir+"/file && echo && cd / && exec sleep 3600")
-	bystander, _ := process(t, "cd "+filepath.Dir(dir)+" && echo && exec sleep 3600")
+	_, inside := process(t, "cd "+dir+" && "+thenSleep)
+	_, open := process(t, "exec 3>"+dir+"/file && cd / && "+thenSleep)
+	bystander, _ := process(t, "cd "+filepath.Dir(dir)+" && "+thenSleep)
 	req.Params["kill"] = "none"
 	r := run(a, req, agents.Stop)
 	for _, want := range []string{"sleep (process", "current directory " + dir, "open file " + dir + "/file", "kill=none"} {
@@ -131,8 +134,8 @@ func TestBindMountSparesTheRest(t *testing.T) {
 	}
 	req := tmpfs(t, "device", shared, "fstype", "", "options", "bind")
 	expectRun(t, a, req, agents.Start, "ok")
-	same, _ := process(t, "cd "+shared+" && echo && exec sleep 3600")
-	_, inside := process(t, "cd "+req.Params["directory"]+" && echo && exec sleep 3600")
+	same, _ := process(t, "cd "+shared+" && "+thenSleep)
+	_, inside := process(t, "cd "+req.Params["directory"]+" && "+thenSleep)
 	expectEnded(t, a, req)
 	<-inside
 	if !alive(same) {
@@ -202,7 +205,7 @@ func TestOtherNamespaceIsFound(t *testing.T) {
 	device := disk(t)
 	req := tmpfs(t, "device", device, "fstype", "", "kill", "none") // so that it gives up early
 	expectRun(t, a, req, agents.Start, "ok")
-	cmd, ended := process(t, "echo && exec sleep 3600", func(c *exec.Cmd) { c.SysProcAttr.Unshareflags = unix.CLONE_NEWNS })
+	cmd, ended := process(t, thenSleep, func(c *exec.Cmd) { c.SysProcAttr.Unshareflags = unix.CLONE_NEWNS })
 	r := run(a, req, agents.Stop)
 	want := fmt.Sprintf("in the mount namespace of sleep (process %d) on %s", cmd.Process.Pid, req.Params["directory"])
 	if r.Code == agents.OK || !strings.Contains(r.Reason, want) {
@@ -282,7 +285,7 @@ func TestStopEndsABindMount(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { unix.Unmount(backup, unix.MNT_DETACH) })
-		process(t, "cd "+backup+" && echo && exec sleep 3600")
+		process(t, "cd "+backup+" && "+thenSleep)
 		r := run(a, req, agents.Stop)
 		if kill == "none" {
 			if r.Code == agents.OK || !strings.Contains(r.Reason, "it is also mounted on "+backup) {
