@@ -199,7 +199,10 @@ func TestQuietStreamIsClosed(t *testing.T) {
 // one when that does not answer; nothing is lost on the way.
 func TestStreamGoesWherePreferred(t *testing.T) {
 	nodes := cluster(t, 2, 3)
-	n1, n2 := nodes[0], nodes[1]
+	// After a slow handshake the links would race, and a third stream closes the oldest one.
+	oneByOne := quick()
+	oneByOne.Stagger = waitLimit
+	n1, n2 := replace(t, nodes[0], oneByOne, nodes[1]), nodes[1]
 	talk(t, n1, n2, "as they come")
 	awaitLink(t, n1, n2, 0)
 	n1.Prefer(2, []int{2, 1, 0})
