@@ -93,7 +93,7 @@ func TestValidate(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { unix.Unmount("/etc/fstab", 0) })
-	before, _ := os.ReadFile(mountTable)
+	before := lastingMounts(t)
 	for _, c := range []struct{ params, want string }{
 		{"", "ok"},
 		{"device=/dev/vg/none", "not installed: device /dev/vg/none does not exist on this node"},
@@ -122,10 +122,27 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", c.params, got, c.want)
 		}
 	}
-	if after, _ := os.ReadFile(mountTable); string(after) != string(before) {
+	if after := lastingMounts(t); after != before {
 		t.Errorf("the checks changed the table of mounts:\n%s\nwas\n%s", after, before)
 	}
 	if _, err := os.Stat(dir + "/none"); err == nil {
 		t.Error("a check made a directory")
 	}
+}
+
+// lastingMounts is the table without the temporary mounts of other packages' tests. This namespace
+// has inherited those, and they vanish when their directories are removed.
+func lastingMounts(t *testing.T) string {
+	t.Helper()
+	all, err := os.ReadFile(mountTable)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lasting strings.Builder
+	for line := range strings.Lines(string(all)) {
+		if !strings.Contains(line, " "+os.TempDir()+"/") || strings.Contains(line, t.Name()) {
+			lasting.WriteString(line)
+		}
+	}
+	return lasting.String()
 }
