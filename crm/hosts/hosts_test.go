@@ -62,7 +62,8 @@ func mustExec(t *testing.T, lab *hosts.Lab, host string, argv ...string) string 
 func reaches(lab *hosts.Lab, from, to string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	_, err := lab.Exec(ctx, from, "ping", "-c1", "-W1", to)
+	// An ARP lookup from the time of a cut may be about to fail, and would take the ping with it.
+	_, err := lab.Exec(ctx, from, "sh", "-c", `ip neigh flush nud incomplete; ping -c1 -W1 "$0"`, to)
 	return err == nil
 }
 
