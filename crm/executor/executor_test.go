@@ -87,11 +87,11 @@ func (n *node) report(_ context.Context, r state.Result) (uint64, error) {
 	return out.Index, nil
 }
 
+// sync holds the lock throughout, so that states arrive in their order, as they do in the daemon.
 func (n *node) sync() {
 	n.mu.Lock()
-	s := n.s
-	n.mu.Unlock()
-	n.exec.Sync(s)
+	defer n.mu.Unlock()
+	n.exec.Sync(n.s)
 }
 
 // order begins an operation and tells the executor.
