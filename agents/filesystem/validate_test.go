@@ -3,9 +3,11 @@ package filesystem
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -93,7 +95,10 @@ func TestValidate(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { unix.Unmount("/etc/fstab", 0) })
-	before := lastingMounts(t)
+	before, err := readTable()
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct{ params, want string }{
 		{"", "ok"},
 		{"device=/dev/vg/none", "not installed: device /dev/vg/none does not exist on this node"},
@@ -122,27 +127,23 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", c.params, got, c.want)
 		}
 	}
-	if after := lastingMounts(t); after != before {
-		t.Errorf("the checks changed the table of mounts:\n%s\nwas\n%s", after, before)
+	after, err := readTable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range after {
+		if !slices.ContainsFunc(before, func(old *mountinfo.Info) bool { return *old == *m }) {
+			t.Errorf("the checks made or changed a mount: %+v", m)
+		}
+	}
+	// This namespace has inherited the temporary mounts of other packages' tests. They vanish with their directories.
+	left := after.ids()
+	for _, m := range before {
+		if !left[uint64(m.ID)] && !strings.HasPrefix(m.Mountpoint, os.TempDir()) {
+			t.Errorf("the checks removed a mount: %+v", m)
+		}
 	}
 	if _, err := os.Stat(dir + "/none"); err == nil {
 		t.Error("a check made a directory")
 	}
-}
-
-// lastingMounts is the table without the temporary mounts of other packages' tests. This namespace
-// has inherited those, and they vanish when their directories are removed.
-func lastingMounts(t *testing.T) string {
-	t.Helper()
-	all, err := os.ReadFile(mountTable)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var lasting strings.Builder
-	for line := range strings.Lines(string(all)) {
-		if !strings.Contains(line, " "+os.TempDir()+"/") || strings.Contains(line, t.Name()) {
-			lasting.WriteString(line)
-		}
-	}
-	return lasting.String()
 }
