@@ -17,11 +17,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// idPrefix begins the names of what has a name outside: hf-PID-N.
-const idPrefix = "hf-"
+// idPrefix starts the names of a lab's cgroups: hf-PID-N. All PID namespaces share the cgroups but not
+// the process IDs, so in a nested namespace the prefix includes the namespace's inode.
+func idPrefix() string {
+	const initialNamespace = 0xEFFFFFFC // PROC_PID_INIT_INO
+	var ns unix.Stat_t
+	if err := unix.Stat("/proc/self/ns/pid", &ns); err != nil || ns.Ino == initialNamespace {
+		return "hf-"
+	}
+	return fmt.Sprintf("hf%d-", ns.Ino)
+}
 
 // newID makes a name that no other lab on this machine has.
-func newID() string { return fmt.Sprintf("%s%d-%d", idPrefix, os.Getpid(), labs.Add(1)) }
+func newID() string { return fmt.Sprintf("%s%d-%d", idPrefix(), os.Getpid(), labs.Add(1)) }
 
 var labs atomic.Int64 // how many this process has made
 
@@ -82,7 +90,7 @@ func makeCgroups(name string) ([]string, error) {
 // them, as a logout may do, does not end the process any more. back returns it to the
 // top, and removes what was made.
 func LeaveSession() (back func() error, err error) {
-	made, err := makeCgroups(fmt.Sprintf("%s%d-keeper", idPrefix, os.Getpid()))
+	made, err := makeCgroups(fmt.Sprintf("%s%d-keeper", idPrefix(), os.Getpid()))
 	move := func(into func(string) string) (err error) {
 		for _, dir := range made {
 			err = errors.Join(err, os.WriteFile(filepath.Join(into(dir), "cgroup.procs"), []byte("0"), 0))
@@ -132,9 +140,9 @@ func sweepCgroups(log hclog.Logger) {
 		return
 	}
 	for _, root := range all {
-		left, _ := filepath.Glob(filepath.Join(root, idPrefix+"*"))
+		left, _ := filepath.Glob(filepath.Join(root, idPrefix()+"*"))
 		for _, dir := range left {
-			pid, _, _ := strings.Cut(strings.TrimPrefix(filepath.Base(dir), idPrefix), "-")
+			pid, _, _ := strings.Cut(strings.TrimPrefix(filepath.Base(dir), idPrefix()), "-")
 			n, err := strconv.Atoi(pid)
 			if err != nil || alive(n) {
 				continue

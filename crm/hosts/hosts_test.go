@@ -14,16 +14,17 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // newLab makes machines, or skips the test where that is not possible.
 // hostsRoot is the system that the hosts boot, as packaging/make-test-root makes one; "" is this machine's.
 func hostsRoot() string { return os.Getenv("HOLDFAST_HOSTS_ROOT") }
 
-func newLab(t *testing.T, cfg hosts.Config) *hosts.Lab {
+func newLab(t testing.TB, cfg hosts.Config) *hosts.Lab {
 	t.Helper()
 	if reasons := hosts.Missing(cfg.WithSystemd); len(reasons) > 0 {
-		t.Skipf("left out: %s", strings.Join(reasons, "; "))
+		testenv.Missing(t, "%s", strings.Join(reasons, "; "))
 	}
 	cfg.Dir, cfg.Root = t.TempDir(), hostsRoot()
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Name: "hosts", Level: hclog.Info, Output: testWriter{t}})
@@ -41,14 +42,14 @@ func newLab(t *testing.T, cfg hosts.Config) *hosts.Lab {
 	return lab
 }
 
-type testWriter struct{ t *testing.T }
+type testWriter struct{ t testing.TB }
 
 func (w testWriter) Write(b []byte) (int, error) {
 	w.t.Log(strings.TrimRight(string(b), "\n"))
 	return len(b), nil
 }
 
-func mustExec(t *testing.T, lab *hosts.Lab, host string, argv ...string) string {
+func mustExec(t testing.TB, lab *hosts.Lab, host string, argv ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -142,7 +143,7 @@ func TestFencingFromInside(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat("/usr/bin/python3"); err != nil {
-		t.Skip("left out: needs python3 to speak to a unix socket from a shell")
+		testenv.Missing(t, "needs python3 to speak to a unix socket from a shell")
 	}
 	ask := func(request string) string {
 		return mustExec(t, lab, "n1", "python3", "-c", `import socket,sys
@@ -248,7 +249,7 @@ func TestNothingIsLeft(t *testing.T) {
 	if err := lab.Close(); err != nil {
 		t.Fatal(err)
 	}
-	mine := "hf-" + strconv.Itoa(os.Getpid()) + "-"
+	mine := hosts.IDPrefix() + strconv.Itoa(os.Getpid()) + "-"
 	for _, pattern := range []string{"/sys/fs/cgroup/" + mine + "*", "/sys/fs/cgroup/*/" + mine + "*", "/run/netns/" + mine + "*", "/run/systemd/nspawn/*/" + mine + "*"} {
 		if left, _ := filepath.Glob(pattern); len(left) > 0 {
 			t.Errorf("left behind: %v", left)

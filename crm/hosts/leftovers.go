@@ -30,7 +30,7 @@ func Sweep(pid int) ([]string, error) {
 	}
 	var left []string
 	for _, root := range roots {
-		found, err := filepath.Glob(filepath.Join(root, fmt.Sprintf("%s%d-*", idPrefix, pid)))
+		found, err := filepath.Glob(filepath.Join(root, fmt.Sprintf("%s%d-*", idPrefix(), pid)))
 		if err != nil {
 			return nil, err
 		}

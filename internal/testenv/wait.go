@@ -18,15 +18,18 @@ func Await(t testing.TB, what string, holds func() bool) {
 	}
 }
 
-// Poll is Await for callers that report a hang themselves. The interval grows with the time already waited,
-// so that short waits are precise and long ones use little CPU.
-func Poll(holds func() bool) bool {
+// Poll is Await for callers that report a hang themselves.
+func Poll(holds func() bool) bool { return PollFor(Hang, holds) }
+
+// PollFor is Poll for a procedure that can take longer than Hang. The interval grows with the time already
+// waited, so that short waits are precise and long waits use little CPU.
+func PollFor(limit time.Duration, holds func() bool) bool {
 	for began := time.Now(); !holds(); {
 		waited := time.Since(began)
-		if waited > Hang {
+		if waited > limit {
 			return false
 		}
-		<-time.After(min(max(waited/20, 2*time.Millisecond), 50*time.Millisecond))
+		<-time.After(min(max(waited/8, 2*time.Millisecond), 200*time.Millisecond))
 	}
 	return true
 }

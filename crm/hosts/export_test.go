@@ -1,0 +1,3 @@
+package hosts
+
+var IDPrefix = idPrefix
