@@ -25,12 +25,16 @@ NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
 DIST     = dist
 # Flags for 'go test', such as TESTFLAGS='-run TestCrash'.
 TESTFLAGS ?= -shuffle=on
-# It says what is running, and ends a package only if its tests make no progress. 'make lint' runs vet.
-TESTRUN  = $(GO) run ./internal/testrun $(RUNFLAGS) -- -vet=off $(TESTFLAGS)
+# Areas of a tier, such as AREA='databases balancer'. internal/testrun/tiers.txt lists them.
+AREA ?=
+TESTRUN  = $(GO) run ./internal/testrun $(RUNFLAGS)
+# $(call run,TIERS,PACKAGES) runs the tests of some tiers; flags for 'go test' may follow. 'make lint' runs vet.
+run      = $(TESTRUN) -tier '$(1)' -area '$(AREA)' -packages '$(2)' -- -vet=off $(TESTFLAGS)
+INSTALL  = ./packaging/install-test-packages
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist unit test soak versions packages layers lint docs race bench sizes failover store adopt screenshots demo clean
+.PHONY: build static dist unit test integration e2e vm soak seeds fuzz versions packages layers lint docs race bench sizes failover store adopt screenshots demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -48,56 +52,87 @@ dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another mac
 	done; done
 	rm -r $(DIST)/stage
 
-# The heaps of the compiler and of simulations are small, and collecting them less often saves much processor time.
-unit test race lint: export GOGC ?= 400
+# The heaps of the compiler and of simulations are small, and collecting them less often saves much CPU time.
+unit test integration e2e vm race lint: export GOGC ?= 400
 
 # except lists the packages of some patterns, without those of others.
 except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
 
-# A new package below these is in 'make unit' by itself. Those that wait for real programs, or simulate, are not.
-UNIT = $(call except,./policy/... ./internal/... ./crm/... ./fencing ./agents ./agents/internal/... ./agents/registry,$(NOT_UNIT))
-NOT_UNIT = ./crm/cli ./crm/control ./crm/daemon ./crm/demo ./crm/executor ./crm/hosts ./crm/sim ./crm/witness ./crm/internal/lab ./crm/internal/compat ./internal/check ./crm/internal/store/etcd ./crm/internal/store/zookeeper
-unit: ## a verdict in two minutes; a package that has passed is not run again until it changes
-	$(GO) test -short -vet=off $(UNIT)
+test: ## needs no root and installs nothing: pure packages, the simulator, compatibility, one real failover
+	@$(call run,test,./...) -p 3
 
-# These take longest and mostly wait, so they begin first, and the others run beside them.
-LONG = ./crm/hosts ./agents/postgres ./crm/cli ./agents/mariadb ./agents/balance ./crm/daemon
-test: packages layers ## all tests that this machine can run
-	$(TESTRUN) -p 4 $(LONG) ./...
+unit: ## 'make test' with fewer seeds, and without the tests that start daemons
+	@$(call run,test,$(call except,./...,./crm/demo)) -short -p 3
 
-# One package at a time, because the time limits are strict.
-SEEDS ?= 5000
-FIRST_SEED ?= $(shell date +%s)
+# Test hosts have real failure detectors, so they do not run beside other packages or the compiler.
+HOSTS = ./crm/hosts ./crm/demo ./crm/internal/lab
+DATABASES = ./agents/postgres ./agents/mariadb
+
+# The packages that take longest start first.
+integration: ## CLI, daemons, agents, protocol servers and the core failovers; as root it installs packages
+	@$(INSTALL) integration
+	@$(call run,integration,$(call except,./crm/cli ./crm/daemon ./...,$(HOSTS))) -p 3 -parallel 4
+	@$(call run,integration,$(HOSTS)) -p 1
+
+e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as root it installs packages
+	@$(INSTALL) integration e2e
+	@$(if $(filter upgrades,$(or $(AREA),upgrades)),./packaging/build-releases)
+	@$(call run,e2e,$(call except,./...,$(HOSTS))) -p 3
+	@$(call run,e2e,$(HOSTS)) -p 1
+
+vm: build ## guests with real kernels; as root it installs packages and builds the guests' image
+	@$(INSTALL) vm
+	bin/crm lab image
+	@$(call run,vm,./...) -p 1
+
+# One package at a time, because the time limits are strict. The importer's tests download packages, so they
+# cannot run in a network namespace.
+ONLINE = ./crm/internal/migrate/importer
 soak: export HOLDFAST_ACCEPTANCE = full
 soak: export HOLDFAST_EXPLAIN = all
 soak: export RAPID_SEED = 0
 soak: RUNFLAGS = -stall 3h
-soak: packages layers dist ## all rounds, strict time limits and new seeds; takes hours on an idle machine
-	bin/crm sim --seeds $(SEEDS) --start $(FIRST_SEED)
-	$(TESTRUN) -count 1 -p 1 ./...
-	HOLDFAST_ACCEPTANCE= $(RACE) $(DATABASES)
+soak: packages dist seeds fuzz ## every tier with all rounds, strict time limits and new seeds; takes hours on an idle machine
+	./packaging/build-releases
+	bin/crm lab image
+	@$(call run,,$(call except,./...,$(ONLINE))) -p 1
+	$(TESTRUN) -isolate=false -packages $(ONLINE) -- -vet=off $(TESTFLAGS)
+	$(GO) test ./crm/hosts -vet=off -run '^$$' -bench Idle
+	HOLDFAST_ACCEPTANCE= $(call race,$(DATABASES))
 	$(MAKE) versions
+
+SEEDS ?= 1000
+FIRST_SEED ?= $(shell date +%s)
+SHAPES = '--nodes 2' '--nodes 3' '--nodes 4' '--nodes 5' '--nodes 2 --witness' --watchdogs --disks \
+	'--failure-timeout 200ms' '--clients --duration 30s' --with-jobs --with-rolls
+seeds: static ## the simulator with SEEDS new seeds for each shape of cluster
+	@for shape in $(SHAPES); do (set -x; bin/crm sim --seeds $(SEEDS) --start $(FIRST_SEED) $$shape) || exit; done
+
+FUZZTIME ?= 1m
+fuzz: ## every fuzz target for FUZZTIME
+	@tests=$$($(TESTRUN) -list) && echo "$$tests" | grep ' Fuzz' | while read -r package name tier; do \
+		(set -x; $(GO) test -vet=off ./$$package -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME)) || exit; \
+	done
 
 versions: packages ## the oldest and the newest databases, in roots of other Debian releases; ONLY=bullseye for some
 	GO='$(GO)' ./packaging/test-versions '$(ONLY)'
 
-packages: ## what the host-level tests need, on Debian, as root
-	@./packaging/install-test-packages
+packages: ## install the packages of every tier, on Debian, as root
+	@$(INSTALL) integration e2e vm soak
 
-layers: ## say what will be left out, and why
-	@./packaging/test-layers
+layers: ## list every test with its tier and area
+	@$(TESTRUN) -list
 
-# RACEFLAGS=-exec=true only compiles.
-RACE = CGO_ENABLED=1 $(TESTRUN) -race -short -p 3 $(RACEFLAGS)
-DATABASES = ./agents/postgres ./agents/mariadb
+race = CGO_ENABLED=1 $(call run,,$(1)) -race -short -p 3
 # Of crm/internal, the packages that import sync.
 LOCKING = $(shell $(GO) list -e -f '{{range .Imports}}{{if eq . "sync"}}{{$$.ImportPath}}{{end}}{{end}}' ./crm/internal/...)
-race: ## the race detector on everything that has goroutines
-	$(RACE) $(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./fencing/... ./membership/... $(LOCKING),$(DATABASES) ./membership ./membership/core ./crm/internal/lab)
+race: ## the race detector on everything that has goroutines; as root it installs packages
+	@$(INSTALL) integration
+	@$(call race,$(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./fencing/... ./membership/... $(LOCKING),$(DATABASES) ./membership ./membership/core ./crm/internal/lab))
 # These tests watch, promote and connect, which is where the goroutines are. 'make soak' runs the others too.
-	$(RACE) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$' $(DATABASES)
+	@$(call race,$(DATABASES)) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$'
 # With many synctest timers on several threads the detector itself crashes now and then (go.dev/issue/78156).
-	$(RACE) -cpu 1 ./crm/executor/... ./membership
+	@$(call race,./crm/executor/... ./membership) -cpu 1
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(GO) vet ./...

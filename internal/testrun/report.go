@@ -27,6 +27,7 @@ type run struct {
 	out      io.Writer
 	packages map[string]map[string]*test // those that have not ended; the test "" is the package itself
 	counts   map[string]int              // of the tests that have ended, by action
+	skips    map[string][]string         // the skipped tests, by reason
 	failures []string
 }
 
@@ -37,7 +38,7 @@ type test struct {
 
 // report prints a line for each package and slow test, the output of what fails, and at each tick what is running.
 func report(from io.Reader, ticks <-chan time.Time, out io.Writer) error {
-	r := &run{out: out, packages: map[string]map[string]*test{}, counts: map[string]int{}}
+	r := &run{out: out, packages: map[string]map[string]*test{}, counts: map[string]int{}, skips: map[string][]string{}}
 	events, ended := make(chan event), make(chan error)
 	go func() {
 		for lines := json.NewDecoder(from); ; {
@@ -57,6 +58,7 @@ func report(from io.Reader, ticks <-chan time.Time, out io.Writer) error {
 		case <-ticks:
 			fmt.Fprintf(out, "...  %v, %d passed; %s\n", time.Since(began).Round(time.Second), r.counts["pass"], r.running())
 		case err := <-ended:
+			r.printSkips()
 			for _, name := range r.failures {
 				fmt.Fprintln(out, "failed:", name)
 			}
@@ -78,7 +80,7 @@ func (r *run) take(e event) {
 		r.packages[e.Package] = map[string]*test{}
 	}
 	tests := r.packages[e.Package]
-	if strings.HasPrefix(e.Output, processorTime) {
+	if strings.HasPrefix(e.Output, cpuTime) {
 		e.Test = ""
 	}
 	t := cmp.Or(tests[e.Test], &test{})
@@ -103,15 +105,42 @@ func (r *run) endTest(e event, t *test) {
 	if name := short(e.Package) + " " + e.Test; e.Action == "fail" {
 		r.failures = append(r.failures, name+lastMessages(t.output.String()))
 		fmt.Fprintf(r.out, "%sFAIL %s\n", &t.output, name)
+	} else if e.Action == "skip" {
+		reason := skipReason(t.output.String())
+		r.skips[reason] = append(r.skips[reason], name)
 	} else if e.Elapsed >= slow && !strings.Contains(e.Test, "/") {
 		fmt.Fprintf(r.out, "slow %s: %.0fs\n", name, e.Elapsed)
+	}
+}
+
+// message matches the first line of a message that a test has logged.
+var message = regexp.MustCompile(`\n +\w+\.go:\d+: (.{0,300})`)
+
+// skipReason returns the message that a skipped test gave to Skip. A script logs its transcript after that message.
+func skipReason(output string) string {
+	for _, m := range slices.Backward(message.FindAllStringSubmatch("\n"+output, -1)) {
+		if !strings.Contains(m[0], " testscript.go:") {
+			return strings.TrimPrefix(m[1], "left out: ")
+		}
+	}
+	return "no reason given"
+}
+
+func (r *run) printSkips() {
+	for _, reason := range slices.Sorted(maps.Keys(r.skips)) {
+		names := r.skips[reason]
+		example := slices.Min(names)
+		if len(names) > 1 {
+			example += ", ..."
+		}
+		fmt.Fprintf(r.out, "skipped %3d: %s (%s)\n", len(names), reason, example)
 	}
 }
 
 // lastMessages returns the first lines of a test's last messages, each behind a line break. The summary repeats
 // them, since the cause of a failure may stand far above, before the journals of several hosts.
 func lastMessages(output string) string {
-	lines := regexp.MustCompile(`\n +\w+\.go:\d+: .{0,300}`).FindAllString("\n"+output, -1)
+	lines := message.FindAllString("\n"+output, -1)
 	return strings.Join(lines[max(len(lines)-12, 0):], "")
 }
 
@@ -120,9 +149,9 @@ func (r *run) endPackage(e event) {
 	delete(r.packages, e.Package)
 	switch e.Action {
 	case "pass":
-		_, rest, _ := strings.Cut(tests[""].output.String(), processorTime)
+		_, rest, _ := strings.Cut(tests[""].output.String(), cpuTime)
 		took, _, _ := strings.Cut(rest, "\n")
-		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\t(%s%s)\n", e.Package, e.Elapsed, processorTime, took)
+		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\t(%s%s)\n", e.Package, e.Elapsed, cpuTime, took)
 	case "fail":
 		for _, name := range slices.Backward(slices.Sorted(maps.Keys(tests))) { // those that were cut off, and last the package
 			if !tests[name].paused {

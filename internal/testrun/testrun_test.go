@@ -27,8 +27,9 @@ func TestReportShowsWhatFailsAndWhatRuns(t *testing.T) {
 {"Action":"fail","Package":"broken"}
 {"Action":"output","Package":"good","Test":"TestSlow","Output":"chatter\n"}
 {"Action":"pass","Package":"good","Test":"TestSlow","Elapsed":31}
+{"Action":"output","Package":"good","Test":"TestLeftOut","Output":"    a_test.go:2: chatter\n    a_test.go:3: needs root\n"}
 {"Action":"skip","Package":"good","Test":"TestLeftOut"}
-{"Action":"output","Package":"good","Output":"processor time: 2s\n"}
+{"Action":"output","Package":"good","Output":"CPU time: 2s\n"}
 {"Action":"pass","Package":"good","Elapsed":32}
 {"Action":"output","Package":"bad","Test":"TestWrong","Output":"    a_test.go:7: got 1, want 2\n        a journal\n"}
 {"Action":"fail","Package":"bad","Test":"TestWrong"}
@@ -44,12 +45,13 @@ func TestReportShowsWhatFailsAndWhatRuns(t *testing.T) {
 	_, after, _ := strings.Cut(rest, ", ") // the time
 	want := `a.go:1: undefined
 slow good TestSlow: 31s
-ok  	good	32.0s	(processor time: 2s)
+ok  	good	32.0s	(CPU time: 2s)
     a_test.go:7: got 1, want 2
         a journal
 FAIL bad TestWrong
 1 passed; bad TestHangs
 goroutine 1
+skipped   1: needs root (good TestLeftOut)
 failed: broken
 failed: bad TestWrong
     a_test.go:7: got 1, want 2

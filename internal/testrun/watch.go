@@ -31,7 +31,7 @@ func (p *progress) Write(text []byte) (int, error) {
 }
 
 // watch runs a test binary. One that stalls gets SIGQUIT, and so prints the stacks of its goroutines and fails.
-// The last line of the output is the processor time that it took, with the programs that it has waited for.
+// The last line of the output is the CPU time that it took, with the programs that it has waited for.
 func watch(cmd *exec.Cmd, stall time.Duration, to io.Writer) error {
 	out := &progress{Writer: to}
 	cmd.Stdout, cmd.Stderr = out, out
@@ -50,7 +50,7 @@ func watch(cmd *exec.Cmd, stall time.Duration, to io.Writer) error {
 			if signal != syscall.SIGQUIT {
 				fmt.Fprintf(to, "stalled: no test has begun or ended for %v\n", stall)
 			}
-			fmt.Fprintf(to, "%s%v\n", processorTime, (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Round(100*time.Millisecond))
+			fmt.Fprintf(to, "%s%v\n", cpuTime, (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Round(100*time.Millisecond))
 			if errors.Is(err, exec.ErrWaitDelay) {
 				return errors.New("a program that the tests have started is still running")
 			}
@@ -66,8 +66,8 @@ func watch(cmd *exec.Cmd, stall time.Duration, to io.Writer) error {
 	}
 }
 
-// processorTime begins that last line.
-const processorTime = "processor time: "
+// cpuTime begins that last line.
+const cpuTime = "CPU time: "
 
 // share is the part of a processor that a program gets now. Time counts only by that part.
 func share() float64 {
