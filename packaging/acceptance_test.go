@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // These tests install the packages of 'make dist' in test hosts. HOLDFAST_FIRST_RELEASE names a binary
@@ -34,13 +35,13 @@ type machines struct {
 
 // fresh boots three hosts without Holdfast. The service is that of the manual.
 func fresh(t *testing.T, files ...hosts.File) machines {
-	if os.Getenv("HOLDFAST_ACCEPTANCE") != "full" {
+	if !testenv.Soak() {
 		t.Skip("left out: needs HOLDFAST_ACCEPTANCE=full and 'make dist'")
 	}
 	for _, name := range []string{"holdfast", "holdfast-tools"} {
 		found, _ := filepath.Glob("../dist/" + name + "_*.deb")
 		if len(found) != 1 {
-			t.Skip("left out: needs 'make dist'")
+			testenv.Missing(t, "needs 'make dist'")
 		}
 		files = append(files, hosts.File{Path: "/srv/" + name + ".deb", From: found[0]})
 	}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestInstallWritesTheUnitOnceAndTouchesNoOther(t *testing.T) {
@@ -71,7 +73,7 @@ func TestAnOlderSystemdGetsWhatItKnows(t *testing.T) {
 func TestSystemdUnderstandsTheUnits(t *testing.T) {
 	verify, err := exec.LookPath("systemd-analyze")
 	if err != nil {
-		t.Skip("left out: needs systemd-analyze")
+		testenv.Missing(t, "needs systemd-analyze")
 	}
 	for _, name := range []string{Node, Witness} {
 		path := filepath.Join(t.TempDir(), name)
@@ -85,7 +87,7 @@ func TestSystemdUnderstandsTheUnits(t *testing.T) {
 			}
 		}
 		if err != nil && len(out) == 0 {
-			t.Skipf("left out: systemd-analyze does not work here (%v)", err)
+			testenv.Missing(t, "systemd-analyze does not work here (%v)", err)
 		}
 	}
 }

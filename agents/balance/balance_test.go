@@ -16,12 +16,13 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // quickCheck notices a closed port as quickly as a check can, and does not mind a busy machine.
 const quickCheck = "tcp port=81 interval=500ms timeout=1m fail-after=1 pass-after=1"
 
-var full = os.Getenv("HOLDFAST_ACCEPTANCE") == "full"
+var full = testenv.Soak()
 
 // held is the number of connections that tests hold open.
 func held() int {
@@ -325,7 +326,7 @@ func TestADrainedServerMayShutDownGracefully(t *testing.T) {
 	report(t, "its drain ends too early", busy.losses(), 0)
 	n.reaches("tcp", 80, "b c")
 	servers[0].vanish()
-	eventually(t, "the clients of the silent server are reset", func() bool { return lb.status().Servers[0].Connections == 0 })
+	testenv.Await(t, "the clients of the silent server are reset", func() bool { return lb.status().Servers[0].Connections == 0 })
 	report(t, "it falls silent", busy.losses(), spread(clients)["a"])
 }
 
@@ -369,7 +370,7 @@ func TestQuorum(t *testing.T) {
 		t.Errorf("the watch says %q, the monitor %q", e.Reason, r.Reason)
 	}
 	lb.expect(agents.Stop, agents.OK)
-	eventually(t, "the log has the verdict", func() bool { return cluster.Verdicts("lb")["c"].Why != "" })
+	testenv.Await(t, "the log has the verdict", func() bool { return cluster.Verdicts("lb")["c"].Why != "" })
 
 	lb.expect(agents.Start, agents.OK)
 	lb.expect(agents.Monitor, agents.Degraded)

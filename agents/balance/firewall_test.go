@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // A wall is a firewall, with what is to be said of it. In its rules, addresses are those of IPv4, and are
@@ -387,7 +388,7 @@ func (n *network) tries(t *testing.T, w wall, server *backend, add func(chain, h
 
 func needsProgram(t *testing.T, name string) {
 	if _, err := exec.LookPath(name); err != nil {
-		t.Skip("left out: needs", name)
+		testenv.Missing(t, "needs %v", name)
 	}
 }
 
@@ -407,7 +408,7 @@ func TestChecksThatTheFirewallDropsFailNoServer(t *testing.T) {
 	lb.agent.Heed([]Objection{{Unasked: []netip.AddrPort{netip.AddrPortFrom(n.ip("in", 11), 8080), netip.AddrPortFrom(n.ip("in", 12), 8080)}}})
 	run(t, "nft", "table inet fw {\n"+chainOf("output", "accept", "tcp dport 8080 reject with tcp reset")+"}")
 	defer run(t, "nft", "delete table inet fw")
-	eventually(t, "all were asked", func() bool {
+	testenv.Await(t, "all were asked", func() bool {
 		return !slices.ContainsFunc(lb.status().Servers, func(s ServerStatus) bool { return s.Answer == "" })
 	})
 	lb.await(Good, Good, Failed)

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // insideEnv marks the second run of the test binary, in a network namespace of its own.
@@ -30,10 +32,10 @@ func TestMain(m *testing.M) {
 func needsNamespace(t *testing.T) {
 	t.Helper()
 	if os.Getenv(insideEnv) == "" {
-		t.Skip("left out: needs root (a network namespace)")
+		testenv.Missing(t, "needs root (a network namespace)")
 	}
 	if err := New(Config{}).nft.Available(); err != nil {
-		t.Skip("left out:", err)
+		testenv.Missing(t, "%v", err)
 	}
 	must(t, os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
 }

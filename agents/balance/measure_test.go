@@ -10,6 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The tests of this file give the figures of docs/measurements.md.
@@ -99,7 +100,7 @@ func TestMeasureRotation(t *testing.T) {
 	took := func(what string, limit time.Duration, change func(), state State) {
 		began := time.Now()
 		change()
-		eventually(t, "the kernel has the change", func() bool { // a status would add its count of all tracked connections
+		testenv.Await(t, "the kernel has the change", func() bool { // a status would add its count of all tracked connections
 			first := lb.agent.resource("lb").applied.Load().Targets[0]
 			return (first.Address == a.addrPort() && first.Weight > 0) == (state == Good)
 		})

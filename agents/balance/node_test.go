@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // memoryCluster is the cluster's state for one virtual server.
@@ -116,7 +117,7 @@ func (n *node) watch() {
 	})
 	n.unwatch = func() { cancel(); watching.Wait() }
 	r := n.agent.resource("lb")
-	eventually(n.t, "the watch is established", func() bool {
+	testenv.Await(n.t, "the watch is established", func() bool {
 		must(n.t, r.acquire(ctx))
 		defer r.release()
 		return r.watch != nil
@@ -149,7 +150,7 @@ func (n *node) status() Status {
 // await waits until the servers are in the given states.
 func (n *node) await(states ...State) {
 	n.t.Helper()
-	eventually(n.t, "the servers have the wanted states", func() bool {
+	testenv.Await(n.t, "the servers have the wanted states", func() bool {
 		servers := n.status().Servers
 		for i, s := range servers {
 			if len(servers) != len(states) || s.State != states[i] {
@@ -171,18 +172,6 @@ func (n *node) event(mended bool) agents.Event {
 			}
 		case <-limit:
 			n.t.Fatal("the watch told nothing")
-		}
-	}
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	limit := time.After(patience)
-	for tick := time.Tick(10 * time.Millisecond); !holds(); <-tick {
-		select {
-		case <-limit:
-			t.Fatal("it never happened that", what)
-		default:
 		}
 	}
 }

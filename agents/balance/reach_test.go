@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestWhichFailuresCountAgainstAServer(t *testing.T) {
@@ -71,7 +72,7 @@ func TestServersKeepTheirVerdictsWhileTheInsideAddressIsAway(t *testing.T) {
 	lb := newNode(t, cluster, params).start()
 	stayGood := func(complaining bool) {
 		t.Helper()
-		eventually(t, "every check has answered", func() bool {
+		testenv.Await(t, "every check has answered", func() bool {
 			all := true
 			for _, s := range lb.status().Servers {
 				if s.State != Good {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestWhenAServerCountsAsSilent(t *testing.T) {
@@ -71,13 +72,13 @@ func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
 	lb.await(Good)
 	n.connectInVain(80)
 	const want = "the clients that go to a get no answer"
-	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
+	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, want) || !lb.status().Servers[0].Silent || len(lb.agent.Silent()["lb"]) != 1 {
 		t.Errorf("the monitor says %q of %+v", r.Reason, lb.status())
 	}
 	n.servers.must(func() error { return netlink.RouteAdd(back) })
 	n.reaches("tcp", 80, "a")
-	eventually(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
+	testenv.Await(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
 	lb.expect(agents.Monitor, agents.OK)
 }
 
@@ -100,7 +101,7 @@ func TestADirectorWithoutARouteToTheClientsSaysSo(t *testing.T) {
 			t.Fatal("a client got through")
 		}
 	}
-	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
+	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "no route to the client 10.0.5.9") {
 		t.Errorf("the monitor says %q", r.Reason)
 	}
@@ -113,12 +114,12 @@ func TestAClosedPortThatNoCheckAsksIsNamed(t *testing.T) {
 	params["server"] = "a=" + at.String()
 	lb := newNode(t, newCluster(), params).start()
 	lb.await(Good)
-	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
+	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "port refuses connections") {
 		t.Errorf("the monitor says %q", r.Reason)
 	}
 	service := n.servers.listen(at.Addr(), at.Port())
-	eventually(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
+	testenv.Await(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
 	client, err := net.Dial("tcp", at.String())
 	must(t, err)
 	defer client.Close()
@@ -149,7 +150,7 @@ func TestAnUnansweredAttemptDoesNotTieItsPortToARemovedServer(t *testing.T) {
 		t.Fatal("a client got through")
 	}
 	lb.reload("server", list(servers[0]))
-	eventually(t, "that port reaches the new server", connects)
+	testenv.Await(t, "that port reaches the new server", connects)
 }
 
 func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
@@ -171,7 +172,7 @@ func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
 			return err
 		})
 	}
-	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()["lb"]) > 0 })
+	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()["lb"]) > 0 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "go to mute get no answer") {
 		t.Errorf("the monitor says %q", r.Reason)
 	}
@@ -182,7 +183,7 @@ func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
 	must(t, err)
 	_, err = mute.WriteTo([]byte("!"), client)
 	must(t, err)
-	eventually(t, "that is over", func() bool { return len(lb.agent.Silent()) == 0 })
+	testenv.Await(t, "that is over", func() bool { return len(lb.agent.Silent()) == 0 })
 }
 
 func TestOneLookTellsVirtualServersApart(t *testing.T) {
@@ -201,7 +202,7 @@ func TestOneLookTellsVirtualServersApart(t *testing.T) {
 	defer run(agents.Stop)
 	n.reaches("tcp", 80, "a b c")
 	n.connectInVain(81)
-	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()) > 0 })
+	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()) > 0 })
 	if got := lb.agent.Silent(); len(got) != 1 || strings.Join(got["other"], " ") != nobody {
 		t.Errorf("got %v", got)
 	}

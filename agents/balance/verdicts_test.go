@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // Before each edit a is good and b has failed.
@@ -32,7 +33,7 @@ func TestAnUncheckedServerThatAnswersBadlyComesLast(t *testing.T) {
 	_, params := n.three("checks", "tcp interval=1h")
 	params["server"] = strings.Replace(params["server"], ":8080", ":8008", 1)
 	lb := newNode(t, newCluster(), params).start()
-	eventually(t, "the first answer is in", func() bool { return !lb.status().Servers[0].InRotation })
+	testenv.Await(t, "the first answer is in", func() bool { return !lb.status().Servers[0].InRotation })
 	lb.await(Unchecked, Unchecked, Unchecked)
 	n.reaches("tcp", 80, "b c")
 }

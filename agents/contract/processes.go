@@ -10,10 +10,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // brood is a launcher with children that are hard to end: one is stopped, one is busy, one ignores signals, and one
@@ -54,7 +54,7 @@ func (s Subject) spawn(t *testing.T) (r spawned) {
 		s.must(t, req, agents.Start, agents.OK)
 	})
 	var pids []string
-	until(t, "the brood is there", func() bool {
+	testenv.Await(t, "the brood is there", func() bool {
 		text, _ := os.ReadFile(program + ".pids") // it may not exist yet
 		pids = strings.Fields(string(text))
 		return len(pids) >= broodSize
@@ -91,19 +91,6 @@ func lineage(pid int) (line []proc.Stat) {
 	return line
 }
 
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	tick, limit := time.NewTicker(2*time.Millisecond), time.After(time.Minute)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-limit:
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
-}
-
 func (r spawned) noneIsLeft(t *testing.T, after agents.Action) {
 	t.Helper()
 	for _, p := range r.all {
@@ -137,7 +124,7 @@ func stopLeavesNoProcess(t *testing.T, s Subject) {
 				if err := syscall.Kill(victim.PID, syscall.SIGKILL); err != nil {
 					t.Fatal(err)
 				}
-				until(t, "it is dead", func() bool { return !victim.Lives() })
+				testenv.Await(t, "it is dead", func() bool { return !victim.Lives() })
 			}
 			stopper := s
 			if turn%2 == 0 {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // helpers is a directory with a program mount.TYPE for each type, which mounts a
@@ -110,7 +111,7 @@ func TestServedAs(t *testing.T) {
 func TestAFUSEMountWithoutItsServer(t *testing.T) {
 	needRoot(t)
 	if err := unix.Access("/dev/fuse", unix.W_OK); err != nil {
-		t.Skip("left out: needs /dev/fuse:", err)
+		testenv.Missing(t, "needs /dev/fuse: %v", err)
 	}
 	cfg := Config{HelperDir: t.TempDir()}
 	script := "#!/bin/sh\nexec mount -i -n -t fuse.own -o fd=3,rootmode=40000,user_id=0,group_id=0 \"$1\" \"$2\" 3<>/dev/fuse\n"

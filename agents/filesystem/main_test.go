@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // insideEnv marks the second run of the test binary, in a mount namespace of its own.
@@ -45,7 +46,7 @@ func TestMain(m *testing.M) {
 func needRoot(t *testing.T) {
 	t.Helper()
 	if os.Getenv(insideEnv) == "" {
-		t.Skip("left out: needs root (a mount namespace)")
+		testenv.Missing(t, "needs root (a mount namespace)")
 	}
 }
 
@@ -79,7 +80,7 @@ func command(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
-		t.Skipf("left out: needs %s", name)
+		testenv.Missing(t, "needs %s", name)
 	}
 	out, err := exec.Command(path, args...).CombinedOutput()
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestOptions(t *testing.T) {
@@ -59,7 +61,7 @@ func TestMagic(t *testing.T) {
 		t.Helper()
 		path, err := exec.LookPath(program)
 		if err != nil {
-			t.Skipf("left out: needs %s", program)
+			testenv.Missing(t, "needs %s", program)
 		}
 		image := filepath.Join(t.TempDir(), "image")
 		os.WriteFile(image, nil, 0o600)

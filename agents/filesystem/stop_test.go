@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func run(a *Agent, req agents.Request, action agents.Action) agents.Result {
@@ -268,9 +269,7 @@ func TestUnusedMountsStopAtOnce(t *testing.T) {
 	for _, req := range reqs {
 		expectRun(t, a, req, agents.Stop, "ok")
 	}
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("ten stops took %s", took)
-	}
+	testenv.Within(t, "ten stops", time.Since(began), time.Second)
 }
 
 // A bind mount that somebody has left keeps the device busy. A stop ends it, and its users,

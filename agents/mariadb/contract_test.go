@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/contract"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // members are a cluster whose nodes have each an address of this machine.
@@ -47,17 +47,6 @@ func (m *members) SetAttribute(_ context.Context, node, name, value string) erro
 	return nil
 }
 
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
-}
-
 // place is where a test's servers have their data.
 type place struct {
 	dir, config, first string
@@ -72,9 +61,9 @@ func newPlace(t *testing.T) *place {
 	o, err := replicated.OwnerOf(s.user)
 	switch {
 	case os.Getuid() != 0:
-		t.Skip("left out: servers run as their own user, which needs root")
+		testenv.Missing(t, "servers run as their own user, which needs root")
 	case err != nil || s.program("mariadbd") == "" || s.program("mariadb-install-db") == "":
-		t.Skip("left out: needs MariaDB (package mariadb-server)")
+		testenv.Missing(t, "needs MariaDB (package mariadb-server)")
 	}
 	dir, err := os.MkdirTemp("", "my") // t.TempDir is closed to others, and its path too long for a socket
 	if err != nil {
@@ -121,7 +110,7 @@ func (p *place) request(t *testing.T) agents.Request {
 	}
 	return agents.Request{
 		Resource: name, Agent: agents.Spec{Class: "holdfast", Type: "mariadb"}, Node: "n1", Timeout: time.Minute,
-		Params: map[string]string{"data": home, "config": p.config, "socket": filepath.Join(p.dir, "run", name, "s"), "port": freePort(t), "log": filepath.Join(p.dir, name+".log")},
+		Params: map[string]string{"data": home, "config": p.config, "socket": filepath.Join(p.dir, "run", name, "s"), "port": testenv.Port(t), "log": filepath.Join(p.dir, name+".log")},
 	}
 }
 

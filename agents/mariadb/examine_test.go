@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // A replica that does not listen gets no readers, and stands in no failover's way. Options with which a
@@ -44,7 +45,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		in.watch()
 	}
 	deaf.comesTo(t, deaf.req, agents.Degraded, "refuses connections")
-	until(t, "the record names the sound replica only", func() bool {
+	testenv.Await(t, "the record names the sound replica only", func() bool {
 		record := all.Attribute("", "mariadb-"+primary.req.Resource)
 		return !strings.Contains(record, "n2/") && strings.Contains(record, "n3/") && strings.Contains(record, `"whole":true`)
 	})
@@ -71,7 +72,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	// An administrator writes on the replica. The copy that follows leaves its binary log.
 	primary.sql(t, "CREATE USER admin@'%'", "GRANT ALL ON *.* TO admin@'%'")
 	primary.does(t, primary.req, agents.ValidateAll, agents.OK, "REVOKE READ_ONLY ADMIN ON *.* FROM 'admin'@'%'")
-	until(t, "the replica has caught up", func() bool {
+	testenv.Await(t, "the replica has caught up", func() bool {
 		return sound.answers(t, "SELECT @@gtid_binlog_pos") == primary.answers(t, "SELECT @@gtid_binlog_pos")
 	})
 	if text, _ := os.ReadFile(general); !strings.Contains(string(text), "RESET SLAVE") || strings.Contains(string(text), "MASTER_PASSWORD='right'") {
@@ -85,7 +86,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	sound.req.Params["return"] = Copy
 	sound.does(t, sound.req, agents.Stop, agents.OK, "")
 	sound.does(t, sound.req, agents.Start, agents.OK, "")
-	until(t, "the binary log is kept", func() bool {
+	testenv.Await(t, "the binary log is kept", func() bool {
 		logs, _ := filepath.Glob(sound.req.Params["data"] + ".kept.*/written-here.*")
 		return slices.ContainsFunc(logs, func(path string) bool {
 			text, _ := os.ReadFile(path)

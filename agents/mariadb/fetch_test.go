@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The primary's disk fills up, and it crashes. One replica is behind, and the other has purged the binary logs
@@ -30,13 +31,13 @@ func TestAFullPrimaryAndAReplicaThatCanNotCatchUp(t *testing.T) {
 		req.Params = maps.Clone(req.Params)
 		req.Params["replication-password"] = c[0]
 		behind.does(t, req, agents.Reload, agents.OK, "")
-		until(t, "the score is "+c[1], func() bool { return score(behind) == c[1] && score(ahead) == "800" })
+		testenv.Await(t, "the score is "+c[1], func() bool { return score(behind) == c[1] && score(ahead) == "800" })
 	}
 
 	behind.unwatch()
 	behind.sql(t, "STOP SLAVE")
 	primary.sql(t, "INSERT INTO app.t VALUES ('confirmed')")
-	until(t, "the log with that row is purged", func() bool {
+	testenv.Await(t, "the log with that row is purged", func() bool {
 		if ahead.answers(t, "SELECT count(*) FROM app.t") != "1" {
 			return false
 		}

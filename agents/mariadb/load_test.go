@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // A copy that is made under writes answers like its primary. What can not be copied is refused by name.
@@ -28,7 +29,7 @@ func TestACopyIsExact(t *testing.T) {
 	primary.does(t, primary.req, agents.Start, agents.OK, "")
 	primary.logIn(t, "")
 	if primary.answers(t, "SELECT COUNT(*) FROM information_schema.global_variables WHERE variable_name = 'system_versioning_insert_history'") == "0" {
-		t.Skip("left out: needs MariaDB 10.11")
+		testenv.Missing(t, "needs MariaDB 10.11")
 	}
 	script, err := os.ReadFile("testdata/awkward.sql")
 	if err != nil {
@@ -53,7 +54,7 @@ func TestACopyIsExact(t *testing.T) {
 	stop()
 	replica.logIn(t, "")
 	replica.sql(t, "USE app")
-	until(t, "the replica has caught up", func() bool {
+	testenv.Await(t, "the replica has caught up", func() bool {
 		return replica.answers(t, "SELECT @@gtid_slave_pos") == primary.answers(t, "SELECT @@gtid_binlog_pos")
 	})
 	for _, question := range []string{
@@ -98,7 +99,7 @@ func primaryIsLostDuringACopy(t *testing.T, primary, replica *instance) {
 	primary.sql(t, "LOCK TABLES app.parent WRITE") // so that the copy can not end
 	replica.req.Params["return"] = "copy"
 	replica.does(t, replica.req, agents.Start, agents.OK, "is copied")
-	until(t, "the copy has begun", func() bool { return !hasData(replica.req.Params["data"]) })
+	testenv.Await(t, "the copy has begun", func() bool { return !hasData(replica.req.Params["data"]) })
 	if err := syscall.Kill(primary.pid(t), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // client is a connection that has run some statements, and keeps their locks.
@@ -45,7 +46,7 @@ func TestLocksOnReplicas(t *testing.T) {
 	for _, in := range servers[1:] {
 		in.comesTo(t, in.req, agents.OK, "")
 		in.logIn(t, "")
-		until(t, in.req.Node+" follows", func() bool { return in.follows(t, "127.0.0.1") && all.score(in) == "800" })
+		testenv.Await(t, in.req.Node+" follows", func() bool { return in.follows(t, "127.0.0.1") && all.score(in) == "800" })
 	}
 	holdersAreNamed(t, one, two)
 	failoverPastLocks(t, one, two, three, all)
@@ -72,9 +73,9 @@ func holdersAreNamed(t *testing.T, primary, replica *instance) {
 		id := replica.client(t, strings.Split(x.lock, "; ")...)
 		primary.sql(t, x.write)
 		locked := &replica.holds.Of(replica.req.Resource).view.locked
-		until(t, "the holder is named: "+x.lock, func() bool { return strings.HasPrefix(locked.Now(), "connection "+id+" of root@localhost holds up") })
+		testenv.Await(t, "the holder is named: "+x.lock, func() bool { return strings.HasPrefix(locked.Now(), "connection "+id+" of root@localhost holds up") })
 		replica.sql(t, "KILL "+id)
-		until(t, "the replica has caught up", func() bool {
+		testenv.Await(t, "the replica has caught up", func() bool {
 			return replica.answers(t, "SELECT @@gtid_current_pos") == primary.answers(t, "SELECT @@gtid_current_pos")
 		})
 	}
@@ -87,7 +88,7 @@ func failoverPastLocks(t *testing.T, one, two, three *instance, all *members) {
 	two.client(t, "FLUSH TABLES WITH READ LOCK")
 	one.sql(t, "INSERT INTO app.t VALUES (1)")
 	three.comesTo(t, three.req, agents.Degraded, "(Waiting for backup lock), as a backup may: let it finish, or run KILL "+lock)
-	until(t, "a locked replica ranks lower", func() bool { return all.score(three) == "700" })
+	testenv.Await(t, "a locked replica ranks lower", func() bool { return all.score(three) == "700" })
 	two.unwatch()
 	two.sql(t, "STOP SLAVE IO_THREAD")
 	one.sql(t, "INSERT INTO app.t VALUES (2)")
@@ -102,8 +103,8 @@ func failoverPastLocks(t *testing.T, one, two, three *instance, all *members) {
 	}
 
 	// The only replica is locked when it has to follow a new primary.
-	until(t, "the record is whole", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`) })
-	until(t, "n3 follows", func() bool { return three.follows(t, "127.0.0.2") })
+	testenv.Await(t, "the record is whole", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`) })
+	testenv.Await(t, "n3 follows", func() bool { return three.follows(t, "127.0.0.2") })
 	three.unwatch()
 	three.sql(t, "STOP SLAVE", "CHANGE MASTER TO MASTER_HOST='127.0.0.1'")
 	lock = three.client(t, "FLUSH TABLES WITH READ LOCK")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func (a *Agent) does(t *testing.T, req agents.Request, action agents.Action, want agents.Code, says string) {
@@ -21,20 +22,6 @@ func (a *Agent) does(t *testing.T, req agents.Request, action agents.Action, wan
 	req.Action = action
 	if r := a.Run(t.Context(), req); r.Code != want || !strings.Contains(r.Reason, says) {
 		t.Fatalf("%s: %v, want %v with %q", action, r, want, says)
-	}
-}
-
-// until waits for something that does not take long.
-func until(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	tick, late := time.NewTicker(10*time.Millisecond), time.After(time.Minute)
-	defer tick.Stop()
-	for !is() {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("not within a minute: %s", what)
-		}
 	}
 }
 
@@ -48,7 +35,7 @@ func (a *Agent) comesTo(t *testing.T, req agents.Request, want agents.Code, says
 			t.Logf("the last monitor: %v", r)
 		}
 	}()
-	until(t, "a monitor of "+req.Node+" says "+want.String()+": "+says, func() bool {
+	testenv.Await(t, "a monitor of "+req.Node+" says "+want.String()+": "+says, func() bool {
 		r = a.Run(t.Context(), req)
 		return r.Code == want && strings.Contains(r.Reason, says)
 	})
@@ -66,7 +53,7 @@ func TestAnotherServerHasTheData(t *testing.T) {
 		t.Fatal(err)
 	}
 	pid := 0
-	until(t, "the other server is ready", func() bool {
+	testenv.Await(t, "the other server is ready", func() bool {
 		text, _ := os.ReadFile(elsewhere + ".pid")
 		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 		return pid != 0
@@ -148,7 +135,7 @@ func TestAPairInTrouble(t *testing.T) {
 	tell(first, one, "CREATE USER replicator@'%' IDENTIFIED BY 'old'", "GRANT ALL ON *.* TO replicator@'%'", "CREATE DATABASE shop")
 	second.does(t, two, agents.Start, agents.OK, "copied from n1")
 	events := watch(second, two)
-	until(t, "the replica may take over, though nobody writes", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.Resource), `"whole":true`) })
+	testenv.Await(t, "the replica may take over, though nobody writes", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.Resource), `"whole":true`) })
 
 	// A promotion beside a live primary would lose the commits that this one still confirms.
 	second.does(t, two, agents.Promote, agents.ErrGeneric, "the server on n1 still is a primary")
@@ -158,15 +145,15 @@ func TestAPairInTrouble(t *testing.T) {
 	first.comesTo(t, one, agents.DegradedMaster, "the account's password is not replication-password")
 	tell(second, two, "STOP SLAVE", "START SLAVE")
 	second.comesTo(t, two, agents.Degraded, "this replica follows nobody: Access denied")
-	until(t, "the replica is detached", func() bool { return all.Attribute("n2", one.Resource+"-detached") == "yes" })
+	testenv.Await(t, "the replica is detached", func() bool { return all.Attribute("n2", one.Resource+"-detached") == "yes" })
 	one.Params["replication-password"], two.Params["replication-password"] = "new", "new"
 	second.comesTo(t, two, agents.OK, "")
 	first.comesTo(t, one, agents.RunningMaster, "")
-	until(t, "the replica is not detached", func() bool { return all.Attribute("n2", one.Resource+"-detached") == "" })
+	testenv.Await(t, "the replica is not detached", func() bool { return all.Attribute("n2", one.Resource+"-detached") == "" })
 
 	// Somebody takes for slow what makes a commit last.
 	tell(first, one, "SET GLOBAL innodb_flush_log_at_trx_commit=0", "SET GLOBAL sync_binlog=0")
-	until(t, "commits are on the disk again", func() bool {
+	testenv.Await(t, "commits are on the disk again", func() bool {
 		s, _ := read(one.Params)
 		s.name = one.Resource
 		c, err := first.local(t.Context(), s)
@@ -182,7 +169,7 @@ func TestAPairInTrouble(t *testing.T) {
 	for i, what := range []string{"STOP SLAVE", "STOP SLAVE SQL_THREAD", "STOP SLAVE IO_THREAD"} {
 		tell(second, two, what)
 		tell(first, one, fmt.Sprintf("CREATE TABLE shop.t%d (id int)", i))
-		until(t, "the replica has it after "+what, func() bool {
+		testenv.Await(t, "the replica has it after "+what, func() bool {
 			_, err := os.Stat(filepath.Join(two.Params["data"], "shop", fmt.Sprintf("t%d.frm", i)))
 			return err == nil
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // instance is a node's server, with an operator's connection that outlives changes of root's account.
@@ -172,7 +173,7 @@ func eventsFollowThePrimary(t *testing.T, one, two *instance, all *members) {
 		t.Fatalf("the schedulers of the primary and its copy: %s", got)
 	}
 	one.sql(t, "CREATE DEFINER=replicator@'%' EVENT app.later ON SCHEDULE EVERY 1 DAY DO SET @a=1")
-	until(t, "the replica may take over", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`) })
+	testenv.Await(t, "the replica may take over", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`) })
 	one.does(t, one.req, agents.Demote, agents.OK, "")
 	two.does(t, two.req, agents.Promote, agents.OK, "")
 	one.logIn(t, "")
@@ -185,23 +186,23 @@ func eventsFollowThePrimary(t *testing.T, one, two *instance, all *members) {
 	if got := two.answers(t, "SELECT definer FROM mysql.event WHERE name='later'"); got != "replicator@%" {
 		t.Errorf("the event now runs as %s", got)
 	}
-	until(t, "the copied event runs on the new primary, and the old one follows", func() bool {
+	testenv.Await(t, "the copied event runs on the new primary, and the old one follows", func() bool {
 		return one.answers(t, "SELECT COUNT(*) FROM app.t WHERE id<>@@server_id") != "0"
 	})
 	two.sql(t, "SET GLOBAL event_scheduler=OFF")
 	two.does(t, two.req, agents.Monitor, agents.DegradedMaster, "because the scheduler is off")
 	two.sql(t, "DROP DATABASE app")
-	until(t, "the replica has no events", func() bool { return one.answers(t, "SELECT COUNT(*) FROM mysql.event") == "0" })
+	testenv.Await(t, "the replica has no events", func() bool { return one.answers(t, "SELECT COUNT(*) FROM mysql.event") == "0" })
 	one.sql(t, "SET GLOBAL event_scheduler=ON")
-	until(t, "the replica's scheduler is off again", func() bool { return one.answers(t, scheduler) == "OFF" })
+	testenv.Await(t, "the replica's scheduler is off again", func() bool { return one.answers(t, scheduler) == "OFF" })
 }
 
 func allConnectionsAreTaken(t *testing.T, _, primary *instance, _ *members) {
-	until(t, "the watch is connected", func() bool { return primary.holds.Of(primary.req.Resource).watching.Load() != nil })
+	testenv.Await(t, "the watch is connected", func() bool { return primary.holds.Of(primary.req.Resource).watching.Load() != nil })
 	primary.sql(t, "SET GLOBAL max_connections=10")
 	defer primary.sql(t, "SET GLOBAL max_connections=DEFAULT")
 	var clients []session
-	until(t, "a monitor finds the server full", func() bool {
+	testenv.Await(t, "a monitor finds the server full", func() bool {
 		if c, err := connect(t.Context(), "root", "", "unix", primary.req.Params["socket"]); err == nil {
 			clients = append(clients, c)
 			return false
@@ -224,7 +225,7 @@ func rootGetsAPassword(t *testing.T, replica, primary *instance, all *members) {
 	primary.sql(t, "ALTER USER root@localhost IDENTIFIED BY 'rootpw'")
 	primary.does(t, primary.req, agents.Monitor, agents.DegradedMaster, cause)
 	replica.comesTo(t, replica.req, agents.Degraded, cause)
-	until(t, "the replica has no score", func() bool { return score() == "" })
+	testenv.Await(t, "the replica has no score", func() bool { return score() == "" })
 
 	// Either the watch's connection or the replication's account tells the role. Without both, nothing does.
 	primary.req.Params["replication-password"] = "wrong"
@@ -245,7 +246,7 @@ func rootGetsAPassword(t *testing.T, replica, primary *instance, all *members) {
 	primary.watch()
 	replica.comesTo(t, replica.req, agents.OK, "")
 	const position = "SELECT @@gtid_current_pos"
-	until(t, "the replica may take over again", func() bool {
+	testenv.Await(t, "the replica may take over again", func() bool {
 		return score() == "800" && replica.answers(t, position) == primary.answers(t, position)
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The stories share one pair. The first server demands TLS, with a certificate for a host name.
@@ -43,7 +44,7 @@ func TestAPairOfUnlikeServers(t *testing.T) {
 	}
 	checkOwnFiles(t, two.dataFolder())
 
-	until(t, "the replica may take over", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`) })
+	testenv.Await(t, "the replica may take over", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`) })
 	one.does(t, one.req, agents.Demote, agents.OK, "")
 	two.does(t, two.req, agents.Promote, agents.OK, "")
 	one.logIn(t, "")
@@ -71,7 +72,7 @@ func (in *instance) catchesUp(t *testing.T, primary *instance) {
 	t.Helper()
 	primary.sql(t, "INSERT INTO app.t VALUES (1)")
 	const position = "SELECT @@gtid_binlog_pos"
-	until(t, in.req.Node+" has the last commit", func() bool { return in.answers(t, position) == primary.answers(t, position) })
+	testenv.Await(t, in.req.Node+" has the last commit", func() bool { return in.answers(t, position) == primary.answers(t, position) })
 }
 
 // certificate writes a self-signed one for a host name, with its key.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The primary, which was a replica before, gets RESET MASTER. Its replica may take over once it is
@@ -16,12 +17,12 @@ func resetMaster(t *testing.T, replica, primary *instance, all *members) {
 	}
 	replica.unwatch()
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
-	until(t, "the primary goes on alone", func() bool { return !whole() })
+	testenv.Await(t, "the primary goes on alone", func() bool { return !whole() })
 	old, err := primary.admin.primaryPosition(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the binary log is reset", func() bool { return primary.admin.exec(t.Context(), "RESET MASTER") == nil })
+	testenv.Await(t, "the binary log is reset", func() bool { return primary.admin.exec(t.Context(), "RESET MASTER") == nil })
 	primary.sql(t, "CREATE DATABASE later")
 	if !primary.admin.anyAhead(t.Context(), []other{{peer: peer{at: old}}}) {
 		t.Error("a replica from before the reset counts as one that has all commits")
@@ -31,7 +32,7 @@ func resetMaster(t *testing.T, replica, primary *instance, all *members) {
 	}
 	replica.does(t, replica.req, agents.Start, agents.OK, "")
 	replica.watch()
-	until(t, "the new copy may take over", whole)
+	testenv.Await(t, "the new copy may take over", whole)
 	primary.unwatch()
 	primary.does(t, primary.req, agents.Demote, agents.OK, "")
 	if score := all.Attribute(primary.req.Node, "master-"+primary.req.Resource); score != "" {
@@ -44,5 +45,5 @@ func resetMaster(t *testing.T, replica, primary *instance, all *members) {
 	primary.watch()
 	primary.logIn(t, "")
 	replica.logIn(t, "")
-	until(t, "the replica may take over again", whole)
+	testenv.Await(t, "the replica may take over again", whole)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // A backup is taken before an accident, and restored on one node while the other keeps its data.
@@ -32,7 +33,7 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 	replica.does(t, replica.req, agents.Start, agents.OK, "holds a restored backup, which now gets all later commits from "+primary.req.Node)
 	replica.logIn(t, "")
 	replica.catchesUp(t, primary)
-	until(t, "it counts as replicated", func() bool { return !restored(settings{data: replica.dataFolder()}) })
+	testenv.Await(t, "it counts as replicated", func() bool { return !restored(settings{data: replica.dataFolder()}) })
 
 	// If it can not follow, no copy replaces it.
 	restore()
@@ -65,7 +66,7 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 func TestAPhysicalBackupIsRestored(t *testing.T) {
 	one, two, all := newPair(t)
 	if new(settings).program("mariadb-backup") == "" {
-		t.Skip("left out: needs mariadb-backup (package mariadb-backup)")
+		testenv.Missing(t, "needs mariadb-backup (package mariadb-backup)")
 	}
 	shell := func(line string) {
 		t.Helper()
@@ -93,7 +94,7 @@ func TestAPhysicalBackupIsRestored(t *testing.T) {
 	one.watch()
 	two.does(t, two.req, agents.Start, agents.OK, "")
 	two.watch()
-	until(t, "the copy may take over", func() bool { return strings.Contains(all.Attribute("", record), `"whole":true`) })
+	testenv.Await(t, "the copy may take over", func() bool { return strings.Contains(all.Attribute("", record), `"whole":true`) })
 
 	one.unwatch()
 	one.does(t, one.req, agents.Stop, agents.OK, "")
@@ -103,7 +104,7 @@ func TestAPhysicalBackupIsRestored(t *testing.T) {
 	one.logIn(t, "")
 	two.logIn(t, "")
 	two.sql(t, "INSERT INTO app.t VALUES (1)")
-	until(t, "the restored server follows its copy, and may take over", func() bool {
+	testenv.Await(t, "the restored server follows its copy, and may take over", func() bool {
 		return one.answers(t, "SELECT count(*) FROM app.t") == "1" && strings.Contains(all.Attribute("", record), `"whole":true`)
 	})
 }

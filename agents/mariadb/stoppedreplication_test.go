@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // A monitor finds a stopped replication without the watch.
 func replicationIsStopped(t *testing.T, replica, primary *instance, _ *members) {
 	primary.sql(t, "CREATE DATABASE twice", "CREATE TABLE twice.t (id int PRIMARY KEY)")
-	until(t, "the replica follows", func() bool {
+	testenv.Await(t, "the replica follows", func() bool {
 		return replica.answers(t, "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema='twice'") == "1"
 	})
 	replica.unwatch()
@@ -36,14 +37,14 @@ func replicationIsAltered(t *testing.T, replica, primary *instance, all *members
 	}
 	has := func(rows string) {
 		t.Helper()
-		until(t, "the replica has "+rows+" rows, and may take over", func() bool {
+		testenv.Await(t, "the replica has "+rows+" rows, and may take over", func() bool {
 			return replica.answers(t, "SELECT count(*) FROM twice.t") == rows && all.score(replica) == "800"
 		})
 	}
 	out := func(says string) {
 		t.Helper()
 		replica.comesTo(t, replica.req, agents.Degraded, says)
-		until(t, "the replica has withdrawn", func() bool {
+		testenv.Await(t, "the replica has withdrawn", func() bool {
 			return all.Attribute("n1", replica.req.Resource+"-server")+all.Attribute("n1", replica.req.Resource+"-serves")+all.score(replica) == ""
 		})
 	}
@@ -52,7 +53,7 @@ func replicationIsAltered(t *testing.T, replica, primary *instance, all *members
 	has("2")
 	for _, statement := range []string{"CHANGE MASTER TO MASTER_USE_GTID=no", "SET GLOBAL rpl_semi_sync_slave_enabled=OFF"} {
 		byHand(statement)
-		until(t, statement+" is undone", func() bool {
+		testenv.Await(t, statement+" is undone", func() bool {
 			status, err := replica.admin.row(t.Context(), "SHOW SLAVE STATUS")
 			return err == nil && status["Slave_IO_Running"] == "Yes" && replica.admin.alteration(t.Context(), status) == ""
 		})

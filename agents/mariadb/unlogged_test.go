@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The primary is stopped, and an operator writes to its data with a server of their own. That server is no
@@ -29,7 +30,7 @@ func TestThePrimaryIsRunByHand(t *testing.T) {
 		t.Fatal(err)
 	}
 	var c session
-	until(t, "the other server is ready", func() bool {
+	testenv.Await(t, "the other server is ready", func() bool {
 		c, err = connect(t.Context(), "root", "", "unix", socket)
 		return err == nil
 	})

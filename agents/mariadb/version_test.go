@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestReadOnlyOfEachSeries(t *testing.T) {
@@ -128,7 +129,7 @@ func systemTablesAreUpgraded(t *testing.T, primary, replica *instance, _ *member
 // A replica has no replica of its own, and deletes its binary logs all the same.
 func aReplicaPurgesItsLogs(t *testing.T, _, replica *instance, _ *members) {
 	replica.sql(t, "FLUSH LOCAL BINARY LOGS")
-	until(t, "one binary log is left", func() bool {
+	testenv.Await(t, "one binary log is left", func() bool {
 		replica.sql(t, "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
 		logs, err := replica.admin.rows(t.Context(), "SHOW BINARY LOGS")
 		return err == nil && len(logs) == 1

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // smallDisk mounts a file system of 200 MB at a new folder. fill takes all its room with one file.
@@ -20,7 +21,7 @@ func smallDisk(t *testing.T, path string) (fill func() (file string)) {
 		t.Fatal(err)
 	}
 	if err := syscall.Mount("tmpfs", path, "tmpfs", 0, "size=200m"); err != nil {
-		t.Skipf("left out: needs to mount a tmpfs: %v", err)
+		testenv.Missing(t, "needs to mount a tmpfs: %v", err)
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(path, syscall.MNT_DETACH) })
 	s, _ := read(nil)
@@ -65,7 +66,7 @@ func replicate(t *testing.T, servers []*instance, all *members) {
 	for _, in := range servers[1:] {
 		in.comesTo(t, in.req, agents.OK, "")
 		in.logIn(t, "")
-		until(t, in.req.Node+" follows", func() bool {
+		testenv.Await(t, in.req.Node+" follows", func() bool {
 			status, err := in.admin.row(t.Context(), "SHOW SLAVE STATUS")
 			return err == nil && status["Slave_IO_Running"] == "Yes" && all.Attribute(in.req.Node, "master-"+in.req.Resource) == "800"
 		})
@@ -90,7 +91,7 @@ func TestAFullReplicaIsPassedOver(t *testing.T) {
 		primary.sql(t, "INSERT INTO app.t VALUES ('"+strings.Repeat("x", 200)+"')")
 	}
 	full.watch()
-	until(t, "the record names the sound replica only", func() bool {
+	testenv.Await(t, "the record names the sound replica only", func() bool {
 		record := all.Attribute("", "mariadb-"+primary.req.Resource)
 		return !strings.Contains(record, "n2/") && strings.Contains(record, `"whole":true`)
 	})
@@ -105,7 +106,7 @@ func TestAFullReplicaIsPassedOver(t *testing.T) {
 	}
 	primary.unwatch()
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
-	until(t, "only the sound replica has a score", func() bool { return score(full) == "" && score(sound) == "800" })
+	testenv.Await(t, "only the sound replica has a score", func() bool { return score(full) == "" && score(sound) == "800" })
 	sound.does(t, sound.req, agents.Promote, agents.OK, "")
 	if rows := sound.answers(t, "SELECT count(*) FROM app.t"); rows != "40" {
 		t.Errorf("the next primary has %s of 40 rows", rows)
@@ -113,7 +114,7 @@ func TestAFullReplicaIsPassedOver(t *testing.T) {
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "with room the replica catches up", func() bool { return score(full) == "800" && full.answers(t, "SELECT count(*) FROM app.t") == "40" })
+	testenv.Await(t, "with room the replica catches up", func() bool { return score(full) == "800" && full.answers(t, "SELECT count(*) FROM app.t") == "40" })
 }
 
 // checkOwnFiles: nothing that a replica has written is taken for somebody's file, and the other way round.

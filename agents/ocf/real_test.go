@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/contract"
 	"github.com/holdfast-ha/holdfast/agents/ocf"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // installed is the class with the agents of this machine.
@@ -22,7 +23,7 @@ func installed(t *testing.T) *ocf.Agent {
 	t.Helper()
 	cfg := ocf.DefaultConfig()
 	if _, err := os.Stat(filepath.Join(cfg.Root, "resource.d", "heartbeat", "Dummy")); err != nil {
-		t.Skip("left out: needs the package resource-agents (apt-get install --no-install-recommends resource-agents)")
+		testenv.Missing(t, "needs the package resource-agents (apt-get install --no-install-recommends resource-agents)")
 	}
 	cfg.RunDir = t.TempDir()
 	a, err := ocf.New(cfg, nil)
@@ -65,7 +66,7 @@ const inNamespace = "OCF_TEST_IN_NAMESPACE"
 func TestRealIPaddr2(t *testing.T) {
 	if os.Getenv(inNamespace) == "" {
 		if os.Geteuid() != 0 {
-			t.Skip("left out: needs root (to make a network namespace)")
+			testenv.Missing(t, "needs root (to make a network namespace)")
 		}
 		installed(t)
 		cmd := exec.Command(os.Args[0], "-test.run=^TestRealIPaddr2$", "-test.v")
@@ -77,7 +78,7 @@ func TestRealIPaddr2(t *testing.T) {
 		return
 	}
 	if out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
-		t.Skipf("left out: needs ip from iproute2 (%v %s)", err, out)
+		testenv.Missing(t, "needs ip from iproute2 (%v %s)", err, out)
 	}
 	a := installed(t)
 	good := heartbeat("IPaddr2", map[string]string{"ip": "10.9.8.7", "cidr_netmask": "32", "nic": "lo"})

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents/ocf"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // HA_SBIN_DIR has the cluster's commands and the system's programs; what is installed
@@ -22,7 +23,7 @@ func TestSbin(t *testing.T) {
 	a, root := toyClass(t, func(c *ocf.Config) { c.ShimDir, c.SbinDir = shims, filepath.Join(shims, "..", "sbin") })
 	system, err := os.ReadDir("/usr/sbin")
 	if err != nil || len(system) == 0 {
-		t.Skip("left out: needs /usr/sbin with programs in it")
+		testenv.Missing(t, "needs /usr/sbin with programs in it")
 	}
 	hidden := system[0].Name()
 	command("crm_node")

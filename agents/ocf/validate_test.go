@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // elsewhere are agents that ask a provider's machines when they validate.
@@ -27,7 +28,7 @@ func TestRealValidateAll(t *testing.T) {
 	const mark = "OCF_TEST_VALIDATES"
 	if os.Getenv(mark) == "" {
 		if os.Geteuid() != 0 {
-			t.Skip("left out: needs root (to make namespaces)")
+			testenv.Missing(t, "needs root (to make namespaces)")
 		}
 		installed(t)
 		cmd := exec.Command(os.Args[0], "-test.run=^TestRealValidateAll$", "-test.v")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/contract"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestContract(t *testing.T) {
@@ -23,7 +24,7 @@ func TestContract(t *testing.T) {
 		if out, err := exec.Command("cp", "-a", req.Params["data"], data).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		req.Params["data"], req.Params["port"], req.Params["first"] = data, freePort(t), "n1"
+		req.Params["data"], req.Params["port"], req.Params["first"] = data, testenv.Port(t), "n1"
 		return req
 	}
 	contract.Test(t, contract.Subject{

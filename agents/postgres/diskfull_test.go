@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The primary's disk fills up while a client writes. The monitor names the disk and the replica that can
@@ -99,7 +100,7 @@ func (w *town) smallDisk(node string) (data string) {
 		w.t.Fatal(err)
 	}
 	if err := syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"); err != nil {
-		w.t.Skipf("left out: needs to mount a tmpfs: %v", err)
+		testenv.Missing(w.t, "needs to mount a tmpfs: %v", err)
 	}
 	w.t.Cleanup(func() { _ = syscall.Unmount(data, syscall.MNT_DETACH) })
 	if out, err := exec.Command("cp", "-a", data+".before/.", data).CombinedOutput(); err != nil { // with its owner and mode

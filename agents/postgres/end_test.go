@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // Every process of a primary is stopped. The steps of a demotion end them all, without using the hour that they have.
@@ -56,7 +57,7 @@ func TestAFrozenServerIsKilled(t *testing.T) {
 // Clients have filled the queue of a server that accepts nobody. A login still ends with its context.
 func TestAFullQueueBlocksNoLogin(t *testing.T) {
 	if os.Getuid() != 0 {
-		t.Skip("logs in as root")
+		testenv.Missing(t, "logs in as root")
 	}
 	r := &running{socket: t.TempDir(), port: "5432"}
 	path := filepath.Join(r.socket, ".s.PGSQL.5432")

@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // town is a cluster of servers on the loopback addresses of this machine.
@@ -96,17 +96,10 @@ func (w *town) await(what string, ok func(Record) bool) {
 	}
 }
 
-// until waits for a condition of which no event tells.
+// until waits for a condition that no event announces.
 func (w *town) until(what string, ok func() bool) {
 	w.t.Helper()
-	limit, tick := time.After(time.Minute), time.Tick(10*time.Millisecond)
-	for !ok() {
-		select {
-		case <-tick:
-		case <-limit:
-			w.t.Fatalf("still waiting until %s", what)
-		}
-	}
+	testenv.Await(w.t, what, ok)
 }
 
 func (w *town) awaitStream(primary, replica string) {
@@ -120,7 +113,7 @@ func newTown(t *testing.T) *town {
 	s := settings{data: "/var/lib/postgresql/15/main"}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if len(found) == 0 && !isFile(s.program("postgres")) {
-		t.Skip("PostgreSQL is not installed")
+		testenv.Missing(t, "PostgreSQL is not installed")
 	}
 	w := &town{t: t, user: "postgres", agents: map[string]*Agent{}, values: map[string]string{}, offline: map[string]bool{}, watches: map[string]context.CancelFunc{}}
 	w.cond = sync.NewCond(&w.mu)
@@ -129,17 +122,17 @@ func newTown(t *testing.T) *town {
 		w.bin = filepath.Dir(found[len(found)-1])
 	}
 	if os.Getuid() != 0 {
-		t.Skip("servers run as their own user: this needs root")
+		testenv.Missing(t, "servers run as their own user: this needs root")
 	}
 	if _, err := ownerOf(w.user); err != nil {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	var err error
 	if w.dir, err = os.MkdirTemp("", "pg"); err != nil { // t.TempDir is closed to others, and its path too long for a socket
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(w.dir) })
-	w.port = freePort(t)
+	w.port = testenv.Port(t)
 	o, _ := ownerOf(w.user)
 	own := func(path string) string {
 		if err := os.MkdirAll(path, 0o755); err != nil {
@@ -169,17 +162,6 @@ func newTown(t *testing.T) *town {
 		w.code(n, agents.NotRunning)
 	}
 	return w
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
 }
 
 func (w *town) file(path, text string) {

@@ -7,24 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/process"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
-
-// until waits for something that another process or goroutine does.
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	limit := time.After(30 * time.Second)
-	for !done() {
-		select {
-		case <-limit:
-			t.Fatalf("%s: not within 30 s", what)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-}
 
 // A program prints five times what is kept, and goes on serving. The log is short
 // again while it runs, ends with whole lines, and the next ones arrive in it.
@@ -37,7 +24,7 @@ func TestChattyProcess(t *testing.T) {
 	req.Params["ready"] = up
 	r.started(req)
 	// A rotation empties the log last. Until then, the old one may be missing or half written.
-	until(t, "the log is short", func() bool {
+	testenv.Await(t, "the log is short", func() bool {
 		info, err := os.Stat(filepath.Join(r.dir, "chatty.log"))
 		return err == nil && info.Size() <= process.MaxLog
 	})
@@ -52,7 +39,7 @@ func TestChattyProcess(t *testing.T) {
 	if err := os.WriteFile(more, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the next line", func() bool { return strings.HasSuffix(r.read(next), "further\n") })
+	testenv.Await(t, "the next line", func() bool { return strings.HasSuffix(r.read(next), "further\n") })
 	if bytes.ContainsRune([]byte(r.read("chatty.log")), 0) {
 		t.Error("there is a hole in the log")
 	}
@@ -78,12 +65,12 @@ func TestLogsOfDeletedResources(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(r.dir, "old.log.1"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the stopped ones are reaped", func() bool {
+	testenv.Await(t, "the stopped ones are reaped", func() bool {
 		r.Keep([]string{"web", "clone"})
 		return left() == "clone:1.log running.log web.log"
 	})
 	r.do(request("running", "", "sleep 1000.7"), agents.Stop, "ok")
-	until(t, "the last one goes", func() bool { return left() == "clone:1.log web.log" })
+	testenv.Await(t, "the last one goes", func() bool { return left() == "clone:1.log web.log" })
 }
 
 // A process that dies without a word is not blamed for what its predecessor said.
@@ -117,5 +104,5 @@ func TestAStartNeedsNoFolderOfLogs(t *testing.T) {
 	r := newRunner(t)
 	r.LogTo("/dev/null/logs")
 	r.started(request("web", "", "sh -c 'echo up; exec sleep 1000'"))
-	until(t, "the run directory has the output", func() bool { return r.read("web.log") == "up\n" })
+	testenv.Await(t, "the run directory has the output", func() bool { return r.read("web.log") == "up\n" })
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // Answers at a secondary address are this machine's. Those of another machine, which served before
@@ -24,7 +26,7 @@ func TestWhichMachineAnswers(t *testing.T) {
 	}
 	defer home.Close()
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Skipf("left out: needs a network namespace: %v", err)
+		testenv.Missing(t, "needs a network namespace: %v", err)
 	}
 	defer func() { // this may be the main thread, whose namespace /proc/self shows to the other tests
 		if err := netns.Set(home); err != nil {

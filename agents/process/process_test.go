@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/contract"
 	"github.com/holdfast-ha/holdfast/agents/process"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestMain is also a service, and the daemon of TestSurvivesTheDaemon: it starts one
@@ -169,15 +170,8 @@ func TestContract(t *testing.T) {
 // before the signal did its work.
 func awaitState(t *testing.T, pid int, states string) {
 	t.Helper()
-	limit := time.After(5 * time.Second)
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !strings.Contains(states, state(pid)) {
-		select {
-		case <-limit:
-			t.Fatalf("process %d is in state %s, want one of %s", pid, state(pid), states)
-		case <-tick.C:
-		}
+	if !testenv.Poll(func() bool { return strings.Contains(states, state(pid)) }) {
+		t.Fatalf("process %d is in state %s, want one of %s", pid, state(pid), states)
 	}
 }
 
@@ -416,7 +410,7 @@ func TestEnvironmentAndDirectory(t *testing.T) {
 
 func TestUser(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("left out: needs root (to run a command as another user)")
+		testenv.Missing(t, "needs root (to run a command as another user)")
 	}
 	r := newRunner(t)
 	req := request("web", "", "sh -c 'id -un; id -gn; exec sleep 1000'")

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/contract"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/agents/systemd/fake"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // newBusHost is a host whose systemd is behind a message bus, which passes on
@@ -21,7 +22,7 @@ func newBusHost(t *testing.T) (h *host, bus string) {
 	t.Helper()
 	path, err := exec.LookPath("dbus-daemon")
 	if err != nil {
-		t.Skip("left out: needs dbus-daemon")
+		testenv.Missing(t, "needs dbus-daemon")
 	}
 	h = newHost(t)
 	cmd := exec.Command(path, "--session", "--nofork", "--print-address", "--address=unix:path="+t.TempDir()+"/bus")

@@ -10,6 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -46,7 +47,7 @@ type segment struct {
 func newSegment(t *testing.T) *segment {
 	t.Helper()
 	if os.Getenv(insideEnv) == "" {
-		t.Skip("left out: needs root (a network namespace)")
+		testenv.Missing(t, "needs root (a network namespace)")
 	}
 	s := &segment{t: t, far: make(chan func())}
 	thread.Go(func() { farMachine(s.far) })

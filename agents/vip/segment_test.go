@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func run(a *Agent, req agents.Request, action agents.Action) agents.Result {
@@ -243,7 +244,7 @@ func TestCulpritIsNamed(t *testing.T) {
 	newSegment(t)
 	a := newAgent(t)
 	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("left out: needs ip")
+		testenv.Missing(t, "needs ip")
 	}
 	req := request(map[string]string{"ip": "10.77.0.71"})
 	expectRun(t, a, req, agents.Start, "ok")

@@ -11,13 +11,15 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // openToAll serves a socket that any user can reach.
 func openToAll(t *testing.T) *Client {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("left out: needs root, to be somebody else")
+		testenv.Missing(t, "needs root, to be somebody else")
 	}
 	c := serveBy(t, newFakeDaemon(t, "n1"), (*Server).Serve)
 	folder := filepath.Dir(filepath.Dir(c.socket)) // made for its owner alone

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -56,7 +57,7 @@ func TestTheAuthorIsWhoeverOpenedTheSocket(t *testing.T) {
 	f, _ := withLab(t, "n1")
 	me, err := user.Current()
 	if err != nil {
-		t.Skip("left out: needs to know its own user")
+		testenv.Missing(t, "needs to know its own user")
 	}
 	if got, want := f.State().Config.Author, me.Username+"@n1"; got != want {
 		t.Errorf("author %q, want %q", got, want)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // ocfRoot is where the package resource-agents puts agents and their library.
@@ -78,7 +80,7 @@ func agentFiles(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	if len(agents) == 0 {
-		t.Skip("left out: needs the package resource-agents (apt-get install --no-install-recommends resource-agents)")
+		testenv.Missing(t, "needs the package resource-agents (apt-get install --no-install-recommends resource-agents)")
 	}
 	library, err := filepath.Glob(ocfRoot + "/lib/heartbeat/*")
 	if err != nil {

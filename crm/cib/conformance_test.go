@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // conformanceEntry is a case of the conformance set's index.
@@ -14,21 +16,13 @@ type conformanceEntry struct {
 }
 
 // conformanceSet finds the recorded decisions that this engine is compared
-// with: the folder that HOLDFAST_CONFORMANCE names, or conformance/scheduler
-// in a folder beside the checkout. They are no part of this repository.
+// with. They are not part of this repository.
 func conformanceSet(t testing.TB) (folder string, entries []conformanceEntry) {
 	t.Helper()
-	folder = os.Getenv("HOLDFAST_CONFORMANCE")
-	if folder == "" {
-		found, _ := filepath.Glob("../../../*/conformance/scheduler/index.json")
-		if len(found) == 0 {
-			t.Skip("left out: needs the recorded cases (name their folder in HOLDFAST_CONFORMANCE)")
-		}
-		folder = filepath.Dir(found[0])
-	}
+	folder = testenv.Cases(t, "conformance/scheduler")
 	text, err := os.ReadFile(filepath.Join(folder, "index.json"))
 	if err != nil {
-		t.Fatalf("HOLDFAST_CONFORMANCE: %v", err)
+		t.Fatal(err)
 	}
 	var index struct{ Cases []conformanceEntry }
 	if err := json.Unmarshal(text, &index); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/internal/golden"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -196,7 +197,7 @@ func TestExportIsValid(t *testing.T) {
 	const schema = "/usr/share/pacemaker/" + ExportSchema + ".rng"
 	lint, err := exec.LookPath("xmllint")
 	if _, missing := os.Stat(schema); err != nil || missing != nil {
-		t.Skip("left out: needs xmllint and " + schema)
+		testenv.Missing(t, "needs xmllint and %v", schema)
 	}
 	files, _ := filepath.Glob("testdata/*.xml")
 	for _, file := range files {

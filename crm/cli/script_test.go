@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -54,6 +55,7 @@ func TestScripts(t *testing.T) {
 			"capture": capture,
 			"json":    checkJSON,
 			"manual":  runManual,
+			"missing": missing,
 		},
 	})
 }
@@ -73,12 +75,21 @@ func scriptSetup(env *testscript.Env) error {
 		return err
 	}
 	env.Defer(func() { _ = os.RemoveAll(dir) })
+	env.Values[testKey{}] = env.T()
 	env.Setenv("D", dir)
 	env.Setenv("HOLDFAST_STATE", filepath.Join(dir, "n1"))
 	env.Setenv("HOLDFAST_RUN", filepath.Join(dir, "r1"))
 	env.Setenv("HOLDFAST_SOCKET", filepath.Join(dir, "r1", "crm.sock"))
 	env.Setenv("TZ", "UTC")
 	return nil
+}
+
+// testKey finds a script's test among its values.
+type testKey struct{}
+
+// missing stops a script that lacks a prerequisite: "[!exec:curl] missing 'needs curl'".
+func missing(ts *testscript.TestScript, _ bool, args []string) {
+	testenv.Missing(ts.Value(testKey{}).(testing.TB), "%s", args[0])
 }
 
 // awaitNodes waits until the daemon at $HOLDFAST_SOCKET sees a number of nodes
@@ -89,21 +100,15 @@ func awaitNodes(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Hang)
 	defer cancel()
 	client := api.NewClient(ts.Getenv("HOLDFAST_SOCKET"))
 	defer client.Close()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if st, err := client.Status(ctx); err == nil && online(st) == want && st.Cluster.Quorum && !slices.Contains(st.WarningCodes, health.CatchingUp) {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			ts.Fatalf("%d nodes are not online after 20 s", want)
-		}
+	if !testenv.Poll(func() bool {
+		st, err := client.Status(ctx)
+		return err == nil && online(st) == want && st.Cluster.Quorum && !slices.Contains(st.WarningCodes, health.CatchingUp)
+	}) {
+		ts.Fatalf("%d nodes are not online after %v", want, testenv.Hang)
 	}
 }
 
@@ -115,27 +120,18 @@ func untilPrinted(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	pattern, err := regexp.Compile("(?m)" + args[0])
 	ts.Check(err)
-	tick, limit := time.NewTicker(50*time.Millisecond), time.After(20*time.Second)
-	defer tick.Stop()
-	for began := time.Now(); ; {
-		if time.Since(began) > time.Second { // each attempt starts a program, and a long wait would fill a processor
-			tick.Reset(200 * time.Millisecond)
-		}
+	if !testenv.Poll(func() bool {
 		// Not by ts.Exec, which logs each attempt.
 		cmd := exec.Command(filepath.Join(filepath.SplitList(ts.Getenv("PATH"))[0], "crm"), args[1:]...)
 		for _, name := range []string{"PATH", "HOLDFAST_SOCKET", "TZ"} {
 			cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
 		}
-		if out, err := cmd.Output(); err == nil && pattern.Match(out) {
-			ts.Check(ts.Exec("crm", args[1:]...)) // for what the script compares next
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-limit:
-			ts.Fatalf("crm %s does not print %q within 20 s", strings.Join(args[1:], " "), args[0])
-		}
+		out, err := cmd.Output()
+		return err == nil && pattern.Match(out)
+	}) {
+		ts.Fatalf("crm %s does not print %q within %v", strings.Join(args[1:], " "), args[0], testenv.Hang)
 	}
+	ts.Check(ts.Exec("crm", args[1:]...)) // for what the script compares next
 }
 
 func online(st *api.Status) int {

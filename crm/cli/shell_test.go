@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // terminal is a pseudo terminal with a crm on it.
@@ -25,23 +27,23 @@ func startOnTerminal(t *testing.T, env ...string) *terminal {
 	t.Helper()
 	fd, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_CLOEXEC|unix.O_NOCTTY, 0)
 	if err != nil {
-		t.Skipf("left out: needs a pseudo terminal (%v)", err)
+		testenv.Missing(t, "needs a pseudo terminal (%v)", err)
 	}
 	master := os.NewFile(uintptr(fd), "ptmx")
 	t.Cleanup(func() { _ = master.Close() })
 	if err := unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0); err != nil {
-		t.Skipf("left out: needs a pseudo terminal (%v)", err)
+		testenv.Missing(t, "needs a pseudo terminal (%v)", err)
 	}
 	n, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
 	if err != nil {
-		t.Skipf("left out: needs a pseudo terminal (%v)", err)
+		testenv.Missing(t, "needs a pseudo terminal (%v)", err)
 	}
 	if err := unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: 40, Col: 120}); err != nil {
 		t.Fatal(err)
 	}
 	slave, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
-		t.Skipf("left out: needs a pseudo terminal (%v)", err)
+		testenv.Missing(t, "needs a pseudo terminal (%v)", err)
 	}
 	self, err := os.Executable()
 	if err != nil {

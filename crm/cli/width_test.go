@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // onTerminal runs something with a terminal of so many columns, and returns what is on it.
@@ -18,7 +19,7 @@ func onTerminal(t *testing.T, columns uint16, do func(*console.App)) string {
 	t.Helper()
 	ours, theirs, err := screen.NewTerminal()
 	if err != nil {
-		t.Skip("there are no pseudo terminals here: ", err)
+		testenv.Missing(t, "there are no pseudo terminals here: %v", err)
 	}
 	defer ours.Close()
 	if err := unix.IoctlSetWinsize(int(ours.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}); err != nil {

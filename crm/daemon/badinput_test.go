@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // withStore makes a cluster of one node, which answers applications at the returned address.
@@ -62,7 +63,7 @@ func countKeys(t *testing.T, keys pb.KVClient) int64 {
 // TestSmallKeysEndAtTheQuota offers a million in a full run, under the default limits.
 func TestSmallKeysEndAtTheQuota(t *testing.T) {
 	offered, limits := 10_000, `quota = "1MiB"`
-	if os.Getenv("HOLDFAST_ACCEPTANCE") == "full" {
+	if testenv.Soak() {
 		offered, limits = 1_000_000, ""
 	}
 	n := newNode(t, "n1")

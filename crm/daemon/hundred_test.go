@@ -11,13 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestHundred forms a cluster of a hundred processes, of which many join at the same time,
 // as a tool for whole rooms of machines does it. It looks at what they cost when nothing
 // happens, and how soon one is missed.
 func TestHundred(t *testing.T) {
-	if os.Getenv("HOLDFAST_ACCEPTANCE") != "full" {
+	if !testenv.Soak() {
 		t.Skip("left out: HOLDFAST_ACCEPTANCE=full runs it")
 	}
 	// A hundred machines have a hundred disks: on one, they would wait for each other.

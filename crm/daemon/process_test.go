@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -141,30 +142,19 @@ func (n *node) exit() string {
 	return string(log)
 }
 
-// until asks until ok says yes.
-func (n *node) until(what string, ok func(*api.Status) bool) *api.Status {
+// until returns the first status that satisfies ok.
+func (n *node) until(what string, ok func(*api.Status) bool) (st *api.Status) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(n.t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(n.t.Context(), testenv.Hang+time.Second)
 	defer cancel()
-	var last *api.Status
-	var lastErr error
-	for ctx.Err() == nil {
-		st, err := n.client.Status(ctx)
-		if err == nil && ok(st) {
-			return st
-		}
-		if err == nil {
-			last = st
-		} else {
-			lastErr = err
-		}
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-		}
+	var err error
+	if !testenv.Poll(func() bool {
+		st, err = n.client.Status(ctx)
+		return err == nil && ok(st)
+	}) {
+		n.t.Fatalf("%s: not %s within %v (last error %v, last status %+v)", n.name, what, testenv.Hang, err, st)
 	}
-	n.t.Fatalf("%s: not %s within 30 s (last error %v, last status %+v)", n.name, what, lastErr, last)
-	return nil
+	return st
 }
 
 // form makes a running cluster of three.
@@ -237,7 +227,7 @@ func (n *node) commit(ctx context.Context, base int64, number int) (*api.Change,
 func TestNothingAcknowledgedIsLost(t *testing.T) {
 	nodes := form(t)
 	total, every := 120, 30
-	if os.Getenv("HOLDFAST_ACCEPTANCE") == "full" {
+	if testenv.Soak() {
 		total, every = 500, 25
 	}
 	acknowledged := int64(0)
@@ -464,14 +454,14 @@ func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 func (n *node) onSmallDisk() string {
 	n.t.Helper()
 	if os.Getuid() != 0 {
-		n.t.Skip("left out: needs root (a small file system of its own)")
+		testenv.Missing(n.t, "needs root (a small file system of its own)")
 	}
 	st := config(n.dir).StateDir
 	if err := os.MkdirAll(st, 0o700); err != nil {
 		n.t.Fatal(err)
 	}
 	if err := syscall.Mount("tmpfs", st, "tmpfs", 0, "size=96m"); err != nil {
-		n.t.Skipf("left out: no tmpfs here (%v)", err)
+		testenv.Missing(n.t, "no tmpfs here (%v)", err)
 	}
 	n.t.Cleanup(func() { _ = syscall.Unmount(st, syscall.MNT_DETACH) })
 	return st

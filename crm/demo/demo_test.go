@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cli"
 	"github.com/holdfast-ha/holdfast/crm/demo"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestMain makes this test binary the program that the demo runs: daemon, web
@@ -44,7 +45,7 @@ func TestDemo(t *testing.T) { tellsItsStory(t, demo.Config{}) }
 
 func TestDemoOnHosts(t *testing.T) {
 	if missing := hosts.Missing(false); len(missing) > 0 {
-		t.Skipf("left out: %s", strings.Join(missing, "; "))
+		testenv.Missing(t, "%s", strings.Join(missing, "; "))
 	}
 	tellsItsStory(t, demo.Config{Hosts: true})
 }
@@ -81,9 +82,7 @@ func tellsItsStory(t *testing.T, cfg demo.Config) {
 	if dead == "" || next == "" || dead == next {
 		t.Errorf("killed %q, and %q serves", dead, next)
 	}
-	if at["answering"] > 6 {
-		t.Errorf("the service answered %v s after the failure", at["answering"])
-	}
+	testenv.Within(t, "the service answers again", time.Duration(at["answering"]*float64(time.Second)), 6*time.Second)
 	if left, _ := os.ReadDir(os.Getenv("TMPDIR")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
@@ -101,9 +100,7 @@ func TestInterruptedDemo(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "interrupted") {
 		t.Errorf("the interrupted demo said %v", err)
 	}
-	if took := time.Since(began); took > 20*time.Second {
-		t.Errorf("it took %v to end", took)
-	}
+	testenv.Within(t, "the interrupted demo exits", time.Since(began), 20*time.Second)
 	if left, _ := os.ReadDir(os.Getenv("TMPDIR")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}

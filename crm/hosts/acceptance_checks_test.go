@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // muteServer answers until it gets SIGUSR1. From then on it accepts connections and says nothing.
@@ -83,7 +84,7 @@ func TestHungServices(t *testing.T) {
 	alongside(t)
 	installed, _ := filepath.Glob("/etc/postgresql/*/main")
 	if _, err := os.Stat("/usr/bin/python3"); err != nil || len(installed) == 0 {
-		t.Skip("left out: needs the packages postgresql and python3")
+		testenv.Missing(t, "needs the packages postgresql and python3")
 	}
 	const interval = 3 * time.Second
 	version := filepath.Base(filepath.Dir(installed[0]))

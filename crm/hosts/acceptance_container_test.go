@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // importImage makes an image of a web server that tells its host's name, without a registry.
@@ -20,7 +21,7 @@ func TestContainer(t *testing.T) {
 	alongside(t)
 	for tool, from := range map[string]string{"podman": "podman", "busybox": "busybox-static", "catatonit": "catatonit"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("left out: needs %s (package %s)", tool, from)
+			testenv.Missing(t, "needs %s (package %s)", tool, from)
 		}
 	}
 	c := newCluster(t, 2, // the hosts are containers themselves

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestCrash kills the host that runs the service, in turn: the next one starts
@@ -54,9 +55,7 @@ func TestCrash(t *testing.T) {
 		}
 		m := median(outages)
 		t.Logf("%s: outage median %s, worst %s of %d", setting.name, ms(m), ms(worst), len(outages))
-		if m > limit(setting.limit) {
-			t.Errorf("%s: the median outage %v is above %v", setting.name, m, setting.limit)
-		}
+		testenv.Within(t, setting.name+": the median outage", m, setting.limit)
 	}
 	c.neverTwo()
 }
@@ -137,9 +136,7 @@ func TestStandby(t *testing.T) {
 	}
 	m := median(outages)
 	t.Logf("standby: outage median %s of %d", ms(m), len(outages))
-	if m > limit(time.Second) {
-		t.Errorf("a planned move took the service away for %v", m)
-	}
+	testenv.Within(t, "the median outage of a planned move", m, time.Second)
 	c.neverTwo()
 	s := c.await("a status", 5*time.Second, func(*api.Status) bool { return true })
 	if len(s.FenceLog) > 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/browser"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // mailer fails until somebody makes its file.
@@ -280,9 +281,7 @@ func (d *dashboard) seesANodeDie() {
 		mustExec(d.t, d.lab, "n1", "crm", "-y", "node", "online", host) // three fencings an hour put it into standby
 	}
 	d.t.Logf("a killed node was shown after %s (median), %v", ms(median(shown)), shown)
-	if median(shown) > limit(500*time.Millisecond) {
-		d.t.Error("that is too late")
-	}
+	testenv.Within(d.t, "a killed node is shown", median(shown), 500*time.Millisecond)
 	d.See("#incidents li", "service was away for", "n2 was lost and fenced")
 	d.Click("#incidents summary", "n2 was lost")
 	d.Click("#incidents a", "graphs before it")
@@ -305,9 +304,7 @@ func (d *dashboard) outlivesItsNode() {
 	d.faulty.SetFault("n1", hostagent.Fault{Refuse: true}) // so n1 stays off
 	took := d.kill("n1", "#nodes li.bad", "n1")
 	d.t.Logf("the serving node was killed: the page went on after %s, %s", ms(took), d.Text("#source"))
-	if took > limit(3*time.Second) {
-		d.t.Error("that is too late")
-	}
+	testenv.Within(d.t, "the page continues on another node", took, 3*time.Second)
 	d.See("#notices li", "fencing of n1 failed")
 	d.Click("#nodes a", "n3")
 	d.Click("main a", "Maintenance")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // database is one with a primary and replicas, whose primary's address is 10.77.0.100.
@@ -178,9 +179,7 @@ func (c *cluster) primaryFails(db *database) {
 	for _, f := range db.mishaps {
 		all := outages[f.name]
 		c.t.Logf("%s: no row for %s, at worst %s (%d times)", f.name, ms(median(all)), ms(slices.Max(all)), len(all))
-		if median(all) > limit(f.limit) {
-			c.t.Errorf("%s: no row for %s", f.name, ms(median(all)))
-		}
+		testenv.Within(c.t, f.name+": the median outage", median(all), f.limit)
 	}
 	c.await("all is well again", cmp.Or(db.recoveryLimit, 90*time.Second), ready)
 	if w.lost(c.t) > 0 && !db.mayLose {
@@ -264,7 +263,7 @@ func (w *dbClient) outage(since time.Time) time.Duration {
 }
 
 // lost are the confirmed rows that are not there.
-func (w *dbClient) lost(t *testing.T) int {
+func (w *dbClient) lost(t testing.TB) int {
 	t.Helper()
 	w.stop()
 	<-w.done

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // transcripts are those of a page of the manual, in one.
@@ -49,7 +50,7 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	alongside(t)
 	found, _ := filepath.Glob(hostsRoot() + "/etc/postgresql/15/main")
 	if len(found) == 0 {
-		t.Skip("left out: needs PostgreSQL 15 (package postgresql)")
+		testenv.Missing(t, "needs PostgreSQL 15 (package postgresql)")
 	}
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1})
 	c.configure("")

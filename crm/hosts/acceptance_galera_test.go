@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // prepareGalera is what the example asks for on each node, with memory for a test.
@@ -49,7 +50,7 @@ func TestGalera(t *testing.T) {
 		"/usr/lib/galera/libgalera_smm.so": "galera-4", "/usr/lib/ocf/resource.d/heartbeat/galera": "resource-agents",
 	} {
 		if _, err := os.Stat(file); err != nil {
-			t.Skipf("left out: needs %s (package %s)", file, from)
+			testenv.Missing(t, "needs %s (package %s)", file, from)
 		}
 	}
 	text, err := os.ReadFile("../../examples/galera/galera.hcl")
@@ -62,7 +63,7 @@ func TestGalera(t *testing.T) {
 // galeraFails runs on three nodes, or on two with Galera's arbitrator on the client's machine.
 func galeraFails(t *testing.T, count int, text string) {
 	if _, err := exec.LookPath("garbd"); err != nil && count == 2 {
-		t.Skip("left out: needs garbd (package galera-arbitrator-4)")
+		testenv.Missing(t, "needs garbd (package galera-arbitrator-4)")
 	}
 	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
 	here := strings.NewReplacer("192.0.2.102/24", "10.77.0.100/24", "n1,n2,n3", strings.Join(c.lab.Hosts(), ","), "promoted-max = 3", fmt.Sprint("promoted-max = ", count))

@@ -95,13 +95,12 @@ func (c *cluster) crashDC(dc string) time.Duration {
 	return outage
 }
 
-// TestIdleProcessorTime runs a cluster without applications beside one of the last release without
-// the store. It only measures: the two also differ in what else they watch.
-func TestIdleProcessorTime(t *testing.T) {
-	onlyInAFullRun(t)
+// BenchmarkIdleCPU runs a cluster without applications beside one of the last release without
+// the store. The two also differ in what else they watch.
+func BenchmarkIdleCPU(b *testing.B) {
 	const sample = 30 * time.Second
-	old := newCluster(t, 3, hosts.File{Path: "/usr/local/bin/crm", Mode: 0o755, From: releasedProgram(t, "3235d6a7")})
-	current := newCluster(t, 3)
+	old := newCluster(b, 3, hosts.File{Path: "/usr/local/bin/crm", Mode: 0o755, From: releasedProgram(b, "3235d6a7")})
+	current := newCluster(b, 3)
 	for _, c := range []*cluster{old, current} {
 		c.configure("", group())
 	}
@@ -113,10 +112,12 @@ func TestIdleProcessorTime(t *testing.T) {
 	}
 	<-time.After(5 * time.Second) // for what follows a start
 	before, now := -old.daemonTime(), -current.daemonTime()
-	<-time.After(sample)
+	for b.Loop() {
+		<-time.After(sample)
+	}
 	before, now = before+old.daemonTime(), now+current.daemonTime()
-	ratio := float64(now) / float64(before)
-	t.Logf("in %v three idle daemons take %s of processor time, and those of 3235d6a7 %s: %.2f times", sample, ms(now), ms(before), ratio)
+	b.ReportMetric(100*now.Seconds()/b.Elapsed().Seconds(), "%CPU")
+	b.ReportMetric(float64(now)/float64(before), "times-3235d6a7")
 }
 
 // daemonTime is the processor time that the threads of all daemons have taken.

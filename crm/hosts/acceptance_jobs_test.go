@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // ofTheMoment are the nodes, durations and times in what the page about jobs shows.
@@ -146,9 +147,8 @@ func TestJobs(t *testing.T) {
 			t.Fatalf("it began again %s after the fencing, and the run is %+v", ms(gaps[round]), r)
 		}
 	}
-	if t.Logf("%d times the next attempt began %s to %s after the confirmation", nodeKills, ms(slices.Min(gaps)), ms(slices.Max(gaps))); full() && slices.Max(gaps) > time.Second {
-		t.Error("that is over a second")
-	}
+	t.Logf("%d times the next attempt began %s to %s after the confirmation", nodeKills, ms(slices.Min(gaps)), ms(slices.Max(gaps)))
+	testenv.Within(t, "the next attempt begins", slices.Max(gaps), time.Second)
 	c.neverTwo()
 }
 
@@ -161,7 +161,7 @@ func (c *cluster) fencedFirstWithin(target string, since time.Time) api.FenceRec
 func TestJobsBesideCron(t *testing.T) {
 	onlyInAFullRun(t)
 	if _, err := exec.LookPath("cron"); err != nil {
-		t.Skip("left out: needs cron")
+		testenv.Missing(t, "needs cron")
 	}
 	const minutes = 5
 	c := newCluster(t, 3, hosts.File{Path: "/etc/cron.d/stamp", Data: []byte("* * * * * root date +\\%s.\\%N >>/run/cron.stamps\n")})
@@ -191,11 +191,10 @@ func TestJobsBesideCron(t *testing.T) {
 	}
 }
 
-// TestIdleJobs runs a cluster with 1,000 jobs that are not due beside one without. It only measures.
-func TestIdleJobs(t *testing.T) {
-	onlyInAFullRun(t)
+// BenchmarkIdleJobs runs a cluster with 1,000 jobs that are not due beside one without.
+func BenchmarkIdleJobs(b *testing.B) {
 	const sample = time.Minute
-	c, other := newCluster(t, 3), newCluster(t, 3)
+	c, other := newCluster(b, 3), newCluster(b, 3)
 	other.configure("")
 	c.configure("", `job "idle" {
   for_each = toset([for n in range(1000) : "j${n}"])
@@ -210,9 +209,12 @@ func TestIdleJobs(t *testing.T) {
 	}
 	<-time.After(10 * time.Second) // for what follows a commit
 	with, without := -c.daemonTime(), -other.daemonTime()
-	<-time.After(sample)
+	for b.Loop() {
+		<-time.After(sample)
+	}
 	with, without = with+c.daemonTime(), without+other.daemonTime()
-	t.Logf("in %v three daemons take %s with 1,000 idle jobs, and %s without: %.3f %% of a core more", sample, ms(with), ms(without), 100*float64(with-without)/float64(sample))
+	b.ReportMetric(100*with.Seconds()/b.Elapsed().Seconds(), "%CPU-with-jobs")
+	b.ReportMetric(100*without.Seconds()/b.Elapsed().Seconds(), "%CPU-without")
 }
 
 // TestTenThousandRuns kills the DC while it runs the service: first without jobs, then amid submitted runs.

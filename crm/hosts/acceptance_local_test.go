@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // unit is a property of a unit on a host.
@@ -65,9 +66,7 @@ func TestDaemonKilled(t *testing.T) {
 		adopted := time.Since(killed)
 		s = c.await("all is quiet", 20*time.Second, c.settled)
 		t.Logf("daemon of %s killed: the next one is a member after %s, all is quiet after %s", active, ms(adopted), ms(time.Since(killed)))
-		if adopted > limit(2*time.Second) {
-			t.Errorf("adopted after %v", adopted)
-		}
+		testenv.Within(t, "the next daemon is a member", adopted, 2*time.Second)
 		for _, subject := range wholeSet {
 			if now := len(c.spans(active, subject)); now != before[subject] || !slices.Equal(c.seen.Holders(subject), []string{active}) {
 				t.Errorf("%v did not stay as it was on %s: %d spans before, %d now, held by %v", subject, active, before[subject], now, c.seen.Holders(subject))
@@ -130,9 +129,7 @@ func TestServiceKilled(t *testing.T) {
 	}
 	n, a := median(noticed), median(again)
 	t.Logf("nginx killed, monitor interval 60 s: noticed %s, away for %s (medians of %d)", ms(n), ms(a), len(again))
-	if n > limit(50*time.Millisecond) {
-		t.Errorf("noticed after %v", n)
-	}
+	testenv.Within(t, "the failure is noticed", n, 50*time.Millisecond)
 	if a > limit(time.Second) {
 		t.Errorf("running again after %v", a)
 	}
@@ -284,9 +281,7 @@ func TestFigures(t *testing.T) {
 		if now.rss > 150*1024 {
 			t.Errorf("%s: the daemon needs %d MB", h, now.rss/1024)
 		}
-		if cpu > 5 {
-			t.Errorf("%s: the daemon uses %.2f %% of a core when nothing happens", h, cpu)
-		}
+		testenv.Within(t, h+": idle CPU time per second", time.Duration(cpu/100*float64(time.Second)), 50*time.Millisecond)
 	}
 	var times []time.Duration
 	for range 10 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // prepareMariaDB gives n1 a database, and each server memory for a test.
@@ -142,7 +143,7 @@ func (c *cluster) refusesToLeaveBusyPrimary() {
 func mariadbCluster(t *testing.T, count int) (*cluster, *database) {
 	t.Helper()
 	if _, err := os.Stat(hostsRoot() + "/usr/sbin/mariadbd"); err != nil {
-		t.Skip("left out: needs MariaDB (package mariadb-server)")
+		testenv.Missing(t, "needs MariaDB (package mariadb-server)")
 	}
 	text, err := os.ReadFile("../../examples/mariadb-replica/mariadb.hcl")
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestPlannedMove drains the node that holds an address: a client hardly notices.
@@ -38,8 +39,6 @@ func TestPlannedMove(t *testing.T) {
 	}
 	middle, worst := median(away), slices.Max(away)
 	t.Logf("a planned move, %d times: the address was away for %s (median) and %s (worst)", len(away), ms(middle), ms(worst))
-	if worst > limit(100*time.Millisecond) {
-		t.Errorf("the address was away for %v", worst)
-	}
+	testenv.Within(t, "the longest outage of the address", worst, 100*time.Millisecond)
 	c.neverTwo()
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestNFS: a client has a file open and writes all the time. Whatever happens to the server,
@@ -19,7 +20,7 @@ func TestNFS(t *testing.T) {
 		"/usr/bin/ganesha.nfsd": "nfs-ganesha", "/usr/lib/x86_64-linux-gnu/ganesha/libfsalvfs.so": "nfs-ganesha-vfs",
 	} {
 		if _, err := os.Stat(file); err != nil {
-			t.Skipf("left out: needs %s (package %s)", file, from)
+			testenv.Missing(t, "needs %s (package %s)", file, from)
 		}
 	}
 	text, err := os.ReadFile("../../examples/nfs/nfs-ganesha.hcl")

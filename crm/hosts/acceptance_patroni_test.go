@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // patroniStores are the ways in which Patroni reaches the store: its own section, and the cluster's block.
@@ -70,7 +71,7 @@ func patroniCluster(t *testing.T, section, block string) *cluster {
 	t.Helper()
 	found, _ := filepath.Glob(hostsRoot() + "/etc/postgresql/*/main")
 	if _, err := os.Stat(hostsRoot() + "/usr/bin/patroni"); err != nil || len(found) == 0 {
-		t.Skip("left out: needs Patroni and PostgreSQL (packages patroni and postgresql)")
+		testenv.Missing(t, "needs Patroni and PostgreSQL (packages patroni and postgresql)")
 	}
 	version := filepath.Base(filepath.Dir(found[len(found)-1]))
 	c := newClusterOn(t, hosts.Config{Count: 2, Links: 1, WithClient: true})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // postgresUnit is the configuration of the example, on the hosts' network.
@@ -128,7 +129,7 @@ func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database)
 	t.Helper()
 	found, _ := filepath.Glob(hostsRoot() + "/etc/postgresql/*/main")
 	if len(found) == 0 {
-		t.Skip("left out: needs PostgreSQL (package postgresql)")
+		testenv.Missing(t, "needs PostgreSQL (package postgresql)")
 	}
 	version := filepath.Base(filepath.Dir(found[len(found)-1]))
 	dropIn := hosts.File{Path: "/etc/systemd/system/postgresql@.service.d/files.conf", Data: []byte("[Service]\nLimitNOFILE=4321\n")}

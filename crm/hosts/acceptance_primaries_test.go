@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // prepareTwoPrimaries is what the example asks for on each node, with memory for a test. Its
@@ -47,7 +48,7 @@ systemctl stop mariadb`
 func TestTwoPrimaries(t *testing.T) {
 	alongside(t)
 	if _, err := os.Stat("/usr/sbin/mariadbd"); err != nil {
-		t.Skip("left out: needs MariaDB (package mariadb-server)")
+		testenv.Missing(t, "needs MariaDB (package mariadb-server)")
 	}
 	text, err := os.ReadFile("../../examples/mariadb-two-primaries/mariadb.hcl")
 	if err != nil {

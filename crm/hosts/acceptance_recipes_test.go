@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // storeCluster is two hosts on which etcdctl can be typed.
 func storeCluster(t *testing.T, parts []string, files ...hosts.File) *cluster {
 	t.Helper()
 	if _, err := exec.LookPath("etcdctl"); err != nil {
-		t.Skip("left out: needs etcdctl (package etcd-client)")
+		testenv.Missing(t, "needs etcdctl (package etcd-client)")
 	}
 	c := newCluster(t, 2, files...)
 	c.seen.Stop()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // prepareRedis is what the example asks for on each node.
@@ -47,10 +48,10 @@ redis-cli shutdown`
 func TestRedis(t *testing.T) {
 	alongside(t)
 	if _, err := exec.LookPath("redis-server"); err != nil {
-		t.Skip("left out: needs redis-server (package redis-server)")
+		testenv.Missing(t, "needs redis-server (package redis-server)")
 	}
 	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/redis"); err != nil {
-		t.Skip("left out: needs ocf:heartbeat:redis (package resource-agents)")
+		testenv.Missing(t, "needs ocf:heartbeat:redis (package resource-agents)")
 	}
 	text, err := os.ReadFile("../../examples/redis/redis.hcl")
 	if err != nil {

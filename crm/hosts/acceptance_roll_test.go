@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // awaitRoll asks the hosts in turn until the latest roll pleases.
@@ -81,7 +82,7 @@ func TestRollInstallsThePackage(t *testing.T) {
 	onlyInAFullRun(t)
 	found, _ := filepath.Glob("../../dist/holdfast_*.deb")
 	if len(found) != 1 {
-		t.Skip("left out: needs 'make dist'")
+		testenv.Missing(t, "needs 'make dist'")
 	}
 	began, c := time.Now(), newCluster(t, 3, hosts.File{Path: "/root/holdfast_1.deb", From: found[0]})
 	c.configure("", group(), workers)

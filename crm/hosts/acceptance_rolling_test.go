@@ -12,8 +12,9 @@ import (
 )
 
 // TestRollingRestart restarts a clone behind a virtual server while a client asks every 10 ms.
+//
+// The test runs alone, because on a starved machine a request can exceed the probe's limit.
 func TestRollingRestart(t *testing.T) {
-	alongside(t)
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, WithClient: true, Files: []hosts.File{
 		{Path: "/etc/nginx/naming.conf", Data: []byte(namingNginx)},
 		{Path: "/usr/local/bin/note-alert", Mode: 0o755, Data: []byte("#!/bin/sh\n")},
@@ -33,7 +34,7 @@ func TestRollingRestart(t *testing.T) {
 	}
 	missed = client.Unanswered() - missed
 	t.Logf("%d requests were answered, %d failed", len(client.Answers()), missed)
-	if server() == before || missed > 0 && full() { // a starved machine misses the probe's limit by itself
+	if server() == before || missed > 0 {
 		t.Errorf("the server's process was %s and is %s; %d requests failed", before, server(), missed)
 	}
 	client.Stop()

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // These tests run whole clusters: hosts with a systemd each, the static binary
@@ -34,10 +35,10 @@ func repetitions(usual int) int {
 
 // full says that the measuring is serious: more repetitions, and nothing else
 // runs on this machine.
-func full() bool { return os.Getenv("HOLDFAST_ACCEPTANCE") == "full" }
+func full() bool { return testenv.Soak() }
 
-// limit is what a figure may be. Beside other tests, on a machine with two
-// processors, only a multiple of it says anything.
+// limit widens a duration for a busy machine. It is for checks that must hold in every run, such as that
+// a service was not interrupted. A promised speed is checked with testenv.Within.
 func limit(d time.Duration) time.Duration {
 	if full() {
 		return d
@@ -133,7 +134,7 @@ var (
 
 // cluster is a running cluster on hosts.
 type cluster struct {
-	t      *testing.T
+	t      testing.TB
 	lab    *hosts.Lab
 	faulty *hostagent.Faulty
 	seen   *hosts.Observer
@@ -142,29 +143,29 @@ type cluster struct {
 
 // newCluster boots hosts and forms a cluster with the commands that an
 // administrator would use.
-func newCluster(t *testing.T, count int, files ...hosts.File) *cluster {
+func newCluster(t testing.TB, count int, files ...hosts.File) *cluster {
 	t.Helper()
 	return newClusterOn(t, hosts.Config{Count: count, Links: 1, Files: files})
 }
 
-func newClusterOn(t *testing.T, cfg hosts.Config) *cluster {
+func newClusterOn(t testing.TB, cfg hosts.Config) *cluster {
 	t.Helper()
 	return newClusterOver(t, cfg, cfg.Links)
 }
 
 // newClusterOver forms a cluster that uses only the first links.
-func newClusterOver(t *testing.T, cfg hosts.Config, links int) *cluster {
+func newClusterOver(t testing.TB, cfg hosts.Config, links int) *cluster {
 	t.Helper()
 	if reasons := hosts.Missing(true); len(reasons) > 0 {
-		t.Skipf("left out: %s", strings.Join(reasons, "; "))
+		testenv.Missing(t, "%s", strings.Join(reasons, "; "))
 	}
 	for tool, from := range map[string]string{"nginx": "nginx-light", "mkfs.ext4": "e2fsprogs"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("left out: needs %s (package %s)", tool, from)
+			testenv.Missing(t, "needs %s (package %s)", tool, from)
 		}
 	}
 	if _, err := os.Stat("/dev/loop-control"); err != nil {
-		t.Skipf("left out: needs loop devices: %v", err)
+		testenv.Missing(t, "needs loop devices: %v", err)
 	}
 	if testing.Short() {
 		t.Skip("left out: boots hosts (-short)")
@@ -263,27 +264,19 @@ func (c *cluster) status(ctx context.Context) (*api.Status, error) {
 	return nil, fmt.Errorf("no host has quorum: %v", last)
 }
 
-// await asks until the status pleases.
-func (c *cluster) await(what string, limit time.Duration, pleases func(*api.Status) bool) *api.Status {
+// await returns the first status that satisfies ok. The limit applies on an idle machine.
+func (c *cluster) await(what string, limit time.Duration, ok func(*api.Status) bool) (s *api.Status) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	began, tick := time.Now(), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for {
-		s, err := c.status(ctx)
-		if err == nil && pleases(s) {
-			return s
-		}
-		if time.Since(began) > time.Second { // a long wait should not keep the daemons busy
-			tick.Reset(200 * time.Millisecond)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			c.t.Fatalf("not within %v: %s (%v)", limit, what, err)
-		}
+	var err error
+	began := time.Now()
+	if !testenv.PollFor(max(limit, testenv.Hang), func() bool {
+		s, err = c.status(context.Background())
+		return err == nil && ok(s)
+	}) {
+		c.t.Fatalf("still waiting after %v: %s (%v)", time.Since(began).Round(time.Second), what, err)
 	}
+	testenv.Within(c.t, what, time.Since(began), limit)
+	return s
 }
 
 // settled says that all nodes are members and nothing is left to do.
@@ -339,8 +332,9 @@ defaults "resource" { resource-stickiness = 100 }
 // one of the others.
 func (c *cluster) awaitOn(since time.Time, limit time.Duration, others ...string) string {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Hang)
 	defer cancel()
+	began := time.Now()
 	var holder string
 	_, err := c.seen.Await(ctx, func([]hosts.Span) bool {
 		holder = ""
@@ -363,6 +357,7 @@ func (c *cluster) awaitOn(since time.Time, limit time.Duration, others ...string
 	if answer.Text != "from the shared disk" {
 		c.t.Fatalf("the service says %q", answer.Text)
 	}
+	testenv.Within(c.t, "the service answers on "+holder, time.Since(began), limit)
 	return holder
 }
 
@@ -370,7 +365,7 @@ func (c *cluster) awaitOn(since time.Time, limit time.Duration, others ...string
 // of the others. A client may have its answer before the observer's next look.
 func (c *cluster) awaitHolder(subject hosts.Subject, others ...string) string {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Hang)
 	defer cancel()
 	var on []string
 	if _, err := c.seen.Await(ctx, func([]hosts.Span) bool {

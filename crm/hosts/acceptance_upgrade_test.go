@@ -124,7 +124,7 @@ func (c *cluster) refusesStore(host string) {
 }
 
 // releasedProgram builds the release from the repository's history.
-func releasedProgram(t *testing.T, release string) string {
+func releasedProgram(t testing.TB, release string) string {
 	if reasons := hosts.Missing(true); len(reasons) > 0 {
 		t.Skipf("left out: %s", strings.Join(reasons, "; "))
 	}

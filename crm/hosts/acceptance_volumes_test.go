@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // lvmConf is what the example asks for, and keeps LVM off all other disks.
@@ -31,7 +32,7 @@ ExecStartPre=/bin/sh -c '[ -e /run/role ] || { n=$(uname -n); dd if=/dev/zero of
 func TestVolumes(t *testing.T) {
 	alongside(t)
 	if _, err := os.Stat("/usr/sbin/vgs"); err != nil {
-		t.Skip("left out: needs vgs (package lvm2)")
+		testenv.Missing(t, "needs vgs (package lvm2)")
 	}
 	onHosts(t, 3, volumesFail)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 const (
@@ -34,7 +35,7 @@ func needFiles(t *testing.T, files map[string]string) {
 	t.Helper()
 	for path, from := range files {
 		if _, err := os.Stat(hostsRoot() + path); err != nil {
-			t.Skipf("left out: needs %s (package %s)", path, from)
+			testenv.Missing(t, "needs %s (package %s)", path, from)
 		}
 	}
 }
@@ -115,9 +116,7 @@ func TestZooKeeperLocks(t *testing.T) {
 			t.Logf("%s killed (the cluster's leader: %v): the waiter has the lock after %s", victim, round%2 == 0, ms(waits[round]))
 		}
 		t.Logf("the lock passes on after %s, at worst %s (%d times)", ms(median(waits)), ms(slices.Max(waits)), len(waits))
-		if median(waits) > limit(8*time.Second) {
-			t.Error("that is too late")
-		}
+		testenv.Within(t, "the lock passes on", median(waits), 8*time.Second)
 	})
 }
 

@@ -9,13 +9,15 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // oneHost boots a host and the client.
 func oneHost(t *testing.T) *Lab {
 	t.Helper()
 	if missing := Missing(true); len(missing) > 0 {
-		t.Skipf("left out: %s", strings.Join(missing, "; "))
+		testenv.Missing(t, "%s", strings.Join(missing, "; "))
 	}
 	lab, err := New(t.Context(), Config{Count: 1, WithSystemd: true, WithClient: true})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 const sample = `<?xml version="1.0" ?>
@@ -156,7 +157,7 @@ func TestInstalledAgents(t *testing.T) {
 	r.Path = []string{"/usr/sbin"}
 	names := r.Installed()
 	if len(names) < 5 {
-		t.Skip("left out: needs fence agents in /usr/sbin (package fence-agents)")
+		testenv.Missing(t, "needs fence agents in /usr/sbin (package fence-agents)")
 	}
 	if testing.Short() {
 		names = names[:5]
@@ -203,7 +204,7 @@ func TestInstalledAgents(t *testing.T) {
 func TestRealDummy(t *testing.T) {
 	r := DefaultRunner()
 	if _, err := r.Find("fence_dummy"); err != nil {
-		t.Skip("left out: needs fence_dummy (package fence-agents)")
+		testenv.Missing(t, "needs fence_dummy (package fence-agents)")
 	}
 	params := map[string]string{"status_file": filepath.Join(t.TempDir(), "status"), "nodename": "n1"}
 	for _, step := range []struct {

@@ -7,13 +7,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // loop is a block device, which the sbd program insists on.
 func loop(t *testing.T) string {
 	t.Helper()
 	if _, err := exec.LookPath("sbd"); err != nil {
-		t.Skip("left out: needs the program sbd (Debian: sbd)")
+		testenv.Missing(t, "needs the program sbd (Debian: sbd)")
 	}
 	file := filepath.Join(t.TempDir(), "disk")
 	if err := os.WriteFile(file, make([]byte, 4<<20), 0o600); err != nil {
@@ -21,7 +23,7 @@ func loop(t *testing.T) string {
 	}
 	out, err := exec.Command("losetup", "--find", "--show", file).CombinedOutput()
 	if err != nil {
-		t.Skipf("left out: needs a loop device: %s", out)
+		testenv.Missing(t, "needs a loop device: %s", out)
 	}
 	dev := strings.TrimSpace(string(out))
 	t.Cleanup(func() {

@@ -7,16 +7,17 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestTheSBDProgramEndsANodeOfOurs uses the program, and so a real disk and clock.
 func TestTheSBDProgramEndsANodeOfOurs(t *testing.T) {
 	if _, err := exec.LookPath("sbd"); err != nil {
-		t.Skip("left out: needs the program sbd (Debian: sbd)")
+		testenv.Missing(t, "needs the program sbd (Debian: sbd)")
 	}
 	out, err := exec.Command("losetup", "--find", "--show", format(t, 1, 3*time.Second)[0]).CombinedOutput()
 	if err != nil {
-		t.Skipf("left out: needs a loop device: %s", out)
+		testenv.Missing(t, "needs a loop device: %s", out)
 	}
 	dev := strings.TrimSpace(string(out))
 	defer func() { _ = exec.Command("losetup", "--detach", dev).Run() }()

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // limit is how long anything may take before a test fails.
@@ -46,9 +48,12 @@ type message struct {
 // command that runs it, such as nsenter. An exception of any page fails the test.
 func Start(t testing.TB, within ...string) *Browser {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("starts a browser (-short)")
+	}
 	program, err := exec.LookPath("chromium")
-	if err != nil || testing.Short() {
-		t.Skip("left out: needs chromium, and not -short")
+	if err != nil {
+		testenv.Missing(t, "needs chromium")
 	}
 	home := t.TempDir()
 	argv := append(within, program, "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--no-proxy-server", "--disable-background-networking",

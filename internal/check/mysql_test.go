@@ -6,11 +6,13 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestChecksGetNobodyBlockedByMariaDB(t *testing.T) {
 	if _, err := exec.LookPath("mariadbd"); err != nil {
-		t.Skip("left out: needs MariaDB (package mariadb-server)")
+		testenv.Missing(t, "needs MariaDB (package mariadb-server)")
 	}
 	if !isolated(t) {
 		return

@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestPostgresPassesOnlyWhileItTakesClients(t *testing.T) {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if len(found) == 0 {
-		t.Skip("left out: needs PostgreSQL (package postgresql)")
+		testenv.Missing(t, "needs PostgreSQL (package postgresql)")
 	}
 	if !isolated(t) {
 		return

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // isolated runs the test again in namespaces of its own, and reports whether this is that run. There the machine
@@ -23,13 +25,13 @@ func isolated(t *testing.T) bool {
 		return true
 	}
 	if os.Geteuid() != 0 {
-		t.Skip("left out: namespaces need root")
+		testenv.Missing(t, "namespaces need root")
 	}
 	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	again.Env = append(os.Environ(), mark+"=1")
 	again.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS}
 	if out, err := again.CombinedOutput(); again.ProcessState == nil {
-		t.Skipf("left out: needs namespaces: %v", err)
+		testenv.Missing(t, "needs namespaces: %v", err)
 	} else if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // A child loses an inherited advantage, and keeps a handicap that the administrator has chosen.
@@ -24,7 +26,7 @@ func TestPriority(t *testing.T) {
 		pid := child.Process.Pid
 		t.Run(fmt.Sprint("nice ", inherited), func(t *testing.T) {
 			if err := unix.Setpriority(unix.PRIO_PROCESS, pid, inherited); err != nil {
-				t.Skip("left out: needs CAP_SYS_NICE:", err)
+				testenv.Missing(t, "needs CAP_SYS_NICE: %v", err)
 			}
 			Ordinary().apply(pid, nil)
 			if raw, err := unix.Getpriority(unix.PRIO_PROCESS, pid); err != nil || 20-raw != want {

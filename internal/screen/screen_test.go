@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // expect reads what a terminal is told until a text appears in it.
@@ -27,7 +29,7 @@ func expect(t *testing.T, terminal *os.File, want string) {
 func TestScreen(t *testing.T) {
 	ours, theirs, err := NewTerminal()
 	if err != nil {
-		t.Skip("there are no pseudo terminals here: ", err)
+		testenv.Missing(t, "there are no pseudo terminals here: %v", err)
 	}
 	defer ours.Close()
 	defer theirs.Close()

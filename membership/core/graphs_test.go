@@ -2,9 +2,10 @@ package core
 
 import (
 	"fmt"
-	"os"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // Every way in which up to five nodes may hear each other, wherever some majority of them
@@ -12,7 +13,7 @@ import (
 // runs need HOLDFAST_ACCEPTANCE=full; otherwise the graphs of up to three nodes, and some
 // of the larger ones.
 func TestLeaderInEveryGraph(t *testing.T) {
-	full := os.Getenv("HOLDFAST_ACCEPTANCE") == "full"
+	full := testenv.Soak()
 	runs, worst := 0, time.Duration(0)
 	for n := 2; n <= 5; n++ {
 		pairs := pairsOf(n)

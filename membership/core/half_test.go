@@ -2,10 +2,11 @@ package core
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // halves is a healthy cluster of an even number of nodes, each with the right to act
@@ -115,7 +116,7 @@ func TestStormOfHalves(t *testing.T) {
 	if testing.Short() {
 		seeds, enough = 2, 1
 	}
-	if os.Getenv("HOLDFAST_ACCEPTANCE") == "full" {
+	if testenv.Soak() {
 		seeds = 2000
 	}
 	for _, members := range []int{4, 6} {

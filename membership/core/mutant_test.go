@@ -1,9 +1,10 @@
 package core
 
 import (
-	"os"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // mutants are the rules for an even number of voters, each of them switched off. What the
@@ -47,7 +48,7 @@ func TestMutants(t *testing.T) {
 		t.Run(m.rule, func(t *testing.T) {
 			seeds := uint64(400)
 			if m.bent.half { // the other rules cover most of it: one storm of some hundred notices
-				if os.Getenv("HOLDFAST_ACCEPTANCE") != "full" {
+				if !testenv.Soak() {
 					t.Skip("left out: HOLDFAST_ACCEPTANCE=full runs it")
 				}
 				seeds = 3000

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -338,7 +339,7 @@ func TestMissingSegmentIsRefused(t *testing.T) {
 func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=400k"); err != nil {
-		t.Skipf("left out: needs root (mount: %v)", err)
+		testenv.Missing(t, "needs root (mount: %v)", err)
 	}
 	defer syscall.Unmount(dir, 0)
 	if err := Create(dir, snapshot(1, 1, "first")); err != nil {
@@ -371,7 +372,7 @@ func TestFullDisk(t *testing.T) {
 func TestOpenedOnAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=400k"); err != nil {
-		t.Skipf("left out: needs root (mount: %v)", err)
+		testenv.Missing(t, "needs root (mount: %v)", err)
 	}
 	defer syscall.Unmount(dir, 0)
 	if err := Create(dir, snapshot(1, 1, "first")); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -329,7 +330,7 @@ func TestStatsTellWhatHappened(t *testing.T) {
 func TestIPv6(t *testing.T) {
 	probe, err := net.Listen("tcp6", "[::1]:0")
 	if err != nil {
-		t.Skipf("left out: no IPv6 on this machine (%v)", err)
+		testenv.Missing(t, "no IPv6 on this machine (%v)", err)
 	}
 	probe.Close()
 	first := founder(t, "prod", "n1")

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -31,7 +32,7 @@ func TestAFullOrReadOnlyDiskIsPassedOver(t *testing.T) {
 			failed <- err
 		})
 		if err := <-failed; err != nil {
-			t.Skip("left out: needs root (to mount):", err)
+			testenv.Missing(t, "needs root (to mount): %v", err)
 		}
 		if got != c.want {
 			t.Errorf("%s, flags %d: usable is %t", c.options, c.flags, got)

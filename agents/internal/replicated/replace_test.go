@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // Wherever a replacement ends, the data folder has one whole database afterwards.
@@ -65,7 +67,7 @@ func TestACopyNeedsRoomBesideTheOldData(t *testing.T) {
 	data := t.TempDir()
 	file := filepath.Join(data, "log")
 	if err := errors.Join(os.WriteFile(file, nil, 0o600), os.Truncate(file, 8<<40)); err != nil {
-		t.Skip("left out: needs large sparse files:", err)
+		testenv.Missing(t, "needs large sparse files: %v", err)
 	}
 	if with, without := NoRoomForTwo(data), NoRoomForTwo(data, "log"); !strings.Contains(with, "beside the old data") || without != "" {
 		t.Errorf("with the file: %q; without: %q", with, without)
@@ -76,7 +78,7 @@ func TestACopyNeedsRoomBesideTheOldData(t *testing.T) {
 func TestADatabaseInAnOverlayIsKeptAndPutBack(t *testing.T) {
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, ""); err != nil {
-		t.Skip("left out: needs to mount a tmpfs:", err)
+		testenv.Missing(t, "needs to mount a tmpfs: %v", err)
 	}
 	defer func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }()
 	for _, name := range []string{"lower/data/schema/deep", "upper", "work", "top"} {
@@ -88,7 +90,7 @@ func TestADatabaseInAnOverlayIsKeptAndPutBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := unix.Mount("overlay", dir+"/top", "overlay", 0, "lowerdir="+dir+"/lower,upperdir="+dir+"/upper,workdir="+dir+"/work"); err != nil {
-		t.Skip("left out: needs to mount an overlay:", err)
+		testenv.Missing(t, "needs to mount an overlay: %v", err)
 	}
 	data := dir + "/top/data"
 	if err := keep(data); err != nil || exists(data+"/schema") {

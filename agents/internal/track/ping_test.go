@@ -9,11 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/contract"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func pingRequest(t *testing.T, name string, pairs ...string) agents.Request {
 	if os.Geteuid() != 0 {
-		t.Skip("left out: pings need root")
+		testenv.Missing(t, "pings need root")
 	}
 	req := request(name, append([]string{"host_list", "127.0.0.1 127.0.0.2", "name", name}, pairs...)...)
 	req.Agent.Type = pingType

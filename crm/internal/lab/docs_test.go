@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestTheDocumentedSession types what the page about labs shows, and compares what is
@@ -68,7 +70,7 @@ var (
 func masked(text string) string {
 	text = strings.ReplaceAll(text, "online, DC", "online")
 	text = anySpace.ReplaceAllString(anyNumber.ReplaceAllString(text, "#"), " ")
-	if os.Getenv("HOLDFAST_ACCEPTANCE") == "full" { // nothing else runs
+	if testenv.Soak() { // nothing else runs
 		return text
 	}
 	return howOften.ReplaceAllString(anyPauses.ReplaceAllString(text, "away for # s at #:#:#\n"), "was away")

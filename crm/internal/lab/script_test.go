@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/cli"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestMain makes this test binary the program, also inside of the hosts.
@@ -34,7 +35,7 @@ func TestScripts(t *testing.T) {
 func needsHosts(t *testing.T) {
 	t.Helper()
 	if missing := hosts.Missing(true); len(missing) > 0 {
-		t.Skipf("left out: %s", strings.Join(missing, "; "))
+		testenv.Missing(t, "%s", strings.Join(missing, "; "))
 	}
 	if testing.Short() {
 		t.Skip("left out: boots hosts (-short)")

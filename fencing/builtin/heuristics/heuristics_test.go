@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func ask(t *testing.T, params ...string) error {
@@ -37,7 +38,7 @@ func TestCommand(t *testing.T) {
 // TestPing asks this machine, and one whose name can not be one: no packet leaves.
 func TestPing(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("a raw socket needs root")
+		testenv.Missing(t, "a raw socket needs root")
 	}
 	const nobody = "a..b"
 	if err := ask(t, "ping_targets", "127.0.0.1, "+nobody); err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // TestOpenIPMISimulator asks a BMC that others have written: ipmi_sim of
@@ -17,7 +18,7 @@ import (
 func TestOpenIPMISimulator(t *testing.T) {
 	program, err := exec.LookPath("ipmi_sim")
 	if err != nil {
-		t.Skip("ipmi_sim is not installed (Debian: openipmi)")
+		testenv.Missing(t, "ipmi_sim is not installed (Debian: openipmi)")
 	}
 	dir := t.TempDir()
 	port := startSimulator(t, program, dir)

@@ -9,12 +9,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 func TestTheKernelGivesManyGroups(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("left out: needs root, to be in other groups")
+		testenv.Missing(t, "needs root, to be in other groups")
 	}
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(t.TempDir(), "s")})
 	if err != nil {

@@ -11,12 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestATerminalShowsWhoIsAwaited(t *testing.T) {
 	ours, theirs, err := screen.NewTerminal()
 	if err != nil {
-		t.Skip("left out: needs a terminal:", err)
+		testenv.Missing(t, "needs a terminal: %v", err)
 	}
 	defer ours.Close()
 	defer theirs.Close()

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func newHost(t *testing.T) *Host { return NewHost("n1", t.TempDir(), hclog.NewNullLogger()) }
@@ -93,7 +94,7 @@ func TestOutputIsBounded(t *testing.T) {
 
 func TestAnotherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("left out: needs root, to be somebody else")
+		testenv.Missing(t, "needs root, to be somebody else")
 	}
 	if out, text := do(t.Context(), newHost(t), &Run{Command: Shell("id -un >/dev/stdout"), User: "nobody"}, nil, nil); text != "nobody\n" {
 		t.Errorf("%+v: %s", out, text)
@@ -136,7 +137,7 @@ func TestAFileArrivesWholeOrNotAtAll(t *testing.T) {
 	refused(t, folder, put(t, path, "new text"), "new")
 	refused(t, folder, put(t, path, "new text"), "odd text")
 	if os.Geteuid() != 0 {
-		t.Skip("the rest is left out: needs root, for another user's link and a small disk")
+		testenv.Missing(t, "the rest is left out: needs root, for another user's link and a small disk")
 	}
 	link := filepath.Join(t.TempDir(), "link")
 	if os.Symlink(folder, link) != nil || os.Lchown(link, 65534, 65534) != nil {
@@ -147,7 +148,7 @@ func TestAFileArrivesWholeOrNotAtAll(t *testing.T) {
 		t.Errorf("through the link: %+v, %q", out, text)
 	}
 	if err := unix.Mount("tmpfs", folder, "tmpfs", 0, "size=64k"); err != nil {
-		t.Skip("the full disk is left out:", err)
+		testenv.Missing(t, "the full disk is left out: %v", err)
 	}
 	defer func() { _ = unix.Unmount(folder, unix.MNT_DETACH) }()
 	large := strings.Repeat("x", 1<<20)

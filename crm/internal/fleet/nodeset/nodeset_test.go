@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func itself(word string) ([]string, error) { return []string{word}, nil }
@@ -65,7 +67,7 @@ func draw(r *rand.Rand, prefix string, twoNumbers bool) string {
 // TestAgainstClusterShell gives all sets to one call of its nodeset. Their prefixes keep them apart.
 func TestAgainstClusterShell(t *testing.T) {
 	if _, err := exec.LookPath("nodeset"); err != nil {
-		t.Skip("needs the package clustershell")
+		testenv.Missing(t, "needs the package clustershell")
 	}
 	twin := func(flag string, sets ...string) string {
 		cmd := exec.Command("nodeset", flag)

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func must(t *testing.T, errs ...error) {
@@ -75,7 +77,7 @@ func TestOnlyOwnLinksAreFollowed(t *testing.T) {
 	must(t, os.Mkdir(dir+"/real", 0o755), os.Mkdir(dir+"/home", 0o755), os.Symlink("../real", dir+"/home/link"))
 	must(t, Write(dir+"/home/link/f", strings.NewReader("one"), 0, ""))
 	if os.Geteuid() != 0 {
-		t.Skip("only root can give a link away")
+		testenv.Missing(t, "only root can give a link away")
 	}
 	for _, theirs := range []string{"/home", "/home/link"} {
 		must(t, os.Lchown(dir+theirs, 4711, 4711))

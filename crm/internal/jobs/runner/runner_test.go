@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -130,7 +131,7 @@ func TestHowCommandsEnd(t *testing.T) {
 
 func TestAnotherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("left out: needs root")
+		testenv.Missing(t, "needs root")
 	}
 	newNode(t, book.Spec{Shell: "/bin/sh", Command: "id -un >/dev/stdout", User: "nobody"}).expect("ok 0 : nobody\n")
 }
@@ -180,7 +181,7 @@ func TestEndsFromOutside(t *testing.T) {
 // A full run prints 10 GB.
 func TestMuchOutputKeepsItsBeginningAndEnd(t *testing.T) {
 	size := int64(30 << 20)
-	if os.Getenv("HOLDFAST_ACCEPTANCE") == "full" {
+	if testenv.Soak() {
 		size = 10e9
 	}
 	n := newNode(t, shell(fmt.Sprintf("echo first; head -c %d /dev/zero; printf '\\nlast\\n'", size)))

@@ -3,7 +3,6 @@ package schedule
 import (
 	"archive/zip"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -11,11 +10,13 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // zones have changes of half an hour, of two hours, at midnight and for Ramadan. A full run takes all zones.
 func zones(t *testing.T) []string {
-	if os.Getenv("HOLDFAST_ACCEPTANCE") != "full" {
+	if !testenv.Soak() {
 		return []string{"Europe/Berlin", "America/Santiago", "Australia/Lord_Howe", "Africa/Casablanca", "Antarctica/Troll"}
 	}
 	root, err := exec.Command("go", "env", "GOROOT").Output()

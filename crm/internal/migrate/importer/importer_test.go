@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/internal/golden"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // catalog describes the agent ocf:heartbeat:Store, and knows nothing of the others.
@@ -143,9 +144,9 @@ func TestMistakesGiveOneErrorWithTheirLine(t *testing.T) {
 
 // TestCollectedCases imports the small cases that are kept beside the repository.
 func TestCollectedCases(t *testing.T) {
-	names, _ := filepath.Glob("../../../../../shared/cases/pacemaker/*")
+	names, _ := filepath.Glob(filepath.Join(testenv.Cases(t, "cases/pacemaker"), "*"))
 	if len(names) == 0 {
-		t.Skip("there are no cases beside the repository")
+		t.Fatal("the directory of cases is empty")
 	}
 	for _, name := range names {
 		text, err := os.ReadFile(name)

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // These tests give generated texts with doubled and misplaced settings to the import and to the programs
@@ -25,11 +27,11 @@ type generator struct {
 }
 
 func generate(t *testing.T, text int) *generator {
-	if os.Getenv("HOLDFAST_ACCEPTANCE") != "full" {
+	if !testenv.Soak() {
 		t.Skip("it downloads crmsh, Pacemaker's tools and keepalived, and takes minutes: run 'make soak'")
 	}
 	if _, err := exec.LookPath("apt-get"); err != nil || os.Geteuid() != 0 {
-		t.Skip("it needs root on Debian")
+		testenv.Missing(t, "it needs root on Debian")
 	}
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("HOLDFAST_IMPORT_SEED"), "1"), 10, 64)
 	if err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lane"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -228,7 +229,7 @@ func TestGosResolver(t *testing.T) {
 func TestAReplyComesFromTheAddressThatWasAsked(t *testing.T) {
 	runtime.LockOSThread() // the thread and its namespace end with the test
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Skip("needs a network namespace: ", err)
+		testenv.Missing(t, "needs a network namespace: %v", err)
 	}
 	if out, err := exec.Command("sh", "-c", "ip link set lo up && ip address add 2001:db8::53/128 dev lo nodad").CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v", out, err)

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 var (
@@ -30,7 +31,7 @@ var (
 // startPeer runs a real etcd on sockets in a folder of its own.
 func startPeer(t *testing.T) *grpc.ClientConn {
 	if _, err := exec.LookPath(*peerProgram); err != nil {
-		t.Skip("etcd is not installed")
+		testenv.Missing(t, "etcd is not installed")
 	}
 	const clients, peers = "unix://localhost:1", "unix://localhost:2" // the names of files
 	cmd := exec.CommandContext(t.Context(), *peerProgram, "--data-dir=data", "--listen-client-urls="+clients, "--advertise-client-urls="+clients,

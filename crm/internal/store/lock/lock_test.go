@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 func sleeper(t *testing.T, attr syscall.SysProcAttr, env ...string) proc.Stat {
@@ -49,7 +50,7 @@ func TestAStoppedClientIsEndedAndItsNeighbourIsNot(t *testing.T) {
 
 func TestAnotherUsersProcessIsOnlyWaitedFor(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("left out: needs root")
+		testenv.Missing(t, "needs root")
 	}
 	session := nameOf(int64(os.Getpid())) + "0"
 	mark := Mark(session)

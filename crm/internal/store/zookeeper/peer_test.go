@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 var (
@@ -33,7 +34,7 @@ var (
 // startPeer runs a real ZooKeeper, which sweeps no container.
 func startPeer(t *testing.T) string {
 	if _, err := os.Stat(filepath.Dir(*peerJars) + "/zookeeper.jar"); err != nil && *peerIs38 {
-		t.Skip("ZooKeeper is not installed")
+		testenv.Missing(t, "ZooKeeper is not installed")
 	} else if testing.Short() {
 		t.Skip("a JVM takes long to start")
 	}
