@@ -119,7 +119,7 @@ var message = regexp.MustCompile(`\n +\w+\.go:\d+: (.{0,300})`)
 // skipReason returns the message that a skipped test gave to Skip. A script logs its transcript after that message.
 func skipReason(output string) string {
 	for _, m := range slices.Backward(message.FindAllStringSubmatch("\n"+output, -1)) {
-		if !strings.Contains(m[0], " testscript.go:") {
+		if !strings.Contains(m[0], " testscript.") {
 			return strings.TrimPrefix(m[1], "left out: ")
 		}
 	}

@@ -66,7 +66,7 @@ func TestAddressesOfOtherAgents(t *testing.T) {
 			Params: map[string]string{address: "10.0.0.9", "nic": nic, "cidr_netmask": "24"},
 		}
 	}
-	got := m.Answer(t.Context(), []Question{ask("IPaddr2", "ip", "lo"), ask("IPv6addr", "ipv6addr", "lo"), ask("IPaddr2", "ip", "eth0"), ask("Dummy", "ip", "lo")})
+	got := m.Answer(t.Context(), []Question{ask("IPaddr2", "ip", "lo"), ask("IPv6addr", "ipv6addr", "lo"), ask("IPaddr2", "ip", ""), ask("Dummy", "ip", "lo")})
 	no := Answer{Status: agents.Done, Code: agents.ErrConfigured, Inner: true, Lasting: true, Reason: `parameter nic: 10.0.0.9 takes all; write nic = "eth0" and cidr_netmask = 24`}
 	if diff := cmp.Diff([]Answer{no, no, {Status: agents.Done}, {Status: agents.Done}}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
