@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -94,7 +95,21 @@ func CheckHere(ctx context.Context, cfg Config, c *policy.Config) (found finding
 	round.More = true
 	round.Compare(nil, config.Disks(c, set))
 	round.Take(host, cfg.machine(host, set.Lookup).Answer(ctx, round.Questions[host]))
-	return round.Findings(nil), nil
+	for _, f := range round.Findings(nil) {
+		found = append(found, withPrecheck(f, host))
+	}
+	return found, nil
+}
+
+// prechecks lets equal findings share one Precheck, so that == still holds for them.
+var prechecks sync.Map
+
+// withPrecheck returns a finding of the given node with the fields of release 0.2 set.
+func withPrecheck(f finding.Finding, node string) finding.Finding {
+	weight := map[finding.Level]finding.Weight{finding.NeedsForce: 1, finding.Refuse: 2}[f.Level]
+	shared, _ := prechecks.LoadOrStore([3]any{weight, f.Object, node}, &finding.Precheck{Weight: weight, Parameter: f.Object, Nodes: []string{node}})
+	f.Precheck = shared.(*finding.Precheck)
+	return f
 }
 
 // machine returns the checker for a machine with this configuration.

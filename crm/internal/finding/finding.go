@@ -52,6 +52,8 @@ type Finding struct {
 	Detail string    `json:"detail,omitempty"` // what an agent or a device said
 	Fix    string    `json:"fix,omitempty"`    // a command that mends it
 	Since  time.Time `json:"since,omitzero"`
+
+	*Precheck `json:"-"` // nil except in the results of daemon.CheckHere
 }
 
 // New makes a finding without a subject.
