@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/cli"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -39,10 +40,15 @@ func testFiles(t *testing.T, release string) {
 	t.Chdir(t.TempDir())
 	must(t, os.CopyFS(".", archive))
 
+	format9 := release != "284fcca" && release != "3235d6a7"
 	for _, dir := range []string{"log", "snapshot"} {
-		t.Run(dir, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testReplay(t, dir) }) })
+		t.Run(dir, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testReplay(t, dir, format9) }) })
 	}
-	t.Run("backup", testBackup)
+	t.Run("backup", func(t *testing.T) { testBackup(t, format9) })
+	if format9 {
+		t.Run("files and secrets", testDeliveries)
+		t.Run("metrics", testMetrics)
+	}
 	t.Run("configurations", testConfigurations)
 	if release != "284fcca" { // it had neither
 		t.Run("history", testHistory)
@@ -71,8 +77,8 @@ func testHistory(t *testing.T) {
 }
 
 // testReplay opens a member's folder and expects the state that the released daemon had.
-func testReplay(t *testing.T, dir string) {
-	m := &machine{State: state.New()}
+func testReplay(t *testing.T, dir string, format9 bool) {
+	m := &machine{State: state.New(), store: replica.NewCopyOn(func(work func()) { work() }, hclog.NewNullLogger())}
 	cfg := membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.App = dir, t.TempDir(), m
 	cfg.Transport = memnet.New(rand.New(rand.NewPCG(1, 1))).Transport()
@@ -88,14 +94,28 @@ func testReplay(t *testing.T, dir string) {
 	if m.applied == 0 || !m.restored {
 		t.Errorf("%d entries applied; snapshot restored: %v", m.applied, m.restored)
 	}
+	reported := m.State
+	if format9 {
+		testStore(t, m.store.Store(), dir+".store")
+		testJobs(t, m.State, dir+".jobs")
+		reported = m.WithoutRuns() // the daemon reports jobs separately
+	}
 	// Old entries must not fill new fields either, or members of two versions would diverge.
-	if diff := cmp.Diff(readJSON[any](t, dir+".json"), asJSON(t, m.State)); diff != "" {
+	if diff := cmp.Diff(readJSON[any](t, dir+".json"), asJSON(t, reported)); diff != "" {
 		t.Errorf("the state differs from the release's:\n%s", diff)
 	}
+	must(t, m.store.Err())
 }
 
-func testBackup(t *testing.T) {
-	backup := readJSON[api.Backup](t, "backup.json")
+func testBackup(t *testing.T, withStore bool) {
+	text, err := os.ReadFile("backup.json")
+	must(t, err)
+	var backup api.Backup
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	must(t, decoder.Decode(&backup))
+	if withStore {
+		readDump(t, bytes.NewReader(text[decoder.InputOffset():]))
+	}
 	saved, err := backup.Open()
 	must(t, err)
 	contains(t, "state", asJSON(t, saved), asJSON(t, backup.Content).(map[string]any)["state"])
@@ -123,9 +143,10 @@ func testConfigurations(t *testing.T) {
 	}
 }
 
-// machine feeds the log to package state, as the daemon does.
+// machine feeds the log to the state and the store, as the daemon does.
 type machine struct {
 	*state.State
+	store    *replica.Copy
 	applied  int
 	restored bool
 }
@@ -133,12 +154,17 @@ type machine struct {
 func (m *machine) Apply(e core.Entry) (outcome any) {
 	m.applied++
 	m.State, outcome = state.Apply(m.State, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
+	m.store.Follow(m.State, e)
 	return outcome
 }
 
+func (m *machine) ApplyData(e core.Entry, own bool) any { return m.store.ApplyData(m.State, e, own) }
+
+func (m *machine) Freeze() func(head []byte) ([]byte, error) { return m.store.Freeze(m.State) }
+
 func (m *machine) Restore(snapshot []byte) (err error) {
 	m.restored = true
-	m.State, err = state.Restore(snapshot)
+	m.State, err = m.store.Restore(snapshot)
 	return err
 }
 

@@ -14,13 +14,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/cli"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 var (
@@ -29,7 +30,8 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"crm": func() { os.Exit(cli.Main(os.Args, os.Stdin, os.Stdout, os.Stderr)) }})
+	crm := func() { os.Exit(cli.Main(os.Args, os.Stdin, os.Stdout, os.Stderr)) }
+	testscript.Main(m, map[string]func(){"crm": crm, runner.SupervisorName: crm})
 }
 
 // TestReleasedJSON runs a session on a cluster of one node. What its commands print and its routes
@@ -85,16 +87,16 @@ func setUp(env *testscript.Env) error {
 
 // ready waits until the node is online and nothing is under way.
 func ready(ts *testscript.TestScript, _ bool, _ []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Hang)
 	defer cancel()
 	client := api.NewClient(ts.Getenv("HOLDFAST_SOCKET"))
 	defer client.Close()
-	for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
-		if s, err := client.Status(ctx); err == nil && len(s.Nodes) > 0 && s.Nodes[0].Online && s.Cluster.Quorum && len(s.Pending)+len(s.Next) == 0 {
-			return
-		}
+	if !testenv.Poll(func() bool {
+		s, err := client.Status(ctx)
+		return err == nil && len(s.Nodes) > 0 && s.Nodes[0].Online && s.Cluster.Quorum && len(s.Pending)+len(s.Next) == 0
+	}) {
+		ts.Fatalf("the node is not ready after %v", testenv.Hang)
 	}
-	ts.Fatalf("the node is not ready after a minute")
 }
 
 // members is a set of lines such as "crm status: .nodes[].name string".

@@ -10,7 +10,8 @@ ip link set lo up
 mkdir -p "$out" "$work/source"
 git -C "$here/../../../.." archive "$release" | tar -x -C "$work/source"
 cd "$work/source"
-go build -buildvcs=false -o "$work/crm" ./crm
+"$here/../../../../packaging/build-releases" "$release"
+cp "${XDG_CACHE_HOME:-$HOME/.cache}/holdfast/releases/$release/crm" "$work"
 knows() { grep -q "^crm $1:" "$out/commands.txt"; }
 
 # Exported names.
@@ -18,9 +19,10 @@ go run "$here/listnames/main.go" | gofmt >"$out/names.go"
 
 # Commands and flags.
 [ -e crm/cli/released_test.go ] || git -C "$here" show 3235d6a7:crm/cli/released_test.go >crm/cli/released_test.go
-cat >>crm/cli/released_test.go <<'EOF'
+find crm/cli -name '*_test.go' ! -name released_test.go -delete
+cat >>crm/cli/released_test.go <<EOF
 func TestRecordCommands(*testing.T) {
-	for path, flags := range spellings("crm", newRoot(NewApp(nil, io.Discard, io.Discard))) {
+	for path, flags := range $(grep -o 'spellings("crm", .*)' crm/cli/released_test.go) {
 		os.Stdout.WriteString(path + ": " + strings.Join(flags, " ") + "\n")
 	}
 }
@@ -28,7 +30,7 @@ EOF
 go test ./crm/cli -vet=off -v -run TestRecordCommands | grep ^crm | LC_ALL=C sort >"$out/commands.txt"
 
 # JSON: what commands print and routes answer, and the description of the API.
-(cd "$here/.." && go test . -run TestReleasedJSON -record "$release" -program "$work/crm")
+(cd "$here/.." && go test . -vet=off -run TestReleasedJSON -record "$release" -program "$work/crm")
 [ ! -e crm/api/openapi.json ] || cp crm/api/openapi.json "$work"
 
 # Configurations, and what the release decodes them to.
@@ -44,6 +46,8 @@ for name in *; do
 done
 cd "$work"
 
+! knows zk || go build -C source -o "$work/znodes" "$here/znodes/main.go"
+
 # A cluster of three nodes on the loopback interface.
 export HOLDFAST_SOCKET=$work/run1/crm.sock
 start() {
@@ -51,9 +55,22 @@ start() {
 	pid[$1]=$!
 	sleep 6
 }
+get() { curl -sSf --unix-socket "$HOLDFAST_SOCKET" "http://localhost/v1/$1"; }
+write() { # keys and znodes below the given path, and a run of a job
+	./crm kv put "$1/colour" red
+	./crm kv put "$1/colour" blue
+	./crm kv put "$1/deleted" value
+	./crm kv del "$1/deleted"
+	./znodes "$1"
+	./crm job run report --on n1 --wait
+}
 save() {
 	sleep 3
-	curl -sSf --unix-socket "$HOLDFAST_SOCKET" http://localhost/v1/state >"$1.json"
+	get state >"$1.json"
+	if knows kv; then
+		get store/keys >"$1.store"
+		echo "[$(get jobs/report), $(get jobs/failing)]" >"$1.jobs"
+	fi
 	cp -r n1/membership "$1"
 	rm -f "$1"/log/*.tmp
 }
@@ -103,6 +120,34 @@ EOF
 	./crm access revoke bob -y
 	./crm access sign-out alice -y
 fi
+if knows kv; then # what format 9 has added
+	echo example | ./crm secret set password
+	cat >>cluster.hcl <<EOF
+coordination {
+  listen = ["127.0.0.1:2379"]
+  zookeeper { local = "127.0.0.1:2181" }
+}
+secret "cookie" {}
+file "$work/banner" {
+  content = "the password is \${secret("password")}"
+  mode    = "0600"
+  then    = "true"
+}
+job "report" {
+  command  = "echo report written"
+  schedule = "30 2 29 2 *"
+}
+job "failing" { command = "/bin/false" }
+EOF
+	./crm apply cluster.hcl -y -F --no-wait
+	sleep 6
+	./crm job run failing --wait || [ $? = 1 ]
+	./crm job pause failing -y
+	./crm job submit failing -- queued
+	curl -sSf http://127.0.0.1:2379/v3/lease/grant -d '{"ID": 7, "TTL": 3600}'
+	curl -sSf http://127.0.0.1:2379/v3/kv/put -d '{"key": "bGVhc2Vk", "lease": 7}'
+	write /before
+fi
 ./crm cluster backup backup.json
 kill -9 "${pid[3]}"
 sleep 12
@@ -115,15 +160,26 @@ sleep 12
 ./crm cluster recover --from-minority --off n2,n3 -y
 ./crm resource cleanup broken -y
 ./crm resource unmanage web -y
+! knows kv || write /after
 ./crm maintenance on -y
 save snapshot
 
 files=(configurations backup.json log log.json snapshot snapshot.json)
 [ ! -e openapi.json ] || files+=(openapi.json)
 if [ -d n1/history ]; then
-	curl -sSf --unix-socket "$HOLDFAST_SOCKET" http://localhost/v1/history >history.json
+	get history >history.json
 	cp -r n1/history .
 	files+=(history history.json)
+fi
+if knows kv; then
+	mkdir node
+	until diff -rq n1/figures node/figures; do # no measurement may fall between the copy and the queries
+		cp -r n1/{carried,figures,files,runs,secrets} node
+		for span in 1h 24h 168h 720h 8760h; do
+			get "figures?node=n1&span=$span" >"figures-$span.json"
+		done
+	done
+	files+=(node banner {log,snapshot}.{store,jobs} figures-*.json)
 fi
 rm -f "$out/files.zip"
 python3 -m zipfile -c "$out/files.zip" "${files[@]}"

@@ -10,7 +10,7 @@ import (
 	x509 "crypto/x509"
 	embed "embed"
 	json "encoding/json"
-	hclog "github.com/hashicorp/go-hclog"
+	gohclog "github.com/hashicorp/go-hclog"
 	hclsyntax "github.com/hashicorp/hcl/v2/hclsyntax"
 	agents "github.com/holdfast-ha/holdfast/agents"
 	balance "github.com/holdfast-ha/holdfast/agents/balance"
@@ -84,7 +84,7 @@ import (
 	io "io"
 	fs "io/fs"
 	iter "iter"
-	rand "math/rand/v2"
+	v2 "math/rand/v2"
 	net "net"
 	http "net/http"
 	netip "net/netip"
@@ -97,5829 +97,6447 @@ import (
 // A false comparison is a duplicate key, which does not compile.
 type holds map[bool]int
 
-var _ map[agents.Action]bool
-var _ = (*string)(new(agents.Action))
-var _ map[agents.ActionDef]bool
-var _ *string = &new(agents.ActionDef).Name
-var _ *time.Duration = &new(agents.ActionDef).Timeout
-var _ *time.Duration = &new(agents.ActionDef).Interval
-var _ *string = &new(agents.ActionDef).Depth
-var _ *string = &new(agents.ActionDef).Role
-var _ map[agents.Agent]bool
-var _ agents.Agent = interface {
-	Metadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error)
-	Run(ctx context.Context, req agents.Request) agents.Result
-}(nil)
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = agents.Agent(*new(agents.Agent)).Metadata
-var _ func(ctx context.Context, req agents.Request) agents.Result = agents.Agent(*new(agents.Agent)).Run
-var _ map[agents.Awaiter]bool
-var _ agents.Awaiter = interface {
-	Await(ctx context.Context, req agents.Request) bool
-}(nil)
-var _ func(ctx context.Context, req agents.Request) bool = agents.Awaiter(*new(agents.Awaiter)).Await
-var _ = agents.BuiltIn
-var _ = holds{false: 0, agents.BuiltIn == "holdfast": 0}
-var _ agents.Status = agents.Cancelled
-var _ = holds{false: 0, agents.Cancelled == "Cancelled": 0}
-var _ = agents.CannotRestart
-var _ = holds{false: 0, agents.CannotRestart == "can not start again on this node": 0}
-var _ = agents.CheckLevelParam
-var _ = holds{false: 0, agents.CheckLevelParam == "OCF_CHECK_LEVEL": 0}
-var _ map[agents.Checker]bool
-var _ agents.Checker = interface {
-	Check(spec agents.Spec, params map[string]string) []agents.Problem
-}(nil)
-var _ func(spec agents.Spec, params map[string]string) []agents.Problem = agents.Checker(*new(agents.Checker)).Check
-var _ map[agents.Code]bool
-var _ = (*int)(new(agents.Code))
-var _ func() agents.Code = agents.Code(*new(agents.Code)).Healthy
-var _ func() bool = agents.Code(*new(agents.Code)).Known
-var _ func() string = agents.Code(*new(agents.Code)).String
-var _ agents.Code = agents.Degraded
-var _ = holds{false: 0, agents.Degraded == 190: 0}
-var _ agents.Code = agents.DegradedMaster
-var _ = holds{false: 0, agents.DegradedMaster == 191: 0}
-var _ agents.Action = agents.Demote
-var _ = holds{false: 0, agents.Demote == "demote": 0}
-var _ agents.Status = agents.Done
-var _ = holds{false: 0, agents.Done == "complete": 0}
-var _ agents.Code = agents.ErrArgs
-var _ = holds{false: 0, agents.ErrArgs == 2: 0}
-var _ agents.Code = agents.ErrConfigured
-var _ = holds{false: 0, agents.ErrConfigured == 6: 0}
-var _ agents.Code = agents.ErrGeneric
-var _ = holds{false: 0, agents.ErrGeneric == 1: 0}
-var _ agents.Code = agents.ErrInstalled
-var _ = holds{false: 0, agents.ErrInstalled == 5: 0}
-var _ agents.Code = agents.ErrPermission
-var _ = holds{false: 0, agents.ErrPermission == 4: 0}
-var _ agents.Code = agents.ErrUnsupported
-var _ = holds{false: 0, agents.ErrUnsupported == 3: 0}
-var _ map[agents.Event]bool
-var _ *string = &new(agents.Event).Resource
-var _ *time.Time = &new(agents.Event).At
-var _ *string = &new(agents.Event).Reason
-var _ *bool = &new(agents.Event).Mended
-var _ agents.Status = agents.Failed
-var _ = holds{false: 0, agents.Failed == "Error": 0}
-var _ agents.Code = agents.FailedMaster
-var _ = holds{false: 0, agents.FailedMaster == 9: 0}
-var _ agents.Action = agents.MetaData
-var _ = holds{false: 0, agents.MetaData == "meta-data": 0}
-var _ agents.Metadata
-var _ *string = &new(agents.Metadata).Name
-var _ *string = &new(agents.Metadata).Version
-var _ *string = &new(agents.Metadata).Short
-var _ *string = &new(agents.Metadata).Long
-var _ *[]agents.Parameter = &new(agents.Metadata).Parameters
-var _ *[]agents.ActionDef = &new(agents.Metadata).Actions
-var _ func(a agents.Action) bool = new(agents.Metadata).Offers
-var _ func(name string) *agents.Parameter = new(agents.Metadata).Parameter
-var _ agents.Action = agents.MigrateFrom
-var _ = holds{false: 0, agents.MigrateFrom == "migrate_from": 0}
-var _ agents.Action = agents.MigrateTo
-var _ = holds{false: 0, agents.MigrateTo == "migrate_to": 0}
-var _ agents.Action = agents.Monitor
-var _ = holds{false: 0, agents.Monitor == "monitor": 0}
-var _ func(resource string, format string, args ...any) agents.Event = agents.NewEvent
-var _ agents.Status = agents.NotInstalled
-var _ = holds{false: 0, agents.NotInstalled == "Not installed": 0}
-var _ agents.Code = agents.NotRunning
-var _ = holds{false: 0, agents.NotRunning == 7: 0}
-var _ agents.Status = agents.NotSupported
-var _ = holds{false: 0, agents.NotSupported == "Not supported": 0}
-var _ agents.Action = agents.Notify
-var _ = holds{false: 0, agents.Notify == "notify": 0}
-var _ agents.Code = agents.OK
-var _ = holds{false: 0, agents.OK == 0: 0}
-var _ map[agents.Owner]bool
-var _ agents.Owner = interface {
-	Owns(spec agents.Spec, params map[string]string) []agents.Possession
-}(nil)
-var _ func(spec agents.Spec, params map[string]string) []agents.Possession = agents.Owner(*new(agents.Owner)).Owns
-var _ agents.Parameter
-var _ *string = &new(agents.Parameter).Name
-var _ *string = &new(agents.Parameter).Short
-var _ *string = &new(agents.Parameter).Long
-var _ *string = &new(agents.Parameter).Type
-var _ *string = &new(agents.Parameter).Default
-var _ *[]string = &new(agents.Parameter).Options
-var _ *bool = &new(agents.Parameter).Required
-var _ *bool = &new(agents.Parameter).Unique
-var _ *bool = &new(agents.Parameter).Reloadable
-var _ *bool = &new(agents.Parameter).Deprecated
-var _ *bool = &new(agents.Parameter).Secret
-var _ *string = &new(agents.Parameter).UniqueGroup
-var _ *string = &new(agents.Parameter).Replaces
-var _ func(text string) (agents.Spec, error) = agents.ParseSpec
-var _ map[agents.Possession]bool
-var _ *string = &new(agents.Possession).Parameter
-var _ *string = &new(agents.Possession).Thing
-var _ map[agents.Problem]bool
-var _ *string = &new(agents.Problem).Parameter
-var _ *string = &new(agents.Problem).Text
-var _ agents.Action = agents.Promote
-var _ = holds{false: 0, agents.Promote == "promote": 0}
-var _ func(req agents.Request, problems []agents.Problem) agents.Result = agents.Refuse
-var _ agents.Action = agents.Reload
-var _ = holds{false: 0, agents.Reload == "reload": 0}
-var _ agents.Request
-var _ *string = &new(agents.Request).Resource
-var _ *agents.Spec = &new(agents.Request).Agent
-var _ *agents.Action = &new(agents.Request).Action
-var _ *time.Duration = &new(agents.Request).Interval
-var _ *time.Duration = &new(agents.Request).Timeout
-var _ *map[string]string = &new(agents.Request).Params
-var _ *map[string]string = &new(agents.Request).Meta
-var _ *string = &new(agents.Request).Node
-var _ *bool = &new(agents.Request).LetGo
-var _ *bool = &new(agents.Request).Released
-var _ *func() bool = &new(agents.Request).LeftAlone
-var _ *bool = &new(agents.Request).Elsewhere
-var _ func() int = agents.Request(*new(agents.Request)).CheckLevel
-var _ map[agents.Result]bool
-var _ *agents.Status = &new(agents.Result).Status
-var _ *agents.Code = &new(agents.Result).Code
-var _ *string = &new(agents.Result).Reason
-var _ *string = &new(agents.Result).Output
-var _ *bool = &new(agents.Result).Lasting
-var _ *bool = &new(agents.Result).Lacks
-var _ *string = &new(agents.Result).Absent
-var _ *string = &new(agents.Result).Aside
-var _ *time.Time = &new(agents.Result).Started
-var _ *time.Time = &new(agents.Result).Finished
-var _ func(began time.Time, ended time.Time) agents.Result = agents.Result(*new(agents.Result)).During
-var _ func() string = agents.Result(*new(agents.Result)).String
-var _ agents.Code = agents.RunningMaster
-var _ = holds{false: 0, agents.RunningMaster == 8: 0}
-var _ func(problems []agents.Problem) string = agents.Sentence
-var _ map[agents.Spec]bool
-var _ *string = &new(agents.Spec).Class
-var _ *string = &new(agents.Spec).Provider
-var _ *string = &new(agents.Spec).Type
-var _ func() string = agents.Spec(*new(agents.Spec)).String
-var _ agents.Action = agents.Start
-var _ = holds{false: 0, agents.Start == "start": 0}
-var _ map[agents.Status]bool
-var _ = (*string)(new(agents.Status))
-var _ agents.Action = agents.Stop
-var _ = holds{false: 0, agents.Stop == "stop": 0}
-var _ agents.Status = agents.TimedOut
-var _ = holds{false: 0, agents.TimedOut == "Timed Out": 0}
-var _ agents.Action = agents.ValidateAll
-var _ = holds{false: 0, agents.ValidateAll == "validate-all": 0}
-var _ map[agents.Watcher]bool
-var _ agents.Watcher = interface {
-	Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error
-}(nil)
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = agents.Watcher(*new(agents.Watcher)).Watch
-var _ func(s balance.Service) []string = balance.Advice
-var _ balance.Agent
-var _ func(ctx context.Context, req agents.Request) bool = new(balance.Agent).Await
-var _ func() = new(balance.Agent).AwaitHandOvers
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(balance.Agent).Check
-var _ func() error = new(balance.Agent).Close
-var _ func() map[string]string = new(balance.Agent).Damage
-var _ func(all []balance.Objection) = new(balance.Agent).Heed
-var _ func(c balance.Cluster) = new(balance.Agent).Join
-var _ func(params map[string]string) string = new(balance.Agent).Lacks
-var _ func(context.Context, agents.Spec) (*agents.Metadata, error) = new(balance.Agent).Metadata
-var _ func(_ agents.Spec, params map[string]string) []agents.Possession = new(balance.Agent).Owns
-var _ func() map[string]string = new(balance.Agent).Removed
-var _ func() = new(balance.Agent).Resume
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(balance.Agent).Run
-var _ func() map[string][]string = new(balance.Agent).Silent
-var _ func(ctx context.Context, resource string) (balance.Status, error) = new(balance.Agent).Status
-var _ func() (names []string) = new(balance.Agent).Unanswered
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(balance.Agent).Watch
-var _ map[balance.Cluster]bool
-var _ balance.Cluster = interface {
-	Changed() <-chan struct{}
-	Instances(clone string) []balance.Server
-	Record(ctx context.Context, resource string, all map[string]balance.Verdict) error
-	RunsElsewhere(resource string) bool
-	Settings(resource string) map[string]balance.Setting
-	Verdicts(resource string) map[string]balance.Verdict
-}(nil)
-var _ func() <-chan struct{} = balance.Cluster(*new(balance.Cluster)).Changed
-var _ func(clone string) []balance.Server = balance.Cluster(*new(balance.Cluster)).Instances
-var _ func(ctx context.Context, resource string, all map[string]balance.Verdict) error = balance.Cluster(*new(balance.Cluster)).Record
-var _ func(resource string) bool = balance.Cluster(*new(balance.Cluster)).RunsElsewhere
-var _ func(resource string) map[string]balance.Setting = balance.Cluster(*new(balance.Cluster)).Settings
-var _ func(resource string) map[string]balance.Verdict = balance.Cluster(*new(balance.Cluster)).Verdicts
-var _ map[balance.Config]bool
-var _ *string = &new(balance.Config).RunDir
-var _ *hclog.Logger = &new(balance.Config).Logger
-var _ func(links []balance.Peer) bool = balance.CutOff
-var _ balance.State = balance.Drained
-var _ = holds{false: 0, balance.Drained == "drained": 0}
-var _ balance.State = balance.Failed
-var _ = holds{false: 0, balance.Failed == "failed": 0}
-var _ map[balance.Fallback]bool
-var _ = (*string)(new(balance.Fallback))
-var _ func() string = balance.Fallback(*new(balance.Fallback)).Effect
-var _ func(sites []balance.Site, peers ...balance.Peer) []balance.Objection = balance.Firewall
-var _ func() uint32 = balance.FirewallGeneration
-var _ func() [2]bool = balance.Forwarding
-var _ balance.State = balance.Good
-var _ = holds{false: 0, balance.Good == "good": 0}
-var _ balance.Fallback = balance.Keep
-var _ = holds{false: 0, balance.Keep == "keep": 0}
-var _ map[balance.Listen]bool
-var _ = &new(balance.Listen).Protocol
-var _ *uint16 = &new(balance.Listen).First
-var _ *uint16 = &new(balance.Listen).Last
-var _ func() []uint16 = balance.Listen(*new(balance.Listen)).Ports
-var _ func() string = balance.Listen(*new(balance.Listen)).String
-var _ = balance.MaxChecks
-var _ = holds{false: 0, balance.MaxChecks == 2000: 0}
-var _ = balance.MaxPorts
-var _ = holds{false: 0, balance.MaxPorts == 1024: 0}
-var _ = balance.MaxPortsIPVS
-var _ = holds{false: 0, balance.MaxPortsIPVS == 64: 0}
-var _ = balance.MaxRanges
-var _ = holds{false: 0, balance.MaxRanges == 32: 0}
-var _ = balance.MaxServers
-var _ = holds{false: 0, balance.MaxServers == 128: 0}
-var _ = balance.MaxVirtualServers
-var _ = holds{false: 0, balance.MaxVirtualServers == 100: 0}
-var _ = balance.MaxWeight
-var _ = holds{false: 0, balance.MaxWeight == 65535: 0}
-var _ map[balance.Method]bool
-var _ = (*string)(new(balance.Method))
-var _ func(cfg balance.Config) *balance.Agent = balance.New
-var _ balance.Objection
-var _ *string = &new(balance.Objection).Text
-var _ *[]string = &new(balance.Objection).Resources
-var _ *[]string = &new(balance.Objection).Stops
-var _ *[]string = &new(balance.Objection).Ends
-var _ *bool = &new(balance.Objection).Certain
-var _ *bool = &new(balance.Objection).OfCluster
-var _ *[]netip.AddrPort = &new(balance.Objection).Unasked
-var _ *map[string][]string = &new(balance.Objection).Unreached
-var _ func(values map[string]string) (balance.Service, []agents.Problem) = balance.Parse
-var _ map[balance.Peer]bool
-var _ *netip.AddrPort = &new(balance.Peer).Own
-var _ *netip.AddrPort = &new(balance.Peer).Remote
-var _ balance.Fallback = balance.Refuse
-var _ = holds{false: 0, balance.Refuse == "refuse": 0}
-var _ map[balance.Remnant]bool
-var _ *string = &new(balance.Remnant).Address
-var _ *int = &new(balance.Remnant).Connections
-var _ map[balance.Return]bool
-var _ = (*string)(new(balance.Return))
-var _ map[balance.Server]bool
-var _ *string = &new(balance.Server).Name
-var _ *netip.Addr = &new(balance.Server).Address
-var _ *uint16 = &new(balance.Server).Port
-var _ *int = &new(balance.Server).Weight
-var _ func() string = balance.Server(*new(balance.Server)).Endpoint
-var _ map[balance.ServerStatus]bool
-var _ *balance.Server = &new(balance.ServerStatus).Server
-var _ *balance.State = &new(balance.ServerStatus).State
-var _ *bool = &new(balance.ServerStatus).InRotation
-var _ *int64 = &new(balance.ServerStatus).Since
-var _ *string = &new(balance.ServerStatus).Reason
-var _ *string = &new(balance.ServerStatus).Answer
-var _ *int = &new(balance.ServerStatus).Connections
-var _ *bool = &new(balance.ServerStatus).Uncounted
-var _ *bool = &new(balance.ServerStatus).Answered
-var _ *bool = &new(balance.ServerStatus).Silent
-var _ func() string = balance.ServerStatus(*new(balance.ServerStatus)).Endpoint
-var _ balance.Service
-var _ *netip.Addr = &new(balance.Service).Address
-var _ *[]balance.Listen = &new(balance.Service).Listen
-var _ *balance.Method = &new(balance.Service).Method
-var _ *balance.Return = &new(balance.Service).Return
-var _ *bool = &new(balance.Service).Sticky
-var _ *int = &new(balance.Service).Slots
-var _ *int = &new(balance.Service).Quorum
-var _ **balance.Server = &new(balance.Service).Sorry
-var _ *balance.Fallback = &new(balance.Service).AllFailed
-var _ *[]balance.Server = &new(balance.Service).Servers
-var _ *string = &new(balance.Service).Clone
-var _ *uint16 = &new(balance.Service).Port
-var _ = &new(balance.Service).Checks
-var _ func() bool = balance.Service(*new(balance.Service)).Adopts
-var _ func(members []balance.Server, verdicts map[string]balance.Verdict) map[string]balance.Verdict = balance.Service(*new(balance.Service)).Assign
-var _ func(members []balance.Server, settings map[string]balance.Setting, verdicts map[string]balance.Verdict) balance.Status = balance.Service(*new(balance.Service)).Decide
-var _ func(instances []balance.Server) []balance.Server = balance.Service(*new(balance.Service)).Members
-var _ = balance.Service(*new(balance.Service)).Target
-var _ = balance.Service(*new(balance.Service)).TrialChecks
-var _ map[balance.Setting]bool
-var _ *bool = &new(balance.Setting).Drained
-var _ **int = &new(balance.Setting).Weight
-var _ *bool = &new(balance.Setting).Stopping
-var _ *string = &new(balance.Setting).Trouble
-var _ balance.Site
-var _ *string = &new(balance.Site).Resource
-var _ *map[string]string = &new(balance.Site).Params
-var _ *[]balance.Server = &new(balance.Site).Instances
-var _ *[]netip.Addr = &new(balance.Site).Floating
-var _ *[]netip.Addr = &new(balance.Site).VirtualMAC
-var _ *[]string = &new(balance.Site).Idle
-var _ balance.Fallback = balance.Sorry
-var _ = holds{false: 0, balance.Sorry == "sorry": 0}
-var _ map[balance.State]bool
-var _ = (*string)(new(balance.State))
-var _ balance.Status
-var _ *[]balance.ServerStatus = &new(balance.Status).Servers
-var _ **balance.ServerStatus = &new(balance.Status).Sorry
-var _ *int = &new(balance.Status).Good
-var _ *int = &new(balance.Status).Quorum
-var _ *balance.Fallback = &new(balance.Status).Fallback
-var _ *string = &new(balance.Status).Damage
-var _ **balance.Takeover = &new(balance.Status).Takeover
-var _ *[]balance.Remnant = &new(balance.Status).Removed
-var _ *int = &new(balance.Status).Displaced
-var _ map[balance.Takeover]bool
-var _ *int64 = &new(balance.Takeover).At
-var _ *int64 = &new(balance.Takeover).Until
-var _ *bool = &new(balance.Takeover).Reshuffled
-var _ balance.State = balance.Unchecked
-var _ = holds{false: 0, balance.Unchecked == "unchecked": 0}
-var _ func(sites []balance.Site) []balance.Objection = balance.Unforwarded
-var _ map[balance.Verdict]bool
-var _ *bool = &new(balance.Verdict).Good
-var _ *int64 = &new(balance.Verdict).Since
-var _ *string = &new(balance.Verdict).Why
-var _ *bool = &new(balance.Verdict).Away
-var _ *string = &new(balance.Verdict).Server
-var _ *string = &new(balance.Verdict).Checks
-var _ func(ctx context.Context, changed func()) error = balance.WatchFirewall
-var _ contract.Bad
-var _ *string = &new(contract.Bad).Names
-var _ *map[string]string = &new(contract.Bad).Params
-var _ *bool = &new(contract.Bad).Lasting
-var _ time.Duration = contract.Grace
-var _ = holds{false: 0, contract.Grace == 2000000000: 0}
-var _ contract.Subject
-var _ *agents.Agent = &new(contract.Subject).Agent
-var _ *func(t *testing.T) agents.Request = &new(contract.Subject).New
-var _ *func(t *testing.T, req agents.Request) = &new(contract.Subject).Break
-var _ *func(t *testing.T) agents.Request = &new(contract.Subject).Hang
-var _ *[]contract.Bad = &new(contract.Subject).Bad
-var _ *[]contract.Bad = &new(contract.Subject).Lacks
-var _ *map[string]string = &new(contract.Subject).Waive
-var _ *time.Duration = &new(contract.Subject).EventWithin
-var _ func(t *testing.T, s contract.Subject) = contract.Test
-var _ fake.Agent
-var _ func(resource string, action agents.Action, answer fake.Answer) = new(fake.Agent).Always
-var _ func(req agents.Request, now time.Time) *fake.Operation = new(fake.Agent).Begin
-var _ func() = new(fake.Agent).Behave
-var _ func(resource string, reason string, now time.Time) (agents.Event, bool) = new(fake.Agent).Break
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(fake.Agent).Check
-var _ func() string = new(fake.Agent).History
-var _ func(resource string, reason string, now time.Time) = new(fake.Agent).Mend
-var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = new(fake.Agent).Metadata
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(fake.Agent).Run
-var _ func(resource string, action agents.Action, answers ...fake.Answer) = new(fake.Agent).Script
-var _ func(resource string, s fake.State) = new(fake.Agent).Set
-var _ func(resource string) fake.State = new(fake.Agent).State
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(fake.Agent).Watch
-var _ map[fake.Answer]bool
-var _ *time.Duration = &new(fake.Answer).Delay
-var _ *agents.Code = &new(fake.Answer).Code
-var _ *string = &new(fake.Answer).Reason
-var _ **fake.State = &new(fake.Answer).Leaves
-var _ fake.State = fake.Broken
-var _ = holds{false: 0, fake.Broken == "broken": 0}
-var _ time.Duration = fake.Forever
-var _ = holds{false: 0, fake.Forever == 9223372036854775807: 0}
-var _ func() *fake.Agent = fake.New
-var _ fake.Operation
-var _ *time.Duration = &new(fake.Operation).Takes
-var _ func(now time.Time, why agents.Status) agents.Result = new(fake.Operation).Abandon
-var _ func(now time.Time) agents.Result = new(fake.Operation).End
-var _ fake.State = fake.Promoted
-var _ = holds{false: 0, fake.Promoted == "promoted": 0}
-var _ = fake.Refused
-var _ = holds{false: 0, fake.Refused == "its parameters ask for this answer": 0}
-var _ fake.State = fake.Started
-var _ = holds{false: 0, fake.Started == "started": 0}
-var _ map[fake.State]bool
-var _ = (*string)(new(fake.State))
-var _ fake.State = fake.Stopped
-var _ = holds{false: 0, fake.Stopped == "": 0}
-var _ filesystem.Agent
-var _ func(ctx context.Context, req agents.Request) bool = new(filesystem.Agent).Await
-var _ func() (changed <-chan struct{}, end func(), err error) = new(filesystem.Agent).Changes
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(filesystem.Agent).Check
-var _ func(context.Context, agents.Spec) (*agents.Metadata, error) = new(filesystem.Agent).Metadata
-var _ func(_ agents.Spec, params map[string]string) []agents.Possession = new(filesystem.Agent).Owns
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(filesystem.Agent).Run
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(filesystem.Agent).Watch
-var _ func(values map[string]string) []agents.Problem = filesystem.Check
-var _ map[filesystem.Config]bool
-var _ *string = &new(filesystem.Config).HelperDir
-var _ *string = &new(filesystem.Config).RunDir
-var _ *hclog.Logger = &new(filesystem.Config).Logger
-var _ func(head []byte, tail []byte) string = filesystem.Contents
-var _ func() filesystem.Config = filesystem.DefaultConfig
-var _ = filesystem.EndLength
-var _ = holds{false: 0, filesystem.EndLength == 262144: 0}
-var _ func(cfg filesystem.Config) *filesystem.Agent = filesystem.New
-var _ func(ctx context.Context, device string) string = filesystem.Number
-var _ func(directory string) error = filesystem.WriterBelow
-var _ map[lsb.Agent]bool
-var _ func() []agents.Spec = new(lsb.Agent).List
-var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = new(lsb.Agent).Metadata
-var _ func(spec agents.Spec, _ map[string]string) []agents.Possession = new(lsb.Agent).Owns
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(lsb.Agent).Run
-var _ func(dir string, run lsb.Runner) *lsb.Agent = lsb.New
-var _ func(units agents.Agent, scripts *lsb.Agent) *lsb.Service = lsb.NewService
-var _ map[lsb.Runner]bool
-var _ lsb.Runner = interface {
-	Exec(ctx context.Context, req agents.Request, path string, argument string) agents.Result
-}(nil)
-var _ func(ctx context.Context, req agents.Request, path string, argument string) agents.Result = lsb.Runner(*new(lsb.Runner)).Exec
-var _ map[lsb.Service]bool
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = new(lsb.Service).Metadata
-var _ func(spec agents.Spec, params map[string]string) []agents.Possession = new(lsb.Service).Owns
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(lsb.Service).Run
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(lsb.Service).Watch
-var _ mariadb.Agent
-var _ func(ctx context.Context, resource string) bool = new(mariadb.Agent).CatchUp
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(mariadb.Agent).Check
-var _ func(c mariadb.Cluster) = new(mariadb.Agent).Join
-var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = new(mariadb.Agent).Metadata
-var _ func(_ agents.Spec, params map[string]string) []agents.Possession = new(mariadb.Agent).Owns
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(mariadb.Agent).Run
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(mariadb.Agent).Watch
-var _ map[mariadb.Cluster]bool
-var _ func(node string, name string) string = mariadb.Cluster(*new(mariadb.Cluster)).Attribute
-var _ = mariadb.Cluster(*new(mariadb.Cluster)).Nodes
-var _ func(ctx context.Context, node string, name string, value string) error = mariadb.Cluster(*new(mariadb.Cluster)).SetAttribute
-var _ map[mariadb.Config]bool
-var _ *string = &new(mariadb.Config).RunDir
-var _ *mariadb.Cluster = &new(mariadb.Config).Cluster
-var _ *hclog.Logger = &new(mariadb.Config).Logger
-var _ = mariadb.Copy
-var _ = holds{false: 0, mariadb.Copy == "copy": 0}
-var _ = mariadb.Manual
-var _ = holds{false: 0, mariadb.Manual == "manual": 0}
-var _ func(cfg mariadb.Config) *mariadb.Agent = mariadb.New
-var _ map[mariadb.Node]bool
-var _ *string = &new(mariadb.Node).Name
-var _ *string = &new(mariadb.Node).Address
-var _ *bool = &new(mariadb.Node).Online
-var _ mariadb.Record
-var _ *string = &new(mariadb.Record).Primary
-var _ *string = &new(mariadb.Record).System
-var _ *[]string = &new(mariadb.Record).With
-var _ *bool = &new(mariadb.Record).Whole
-var _ *string = &new(mariadb.Record).Data
-var _ *string = &new(mariadb.Record).End
-var _ = mariadb.Strict
-var _ = holds{false: 0, mariadb.Strict == "strict": 0}
-var _ = mariadb.Sync
-var _ = holds{false: 0, mariadb.Sync == "sync": 0}
-var _ func(params map[string]string, meta *agents.Metadata, reason string) string = ocf.AbsentPath
-var _ ocf.Agent
-var _ func(ctx context.Context, node string) ([]string, error) = new(ocf.Agent).EndOrphans
-var _ func(ctx context.Context, req agents.Request, path string, argument string) agents.Result = new(ocf.Agent).Exec
-var _ func() []agents.Spec = new(ocf.Agent).List
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = new(ocf.Agent).Metadata
-var _ func() []string = new(ocf.Agent).Providers
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(ocf.Agent).Run
-var _ func(provider string) []string = new(ocf.Agent).Types
-var _ ocf.Config
-var _ *string = &new(ocf.Config).Root
-var _ *string = &new(ocf.Config).RunDir
-var _ *string = &new(ocf.Config).ShimDir
-var _ *string = &new(ocf.Config).SbinDir
-var _ *string = &new(ocf.Config).Shell
-var _ *string = &new(ocf.Config).Home
-var _ *string = &new(ocf.Config).User
-var _ *time.Duration = &new(ocf.Config).Grace
-var _ *bool = &new(ocf.Config).Debug
-var _ *[]string = &new(ocf.Config).Env
-var _ func() error = ocf.Config(*new(ocf.Config)).Validate
-var _ func() ocf.Config = ocf.DefaultConfig
-var _ func(cfg ocf.Config, log hclog.Logger) (*ocf.Agent, error) = ocf.New
-var _ func(printed []byte) (*agents.Metadata, error) = ocf.ParseMetadata
-var _ = ocf.TraceFolder
-var _ = holds{false: 0, ocf.TraceFolder == "/var/lib/heartbeat/trace_ra": 0}
-var _ postgres.Agent
-var _ func(resource string) (lack uint64, known bool) = new(postgres.Agent).Behind
-var _ func(ctx context.Context, resource string) bool = new(postgres.Agent).CatchUp
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(postgres.Agent).Check
-var _ func(c postgres.Cluster) = new(postgres.Agent).Join
-var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = new(postgres.Agent).Metadata
-var _ func(_ agents.Spec, params map[string]string) []agents.Possession = new(postgres.Agent).Owns
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(postgres.Agent).Run
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(postgres.Agent).Watch
-var _ = postgres.Async
-var _ = holds{false: 0, postgres.Async == "async": 0}
-var _ map[postgres.Cluster]bool
-var _ func(node string, name string) string = postgres.Cluster(*new(postgres.Cluster)).Attribute
-var _ = postgres.Cluster(*new(postgres.Cluster)).Nodes
-var _ func(ctx context.Context, node string, name string, value string) error = postgres.Cluster(*new(postgres.Cluster)).SetAttribute
-var _ map[postgres.Config]bool
-var _ *string = &new(postgres.Config).RunDir
-var _ *postgres.Cluster = &new(postgres.Config).Cluster
-var _ *hclog.Logger = &new(postgres.Config).Logger
-var _ = postgres.Copy
-var _ = holds{false: 0, postgres.Copy == "copy": 0}
-var _ = postgres.Manual
-var _ = holds{false: 0, postgres.Manual == "manual": 0}
-var _ func(cfg postgres.Config) *postgres.Agent = postgres.New
-var _ map[postgres.Node]bool
-var _ *string = &new(postgres.Node).Name
-var _ *string = &new(postgres.Node).Address
-var _ *bool = &new(postgres.Node).Online
-var _ postgres.Record
-var _ *string = &new(postgres.Record).Primary
-var _ *[]string = &new(postgres.Record).May
-var _ *string = &new(postgres.Record).System
-var _ *uint64 = &new(postgres.Record).Timeline
-var _ *string = &new(postgres.Record).End
-var _ *string = &new(postgres.Record).Data
-var _ *map[string]string = &new(postgres.Record).Folders
-var _ = postgres.Rewind
-var _ = holds{false: 0, postgres.Rewind == "rewind": 0}
-var _ = postgres.Strict
-var _ = holds{false: 0, postgres.Strict == "strict": 0}
-var _ = postgres.Sync
-var _ = holds{false: 0, postgres.Sync == "sync": 0}
-var _ process.Agent
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(process.Agent).Check
-var _ func(resources []string) = new(process.Agent).Keep
-var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = new(process.Agent).Metadata
-var _ func(_ agents.Spec, params map[string]string) []agents.Possession = new(process.Agent).Owns
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(process.Agent).Run
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(process.Agent).Watch
-var _ func(values map[string]string) []agents.Problem = process.Check
-var _ = process.MaxLog
-var _ = holds{false: 0, process.MaxLog == 4194304: 0}
-var _ func(runDir string, log hclog.Logger) (*process.Agent, error) = process.New
-var _ time.Duration = process.Settle
-var _ = holds{false: 0, process.Settle == 100000000: 0}
-var _ func() []string = registry.BuiltInNames
-var _ map[registry.Lister]bool
-var _ registry.Lister = interface{ List() []agents.Spec }(nil)
-var _ func() []agents.Spec = registry.Lister(*new(registry.Lister)).List
-var _ map[registry.Set]bool
-var _ *agents.Agent = &new(registry.Set).VIP
-var _ *agents.Agent = &new(registry.Set).Filesystem
-var _ *agents.Agent = &new(registry.Set).Process
-var _ *agents.Agent = &new(registry.Set).Postgres
-var _ *agents.Agent = &new(registry.Set).MariaDB
-var _ *agents.Agent = &new(registry.Set).VirtualServer
-var _ *agents.Agent = &new(registry.Set).Systemd
-var _ *agents.Agent = &new(registry.Set).OCF
-var _ *agents.Agent = &new(registry.Set).LSB
-var _ *agents.Agent = &new(registry.Set).Service
-var _ *agents.Agent = &new(registry.Set).Fake
-var _ func(spec agents.Spec, params map[string]string) []agents.Problem = registry.Set(*new(registry.Set)).Check
-var _ func() []string = registry.Set(*new(registry.Set)).Classes
-var _ func(prefix string) []string = registry.Set(*new(registry.Set)).Complete
-var _ func() []agents.Spec = registry.Set(*new(registry.Set)).List
-var _ func(spec agents.Spec) (agents.Agent, error) = registry.Set(*new(registry.Set)).Lookup
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = registry.Set(*new(registry.Set)).Metadata
-var _ func(spec agents.Spec, params map[string]string) []agents.Possession = registry.Set(*new(registry.Set)).Owns
-var _ systemd.Agent
-var _ func(spec agents.Spec, params map[string]string) []agents.Problem = new(systemd.Agent).Check
-var _ func() error = new(systemd.Agent).Close
-var _ func(ctx context.Context, spec agents.Spec, params map[string]string) []string = new(systemd.Agent).Conflicts
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = new(systemd.Agent).Metadata
-var _ func(spec agents.Spec, params map[string]string) []agents.Possession = new(systemd.Agent).Owns
-var _ func(ctx context.Context, spec agents.Spec, params map[string]string) []string = new(systemd.Agent).PulledIn
-var _ func(ctx context.Context) bool = new(systemd.Agent).Restarting
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(systemd.Agent).Run
-var _ func(apart systemd.Apart) = new(systemd.Agent).SetApart
-var _ func(ctx context.Context, name string) (systemd.Identity, error) = new(systemd.Agent).StandsFor
-var _ func(ctx context.Context, units []string) error = new(systemd.Agent).Sync
-var _ func(ctx context.Context, units []string) ([]string, error) = new(systemd.Agent).Warnings
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(systemd.Agent).Watch
-var _ systemd.Apart
-var _ = (*func(unit string, other string) bool)(new(systemd.Apart))
-var _ func(r agents.Result) string = systemd.BootWarning
-var _ systemd.Config
-var _ *[]systemd.Endpoint = &new(systemd.Config).Endpoints
-var _ *string = &new(systemd.Config).OwnUnit
-var _ *string = &new(systemd.Config).DropInDir
-var _ *func(ctx context.Context, invocation string) string = &new(systemd.Config).Words
-var _ *hclog.Logger = &new(systemd.Config).Logger
-var _ func() systemd.Config = systemd.DefaultConfig
-var _ func(dir string, ownUnit string, units []string) (changed bool, err error) = systemd.Drops
-var _ map[systemd.Endpoint]bool
-var _ *string = &new(systemd.Endpoint).Address
-var _ *bool = &new(systemd.Endpoint).Bus
-var _ map[systemd.Identity]bool
-var _ *string = &new(systemd.Identity).Unit
-var _ *string = &new(systemd.Identity).Device
-var _ *string = &new(systemd.Identity).FSType
-var _ func(cfg systemd.Config) *systemd.Agent = systemd.New
-var _ func(r agents.Result) bool = systemd.StartsAtBoot
-var _ func(name string) (string, error) = systemd.UnitName
-var _ fake_.Manager
-var _ func(u fake_.Unit) = new(fake_.Manager).Add
-var _ func() string = new(fake_.Manager).Address
-var _ func(name string, active string) = new(fake_.Manager).Await
-var _ func() = new(fake_.Manager).Close
-var _ func() = new(fake_.Manager).Disconnect
-var _ func(busAddress string) error = new(fake_.Manager).Join
-var _ func(name string) string = new(fake_.Manager).Mode
-var _ func(name string) int = new(fake_.Manager).PID
-var _ func(name string, kind string) = new(fake_.Manager).Queue
-var _ func(name string) = new(fake_.Manager).Release
-var _ func() int = new(fake_.Manager).Reloads
-var _ func(name string) string = new(fake_.Manager).State
-var _ func(dir string) (*fake_.Manager, error) = fake_.Start
-var _ fake_.Unit
-var _ *string = &new(fake_.Unit).Name
-var _ *string = &new(fake_.Unit).Load
-var _ *string = &new(fake_.Unit).LoadError
-var _ *bool = &new(fake_.Unit).StartHangs
-var _ *bool = &new(fake_.Unit).StopHangs
-var _ *string = &new(fake_.Unit).StartResult
-var _ *string = &new(fake_.Unit).FileState
-var _ *[]string = &new(fake_.Unit).TriggeredBy
-var _ *[]string = &new(fake_.Unit).WantedBy
-var _ *string = &new(fake_.Unit).Program
-var _ *bool = &new(fake_.Unit).Ours
-var _ *[]string = &new(fake_.Unit).After
-var _ *[]string = &new(fake_.Unit).Requires
-var _ *map[string]any = &new(fake_.Unit).Properties
-var _ vip.Agent
-var _ func(ctx context.Context) error = new(vip.Agent).Announce
-var _ func(ctx context.Context, req agents.Request) bool = new(vip.Agent).Await
-var _ func(_ agents.Spec, params map[string]string) []agents.Problem = new(vip.Agent).Check
-var _ func() error = new(vip.Agent).Close
-var _ func(params map[string]string) agents.Result = new(vip.Agent).Isolates
-var _ func(others func() []netip.Addr) = new(vip.Agent).Join
-var _ func(context.Context, agents.Spec) (*agents.Metadata, error) = new(vip.Agent).Metadata
-var _ func(_ agents.Spec, params map[string]string) []agents.Possession = new(vip.Agent).Owns
-var _ func(ctx context.Context, params map[string]string) agents.Result = new(vip.Agent).Rival
-var _ func(ctx context.Context, req agents.Request) agents.Result = new(vip.Agent).Run
-var _ func(isBackup func(resource string) bool) = new(vip.Agent).StandsBy
-var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = new(vip.Agent).Watch
-var _ func(values map[string]string) []agents.Problem = vip.Check
-var _ func(log hclog.Logger) *vip.Agent = vip.New
-var _ func(in policy.Input, changes ...advice.Change) policy.Input = advice.CarryOut
-var _ advice.Change
-var _ *string = &new(advice.Change).Text
-var _ func() bool = advice.Change(*new(advice.Change)).Possible
-var _ func(in policy.Input, x *policy.Explanation) map[string][]advice.Change = advice.Changes
-var _ func(in policy.Input, x *policy.Explanation) map[string][]string = advice.Fixes
-var _ alert.Kind = alert.Attribute
-var _ = holds{false: 0, alert.Attribute == "attributes": 0}
-var _ func(before *state.State, after *state.State) []alert.Event = alert.Between
-var _ alert.Call
-var _ *config.Alert = &new(alert.Call).Alert
-var _ *string = &new(alert.Call).Recipient
-var _ *map[string]string = &new(alert.Call).Params
-var _ *time.Duration = &new(alert.Call).Timeout
-var _ *string = &new(alert.Call).Format
-var _ func(a config.Alert) []alert.Call = alert.Calls
-var _ map[alert.Event]bool
-var _ *uint64 = &new(alert.Event).Index
-var _ *time.Time = &new(alert.Event).At
-var _ *alert.Kind = &new(alert.Event).Kind
-var _ *string = &new(alert.Event).Node
-var _ *string = &new(alert.Event).Text
-var _ *string = &new(alert.Event).State
-var _ *string = &new(alert.Event).Task
-var _ *string = &new(alert.Event).Resource
-var _ *time.Duration = &new(alert.Event).Interval
-var _ *int64 = &new(alert.Event).RC
-var _ *int64 = &new(alert.Event).Expected
-var _ *int64 = &new(alert.Event).Status
-var _ *time.Duration = &new(alert.Event).Took
-var _ *string = &new(alert.Event).Reason
-var _ *string = &new(alert.Event).Failed
-var _ *string = &new(alert.Event).Good
-var _ *string = &new(alert.Event).Attribute
-var _ *string = &new(alert.Event).Value
-var _ *any = &new(alert.Event).History
-var _ *string = &new(alert.Event).Cursor
-var _ func() bool = alert.Event(*new(alert.Event)).Stray
-var _ func() string = alert.Event(*new(alert.Event)).String
-var _ alert.Kind = alert.Fencing
-var _ = holds{false: 0, alert.Fencing == "fencing": 0}
-var _ alert.Kind = alert.History
-var _ = holds{false: 0, alert.History == "history": 0}
-var _ map[alert.Kind]bool
-var _ = (*string)(new(alert.Kind))
-var _ alert.Signal = alert.Logs
-var _ = holds{false: 0, alert.Logs == "logs": 0}
-var _ alert.Kind = alert.Node
-var _ = holds{false: 0, alert.Node == "nodes": 0}
-var _ alert.Queue
-var _ func(events []alert.Event) = new(alert.Queue).Add
-var _ func(index uint64) []alert.Event = new(alert.Queue).After
-var _ func(before *state.State, after *state.State) = new(alert.Queue).Note
-var _ alert.Kind = alert.Resource
-var _ = holds{false: 0, alert.Resource == "resources": 0}
-var _ alert.Sender
-var _ *string = &new(alert.Sender).Cluster
-var _ *string = &new(alert.Sender).Node
-var _ *string = &new(alert.Sender).Version
-var _ *func(node string) uint64 = &new(alert.Sender).Number
-var _ *func(name string) (string, error) = &new(alert.Sender).Secret
-var _ func(ctx context.Context, c alert.Call, signal alert.Signal, body []byte) error = alert.Sender(*new(alert.Sender)).Export
-var _ func(ctx context.Context, c alert.Call, e alert.Event) error = alert.Sender(*new(alert.Sender)).Send
-var _ func(ctx context.Context, c alert.Call, e alert.Event) error = alert.Sender(*new(alert.Sender)).Try
-var _ func(ctx context.Context, c alert.Call, signal alert.Signal, body []byte) error = alert.Sender(*new(alert.Sender)).TryExport
-var _ func(c alert.Call) string = alert.Sender(*new(alert.Sender)).Whom
-var _ = alert.ServerFailed
-var _ = holds{false: 0, alert.ServerFailed == "server-failed": 0}
-var _ = alert.ServerGood
-var _ = holds{false: 0, alert.ServerGood == "server-good": 0}
-var _ alert.Kind = alert.Servers
-var _ = holds{false: 0, alert.Servers == "servers": 0}
-var _ = alert.ServersLost
-var _ = holds{false: 0, alert.ServersLost == "servers-lost": 0}
-var _ map[alert.Signal]bool
-var _ = (*string)(new(alert.Signal))
-var _ alert.Signal = alert.Traces
-var _ = holds{false: 0, alert.Traces == "traces": 0}
-var _ func(a config.Alert, e alert.Event) bool = alert.Wants
-var _ api.AccessList
-var _ *bool = &new(api.AccessList).Enforced
-var _ *string = &new(api.AccessList).Note
-var _ *[]api.Holder = &new(api.AccessList).Holders
-var _ map[api.AgentSource]bool
-var _ api.AgentSource = interface {
-	AgentMetadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error)
-	AgentNames(ctx context.Context) []string
-	FenceMetadata(ctx context.Context, agent string) (*agents.Metadata, error)
-}(nil)
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = api.AgentSource(*new(api.AgentSource)).AgentMetadata
-var _ func(ctx context.Context) []string = api.AgentSource(*new(api.AgentSource)).AgentNames
-var _ func(ctx context.Context, agent string) (*agents.Metadata, error) = api.AgentSource(*new(api.AgentSource)).FenceMetadata
-var _ = api.AilmentsAttribute
-var _ = holds{false: 0, api.AilmentsAttribute == "holdfast-ailments": 0}
-var _ map[api.AlertTest]bool
-var _ *string = &new(api.AlertTest).Alert
-var _ *string = &new(api.AlertTest).Kind
-var _ *string = &new(api.AlertTest).Recipient
-var _ *int64 = &new(api.AlertTest).TookMS
-var _ *string = &new(api.AlertTest).Error
-var _ map[api.AlertTestRequest]bool
-var _ *string = &new(api.AlertTestRequest).Alert
-var _ func(st *state.State) []config.Alert = api.Alerts
-var _ map[api.Alone]bool
-var _ = (*string)(new(api.Alone))
-var _ func() bool = api.Alone(*new(api.Alone)).Refused
-var _ func() string = api.Alone(*new(api.Alone)).String
-var _ api.Alone = api.AloneFencing
-var _ = holds{false: 0, api.AloneFencing == "fencing": 0}
-var _ api.Alone = api.AloneNotYet
-var _ = holds{false: 0, api.AloneNotYet == "not-yet": 0}
-var _ api.Alone = api.AloneReady
-var _ = holds{false: 0, api.AloneReady == "ready": 0}
-var _ api.Alone = api.AloneRemoved
-var _ = holds{false: 0, api.AloneRemoved == "removed": 0}
-var _ api.Alone = api.AloneUnknown
-var _ = holds{false: 0, api.AloneUnknown == "unknown": 0}
-var _ api.Alone = api.AloneWaiting
-var _ = holds{false: 0, api.AloneWaiting == "waiting": 0}
-var _ map[api.Attribute]bool
-var _ *string = &new(api.Attribute).Node
-var _ *string = &new(api.Attribute).Name
-var _ *bool = &new(api.Attribute).Lasting
-var _ **string = &new(api.Attribute).Value
-var _ *bool = &new(api.Attribute).Utilization
-var _ *string = &new(api.Attribute).Resource
-var _ *int64 = &new(api.Attribute).DelayMS
-var _ **int64 = &new(api.Attribute).Add
-var _ api.Authority
-var _ *string = &new(api.Authority).Certificate
-var _ *[]string = &new(api.Authority).Origins
-var _ map[api.Backend]bool
-var _ api.Backend = interface {
-	Agents() api.AgentSource
-	Changed() <-chan struct{}
-	Cluster() api.Cluster
-	CreateToken(ctx context.Context, ttl time.Duration) (token string, expires time.Time, err error)
-	Decision(now time.Time) (*control.Decision, error)
-	FenceLevels(ctx context.Context, node string) api.FenceLevels
-	Heartbeat(node string) time.Time
-	Leave(ctx context.Context) error
-	Propose(ctx context.Context, cmd state.Command) (state.Outcome, error)
-	Prospect(ctx context.Context) (*api.Recovery, error)
-	Recover(ctx context.Context, off []string, cmd state.Command) error
-	Rekey(ctx context.Context) error
-	RemoveMember(ctx context.Context, name string) error
-	Self() string
-	State() *state.State
-	Sync(ctx context.Context) error
-	TakeOver(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error
-	TestAlerts(ctx context.Context, alert string) []api.AlertTest
-	Version() string
-}(nil)
-var _ func() api.AgentSource = api.Backend(*new(api.Backend)).Agents
-var _ func() <-chan struct{} = api.Backend(*new(api.Backend)).Changed
-var _ func() api.Cluster = api.Backend(*new(api.Backend)).Cluster
-var _ func(ctx context.Context, ttl time.Duration) (token string, expires time.Time, err error) = api.Backend(*new(api.Backend)).CreateToken
-var _ func(now time.Time) (*control.Decision, error) = api.Backend(*new(api.Backend)).Decision
-var _ func(ctx context.Context, node string) api.FenceLevels = api.Backend(*new(api.Backend)).FenceLevels
-var _ func(node string) time.Time = api.Backend(*new(api.Backend)).Heartbeat
-var _ func(ctx context.Context) error = api.Backend(*new(api.Backend)).Leave
-var _ func(ctx context.Context, cmd state.Command) (state.Outcome, error) = api.Backend(*new(api.Backend)).Propose
-var _ func(ctx context.Context) (*api.Recovery, error) = api.Backend(*new(api.Backend)).Prospect
-var _ func(ctx context.Context, off []string, cmd state.Command) error = api.Backend(*new(api.Backend)).Recover
-var _ func(ctx context.Context) error = api.Backend(*new(api.Backend)).Rekey
-var _ func(ctx context.Context, name string) error = api.Backend(*new(api.Backend)).RemoveMember
-var _ func() string = api.Backend(*new(api.Backend)).Self
-var _ func() *state.State = api.Backend(*new(api.Backend)).State
-var _ func(ctx context.Context) error = api.Backend(*new(api.Backend)).Sync
-var _ func(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error = api.Backend(*new(api.Backend)).TakeOver
-var _ func(ctx context.Context, alert string) []api.AlertTest = api.Backend(*new(api.Backend)).TestAlerts
-var _ func() string = api.Backend(*new(api.Backend)).Version
-var _ api.Backup
-var _ *int = &new(api.Backup).Format
-var _ *string = &new(api.Backup).Cluster
-var _ *string = &new(api.Backup).ID
-var _ *time.Time = &new(api.Backup).Taken
-var _ *uint64 = &new(api.Backup).Index
-var _ *string = &new(api.Backup).Sum
-var _ *json.RawMessage = &new(api.Backup).Content
-var _ *bool = &new(api.Backup).ACLs
-var _ func() (*state.State, error) = new(api.Backup).Open
-var _ func() string = new(api.Backup).String
-var _ = api.BackupFormat
-var _ = holds{false: 0, api.BackupFormat == 1: 0}
-var _ api.Kind = api.BadRequest
-var _ = holds{false: 0, api.BadRequest == "bad-request": 0}
-var _ map[api.Caller]bool
-var _ = (*string)(new(api.Caller))
-var _ func() []api.Caller = api.Callers
-var _ api.Candidate
-var _ *int64 = &new(api.Candidate).Base
-var _ *[]state.Document = &new(api.Candidate).Documents
-var _ *string = &new(api.Candidate).Comment
-var _ *map[string]string = &new(api.Candidate).Variables
-var _ *[]string = &new(api.Candidate).If
-var _ *bool = &new(api.Candidate).Unchanged
-var _ *api.CheckOptions = &new(api.Candidate).CheckOptions
-var _ api.Catalog
-var _ func() []string = new(api.Catalog).Agents
-var _ func(spec agents.Spec, params map[string]string) []agents.Problem = new(api.Catalog).Check
-var _ func(name string) (*agents.Metadata, error) = new(api.Catalog).Describe
-var _ func(agent string) (*agents.Metadata, error) = new(api.Catalog).FenceMetadata
-var _ func(spec agents.Spec) (*agents.Metadata, error) = new(api.Catalog).Lookup
-var _ func(spec agents.Spec, params map[string]string) []agents.Possession = new(api.Catalog).Owns
-var _ func() []string = new(api.Catalog).Written
-var _ api.CertificateInfo
-var _ *string = &new(api.CertificateInfo).ID
-var _ *string = &new(api.CertificateInfo).Name
-var _ *[]string = &new(api.CertificateInfo).Roles
-var _ *string = &new(api.CertificateInfo).State
-var _ *time.Time = &new(api.CertificateInfo).Expires
-var _ *string = &new(api.CertificateInfo).Author
-var _ api.CertificateRequest
-var _ *string = &new(api.CertificateRequest).Name
-var _ *[]string = &new(api.CertificateRequest).Roles
-var _ *int64 = &new(api.CertificateRequest).For
-var _ *string = &new(api.CertificateRequest).Request
-var _ api.Change
-var _ *bool = &new(api.Change).Changed
-var _ *uint64 = &new(api.Change).Index
-var _ *int64 = &new(api.Change).Version
-var _ *string = &new(api.Change).Text
-var _ *string = &new(api.Change).Object
-var _ **api.Plan = &new(api.Change).Plan
-var _ *bool = &new(api.Change).DryRun
-var _ *[]string = &new(api.Change).Held
-var _ *bool = &new(api.Change).Partly
-var _ *[]string = &new(api.Change).Notes
-var _ *[]string = &new(api.Change).Resets
-var _ *[]api.ManualRule = &new(api.Change).StillStopped
-var _ = api.CheckFailed
-var _ = holds{false: 0, api.CheckFailed == "failed": 0}
-var _ = api.CheckNotMade
-var _ = holds{false: 0, api.CheckNotMade == "not made": 0}
-var _ map[api.CheckOptions]bool
-var _ *bool = &new(api.CheckOptions).Force
-var _ *bool = &new(api.CheckOptions).Unasked
-var _ *bool = &new(api.CheckOptions).All
-var _ = api.CheckPassed
-var _ = holds{false: 0, api.CheckPassed == "passed": 0}
-var _ api.CheckRequest
-var _ = &new(api.CheckRequest).Questions
-var _ *int64 = &new(api.CheckRequest).LimitMS
-var _ map[api.CheckResult]bool
-var _ *string = &new(api.CheckResult).Resource
-var _ *string = &new(api.CheckResult).Server
-var _ *string = &new(api.CheckResult).Node
-var _ *string = &new(api.CheckResult).Result
-var _ *string = &new(api.CheckResult).Asked
-var _ *string = &new(api.CheckResult).Answer
-var _ *int64 = &new(api.CheckResult).TookMS
-var _ func(text []byte) []byte = api.CleanPEM
-var _ api.Client
-var _ func(ctx context.Context) (*api.AccessList, error) = new(api.Client).Access
-var _ func(ctx context.Context, name string) (*agents.Metadata, error) = new(api.Client).Agent
-var _ func(ctx context.Context) ([]string, error) = new(api.Client).Agents
-var _ func(ctx context.Context) ([]string, error) = new(api.Client).Ailments
-var _ func(ctx context.Context) ([]string, error) = new(api.Client).AllAilments
-var _ func(ctx context.Context) (*api.Refusals, error) = new(api.Client).AllRefusals
-var _ func(ctx context.Context, a api.Attribute) (*api.Attribute, error) = new(api.Client).Attribute
-var _ func(ctx context.Context) (*api.Authority, error) = new(api.Client).Authority
-var _ func(ctx context.Context) (*api.Backup, error) = new(api.Client).Backup
-var _ func(ctx context.Context) ([]api.CertificateInfo, error) = new(api.Client).Certificates
-var _ = new(api.Client).Check
-var _ func(ctx context.Context, node string) (*api.Change, error) = new(api.Client).CleanupFencing
-var _ func() = new(api.Client).Close
-var _ func(ctx context.Context) (*api.Cluster, error) = new(api.Client).Cluster
-var _ func(ctx context.Context, cand api.Candidate) (*api.Change, error) = new(api.Client).Commit
-var _ func(ctx context.Context) (*api.Configuration, error) = new(api.Client).Config
-var _ func(ctx context.Context, resource string, index uint64) (*balance.Status, error) = new(api.Client).Directed
-var _ func(ctx context.Context) ([]state.Draft, error) = new(api.Client).Drafts
-var _ func(ctx context.Context, which string, force bool) (*api.Change, error) = new(api.Client).EndWitness
-var _ func(ctx context.Context, q api.EventsQuery, tell func(*api.News) error) error = new(api.Client).Events
-var _ func(ctx context.Context, resource string, node string) (*api.Explanation, error) = new(api.Client).Explain
-var _ func(ctx context.Context, node string) (*api.FenceLevels, error) = new(api.Client).FenceLevels
-var _ func(is bool) = new(api.Client).ForAgent
-var _ func(ctx context.Context) (*api.Change, error) = new(api.Client).GiveUp
-var _ = new(api.Client).History
-var _ func(on bool) = new(api.Client).Hurry
-var _ func(ctx context.Context, req api.CertificateRequest) (*api.IssuedCertificate, error) = new(api.Client).IssueCertificate
-var _ func(ctx context.Context, req api.WitnessJoin) (*api.Vote, error) = new(api.Client).JoinAsWitness
-var _ func(ctx context.Context, node string, name string) (*api.Attribute, error) = new(api.Client).LatestAttribute
-var _ func(ctx context.Context) (*api.Change, error) = new(api.Client).Leave
-var _ func(ctx context.Context, req api.MaintenanceRequest, dry bool) (*api.Change, error) = new(api.Client).Maintenance
-var _ func(ctx context.Context) (*api.Names, error) = new(api.Client).Names
-var _ func(ctx context.Context, node string, verb string, req api.NodeRequest, dry bool) (*api.Change, error) = new(api.Client).Node
-var _ func() *api.Client = new(api.Client).OfMember
-var _ func(fn func(answer any)) = new(api.Client).OnAnswer
-var _ func(ctx context.Context, cand api.Candidate) (*api.Plan, error) = new(api.Client).Plan
-var _ func(ctx context.Context, req api.RecoverRequest, dry bool) (*api.Recovery, error) = new(api.Client).Recover
-var _ func(ctx context.Context) ([]api.Refusal, error) = new(api.Client).Refusals
-var _ func(ctx context.Context) (*api.Change, error) = new(api.Client).Rekey
-var _ func(ctx context.Context, node string) (*api.Change, error) = new(api.Client).Remove
-var _ = new(api.Client).Report
-var _ func(ctx context.Context, q api.ReportQuery) ([]api.NodeReport, error) = new(api.Client).Reports
-var _ func(ctx context.Context, name string, verb string, req api.ResourceRequest, dry bool) (*api.Change, error) = new(api.Client).Resource
-var _ func(ctx context.Context, b *api.Backup, dry bool) (*api.Change, error) = new(api.Client).Restore
-var _ func(ctx context.Context, which string) (*api.Change, error) = new(api.Client).Revoke
-var _ func(ctx context.Context, resource string) ([]api.CheckResult, error) = new(api.Client).RunChecks
-var _ func(ctx context.Context, a api.Attribute) (*api.Change, error) = new(api.Client).SetAttribute
-var _ func(ctx context.Context, set state.SetDraft) (*api.Change, error) = new(api.Client).SetDraft
-var _ func(ctx context.Context, resource string, server string, verb string, req api.ServerRequest) (*api.Change, error) = new(api.Client).SetServer
-var _ func(ctx context.Context, req api.LinkRequest) (*api.SignIn, error) = new(api.Client).SignIn
-var _ func(ctx context.Context, req api.SignOutRequest) (*api.Change, error) = new(api.Client).SignOut
-var _ func(ctx context.Context) (*state.State, error) = new(api.Client).State
-var _ func(ctx context.Context) (*state.State, error) = new(api.Client).StateAsAllowed
-var _ func(ctx context.Context) (*api.Status, error) = new(api.Client).Status
-var _ func(ctx context.Context, alert string) ([]api.AlertTest, error) = new(api.Client).TestAlerts
-var _ func(ctx context.Context, node string) (*api.FenceTest, error) = new(api.Client).TestFencing
-var _ func(ctx context.Context, ttl time.Duration) (*api.Token, error) = new(api.Client).Token
-var _ func() http.RoundTripper = new(api.Client).Transport
-var _ func(ctx context.Context, cand api.Candidate) (*api.Verdict, error) = new(api.Client).Validate
-var _ func(ctx context.Context, n int64) (*api.Configuration, error) = new(api.Client).Version
-var _ func(ctx context.Context) ([]api.ConfigInfo, error) = new(api.Client).Versions
-var _ func(ctx context.Context, resource string) ([]api.VirtualServer, error) = new(api.Client).VirtualServers
-var _ func(ctx context.Context) ([]api.Vote, error) = new(api.Client).Votes
-var _ func(ctx context.Context, change *api.Change, limit time.Duration, tell func(*api.Event)) (*api.Final, error) = new(api.Client).Wait
-var _ func(ctx context.Context, index uint64, tell func(*api.Status) error) error = new(api.Client).Watch
-var _ func(ctx context.Context) (*api.Rights, error) = new(api.Client).Whoami
-var _ api.Cluster
-var _ *string = &new(api.Cluster).Name
-var _ *string = &new(api.Cluster).ID
-var _ *string = &new(api.Cluster).Self
-var _ *string = &new(api.Cluster).Leader
-var _ *uint64 = &new(api.Cluster).Term
-var _ *bool = &new(api.Cluster).Quorum
-var _ *int = &new(api.Cluster).Voters
-var _ *int = &new(api.Cluster).Needed
-var _ *[]api.Member = &new(api.Cluster).Members
-var _ *api.Alone = &new(api.Cluster).Alone
-var _ *string = &new(api.Cluster).ByHand
-var _ *uint64 = &new(api.Cluster).Format
-var _ *int64 = &new(api.Cluster).DiskAge
-var _ *api.Disk = &new(api.Cluster).Disk
-var _ *[]string = &new(api.Cluster).Strays
-var _ *string = &new(api.Cluster).FenceError
-var _ *bool = &new(api.Cluster).Starting
-var _ *bool = &new(api.Cluster).Stalled
-var _ *string = &new(api.Cluster).StateGone
-var _ *[]string = &new(api.Cluster).AtBoot
-var _ *[]string = &new(api.Cluster).Unfit
-var _ *[]string = &new(api.Cluster).Unmended
-var _ *[]string = &new(api.Cluster).ShutOut
-var _ *[]string = &new(api.Cluster).Unwatched
-var _ *[]string = &new(api.Cluster).LostAlerts
-var _ *time.Duration = &new(api.Cluster).FailureTimeout
-var _ *map[string]bool = &new(api.Cluster).MayRun
-var _ *map[string]bool = &new(api.Cluster).Demoted
-var _ func() []string = api.Cluster(*new(api.Cluster)).Ailments
-var _ func(s *state.State, now time.Time) []string = api.Cluster(*new(api.Cluster)).BrokenPaths
-var _ func() string = api.Cluster(*new(api.Cluster)).ForOthers
-var _ func() []string = api.Cluster(*new(api.Cluster)).LinkFaults
-var _ func(m api.Member, now time.Time) bool = api.Cluster(*new(api.Cluster)).LongUnheard
-var _ func() []string = api.Cluster(*new(api.Cluster)).NeededNodes
-var _ func() string = api.Cluster(*new(api.Cluster)).Takeover
-var _ func() string = api.Cluster(*new(api.Cluster)).WithoutQuorum
-var _ map[api.ConfigInfo]bool
-var _ *int64 = &new(api.ConfigInfo).Version
-var _ *string = &new(api.ConfigInfo).Author
-var _ *string = &new(api.ConfigInfo).Comment
-var _ *time.Time = &new(api.ConfigInfo).At
-var _ api.Configuration
-var _ *api.ConfigInfo = &new(api.Configuration).ConfigInfo
-var _ *[]state.Document = &new(api.Configuration).Documents
-var _ func() config.Set = new(api.Configuration).Set
-var _ map[api.Confirmation]bool
-var _ *string = &new(api.Confirmation).Key
-var _ *uint64 = &new(api.Confirmation).Index
-var _ *string = &new(api.Confirmation).Request
-var _ func(resources []string, why string) string = api.CouldNotRun
-var _ map[api.Credential]bool
-var _ *string = &new(api.Credential).Who
-var _ *string = &new(api.Credential).Session
-var _ *string = &new(api.Credential).Certificate
-var _ *time.Time = &new(api.Credential).Expires
-var _ time.Duration = api.DefaultCertificate
-var _ = holds{false: 0, api.DefaultCertificate == 7776000000000000: 0}
-var _ time.Duration = api.DefaultSession
-var _ = holds{false: 0, api.DefaultSession == 43200000000000: 0}
-var _ func(st *state.State, node string, remedies map[string]string) []string = api.DescribeStrays
-var _ map[api.Disk]bool
-var _ *string = &new(api.Disk).Path
-var _ *int64 = &new(api.Disk).Free
-var _ *int64 = &new(api.Disk).Size
-var _ func(set config.Set) []state.Document = api.Documents
-var _ api.Result = api.Done
-var _ = holds{false: 0, api.Done == "ok": 0}
-var _ map[api.Ended]bool
-var _ *string = &new(api.Ended).Task
-var _ *string = &new(api.Ended).Resource
-var _ *string = &new(api.Ended).Node
-var _ *int64 = &new(api.Ended).Interval
-var _ *bool = &new(api.Ended).OK
-var _ *string = &new(api.Ended).Result
-var _ *string = &new(api.Ended).Reason
-var _ *int64 = &new(api.Ended).ExecMS
-var _ api.Error
-var _ *api.Kind = &new(api.Error).Kind
-var _ *string = &new(api.Error).Message
-var _ *config.Diagnostics = &new(api.Error).Diagnostics
-var _ func() string = new(api.Error).Error
-var _ func() int = new(api.Error).HTTPStatus
-var _ map[api.Event]bool
-var _ *time.Time = &new(api.Event).At
-var _ **api.Operation = &new(api.Event).Began
-var _ **api.Ended = &new(api.Event).Ended
-var _ **api.FenceNews = &new(api.Event).Fence
-var _ **api.Final = &new(api.Event).Final
-var _ map[api.EventsQuery]bool
-var _ *string = &new(api.EventsQuery).After
-var _ *string = &new(api.EventsQuery).Node
-var _ *string = &new(api.EventsQuery).Resource
-var _ api.Kind = api.Exists
-var _ = holds{false: 0, api.Exists == "exists": 0}
-var _ api.Explanation
-var _ **policy.Explanation = &new(api.Explanation).Explanation
-var _ *map[string][]string = &new(api.Explanation).Fixes
-var _ *[]api.ManualRule = &new(api.Explanation).Settings
-var _ *[]string = &new(api.Explanation).Caveats
-var _ func() string = api.Explanation(*new(api.Explanation)).String
-var _ func() string = new(api.Explanation).Text
-var _ map[api.ExtendedBackend]bool
-var _ func() api.AgentSource = api.ExtendedBackend(*new(api.ExtendedBackend)).Agents
-var _ func(ctx context.Context, node string) ([]string, error) = api.ExtendedBackend(*new(api.ExtendedBackend)).Ailments
-var _ func() <-chan struct{} = api.ExtendedBackend(*new(api.ExtendedBackend)).Changed
-var _ = api.ExtendedBackend(*new(api.ExtendedBackend)).Check
-var _ func() api.Cluster = api.ExtendedBackend(*new(api.ExtendedBackend)).Cluster
-var _ func(ctx context.Context, ttl time.Duration) (token string, expires time.Time, err error) = api.ExtendedBackend(*new(api.ExtendedBackend)).CreateToken
-var _ func(now time.Time) (*control.Decision, error) = api.ExtendedBackend(*new(api.ExtendedBackend)).Decision
-var _ func(ctx context.Context, node string, agent string) (*agents.Metadata, error) = api.ExtendedBackend(*new(api.ExtendedBackend)).Describe
-var _ func(ctx context.Context, node string, resource string, index uint64) (*balance.Status, error) = api.ExtendedBackend(*new(api.ExtendedBackend)).Directed
-var _ func(ctx context.Context, node string) api.FenceLevels = api.ExtendedBackend(*new(api.ExtendedBackend)).FenceLevels
-var _ func(ctx context.Context) error = api.ExtendedBackend(*new(api.ExtendedBackend)).GiveUp
-var _ func(node string) time.Time = api.ExtendedBackend(*new(api.ExtendedBackend)).Heartbeat
-var _ func(ctx context.Context) error = api.ExtendedBackend(*new(api.ExtendedBackend)).Leave
-var _ = api.ExtendedBackend(*new(api.ExtendedBackend)).Past
-var _ func(ctx context.Context, node string) string = api.ExtendedBackend(*new(api.ExtendedBackend)).ProbeHost
-var _ func(ctx context.Context, cmd state.Command) (state.Outcome, error) = api.ExtendedBackend(*new(api.ExtendedBackend)).Propose
-var _ func(ctx context.Context) (*api.Recovery, error) = api.ExtendedBackend(*new(api.ExtendedBackend)).Prospect
-var _ func(ctx context.Context, off []string, cmd state.Command) error = api.ExtendedBackend(*new(api.ExtendedBackend)).Recover
-var _ func(ctx context.Context) error = api.ExtendedBackend(*new(api.ExtendedBackend)).Rekey
-var _ func(ctx context.Context, name string) error = api.ExtendedBackend(*new(api.ExtendedBackend)).RemoveMember
-var _ func() string = api.ExtendedBackend(*new(api.ExtendedBackend)).Self
-var _ func() *state.State = api.ExtendedBackend(*new(api.ExtendedBackend)).State
-var _ func(ctx context.Context) error = api.ExtendedBackend(*new(api.ExtendedBackend)).Sync
-var _ func(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error = api.ExtendedBackend(*new(api.ExtendedBackend)).TakeOver
-var _ func(ctx context.Context, alert string) []api.AlertTest = api.ExtendedBackend(*new(api.ExtendedBackend)).TestAlerts
-var _ func() string = api.ExtendedBackend(*new(api.ExtendedBackend)).Version
-var _ map[api.FailCount]bool
-var _ *string = &new(api.FailCount).Resource
-var _ *string = &new(api.FailCount).Operation
-var _ *int64 = &new(api.FailCount).Count
-var _ *time.Time = &new(api.FailCount).Last
-var _ *string = &new(api.FailCount).Reason
-var _ api.Health = api.Failed
-var _ = holds{false: 0, api.Failed == "CRITICAL": 0}
-var _ map[api.Failure]bool
-var _ *string = &new(api.Failure).Resource
-var _ *string = &new(api.Failure).Operation
-var _ *int64 = &new(api.Failure).Interval
-var _ *string = &new(api.Failure).Node
-var _ *int64 = &new(api.Failure).RC
-var _ *string = &new(api.Failure).Result
-var _ *int64 = &new(api.Failure).Status
-var _ *int64 = &new(api.Failure).CallID
-var _ *string = &new(api.Failure).Reason
-var _ *time.Time = &new(api.Failure).At
-var _ *int64 = &new(api.Failure).ExecMS
-var _ *int64 = &new(api.Failure).QueueMS
-var _ *bool = &new(api.Failure).Barred
-var _ map[api.Feed]bool
-var _ func() <-chan struct{} = api.Feed(*new(api.Feed)).Changed
-var _ func() api.Cluster = api.Feed(*new(api.Feed)).Cluster
-var _ = api.Feed(*new(api.Feed)).Events
-var _ func(address netip.Addr) []string = api.Feed(*new(api.Feed)).Holders
-var _ func() *api.Status = api.Feed(*new(api.Feed)).Status
-var _ map[api.FenceDoubt]bool
-var _ *string = &new(api.FenceDoubt).Device
-var _ *string = &new(api.FenceDoubt).Target
-var _ *string = &new(api.FenceDoubt).Hit
-var _ *string = &new(api.FenceDoubt).Text
-var _ *time.Time = &new(api.FenceDoubt).At
-var _ *bool = &new(api.FenceDoubt).Foreign
-var _ func() string = api.FenceDoubt(*new(api.FenceDoubt)).String
-var _ api.FenceLevel
-var _ *int = &new(api.FenceLevel).Index
-var _ *[]api.FenceStep = &new(api.FenceLevel).Devices
-var _ api.FenceLevels
-var _ *string = &new(api.FenceLevels).Target
-var _ *string = &new(api.FenceLevels).From
-var _ *[]api.FenceLevel = &new(api.FenceLevels).Levels
-var _ *[]string = &new(api.FenceLevels).Absent
-var _ map[api.FenceNews]bool
-var _ *string = &new(api.FenceNews).Target
-var _ *string = &new(api.FenceNews).Text
-var _ *bool = &new(api.FenceNews).OK
-var _ *bool = &new(api.FenceNews).Over
-var _ map[api.FenceProof]bool
-var _ *time.Time = &new(api.FenceProof).At
-var _ *string = &new(api.FenceProof).By
-var _ *bool = &new(api.FenceProof).Fenced
-var _ api.FenceRecord
-var _ *string = &new(api.FenceRecord).ID
-var _ *string = &new(api.FenceRecord).Target
-var _ *uint64 = &new(api.FenceRecord).Boot
-var _ *string = &new(api.FenceRecord).Action
-var _ *bool = &new(api.FenceRecord).OK
-var _ *string = &new(api.FenceRecord).Error
-var _ *string = &new(api.FenceRecord).Reason
-var _ *string = &new(api.FenceRecord).Executor
-var _ *string = &new(api.FenceRecord).Requested
-var _ **fencing.Receipt = &new(api.FenceRecord).Receipt
-var _ *time.Time = &new(api.FenceRecord).Begun
-var _ *time.Time = &new(api.FenceRecord).Ended
-var _ *uint64 = &new(api.FenceRecord).Index
-var _ *[]fencing.Doubt = &new(api.FenceRecord).Doubts
-var _ func() bool = api.FenceRecord(*new(api.FenceRecord)).ByBoot
-var _ map[api.FenceStep]bool
-var _ *string = &new(api.FenceStep).Device
-var _ *string = &new(api.FenceStep).Class
-var _ *string = &new(api.FenceStep).Text
-var _ api.FenceTest
-var _ *string = &new(api.FenceTest).Target
-var _ *time.Time = &new(api.FenceTest).At
-var _ *bool = &new(api.FenceTest).OK
-var _ *[]api.FenceTestFrom = &new(api.FenceTest).Nodes
-var _ api.FenceTestFrom
-var _ *string = &new(api.FenceTestFrom).Node
-var _ *bool = &new(api.FenceTestFrom).Answered
-var _ *state.TestAnswer = &new(api.FenceTestFrom).TestAnswer
-var _ map[api.Fencing]bool
-var _ *string = &new(api.Fencing).ID
-var _ *string = &new(api.Fencing).Target
-var _ *uint64 = &new(api.Fencing).Boot
-var _ *string = &new(api.Fencing).Action
-var _ *string = &new(api.Fencing).Reason
-var _ *string = &new(api.Fencing).Requested
-var _ *string = &new(api.Fencing).Executor
-var _ *int = &new(api.Fencing).Attempt
-var _ *bool = &new(api.Fencing).Running
-var _ *time.Time = &new(api.Fencing).Retry
-var _ *time.Time = &new(api.Fencing).Begun
-var _ *string = &new(api.Fencing).LastError
-var _ api.Final
-var _ *api.Result = &new(api.Final).Result
-var _ *uint64 = &new(api.Final).Index
-var _ *[]api.Ended = &new(api.Final).Failed
-var _ *[]policy.Blocked = &new(api.Final).Blocked
-var _ *[]string = &new(api.Final).Waiting
-var _ map[api.Finding]bool
-var _ *api.FindingKind = &new(api.Finding).Kind
-var _ *bool = &new(api.Finding).Critical
-var _ *string = &new(api.Finding).Text
-var _ *string = &new(api.Finding).Detail
-var _ *string = &new(api.Finding).Node
-var _ *string = &new(api.Finding).Resource
-var _ *time.Time = &new(api.Finding).Since
-var _ api.FindingKind = api.FindingBlocked
-var _ = holds{false: 0, api.FindingBlocked == "blocked": 0}
-var _ api.FindingKind = api.FindingCrashLoop
-var _ = holds{false: 0, api.FindingCrashLoop == "crash-loop": 0}
-var _ api.FindingKind = api.FindingDegraded
-var _ = holds{false: 0, api.FindingDegraded == "degraded": 0}
-var _ api.FindingKind = api.FindingDown
-var _ = holds{false: 0, api.FindingDown == "down": 0}
-var _ api.FindingKind = api.FindingFailing
-var _ = holds{false: 0, api.FindingFailing == "failing": 0}
-var _ api.FindingKind = api.FindingFailure
-var _ = holds{false: 0, api.FindingFailure == "failure": 0}
-var _ api.FindingKind = api.FindingFencing
-var _ = holds{false: 0, api.FindingFencing == "fencing": 0}
-var _ map[api.FindingKind]bool
-var _ = (*string)(new(api.FindingKind))
-var _ api.FindingKind = api.FindingMaintenance
-var _ = holds{false: 0, api.FindingMaintenance == "maintenance": 0}
-var _ api.FindingKind = api.FindingOffline
-var _ = holds{false: 0, api.FindingOffline == "offline": 0}
-var _ api.FindingKind = api.FindingOther
-var _ = holds{false: 0, api.FindingOther == "other": 0}
-var _ api.FindingKind = api.FindingQuorum
-var _ = holds{false: 0, api.FindingQuorum == "quorum": 0}
-var _ api.FindingKind = api.FindingStandby
-var _ = holds{false: 0, api.FindingStandby == "standby": 0}
-var _ api.FindingKind = api.FindingUnclean
-var _ = holds{false: 0, api.FindingUnclean == "unclean": 0}
-var _ api.FindingKind = api.FindingUnproven
-var _ = holds{false: 0, api.FindingUnproven == "unproven": 0}
-var _ api.Kind = api.Gone
-var _ = holds{false: 0, api.Gone == "gone": 0}
-var _ map[api.Health]bool
-var _ = (*string)(new(api.Health))
-var _ api.Result = api.HeldBack
-var _ = holds{false: 0, api.HeldBack == "blocked": 0}
-var _ map[api.HistoryQuery]bool
-var _ *time.Time = &new(api.HistoryQuery).Since
-var _ *int = &new(api.HistoryQuery).Limit
-var _ *string = &new(api.HistoryQuery).Node
-var _ *string = &new(api.HistoryQuery).Resource
-var _ = &new(api.HistoryQuery).After
-var _ = &new(api.HistoryQuery).Until
-var _ *bool = &new(api.HistoryQuery).Versions
-var _ *bool = &new(api.HistoryQuery).Whole
-var _ api.Holder
-var _ *string = &new(api.Holder).Kind
-var _ *[]string = &new(api.Holder).Roles
-var _ *api.Rights = &new(api.Holder).Rights
-var _ func(role api.Role) bool = api.Holder(*new(api.Holder)).Has
-var _ func(resource string) bool = api.Holder(*new(api.Holder)).MayOperate
-var _ api.Kind = api.Internal
-var _ = holds{false: 0, api.Internal == "internal": 0}
-var _ api.Kind = api.Invalid
-var _ = holds{false: 0, api.Invalid == "configuration": 0}
-var _ api.IssuedCertificate
-var _ *api.CertificateInfo = &new(api.IssuedCertificate).CertificateInfo
-var _ *string = &new(api.IssuedCertificate).Certificate
-var _ *api.Authority = &new(api.IssuedCertificate).Authority
-var _ *[]api.CertificateInfo = &new(api.IssuedCertificate).Others
-var _ func(key []byte) []byte = new(api.IssuedCertificate).File
-var _ map[api.Issuer]bool
-var _ api.Issuer = interface {
-	Authority() ([]byte, error)
-	Origins() []string
-	SignCertificate(name string, key crypto.PublicKey, expires time.Time) ([]byte, error)
-	SignLink(api.Person, api.Credential) (string, error)
-	SignSession(api.Person, api.Credential) (string, error)
-}(nil)
-var _ func() ([]byte, error) = api.Issuer(*new(api.Issuer)).Authority
-var _ func() []string = api.Issuer(*new(api.Issuer)).Origins
-var _ func(name string, key crypto.PublicKey, expires time.Time) ([]byte, error) = api.Issuer(*new(api.Issuer)).SignCertificate
-var _ func(api.Person, api.Credential) (string, error) = api.Issuer(*new(api.Issuer)).SignLink
-var _ func(api.Person, api.Credential) (string, error) = api.Issuer(*new(api.Issuer)).SignSession
-var _ func(publicKeyInfo []byte) string = api.KeyHash
-var _ map[api.Kind]bool
-var _ = (*string)(new(api.Kind))
-var _ api.Later
-var _ *[]string = &new(api.Later).If
-var _ *[]api.Movement = &new(api.Later).Moves
-var _ map[api.Link]bool
-var _ *int = &new(api.Link).Index
-var _ *string = &new(api.Link).Address
-var _ *bool = &new(api.Link).Up
-var _ *float64 = &new(api.Link).RTT
-var _ *int = &new(api.Link).Loss
-var _ *string = &new(api.Link).Degraded
-var _ *int = &new(api.Link).Priority
-var _ *bool = &new(api.Link).Used
-var _ time.Duration = api.LinkLifetime
-var _ = holds{false: 0, api.LinkLifetime == 600000000000: 0}
-var _ map[api.LinkRequest]bool
-var _ *int64 = &new(api.LinkRequest).For
-var _ *api.Role = &new(api.LinkRequest).Role
-var _ *string = &new(api.LinkRequest).As
-var _ *bool = &new(api.LinkRequest).Bearer
-var _ func(path string) (net.Listener, error) = api.ListenLocal
-var _ map[api.MaintenanceRequest]bool
-var _ *bool = &new(api.MaintenanceRequest).Off
-var _ map[api.ManualRule]bool
-var _ *string = &new(api.ManualRule).Kind
-var _ *string = &new(api.ManualRule).ID
-var _ *string = &new(api.ManualRule).Object
-var _ *string = &new(api.ManualRule).Node
-var _ *string = &new(api.ManualRule).Text
-var _ *string = &new(api.ManualRule).Undo
-var _ *string = &new(api.ManualRule).Author
-var _ *time.Time = &new(api.ManualRule).At
-var _ *time.Time = &new(api.ManualRule).Expires
-var _ api.Member
-var _ *string = &new(api.Member).Name
-var _ *uint64 = &new(api.Member).Number
-var _ *[]string = &new(api.Member).Addresses
-var _ *bool = &new(api.Member).Voter
-var _ *bool = &new(api.Member).Observer
-var _ *bool = &new(api.Member).Witness
-var _ *bool = &new(api.Member).Rests
-var _ *string = &new(api.Member).State
-var _ *bool = &new(api.Member).Needed
-var _ *uint64 = &new(api.Member).Boot
-var _ *uint64 = &new(api.Member).Incarnation
-var _ *time.Time = &new(api.Member).LastHeard
-var _ *[]api.Link = &new(api.Member).Links
-var _ = api.MetricsType
-var _ = holds{false: 0, api.MetricsType == "text/plain; version=0.0.4; charset=utf-8": 0}
-var _ map[api.Missing]bool
-var _ *string = &new(api.Missing).Name
-var _ *bool = &new(api.Missing).Voter
-var _ *bool = &new(api.Missing).Witness
-var _ *time.Time = &new(api.Missing).Heard
-var _ *uint64 = &new(api.Missing).Last
-var _ *uint64 = &new(api.Missing).Term
-var _ *uint64 = &new(api.Missing).Committed
-var _ func(r *api.Recovery) uint64 = new(api.Missing).Lost
-var _ api.Movement
-var _ *string = &new(api.Movement).Resource
-var _ *[]policy.Placement = &new(api.Movement).From
-var _ *[]policy.Placement = &new(api.Movement).To
-var _ func() bool = api.Movement(*new(api.Movement)).Stops
-var _ func() string = api.Movement(*new(api.Movement)).String
-var _ api.Names
-var _ *config.Names = &new(api.Names).Names
-var _ *[]string = &new(api.Names).Options
-var _ *[]string = &new(api.Names).Alerts
-var _ *[]string = &new(api.Names).Agents
-var _ *[]api.Object = &new(api.Names).Objects
-var _ func(given string, known []string) string = api.Nearest
-var _ func(source api.AgentSource) *api.Catalog = api.NewCatalog
-var _ func(socket string) *api.Client = api.NewClient
-var _ func(e *api.Error) *api.Client = api.NewFailingClient
-var _ func(node string, dial func(context.Context) (net.Conn, error)) *api.Client = api.NewNodeClient
-var _ func(r *api.Remote, timeout time.Duration) *api.Client = api.NewRemoteClient
-var _ func(b api.Backend, log hclog.Logger) *api.Server = api.NewServer
-var _ func(b api.Backend) *api.Teller = api.NewTeller
-var _ func(socket string) *api.Client = api.NewWitnessClient
-var _ func(self string, b api.WitnessBackend, log hclog.Logger) *api.WitnessServer = api.NewWitnessServer
-var _ map[api.News]bool
-var _ *string = &new(api.News).Cursor
-var _ = &new(api.News).Event
-var _ *api.Notice = &new(api.News).Notice
-var _ *string = &new(api.News).Text
-var _ api.Kind = api.NoQuorum
-var _ = holds{false: 0, api.NoQuorum == "no-quorum": 0}
-var _ api.Kind = api.NoSuch
-var _ = holds{false: 0, api.NoSuch == "no-such": 0}
-var _ api.Node
-var _ *policy.NodeView = &new(api.Node).NodeView
-var _ *string = &new(api.Node).Phase
-var _ *bool = &new(api.Node).DC
-var _ *bool = &new(api.Node).Voter
-var _ *string = &new(api.Node).Membership
-var _ *[]string = &new(api.Node).Addresses
-var _ *uint64 = &new(api.Node).Boot
-var _ *uint64 = &new(api.Node).Incarnation
-var _ *string = &new(api.Node).Version
-var _ *time.Time = &new(api.Node).Since
-var _ *string = &new(api.Node).Leaving
-var _ *string = &new(api.Node).Unprotected
-var _ **api.FenceProof = &new(api.Node).Proven
-var _ *[]string = &new(api.Node).Resources
-var _ *[]api.FailCount = &new(api.Node).FailCounts
-var _ *map[string]string = &new(api.Node).Attributes
-var _ func() bool = api.Node(*new(api.Node)).KeptEmpty
-var _ api.Caller = api.NodeCaller
-var _ = holds{false: 0, api.NodeCaller == "node": 0}
-var _ api.NodeReport
-var _ *string = &new(api.NodeReport).Node
-var _ *string = &new(api.NodeReport).Missing
-var _ *string = &new(api.NodeReport).Version
-var _ *time.Time = &new(api.NodeReport).At
-var _ *uint64 = &new(api.NodeReport).Index
-var _ **api.Cluster = &new(api.NodeReport).Cluster
-var _ *[]string = &new(api.NodeReport).Problems
-var _ *map[string]string = &new(api.NodeReport).System
-var _ = &new(api.NodeReport).Log
-var _ map[api.NodeRequest]bool
-var _ *bool = &new(api.NodeRequest).UntilReboot
-var _ *bool = &new(api.NodeRequest).Force
-var _ *string = &new(api.NodeRequest).Reason
-var _ *bool = &new(api.NodeRequest).Off
-var _ *string = &new(api.NodeRequest).Typed
-var _ *int = &new(api.NodeRequest).Forced
-var _ *bool = &new(api.NodeRequest).AcceptLoss
-var _ *bool = &new(api.NodeRequest).AcceptHalt
-var _ api.Kind = api.NotApplicable
-var _ = holds{false: 0, api.NotApplicable == "not-applicable": 0}
-var _ api.Kind = api.NotConnected
-var _ = holds{false: 0, api.NotConnected == "not-connected": 0}
-var _ map[api.Notice]bool
-var _ = (*string)(new(api.Notice))
-var _ api.Notice = api.NoticeAlive
-var _ = holds{false: 0, api.NoticeAlive == "alive": 0}
-var _ api.Notice = api.NoticeGap
-var _ = holds{false: 0, api.NoticeGap == "gap": 0}
-var _ api.Notice = api.NoticeNoQuorum
-var _ = holds{false: 0, api.NoticeNoQuorum == "no-quorum": 0}
-var _ api.Notice = api.NoticeQuorum
-var _ = holds{false: 0, api.NoticeQuorum == "quorum": 0}
-var _ api.Notice = api.NoticeStart
-var _ = holds{false: 0, api.NoticeStart == "start": 0}
-var _ api.Health = api.OK
-var _ = holds{false: 0, api.OK == "OK": 0}
-var _ map[api.Object]bool
-var _ *string = &new(api.Object).Name
-var _ *string = &new(api.Object).Text
-var _ = api.ObjectionsAttribute
-var _ = holds{false: 0, api.ObjectionsAttribute == "holdfast-balancing": 0}
-var _ func(all []balance.Objection) string = api.ObjectionsText
-var _ api.Caller = api.ObserverCaller
-var _ = holds{false: 0, api.ObserverCaller == "observer": 0}
-var _ map[api.Operation]bool
-var _ *string = &new(api.Operation).ID
-var _ *string = &new(api.Operation).Task
-var _ *string = &new(api.Operation).Resource
-var _ *string = &new(api.Operation).Node
-var _ *string = &new(api.Operation).Text
-var _ *int64 = &new(api.Operation).Interval
-var _ *time.Time = &new(api.Operation).Since
-var _ *time.Time = &new(api.Operation).Deadline
-var _ *uint64 = &new(api.Operation).Index
-var _ func(text []byte) (*api.Remote, error) = api.ParseRemote
-var _ func(list string) ([]string, error) = api.ParseServers
-var _ api.Person
-var _ *string = &new(api.Person).Name
-var _ *string = &new(api.Person).User
-var _ *[]string = &new(api.Person).Groups
-var _ *[]string = &new(api.Person).Roles
-var _ *api.Role = &new(api.Person).AtMost
-var _ func(ctx context.Context) (api.Person, bool) = api.PersonOf
-var _ api.Plan
-var _ *uint64 = &new(api.Plan).Index
-var _ *int64 = &new(api.Plan).Base
-var _ *[]config.Change = &new(api.Plan).Changes
-var _ *[]policy.Action = &new(api.Plan).Actions
-var _ *[]api.Movement = &new(api.Plan).Moves
-var _ *[]policy.Blocked = &new(api.Plan).Blocked
-var _ *config.Diagnostics = &new(api.Plan).Diagnostics
-var _ *int = &new(api.Plan).Older
-var _ *[]api.ManualRule = &new(api.Plan).Ends
-var _ *[]string = &new(api.Plan).Exposed
-var _ *[]policy.NodeView = &new(api.Plan).Nodes
-var _ *[]policy.Placement = &new(api.Plan).Placement
-var _ *[]string = &new(api.Plan).AfterPromotion
-var _ *map[string]string = &new(api.Plan).Renamed
-var _ *[]string = &new(api.Plan).Doubts
-var _ *[]string = &new(api.Plan).Imagined
-var _ *[]string = &new(api.Plan).Down
-var _ *[]string = &new(api.Plan).Unserved
-var _ *[]string = &new(api.Plan).Undrained
-var _ *[]string = &new(api.Plan).Resets
-var _ *[]string = &new(api.Plan).Deferred
-var _ **api.Later = &new(api.Plan).Later
-var _ func() string = new(api.Plan).ExposedText
-var _ func() []string = new(api.Plan).Grants
-var _ func() string = new(api.Plan).LaterText
-var _ func() string = new(api.Plan).Text
-var _ func() error = new(api.Plan).UnservedError
-var _ api.Kind = api.Privilege
-var _ = holds{false: 0, api.Privilege == "privilege": 0}
-var _ api.RecoverRequest
-var _ *[]string = &new(api.RecoverRequest).Off
-var _ api.Recovery
-var _ *string = &new(api.Recovery).Node
-var _ *bool = &new(api.Recovery).Voter
-var _ *bool = &new(api.Recovery).Majority
-var _ *uint64 = &new(api.Recovery).Last
-var _ *uint64 = &new(api.Recovery).Term
-var _ *uint64 = &new(api.Recovery).Committed
-var _ *time.Time = &new(api.Recovery).Changed
-var _ *int64 = &new(api.Recovery).Config
-var _ *[]api.Missing = &new(api.Recovery).Others
-var _ *bool = &new(api.Recovery).Done
-var _ func() []string = new(api.Recovery).Names
-var _ map[api.Refusal]bool
-var _ *time.Time = &new(api.Refusal).At
-var _ *time.Time = &new(api.Refusal).Last
-var _ *int = &new(api.Refusal).Count
-var _ *string = &new(api.Refusal).Node
-var _ *string = &new(api.Refusal).Who
-var _ *string = &new(api.Refusal).What
-var _ *string = &new(api.Refusal).Why
-var _ *bool = &new(api.Refusal).Granted
-var _ api.Refusals
-var _ *[]api.Refusal = &new(api.Refusals).Refusals
-var _ *[]api.Refusal = &new(api.Refusals).Sessions
-var _ *map[string]string = &new(api.Refusals).Missing
-var _ api.Remote
-var _ *[]string = &new(api.Remote).Servers
-var _ *tls.Certificate = &new(api.Remote).Certificate
-var _ **x509.Certificate = &new(api.Remote).Authority
-var _ map[api.RemoveRequest]bool
-var _ *string = &new(api.RemoveRequest).Node
-var _ api.Removing
-var _ *string = &new(api.Removing).Resource
-var _ *[]string = &new(api.Removing).Nodes
-var _ *[]string = &new(api.Removing).Waits
-var _ func() string = api.Removing(*new(api.Removing)).String
-var _ api.Replication
-var _ *string = &new(api.Replication).Resource
-var _ *string = &new(api.Replication).Primary
-var _ *bool = &new(api.Replication).Synchronous
-var _ *[]string = &new(api.Replication).Replicas
-var _ func() string = api.Replication(*new(api.Replication)).String
-var _ api.ReportQuery
-var _ = &new(api.ReportQuery).Period
-var _ *[]string = &new(api.ReportQuery).Nodes
-var _ func(at time.Time) bool = api.ReportQuery(*new(api.ReportQuery)).Has
-var _ api.Resource
-var _ *string = &new(api.Resource).ID
-var _ *policy.Kind = &new(api.Resource).Kind
-var _ *string = &new(api.Resource).Agent
-var _ *string = &new(api.Resource).Description
-var _ *policy.Role = &new(api.Resource).Role
-var _ *[]policy.Placement = &new(api.Resource).Instances
-var _ *bool = &new(api.Resource).Failed
-var _ *[]string = &new(api.Resource).Blocked
-var _ *bool = &new(api.Resource).Unmanaged
-var _ *bool = &new(api.Resource).Disabled
-var _ *bool = &new(api.Resource).Orphaned
-var _ *bool = &new(api.Resource).StandsBy
-var _ *string = &new(api.Resource).Pending
-var _ *[]api.Resource = &new(api.Resource).Children
-var _ map[api.ResourceRequest]bool
-var _ *string = &new(api.ResourceRequest).Node
-var _ *int64 = &new(api.ResourceRequest).For
-var _ *string = &new(api.ResourceRequest).Score
-var _ *string = &new(api.ResourceRequest).Operation
-var _ *bool = &new(api.ResourceRequest).Forget
-var _ *bool = &new(api.ResourceRequest).Off
-var _ *bool = &new(api.ResourceRequest).Force
-var _ = api.RespondAsync
-var _ = holds{false: 0, api.RespondAsync == "respond-async": 0}
-var _ map[api.Result]bool
-var _ = (*string)(new(api.Result))
-var _ map[api.RevokeRequest]bool
-var _ *string = &new(api.RevokeRequest).Certificate
-var _ api.Rights
-var _ *string = &new(api.Rights).Name
-var _ *api.Role = &new(api.Rights).Role
-var _ *[]string = &new(api.Rights).Resources
-var _ *map[string][]string = &new(api.Rights).Verbs
-var _ *[]string = &new(api.Rights).Groups
-var _ func(role api.Role) bool = api.Rights(*new(api.Rights)).Has
-var _ func(resource string) bool = api.Rights(*new(api.Rights)).MayOperate
-var _ map[api.Role]bool
-var _ = (*string)(new(api.Role))
-var _ api.Role = api.RoleAll
-var _ = holds{false: 0, api.RoleAll == "all": 0}
-var _ api.Role = api.RoleConfigure
-var _ = holds{false: 0, api.RoleConfigure == "configure": 0}
-var _ api.Role = api.RoleLook
-var _ = holds{false: 0, api.RoleLook == "look": 0}
-var _ api.Role = api.RoleOperate
-var _ = holds{false: 0, api.RoleOperate == "operate": 0}
-var _ = api.RollbackComment
-var _ = holds{false: 0, api.RollbackComment == "rollback to version ": 0}
-var _ api.Caller = api.RootCaller
-var _ = holds{false: 0, api.RootCaller == "root": 0}
-var _ api.Route
-var _ *string = &new(api.Route).Pattern
-var _ *[]api.Caller = &new(api.Route).Callers
-var _ *api.Role = &new(api.Route).Role
-var _ *bool = &new(api.Route).DryRun
-var _ func() []api.Route = api.Routes
-var _ api.Server
-var _ func(ctx context.Context, c api.Confirmation, idempotent bool, act func(context.Context) error) (first *api.Change, err error) = new(api.Server).Confirm
-var _ func() api.Feed = new(api.Server).Feed
-var _ func() http.Handler = new(api.Server).Handler
-var _ func() *api.Client = new(api.Server).InProcess
-var _ func(h http.Handler) = new(api.Server).Pages
-var _ func() *api.Client = new(api.Server).Permits
-var _ func(who string, what string, why string) = new(api.Server).Refused
-var _ func(p api.Person) api.Rights = new(api.Server).RightsOf
-var _ func(l net.Listener) error = new(api.Server).Serve
-var _ func(ctx context.Context) error = new(api.Server).Shutdown
-var _ = api.ServerName
-var _ = holds{false: 0, api.ServerName == "crm.holdfast": 0}
-var _ map[api.ServerRequest]bool
-var _ *int64 = &new(api.ServerRequest).For
-var _ **int = &new(api.ServerRequest).Weight
-var _ *bool = &new(api.ServerRequest).Force
-var _ api.SignIn
-var _ *string = &new(api.SignIn).Name
-var _ *api.Role = &new(api.SignIn).Role
-var _ *[]string = &new(api.SignIn).Links
-var _ *time.Time = &new(api.SignIn).OpenUntil
-var _ *string = &new(api.SignIn).Token
-var _ *time.Time = &new(api.SignIn).Expires
-var _ map[api.SignOutRequest]bool
-var _ *string = &new(api.SignOutRequest).Name
-var _ *bool = &new(api.SignOutRequest).Everybody
-var _ api.Result = api.SomeFailed
-var _ = holds{false: 0, api.SomeFailed == "failed": 0}
-var _ api.Kind = api.Stale
-var _ = holds{false: 0, api.Stale == "stale": 0}
-var _ api.Status
-var _ *uint64 = &new(api.Status).Index
-var _ *time.Time = &new(api.Status).Time
-var _ *string = &new(api.Status).Node
-var _ *string = &new(api.Status).Version
-var _ *api.Health = &new(api.Status).Health
-var _ *[]string = &new(api.Status).Reasons
-var _ *[]api.Finding = &new(api.Status).Findings
-var _ *api.Cluster = &new(api.Status).Cluster
-var _ *api.ConfigInfo = &new(api.Status).Config
-var _ *api.Switches = &new(api.Status).Options
-var _ *[]api.Node = &new(api.Status).Nodes
-var _ *[]api.Resource = &new(api.Status).Resources
-var _ *[]api.Failure = &new(api.Status).Failures
-var _ *[]api.Fencing = &new(api.Status).Fencing
-var _ *[]api.FenceRecord = &new(api.Status).FenceLog
-var _ *[]api.ManualRule = &new(api.Status).Manual
-var _ *[]api.Removing = &new(api.Status).Removing
-var _ *[]api.Operation = &new(api.Status).Pending
-var _ *[]policy.Action = &new(api.Status).Next
-var _ *[]policy.Blocked = &new(api.Status).Blocked
-var _ *[]control.Spared = &new(api.Status).Spared
-var _ *[]policy.Problem = &new(api.Status).Problems
-var _ *[]string = &new(api.Status).Warnings
-var _ *[]policy.Blocked = &new(api.Status).Stranded
-var _ *[]api.FenceDoubt = &new(api.Status).FenceDoubts
-var _ *[]api.VirtualServer = &new(api.Status).VirtualServers
-var _ *[]api.Replication = &new(api.Status).Replication
-var _ *[]string = &new(api.Status).NoTakeover
-var _ *[]string = &new(api.Status).Unprotected
-var _ **policy.Config = &new(api.Status).Shape
-var _ *[]policy.Placement = &new(api.Status).Placement
-var _ func() []byte = new(api.Status).Metrics
-var _ func() string = new(api.Status).Simple
-var _ func() render.View = new(api.Status).View
-var _ api.Result = api.StillWorking
-var _ = holds{false: 0, api.StillWorking == "timeout": 0}
-var _ = api.StoppingAttribute
-var _ = holds{false: 0, api.StoppingAttribute == "holdfast-stopping": 0}
-var _ func(ctx context.Context) context.Context = api.Strictly
-var _ map[api.Switches]bool
-var _ *bool = &new(api.Switches).Fencing
-var _ *bool = &new(api.Switches).Maintenance
-var _ *bool = &new(api.Switches).StopAll
-var _ *bool = &new(api.Switches).NoMajority
-var _ api.Teller
-var _ = new(api.Teller).Told
-var _ api.Kind = api.Timeout
-var _ = holds{false: 0, api.Timeout == "timeout": 0}
-var _ map[api.Token]bool
-var _ *string = &new(api.Token).Token
-var _ *time.Time = &new(api.Token).Expires
-var _ *string = &new(api.Token).Command
-var _ map[api.TokenRequest]bool
-var _ *int64 = &new(api.TokenRequest).TTL
-var _ api.Kind = api.Unavailable
-var _ = holds{false: 0, api.Unavailable == "unavailable": 0}
-var _ = api.UnheardAttribute
-var _ = holds{false: 0, api.UnheardAttribute == "holdfast-unheard": 0}
-var _ api.Kind = api.Unknown
-var _ = holds{false: 0, api.Unknown == "unknown": 0}
-var _ api.Caller = api.UnknownCaller
-var _ = holds{false: 0, api.UnknownCaller == "stranger": 0}
-var _ api.Kind = api.Unsafe
-var _ = holds{false: 0, api.Unsafe == "unsafe": 0}
-var _ api.Caller = api.UserCaller
-var _ = holds{false: 0, api.UserCaller == "other user": 0}
-var _ api.Verdict
-var _ *bool = &new(api.Verdict).OK
-var _ *config.Diagnostics = &new(api.Verdict).Diagnostics
-var _ api.VirtualServer
-var _ *string = &new(api.VirtualServer).Resource
-var _ *string = &new(api.VirtualServer).Address
-var _ *[]string = &new(api.VirtualServer).Listen
-var _ *string = &new(api.VirtualServer).Method
-var _ *string = &new(api.VirtualServer).Clone
-var _ *string = &new(api.VirtualServer).Director
-var _ *int = &new(api.VirtualServer).Checks
-var _ *bool = &new(api.VirtualServer).Adopts
-var _ *balance.Status = &new(api.VirtualServer).Status
-var _ *bool = &new(api.VirtualServer).Outdated
-var _ *bool = &new(api.VirtualServer).Deleted
-var _ *bool = &new(api.VirtualServer).Counted
-var _ *string = &new(api.VirtualServer).Silent
-var _ *[]string = &new(api.VirtualServer).Faults
-var _ *[]api.ManualRule = &new(api.VirtualServer).Settings
-var _ api.Vote
-var _ *string = &new(api.Vote).Cluster
-var _ *string = &new(api.Vote).ID
-var _ *string = &new(api.Vote).Name
-var _ *[]string = &new(api.Vote).Addresses
-var _ *int = &new(api.Vote).Nodes
-var _ *int = &new(api.Vote).Up
-var _ *string = &new(api.Vote).Leader
-var _ *bool = &new(api.Vote).Quorum
-var _ *bool = &new(api.Vote).Votes
-var _ *string = &new(api.Vote).Problem
-var _ api.Health = api.Warning
-var _ = holds{false: 0, api.Warning == "WARNING": 0}
-var _ func(ctx context.Context, c api.Credential) context.Context = api.WithCredential
-var _ func(ctx context.Context, p api.Person) context.Context = api.WithPerson
-var _ map[api.WitnessBackend]bool
-var _ api.WitnessBackend = interface {
-	Join(ctx context.Context, req api.WitnessJoin) (*api.Vote, error)
-	Leave(ctx context.Context, id string, force bool) error
-	Votes() []api.Vote
-}(nil)
-var _ func(ctx context.Context, req api.WitnessJoin) (*api.Vote, error) = api.WitnessBackend(*new(api.WitnessBackend)).Join
-var _ func(ctx context.Context, id string, force bool) error = api.WitnessBackend(*new(api.WitnessBackend)).Leave
-var _ func() []api.Vote = api.WitnessBackend(*new(api.WitnessBackend)).Votes
-var _ api.Caller = api.WitnessCaller
-var _ = holds{false: 0, api.WitnessCaller == "witness": 0}
-var _ api.WitnessJoin
-var _ *string = &new(api.WitnessJoin).Token
-var _ *string = &new(api.WitnessJoin).Name
-var _ *[]string = &new(api.WitnessJoin).Addresses
-var _ api.WitnessServer
-var _ func() http.Handler = new(api.WitnessServer).Handler
-var _ func(who string, what string, why string) = new(api.WitnessServer).Refused
-var _ func(l net.Listener) error = new(api.WitnessServer).Serve
-var _ func(ctx context.Context) error = new(api.WitnessServer).Shutdown
-var _ func(env func(string) string) bool = callback.ByAgent
-var _ func(dir string, program string) error = callback.Install
-var _ func(root string, program string) error = callback.InstallFixed
-var _ func(path string) bool = callback.Knows
-var _ func(ctx context.Context, args []string, socket string, out io.Writer, errs io.Writer) int = callback.Main
-var _ func() []string = callback.Names
-var _ func(name string, value string) (verb string, off bool, err error) = callback.OperatorVerb
-var _ func() []string = callback.Tools
-var _ cib.Document
-var _ **policy.Config = &new(cib.Document).Config
-var _ **policy.Status = &new(cib.Document).Status
-var _ *[]config.Alert = &new(cib.Document).Alerts
-var _ *[]config.ACLRole = &new(cib.Document).Roles
-var _ *[]config.ACLSubject = &new(cib.Document).Users
-var _ *string = &new(cib.Document).Schema
-var _ *time.Time = &new(cib.Document).ExecutionDate
-var _ *[]policy.Problem = &new(cib.Document).Problems
-var _ func() *config.Decoded = new(cib.Document).Decoded
-var _ func(w io.Writer) error = new(cib.Document).Export
-var _ func(w io.Writer) error = new(cib.Document).ExportWithStatus
-var _ func(cfg *policy.Config, w io.Writer) error = cib.Export
-var _ = cib.ExportSchema
-var _ = holds{false: 0, cib.ExportSchema == "pacemaker-3.9": 0}
-var _ func(d *config.Decoded) *cib.Document = cib.FromDecoded
-var _ func(r io.Reader, file string) (*policy.Config, *policy.Status, []policy.Problem, error) = cib.Import
-var _ = cib.MaxDepth
-var _ = holds{false: 0, cib.MaxDepth == 100: 0}
-var _ = cib.MaxID
-var _ = holds{false: 0, cib.MaxID == 4096: 0}
-var _ = cib.MaxSize
-var _ = holds{false: 0, cib.MaxSize == 268435456: 0}
-var _ = cib.MaxValue
-var _ = holds{false: 0, cib.MaxValue == 262144: 0}
-var _ func(r io.Reader, file string) (*cib.Document, error) = cib.Read
-var _ cli.App
-var _ *io.Reader = &new(cli.App).In
-var _ *io.Writer = &new(cli.App).Out
-var _ *io.Writer = &new(cli.App).Err
-var _ *bool = &new(cli.App).Interactive
-var _ *bool = &new(cli.App).Terminal
-var _ *bool = &new(cli.App).Color
-var _ *bool = &new(cli.App).ErrColor
-var _ *cli.Format = &new(cli.App).Output
-var _ *bool = &new(cli.App).Yes
-var _ *bool = &new(cli.App).Force
-var _ = &new(cli.App).Wait
-var _ *bool = &new(cli.App).NoWait
-var _ *string = &new(cli.App).Socket
-var _ **cli.Draft = &new(cli.App).Draft
-var _ *func(question string) (string, error) = &new(cli.App).Ask
-var _ func() *api.Client = new(cli.App).API
-var _ func(ctx context.Context, args []string) cli.ExitCode = new(cli.App).Run
-var _ cli.Draft
-var _ **api.Configuration = &new(cli.Draft).Base
-var _ *config.Set = &new(cli.Draft).Set
-var _ *bool = &new(cli.Draft).Dirty
-var _ cli.ExitCode = cli.ExitCannotCreate
-var _ = holds{false: 0, cli.ExitCannotCreate == 73: 0}
-var _ cli.ExitCode = cli.ExitChanges
-var _ = holds{false: 0, cli.ExitChanges == 2: 0}
-var _ map[cli.ExitCode]bool
-var _ = (*int)(new(cli.ExitCode))
-var _ cli.ExitCode = cli.ExitConfig
-var _ = holds{false: 0, cli.ExitConfig == 78: 0}
-var _ cli.ExitCode = cli.ExitData
-var _ = holds{false: 0, cli.ExitData == 65: 0}
-var _ map[cli.ExitError]bool
-var _ *cli.ExitCode = &new(cli.ExitError).Code
-var _ *error = &new(cli.ExitError).Err
-var _ func() string = new(cli.ExitError).Error
-var _ func() error = new(cli.ExitError).Unwrap
-var _ cli.ExitCode = cli.ExitExists
-var _ = holds{false: 0, cli.ExitExists == 108: 0}
-var _ cli.ExitCode = cli.ExitFailure
-var _ = holds{false: 0, cli.ExitFailure == 1: 0}
-var _ cli.ExitCode = cli.ExitMultiple
-var _ = holds{false: 0, cli.ExitMultiple == 109: 0}
-var _ cli.ExitCode = cli.ExitNoInput
-var _ = holds{false: 0, cli.ExitNoInput == 66: 0}
-var _ cli.ExitCode = cli.ExitNoPermission
-var _ = holds{false: 0, cli.ExitNoPermission == 77: 0}
-var _ cli.ExitCode = cli.ExitNoPrivilege
-var _ = holds{false: 0, cli.ExitNoPrivilege == 4: 0}
-var _ cli.ExitCode = cli.ExitNoQuorum
-var _ = holds{false: 0, cli.ExitNoQuorum == 106: 0}
-var _ cli.ExitCode = cli.ExitNoSuchObject
-var _ = holds{false: 0, cli.ExitNoSuchObject == 105: 0}
-var _ cli.ExitCode = cli.ExitNotApplicable
-var _ = holds{false: 0, cli.ExitNotApplicable == 113: 0}
-var _ cli.ExitCode = cli.ExitNotConnected
-var _ = holds{false: 0, cli.ExitNotConnected == 102: 0}
-var _ cli.ExitCode = cli.ExitOK
-var _ = holds{false: 0, cli.ExitOK == 0: 0}
-var _ cli.ExitCode = cli.ExitSoftware
-var _ = holds{false: 0, cli.ExitSoftware == 70: 0}
-var _ cli.ExitCode = cli.ExitStale
-var _ = holds{false: 0, cli.ExitStale == 103: 0}
-var _ cli.ExitCode = cli.ExitTimeout
-var _ = holds{false: 0, cli.ExitTimeout == 124: 0}
-var _ cli.ExitCode = cli.ExitUnavailable
-var _ = holds{false: 0, cli.ExitUnavailable == 69: 0}
-var _ cli.ExitCode = cli.ExitUnformatted
-var _ = holds{false: 0, cli.ExitUnformatted == 3: 0}
-var _ cli.ExitCode = cli.ExitUnsafe
-var _ = holds{false: 0, cli.ExitUnsafe == 107: 0}
-var _ cli.ExitCode = cli.ExitUsage
-var _ = holds{false: 0, cli.ExitUsage == 64: 0}
-var _ cli.Failure
-var _ *string = &new(cli.Failure).Error
-var _ *cli.ExitCode = &new(cli.Failure).ExitCode
-var _ *config.Diagnostics = &new(cli.Failure).Diagnostics
-var _ map[cli.Format]bool
-var _ = (*string)(new(cli.Format))
-var _ func(text string) error = new(cli.Format).Set
-var _ func() string = new(cli.Format).String
-var _ func() string = new(cli.Format).Type
-var _ cli.Founded
-var _ *string = &new(cli.Founded).Cluster
-var _ *string = &new(cli.Founded).Node
-var _ *[]string = &new(cli.Founded).Addresses
-var _ *bool = &new(cli.Founded).Started
-var _ **api.Token = &new(cli.Founded).Token
-var _ map[cli.HistoryEvent]bool
-var _ = &new(cli.HistoryEvent).Place
-var _ *int = &new(cli.HistoryEvent).Part
-var _ *time.Time = &new(cli.HistoryEvent).At
-var _ = &new(cli.HistoryEvent).Kind
-var _ *string = &new(cli.HistoryEvent).By
-var _ *string = &new(cli.HistoryEvent).What
-var _ *string = &new(cli.HistoryEvent).Why
-var _ *string = &new(cli.HistoryEvent).Node
-var _ *string = &new(cli.HistoryEvent).Resource
-var _ *string = &new(cli.HistoryEvent).Task
-var _ *bool = &new(cli.HistoryEvent).Failed
-var _ *string = &new(cli.HistoryEvent).Ran
-var _ = &new(cli.HistoryEvent).Turn
-var _ *int64 = &new(cli.HistoryEvent).ConfigVersion
-var _ *time.Time = &new(cli.HistoryEvent).Ordered
-var _ *int64 = &new(cli.HistoryEvent).TookMS
-var _ *time.Time = &new(cli.HistoryEvent).LastHeard
-var _ **state.Version = &new(cli.HistoryEvent).Version
-var _ = cli.HistoryEvent(*new(cli.HistoryEvent)).Alike
-var _ = cli.HistoryEvent(*new(cli.HistoryEvent)).Compare
-var _ = cli.HistoryEvent(*new(cli.HistoryEvent)).Cursor
-var _ func() string = cli.HistoryEvent(*new(cli.HistoryEvent)).Teller
-var _ func() string = cli.HistoryEvent(*new(cli.HistoryEvent)).Text
-var _ cli.Format = cli.JSON
-var _ = holds{false: 0, cli.JSON == "json": 0}
-var _ map[cli.Joined]bool
-var _ *string = &new(cli.Joined).Cluster
-var _ *string = &new(cli.Joined).Node
-var _ *bool = &new(cli.Joined).Started
-var _ func(args []string, in io.Reader, out io.Writer, errs io.Writer) int = cli.Main
-var _ func(in io.Reader, out io.Writer, errs io.Writer) *cli.App = cli.NewApp
-var _ cli.Remark
-var _ *string = &new(cli.Remark).Note
-var _ *config.Diagnostics = &new(cli.Remark).Diagnostics
-var _ cli.Format = cli.Text
-var _ = holds{false: 0, cli.Text == "text": 0}
-var _ *string = &cli.Version
-var _ config.ACLRole
-var _ *string = &new(config.ACLRole).Name
-var _ *string = &new(config.ACLRole).Description
-var _ *[]string = &new(config.ACLRole).Operate
-var _ *[]config.Permission = &new(config.ACLRole).Permissions
-var _ *policy.Pos = &new(config.ACLRole).Pos
-var _ config.ACLSubject
-var _ *string = &new(config.ACLSubject).Name
-var _ *string = &new(config.ACLSubject).Account
-var _ *bool = &new(config.ACLSubject).Group
-var _ *[]string = &new(config.ACLSubject).Roles
-var _ *policy.Pos = &new(config.ACLSubject).Pos
-var _ func(c *policy.Config) bool = config.ACLsEnabled
-var _ func(set config.Set, document string, text string) (config.Set, error) = config.AddBlock
-var _ func(set config.Set, group string, member string, where string, beside string) (config.Set, error) = config.AddMember
-var _ config.Sign = config.Added
-var _ = holds{false: 0, config.Added == "+": 0}
-var _ map[config.AgentCatalog]bool
-var _ config.AgentCatalog = interface {
-	Agents() []string
-	FenceMetadata(agent string) (*agents.Metadata, error)
-	Lookup(spec agents.Spec) (*agents.Metadata, error)
-}(nil)
-var _ func() []string = config.AgentCatalog(*new(config.AgentCatalog)).Agents
-var _ func(agent string) (*agents.Metadata, error) = config.AgentCatalog(*new(config.AgentCatalog)).FenceMetadata
-var _ func(spec agents.Spec) (*agents.Metadata, error) = config.AgentCatalog(*new(config.AgentCatalog)).Lookup
-var _ config.Alert
-var _ *string = &new(config.Alert).Name
-var _ *string = &new(config.Alert).Kind
-var _ *string = &new(config.Alert).Description
-var _ *string = &new(config.Alert).Path
-var _ *string = &new(config.Alert).To
-var _ *string = &new(config.Alert).From
-var _ *string = &new(config.Alert).SMTP
-var _ *string = &new(config.Alert).URL
-var _ *string = &new(config.Alert).Secret
-var _ *[]string = &new(config.Alert).Select
-var _ *[]string = &new(config.Alert).SelectAttributes
-var _ *map[string]string = &new(config.Alert).Params
-var _ *map[string]string = &new(config.Alert).Meta
-var _ *[]config.Recipient = &new(config.Alert).Recipients
-var _ *policy.Pos = &new(config.Alert).Pos
-var _ func() bool = config.Alert(*new(config.Alert)).Posts
-var _ func(c *policy.Config) func(primitive string, other string) bool = config.Apart
-var _ map[config.ArgumentChange]bool
-var _ *config.Sign = &new(config.ArgumentChange).Sign
-var _ *string = &new(config.ArgumentChange).Name
-var _ *string = &new(config.ArgumentChange).Old
-var _ *string = &new(config.ArgumentChange).New
-var _ func() string = config.ArgumentChange(*new(config.ArgumentChange)).String
-var _ func() []string = config.BlockTypes
-var _ func(cfg *policy.Config) *policy.Config = config.Canonical
-var _ config.Change
-var _ *config.Sign = &new(config.Change).Sign
-var _ *string = &new(config.Change).Kind
-var _ *string = &new(config.Change).ID
-var _ *[]config.ArgumentChange = &new(config.Change).Arguments
-var _ *policy.Pos = &new(config.Change).Pos
-var _ func() string = config.Change(*new(config.Change)).String
-var _ config.Sign = config.Changed
-var _ = holds{false: 0, config.Changed == "~": 0}
-var _ config.Cluster
-var _ *string = &new(config.Cluster).Name
-var _ *[]config.Network = &new(config.Cluster).Networks
-var _ *string = &new(config.Cluster).Quorum
-var _ *bool = &new(config.Cluster).KeepVotes
-var _ **config.Watchdog = &new(config.Cluster).Watchdog
-var _ *time.Duration = &new(config.Cluster).FailureTimeout
-var _ *time.Duration = &new(config.Cluster).FenceTest
-var _ *int = &new(config.Cluster).HealthPort
-var _ *bool = &new(config.Cluster).NoRemoteAccess
-var _ *[]string = &new(config.Cluster).RemoteNames
-var _ *[]config.Member = &new(config.Cluster).Members
-var _ *policy.Pos = &new(config.Cluster).Pos
-var _ = config.CommandDocument
-var _ = holds{false: 0, config.CommandDocument == "configure.hcl": 0}
-var _ map[config.Conflict]bool
-var _ *string = &new(config.Conflict).Document
-var _ *string = &new(config.Conflict).Object
-var _ *string = &new(config.Conflict).Base
-var _ *string = &new(config.Conflict).Mine
-var _ *string = &new(config.Conflict).Theirs
-var _ func() string = config.Conflict(*new(config.Conflict)).String
-var _ func(set config.Set, opt config.Options) (*config.Decoded, config.Diagnostics) = config.Decode
-var _ config.Decoded
-var _ *config.Cluster = &new(config.Decoded).Cluster
-var _ **policy.Config = &new(config.Decoded).Policy
-var _ *[]config.Fence = &new(config.Decoded).Fences
-var _ *[]config.Alert = &new(config.Decoded).Alerts
-var _ *[]config.ACLRole = &new(config.Decoded).Roles
-var _ *[]config.ACLSubject = &new(config.Decoded).Users
-var _ *config.Names = &new(config.Decoded).Names
-var _ *[]string = &new(config.Decoded).Masked
-var _ func(id string) policy.Pos = new(config.Decoded).Find
-var _ func(id string, name string) policy.Pos = new(config.Decoded).FindParameter
-var _ func(remark string) string = new(config.Decoded).Hide
-var _ func(object string, argument string) bool = new(config.Decoded).IsMasked
-var _ = new(config.Decoded).Rights
-var _ func() config.Cluster = config.DefaultCluster
-var _ = config.DefaultPort
-var _ = holds{false: 0, config.DefaultPort == 7413: 0}
-var _ = config.DefaultWatchdogDevice
-var _ = holds{false: 0, config.DefaultWatchdogDevice == "/dev/watchdog": 0}
-var _ time.Duration = config.DefaultWatchdogTimeout
-var _ = holds{false: 0, config.DefaultWatchdogTimeout == 10000000000: 0}
-var _ func(set config.Set, id string, path string) (config.Set, error) = config.DeleteArgument
-var _ func(set config.Set, of string, name string) (config.Set, error) = config.DeleteDefault
-var _ func(set config.Set, resource string, name string) (config.Set, error) = config.DeleteMeta
-var _ func(set config.Set, id string) (config.Set, []string, error) = config.DeleteObject
-var _ func(set config.Set, ids []string) (config.Set, []string, error) = config.DeleteObjects
-var _ func(set config.Set, name string) (config.Set, error) = config.DeleteOption
-var _ map[config.Diagnostic]bool
-var _ *config.Severity = &new(config.Diagnostic).Severity
-var _ *string = &new(config.Diagnostic).Title
-var _ *string = &new(config.Diagnostic).Text
-var _ *string = &new(config.Diagnostic).File
-var _ *config.Point = &new(config.Diagnostic).Start
-var _ *config.Point = &new(config.Diagnostic).End
-var _ *string = &new(config.Diagnostic).Context
-var _ *string = &new(config.Diagnostic).Source
-var _ func() policy.Pos = config.Diagnostic(*new(config.Diagnostic)).Pos
-var _ func(color bool) string = config.Diagnostic(*new(config.Diagnostic)).Render
-var _ func() string = config.Diagnostic(*new(config.Diagnostic)).String
-var _ config.Diagnostics
-var _ = (*[]config.Diagnostic)(new(config.Diagnostics))
-var _ func() error = config.Diagnostics(*new(config.Diagnostics)).Err
-var _ func() config.Diagnostics = config.Diagnostics(*new(config.Diagnostics)).Errors
-var _ func() bool = config.Diagnostics(*new(config.Diagnostics)).FencingOff
-var _ func() config.Diagnostics = config.Diagnostics(*new(config.Diagnostics)).Grave
-var _ func() bool = config.Diagnostics(*new(config.Diagnostics)).HasErrors
-var _ func(color bool) string = config.Diagnostics(*new(config.Diagnostics)).Render
-var _ func() string = config.Diagnostics(*new(config.Diagnostics)).String
-var _ func() config.Diagnostics = config.Diagnostics(*new(config.Diagnostics)).Warnings
-var _ func(old *config.Decoded, new *config.Decoded) []config.Change = config.Diff
-var _ func(changes []config.Change) string = config.DiffText
-var _ map[config.Disk]bool
-var _ *string = &new(config.Disk).Resource
-var _ *string = &new(config.Disk).Top
-var _ *string = &new(config.Disk).Name
-var _ *string = &new(config.Disk).Path
-var _ *policy.Pos = &new(config.Disk).Pos
-var _ *bool = &new(config.Disk).Slots
-var _ func() bool = config.Disk(*new(config.Disk)).IsMount
-var _ func() bool = config.Disk(*new(config.Disk)).IsUnit
-var _ func(c *policy.Config, owner agents.Owner) []config.Disk = config.Disks
-var _ config.Document
-var _ *string = &new(config.Document).Name
-var _ *[]byte = &new(config.Document).Text
-var _ = config.DuplicateName
-var _ = holds{false: 0, config.DuplicateName == "Duplicate name": 0}
-var _ func(d *config.Decoded, name string) config.Document = config.Encode
-var _ func(d *config.Decoded, name string) config.Document = config.EncodeWithIDs
-var _ *error = &config.ErrUnknownAgent
-var _ config.Severity = config.Error
-var _ = holds{false: 0, config.Error == "error": 0}
-var _ config.Fence
-var _ *string = &new(config.Fence).Name
-var _ *string = &new(config.Fence).Agent
-var _ *map[string]string = &new(config.Fence).Params
-var _ *[]string = &new(config.Fence).Targets
-var _ *[]policy.Op = &new(config.Fence).Ops
-var _ *map[string]string = &new(config.Fence).Meta
-var _ *[]string = &new(config.Fence).Secrets
-var _ *policy.Pos = &new(config.Fence).Pos
-var _ func(set config.Set, values map[string]string) (config.Set, error) = config.FixVariables
-var _ func(text []byte) []byte = config.Format
-var _ func(cfg *policy.Config, name string) config.Document = config.FromPolicy
-var _ func(set config.Set, id string, members []string) (config.Set, error) = config.Group
-var _ = config.InsteadOfBundles
-var _ = holds{false: 0, config.InsteadOfBundles == "run the containers from systemd units, or with ocf:heartbeat:podman or ocf:heartbeat:docker": 0}
-var _ func(word string) bool = config.IsAgentWord
-var _ func(name string) bool = config.IsOption
-var _ func(set config.Set, found config.Diagnostics) config.Diagnostics = config.Locate
-var _ config.Member
-var _ *string = &new(config.Member).Name
-var _ *[]string = &new(config.Member).Addresses
-var _ *policy.Pos = &new(config.Member).Pos
-var _ time.Duration = config.MinFailureTimeout
-var _ = holds{false: 0, config.MinFailureTimeout == 1000000000: 0}
-var _ time.Duration = config.MinFenceTest
-var _ = holds{false: 0, config.MinFenceTest == 3600000000000: 0}
-var _ func(c *policy.Config) map[string]string = config.MountPoints
-var _ config.Names
-var _ *[]string = &new(config.Names).Nodes
-var _ *[]string = &new(config.Names).Resources
-var _ *[]string = &new(config.Names).Fences
-var _ *[]string = &new(config.Names).Constraints
-var _ *[]string = &new(config.Names).Templates
-var _ *[]string = &new(config.Names).Tags
-var _ *[]string = &new(config.Names).Variables
-var _ map[config.Network]bool
-var _ *string = &new(config.Network).Name
-var _ *int = &new(config.Network).Port
-var _ *int = &new(config.Network).Priority
-var _ *policy.Pos = &new(config.Network).Pos
-var _ func(c *policy.Config) func(a string, b string) bool = config.NeverTogether
-var _ func(docs ...config.Document) config.Set = config.NewSet
-var _ config.Options
-var _ *config.AgentCatalog = &new(config.Options).Agents
-var _ *[]string = &new(config.Options).KnownNodes
-var _ *func(object string, node string) bool = &new(config.Options).Former
-var _ *map[string][]string = &new(config.Options).NodeAddresses
-var _ *[]string = &new(config.Options).ClusterNames
-var _ *map[string]string = &new(config.Options).Variables
-var _ *bool = &new(config.Options).ACLsWork
-var _ *bool = &new(config.Options).NoLints
-var _ *bool = &new(config.Options).ToRun
-var _ **policy.Config = &new(config.Options).InForce
-var _ *bool = &new(config.Options).Force
-var _ *func() []config.ACLRole = &new(config.Options).RolesInForce
-var _ map[config.Permission]bool
-var _ *string = &new(config.Permission).Kind
-var _ *string = &new(config.Permission).XPath
-var _ *string = &new(config.Permission).Reference
-var _ *string = &new(config.Permission).ObjectType
-var _ *string = &new(config.Permission).Attribute
-var _ *string = &new(config.Permission).Description
-var _ map[config.Point]bool
-var _ *int = &new(config.Point).Line
-var _ *int = &new(config.Point).Column
-var _ *int = &new(config.Point).Byte
-var _ func(set config.Set, problems []policy.Problem) config.Diagnostics = config.Problems
-var _ func(base config.Set, mine config.Set, theirs config.Set) (config.Set, []config.Conflict) = config.Rebase
-var _ config.Recipient
-var _ *string = &new(config.Recipient).Value
-var _ *string = &new(config.Recipient).Description
-var _ *map[string]string = &new(config.Recipient).Params
-var _ *map[string]string = &new(config.Recipient).Meta
-var _ func(set config.Set, group string, member string) (config.Set, []string, error) = config.RemoveMember
-var _ config.Sign = config.Removed
-var _ = holds{false: 0, config.Removed == "-": 0}
-var _ func(set config.Set, id string, text string) (config.Set, error) = config.ReplaceBlock
-var _ config.Sensitive
-var _ func() []string = new(config.Sensitive).All
-var _ func(params map[string]string) []string = new(config.Sensitive).Within
-var _ func(set config.Set) *config.Sensitive = config.SensitiveIn
-var _ config.Set
-var _ *[]config.Document = &new(config.Set).Documents
-var _ func(name string) (config.Document, bool) = config.Set(*new(config.Set)).Document
-var _ func(doc config.Document) config.Set = config.Set(*new(config.Set)).With
-var _ func(name string) config.Set = config.Set(*new(config.Set)).Without
-var _ func(set config.Set, id string, path string, value string) (config.Set, error) = config.SetArgument
-var _ func(set config.Set, of string, name string, value string) (config.Set, error) = config.SetDefault
-var _ func(set config.Set, id string, path string, expression string) (config.Set, error) = config.SetExpression
-var _ func(set config.Set, resource string, name string, value string) (config.Set, error) = config.SetMeta
-var _ func(set config.Set, name string, value string) (config.Set, error) = config.SetOption
-var _ map[config.Severity]bool
-var _ = (*string)(new(config.Severity))
-var _ func(d *config.Decoded, ids ...string) string = config.Show
-var _ map[config.Sign]bool
-var _ = (*string)(new(config.Sign))
-var _ = config.SlotsHarm
-var _ = holds{false: 0, config.SlotsHarm == "SBD slots and a file system overwrite each other, so the slots need a disk of their own": 0}
-var _ func(set config.Set, id string) (document string, text string, err error) = config.Source
-var _ func(c *policy.Config, r policy.Resource, name string) time.Duration = config.Timeout
-var _ func(set config.Set, group string) (config.Set, []string, error) = config.Ungroup
-var _ = config.UnknownNode
-var _ = holds{false: 0, config.UnknownNode == "Unknown node": 0}
-var _ config.Severity = config.Warning
-var _ = holds{false: 0, config.Warning == "warning": 0}
-var _ map[config.Watchdog]bool
-var _ *string = &new(config.Watchdog).Device
-var _ *time.Duration = &new(config.Watchdog).Timeout
-var _ *policy.Pos = &new(config.Watchdog).Pos
-var _ func(src []byte) []byte = hclformat.Format
-var _ func(s string) string = hclformat.Quote
-var _ hclformat.Token
-var _ *hclsyntax.TokenType = &new(hclformat.Token).Type
-var _ *[]byte = &new(hclformat.Token).Bytes
-var _ *int = &new(hclformat.Token).SpacesBefore
-var _ hclformat.Tokens
-var _ = (*[]*hclformat.Token)(new(hclformat.Tokens))
-var _ func() int = hclformat.Tokens(*new(hclformat.Tokens)).Columns
-var _ control.Answered
-var _ *string = &new(control.Answered).Tag
-var _ *state.Outcome = &new(control.Answered).Outcome
-var _ *string = &new(control.Answered).Err
-var _ func(resource string, node string, dir string) string = control.AsideText
-var _ map[control.Changed]bool
-var _ **state.State = &new(control.Changed).State
-var _ map[control.Config]bool
-var _ *string = &new(control.Config).Self
-var _ *time.Duration = &new(control.Config).AnswerGrace
-var _ *int = &new(control.Config).NodeLimit
-var _ *int = &new(control.Config).SmallLimit
-var _ *time.Duration = &new(control.Config).FenceHangLimit
-var _ *time.Duration = &new(control.Config).StaleLimit
-var _ *time.Duration = &new(control.Config).JoinLimit
-var _ control.Controller
-var _ func(now time.Time) []control.CrashLoop = new(control.Controller).CrashLoops
-var _ func(now time.Time) []control.Pause = new(control.Controller).Pauses
-var _ func(now time.Time, ev control.Event) []control.Effect = new(control.Controller).Step
-var _ map[control.CrashLoop]bool
-var _ *string = &new(control.CrashLoop).Resource
-var _ *string = &new(control.CrashLoop).Node
-var _ *time.Time = &new(control.CrashLoop).Since
-var _ *time.Time = &new(control.CrashLoop).Until
-var _ func(s *state.State, now time.Time, dc string, quorum bool) (*control.Decision, error) = control.Decide
-var _ func(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*control.Decision, error) = control.DecideNeeding
-var _ map[control.Decided]bool
-var _ **control.Decision = &new(control.Decided).Decision
-var _ control.Decision
-var _ *uint64 = &new(control.Decision).Index
-var _ *time.Time = &new(control.Decision).At
-var _ *policy.Input = &new(control.Decision).Input
-var _ **policy.Plan = &new(control.Decision).Plan
-var _ *[]policy.Action = &new(control.Decision).Ready
-var _ *[]policy.Blocked = &new(control.Decision).Gated
-var _ *[]control.Spared = &new(control.Decision).Spared
-var _ *[]state.FenceDoubt = &new(control.Decision).Doubts
-var _ *[]control.Pause = &new(control.Decision).Pauses
-var _ *[]control.CrashLoop = &new(control.Decision).CrashLoops
-var _ *[]control.Flapping = &new(control.Decision).Flapping
-var _ *[]control.Spared = &new(control.Decision).NotEmptied
-var _ func(p control.Pause) bool = new(control.Decision).CutsShort
-var _ func(nodes []string) []control.Exposure = new(control.Decision).Exposed
-var _ func(nodes []string) []string = new(control.Decision).ExposedAfter
-var _ func() policy.Input = new(control.Decision).InputWithoutBans
-var _ func(resource string, node string) bool = new(control.Decision).LeavesAlone
-var _ func(nodes []string) []control.Exposure = new(control.Decision).NotYetProtected
-var _ func(node string) []string = new(control.Decision).Remaining
-var _ func(resource string) bool = new(control.Decision).StandsBy
-var _ func(reasons []policy.Reason) = new(control.Decision).TellExposed
-var _ func(node string) string = new(control.Decision).Unprotected
-var _ func(self string) control.Config = control.DefaultConfig
-var _ map[control.Effect]bool
-var _ map[control.Event]bool
-var _ control.Exposure
-var _ *[]string = &new(control.Exposure).Nodes
-var _ *[]string = &new(control.Exposure).Devices
-var _ *string = &new(control.Exposure).Text
-var _ func(c *policy.Config) bool = control.FencingEnabled
-var _ func(s *state.State) string = control.FencingSuspended
-var _ map[control.Flapping]bool
-var _ *string = &new(control.Flapping).Resource
-var _ *string = &new(control.Flapping).Node
-var _ *state.Flap = &new(control.Flapping).Flap
-var _ func() time.Time = control.Flapping(*new(control.Flapping)).Until
-var _ map[control.Follow]bool
-var _ func(s *state.State, now time.Time, dc string, quorum bool, needed ...string) ([]*control.Decision, error) = control.Foresee
-var _ func(s *state.State, node string) bool = control.HasUsableDevice
-var _ func(s *state.State, now time.Time, node string, nothing bool) bool = control.Idle
-var _ func(s *state.State, now time.Time, self string) ([]policy.Action, error) = control.Isolated
-var _ map[control.IsolationTimer]bool
-var _ func(now time.Time, alone bool, index uint64, limit time.Duration) bool = new(control.IsolationTimer).Lasts
-var _ map[control.Lead]bool
-var _ *uint64 = &new(control.Lead).Term
-var _ control.LocalStops
-var _ func() bool = new(control.LocalStops).Busy
-var _ func(a policy.Action, ok bool, now time.Time) = new(control.LocalStops).Ended
-var _ func(mayRun map[string]bool, now time.Time) = new(control.LocalStops).IncludeUnprobed
-var _ func(now time.Time) ([]policy.Action, error) = new(control.LocalStops).Next
-var _ func() *state.State = new(control.LocalStops).State
-var _ control.Members
-var _ *map[string]control.Presence = &new(control.Members).Nodes
-var _ *uint64 = &new(control.Members).Format
-var _ func(cfg control.Config) *control.Controller = control.New
-var _ func(s *state.State, self string, all bool) *control.LocalStops = control.NewLocalStops
-var _ map[control.Note]bool
-var _ *string = &new(control.Note).Text
-var _ func(s *state.State, resource string, node string) []policy.Reason = control.PassedOver
-var _ map[control.Pause]bool
-var _ *string = &new(control.Pause).Resource
-var _ *string = &new(control.Pause).Node
-var _ *int = &new(control.Pause).Failures
-var _ *time.Time = &new(control.Pause).Until
-var _ map[control.Presence]bool
-var _ *uint64 = &new(control.Presence).Boot
-var _ *bool = &new(control.Presence).Lost
-var _ *bool = &new(control.Presence).Up
-var _ *bool = &new(control.Presence).Votes
-var _ *uint64 = &new(control.Presence).Incarnation
-var _ *bool = &new(control.Presence).Returning
-var _ *bool = &new(control.Presence).Needed
-var _ map[control.Propose]bool
-var _ *string = &new(control.Propose).Tag
-var _ *uint64 = &new(control.Propose).Term
-var _ *state.Command = &new(control.Propose).Command
-var _ func(s *state.State, now time.Time, self string, peer string, members map[string]control.Presence) time.Duration = control.RaceDelay
-var _ func(s *state.State, resource string) map[string]bool = control.Related
-var _ map[control.Rest]bool
-var _ *string = &new(control.Rest).Tag
-var _ *string = &new(control.Rest).Node
-var _ *uint64 = &new(control.Rest).Incarnation
-var _ func(plan *policy.Plan, s *state.State) map[string][]string = control.RetriedOn
-var _ = control.RuleNoRestart
-var _ = holds{false: 0, control.RuleNoRestart == "no-restart": 0}
-var _ = control.RuleRemoved
-var _ = holds{false: 0, control.RuleRemoved == "removed": 0}
-var _ = control.RuleRetried
-var _ = holds{false: 0, control.RuleRetried == "retried": 0}
-var _ = control.RuleSpared
-var _ = holds{false: 0, control.RuleSpared == "spared": 0}
-var _ = control.RuleUntried
-var _ = holds{false: 0, control.RuleUntried == "untried": 0}
-var _ map[control.Spared]bool
-var _ *string = &new(control.Spared).Resource
-var _ *string = &new(control.Spared).Node
-var _ *string = &new(control.Spared).Why
-var _ *string = &new(control.Spared).WayOut
-var _ func() string = control.Spared(*new(control.Spared)).String
-var _ func(s *state.State, now time.Time, dc string, wanted func(resource string, node string) bool) ([]state.Operation, error) = control.Survey
-var _ map[control.SuspendVote]bool
-var _ *string = &new(control.SuspendVote).Tag
-var _ *string = &new(control.SuspendVote).Node
-var _ *uint64 = &new(control.SuspendVote).Incarnation
-var _ func(s *state.State, primitive string, node string) []string = control.TakingTurns
-var _ func(s *state.State, actions []policy.Action) = control.TellPassedOver
-var _ func(reasons []policy.Reason, removed []state.Remains) = control.TellRemoved
-var _ map[control.Tick]bool
-var _ control.Together
-var _ = (*[]control.Event)(new(control.Together))
-var _ func(c *policy.Config, plan *policy.Plan, node string) string = control.Unprotected
-var _ map[control.WakeAt]bool
-var _ *time.Time = &new(control.WakeAt).At
-var _ func(set config.Set, words []string) (out config.Set, notes []string, err error) = crmsh.Apply
-var _ crmsh.Command
-var _ *string = &new(crmsh.Command).Name
-var _ *string = &new(crmsh.Command).Args
-var _ *string = &new(crmsh.Command).Help
-var _ *string = &new(crmsh.Command).Example
-var _ func() bool = crmsh.Command(*new(crmsh.Command)).Refused
-var _ func() []crmsh.Command = crmsh.Commands
-var _ map[crmsh.ExistsError]bool
-var _ *string = &new(crmsh.ExistsError).Name
-var _ func() string = new(crmsh.ExistsError).Error
-var _ func(name string) (crmsh.Command, bool) = crmsh.Find
-var _ func(text string) ([]string, error) = crmsh.Split
-var _ func(stateDir string) error = daemon.Abandon
-var _ func(cfg daemon.Config) (daemon.MachineAgents, error) = daemon.Agents
-var _ func(ctx context.Context, cfg daemon.Config, in policy.Input, resource string, node string, action agents.Action, timeout time.Duration) (result agents.Result, err error) = daemon.ByHand
-var _ = daemon.CheckHere
-var _ daemon.Config
-var _ *string = &new(daemon.Config).StateDir
-var _ *string = &new(daemon.Config).RunDir
-var _ *string = &new(daemon.Config).Socket
-var _ *[]string = &new(daemon.Config).FenceAgentPath
-var _ *time.Duration = &new(daemon.Config).DrainLimit
-var _ *watcher.Machine = &new(daemon.Config).Machine
-var _ = &new(daemon.Config).RecentLog
-var _ *string = &new(daemon.Config).Version
-var _ *hclog.Logger = &new(daemon.Config).Logger
-var _ func() string = daemon.Config(*new(daemon.Config)).SocketPath
-var _ func() error = daemon.Config(*new(daemon.Config)).Validate
-var _ daemon.Daemon
-var _ func() api.AgentSource = new(daemon.Daemon).Agents
-var _ func(ctx context.Context, node string) ([]string, error) = new(daemon.Daemon).Ailments
-var _ func() <-chan struct{} = new(daemon.Daemon).Changed
-var _ = new(daemon.Daemon).Check
-var _ func() api.Cluster = new(daemon.Daemon).Cluster
-var _ func(ctx context.Context, ttl time.Duration) (string, time.Time, error) = new(daemon.Daemon).CreateToken
-var _ func(now time.Time) (*control.Decision, error) = new(daemon.Daemon).Decision
-var _ func(ctx context.Context, node string, agent string) (*agents.Metadata, error) = new(daemon.Daemon).Describe
-var _ func(ctx context.Context, node string, resource string, index uint64) (*balance.Status, error) = new(daemon.Daemon).Directed
-var _ func(ctx context.Context, target string) api.FenceLevels = new(daemon.Daemon).FenceLevels
-var _ func(ctx context.Context) error = new(daemon.Daemon).GiveUp
-var _ func(node string) time.Time = new(daemon.Daemon).Heartbeat
-var _ func() (api.Issuer, error) = new(daemon.Daemon).Issuer
-var _ func(ctx context.Context) error = new(daemon.Daemon).Leave
-var _ = new(daemon.Daemon).Past
-var _ func(ctx context.Context, node string) string = new(daemon.Daemon).ProbeHost
-var _ func(ctx context.Context, cmd state.Command) (state.Outcome, error) = new(daemon.Daemon).Propose
-var _ func(ctx context.Context) (*api.Recovery, error) = new(daemon.Daemon).Prospect
-var _ func(ctx context.Context, off []string, cmd state.Command) error = new(daemon.Daemon).Recover
-var _ func(ctx context.Context, node string) ([]api.Refusal, error) = new(daemon.Daemon).Refusals
-var _ func() string = new(daemon.Daemon).RefusalsFile
-var _ func(ctx context.Context) error = new(daemon.Daemon).Rekey
-var _ func(ctx context.Context, name string) error = new(daemon.Daemon).RemoveMember
-var _ = new(daemon.Daemon).Report
-var _ func() string = new(daemon.Daemon).Self
-var _ func() *state.State = new(daemon.Daemon).State
-var _ func(ctx context.Context) error = new(daemon.Daemon).Sync
-var _ func(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error = new(daemon.Daemon).TakeOver
-var _ func(ctx context.Context, name string) []api.AlertTest = new(daemon.Daemon).TestAlerts
-var _ func() string = new(daemon.Daemon).Version
-var _ func() daemon.Config = daemon.DefaultConfig
-var _ *error = &daemon.ErrNotHere
-var _ *error = &daemon.ErrRuns
-var _ func(p daemon.Place, cluster string, now time.Time) error = daemon.InitCluster
-var _ func(ctx context.Context, p daemon.Place, token identity.Token) (*identity.Identity, error) = daemon.JoinCluster
-var _ func(runDir string) ([]string, error) = daemon.LeftRunning
-var _ map[daemon.MachineAgents]bool
-var _ daemon.MachineAgents = interface {
-	api.AgentSource
-	io.Closer
-}(nil)
-var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = daemon.MachineAgents(*new(daemon.MachineAgents)).AgentMetadata
-var _ func(ctx context.Context) []string = daemon.MachineAgents(*new(daemon.MachineAgents)).AgentNames
-var _ func() error = daemon.MachineAgents(*new(daemon.MachineAgents)).Close
-var _ func(ctx context.Context, agent string) (*agents.Metadata, error) = daemon.MachineAgents(*new(daemon.MachineAgents)).FenceMetadata
-var _ func(stateDir string) string = daemon.MembershipDir
-var _ func(ctx context.Context, log hclog.Logger, summary func() string, turns func(context.Context) bool) = daemon.Notify
-var _ = daemon.OwnUnit
-var _ = holds{false: 0, daemon.OwnUnit == "holdfast.service": 0}
-var _ daemon.Place
-var _ *string = &new(daemon.Place).StateDir
-var _ *string = &new(daemon.Place).Node
-var _ *[]string = &new(daemon.Place).Addresses
-var _ *string = &new(daemon.Place).Version
-var _ *bool = &new(daemon.Place).Witness
-var _ *bool = &new(daemon.Place).Observer
-var _ = daemon.ReportHere
-var _ func(ctx context.Context, cfg daemon.Config, ready func()) error = daemon.Run
-var _ func(ctx context.Context, stateDir string, cluster string) (node string, address string) = daemon.StillThere
-var _ map[demo.Config]bool
-var _ *string = &new(demo.Config).Executable
-var _ *io.Writer = &new(demo.Config).Out
-var _ *bool = &new(demo.Config).JSON
-var _ *bool = &new(demo.Config).Keep
-var _ *bool = &new(demo.Config).Hosts
-var _ *string = &new(demo.Config).Version
-var _ *hclog.Logger = &new(demo.Config).Logger
-var _ func(ctx context.Context, cfg demo.Config) (err error) = demo.Run
-var _ func(ctx context.Context, address string) error = demo.Serve
-var _ map[executor.Alone]bool
-var _ func() = new(executor.Alone).Begins
-var _ func() bool = new(executor.Alone).Busy
-var _ func(index uint64) = new(executor.Alone).Heard
-var _ func(op *state.Operation) time.Duration = new(executor.Alone).HoldTime
-var _ func(op *state.Operation) bool = new(executor.Alone).Voids
-var _ func(op *state.Operation) bool = new(executor.Alone).VoidsAfterEnd
-var _ executor.Config
-var _ *string = &new(executor.Config).Node
-var _ *uint64 = &new(executor.Config).Incarnation
-var _ *func(agents.Spec) (agents.Agent, error) = &new(executor.Config).Agents
-var _ *func(context.Context, state.Result) (uint64, error) = &new(executor.Config).Report
-var _ *func(ctx context.Context, resource string, operation string) = &new(executor.Config).Regained
-var _ *func(ctx context.Context, resource string, directory string) = &new(executor.Config).FoundAside
-var _ = &new(executor.Config).Names
-var _ *func(resource string) bool = &new(executor.Config).LeftAlone
-var _ *func(resource string) bool = &new(executor.Config).RuledOut
-var _ *func(name string) (string, error) = &new(executor.Config).Secret
-var _ *func(params map[string]string) []string = &new(executor.Config).Sensitive
-var _ *string = &new(executor.Config).RunDir
-var _ *hclog.Logger = &new(executor.Config).Logger
-var _ executor.Executor
-var _ func() = new(executor.Executor).Close
-var _ func() map[string]bool = new(executor.Executor).DemotedAlone
-var _ func(ctx context.Context, a policy.Action) agents.Result = new(executor.Executor).End
-var _ func(ctx context.Context) map[string]agents.Result = new(executor.Executor).EndAll
-var _ func(ctx context.Context, a policy.Action, wanted func() bool) agents.Result = new(executor.Executor).EndWhile
-var _ func() map[string]bool = new(executor.Executor).MayRun
-var _ func(resource string) agents.Code = new(executor.Executor).Role
-var _ func(s *state.State) = new(executor.Executor).Sync
-var _ executor.Ledger
-var _ *string = &new(executor.Ledger).Node
-var _ *uint64 = &new(executor.Ledger).Incarnation
-var _ func(s *state.State) bool = new(executor.Ledger).Member
-var _ func(id string) bool = new(executor.Ledger).Owed
-var _ func(s *state.State) []*state.Operation = new(executor.Ledger).Take
-var _ executor.MonitoredResource
-var _ **state.Operation = &new(executor.MonitoredResource).Basis
-var _ *bool = &new(executor.MonitoredResource).Watched
-var _ *map[int64]*executor.Recurring = &new(executor.MonitoredResource).Recurring
-var _ func(res agents.Result, why string) (policy.OpRecord, bool) = new(executor.MonitoredResource).Look
-var _ func(text string, now time.Time) = new(executor.MonitoredResource).Mended
-var _ func() *executor.Recurring = new(executor.MonitoredResource).Nearest
-var _ func() *state.Operation = new(executor.MonitoredResource).Question
-var _ func(r *executor.Recurring, res agents.Result) (policy.OpRecord, bool) = new(executor.MonitoredResource).Remark
-var _ executor.MonitoredResources
-var _ = (*map[string]*executor.MonitoredResource)(new(executor.MonitoredResources))
-var _ func(me *state.Node, incarnation uint64) []string = executor.MonitoredResources(*new(executor.MonitoredResources)).Adopt
-var _ func(op *state.Operation, res agents.Result) = executor.MonitoredResources(*new(executor.MonitoredResources)).After
-var _ func(op *state.Operation) *state.Operation = executor.MonitoredResources(*new(executor.MonitoredResources)).Before
-var _ func(me *state.Node, settled func(name string) bool) []string = executor.MonitoredResources(*new(executor.MonitoredResources)).DropStrangers
-var _ func(me *state.Node, settled func(name string) bool) []string = executor.MonitoredResources(*new(executor.MonitoredResources)).DropUnknown
-var _ func(was *executor.MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord = executor.MonitoredResources(*new(executor.MonitoredResources)).EndedAlone
-var _ func(cfg executor.Config) *executor.Executor = executor.New
-var _ func(r agents.Result) policy.OpRecord = executor.Record
-var _ map[executor.Recurring]bool
-var _ **state.Operation = &new(executor.Recurring).Op
-var _ func(res agents.Result, why string) (policy.OpRecord, bool) = new(executor.Recurring).Look
-var _ func(res agents.Result) bool = executor.Refused
-var _ executor.Run
-var _ *map[string]string = &new(executor.Run).Params
-var _ *bool = &new(executor.Run).Unfinished
-var _ func(name string, h *state.ResourceHistory) bool = executor.Running
-var _ executor.Runs
-var _ = (*map[string]executor.Run)(new(executor.Runs))
-var _ func(me *state.Node) = executor.Runs(*new(executor.Runs)).Adopt
-var _ func(op *state.Operation, res agents.Result) policy.OpRecord = executor.Runs(*new(executor.Runs)).After
-var _ func(op *state.Operation) *state.Operation = executor.Runs(*new(executor.Runs)).Before
-var _ func() map[string]bool = executor.Runs(*new(executor.Runs)).Names
-var _ func(a *policy.Action) bool = executor.Runs(*new(executor.Runs)).NeedsSecrets
-var _ func(m *agents.Metadata, op *state.Operation, rec policy.OpRecord) policy.OpRecord = executor.RunsWith
-var _ func(dir string) ([]string, error) = executor.Started
-var _ executor.Ward
-var _ **state.Operation = &new(executor.Ward).Basis
-var _ *bool = &new(executor.Ward).Watched
-var _ *map[int64]*executor.Recurring = &new(executor.Ward).Recurring
-var _ func(res agents.Result, why string) (policy.OpRecord, bool) = new(executor.Ward).Look
-var _ func(text string, now time.Time) = new(executor.Ward).Mended
-var _ func() *executor.Recurring = new(executor.Ward).Nearest
-var _ func() *state.Operation = new(executor.Ward).Question
-var _ func(r *executor.Recurring, res agents.Result) (policy.OpRecord, bool) = new(executor.Ward).Remark
-var _ executor.Wards
-var _ = (*map[string]*executor.MonitoredResource)(new(executor.Wards))
-var _ func(me *state.Node, incarnation uint64) []string = executor.Wards(*new(executor.Wards)).Adopt
-var _ func(op *state.Operation, res agents.Result) = executor.Wards(*new(executor.Wards)).After
-var _ func(op *state.Operation) *state.Operation = executor.Wards(*new(executor.Wards)).Before
-var _ func(me *state.Node, settled func(name string) bool) []string = executor.Wards(*new(executor.Wards)).DropStrangers
-var _ func(me *state.Node, settled func(name string) bool) []string = executor.Wards(*new(executor.Wards)).DropUnknown
-var _ func(was *executor.MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord = executor.Wards(*new(executor.Wards)).EndedAlone
-var _ func(c *policy.Config) fencing.Action = fencejob.Action
-var _ func(attempt int, stillOff string, quorum bool) time.Duration = fencejob.Alone
-var _ func(s *state.State, node string) map[string]string = fencejob.Attributes
-var _ func(attempt int) time.Duration = fencejob.Backoff
-var _ func(s *state.State, target string, quorum bool) bool = fencejob.BeingFenced
-var _ func(target string, boot uint64, attempt int, levels []fencing.Level) fencing.Spec = fencejob.BlindPowerOn
-var _ func(f *state.Fencing, boot uint64) bool = fencejob.Condemns
-var _ func(c *policy.Config) []fencing.Device = fencejob.Devices
-var _ fencejob.Finding
-var _ *int64 = &new(fencejob.Finding).Version
-var _ *[]fencing.Doubt = &new(fencejob.Finding).Doubts
-var _ fencejob.Findings
-var _ = (*map[string]fencejob.Finding)(new(fencejob.Findings))
-var _ func(target string, version int64) []fencing.Doubt = fencejob.Findings(*new(fencejob.Findings)).About
-var _ func(target string, version int64, d fencing.Doubt) = fencejob.Findings(*new(fencejob.Findings)).Add
-var _ func(s *state.State, id string, executor string) bool = fencejob.HasReceipt
-var _ func(s *state.State, target string, quorum bool) bool = fencejob.Hunted
-var _ func(f *state.Fencing) string = fencejob.Key
-var _ func(f *state.Fencing, self string, incarnation uint64) bool = fencejob.Mine
-var _ func(w *state.Waking, self string, incarnation uint64) bool = fencejob.MineToPowerOn
-var _ func(s *state.State, self string, boot uint64, incarnation uint64) (state.Unfence, bool) = fencejob.MineToUnfence
-var _ func(w *state.Waking, self string, incarnation uint64) bool = fencejob.MineToWake
-var _ = fencejob.Needed
-var _ = holds{false: 0, fencejob.Needed == ", and there is no majority without it": 0}
-var _ func(r fencing.Receipt, format uint64) bool = fencejob.NeedsPowerOn
-var _ func(s *state.State, v core.View, target string, n int) bool = fencejob.NoteObsolete
-var _ func(s *state.State, target string, boot uint64) bool = fencejob.OffByHand
-var _ func(s *state.State, v core.View, target string, now time.Time) fencing.OthersHeard = fencejob.Others
-var _ func(f *state.Fencing, s *state.State, self string) (over bool, void bool) = fencejob.Over
-var _ func(w *state.Waking) string = fencejob.PowerOnKey
-var _ func(attempt int, stillOff string, quorum bool) time.Duration = fencejob.PowerOnPause
-var _ func(target string, boot uint64, attempt int, stillOff string, now time.Time, format uint64) *state.Woken = fencejob.PowerOnReport
-var _ time.Duration = fencejob.RecordLimit
-var _ = holds{false: 0, fencejob.RecordLimit == 10000000000: 0}
-var _ func(s *state.State, target string, id string) bool = fencejob.Recorded
-var _ func(w *state.Waking, levels []fencing.Level) fencing.Spec = fencejob.Resume
-var _ func(target string, boot uint64, attempt int, levels []fencing.Level) fencing.Spec = fencejob.Revive
-var _ func(s *state.State, target string, up bool, right bool, quorum bool, voters int, attempt int) bool = fencejob.Settled
-var _ func(spec *fencing.Spec, s *state.State, v core.View, own fencejob.Findings, now time.Time) = fencejob.Suspect
-var _ func(begun time.Time) string = fencejob.TakeOverID
-var _ func(c *policy.Config) []fencing.Topology = fencejob.Topologies
-var _ func(u state.Unfence, failed string, now time.Time) *state.Unfenced = fencejob.Unfenced
-var _ func(s *state.State, self string, incarnation uint64) []state.Fencing = fencejob.Unfinished
-var _ time.Duration = fencejob.UnrecordedLimit
-var _ = holds{false: 0, fencejob.UnrecordedLimit == 5000000000: 0}
-var _ func(w *state.Waking) string = fencejob.WakeKey
-var _ func(r fencing.Receipt, format uint64) bool = fencejob.Wakes
-var _ func(f *state.Fencing, boot uint64) bool = fencejob.WantsReboot
-var _ func(target string, boot uint64, attempt int, stillOff string, now time.Time, format uint64) *state.Woken = fencejob.Woken
-var _ = hosts.AllLinks
-var _ = holds{false: 0, hosts.AllLinks == -1: 0}
-var _ map[hosts.Answer]bool
-var _ *time.Time = &new(hosts.Answer).Asked
-var _ *time.Time = &new(hosts.Answer).At
-var _ *string = &new(hosts.Answer).Text
-var _ time.Duration = hosts.AnswerLimit
-var _ = holds{false: 0, hosts.AnswerLimit == 900000000: 0}
-var _ = hosts.Client
-var _ = holds{false: 0, hosts.Client == "client": 0}
-var _ hosts.Config
-var _ *int = &new(hosts.Config).Count
-var _ *int = &new(hosts.Config).Links
-var _ *[]hosts.Machine = &new(hosts.Config).Machines
-var _ *[]string = &new(hosts.Config).Interfaces
-var _ *[]netip.Addr = &new(hosts.Config).Reserved
-var _ *bool = &new(hosts.Config).WithSystemd
-var _ *bool = &new(hosts.Config).WithClient
-var _ *[]hosts.File = &new(hosts.Config).Files
-var _ *string = &new(hosts.Config).Dir
-var _ *hclog.Logger = &new(hosts.Config).Logger
-var _ map[hosts.Cut]bool
-var _ *string = &new(hosts.Cut).From
-var _ *string = &new(hosts.Cut).To
-var _ *int = &new(hosts.Cut).Link
-var _ *int = &new(hosts.Cut).Loss
-var _ map[hosts.Disk]bool
-var _ *string = &new(hosts.Disk).Path
-var _ hosts.DiskConfig
-var _ *string = &new(hosts.DiskConfig).Path
-var _ *int = &new(hosts.DiskConfig).Size
-var _ *string = &new(hosts.DiskConfig).Type
-var _ *[]hosts.File = &new(hosts.DiskConfig).Files
-var _ *error = &hosts.ErrOff
-var _ = hosts.FenceSocket
-var _ = holds{false: 0, hosts.FenceSocket == "/var/lib/hosts/fence.sock": 0}
-var _ hosts.File
-var _ *string = &new(hosts.File).Path
-var _ *os.FileMode = &new(hosts.File).Mode
-var _ *[]byte = &new(hosts.File).Data
-var _ *string = &new(hosts.File).From
-var _ *string = &new(hosts.File).Link
-var _ func() (int64, error) = hosts.FreeMemory
-var _ func(init int, f func() error) error = hosts.Inside
-var _ hosts.Lab
-var _ func(cuts ...hosts.Cut) error = new(hosts.Lab).AddCuts
-var _ func(name string, link int) netip.Addr = new(hosts.Lab).Address
-var _ func(ctx context.Context, name string) error = new(hosts.Lab).Boot
-var _ func() error = new(hosts.Lab).Close
-var _ func(ctx context.Context, name string, argv ...string) (*exec.Cmd, error) = new(hosts.Lab).Command
-var _ func(name string) error = new(hosts.Lab).Cut
-var _ func(ctx context.Context, name string, argv ...string) (string, error) = new(hosts.Lab).Exec
-var _ func(name string) error = new(hosts.Lab).Heal
-var _ func() []string = new(hosts.Lab).Hosts
-var _ func(name string) int = new(hosts.Lab).Init
-var _ func(name string, files ...hosts.File) error = new(hosts.Lab).Install
-var _ func(name string) error = new(hosts.Lab).Kill
-var _ func(c hosts.DiskConfig) (*hosts.Disk, error) = new(hosts.Lab).MakeDisk
-var _ func(name string, link int) error = new(hosts.Lab).MakeInterface
-var _ func(name string, size int, files ...hosts.File) (*hosts.Disk, error) = new(hosts.Lab).NewDisk
-var _ func(subjects ...hosts.Subject) *hosts.Observer = new(hosts.Lab).Observe
-var _ func(name string) bool = new(hosts.Lab).On
-var _ func(name string, path string) string = new(hosts.Lab).Path
-var _ func() hostagent.Power = new(hosts.Lab).Power
-var _ func(target netip.AddrPort) *hosts.Probe = new(hosts.Lab).ProbeHTTP
-var _ func(target netip.AddrPort) *hosts.Probe = new(hosts.Lab).ProbeTCP
-var _ func(name string, path string) (data []byte, err error) = new(hosts.Lab).Read
-var _ func(name string, link int) error = new(hosts.Lab).RemoveInterface
-var _ func(socket string, p hostagent.Power) error = new(hosts.Lab).ServeFencing
-var _ func(cuts ...hosts.Cut) error = new(hosts.Lab).SetCuts
-var _ func(name string, link int, on bool) error = new(hosts.Lab).SetPort
-var _ func() (back func() error, err error) = hosts.LeaveSession
-var _ func() (string, error) = hosts.LoopbackAddress
-var _ hosts.Machine
-var _ *string = &new(hosts.Machine).Name
-var _ *[][]netip.Prefix = &new(hosts.Machine).Addresses
-var _ = hosts.MemoryFor
-var _ = holds{false: 0, hosts.MemoryFor == 104857600: 0}
-var _ func(withSystemd bool) []string = hosts.Missing
-var _ func(ctx context.Context, cfg hosts.Config) (*hosts.Lab, error) = hosts.New
-var _ hosts.Observer
-var _ func(ctx context.Context, pleases func([]hosts.Span) bool) ([]hosts.Span, error) = new(hosts.Observer).Await
-var _ func(limit time.Duration) error = new(hosts.Observer).Err
-var _ func(s hosts.Subject) []string = new(hosts.Observer).Holders
-var _ func() []hosts.Overlap = new(hosts.Observer).Overlaps
-var _ func() []hosts.Span = new(hosts.Observer).Spans
-var _ func() = new(hosts.Observer).Stop
-var _ func() string = new(hosts.Observer).String
-var _ map[hosts.Outage]bool
-var _ *time.Time = &new(hosts.Outage).From
-var _ *time.Time = &new(hosts.Outage).To
-var _ func() time.Duration = hosts.Outage(*new(hosts.Outage)).For
-var _ map[hosts.Overlap]bool
-var _ *hosts.Subject = &new(hosts.Overlap).Subject
-var _ *hosts.Span = &new(hosts.Overlap).A
-var _ *hosts.Span = &new(hosts.Overlap).B
-var _ *time.Duration = &new(hosts.Overlap).For
-var _ func() string = hosts.Overlap(*new(hosts.Overlap)).String
-var _ hosts.Probe
-var _ func() []hosts.Answer = new(hosts.Probe).Answers
-var _ func(ctx context.Context, after time.Time) (hosts.Answer, error) = new(hosts.Probe).AwaitAnswer
-var _ func() error = new(hosts.Probe).Err
-var _ func(after time.Time, limit time.Duration) []hosts.Outage = new(hosts.Probe).Outages
-var _ func() = new(hosts.Probe).Stop
-var _ func() int = new(hosts.Probe).Unanswered
-var _ time.Duration = hosts.ProbeEvery
-var _ = holds{false: 0, hosts.ProbeEvery == 10000000: 0}
-var _ func(space *os.File, target netip.AddrPort, http bool, heard func(hosts.Answer)) *hosts.Probe = hosts.ProbeFrom
-var _ func(target netip.AddrPort) *hosts.Probe = hosts.ProbeFromHere
-var _ func(init int) bool = hosts.Runs
-var _ time.Duration = hosts.SampleEvery
-var _ = holds{false: 0, hosts.SampleEvery == 10000000: 0}
-var _ map[hosts.Span]bool
-var _ *hosts.Subject = &new(hosts.Span).Subject
-var _ *string = &new(hosts.Span).Host
-var _ *time.Time = &new(hosts.Span).First
-var _ *time.Time = &new(hosts.Span).Last
-var _ *string = &new(hosts.Span).Value
-var _ *bool = &new(hosts.Span).Open
-var _ map[hosts.Subject]bool
-var _ *netip.Addr = &new(hosts.Subject).Address
-var _ *string = &new(hosts.Subject).Mount
-var _ *string = &new(hosts.Subject).Unit
-var _ func() string = hosts.Subject(*new(hosts.Subject)).String
-var _ func(pid int) ([]string, error) = hosts.Sweep
-var _ func(a policy.Action) string = render.ActionText
-var _ func(w io.Writer, plan *policy.Plan) error = render.Actions
-var _ func(class string, provider string, kind string) string = render.Agent
-var _ func(w io.Writer, plan *policy.Plan) error = render.Dot
-var _ func(w io.Writer, x *policy.Explanation, fixes map[string][]string) error = render.Explanation
-var _ map[render.Failure]bool
-var _ *string = &new(render.Failure).Resource
-var _ *string = &new(render.Failure).Operation
-var _ *int64 = &new(render.Failure).IntervalMS
-var _ *string = &new(render.Failure).Node
-var _ *int64 = &new(render.Failure).RC
-var _ *int64 = &new(render.Failure).Status
-var _ *int64 = &new(render.Failure).CallID
-var _ *string = &new(render.Failure).Reason
-var _ *time.Time = &new(render.Failure).LastChange
-var _ *int64 = &new(render.Failure).QueueMS
-var _ *int64 = &new(render.Failure).ExecMS
-var _ func(status *policy.Status) []render.Failure = render.Failures
-var _ map[render.FenceEvent]bool
-var _ *string = &new(render.FenceEvent).Action
-var _ *string = &new(render.FenceEvent).Target
-var _ *render.Outcome = &new(render.FenceEvent).Outcome
-var _ *string = &new(render.FenceEvent).Delegate
-var _ *string = &new(render.FenceEvent).Client
-var _ *string = &new(render.FenceEvent).Origin
-var _ *string = &new(render.FenceEvent).Reason
-var _ *time.Time = &new(render.FenceEvent).Completed
-var _ render.Outcome = render.FenceFailed
-var _ = holds{false: 0, render.FenceFailed == "failed": 0}
-var _ render.Outcome = render.FencePending
-var _ = holds{false: 0, render.FencePending == "pending": 0}
-var _ render.Outcome = render.FenceSucceeded
-var _ = holds{false: 0, render.FenceSucceeded == "successful": 0}
-var _ func(status *policy.Status) map[string]string = render.HistoryAgents
-var _ map[render.Options]bool
-var _ *bool = &new(render.Options).Inactive
-var _ *bool = &new(render.Options).Brief
-var _ *bool = &new(render.Options).ByNode
-var _ *bool = &new(render.Options).NoHeaders
-var _ *int = &new(render.Options).Indent
-var _ *bool = &new(render.Options).Color
-var _ map[render.Outcome]bool
-var _ = (*string)(new(render.Outcome))
-var _ func(rc int64) string = render.ResultText
-var _ func(p policy.Placement) string = render.RoleText
-var _ func(w io.Writer, plan *policy.Plan) error = render.SVG
-var _ func(w io.Writer, v render.View, o render.Options) error = render.Status
-var _ map[render.Summary]bool
-var _ *string = &new(render.Summary).Cluster
-var _ *string = &new(render.Summary).DC
-var _ *string = &new(render.Summary).Version
-var _ *bool = &new(render.Summary).Quorum
-var _ *time.Time = &new(render.Summary).LastUpdated
-var _ *time.Time = &new(render.Summary).LastChange
-var _ *string = &new(render.Summary).ChangedBy
-var _ *bool = &new(render.Summary).Maintenance
-var _ *bool = &new(render.Summary).StopAll
-var _ *bool = &new(render.Summary).NoFencing
-var _ render.View
-var _ **render.Summary = &new(render.View).Summary
-var _ **policy.Config = &new(render.View).Config
-var _ *[]policy.NodeView = &new(render.View).Nodes
-var _ *[]policy.Placement = &new(render.View).Placement
-var _ *[]render.Failure = &new(render.View).Failures
-var _ *[]render.FenceEvent = &new(render.View).Fencing
-var _ *map[string]string = &new(render.View).Agents
-var _ map[shell.Host]bool
-var _ shell.Host = interface {
-	CloseDraft()
-	Complete(ctx context.Context, args []string) []string
-	Confirm(question string) error
-	Dirty() bool
-	Fail(message string)
-	OpenDraft(ctx context.Context) error
-	Run(ctx context.Context, args []string) int
-	Tree() *cobra.Command
-	Where(ctx context.Context) string
-}(nil)
-var _ func() = shell.Host(*new(shell.Host)).CloseDraft
-var _ func(ctx context.Context, args []string) []string = shell.Host(*new(shell.Host)).Complete
-var _ func(question string) error = shell.Host(*new(shell.Host)).Confirm
-var _ func() bool = shell.Host(*new(shell.Host)).Dirty
-var _ func(message string) = shell.Host(*new(shell.Host)).Fail
-var _ func(ctx context.Context) error = shell.Host(*new(shell.Host)).OpenDraft
-var _ func(ctx context.Context, args []string) int = shell.Host(*new(shell.Host)).Run
-var _ func() *cobra.Command = shell.Host(*new(shell.Host)).Tree
-var _ func(ctx context.Context) string = shell.Host(*new(shell.Host)).Where
-var _ func(cmd *cobra.Command, word string) string = shell.Nearest
-var _ shell.Session
-var _ *shell.Host = &new(shell.Session).Host
-var _ *io.Writer = &new(shell.Session).Out
-var _ *io.Writer = &new(shell.Session).Err
-var _ *bool = &new(shell.Session).Batch
-var _ func() bool = new(shell.Session).Done
-var _ func(ctx context.Context) int = new(shell.Session).End
-var _ func(ctx context.Context, level ...string) int = new(shell.Session).Enter
-var _ func(ctx context.Context, text string) int = new(shell.Session).Line
-var _ func(ctx context.Context) string = new(shell.Session).Prompt
-var _ func(ctx context.Context, line *liner.State, history string) int = new(shell.Session).Run
-var _ func(ctx context.Context, in io.Reader, goOn bool) (int, error) = new(shell.Session).RunBatch
-var _ map[sim.Fault]bool
-var _ *time.Duration = &new(sim.Fault).At
-var _ *time.Duration = &new(sim.Fault).For
-var _ *string = &new(sim.Fault).Kind
-var _ *int = &new(sim.Fault).Node
-var _ *int = &new(sim.Fault).With
-var _ *string = &new(sim.Fault).What
-var _ func() string = sim.Fault(*new(sim.Fault)).String
-var _ sim.Options
-var _ *uint64 = &new(sim.Options).Seed
-var _ *int = &new(sim.Options).Nodes
-var _ *time.Duration = &new(sim.Options).Duration
-var _ *[]sim.Fault = &new(sim.Options).Faults
-var _ *bool = &new(sim.Options).Witness
-var _ *bool = &new(sim.Options).Watchdogs
-var _ *bool = &new(sim.Options).Disks
-var _ *io.Writer = &new(sim.Options).Trace
-var _ sim.Result
-var _ *uint64 = &new(sim.Result).Seed
-var _ *int = &new(sim.Result).Nodes
-var _ **sim.Violation = &new(sim.Result).Violation
-var _ *[]sim.Fault = &new(sim.Result).Faults
-var _ *sim.Stats = &new(sim.Result).Stats
-var _ func(ctx context.Context, o sim.Options) (sim.Result, error) = sim.Run
-var _ time.Duration = sim.Settle
-var _ = holds{false: 0, sim.Settle == 60000000000: 0}
-var _ func(ctx context.Context, o sim.Options, r sim.Result) (sim.Result, error) = sim.Shrink
-var _ map[sim.Stats]bool
-var _ *time.Duration = &new(sim.Stats).Virtual
-var _ *int = &new(sim.Stats).Events
-var _ *int = &new(sim.Stats).Entries
-var _ *int = &new(sim.Stats).Acked
-var _ *int = &new(sim.Stats).Leaders
-var _ *int = &new(sim.Stats).Fencings
-var _ *int = &new(sim.Stats).Moves
-var _ *int = &new(sim.Stats).Takeovers
-var _ func(o sim.Stats) = new(sim.Stats).Add
-var _ map[sim.Violation]bool
-var _ *string = &new(sim.Violation).Promise
-var _ *time.Duration = &new(sim.Violation).At
-var _ *string = &new(sim.Violation).Text
-var _ func() string = new(sim.Violation).String
-var _ func(s *state.State, actions []policy.Action) *state.State = state.Accomplished
-var _ map[state.Alerted]bool
-var _ *uint64 = &new(state.Alerted).Index
-var _ **state.Positions = &new(state.Alerted).Behind
-var _ func(s *state.State) *state.State = state.AllStopped
-var _ func(s *state.State, e state.Entry) (*state.State, state.Outcome) = state.Apply
-var _ = state.AsideAttribute
-var _ = holds{false: 0, state.AsideAttribute == "holdfast-mounted-aside": 0}
-var _ map[state.AuditRecord]bool
-var _ *int64 = &new(state.AuditRecord).At
-var _ *string = &new(state.AuditRecord).By
-var _ *string = &new(state.AuditRecord).What
-var _ func(rsc string) string = state.BaseName
-var _ state.Begin
-var _ *uint64 = &new(state.Begin).Seen
-var _ *[]state.Operation = &new(state.Begin).Ops
-var _ func(r *policy.Resource, node string) bool = state.CanTarget
-var _ func(c *policy.Config, resource string) string = state.CauseOf
-var _ state.Certificate
-var _ *string = &new(state.Certificate).Key
-var _ *string = &new(state.Certificate).Name
-var _ *[]string = &new(state.Certificate).Roles
-var _ *int64 = &new(state.Certificate).Expires
-var _ *string = &new(state.Certificate).Author
-var _ *int64 = &new(state.Certificate).At
-var _ *int64 = &new(state.Certificate).Revoked
-var _ func() string = state.Certificate(*new(state.Certificate)).ID
-var _ func(task string) bool = state.Changes
-var _ map[state.Cleanup]bool
-var _ *string = &new(state.Cleanup).Resource
-var _ *string = &new(state.Cleanup).Node
-var _ *string = &new(state.Cleanup).Operation
-var _ *bool = &new(state.Cleanup).Forget
-var _ *bool = &new(state.Cleanup).Look
-var _ *bool = &new(state.Cleanup).Regained
-var _ map[state.ClearRules]bool
-var _ *string = &new(state.ClearRules).Resource
-var _ *string = &new(state.ClearRules).ID
-var _ state.Cluster
-var _ *int64 = &new(state.Cluster).FailureTimeoutMS
-var _ *int64 = &new(state.Cluster).FenceTestMS
-var _ *string = &new(state.Cluster).Watchdog
-var _ *int64 = &new(state.Cluster).WatchdogMS
-var _ *bool = &new(state.Cluster).KeepVotes
-var _ *int = &new(state.Cluster).HealthPort
-var _ *bool = &new(state.Cluster).ACLs
-var _ *bool = &new(state.Cluster).NoRemoteAccess
-var _ *[]string = &new(state.Cluster).RemoteNames
-var _ *[]int = &new(state.Cluster).Priorities
-var _ map[state.ClusterSetting]bool
-var _ *bool = &new(state.ClusterSetting).Maintenance
-var _ *string = &new(state.ClusterSetting).By
-var _ *int64 = &new(state.ClusterSetting).At
-var _ map[state.Command]bool
-var _ *int64 = &new(state.Command).At
-var _ *string = &new(state.Command).By
-var _ *uint64 = &new(state.Command).Term
-var _ **state.Once = &new(state.Command).Once
-var _ *uint64 = &new(state.Command).Weighed
-var _ **state.SetConfig = &new(state.Command).SetConfig
-var _ **state.Join = &new(state.Command).Join
-var _ **state.Lost = &new(state.Command).Lost
-var _ **state.Leave = &new(state.Command).Leave
-var _ **state.Left = &new(state.Command).Left
-var _ **state.Watched = &new(state.Command).Watched
-var _ **state.Forget = &new(state.Command).Forget
-var _ **state.Begin = &new(state.Command).Begin
-var _ **state.Result = &new(state.Command).Result
-var _ **state.Results = &new(state.Command).Results
-var _ **state.Expire = &new(state.Command).Expire
-var _ **state.FenceBegin = &new(state.Command).FenceBegin
-var _ **state.FenceEnd = &new(state.Command).FenceEnd
-var _ **state.FenceConfirm = &new(state.Command).FenceConfirm
-var _ **state.Wake = &new(state.Command).Wake
-var _ **state.Woken = &new(state.Command).Woken
-var _ **state.Unfence = &new(state.Command).Unfence
-var _ **state.Unfenced = &new(state.Command).Unfenced
-var _ **state.TakeOver = &new(state.Command).TakeOver
-var _ **state.TestFencing = &new(state.Command).TestFencing
-var _ **state.FenceTested = &new(state.Command).FenceTested
-var _ **state.SetNode = &new(state.Command).SetNode
-var _ **state.SetCluster = &new(state.Command).SetCluster
-var _ **state.SetAttribute = &new(state.Command).SetAttribute
-var _ **state.SetResource = &new(state.Command).SetResource
-var _ **state.ManualRule = &new(state.Command).AddRule
-var _ **state.ClearRules = &new(state.Command).ClearRules
-var _ **state.Move = &new(state.Command).StartMove
-var _ **state.EndMove = &new(state.Command).EndMove
-var _ **state.Restart = &new(state.Command).Restart
-var _ **state.Cleanup = &new(state.Command).Cleanup
-var _ **state.Alerted = &new(state.Command).Alerted
-var _ **state.Regained = &new(state.Command).Regained
-var _ **state.SetVerdicts = &new(state.Command).SetVerdicts
-var _ **state.SetServer = &new(state.Command).SetServer
-var _ **state.Survived = &new(state.Command).Survived
-var _ **state.SetUnwatched = &new(state.Command).SetUnwatched
-var _ **state.SetDraft = &new(state.Command).SetDraft
-var _ **state.Certificate = &new(state.Command).AddCertificate
-var _ **state.RevokeCertificates = &new(state.Command).RevokeCertificates
-var _ **state.EndSessions = &new(state.Command).EndSessions
-var _ **state.ForgetFencings = &new(state.Command).ForgetFencings
-var _ **state.Recovered = &new(state.Command).Recovered
-var _ **state.RestoreBackup = &new(state.Command).RestoreBackup
-var _ func() ([]byte, error) = new(state.Command).Encode
-var _ func(inForce uint64) ([]byte, error) = new(state.Command).EncodeFor
-var _ func(inForce uint64) = new(state.Command).Fit
-var _ func() uint64 = new(state.Command).Format
-var _ func(inForce uint64) *state.Refusal = new(state.Command).TooNew
-var _ state.Config
-var _ *int64 = &new(state.Config).Version
-var _ *[]state.Document = &new(state.Config).Documents
-var _ **policy.Config = &new(state.Config).Policy
-var _ *state.Cluster = &new(state.Config).Cluster
-var _ *string = &new(state.Config).Author
-var _ *string = &new(state.Config).Comment
-var _ *int64 = &new(state.Config).At
-var _ state.Kind = state.Conflict
-var _ = holds{false: 0, state.Conflict == "conflict": 0}
-var _ func(b []byte) (*state.Command, error) = state.DecodeCommand
-var _ = state.DemotedAlone
-var _ = holds{false: 0, state.DemotedAlone == "demoted by the no-quorum-policy": 0}
-var _ func(r *policy.Resource) map[string]bool = state.Descendants
-var _ map[state.DeviceAnswer]bool
-var _ *int = &new(state.DeviceAnswer).Level
-var _ *string = &new(state.DeviceAnswer).Device
-var _ *string = &new(state.DeviceAnswer).Action
-var _ *string = &new(state.DeviceAnswer).Plug
-var _ *bool = &new(state.DeviceAnswer).OK
-var _ *string = &new(state.DeviceAnswer).Text
-var _ *int64 = &new(state.DeviceAnswer).TookMS
-var _ *bool = &new(state.DeviceAnswer).Foreign
-var _ map[state.Directed]bool
-var _ *string = &new(state.Directed).Resource
-var _ *string = &new(state.Directed).Address
-var _ *bool = &new(state.Directed).First
-var _ map[state.Document]bool
-var _ *string = &new(state.Document).Name
-var _ *string = &new(state.Document).Text
-var _ state.Draft
-var _ *string = &new(state.Draft).Name
-var _ *uint64 = &new(state.Draft).Revision
-var _ *string = &new(state.Draft).Author
-var _ *int64 = &new(state.Draft).At
-var _ *state.DraftText = &new(state.Draft).DraftText
-var _ state.DraftText
-var _ *[]state.Document = &new(state.DraftText).Base
-var _ *[]state.Document = &new(state.DraftText).Documents
-var _ func(c *policy.Config, f func(r *policy.Resource)) = state.EachResource
-var _ map[state.EndMove]bool
-var _ *string = &new(state.EndMove).Resource
-var _ *int64 = &new(state.EndMove).At
-var _ *bool = &new(state.EndMove).Holds
-var _ map[state.EndSessions]bool
-var _ *string = &new(state.EndSessions).Who
-var _ *string = &new(state.EndSessions).Session
-var _ func(s *state.State, node string, a policy.Action, ok bool, at int64) *state.State = state.Ended
-var _ state.Entry
-var _ *uint64 = &new(state.Entry).Index
-var _ *uint64 = &new(state.Entry).Term
-var _ *[]byte = &new(state.Entry).Data
-var _ func(c *policy.Config, names []string) []string = state.ExpandTags
-var _ map[state.Expire]bool
-var _ *string = &new(state.Expire).Op
-var _ map[state.Failure]bool
-var _ *int64 = &new(state.Failure).Count
-var _ *int64 = &new(state.Failure).Last
-var _ *string = &new(state.Failure).Reason
-var _ map[state.Fell]bool
-var _ *string = &new(state.Fell).Node
-var _ *uint64 = &new(state.Fell).Boot
-var _ state.FenceBegin
-var _ *string = &new(state.FenceBegin).Target
-var _ *uint64 = &new(state.FenceBegin).Boot
-var _ *string = &new(state.FenceBegin).Action
-var _ *string = &new(state.FenceBegin).Reason
-var _ *string = &new(state.FenceBegin).Executor
-var _ *int = &new(state.FenceBegin).Attempt
-var _ *int64 = &new(state.FenceBegin).DelayMS
-var _ *uint64 = &new(state.FenceBegin).Seen
-var _ *string = &new(state.FenceBegin).Requested
-var _ *bool = &new(state.FenceBegin).Manual
-var _ *[]string = &new(state.FenceBegin).Causes
-var _ *bool = &new(state.FenceBegin).Left
-var _ *bool = &new(state.FenceBegin).Fell
-var _ state.FenceConfirm
-var _ *string = &new(state.FenceConfirm).Target
-var _ *uint64 = &new(state.FenceConfirm).Boot
-var _ *fencing.Receipt = &new(state.FenceConfirm).Receipt
-var _ *bool = &new(state.FenceConfirm).Manual
-var _ map[state.FenceDoubt]bool
-var _ *fencing.Doubt = &new(state.FenceDoubt).Doubt
-var _ *string = &new(state.FenceDoubt).Target
-var _ *int64 = &new(state.FenceDoubt).At
-var _ state.FenceEnd
-var _ *string = &new(state.FenceEnd).ID
-var _ *int = &new(state.FenceEnd).Attempt
-var _ *string = &new(state.FenceEnd).Target
-var _ *uint64 = &new(state.FenceEnd).Boot
-var _ *string = &new(state.FenceEnd).Executor
-var _ **fencing.Receipt = &new(state.FenceEnd).Receipt
-var _ *string = &new(state.FenceEnd).Error
-var _ *int64 = &new(state.FenceEnd).Retry
-var _ *bool = &new(state.FenceEnd).Wakes
-var _ *[]fencing.Doubt = &new(state.FenceEnd).Doubts
-var _ map[state.FenceProof]bool
-var _ *int64 = &new(state.FenceProof).At
-var _ *string = &new(state.FenceProof).By
-var _ *bool = &new(state.FenceProof).Fenced
-var _ state.FenceRecord
-var _ *string = &new(state.FenceRecord).ID
-var _ *string = &new(state.FenceRecord).Target
-var _ *uint64 = &new(state.FenceRecord).Boot
-var _ *string = &new(state.FenceRecord).Action
-var _ *string = &new(state.FenceRecord).Executor
-var _ *string = &new(state.FenceRecord).Requested
-var _ *string = &new(state.FenceRecord).Reason
-var _ *bool = &new(state.FenceRecord).OK
-var _ *string = &new(state.FenceRecord).Error
-var _ **fencing.Receipt = &new(state.FenceRecord).Receipt
-var _ *int64 = &new(state.FenceRecord).Begun
-var _ *int64 = &new(state.FenceRecord).Ended
-var _ *uint64 = &new(state.FenceRecord).Index
-var _ *[]fencing.Doubt = &new(state.FenceRecord).Doubts
-var _ *bool = &new(state.FenceRecord).Survived
-var _ state.FenceTest
-var _ *string = &new(state.FenceTest).ID
-var _ *string = &new(state.FenceTest).Target
-var _ *int64 = &new(state.FenceTest).At
-var _ *string = &new(state.FenceTest).By
-var _ *[]string = &new(state.FenceTest).Asked
-var _ *map[string]state.TestAnswer = &new(state.FenceTest).Answers
-var _ func(node string, clock int64) bool = new(state.FenceTest).Awaits
-var _ state.FenceTested
-var _ *string = &new(state.FenceTested).ID
-var _ *string = &new(state.FenceTested).Node
-var _ *state.TestAnswer = &new(state.FenceTested).Answer
-var _ *bool = &new(state.FenceTested).Remember
-var _ func(s *state.State, node string) *state.State = state.Fenced
-var _ map[state.FencedFor]bool
-var _ *string = &new(state.FencedFor).Cause
-var _ *string = &new(state.FencedFor).Node
-var _ *uint64 = &new(state.FencedFor).Boot
-var _ *int64 = &new(state.FencedFor).At
-var _ state.Fencing
-var _ *string = &new(state.Fencing).ID
-var _ *string = &new(state.Fencing).Target
-var _ *uint64 = &new(state.Fencing).Boot
-var _ *string = &new(state.Fencing).Action
-var _ *string = &new(state.Fencing).Reason
-var _ *string = &new(state.Fencing).Requested
-var _ *bool = &new(state.Fencing).Manual
-var _ *string = &new(state.Fencing).Executor
-var _ *uint64 = &new(state.Fencing).Incarnation
-var _ *int = &new(state.Fencing).Attempt
-var _ *int64 = &new(state.Fencing).Since
-var _ *bool = &new(state.Fencing).Running
-var _ *int64 = &new(state.Fencing).Retry
-var _ *int64 = &new(state.Fencing).Begun
-var _ *int64 = &new(state.Fencing).DelayMS
-var _ *string = &new(state.Fencing).LastError
-var _ *[]state.Fell = &new(state.Fencing).Fell
-var _ func(c *policy.Config, name string) *policy.Resource = state.FindResource
-var _ map[state.Flap]bool
-var _ *int = &new(state.Flap).Losses
-var _ *int64 = &new(state.Flap).Since
-var _ *int64 = &new(state.Flap).Last
-var _ *string = &new(state.Flap).Reason
-var _ func() time.Time = state.Flap(*new(state.Flap)).Until
-var _ map[state.Forget]bool
-var _ *string = &new(state.Forget).Node
-var _ *bool = &new(state.Forget).Idle
-var _ map[state.ForgetFencings]bool
-var _ *string = &new(state.ForgetFencings).Target
-var _ = state.Format
-var _ = holds{false: 0, state.Format >= 1: 0}
-var _ map[state.Former]bool
-var _ *string = &new(state.Former).Resource
-var _ *string = &new(state.Former).Node
-var _ func(last *policy.Config, next *policy.Config) map[string]string = state.FormerNames
-var _ state.Kind = state.Invalid
-var _ = holds{false: 0, state.Invalid == "invalid": 0}
-var _ func(r *policy.Resource) bool = state.IsBuiltInDatabase
-var _ func(id string) bool = state.IsLastFailure
-var _ map[state.Join]bool
-var _ *string = &new(state.Join).Node
-var _ *uint64 = &new(state.Join).Boot
-var _ *uint64 = &new(state.Join).Incarnation
-var _ *string = &new(state.Join).Version
-var _ *bool = &new(state.Join).Remember
-var _ *bool = &new(state.Join).Crashed
-var _ = state.KeepOnce
-var _ = holds{false: 0, state.KeepOnce == 256: 0}
-var _ map[state.Kept]bool
-var _ *string = &new(state.Kept).Resource
-var _ *bool = &new(state.Kept).Promoted
-var _ map[state.Kind]bool
-var _ = (*string)(new(state.Kind))
-var _ map[state.Leave]bool
-var _ *string = &new(state.Leave).Node
-var _ *bool = &new(state.Leave).Cancel
-var _ *string = &new(state.Leave).Reason
-var _ state.Left
-var _ *string = &new(state.Left).Node
-var _ *uint64 = &new(state.Left).Boot
-var _ *[]state.Kept = &new(state.Left).Kept
-var _ *uint64 = &new(state.Left).Seen
-var _ *bool = &new(state.Left).Recalls
-var _ = state.LetGo
-var _ = holds{false: 0, state.LetGo == "let-go": 0}
-var _ = state.LiveDraft
-var _ = holds{false: 0, state.LiveDraft == "live": 0}
-var _ map[state.Lost]bool
-var _ *string = &new(state.Lost).Node
-var _ *uint64 = &new(state.Lost).Boot
-var _ *uint64 = &new(state.Lost).Seen
-var _ *string = &new(state.Lost).Why
-var _ *int64 = &new(state.Lost).Heard
-var _ map[state.ManualRule]bool
-var _ *string = &new(state.ManualRule).ID
-var _ *string = &new(state.ManualRule).Resource
-var _ *string = &new(state.ManualRule).Node
-var _ *string = &new(state.ManualRule).Score
-var _ *int64 = &new(state.ManualRule).Expires
-var _ *string = &new(state.ManualRule).By
-var _ *int64 = &new(state.ManualRule).At
-var _ func(l *policy.Location) = state.ManualRule(*new(state.ManualRule)).Limit
-var _ func(resource string) bool = state.ManualRule(*new(state.ManualRule)).Pins
-var _ func(parameter string, value string) string = state.Mark
-var _ func(parameter string, value string) []string = state.Marks
-var _ = state.MaxCertificates
-var _ = holds{false: 0, state.MaxCertificates == 1000: 0}
-var _ = state.MaxDraftBytes
-var _ = holds{false: 0, state.MaxDraftBytes == 8388608: 0}
-var _ = state.MaxDrafts
-var _ = holds{false: 0, state.MaxDrafts == 16: 0}
-var _ time.Duration = state.MaxSession
-var _ = holds{false: 0, state.MaxSession == 2592000000000000: 0}
-var _ map[state.Move]bool
-var _ *string = &new(state.Move).Resource
-var _ *string = &new(state.Move).Node
-var _ *int64 = &new(state.Move).Until
-var _ *string = &new(state.Move).By
-var _ *int64 = &new(state.Move).At
-var _ *bool = &new(state.Move).Returns
-var _ *bool = &new(state.Move).Holds
-var _ *bool = &new(state.Move).Replaces
-var _ func() *state.State = state.New
-var _ func(s *state.State, config state.SetConfig, source string) *state.RestoreBackup = state.NewRestoreBackup
-var _ state.Kind = state.NoSuch
-var _ = holds{false: 0, state.NoSuch == "no-such": 0}
-var _ state.Node
-var _ *string = &new(state.Node).Name
-var _ *state.Phase = &new(state.Node).Phase
-var _ *uint64 = &new(state.Node).Boot
-var _ *uint64 = &new(state.Node).Incarnation
-var _ *uint64 = &new(state.Node).Joined
-var _ *int64 = &new(state.Node).Since
-var _ *bool = &new(state.Node).Leaving
-var _ *string = &new(state.Node).LeaveReason
-var _ *string = &new(state.Node).Version
-var _ *bool = &new(state.Node).Fenced
-var _ *[]state.Kept = &new(state.Node).Kept
-var _ *[]string = &new(state.Node).Unseen
-var _ *[]string = &new(state.Node).Awaited
-var _ *state.Watchdog = &new(state.Node).Watchdog
-var _ *state.Unfencing = &new(state.Node).Unfencing
-var _ *state.FenceProof = &new(state.Node).Proven
-var _ *map[string]string = &new(state.Node).Provides
-var _ *map[string]string = &new(state.Node).Lasting
-var _ *map[string]string = &new(state.Node).Attributes
-var _ *map[string]*state.ResourceHistory = &new(state.Node).History
-var _ *map[string]state.Failure = &new(state.Node).Failures
-var _ *map[string]state.Flap = &new(state.Node).Flaps
-var _ func(instance string) bool = new(state.Node).HasFailures
-var _ func(name string) bool = new(state.Node).Lacks
-var _ func(instance string) bool = new(state.Node).LastFailed
-var _ func(instance string) bool = new(state.Node).MayRun
-var _ func() map[string]string = new(state.Node).MountedAside
-var _ func(instance string, index uint64) bool = new(state.Node).NeedsProbe
-var _ func() (all []state.Objection) = new(state.Node).Objections
-var _ func(instance string) bool = new(state.Node).Promoted
-var _ func(primitive string) bool = new(state.Node).ReportsAside
-var _ func(instance string) bool = new(state.Node).RunsWell
-var _ func(resource string) []string = new(state.Node).SilentServers
-var _ func() error = new(state.Node).StillRuns
-var _ func() map[string]string = new(state.Node).Strays
-var _ map[state.NodeSetting]bool
-var _ *bool = &new(state.NodeSetting).Standby
-var _ *bool = &new(state.NodeSetting).StandbyReboot
-var _ *bool = &new(state.NodeSetting).Maintenance
-var _ *string = &new(state.NodeSetting).Quarantine
-var _ *string = &new(state.NodeSetting).By
-var _ *int64 = &new(state.NodeSetting).At
-var _ = state.Noticed
-var _ = holds{false: 0, state.Noticed == "asyncmon": 0}
-var _ state.Objection
-var _ *string = &new(state.Objection).Text
-var _ *[]string = &new(state.Objection).Resources
-var _ *[]string = &new(state.Objection).Stops
-var _ *[]string = &new(state.Objection).Ends
-var _ = state.ObjectionsAttribute
-var _ = holds{false: 0, state.ObjectionsAttribute == "holdfast-balancing": 0}
-var _ map[state.Once]bool
-var _ *string = &new(state.Once).Key
-var _ *string = &new(state.Once).Request
-var _ *string = &new(state.Once).Text
-var _ *string = &new(state.Once).Object
-var _ *uint64 = &new(state.Once).Index
-var _ state.Operation
-var _ *string = &new(state.Operation).ID
-var _ *string = &new(state.Operation).Key
-var _ *uint64 = &new(state.Operation).Index
-var _ *uint64 = &new(state.Operation).Term
-var _ *string = &new(state.Operation).Node
-var _ *uint64 = &new(state.Operation).Incarnation
-var _ *int64 = &new(state.Operation).At
-var _ *int64 = &new(state.Operation).Deadline
-var _ *policy.Action = &new(state.Operation).Action
-var _ *string = &new(state.Operation).Class
-var _ *string = &new(state.Operation).Provider
-var _ *string = &new(state.Operation).Type
-var _ *bool = &new(state.Operation).Remember
-var _ *bool = &new(state.Operation).Returns
-var _ **state.Refresh = &new(state.Operation).Refresh
-var _ func(rec policy.OpRecord) bool = new(state.Operation).Adopts
-var _ func() bool = new(state.Operation).GivesUp
-var _ func(index uint64, place int) string = state.OperationID
-var _ func(c *policy.Config, name string) string = state.Option
-var _ state.Outcome
-var _ **state.Refusal = &new(state.Outcome).Refused
-var _ *int64 = &new(state.Outcome).Version
-var _ *uint64 = &new(state.Outcome).Index
-var _ *[]string = &new(state.Outcome).Ops
-var _ **state.Command = &new(state.Outcome).Command
-var _ map[state.Phase]bool
-var _ = (*string)(new(state.Phase))
-var _ state.Phase = state.PhaseDown
-var _ = holds{false: 0, state.PhaseDown == "down": 0}
-var _ state.Phase = state.PhaseLost
-var _ = holds{false: 0, state.PhaseLost == "lost": 0}
-var _ state.Phase = state.PhaseMember
-var _ = holds{false: 0, state.PhaseMember == "member": 0}
-var _ state.Positions
-var _ = (*map[string]uint64)(new(state.Positions))
-var _ state.Recovered
-var _ *string = &new(state.Recovered).Node
-var _ *[]fencing.Receipt = &new(state.Recovered).Receipts
-var _ *string = &new(state.Recovered).Account
-var _ map[state.Refresh]bool
-var _ *string = &new(state.Refresh).InsteadOf
-var _ map[state.Refusal]bool
-var _ *state.Kind = &new(state.Refusal).Kind
-var _ *string = &new(state.Refusal).Text
-var _ func() string = new(state.Refusal).Error
-var _ map[state.Regained]bool
-var _ *string = &new(state.Regained).Node
-var _ *int64 = &new(state.Regained).Since
-var _ *int64 = &new(state.Regained).WithoutMS
-var _ *string = &new(state.Regained).Why
-var _ func(s *state.State, c state.Command) *state.Refusal = state.Rehearse
-var _ = state.Released
-var _ = holds{false: 0, state.Released == "released": 0}
-var _ state.Remains
-var _ *[]string = &new(state.Remains).Gone
-var _ *[]policy.Resource = &new(state.Remains).Resources
-var _ *[]policy.Constraint = &new(state.Remains).Constraints
-var _ *[]string = &new(state.Remains).Waits
-var _ *[]string = &new(state.Remains).Later
-var _ *map[string][]string = &new(state.Remains).On
-var _ func() map[string]bool = new(state.Remains).Beside
-var _ func(r *policy.Resource) bool = state.Removing
-var _ state.ResourceHistory
-var _ *string = &new(state.ResourceHistory).Class
-var _ *string = &new(state.ResourceHistory).Provider
-var _ *string = &new(state.ResourceHistory).Type
-var _ *map[string]policy.OpRecord = &new(state.ResourceHistory).Records
-var _ **policy.Action = &new(state.ResourceHistory).Last
-var _ *bool = &new(state.ResourceHistory).Look
-var _ *[]string = &new(state.ResourceHistory).FoundBy
-var _ func(name string) (rec policy.OpRecord, ok bool) = new(state.ResourceHistory).LastRecord
-var _ func(r policy.OpRecord) string = new(state.ResourceHistory).Task
-var _ map[state.ResourceSetting]bool
-var _ *string = &new(state.ResourceSetting).TargetRole
-var _ *string = &new(state.ResourceSetting).Maintenance
-var _ *string = &new(state.ResourceSetting).Managed
-var _ *string = &new(state.ResourceSetting).By
-var _ *int64 = &new(state.ResourceSetting).At
-var _ map[state.Restart]bool
-var _ *string = &new(state.Restart).Resource
-var _ func(b []byte) (*state.State, error) = state.Restore
-var _ state.RestoreBackup
-var _ *state.SetConfig = &new(state.RestoreBackup).Config
-var _ *state.Settings = &new(state.RestoreBackup).Settings
-var _ *map[string]string = &new(state.RestoreBackup).Attributes
-var _ *map[string]map[string]string = &new(state.RestoreBackup).Lasting
-var _ *string = &new(state.RestoreBackup).Source
-var _ *map[string]state.Certificate = &new(state.RestoreBackup).Certificates
-var _ func(omitted []string) map[string]string = new(state.RestoreBackup).AwaitPrimaries
-var _ func(now *state.State) (omitted []string) = new(state.RestoreBackup).KeepReplication
-var _ map[state.Result]bool
-var _ *string = &new(state.Result).Op
-var _ *string = &new(state.Result).Node
-var _ *uint64 = &new(state.Result).Incarnation
-var _ *string = &new(state.Result).Resource
-var _ *policy.OpRecord = &new(state.Result).Record
-var _ *bool = &new(state.Result).Void
-var _ *bool = &new(state.Result).Alone
-var _ state.Results
-var _ = (*[]state.Result)(new(state.Results))
-var _ state.RevokeCertificates
-var _ *[]string = &new(state.RevokeCertificates).Keys
-var _ map[state.ServerDrain]bool
-var _ *bool = &new(state.ServerDrain).On
-var _ *int64 = &new(state.ServerDrain).Until
-var _ *string = &new(state.ServerDrain).By
-var _ *int64 = &new(state.ServerDrain).At
-var _ func(now time.Time) bool = state.ServerDrain(*new(state.ServerDrain)).Holds
-var _ map[state.ServerSetting]bool
-var _ *state.ServerDrain = &new(state.ServerSetting).Drain
-var _ *state.ServerWeight = &new(state.ServerSetting).Weight
-var _ map[state.ServerWeight]bool
-var _ *bool = &new(state.ServerWeight).On
-var _ *int = &new(state.ServerWeight).Value
-var _ *string = &new(state.ServerWeight).By
-var _ *int64 = &new(state.ServerWeight).At
-var _ map[state.SetAttribute]bool
-var _ *string = &new(state.SetAttribute).Node
-var _ *string = &new(state.SetAttribute).Name
-var _ *string = &new(state.SetAttribute).Value
-var _ *bool = &new(state.SetAttribute).Delete
-var _ *bool = &new(state.SetAttribute).Lasting
-var _ *bool = &new(state.SetAttribute).Utilization
-var _ *string = &new(state.SetAttribute).Resource
-var _ map[state.SetCluster]bool
-var _ **bool = &new(state.SetCluster).Maintenance
-var _ state.SetConfig
-var _ *int64 = &new(state.SetConfig).Base
-var _ *[]state.Document = &new(state.SetConfig).Documents
-var _ **policy.Config = &new(state.SetConfig).Policy
-var _ *state.Cluster = &new(state.SetConfig).Cluster
-var _ *string = &new(state.SetConfig).Comment
-var _ *[]string = &new(state.SetConfig).Ends
-var _ *[]state.Remains = &new(state.SetConfig).Remains
-var _ *[]string = &new(state.SetConfig).Again
-var _ *[]string = &new(state.SetConfig).Unproven
-var _ *[]state.Untried = &new(state.SetConfig).Untried
-var _ *map[string]string = &new(state.SetConfig).Renamed
-var _ *map[string]string = &new(state.SetConfig).RenamedAttributes
-var _ func(from *state.State, name string) state.ResourceSetting = new(state.SetConfig).Carried
-var _ func(from *state.State) = new(state.SetConfig).Part
-var _ state.SetDraft
-var _ *string = &new(state.SetDraft).Name
-var _ *uint64 = &new(state.SetDraft).Seen
-var _ *bool = &new(state.SetDraft).Delete
-var _ *state.DraftText = &new(state.SetDraft).DraftText
-var _ map[state.SetNode]bool
-var _ *string = &new(state.SetNode).Node
-var _ **bool = &new(state.SetNode).Standby
-var _ **bool = &new(state.SetNode).StandbyReboot
-var _ **bool = &new(state.SetNode).Maintenance
-var _ *string = &new(state.SetNode).Also
-var _ map[state.SetResource]bool
-var _ *string = &new(state.SetResource).Resource
-var _ **string = &new(state.SetResource).TargetRole
-var _ **string = &new(state.SetResource).Maintenance
-var _ **string = &new(state.SetResource).Managed
-var _ map[state.SetServer]bool
-var _ *string = &new(state.SetServer).Resource
-var _ *string = &new(state.SetServer).Server
-var _ **state.ServerDrain = &new(state.SetServer).Drain
-var _ **state.ServerWeight = &new(state.SetServer).Weight
-var _ state.SetUnwatched
-var _ *[]string = &new(state.SetUnwatched).Add
-var _ *[]string = &new(state.SetUnwatched).Remove
-var _ state.SetVerdicts
-var _ *string = &new(state.SetVerdicts).Resource
-var _ *string = &new(state.SetVerdicts).Node
-var _ *map[string]state.Verdict = &new(state.SetVerdicts).Verdicts
-var _ state.Settings
-var _ *state.ClusterSetting = &new(state.Settings).Cluster
-var _ *map[string]state.NodeSetting = &new(state.Settings).Nodes
-var _ *map[string]state.ResourceSetting = &new(state.Settings).Resources
-var _ *[]state.ManualRule = &new(state.Settings).Rules
-var _ *map[string]state.Move = &new(state.Settings).Moves
-var _ *map[string]map[string]state.ServerSetting = &new(state.Settings).Servers
-var _ map[state.SignOut]bool
-var _ *state.EndSessions = &new(state.SignOut).EndSessions
-var _ *uint64 = &new(state.SignOut).Index
-var _ *uint64 = &new(state.SignOut).Term
-var _ *int64 = &new(state.SignOut).At
-var _ = state.SilentAttribute
-var _ = holds{false: 0, state.SilentAttribute == "holdfast-silent-servers": 0}
-var _ state.Kind = state.Stale
-var _ = holds{false: 0, state.Stale == "stale": 0}
-var _ state.State
-var _ *uint64 = &new(state.State).Index
-var _ *uint64 = &new(state.State).Term
-var _ *int64 = &new(state.State).Clock
-var _ *state.Config = &new(state.State).Config
-var _ *[]state.Version = &new(state.State).Versions
-var _ *map[string]*state.Node = &new(state.State).Nodes
-var _ *state.Settings = &new(state.State).Settings
-var _ *[]state.Remains = &new(state.State).Removed
-var _ *[]state.Untried = &new(state.State).Untried
-var _ *map[string]string = &new(state.State).Interrupted
-var _ *map[string]bool = &new(state.State).Unwatched
-var _ *map[string]*state.Operation = &new(state.State).Pending
-var _ *map[string]*state.Fencing = &new(state.State).Fencing
-var _ *map[string]*state.Waking = &new(state.State).Waking
-var _ *[]state.FenceRecord = &new(state.State).FenceLog
-var _ *[]state.AuditRecord = &new(state.State).Audit
-var _ *[]state.FenceTest = &new(state.State).FenceTests
-var _ *[]state.FencedFor = &new(state.State).FencedFor
-var _ *[]state.FenceDoubt = &new(state.State).FenceDoubts
-var _ *map[string]bool = &new(state.State).Answered
-var _ *map[string]string = &new(state.State).Attributes
-var _ *map[string]state.Draft = &new(state.State).Drafts
-var _ *map[string]state.Certificate = &new(state.State).Certificates
-var _ *[]state.SignOut = &new(state.State).SignOuts
-var _ *map[string]map[string]string = &new(state.State).Needs
-var _ *map[string]map[string]state.Verdict = &new(state.State).Verdicts
-var _ *[]state.Directed = &new(state.State).Directed
-var _ *uint64 = &new(state.State).Alerted
-var _ *map[string]uint64 = &new(state.State).AlertsBehind
-var _ *[]state.Once = &new(state.State).Done
-var _ *map[string]uint64 = &new(state.State).Changed
-var _ func(recipient string) uint64 = new(state.State).AlertedFor
-var _ func(now time.Time) policy.Input = new(state.State).AsConfigured
-var _ func(but string) *state.Node = new(state.State).Away
-var _ func(key string) (state.Once, bool) = new(state.State).DoneWith
-var _ func(target string) []fencing.Doubt = new(state.State).DoubtsAbout
-var _ func(now time.Time) *policy.Config = new(state.State).Effective
-var _ func() map[string]bool = new(state.State).FailingApart
-var _ func(cause string, n *state.Node, failed int64) *state.FencedFor = new(state.State).FencedBefore
-var _ func(c *policy.Config, wanted map[string]bool) map[string][]state.Former = new(state.State).FormerOwners
-var _ func(node string) bool = new(state.State).HasDeviceFor
-var _ func(resource string) bool = new(state.State).HasFirstDirector
-var _ func() *policy.Config = new(state.State).InForce
-var _ func() bool = new(state.State).InMaintenance
-var _ func(now time.Time, dc string, quorum bool) policy.Input = new(state.State).Input
-var _ func(primitive string) map[string]bool = new(state.State).Instances
-var _ func(primitive string, n *state.Node) bool = new(state.State).NeverStarted
-var _ func(now time.Time) time.Time = new(state.State).NextExpiry
-var _ func() map[string]bool = new(state.State).OnTrial
-var _ func(name string) []string = new(state.State).OthersAtWork
-var _ func(weighed uint64) bool = new(state.State).Overtakes
-var _ func(start *state.Operation) string = new(state.State).RecoveryHeldBy
-var _ func(index uint64) bool = new(state.State).RemembersSince
-var _ func() map[string]state.ResourceSetting = new(state.State).ResourceSettings
-var _ func(primitive string, node string) bool = new(state.State).RunsElsewhere
-var _ func() *state.State = new(state.State).Saved
-var _ func(r *policy.Resource) []string = new(state.State).ServingNodes
-var _ func(who string, session string, term uint64, index uint64) bool = new(state.State).SignedOut
-var _ func() ([]byte, error) = new(state.State).Snapshot
-var _ func(dc string, quorum bool) *policy.Status = new(state.State).Status
-var _ func(gone string) []string = new(state.State).Successors
-var _ func(node string) bool = new(state.State).Unsettled
-var _ func(node string) []string = new(state.State).Without
-var _ = state.StoppedAlone
-var _ = holds{false: 0, state.StoppedAlone == "stopped by the no-quorum-policy": 0}
-var _ func(c *policy.Config, r *policy.Resource) bool = state.StoppedByText
-var _ = state.StraysAttribute
-var _ = holds{false: 0, state.StraysAttribute == "holdfast-strays": 0}
-var _ map[state.Survived]bool
-var _ *string = &new(state.Survived).Node
-var _ *uint64 = &new(state.Survived).Boot
-var _ state.TakeOver
-var _ *string = &new(state.TakeOver).Reason
-var _ *int64 = &new(state.TakeOver).Begun
-var _ *int64 = &new(state.TakeOver).Heard
-var _ *fencing.Receipt = &new(state.TakeOver).Receipt
-var _ *bool = &new(state.TakeOver).Wakes
-var _ state.TestAnswer
-var _ *bool = &new(state.TestAnswer).OK
-var _ *[]state.DeviceAnswer = &new(state.TestAnswer).Devices
-var _ *[]string = &new(state.TestAnswer).Problems
-var _ map[state.TestFencing]bool
-var _ *string = &new(state.TestFencing).Target
-var _ map[state.Tie]bool
-var _ *string = &new(state.Tie).Resource
-var _ *string = &new(state.Tie).With
-var _ *bool = &new(state.Tie).Apart
-var _ *bool = &new(state.Tie).Mandatory
-var _ func(c *policy.Config) []state.Tie = state.Ties
-var _ func(s *state.State, which func(resource string, node string) bool) *state.State = state.Unasked
-var _ map[state.Unfence]bool
-var _ *string = &new(state.Unfence).Node
-var _ *uint64 = &new(state.Unfence).Boot
-var _ *uint64 = &new(state.Unfence).Incarnation
-var _ *int = &new(state.Unfence).Attempt
-var _ *uint64 = &new(state.Unfence).Seen
-var _ map[state.Unfenced]bool
-var _ *string = &new(state.Unfenced).Node
-var _ *uint64 = &new(state.Unfenced).Boot
-var _ *uint64 = &new(state.Unfenced).Incarnation
-var _ *int = &new(state.Unfenced).Attempt
-var _ *string = &new(state.Unfenced).Error
-var _ *int64 = &new(state.Unfenced).Retry
-var _ func(r *policy.Resource) bool = state.Unfences
-var _ map[state.Unfencing]bool
-var _ *uint64 = &new(state.Unfencing).Index
-var _ *uint64 = &new(state.Unfencing).Incarnation
-var _ *int = &new(state.Unfencing).Attempt
-var _ *bool = &new(state.Unfencing).Running
-var _ *string = &new(state.Unfencing).Devices
-var _ *int64 = &new(state.Unfencing).Done
-var _ *int64 = &new(state.Unfencing).Since
-var _ *int64 = &new(state.Unfencing).Retry
-var _ *string = &new(state.Unfencing).LastError
-var _ func(r policy.Resource) policy.Resource = state.Unmarked
-var _ map[state.Untried]bool
-var _ *string = &new(state.Untried).Resource
-var _ *string = &new(state.Untried).Tied
-var _ *bool = &new(state.Untried).Apart
-var _ *bool = &new(state.Untried).Changed
-var _ *int64 = &new(state.Untried).Since
-var _ *string = &new(state.Untried).Node
-var _ *bool = &new(state.Untried).Lived
-var _ map[state.Verdict]bool
-var _ *bool = &new(state.Verdict).Good
-var _ *int64 = &new(state.Verdict).Since
-var _ *string = &new(state.Verdict).Why
-var _ *bool = &new(state.Verdict).Away
-var _ *string = &new(state.Verdict).Server
-var _ *string = &new(state.Verdict).Checks
-var _ state.Version
-var _ *int64 = &new(state.Version).Version
-var _ *[]state.Document = &new(state.Version).Documents
-var _ *string = &new(state.Version).Author
-var _ *string = &new(state.Version).Comment
-var _ *int64 = &new(state.Version).At
-var _ = state.VirtualServerType
-var _ = holds{false: 0, state.VirtualServerType == "virtual_server": 0}
-var _ map[state.Wake]bool
-var _ *string = &new(state.Wake).Target
-var _ *uint64 = &new(state.Wake).Boot
-var _ *string = &new(state.Wake).Executor
-var _ *int = &new(state.Wake).Attempt
-var _ state.Waking
-var _ *string = &new(state.Waking).Target
-var _ *uint64 = &new(state.Waking).Boot
-var _ *string = &new(state.Waking).Executor
-var _ *uint64 = &new(state.Waking).Incarnation
-var _ *int = &new(state.Waking).Attempt
-var _ *bool = &new(state.Waking).Running
-var _ *int64 = &new(state.Waking).Since
-var _ *int64 = &new(state.Waking).Retry
-var _ *string = &new(state.Waking).LastError
-var _ *fencing.Receipt = &new(state.Waking).Receipt
-var _ map[state.Watchdog]bool
-var _ *int64 = &new(state.Watchdog).TimeoutMS
-var _ *uint64 = &new(state.Watchdog).Count
-var _ map[state.Watched]bool
-var _ *string = &new(state.Watched).Node
-var _ *uint64 = &new(state.Watched).Boot
-var _ *uint64 = &new(state.Watched).Incarnation
-var _ *uint64 = &new(state.Watched).Count
-var _ *int64 = &new(state.Watched).TimeoutMS
-var _ map[state.Woken]bool
-var _ *string = &new(state.Woken).Target
-var _ *uint64 = &new(state.Woken).Boot
-var _ *int = &new(state.Woken).Attempt
-var _ *string = &new(state.Woken).Error
-var _ *int64 = &new(state.Woken).Retry
-var _ map[witness.Config]bool
-var _ *string = &new(witness.Config).StateDir
-var _ *string = &new(witness.Config).RunDir
-var _ *string = &new(witness.Config).Socket
-var _ *string = &new(witness.Config).Version
-var _ *hclog.Logger = &new(witness.Config).Logger
-var _ func() string = witness.Config(*new(witness.Config)).SocketPath
-var _ witness.Daemon
-var _ func(ctx context.Context, req api.WitnessJoin) (*api.Vote, error) = new(witness.Daemon).Join
-var _ func(ctx context.Context, id string, force bool) error = new(witness.Daemon).Leave
-var _ func() []api.Vote = new(witness.Daemon).Votes
-var _ func() witness.Config = witness.DefaultConfig
-var _ func(ctx context.Context, cfg witness.Config, ready func()) error = witness.Run
-var _ *embed.FS = &examples.Files
-var _ fencing.Abilities
-var _ *bool = &new(fencing.Abilities).Known
-var _ *[]fencing.Action = &new(fencing.Abilities).Actions
-var _ *string = &new(fencing.Abilities).PlugArg
-var _ *bool = &new(fencing.Abilities).AutomaticOn
-var _ *bool = &new(fencing.Abilities).OnTarget
-var _ func(action fencing.Action) bool = fencing.Abilities(*new(fencing.Abilities)).Can
-var _ func(target string, devices []fencing.Device, levels []fencing.Level, problems []fencing.Problem) []fencing.Problem = fencing.Absent
-var _ map[fencing.Action]bool
-var _ = (*string)(new(fencing.Action))
-var _ map[fencing.Alarm]bool
-var _ *string = &new(fencing.Alarm).Text
-var _ func() string = fencing.Alarm(*new(fencing.Alarm)).String
-var _ map[fencing.Call]bool
-var _ *fencing.Action = &new(fencing.Call).Action
-var _ *time.Duration = &new(fencing.Call).Timeout
-var _ *int = &new(fencing.Call).Tries
-var _ map[fencing.Cancel]bool
-var _ *string = &new(fencing.Cancel).Why
-var _ func() string = fencing.Cancel(*new(fencing.Cancel)).String
-var _ func(target string, c fencing.ManualConfirm, lastBeat time.Time, now time.Time) error = fencing.CheckManual
-var _ map[fencing.Class]bool
-var _ = (*string)(new(fencing.Class))
-var _ func() bool = fencing.Class(*new(fencing.Class)).Dead
-var _ fencing.Confirmed
-var _ *fencing.Receipt = &new(fencing.Confirmed).Receipt
-var _ func() string = fencing.Confirmed(*new(fencing.Confirmed)).String
-var _ func(levels []fencing.Level) []fencing.Level = fencing.Deadly
-var _ time.Duration = fencing.DefaultTimeout
-var _ = holds{false: 0, fencing.DefaultTimeout == 60000000000: 0}
-var _ func() fencing.Timing = fencing.DefaultTiming
-var _ map[fencing.DelayRange]bool
-var _ *time.Duration = &new(fencing.DelayRange).Base
-var _ *time.Duration = &new(fencing.DelayRange).Max
-var _ fencing.Delays
-var _ *time.Duration = &new(fencing.Delays).Start
-var _ *map[string]time.Duration = &new(fencing.Delays).Device
-var _ fencing.Device
-var _ *string = &new(fencing.Device).Name
-var _ *string = &new(fencing.Device).Agent
-var _ *map[string]string = &new(fencing.Device).Params
-var _ *[]string = &new(fencing.Device).Targets
-var _ *map[string]string = &new(fencing.Device).Meta
-var _ *time.Duration = &new(fencing.Device).Timeout
-var _ *bool = &new(fencing.Device).Disabled
-var _ *fencing.Abilities = &new(fencing.Device).Abilities
-var _ *fencing.Seen = &new(fencing.Device).Seen
-var _ func() map[string]string = fencing.Device(*new(fencing.Device)).AgentParams
-var _ func() bool = fencing.Device(*new(fencing.Device)).FixesOnePlugForMany
-var _ func(target string) (arg string, plug string, ok bool) = fencing.Device(*new(fencing.Device)).Plug
-var _ func() (fencing.Settings, []fencing.Problem) = fencing.Device(*new(fencing.Device)).Settings
-var _ func() string = fencing.Device(*new(fencing.Device)).String
-var _ map[fencing.DeviceResult]bool
-var _ *string = &new(fencing.DeviceResult).Attempt
-var _ *fencing.Outcome = &new(fencing.DeviceResult).Outcome
-var _ *string = &new(fencing.DeviceResult).Reason
-var _ func() string = fencing.DeviceResult(*new(fencing.DeviceResult)).String
-var _ fencing.Done
-var _ *fencing.Receipt = &new(fencing.Done).Receipt
-var _ *string = &new(fencing.Done).Dark
-var _ func() string = fencing.Done(*new(fencing.Done)).String
-var _ map[fencing.Doubt]bool
-var _ *string = &new(fencing.Doubt).Device
-var _ *string = &new(fencing.Doubt).Hit
-var _ *uint64 = &new(fencing.Doubt).HitBoot
-var _ *string = &new(fencing.Doubt).Text
-var _ *bool = &new(fencing.Doubt).Unsure
-var _ *bool = &new(fencing.Doubt).Foreign
-var _ map[fencing.Doubted]bool
-var _ *fencing.Doubt = &new(fencing.Doubted).Doubt
-var _ func() string = fencing.Doubted(*new(fencing.Doubted)).String
-var _ func(levels []fencing.Level, start time.Duration, draw func() float64) fencing.Delays = fencing.DrawDelays
-var _ fencing.HostCheck = fencing.DynamicList
-var _ = holds{false: 0, fencing.DynamicList == "dynamic-list": 0}
-var _ map[fencing.Effect]bool
-var _ func() string = fencing.Effect(*new(fencing.Effect)).String
-var _ map[fencing.Entry]bool
-var _ *fencing.OpID = &new(fencing.Entry).OpID
-var _ *fencing.Action = &new(fencing.Entry).Action
-var _ *string = &new(fencing.Entry).Target
-var _ *uint64 = &new(fencing.Entry).Boot
-var _ *fencing.State = &new(fencing.Entry).State
-var _ *string = &new(fencing.Entry).Delegate
-var _ *string = &new(fencing.Entry).Client
-var _ *string = &new(fencing.Entry).Origin
-var _ *time.Time = &new(fencing.Entry).Started
-var _ *time.Time = &new(fencing.Entry).Ended
-var _ *string = &new(fencing.Entry).Detail
-var _ func(r fencing.Receipt) fencing.Entry = fencing.Entry(*new(fencing.Entry)).Complete
-var _ func(f fencing.Failed, at time.Time) fencing.Entry = fencing.Entry(*new(fencing.Entry)).Fail
-var _ func() string = fencing.Entry(*new(fencing.Entry)).String
-var _ map[fencing.Event]bool
-var _ func() string = fencing.Event(*new(fencing.Event)).String
-var _ fencing.Class = fencing.Fabric
-var _ = holds{false: 0, fencing.Fabric == "fabric": 0}
-var _ fencing.Failed
-var _ *string = &new(fencing.Failed).Target
-var _ *string = &new(fencing.Failed).Why
-var _ *[]fencing.Reason = &new(fencing.Failed).Reasons
-var _ func() string = fencing.Failed(*new(fencing.Failed)).Error
-var _ func() string = fencing.Failed(*new(fencing.Failed)).String
-var _ fencing.State = fencing.FailedOp
-var _ = holds{false: 0, fencing.FailedOp == "failed": 0}
-var _ fencing.Outcome = fencing.Failure
-var _ = holds{false: 0, fencing.Failure == "failed": 0}
-var _ time.Duration = fencing.FreshBeat
-var _ = holds{false: 0, fencing.FreshBeat == 10000000000: 0}
-var _ fencing.Class = fencing.Guard
-var _ = holds{false: 0, fencing.Guard == "guard": 0}
-var _ map[fencing.Heard]bool
-var _ *uint64 = &new(fencing.Heard).Boot
-var _ *time.Time = &new(fencing.Heard).At
-var _ *bool = &new(fencing.Heard).Goes
-var _ = fencing.HeuristicsAgent
-var _ = holds{false: 0, fencing.HeuristicsAgent == "heuristics": 0}
-var _ map[fencing.HostCheck]bool
-var _ = (*string)(new(fencing.HostCheck))
-var _ fencing.Outcome = fencing.IsOff
-var _ = holds{false: 0, fencing.IsOff == "off": 0}
-var _ fencing.Outcome = fencing.IsOn
-var _ = holds{false: 0, fencing.IsOn == "on": 0}
-var _ func(agent string) bool = fencing.LetsIn
-var _ fencing.Level
-var _ *int = &new(fencing.Level).Index
-var _ *[]fencing.Step = &new(fencing.Level).Steps
-var _ func() string = fencing.Level(*new(fencing.Level)).String
-var _ fencing.Action = fencing.List
-var _ = holds{false: 0, fencing.List == "list": 0}
-var _ fencing.Class = fencing.Manual
-var _ = holds{false: 0, fencing.Manual == "manual": 0}
-var _ = fencing.ManualAgent
-var _ = holds{false: 0, fencing.ManualAgent == "manual": 0}
-var _ map[fencing.ManualConfirm]bool
-var _ *string = &new(fencing.ManualConfirm).Who
-var _ *string = &new(fencing.ManualConfirm).Typed
-var _ *int = &new(fencing.ManualConfirm).Forced
-var _ func() string = fencing.ManualConfirm(*new(fencing.ManualConfirm)).String
-var _ func(spec fencing.Spec, c fencing.ManualConfirm, lastBeat time.Time, now time.Time) (fencing.Receipt, error) = fencing.ManualReceipt
-var _ fencing.Action = fencing.Metadata
-var _ = holds{false: 0, fencing.Metadata == "metadata": 0}
-var _ fencing.Action = fencing.Monitor
-var _ = holds{false: 0, fencing.Monitor == "monitor": 0}
-var _ func(spec fencing.Spec, now time.Time) *fencing.Operation = fencing.New
-var _ fencing.HostCheck = fencing.NoCheck
-var _ = holds{false: 0, fencing.NoCheck == "none": 0}
-var _ fencing.Action = fencing.Off
-var _ = holds{false: 0, fencing.Off == "off": 0}
-var _ fencing.Action = fencing.On
-var _ = holds{false: 0, fencing.On == "on": 0}
-var _ func(agent string) bool = fencing.OneMachine
-var _ map[fencing.OpID]bool
-var _ = (*string)(new(fencing.OpID))
-var _ fencing.Operation
-var _ func(now time.Time, c fencing.ManualConfirm) error = new(fencing.Operation).CheckManual
-var _ func() fencing.OpID = new(fencing.Operation).ID
-var _ func() bool = new(fencing.Operation).Over
-var _ func() (fencing.Receipt, bool) = new(fencing.Operation).Receipt
-var _ func(now time.Time, e fencing.Event) []fencing.Effect = new(fencing.Operation).Step
-var _ func() string = new(fencing.Operation).String
-var _ fencing.OthersHeard
-var _ = (*map[string]fencing.Heard)(new(fencing.OthersHeard))
-var _ func() string = fencing.OthersHeard(*new(fencing.OthersHeard)).String
-var _ map[fencing.Outcome]bool
-var _ = (*string)(new(fencing.Outcome))
-var _ func(text string) (time.Duration, error) = fencing.ParseDuration
-var _ fencing.State = fencing.Pending
-var _ = holds{false: 0, fencing.Pending == "pending": 0}
-var _ func(target string, devices []fencing.Device, topologies []fencing.Topology, attrs map[string]string, action fencing.Action) ([]fencing.Level, []fencing.Problem) = fencing.Plan
-var _ map[fencing.Port]bool
-var _ *string = &new(fencing.Port).Plug
-var _ *string = &new(fencing.Port).Alias
-var _ fencing.Class = fencing.Power
-var _ = holds{false: 0, fencing.Power == "power": 0}
-var _ func(levels []fencing.Level) []fencing.Level = fencing.PowerLevels
-var _ map[fencing.Problem]bool
-var _ *string = &new(fencing.Problem).Subject
-var _ *string = &new(fencing.Problem).Text
-var _ func() string = fencing.Problem(*new(fencing.Problem)).String
-var _ map[fencing.Reason]bool
-var _ *int = &new(fencing.Reason).Level
-var _ *string = &new(fencing.Reason).Device
-var _ *string = &new(fencing.Reason).Text
-var _ func() string = fencing.Reason(*new(fencing.Reason)).String
-var _ fencing.Action = fencing.Reboot
-var _ = holds{false: 0, fencing.Reboot == "reboot": 0}
-var _ fencing.Class = fencing.Rebooted
-var _ = holds{false: 0, fencing.Rebooted == "rebooted": 0}
-var _ func(id fencing.OpID, action fencing.Action, target string, boot uint64, later uint64, now time.Time) fencing.Receipt = fencing.RebootedReceipt
-var _ fencing.Receipt
-var _ *fencing.OpID = &new(fencing.Receipt).OpID
-var _ *fencing.Action = &new(fencing.Receipt).Action
-var _ *string = &new(fencing.Receipt).Target
-var _ *uint64 = &new(fencing.Receipt).Boot
-var _ *[]string = &new(fencing.Receipt).Devices
-var _ *string = &new(fencing.Receipt).Proof
-var _ *fencing.Class = &new(fencing.Receipt).Class
-var _ *time.Time = &new(fencing.Receipt).At
-var _ func(b fencing.TargetBeat, t fencing.Timing) bool = fencing.Receipt(*new(fencing.Receipt)).ContradictedBy
-var _ func(boot uint64) bool = fencing.Receipt(*new(fencing.Receipt)).Covers
-var _ func() string = fencing.Receipt(*new(fencing.Receipt)).String
-var _ map[fencing.Recorded]bool
-var _ func() string = fencing.Recorded(*new(fencing.Recorded)).String
-var _ map[fencing.Report]bool
-var _ *string = &new(fencing.Report).Text
-var _ func() string = fencing.Report(*new(fencing.Report)).String
-var _ map[fencing.RunDevice]bool
-var _ *string = &new(fencing.RunDevice).Attempt
-var _ *string = &new(fencing.RunDevice).Device
-var _ *fencing.Action = &new(fencing.RunDevice).Action
-var _ *string = &new(fencing.RunDevice).Target
-var _ *uint64 = &new(fencing.RunDevice).Boot
-var _ *string = &new(fencing.RunDevice).PlugArg
-var _ *string = &new(fencing.RunDevice).Plug
-var _ *time.Duration = &new(fencing.RunDevice).Timeout
-var _ *bool = &new(fencing.RunDevice).OnTarget
-var _ func() string = fencing.RunDevice(*new(fencing.RunDevice)).String
-var _ func(parameter string) bool = fencing.SaysAction
-var _ fencing.Seen
-var _ *bool = &new(fencing.Seen).ListKnown
-var _ *[]fencing.Port = &new(fencing.Seen).Ports
-var _ *map[string]bool = &new(fencing.Seen).Status
-var _ fencing.Settings
-var _ *fencing.HostCheck = &new(fencing.Settings).HostCheck
-var _ *[]string = &new(fencing.Settings).HostList
-var _ *map[string]string = &new(fencing.Settings).HostMap
-var _ *string = &new(fencing.Settings).HostArgument
-var _ *fencing.DelayRange = &new(fencing.Settings).Delay
-var _ *map[string]time.Duration = &new(fencing.Settings).DelayBase
-var _ *int = &new(fencing.Settings).ActionLimit
-var _ *map[fencing.Action]fencing.Call = &new(fencing.Settings).Calls
-var _ fencing.Spec
-var _ *fencing.OpID = &new(fencing.Spec).ID
-var _ *string = &new(fencing.Spec).Target
-var _ *uint64 = &new(fencing.Spec).Boot
-var _ *fencing.Action = &new(fencing.Spec).Action
-var _ *[]fencing.Level = &new(fencing.Spec).Levels
-var _ *time.Duration = &new(fencing.Spec).Timeout
-var _ *fencing.Delays = &new(fencing.Spec).Delays
-var _ *time.Time = &new(fencing.Spec).LastBeat
-var _ *uint64 = &new(fencing.Spec).SeenBoot
-var _ **fencing.Receipt = &new(fencing.Spec).Fenced
-var _ *fencing.Timing = &new(fencing.Spec).Timing
-var _ *fencing.OthersHeard = &new(fencing.Spec).Others
-var _ *[]fencing.Doubt = &new(fencing.Spec).Doubts
-var _ *bool = &new(fencing.Spec).Asked
-var _ map[fencing.State]bool
-var _ = (*string)(new(fencing.State))
-var _ fencing.HostCheck = fencing.StaticList
-var _ = holds{false: 0, fencing.StaticList == "static-list": 0}
-var _ fencing.Action = fencing.Status
-var _ = holds{false: 0, fencing.Status == "status": 0}
-var _ fencing.HostCheck = fencing.StatusCheck
-var _ = holds{false: 0, fencing.StatusCheck == "status": 0}
-var _ map[fencing.Step]bool
-var _ *string = &new(fencing.Step).Device
-var _ *fencing.Class = &new(fencing.Step).Class
-var _ *string = &new(fencing.Step).PlugArg
-var _ *string = &new(fencing.Step).Plug
-var _ *fencing.Call = &new(fencing.Step).Do
-var _ *fencing.Call = &new(fencing.Step).Verify
-var _ *fencing.Call = &new(fencing.Step).Restore
-var _ *fencing.DelayRange = &new(fencing.Step).Delay
-var _ *bool = &new(fencing.Step).OnTarget
-var _ func() string = fencing.Step(*new(fencing.Step)).String
-var _ map[fencing.StopDevice]bool
-var _ *string = &new(fencing.StopDevice).Attempt
-var _ func() string = fencing.StopDevice(*new(fencing.StopDevice)).String
-var _ fencing.Outcome = fencing.Stopped
-var _ = holds{false: 0, fencing.Stopped == "stopped": 0}
-var _ fencing.Outcome = fencing.Succeeded
-var _ = holds{false: 0, fencing.Succeeded == "ok": 0}
-var _ fencing.State = fencing.Successful
-var _ = holds{false: 0, fencing.Successful == "successful": 0}
-var _ map[fencing.TargetBeat]bool
-var _ *uint64 = &new(fencing.TargetBeat).Boot
-var _ *time.Time = &new(fencing.TargetBeat).At
-var _ *bool = &new(fencing.TargetBeat).Joined
-var _ func() string = fencing.TargetBeat(*new(fencing.TargetBeat)).String
-var _ map[fencing.Tick]bool
-var _ func() string = fencing.Tick(*new(fencing.Tick)).String
-var _ fencing.Outcome = fencing.TimedOut
-var _ = holds{false: 0, fencing.TimedOut == "timed out": 0}
-var _ map[fencing.Timing]bool
-var _ *time.Duration = &new(fencing.Timing).Grace
-var _ *time.Duration = &new(fencing.Timing).Watch
-var _ *time.Duration = &new(fencing.Timing).Pause
-var _ *time.Duration = &new(fencing.Timing).Slack
-var _ fencing.Topology
-var _ *string = &new(fencing.Topology).Name
-var _ *string = &new(fencing.Topology).Target
-var _ *string = &new(fencing.Topology).Pattern
-var _ *string = &new(fencing.Topology).Attribute
-var _ *string = &new(fencing.Topology).Value
-var _ *[]fencing.TopologyLevel = &new(fencing.Topology).Levels
-var _ func() string = fencing.Topology(*new(fencing.Topology)).String
-var _ fencing.TopologyLevel
-var _ *int = &new(fencing.TopologyLevel).Index
-var _ *[]string = &new(fencing.TopologyLevel).Devices
-var _ func(target string, devices []fencing.Device) ([]fencing.Level, []fencing.Problem) = fencing.Unfencing
-var _ func(params map[string]string, offers func(fencing.Action) bool) string = fencing.UnknownAction
-var _ fencing.Action = fencing.ValidateAll
-var _ = holds{false: 0, fencing.ValidateAll == "validate-all": 0}
-var _ map[fencing.WakeAt]bool
-var _ *time.Time = &new(fencing.WakeAt).T
-var _ func() string = fencing.WakeAt(*new(fencing.WakeAt)).String
-var _ map[agent.ActionInfo]bool
-var _ *fencing.Action = &new(agent.ActionInfo).Name
-var _ *bool = &new(agent.ActionInfo).Automatic
-var _ *bool = &new(agent.ActionInfo).OnTarget
-var _ *time.Duration = &new(agent.ActionInfo).Timeout
-var _ func() agent.Runner = agent.DefaultRunner
-var _ func(values []string, text string) string = agent.Hide
-var _ = agent.MaxMetadata
-var _ = holds{false: 0, agent.MaxMetadata == 524288: 0}
-var _ agent.Metadata
-var _ *string = &new(agent.Metadata).Name
-var _ *string = &new(agent.Metadata).ShortDesc
-var _ *string = &new(agent.Metadata).LongDesc
-var _ *string = &new(agent.Metadata).VendorURL
-var _ *[]agent.Param = &new(agent.Metadata).Params
-var _ *[]agent.ActionInfo = &new(agent.Metadata).Actions
-var _ func() fencing.Abilities = agent.Metadata(*new(agent.Metadata)).Abilities
-var _ func(d fencing.Device) []fencing.Problem = agent.Metadata(*new(agent.Metadata)).Check
-var _ func(name string) (agent.Param, bool) = agent.Metadata(*new(agent.Metadata)).Param
-var _ func(params map[string]string) agent.Values = agent.Metadata(*new(agent.Metadata)).Values
-var _ time.Duration = agent.MetadataTimeout
-var _ = holds{false: 0, agent.MetadataTimeout == 20000000000: 0}
-var _ agent.Param
-var _ *string = &new(agent.Param).Name
-var _ *string = &new(agent.Param).Type
-var _ *string = &new(agent.Param).Default
-var _ *bool = &new(agent.Param).HasDefault
-var _ *bool = &new(agent.Param).Required
-var _ *bool = &new(agent.Param).Deprecated
-var _ *string = &new(agent.Param).Obsoletes
-var _ *[]string = &new(agent.Param).Options
-var _ *string = &new(agent.Param).ShortDesc
-var _ func(d fencing.Device, run fencing.RunDevice) map[string]string = agent.Params
-var _ func(text string) ([]fencing.Port, error) = agent.ParseList
-var _ func(data []byte) (agent.Metadata, error) = agent.ParseMetadata
-var _ func(params map[string]string, text string) string = agent.Redact
-var _ agent.Request
-var _ *string = &new(agent.Request).Agent
-var _ *fencing.Action = &new(agent.Request).Action
-var _ *map[string]string = &new(agent.Request).Params
-var _ *time.Duration = &new(agent.Request).Timeout
-var _ *uint64 = &new(agent.Request).Boot
-var _ *time.Duration = &new(agent.Request).Shot
-var _ map[agent.Result]bool
-var _ *fencing.Outcome = &new(agent.Result).Outcome
-var _ *int = &new(agent.Result).Code
-var _ *string = &new(agent.Result).Reason
-var _ *string = &new(agent.Result).Stdout
-var _ *string = &new(agent.Result).Stderr
-var _ *time.Duration = &new(agent.Result).Took
-var _ func() error = agent.Result(*new(agent.Result)).Err
-var _ agent.Runner
-var _ *[]string = &new(agent.Runner).Path
-var _ *[]string = &new(agent.Runner).Env
-var _ *time.Duration = &new(agent.Runner).KillGrace
-var _ *time.Duration = &new(agent.Runner).PipeGrace
-var _ *int = &new(agent.Runner).MaxOutput
-var _ **os.File = &new(agent.Runner).Held
-var _ func(name string) (string, error) = agent.Runner(*new(agent.Runner)).Find
-var _ func() []string = agent.Runner(*new(agent.Runner)).Installed
-var _ func(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error) = agent.Runner(*new(agent.Runner)).List
-var _ func(ctx context.Context, name string) (agent.Metadata, error) = agent.Runner(*new(agent.Runner)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = agent.Runner(*new(agent.Runner)).Run
-var _ func(name string) bool = agent.Secret
-var _ agent.Values
-var _ func(name string) bool = agent.Values(*new(agent.Values)).Flag
-var _ func(name string) int = agent.Values(*new(agent.Values)).Number
-var _ func(name string) string = agent.Values(*new(agent.Values)).Text
-var _ func(name string) time.Duration = agent.Values(*new(agent.Values)).Time
-var _ builtin.Agents
-var _ *map[string]builtin.Device = &new(builtin.Agents).Devices
-var _ *agent.Runner = &new(builtin.Agents).Programs
-var _ func() []string = builtin.Agents(*new(builtin.Agents)).Installed
-var _ func(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error) = builtin.Agents(*new(builtin.Agents)).List
-var _ func(ctx context.Context, name string) (agent.Metadata, error) = builtin.Agents(*new(builtin.Agents)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = builtin.Agents(*new(builtin.Agents)).Run
-var _ map[builtin.Device]bool
-var _ builtin.Device = interface {
-	Metadata() agent.Metadata
-	Run(ctx context.Context, req agent.Request) agent.Result
-}(nil)
-var _ func() agent.Metadata = builtin.Device(*new(builtin.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = builtin.Device(*new(builtin.Device)).Run
-var _ func(programs agent.Runner) builtin.Agents = builtin.New
-var _ func(watchdog time.Duration) time.Duration = dog.Dead
-var _ dog.Device
-var _ *func(node string) (boot uint64, timeout time.Duration, err error) = &new(dog.Device).Watched
-var _ *func(device string, virtual bool) error = &new(dog.Device).CanArm
-var _ func() agent.Metadata = dog.Device(*new(dog.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = dog.Device(*new(dog.Device)).Run
-var _ = dog.Name
-var _ = holds{false: 0, dog.Name == "watchdog": 0}
-var _ map[heuristics.Device]bool
-var _ func() agent.Metadata = heuristics.Device(*new(heuristics.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = heuristics.Device(*new(heuristics.Device)).Run
-var _ map[ipmi.Device]bool
-var _ func() agent.Metadata = ipmi.Device(*new(ipmi.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = ipmi.Device(*new(ipmi.Device)).Run
-var _ = ipmi.Name
-var _ = holds{false: 0, ipmi.Name == "ipmi": 0}
-var _ map[libvirt.Device]bool
-var _ func() agent.Metadata = libvirt.Device(*new(libvirt.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = libvirt.Device(*new(libvirt.Device)).Run
-var _ = libvirt.Name
-var _ = holds{false: 0, libvirt.Name == "libvirt": 0}
-var _ func() []agent.ActionInfo = power.Actions
-var _ func(unused ...string) []agent.Param = power.Params
-var _ func(err error) agent.Result = power.Result
-var _ func(ctx context.Context, req agent.Request, m agent.Metadata, s power.Switch) agent.Result = power.Run
-var _ map[power.Switch]bool
-var _ power.Switch = interface {
-	IsOn(ctx context.Context) (bool, error)
-	Set(ctx context.Context, on bool) error
-}(nil)
-var _ func(ctx context.Context) (bool, error) = power.Switch(*new(power.Switch)).IsOn
-var _ func(ctx context.Context, on bool) error = power.Switch(*new(power.Switch)).Set
-var _ map[redfish.Device]bool
-var _ func() agent.Metadata = redfish.Device(*new(redfish.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = redfish.Device(*new(redfish.Device)).Run
-var _ = redfish.Name
-var _ = holds{false: 0, redfish.Name == "redfish": 0}
-var _ reservation.Device
-var _ *func() (node string, boot uint64) = &new(reservation.Device).Self
-var _ *func(path string) (pr.Disk, error) = &new(reservation.Device).Open
-var _ func() agent.Metadata = reservation.Device(*new(reservation.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = reservation.Device(*new(reservation.Device)).Run
-var _ map[reservation.Key]bool
-var _ = (*uint64)(new(reservation.Key))
-var _ func(node string, boot uint64) reservation.Key = reservation.KeyOf
-var _ = reservation.Name
-var _ = holds{false: 0, reservation.Name == "scsi": 0}
-var _ map[slots.Device]bool
-var _ func() agent.Metadata = slots.Device(*new(slots.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = slots.Device(*new(slots.Device)).Run
-var _ func(text string) []string = slots.Disks
-var _ = slots.Name
-var _ = holds{false: 0, slots.Name == "sbd": 0}
-var _ watchdogonly.Device
-var _ *func(node string) (boot uint64, timeout time.Duration, err error) = &new(watchdogonly.Device).Watched
-var _ *func(device string, virtual bool) error = &new(watchdogonly.Device).CanArm
-var _ func() agent.Metadata = watchdogonly.Device(*new(watchdogonly.Device)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = watchdogonly.Device(*new(watchdogonly.Device)).Run
-var _ = watchdogonly.Name
-var _ = holds{false: 0, watchdogonly.Name == "watchdog": 0}
-var _ func(watchdog time.Duration) time.Duration = watchdogonly.ResetTime
-var _ map[executor_.Agents]bool
-var _ executor_.Agents = interface {
-	List(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error)
-	Metadata(ctx context.Context, name string) (agent.Metadata, error)
-	Run(ctx context.Context, req agent.Request) agent.Result
-}(nil)
-var _ func(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error) = executor_.Agents(*new(executor_.Agents)).List
-var _ func(ctx context.Context, name string) (agent.Metadata, error) = executor_.Agents(*new(executor_.Agents)).Metadata
-var _ func(ctx context.Context, req agent.Request) agent.Result = executor_.Agents(*new(executor_.Agents)).Run
-var _ map[executor_.Clock]bool
-var _ executor_.Clock = interface {
-	NewTimer(d time.Duration) executor_.Timer
-	Now() time.Time
-}(nil)
-var _ func(d time.Duration) executor_.Timer = executor_.Clock(*new(executor_.Clock)).NewTimer
-var _ func() time.Time = executor_.Clock(*new(executor_.Clock)).Now
-var _ executor_.Config
-var _ *executor_.Agents = &new(executor_.Config).Agents
-var _ *func(name string) (fencing.Device, bool) = &new(executor_.Config).Devices
-var _ *executor_.Clock = &new(executor_.Config).Clock
-var _ *hclog.Logger = &new(executor_.Config).Log
-var _ *func(name string) error = &new(executor_.Config).Unusable
-var _ *error = &executor_.ErrNoSuchOp
-var _ *error = &executor_.ErrUnderWay
-var _ *error = &executor_.ErrUnrecorded
-var _ executor_.Executor
-var _ func(ctx context.Context, id fencing.OpID, c fencing.ManualConfirm) error = new(executor_.Executor).Confirm
-var _ func(ctx context.Context, d fencing.Device, nodes ...string) (fencing.Device, []fencing.Problem) = new(executor_.Executor).Learn
-var _ func(id fencing.OpID) (fencing.Receipt, bool) = new(executor_.Executor).Lookup
-var _ func(ctx context.Context, spec fencing.Spec, beats <-chan fencing.TargetBeat, hooks executor_.Hooks) (fencing.Receipt, error) = new(executor_.Executor).Run
-var _ func(ctx context.Context, d fencing.Device, targets ...string) []executor_.Finding = new(executor_.Executor).Test
-var _ map[executor_.Finding]bool
-var _ *string = &new(executor_.Finding).Device
-var _ *fencing.Action = &new(executor_.Finding).Action
-var _ *string = &new(executor_.Finding).Target
-var _ *agent.Result = &new(executor_.Finding).Result
-var _ func() error = executor_.Finding(*new(executor_.Finding)).Err
-var _ func() bool = executor_.Finding(*new(executor_.Finding)).OK
-var _ func() string = executor_.Finding(*new(executor_.Finding)).String
-var _ executor_.Hooks
-var _ *func(fencing.Effect) = &new(executor_.Hooks).Progress
-var _ *func(context.Context, fencing.Receipt) error = &new(executor_.Hooks).Record
-var _ *<-chan fencing.OthersHeard = &new(executor_.Hooks).Others
-var _ *func() fencing.TargetBeat = &new(executor_.Hooks).Latest
-var _ func(cfg executor_.Config) *executor_.Executor = executor_.New
-var _ map[executor_.SystemClock]bool
-var _ func(d time.Duration) executor_.Timer = executor_.SystemClock(*new(executor_.SystemClock)).NewTimer
-var _ func() time.Time = executor_.SystemClock(*new(executor_.SystemClock)).Now
-var _ map[executor_.Timer]bool
-var _ executor_.Timer = interface {
-	C() <-chan time.Time
-	Stop() bool
-}(nil)
-var _ func() <-chan time.Time = executor_.Timer(*new(executor_.Timer)).C
-var _ func() bool = executor_.Timer(*new(executor_.Timer)).Stop
-var _ = hostagent.AllHosts
-var _ = holds{false: 0, hostagent.AllHosts == "*": 0}
-var _ map[hostagent.Client]bool
-var _ *string = &new(hostagent.Client).Socket
-var _ func(ctx context.Context) ([]string, error) = hostagent.Client(*new(hostagent.Client)).List
-var _ func(ctx context.Context, host string) error = hostagent.Client(*new(hostagent.Client)).Off
-var _ func(ctx context.Context, host string) error = hostagent.Client(*new(hostagent.Client)).On
-var _ func(ctx context.Context, host string, fault hostagent.Fault) error = hostagent.Client(*new(hostagent.Client)).SetFault
-var _ func(ctx context.Context, host string, fault hostagent.Fault) error = hostagent.Client(*new(hostagent.Client)).SetMood
-var _ func(ctx context.Context, host string) (bool, error) = hostagent.Client(*new(hostagent.Client)).Status
-var _ = hostagent.DefaultSocket
-var _ = holds{false: 0, hostagent.DefaultSocket == "/run/holdfast/fence_hosts.sock": 0}
-var _ map[hostagent.Fault]bool
-var _ *hostagent.Span = &new(hostagent.Fault).Slow
-var _ *hostagent.Span = &new(hostagent.Fault).Late
-var _ *bool = &new(hostagent.Fault).Hang
-var _ *bool = &new(hostagent.Fault).Refuse
-var _ *bool = &new(hostagent.Fault).Lie
-var _ hostagent.Faulty
-var _ *hostagent.Power = &new(hostagent.Faulty).Power
-var _ func(host string) int = new(hostagent.Faulty).Asked
-var _ func(ctx context.Context) ([]string, error) = new(hostagent.Faulty).List
-var _ func(ctx context.Context, host string) error = new(hostagent.Faulty).Off
-var _ func(ctx context.Context, host string) error = new(hostagent.Faulty).On
-var _ func(host string, fault hostagent.Fault) = new(hostagent.Faulty).SetFault
-var _ func(host string, fault hostagent.Fault) = new(hostagent.Faulty).SetMood
-var _ func(ctx context.Context, host string) (bool, error) = new(hostagent.Faulty).Status
-var _ func(stdin io.Reader, stdout io.Writer, stderr io.Writer, args []string) int = hostagent.Main
-var _ hostagent.Memory
-var _ func(context.Context) ([]string, error) = new(hostagent.Memory).List
-var _ func(_ context.Context, host string) error = new(hostagent.Memory).Off
-var _ func(host string) int = new(hostagent.Memory).Offs
-var _ func(_ context.Context, host string) error = new(hostagent.Memory).On
-var _ func(_ context.Context, host string) (bool, error) = new(hostagent.Memory).Status
-var _ map[hostagent.Mood]bool
-var _ *hostagent.Span = &new(hostagent.Mood).Slow
-var _ *hostagent.Span = &new(hostagent.Mood).Late
-var _ *bool = &new(hostagent.Mood).Hang
-var _ *bool = &new(hostagent.Mood).Refuse
-var _ *bool = &new(hostagent.Mood).Lie
-var _ hostagent.Moody
-var _ *hostagent.Power = &new(hostagent.Moody).Power
-var _ func(host string) int = new(hostagent.Moody).Asked
-var _ func(ctx context.Context) ([]string, error) = new(hostagent.Moody).List
-var _ func(ctx context.Context, host string) error = new(hostagent.Moody).Off
-var _ func(ctx context.Context, host string) error = new(hostagent.Moody).On
-var _ func(host string, fault hostagent.Fault) = new(hostagent.Moody).SetFault
-var _ func(host string, fault hostagent.Fault) = new(hostagent.Moody).SetMood
-var _ func(ctx context.Context, host string) (bool, error) = new(hostagent.Moody).Status
-var _ func(hosts ...string) *hostagent.Memory = hostagent.NewMemory
-var _ map[hostagent.Power]bool
-var _ hostagent.Power = interface {
-	List(ctx context.Context) ([]string, error)
-	Off(ctx context.Context, host string) error
-	On(ctx context.Context, host string) error
-	Status(ctx context.Context, host string) (on bool, err error)
-}(nil)
-var _ func(ctx context.Context) ([]string, error) = hostagent.Power(*new(hostagent.Power)).List
-var _ func(ctx context.Context, host string) error = hostagent.Power(*new(hostagent.Power)).Off
-var _ func(ctx context.Context, host string) error = hostagent.Power(*new(hostagent.Power)).On
-var _ func(ctx context.Context, host string) (on bool, err error) = hostagent.Power(*new(hostagent.Power)).Status
-var _ func(ctx context.Context, l net.Listener, p hostagent.Power) error = hostagent.Serve
-var _ map[hostagent.Span]bool
-var _ = (*int64)(new(hostagent.Span))
-var _ func() ([]byte, error) = hostagent.Span(*new(hostagent.Span)).MarshalText
-var _ func(text []byte) error = new(hostagent.Span).UnmarshalText
-var _ map[pr.Disk]bool
-var _ pr.Disk = interface {
-	Close() error
-	Keys() ([]uint64, error)
-	Preempt(mine uint64, theirs uint64) error
-	Register(key uint64) error
-	Reservation() (pr.Reservation, error)
-	Reserve(key uint64) error
-}(nil)
-var _ func() error = pr.Disk(*new(pr.Disk)).Close
-var _ func() ([]uint64, error) = pr.Disk(*new(pr.Disk)).Keys
-var _ func(mine uint64, theirs uint64) error = pr.Disk(*new(pr.Disk)).Preempt
-var _ func(key uint64) error = pr.Disk(*new(pr.Disk)).Register
-var _ func() (pr.Reservation, error) = pr.Disk(*new(pr.Disk)).Reservation
-var _ func(key uint64) error = pr.Disk(*new(pr.Disk)).Reserve
-var _ *error = &pr.ErrConflict
-var _ func() *pr.Target = pr.NewTarget
-var _ pr.Type = pr.None
-var _ = holds{false: 0, pr.None == 0: 0}
-var _ func(path string) (pr.Disk, error) = pr.Open
-var _ pr.Type = pr.RegistrantsOnly
-var _ = holds{false: 0, pr.RegistrantsOnly == 5: 0}
-var _ map[pr.Reservation]bool
-var _ *pr.Type = &new(pr.Reservation).Type
-var _ *uint64 = &new(pr.Reservation).Key
-var _ pr.Target
-var _ func(machine string) pr.Disk = new(pr.Target).From
-var _ func(machine string) error = new(pr.Target).Write
-var _ map[pr.Type]bool
-var _ = (*uint8)(new(pr.Type))
-var _ func() string = pr.Type(*new(pr.Type)).String
-var _ map[sbd.Beat]bool
-var _ *sbd.State = &new(sbd.Beat).State
-var _ *time.Duration = &new(sbd.Beat).Watchdog
-var _ *uint64 = &new(sbd.Beat).Boot
-var _ *uint64 = &new(sbd.Beat).Count
-var _ func(name string) error = sbd.CheckName
-var _ sbd.Kind = sbd.Clear
-var _ = holds{false: 0, sbd.Clear == 0: 0}
-var _ sbd.Kind = sbd.Crashdump
-var _ = holds{false: 0, sbd.Crashdump == 5: 0}
-var _ func(b []byte) (sbd.Header, error) = sbd.DecodeHeader
-var _ func(b []byte) (sbd.Message, error) = sbd.DecodeMessage
-var _ func(b []byte) (string, error) = sbd.DecodeSlot
-var _ func() sbd.Header = sbd.DefaultHeader
-var _ map[sbd.Disk]bool
-var _ func() error = new(sbd.Disk).Close
-var _ func(size int) (head []byte, tail []byte, err error) = new(sbd.Disk).Ends
-var _ func() (sbd.Header, error) = new(sbd.Disk).Header
-var _ func(h sbd.Header) error = new(sbd.Disk).Initialize
-var _ func() string = new(sbd.Disk).Path
-var _ func(node string, m sbd.Message) error = new(sbd.Disk).Send
-var _ func() (sbd.Header, []sbd.Slot, error) = new(sbd.Disk).Slots
-var _ sbd.State = sbd.Ending
-var _ = holds{false: 0, sbd.Ending == 2: 0}
-var _ sbd.Kind = sbd.Exit
-var _ = holds{false: 0, sbd.Exit == 4: 0}
-var _ func(watchdog time.Duration) time.Duration = sbd.Fresh
-var _ map[sbd.Header]bool
-var _ *int = &new(sbd.Header).Slots
-var _ *int = &new(sbd.Header).SectorSize
-var _ *time.Duration = &new(sbd.Header).Watchdog
-var _ *time.Duration = &new(sbd.Header).Allocate
-var _ *time.Duration = &new(sbd.Header).Loop
-var _ *time.Duration = &new(sbd.Header).MessageWait
-var _ *[16]byte = &new(sbd.Header).UUID
-var _ func() []byte = sbd.Header(*new(sbd.Header)).Encode
-var _ func(node string, b sbd.Beat) []byte = sbd.Header(*new(sbd.Header)).EncodeBeat
-var _ func(m sbd.Message) []byte = sbd.Header(*new(sbd.Header)).EncodeMessage
-var _ func(node string) []byte = sbd.Header(*new(sbd.Header)).EncodeSlot
-var _ func(watchdog time.Duration) time.Duration = sbd.Header(*new(sbd.Header)).Obeyed
-var _ func(watchdog time.Duration) time.Duration = sbd.Header(*new(sbd.Header)).ResetTime
-var _ func() error = sbd.Header(*new(sbd.Header)).Validate
-var _ map[sbd.Kind]bool
-var _ = (*byte)(new(sbd.Kind))
-var _ func() string = sbd.Kind(*new(sbd.Kind)).String
-var _ map[sbd.Message]bool
-var _ *sbd.Kind = &new(sbd.Message).Kind
-var _ *string = &new(sbd.Message).From
-var _ *uint64 = &new(sbd.Message).Boot
-var _ func(path string, node string, boot uint64, limit time.Duration) *sbd.OwnSlot = sbd.NewOwnSlot
-var _ func(path string, node string, boot uint64, limit time.Duration) *sbd.OwnSlot = sbd.NewSeat
-var _ sbd.Kind = sbd.Off
-var _ = holds{false: 0, sbd.Off == 3: 0}
-var _ func(paths []string, limit time.Duration) (sbd.Set, error) = sbd.Open
-var _ func(path string, limit time.Duration) (*sbd.Disk, error) = sbd.OpenDisk
-var _ map[sbd.OwnSlot]bool
-var _ func() error = new(sbd.OwnSlot).Close
-var _ func(ctx context.Context) (sbd.Sight, error) = new(sbd.OwnSlot).Look
-var _ func() string = new(sbd.OwnSlot).Path
-var _ func(state sbd.State, watchdog time.Duration) error = new(sbd.OwnSlot).Say
-var _ func(text string) (sbd.Kind, error) = sbd.ParseKind
-var _ sbd.Kind = sbd.Reset
-var _ = holds{false: 0, sbd.Reset == 2: 0}
-var _ map[sbd.Seat]bool
-var _ func() error = new(sbd.Seat).Close
-var _ func(ctx context.Context) (sbd.Sight, error) = new(sbd.Seat).Look
-var _ func() string = new(sbd.Seat).Path
-var _ func(state sbd.State, watchdog time.Duration) error = new(sbd.Seat).Say
-var _ sbd.Set
-var _ = (*[]*sbd.Disk)(new(sbd.Set))
-var _ func() error = sbd.Set(*new(sbd.Set)).Close
-var _ func(node string, m sbd.Message) error = sbd.Set(*new(sbd.Set)).Send
-var _ map[sbd.Sight]bool
-var _ *sbd.Header = &new(sbd.Sight).Header
-var _ *sbd.Message = &new(sbd.Sight).Message
-var _ *sbd.State = &new(sbd.Sight).Said
-var _ map[sbd.Slot]bool
-var _ *int = &new(sbd.Slot).Index
-var _ *string = &new(sbd.Slot).Node
-var _ *sbd.Beat = &new(sbd.Slot).Beat
-var _ *sbd.Message = &new(sbd.Slot).Message
-var _ *error = &new(sbd.Slot).Err
-var _ map[sbd.State]bool
-var _ = (*byte)(new(sbd.State))
-var _ func() string = sbd.State(*new(sbd.State)).String
-var _ sbd.Kind = sbd.Test
-var _ = holds{false: 0, sbd.Test == 1: 0}
-var _ sbd.State = sbd.Unwatched
-var _ = holds{false: 0, sbd.Unwatched == 0: 0}
-var _ sbd.State = sbd.Watched
-var _ = holds{false: 0, sbd.Watched == 1: 0}
-var _ map[selffence.Ask]bool
-var _ func() string = selffence.Ask(*new(selffence.Ask)).String
-var _ map[selffence.Config]bool
-var _ *int = &new(selffence.Config).Disks
-var _ *time.Duration = &new(selffence.Config).Fresh
-var _ *time.Duration = &new(selffence.Config).Watchdog
-var _ map[selffence.Effect]bool
-var _ func() string = selffence.Effect(*new(selffence.Effect)).String
-var _ map[selffence.End]bool
-var _ *sbd.Message = &new(selffence.End).Message
-var _ func() string = selffence.End(*new(selffence.End)).String
-var _ map[selffence.Event]bool
-var _ map[selffence.Feed]bool
-var _ func() string = selffence.Feed(*new(selffence.Feed)).String
-var _ map[selffence.Leave]bool
-var _ *bool = &new(selffence.Leave).Idle
-var _ map[selffence.Looked]bool
-var _ *int = &new(selffence.Looked).Disk
-var _ *time.Time = &new(selffence.Looked).Began
-var _ *sbd.Sight = &new(selffence.Looked).Sight
-var _ func(cfg selffence.Config) *selffence.Watch = selffence.New
-var _ map[selffence.Release]bool
-var _ func() string = selffence.Release(*new(selffence.Release)).String
-var _ map[selffence.Report]bool
-var _ *string = &new(selffence.Report).Text
-var _ func() string = selffence.Report(*new(selffence.Report)).String
-var _ map[selffence.Tick]bool
-var _ map[selffence.Vouched]bool
-var _ *time.Time = &new(selffence.Vouched).Asked
-var _ selffence.Watch
-var _ func() sbd.State = new(selffence.Watch).State
-var _ func(now time.Time, e selffence.Event) []selffence.Effect = new(selffence.Watch).Step
-var _ map[watchdog.Device]bool
-var _ func() error = new(watchdog.Device).Abandon
-var _ func() error = new(watchdog.Device).Disarm
-var _ func() error = new(watchdog.Device).Feed
-var _ func(timeout time.Duration) time.Duration = new(watchdog.Device).Shorten
-var _ func() string = new(watchdog.Device).String
-var _ func() time.Duration = new(watchdog.Device).Timeout
-var _ func(path string, timeout time.Duration) (*watchdog.Device, error) = watchdog.Open
-var _ func(root fs.FS) string = watchdog.Virtual
-var _ watcher.Config
-var _ *string = &new(watcher.Config).Node
-var _ *uint64 = &new(watcher.Config).Boot
-var _ *[]string = &new(watcher.Config).Disks
-var _ *time.Duration = &new(watcher.Config).Timeout
-var _ *watcher.Machine = &new(watcher.Config).Machine
-var _ *string = &new(watcher.Config).Device
-var _ *bool = &new(watcher.Config).Virtual
-var _ *func(context.Context) error = &new(watcher.Config).Vouch
-var _ *func() time.Time = &new(watcher.Config).Now
-var _ *hclog.Logger = &new(watcher.Config).Log
-var _ map[watcher.Machine]bool
-var _ watcher.Machine = interface {
-	Arm(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error)
-	End(sbd.Kind) error
-}(nil)
-var _ func(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error) = watcher.Machine(*new(watcher.Machine)).Arm
-var _ func(sbd.Kind) error = watcher.Machine(*new(watcher.Machine)).End
-var _ func() time.Time = watcher.Now
-var _ func(ctx context.Context, cfg watcher.Config, leave <-chan bool) error = watcher.Run
-var _ map[watcher.ThisMachine]bool
-var _ func(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error) = watcher.ThisMachine(*new(watcher.ThisMachine)).Arm
-var _ func(device string, virtual bool) error = watcher.ThisMachine(*new(watcher.ThisMachine)).CanArm
-var _ func(kind sbd.Kind) error = watcher.ThisMachine(*new(watcher.ThisMachine)).End
-var _ map[watcher.Watchdog]bool
-var _ watcher.Watchdog = interface {
-	Abandon() error
-	Disarm() error
-	Feed() error
-	Shorten(time.Duration) time.Duration
-	Timeout() time.Duration
-}(nil)
-var _ func() error = watcher.Watchdog(*new(watcher.Watchdog)).Abandon
-var _ func() error = watcher.Watchdog(*new(watcher.Watchdog)).Disarm
-var _ func() error = watcher.Watchdog(*new(watcher.Watchdog)).Feed
-var _ func(time.Duration) time.Duration = watcher.Watchdog(*new(watcher.Watchdog)).Shorten
-var _ func() time.Duration = watcher.Watchdog(*new(watcher.Watchdog)).Timeout
-var _ map[membership.Application]bool
-var _ membership.Application = interface {
-	Apply(core.Entry) any
-	Restore([]byte) error
-	Snapshot() ([]byte, error)
-}(nil)
-var _ func(core.Entry) any = membership.Application(*new(membership.Application)).Apply
-var _ func([]byte) error = membership.Application(*new(membership.Application)).Restore
-var _ func() ([]byte, error) = membership.Application(*new(membership.Application)).Snapshot
-var _ func(dir string, init membership.Init) error = membership.Bootstrap
-var _ map[membership.Config]bool
-var _ *string = &new(membership.Config).Dir
-var _ *string = &new(membership.Config).RunDir
-var _ *membership.Life = &new(membership.Config).Life
-var _ **membership.Voice = &new(membership.Config).Voice
-var _ *string = &new(membership.Config).Name
-var _ *membership.Transport = &new(membership.Config).Transport
-var _ *membership.Application = &new(membership.Config).App
-var _ *time.Duration = &new(membership.Config).FailureTimeout
-var _ *core.Config = &new(membership.Config).Timing
-var _ *hclog.Logger = &new(membership.Config).Logger
-var _ func() error = membership.Config(*new(membership.Config)).Validate
-var _ func(dir string, runDir string) (membership.Life, error) = membership.CountStart
-var _ func() membership.Config = membership.DefaultConfig
-var _ *error = &membership.ErrClosed
-var _ *error = &membership.ErrExists
-var _ *error = &membership.ErrTooOld
-var _ map[membership.Handler]bool
-var _ membership.Handler = interface {
-	Datagram(from core.ID, boot uint64, link int, payload []byte, at time.Time)
-	Message(from core.ID, payload []byte)
-}(nil)
-var _ func(from core.ID, boot uint64, link int, payload []byte, at time.Time) = membership.Handler(*new(membership.Handler)).Datagram
-var _ func(from core.ID, payload []byte) = membership.Handler(*new(membership.Handler)).Message
-var _ membership.Init
-var _ *string = &new(membership.Init).ClusterName
-var _ *string = &new(membership.Init).ClusterID
-var _ *core.Peer = &new(membership.Init).Self
-var _ membership.JoinAnswer
-var _ *string = &new(membership.JoinAnswer).ClusterID
-var _ *string = &new(membership.JoinAnswer).ClusterName
-var _ *core.Peer = &new(membership.JoinAnswer).Self
-var _ *[]core.Peer = &new(membership.JoinAnswer).Members
-var _ membership.JoinRequest
-var _ *string = &new(membership.JoinRequest).Token
-var _ *[]byte = &new(membership.JoinRequest).Hash
-var _ *core.Peer = &new(membership.JoinRequest).Peer
-var _ *bool = &new(membership.JoinRequest).Witness
-var _ *bool = &new(membership.JoinRequest).Observer
-var _ map[membership.Life]bool
-var _ *uint64 = &new(membership.Life).Boot
-var _ *uint64 = &new(membership.Life).Incarnation
-var _ membership.Member
-var _ func(ctx context.Context, id string, hash []byte, ttl time.Duration) error = new(membership.Member).AddToken
-var _ func(ctx context.Context, r membership.JoinRequest) (membership.JoinAnswer, error) = new(membership.Member).Admit
-var _ func(ctx context.Context) error = new(membership.Member).Barrier
-var _ func(ctx context.Context, name string) error = new(membership.Member).CheckRemoval
-var _ func() error = new(membership.Member).Close
-var _ func() <-chan struct{} = new(membership.Member).Done
-var _ func() error = new(membership.Member).Err
-var _ func() <-chan core.Event = new(membership.Member).Events
-var _ func(ctx context.Context) error = new(membership.Member).Leave
-var _ func(ctx context.Context, data []byte) (membership.Outcome, error) = new(membership.Member).Propose
-var _ func(ctx context.Context, term uint64, data []byte) (membership.Outcome, error) = new(membership.Member).ProposeAsLeader
-var _ func(ctx context.Context) (core.Prospect, error) = new(membership.Member).Prospect
-var _ func(ctx context.Context, off []string, data []byte) (membership.Outcome, error) = new(membership.Member).Recover
-var _ func(ctx context.Context, name string) error = new(membership.Member).RemoveMember
-var _ func() bool = new(membership.Member).Replayed
-var _ func(ctx context.Context) error = new(membership.Member).Rest
-var _ func(ctx context.Context, name string, incarnation uint64) error = new(membership.Member).RestOther
-var _ func(ctx context.Context, id string) error = new(membership.Member).RevokeToken
-var _ func(ctx context.Context) (*core.Roster, error) = new(membership.Member).Roster
-var _ func(d time.Duration) error = new(membership.Member).SetFailureTimeout
-var _ func(priorities []int) error = new(membership.Member).SetPriorities
-var _ func(ctx context.Context) error = new(membership.Member).Supersede
-var _ func(ctx context.Context) error = new(membership.Member).SuspendVote
-var _ func(ctx context.Context, name string, incarnation uint64) error = new(membership.Member).SuspendVoteOf
-var _ func(ctx context.Context, name string, boot uint64, data []byte, force bool) (membership.Outcome, error) = new(membership.Member).TakeOver
-var _ func(ctx context.Context) error = new(membership.Member).TransferLeadership
-var _ func(ctx context.Context, p core.Peer) error = new(membership.Member).UpdateMember
-var _ func() core.View = new(membership.Member).View
-var _ func() (views <-chan core.View, cancel func()) = new(membership.Member).Watch
-var _ func(ctx context.Context, cfg membership.Config) (*membership.Member, error) = membership.Open
-var _ map[membership.Outcome]bool
-var _ *uint64 = &new(membership.Outcome).Index
-var _ *uint64 = &new(membership.Outcome).Term
-var _ *any = &new(membership.Outcome).Value
-var _ func(dir string, a membership.JoinAnswer) error = membership.Prepare
-var _ func(dir string) (core.Peer, error) = membership.Self
-var _ func(cfg membership.Config) (*membership.Voice, error) = membership.Speak
-var _ map[membership.Transport]bool
-var _ membership.Transport = interface {
-	Close() error
-	SendDatagram(to core.ID, link int, payload []byte)
-	SendMessage(to core.ID, payload []byte)
-	SetPeers(self core.Peer, peers []core.Peer)
-	Start(h membership.Handler) error
-}(nil)
-var _ func() error = membership.Transport(*new(membership.Transport)).Close
-var _ func(to core.ID, link int, payload []byte) = membership.Transport(*new(membership.Transport)).SendDatagram
-var _ func(to core.ID, payload []byte) = membership.Transport(*new(membership.Transport)).SendMessage
-var _ func(self core.Peer, peers []core.Peer) = membership.Transport(*new(membership.Transport)).SetPeers
-var _ func(h membership.Handler) error = membership.Transport(*new(membership.Transport)).Start
-var _ membership.Voice
-var _ func() = new(membership.Voice).Close
-var _ func(from core.ID, boot uint64, link int, payload []byte, at time.Time) = new(membership.Voice).Datagram
-var _ func(from core.ID, payload []byte) = new(membership.Voice).Message
-var _ func(to core.ID) = new(membership.Voice).MessagesLost
-var _ map[core.Abandon]bool
-var _ *uint64 = &new(core.Abandon).Key
-var _ map[core.Absent]bool
-var _ *string = &new(core.Absent).Name
-var _ *bool = &new(core.Absent).Voter
-var _ *bool = &new(core.Absent).Witness
-var _ *time.Time = &new(core.Absent).Heard
-var _ *uint64 = &new(core.Absent).Applied
-var _ *core.Disk = &new(core.Absent).Disk
-var _ core.Admit
-var _ *time.Time = &new(core.Admit).Now
-var _ *string = &new(core.Admit).Token
-var _ *[]byte = &new(core.Admit).Hash
-var _ *core.Peer = &new(core.Admit).Peer
-var _ *bool = &new(core.Admit).Witness
-var _ *bool = &new(core.Admit).Observer
-var _ core.Apply
-var _ *core.Entry = &new(core.Apply).Entry
-var _ *uint64 = &new(core.Apply).Key
-var _ core.EventKind = core.Back
-var _ = holds{false: 0, core.Back == 6: 0}
-var _ core.Beat
-var _ *core.ID = &new(core.Beat).To
-var _ *int = &new(core.Beat).Link
-var _ *[]byte = &new(core.Beat).Payload
-var _ func(p core.Peer) error = core.CheckPeer
-var _ map[core.Command]bool
-var _ **core.CreateToken = &new(core.Command).CreateToken
-var _ **core.RevokeToken = &new(core.Command).RevokeToken
-var _ **core.Admit = &new(core.Command).Admit
-var _ **core.Remove = &new(core.Command).Remove
-var _ **core.Update = &new(core.Command).Update
-var _ **core.SuspendVote = &new(core.Command).Rest
-var _ map[core.Config]bool
-var _ *time.Duration = &new(core.Config).Heartbeat
-var _ *int = &new(core.Config).LinkMisses
-var _ *int = &new(core.Config).LinkPongs
-var _ *time.Duration = &new(core.Config).SuspectTimeout
-var _ *time.Duration = &new(core.Config).FailureTimeout
-var _ *time.Duration = &new(core.Config).PauseLimit
-var _ *time.Duration = &new(core.Config).Tick
-var _ *int = &new(core.Config).ElectionTicks
-var _ *int = &new(core.Config).HeartbeatTicks
-var _ *time.Duration = &new(core.Config).ProposalRetry
-var _ *time.Duration = &new(core.Config).NoQuorumWait
-var _ *time.Duration = &new(core.Config).DiskTransfer
-var _ *time.Duration = &new(core.Config).DiskSilence
-var _ *time.Duration = &new(core.Config).DiskFailure
-var _ *time.Duration = &new(core.Config).StableTime
-var _ *uint64 = &new(core.Config).SnapshotEntries
-var _ *uint64 = &new(core.Config).SnapshotBytes
-var _ *uint64 = &new(core.Config).KeepEntries
-var _ *uint64 = &new(core.Config).KeepBytes
-var _ *int = &new(core.Config).SnapshotChunk
-var _ *time.Duration = &new(core.Config).SnapshotWait
-var _ func() error = core.Config(*new(core.Config)).Validate
-var _ core.CreateToken
-var _ *time.Time = &new(core.CreateToken).Now
-var _ *core.Token = &new(core.CreateToken).Token
-var _ core.Datagram
-var _ *core.ID = &new(core.Datagram).From
-var _ *uint64 = &new(core.Datagram).Boot
-var _ *int = &new(core.Datagram).Link
-var _ *[]byte = &new(core.Datagram).Payload
-var _ *time.Time = &new(core.Datagram).At
-var _ func(b []byte, room []core.Sight) (core.Heartbeat, error) = core.DecodeHeartbeat
-var _ func() core.Config = core.DefaultConfig
-var _ core.Detector
-var _ func(now time.Time) core.ID = new(core.Detector).Hub
-var _ func() []core.Prefer = new(core.Detector).Orders
-var _ func(at time.Time, from core.ID, link int, h core.Heartbeat) []core.Event = new(core.Detector).Receive
-var _ func(now time.Time) []core.Sight = new(core.Detector).Row
-var _ func(id core.ID) core.State = new(core.Detector).Sees
-var _ func(now time.Time, selfVoter bool, peers []core.Watched) = new(core.Detector).SetPeers
-var _ func(leader core.ID) []core.Sighting = new(core.Detector).Sightings
-var _ func(now time.Time, own core.Own) ([]core.Beat, []core.Event) = new(core.Detector).Tick
-var _ map[core.Disk]bool
-var _ *uint64 = &new(core.Disk).Term
-var _ *uint64 = &new(core.Disk).LastTerm
-var _ *uint64 = &new(core.Disk).Last
-var _ map[core.Dropped]bool
-var _ *core.ID = &new(core.Dropped).To
-var _ map[core.Effect]bool
-var _ core.Entry
-var _ *uint64 = &new(core.Entry).Index
-var _ *uint64 = &new(core.Entry).Term
-var _ *[]byte = &new(core.Entry).Data
-var _ = core.EraFormat
-var _ = holds{false: 0, core.EraFormat == 5: 0}
-var _ *error = &core.ErrBadCommand
-var _ *error = &core.ErrBusy
-var _ *error = &core.ErrCertTaken
-var _ *error = &core.ErrFull
-var _ *error = &core.ErrLastVoter
-var _ *error = &core.ErrMajority
-var _ *error = &core.ErrNameTaken
-var _ *error = &core.ErrNoMember
-var _ *error = &core.ErrNoQuorum
-var _ *error = &core.ErrNoRight
-var _ *error = &core.ErrNoTarget
-var _ *error = &core.ErrNotLeader
-var _ *error = &core.ErrNotNamed
-var _ *error = &core.ErrOutcomeUnknown
-var _ *error = &core.ErrRemoved
-var _ *error = &core.ErrRevoked
-var _ *error = &core.ErrSnapshotNewer
-var _ *error = &core.ErrStillOn
-var _ *error = &core.ErrTokenExpired
-var _ *error = &core.ErrTokenSecret
-var _ *error = &core.ErrTokenUnknown
-var _ *error = &core.ErrTokenUsed
-var _ *error = &core.ErrTooLarge
-var _ *error = &core.ErrVotersDown
-var _ *error = &core.ErrWitness
-var _ map[core.Event]bool
-var _ *core.EventKind = &new(core.Event).Kind
-var _ *core.ID = &new(core.Event).Peer
-var _ *uint64 = &new(core.Event).Boot
-var _ *uint64 = &new(core.Event).Incarnation
-var _ *int = &new(core.Event).Link
-var _ *time.Duration = &new(core.Event).RTT
-var _ *uint64 = &new(core.Event).Term
-var _ *core.ID = &new(core.Event).Leader
-var _ *string = &new(core.Event).Reason
-var _ func() string = core.Event(*new(core.Event)).String
-var _ map[core.EventKind]bool
-var _ = (*int)(new(core.EventKind))
-var _ func() string = core.EventKind(*new(core.EventKind)).String
-var _ map[core.Fatal]bool
-var _ *error = &new(core.Fatal).Err
-var _ func(clusterID string, clusterName string, first core.Peer) ([]byte, error) = core.FirstSnapshot
-var _ = core.Format
-var _ = holds{false: 0, core.Format >= 8: 0}
-var _ = core.HalfFormat
-var _ = holds{false: 0, core.HalfFormat == 4: 0}
-var _ core.Heartbeat
-var _ *uint64 = &new(core.Heartbeat).Boot
-var _ *uint64 = &new(core.Heartbeat).Incarnation
-var _ *uint64 = &new(core.Heartbeat).Seq
-var _ *uint64 = &new(core.Heartbeat).Echo
-var _ *time.Duration = &new(core.Heartbeat).EchoDelay
-var _ *uint64 = &new(core.Heartbeat).Term
-var _ *uint64 = &new(core.Heartbeat).Applied
-var _ *time.Duration = &new(core.Heartbeat).DiskAge
-var _ *bool = &new(core.Heartbeat).Settled
-var _ *bool = &new(core.Heartbeat).Idle
-var _ *bool = &new(core.Heartbeat).Rightful
-var _ *[]core.Sight = &new(core.Heartbeat).Row
-var _ *uint64 = &new(core.Heartbeat).Format
-var _ *core.Disk = &new(core.Heartbeat).Disk
-var _ *bool = &new(core.Heartbeat).Large
-var _ func(b []byte) []byte = new(core.Heartbeat).AppendBinary
-var _ map[core.ID]bool
-var _ = (*uint64)(new(core.ID))
-var _ map[core.Input]bool
-var _ core.Role = core.Joining
-var _ = holds{false: 0, core.Joining == "joining": 0}
-var _ core.EventKind = core.Lapsed
-var _ = holds{false: 0, core.Lapsed == 9: 0}
-var _ func(others int) bool = core.Large
-var _ core.EventKind = core.LeaderChange
-var _ = holds{false: 0, core.LeaderChange == 7: 0}
-var _ core.Role = core.Learner
-var _ = holds{false: 0, core.Learner == "learner": 0}
-var _ core.Role = core.Leaving
-var _ = holds{false: 0, core.Leaving == "leaving": 0}
-var _ core.EventKind = core.LinkDown
-var _ = holds{false: 0, core.LinkDown == 2: 0}
-var _ core.EventKind = core.LinkQuality
-var _ = holds{false: 0, core.LinkQuality == 10: 0}
-var _ core.EventKind = core.LinkUp
-var _ = holds{false: 0, core.LinkUp == 1: 0}
-var _ map[core.LinkView]bool
-var _ *bool = &new(core.LinkView).Up
-var _ *time.Duration = &new(core.LinkView).RTT
-var _ *int = &new(core.LinkView).Loss
-var _ *string = &new(core.LinkView).Degraded
-var _ *int = &new(core.LinkView).Priority
-var _ *bool = &new(core.LinkView).Used
-var _ core.EventKind = core.Lost
-var _ = holds{false: 0, core.Lost == 4: 0}
-var _ = core.MaxData
-var _ = holds{false: 0, core.MaxData == 8388608: 0}
-var _ = core.MaxLinks
-var _ = holds{false: 0, core.MaxLinks == 8: 0}
-var _ = core.MaxMembers
-var _ = holds{false: 0, core.MaxMembers == 128: 0}
-var _ = core.MaxVoters
-var _ = holds{false: 0, core.MaxVoters == 7: 0}
-var _ core.Member
-var _ *core.Peer = &new(core.Member).Peer
-var _ *core.Role = &new(core.Member).Role
-var _ *uint64 = &new(core.Member).Joined
-var _ *string = &new(core.Member).Token
-var _ *uint64 = &new(core.Member).Rests
-var _ *bool = &new(core.Member).Voted
-var _ *uint64 = &new(core.Member).Keyed
-var _ *bool = &new(core.Member).Worked
-var _ *bool = &new(core.Member).Witness
-var _ *bool = &new(core.Member).Observer
-var _ func() core.Peer = core.Member(*new(core.Member)).Clone
-var _ core.MemberView
-var _ *core.ID = &new(core.MemberView).ID
-var _ *string = &new(core.MemberView).Name
-var _ *core.Role = &new(core.MemberView).Role
-var _ *bool = &new(core.MemberView).Voter
-var _ *bool = &new(core.MemberView).Witness
-var _ *bool = &new(core.MemberView).Observer
-var _ *bool = &new(core.MemberView).Voted
-var _ *bool = &new(core.MemberView).Rests
-var _ *core.State = &new(core.MemberView).State
-var _ *bool = &new(core.MemberView).Partial
-var _ *bool = &new(core.MemberView).Returning
-var _ *uint64 = &new(core.MemberView).Boot
-var _ *uint64 = &new(core.MemberView).Incarnation
-var _ *[]core.LinkView = &new(core.MemberView).Links
-var _ *time.Time = &new(core.MemberView).LastHeard
-var _ *time.Duration = &new(core.MemberView).DiskAge
-var _ *[]string = &new(core.MemberView).Addresses
-var _ *uint64 = &new(core.MemberView).Format
-var _ core.Message
-var _ *core.ID = &new(core.Message).From
-var _ *[]byte = &new(core.Message).Payload
-var _ func(now time.Time, o core.Options) (*core.Node, error) = core.New
-var _ func(cfg core.Config, self core.ID, boot uint64, incarnation uint64) *core.Detector = core.NewDetector
-var _ func(now time.Time, o core.Options, spoken time.Duration) *core.Voice = core.NewVoice
-var _ core.Node
-var _ func() []core.Effect = new(core.Node).Begin
-var _ func() uint64 = new(core.Node).Changes
-var _ func(name string) error = new(core.Node).CheckRemoval
-var _ func() time.Duration = new(core.Node).DiskAge
-var _ func(term uint64) bool = new(core.Node).Leads
-var _ func() core.Prospect = new(core.Node).Prospect
-var _ func() *core.Roster = new(core.Node).Roster
-var _ func(d time.Duration) = new(core.Node).SetFailureTimeout
-var _ func(priorities []int) = new(core.Node).SetPriorities
-var _ func(now time.Time, in core.Input) (out []core.Effect) = new(core.Node).Step
-var _ func(v *core.Voice) = new(core.Node).Succeed
-var _ func() core.View = new(core.Node).View
-var _ map[core.Notify]bool
-var _ *core.Event = &new(core.Notify).Event
-var _ core.Options
-var _ *core.Config = &new(core.Options).Config
-var _ *core.Peer = &new(core.Options).Self
-var _ *uint64 = &new(core.Options).Boot
-var _ *uint64 = &new(core.Options).Incarnation
-var _ *core.Stored = &new(core.Options).Stored
-var _ *uint64 = &new(core.Options).Format
-var _ **core.Roster = &new(core.Options).Seed
-var _ map[core.Own]bool
-var _ *bool = &new(core.Own).Leading
-var _ *uint64 = &new(core.Own).Term
-var _ *uint64 = &new(core.Own).Applied
-var _ *time.Duration = &new(core.Own).DiskAge
-var _ *uint64 = &new(core.Own).Format
-var _ *core.Disk = &new(core.Own).Disk
-var _ *bool = &new(core.Own).Rightful
-var _ *bool = &new(core.Own).Unread
-var _ = core.PadFormat
-var _ = holds{false: 0, core.PadFormat == 4: 0}
-var _ = core.PairFormat
-var _ = holds{false: 0, core.PairFormat == 3: 0}
-var _ core.EventKind = core.Partial
-var _ = holds{false: 0, core.Partial == 5: 0}
-var _ core.Peer
-var _ *core.ID = &new(core.Peer).ID
-var _ *string = &new(core.Peer).Name
-var _ *[]string = &new(core.Peer).Addresses
-var _ *[]byte = &new(core.Peer).Key
-var _ *[]byte = &new(core.Peer).Cert
-var _ func() core.Peer = core.Peer(*new(core.Peer)).Clone
-var _ core.Persist
-var _ *uint64 = &new(core.Persist).Seq
-var _ *core.Write = &new(core.Persist).Write
-var _ map[core.Persisted]bool
-var _ *uint64 = &new(core.Persisted).Seq
-var _ *error = &new(core.Persisted).Err
-var _ core.Prefer
-var _ *core.ID = &new(core.Prefer).To
-var _ *[]int = &new(core.Prefer).Links
-var _ core.Propose
-var _ *uint64 = &new(core.Propose).Key
-var _ *[]byte = &new(core.Propose).Data
-var _ **core.Command = &new(core.Propose).Command
-var _ *uint64 = &new(core.Propose).LeaderTerm
-var _ core.Prospect
-var _ *core.Disk = &new(core.Prospect).Disk
-var _ *uint64 = &new(core.Prospect).Committed
-var _ *uint64 = &new(core.Prospect).InTerm
-var _ *bool = &new(core.Prospect).Voter
-var _ *bool = &new(core.Prospect).Majority
-var _ *[]core.Absent = &new(core.Prospect).Others
-var _ map[core.Read]bool
-var _ *uint64 = &new(core.Read).Key
-var _ core.Recover
-var _ *uint64 = &new(core.Recover).Key
-var _ *[]string = &new(core.Recover).Off
-var _ *[]byte = &new(core.Recover).Data
-var _ map[core.Remove]bool
-var _ *string = &new(core.Remove).Name
-var _ *core.ID = &new(core.Remove).ID
-var _ core.EventKind = core.Removed
-var _ = holds{false: 0, core.Removed == 8: 0}
-var _ map[core.Resolved]bool
-var _ *uint64 = &new(core.Resolved).Key
-var _ *uint64 = &new(core.Resolved).Index
-var _ *uint64 = &new(core.Resolved).Term
-var _ *any = &new(core.Resolved).Value
-var _ *error = &new(core.Resolved).Err
-var _ map[core.Rest]bool
-var _ *string = &new(core.Rest).Name
-var _ *uint64 = &new(core.Rest).Incarnation
-var _ core.Restore
-var _ *[]byte = &new(core.Restore).Data
-var _ core.Revocation
-var _ *core.ID = &new(core.Revocation).ID
-var _ *string = &new(core.Revocation).Name
-var _ *[]byte = &new(core.Revocation).Cert
-var _ *uint64 = &new(core.Revocation).Index
-var _ map[core.RevokeToken]bool
-var _ *string = &new(core.RevokeToken).ID
-var _ map[core.Role]bool
-var _ = (*string)(new(core.Role))
-var _ core.Roster
-var _ *string = &new(core.Roster).ClusterID
-var _ *string = &new(core.Roster).ClusterName
-var _ *core.ID = &new(core.Roster).NextID
-var _ *[]core.Member = &new(core.Roster).Members
-var _ *[]core.Revocation = &new(core.Roster).Revoked
-var _ *[]core.Token = &new(core.Roster).Tokens
-var _ *uint64 = &new(core.Roster).Format
-var _ *uint64 = &new(core.Roster).VotersSince
-var _ *[]string = &new(core.Roster).Eras
-var _ *uint64 = &new(core.Roster).EraSince
-var _ func() *core.Roster = new(core.Roster).Clone
-var _ func(cert []byte) bool = new(core.Roster).IsRevoked
-var _ func(id core.ID) *core.Member = new(core.Roster).Member
-var _ func(name string) *core.Member = new(core.Roster).Named
-var _ func(self core.ID) []core.Peer = new(core.Roster).Peers
-var _ func(name string) core.Command = new(core.Roster).Removal
-var _ func() string = new(core.Roster).String
-var _ func(id string) *core.Token = new(core.Roster).Token
-var _ func() int = new(core.Roster).Voters
-var _ core.SendDatagram
-var _ *core.ID = &new(core.SendDatagram).To
-var _ *int = &new(core.SendDatagram).Link
-var _ *[]byte = &new(core.SendDatagram).Payload
-var _ core.SendMessage
-var _ *core.ID = &new(core.SendMessage).To
-var _ *[]byte = &new(core.SendMessage).Payload
-var _ core.SetPeers
-var _ *core.Peer = &new(core.SetPeers).Self
-var _ *[]core.Peer = &new(core.SetPeers).Peers
-var _ map[core.Sight]bool
-var _ *core.ID = &new(core.Sight).ID
-var _ *bool = &new(core.Sight).Hears
-var _ *bool = &new(core.Sight).Lost
-var _ core.Sighting
-var _ *core.ID = &new(core.Sighting).ID
-var _ *core.State = &new(core.Sighting).State
-var _ *bool = &new(core.Sighting).Partial
-var _ *bool = &new(core.Sighting).Returning
-var _ *uint64 = &new(core.Sighting).Boot
-var _ *uint64 = &new(core.Sighting).Incarnation
-var _ *[]core.LinkView = &new(core.Sighting).Links
-var _ *time.Time = &new(core.Sighting).LastHeard
-var _ *uint64 = &new(core.Sighting).Term
-var _ *time.Duration = &new(core.Sighting).DiskAge
-var _ = core.SnapshotFormat
-var _ = holds{false: 0, core.SnapshotFormat == 1: 0}
-var _ core.SnapshotTaken
-var _ *uint64 = &new(core.SnapshotTaken).Index
-var _ *[]byte = &new(core.SnapshotTaken).Data
-var _ *error = &new(core.SnapshotTaken).Err
-var _ core.StartOver
-var _ *uint64 = &new(core.StartOver).After
-var _ *[]string = &new(core.StartOver).Eras
-var _ *[]core.Peer = &new(core.StartOver).Peers
-var _ *string = &new(core.StartOver).Why
-var _ func() string = new(core.StartOver).Error
-var _ map[core.State]bool
-var _ = (*int)(new(core.State))
-var _ func() string = core.State(*new(core.State)).String
-var _ core.State = core.StateLost
-var _ = holds{false: 0, core.StateLost == 3: 0}
-var _ core.State = core.StateSuspect
-var _ = holds{false: 0, core.StateSuspect == 2: 0}
-var _ core.Stored
-var _ **raftpb.Snapshot = &new(core.Stored).Snapshot
-var _ **raftpb.HardState = &new(core.Stored).HardState
-var _ *[]*raftpb.Entry = &new(core.Stored).Entries
-var _ core.EventKind = core.Suspect
-var _ = holds{false: 0, core.Suspect == 3: 0}
-var _ map[core.SuspendVote]bool
-var _ *string = &new(core.SuspendVote).Name
-var _ *uint64 = &new(core.SuspendVote).Incarnation
-var _ core.TakeOver
-var _ *uint64 = &new(core.TakeOver).Key
-var _ *string = &new(core.TakeOver).Name
-var _ *uint64 = &new(core.TakeOver).Boot
-var _ *[]byte = &new(core.TakeOver).Data
-var _ *bool = &new(core.TakeOver).Force
-var _ map[core.TakeSnapshot]bool
-var _ *uint64 = &new(core.TakeSnapshot).Index
-var _ map[core.TakeoverRequest]bool
-var _ *core.ID = &new(core.TakeoverRequest).ID
-var _ *string = &new(core.TakeoverRequest).Name
-var _ *uint64 = &new(core.TakeoverRequest).Boot
-var _ *string = &new(core.TakeoverRequest).Reason
-var _ *int = &new(core.TakeoverRequest).After
-var _ map[core.Tick]bool
-var _ core.Token
-var _ *string = &new(core.Token).ID
-var _ *[]byte = &new(core.Token).Hash
-var _ *time.Time = &new(core.Token).Expires
-var _ *int = &new(core.Token).UsesLeft
-var _ *[]string = &new(core.Token).UsedBy
-var _ map[core.Transfer]bool
-var _ *uint64 = &new(core.Transfer).Key
-var _ *core.ID = &new(core.Transfer).To
-var _ core.State = core.Unknown
-var _ = holds{false: 0, core.Unknown == 0: 0}
-var _ core.State = core.Up
-var _ = holds{false: 0, core.Up == 1: 0}
-var _ core.Update
-var _ *core.Peer = &new(core.Update).Peer
-var _ core.View
-var _ *string = &new(core.View).ClusterID
-var _ *string = &new(core.View).ClusterName
-var _ *core.ID = &new(core.View).Self
-var _ *string = &new(core.View).SelfName
-var _ *uint64 = &new(core.View).Boot
-var _ *uint64 = &new(core.View).Incarnation
-var _ *uint64 = &new(core.View).Term
-var _ *core.ID = &new(core.View).Leader
-var _ *string = &new(core.View).LeaderName
-var _ *bool = &new(core.View).Leading
-var _ *bool = &new(core.View).Quorum
-var _ *bool = &new(core.View).Waiting
-var _ *bool = &new(core.View).Right
-var _ *core.TakeoverRequest = &new(core.View).Fence
-var _ *time.Duration = &new(core.View).DiskAge
-var _ *uint64 = &new(core.View).Applied
-var _ *uint64 = &new(core.View).Format
-var _ *[]core.MemberView = &new(core.View).Members
-var _ *uint64 = &new(core.View).Change
-var _ func(name string) core.MemberView = core.View(*new(core.View)).Named
-var _ func(name string) bool = core.View(*new(core.View)).Needs
-var _ func() string = core.View(*new(core.View)).String
-var _ func() int = core.View(*new(core.View)).Voters
-var _ map[core.Voice]bool
-var _ func(in core.Datagram) = new(core.Voice).Receive
-var _ func(now time.Time) []core.Beat = new(core.Voice).Tick
-var _ core.Role = core.Voter
-var _ = holds{false: 0, core.Voter == "voter": 0}
-var _ map[core.Watched]bool
-var _ *core.ID = &new(core.Watched).ID
-var _ *int = &new(core.Watched).Links
-var _ *bool = &new(core.Watched).Voter
-var _ *bool = &new(core.Watched).Known
-var _ *bool = &new(core.Watched).Unsure
-var _ map[core.Wish]bool
-var _ *core.ID = &new(core.Wish).ID
-var _ *string = &new(core.Wish).Name
-var _ *uint64 = &new(core.Wish).Boot
-var _ *string = &new(core.Wish).Reason
-var _ *int = &new(core.Wish).After
-var _ = core.WitnessFormat
-var _ = holds{false: 0, core.WitnessFormat == 4: 0}
-var _ core.Write
-var _ **raftpb.Snapshot = &new(core.Write).Snapshot
-var _ **raftpb.HardState = &new(core.Write).HardState
-var _ *[]*raftpb.Entry = &new(core.Write).Entries
-var _ *bool = &new(core.Write).Install
-var _ identity.RefusalCode = identity.AddressTaken
-var _ = holds{false: 0, identity.AddressTaken == "address-taken": 0}
-var _ identity.AdmitFunc
-var _ = (*func(ctx context.Context, r identity.JoinRequest) (identity.JoinAnswer, error))(new(identity.AdmitFunc))
-var _ identity.Applicant
-var _ *string = &new(identity.Applicant).Name
-var _ *[]string = &new(identity.Applicant).Addresses
-var _ *string = &new(identity.Applicant).Version
-var _ *bool = &new(identity.Applicant).Witness
-var _ *bool = &new(identity.Applicant).Observer
-var _ func() string = identity.Applicant(*new(identity.Applicant)).GoString
-var _ func() string = identity.Applicant(*new(identity.Applicant)).String
-var _ identity.RefusalCode = identity.BadRequest
-var _ = holds{false: 0, identity.BadRequest == "bad-request": 0}
-var _ func(key ed25519.PublicKey) ([]byte, error) = identity.CertHash
-var _ func(state tls.ConnectionState) ([]byte, error) = identity.CertHashOf
-var _ func(what string, name string) error = identity.CheckName
-var _ identity.RefusalCode = identity.ClusterFull
-var _ = holds{false: 0, identity.ClusterFull == "cluster-full": 0}
-var _ func(serverName string) string = identity.ClusterOfServerName
-var _ func(clusterName string, node string, now time.Time) (*identity.Identity, error) = identity.Create
-var _ *error = &identity.ErrMistyped
-var _ *error = &identity.ErrNone
-var _ *error = &identity.ErrOtherCluster
-var _ func(err error) error = identity.ExplainRefusal
-var _ identity.Identity
-var _ func() bool = new(identity.Identity).CanAdmit
-var _ func() []byte = new(identity.Identity).CertHash
-var _ func(protocol string, roster identity.Roster) *tls.Config = new(identity.Identity).ClientTLS
-var _ func() string = new(identity.Identity).ClusterID
-var _ func() string = new(identity.Identity).ClusterName
-var _ func(purpose string) ([]byte, error) = new(identity.Identity).DeriveSecret
-var _ func() string = new(identity.Identity).GoString
-var _ func() *tls.Config = new(identity.Identity).JoinTLS
-var _ func() []byte = new(identity.Identity).LinkKey
-var _ func(addresses []string) (identity.Token, error) = new(identity.Identity).NewToken
-var _ func() string = new(identity.Identity).Node
-var _ func() time.Time = new(identity.Identity).NotAfter
-var _ func(now time.Time) (*identity.Identity, error) = new(identity.Identity).Rekey
-var _ func(now time.Time) (*identity.Identity, error) = new(identity.Identity).Renew
-var _ func(stateDir string) error = new(identity.Identity).Save
-var _ func(ctx context.Context, conn *tls.Conn, admit identity.AdmitFunc) (identity.JoinRequest, error) = new(identity.Identity).ServeJoin
-var _ func(protocols []string, roster identity.Roster) *tls.Config = new(identity.Identity).ServerTLS
-var _ func(theirs []byte) ([]byte, error) = new(identity.Identity).SharedSecret
-var _ func(purpose string, message []byte) ([]byte, error) = new(identity.Identity).Sign
-var _ func() string = new(identity.Identity).String
-var _ func(err error) bool = identity.IsRefusal
-var _ func(ctx context.Context, t identity.Token, me identity.Applicant) (identity.JoinAnswer, error) = identity.Join
-var _ identity.JoinAnswer
-var _ *core.ID = &new(identity.JoinAnswer).ID
-var _ *[]core.Peer = &new(identity.JoinAnswer).Peers
-var _ *bool = &new(identity.JoinAnswer).WithholdAuthority
-var _ **identity.Identity = &new(identity.JoinAnswer).Identity
-var _ = identity.JoinProtocol
-var _ = holds{false: 0, identity.JoinProtocol == "holdfast-join/1": 0}
-var _ identity.JoinRequest
-var _ *string = &new(identity.JoinRequest).TokenID
-var _ *string = &new(identity.JoinRequest).Name
-var _ *[]string = &new(identity.JoinRequest).Addresses
-var _ *[]byte = &new(identity.JoinRequest).Cert
-var _ *[]byte = &new(identity.JoinRequest).LinkKey
-var _ *string = &new(identity.JoinRequest).Version
-var _ *bool = &new(identity.JoinRequest).Witness
-var _ *bool = &new(identity.JoinRequest).Observer
-var _ *string = &new(identity.JoinRequest).Remote
-var _ func(verifier []byte) bool = identity.JoinRequest(*new(identity.JoinRequest)).Verify
-var _ func(stateDir string) (*identity.Identity, error) = identity.Load
-var _ func(stateDir string) bool = identity.Missing
-var _ identity.RefusalCode = identity.NameTaken
-var _ = holds{false: 0, identity.NameTaken == "name-taken": 0}
-var _ func(stateDir string, name string, addresses []string, version string) (identity.Applicant, error) = identity.NewApplicant
-var _ func(text string) (identity.Token, error) = identity.ParseToken
-var _ map[identity.Refusal]bool
-var _ *identity.RefusalCode = &new(identity.Refusal).Code
-var _ *string = &new(identity.Refusal).Reason
-var _ func() string = new(identity.Refusal).Error
-var _ map[identity.RefusalCode]bool
-var _ = (*string)(new(identity.RefusalCode))
-var _ func(stateDir string) error = identity.Remove
-var _ identity.Roster
-var _ = (*func(node string, hash []byte) error)(new(identity.Roster))
-var _ = identity.SignatureSize
-var _ = holds{false: 0, identity.SignatureSize == 96: 0}
-var _ func(purpose string, message []byte, signed []byte) ([]byte, error) = identity.Signer
-var _ identity.Token
-var _ *string = &new(identity.Token).Cluster
-var _ *string = &new(identity.Token).ID
-var _ *[]netip.AddrPort = &new(identity.Token).Addresses
-var _ func(id *identity.Identity) bool = identity.Token(*new(identity.Token)).Admits
-var _ func() string = identity.Token(*new(identity.Token)).GoString
-var _ func() string = identity.Token(*new(identity.Token)).Reveal
-var _ func() string = identity.Token(*new(identity.Token)).String
-var _ func() []byte = identity.Token(*new(identity.Token)).Verifier
-var _ identity.RefusalCode = identity.TokenExpired
-var _ = holds{false: 0, identity.TokenExpired == "token-expired": 0}
-var _ identity.RefusalCode = identity.TokenUsed
-var _ = holds{false: 0, identity.TokenUsed == "token-used": 0}
-var _ identity.RefusalCode = identity.Unavailable
-var _ = holds{false: 0, identity.Unavailable == "unavailable": 0}
-var _ identity.RefusalCode = identity.VersionTooNew
-var _ = holds{false: 0, identity.VersionTooNew == "version-too-new": 0}
-var _ identity.RefusalCode = identity.VersionTooOld
-var _ = holds{false: 0, identity.VersionTooOld == "version-too-old": 0}
-var _ identity.RefusalCode = identity.WitnessTaken
-var _ = holds{false: 0, identity.WitnessTaken == "witness-taken": 0}
-var _ identity.RefusalCode = identity.WrongToken
-var _ = holds{false: 0, identity.WrongToken == "wrong-token": 0}
-var _ memnet.Network
-var _ func(from core.ID, to core.ID, link int) = new(memnet.Network).Cut
-var _ func(d time.Duration) = new(memnet.Network).Delay
-var _ func(from core.ID, to core.ID, link int) = new(memnet.Network).Heal
-var _ func(id core.ID) = new(memnet.Network).Isolate
-var _ func(share float64) = new(memnet.Network).Loss
-var _ func(id core.ID) = new(memnet.Network).Rejoin
-var _ func() *memnet.Transport = new(memnet.Network).Transport
-var _ func(r *rand.Rand) *memnet.Network = memnet.New
-var _ memnet.Transport
-var _ func() error = new(memnet.Transport).Close
-var _ func(to core.ID, link int, payload []byte) = new(memnet.Transport).SendDatagram
-var _ func(to core.ID, payload []byte) = new(memnet.Transport).SendMessage
-var _ func(self core.Peer, peers []core.Peer) = new(memnet.Transport).SetPeers
-var _ func(h membership.Handler) error = new(memnet.Transport).Start
-var _ func(dir string, first *raftpb.Snapshot) error = storage.Create
-var _ *error = &storage.ErrDamaged
-var _ func(dir string) bool = storage.Exists
-var _ func(dir string) (bool, error) = storage.InUse
-var _ storage.Log
-var _ func() error = new(storage.Log).Close
-var _ func(w core.Write) error = new(storage.Log).Write
-var _ func(dir string, logger hclog.Logger) (*storage.Log, core.Stored, error) = storage.Open
-var _ func(dir string) error = storage.SyncDir
-var _ int64 = wal.CrcType
-var _ = holds{false: 0, wal.CrcType == 4: 0}
-var _ func(lg *zap.Logger, dirpath string, metadata []byte) (*wal.WAL, error) = wal.Create
-var _ map[wal.Decoder]bool
-var _ wal.Decoder = interface {
-	Decode(rec *walpb.Record) error
-	LastCRC() uint32
-	LastOffset() int64
-	UpdateCRC(prevCrc uint32)
-}(nil)
-var _ func(rec *walpb.Record) error = wal.Decoder(*new(wal.Decoder)).Decode
-var _ func() uint32 = wal.Decoder(*new(wal.Decoder)).LastCRC
-var _ func() int64 = wal.Decoder(*new(wal.Decoder)).LastOffset
-var _ func(prevCrc uint32) = wal.Decoder(*new(wal.Decoder)).UpdateCRC
-var _ int64 = wal.EntryType
-var _ = holds{false: 0, wal.EntryType == 2: 0}
-var _ *error = &wal.ErrCRCMismatch
-var _ *error = &wal.ErrDecoderNotFound
-var _ *error = &wal.ErrFileNotFound
-var _ *error = &wal.ErrMetadataConflict
-var _ *error = &wal.ErrSliceOutOfRange
-var _ *error = &wal.ErrSnapshotMismatch
-var _ *error = &wal.ErrSnapshotNotFound
-var _ func(dir string) bool = wal.Exist
-var _ int64 = wal.MetadataType
-var _ = holds{false: 0, wal.MetadataType == 1: 0}
-var _ func(d []byte) *raftpb.Entry = wal.MustUnmarshalEntry
-var _ func(d []byte) *raftpb.HardState = wal.MustUnmarshalState
-var _ func(r ...fileutil.FileReader) wal.Decoder = wal.NewDecoder
-var _ func(continueOnCrcError bool, r ...fileutil.FileReader) wal.Decoder = wal.NewDecoderAdvanced
-var _ func(lg *zap.Logger, dirpath string, snap *walpb.Snapshot) (*wal.WAL, error) = wal.Open
-var _ *int64 = &wal.SegmentSizeBytes
-var _ int64 = wal.SnapshotType
-var _ = holds{false: 0, wal.SnapshotType == 5: 0}
-var _ int64 = wal.StateType
-var _ = holds{false: 0, wal.StateType == 3: 0}
-var _ func(lg *zap.Logger, walDir string) ([]*walpb.Snapshot, error) = wal.ValidSnapshotEntries
-var _ wal.WAL
-var _ func() error = new(wal.WAL).Close
-var _ func() (metadata []byte, state *raftpb.HardState, ents []*raftpb.Entry, err error) = new(wal.WAL).ReadAll
-var _ func(index uint64) error = new(wal.WAL).ReleaseLockTo
-var _ func(st *raftpb.HardState, ents []*raftpb.Entry) error = new(wal.WAL).Save
-var _ func(e *walpb.Snapshot) error = new(wal.WAL).SaveSnapshot
-var _ func() error = new(wal.WAL).Sync
-var _ wire.Reason = wire.Away
-var _ = holds{false: 0, wire.Away == 16: 0}
-var _ wire.Config
-var _ *core.Peer = &new(wire.Config).Self
-var _ **identity.Identity = &new(wire.Config).Identity
-var _ **wire.Mux = &new(wire.Config).Mux
-var _ *uint64 = &new(wire.Config).Boot
-var _ *uint64 = &new(wire.Config).Incarnation
-var _ *hclog.Logger = &new(wire.Config).Logger
-var _ *wire.Timing = &new(wire.Config).Timing
-var _ func() wire.Timing = wire.DefaultTiming
-var _ map[wire.Drop]bool
-var _ *wire.Reason = &new(wire.Drop).Reason
-var _ *uint64 = &new(wire.Drop).Count
-var _ wire.Reason = wire.Forged
-var _ = holds{false: 0, wire.Forged == 12: 0}
-var _ map[wire.Handler]bool
-var _ wire.Handler = interface {
-	Datagram(from core.ID, boot uint64, link int, payload []byte, at time.Time)
-	Message(from core.ID, payload []byte)
-}(nil)
-var _ func(from core.ID, boot uint64, link int, payload []byte, at time.Time) = wire.Handler(*new(wire.Handler)).Datagram
-var _ func(from core.ID, payload []byte) = wire.Handler(*new(wire.Handler)).Message
-var _ wire.LinkStats
-var _ *int = &new(wire.LinkStats).Link
-var _ *string = &new(wire.LinkStats).Local
-var _ *string = &new(wire.LinkStats).Remote
-var _ *uint64 = &new(wire.LinkStats).Sent
-var _ *uint64 = &new(wire.LinkStats).Received
-var _ *time.Time = &new(wire.LinkStats).LastReceived
-var _ *[]wire.Drop = &new(wire.LinkStats).Dropped
-var _ func(config wire.Config) (*wire.Net, error) = wire.Listen
-var _ map[wire.Listener]bool
-var _ func() (net.Conn, error) = new(wire.Listener).Accept
-var _ func() net.Addr = new(wire.Listener).Addr
-var _ func() error = new(wire.Listener).Close
-var _ map[wire.LossHandler]bool
-var _ wire.LossHandler = interface{ MessagesLost(to core.ID) }(nil)
-var _ func(to core.ID) = wire.LossHandler(*new(wire.LossHandler)).MessagesLost
-var _ = wire.MaxDatagram
-var _ = holds{false: 0, wire.MaxDatagram == 8192: 0}
-var _ = wire.MaxLinks
-var _ = holds{false: 0, wire.MaxLinks == 8: 0}
-var _ = wire.MaxMessage
-var _ = holds{false: 0, wire.MaxMessage == 67108864: 0}
-var _ = wire.MaxQueue
-var _ = holds{false: 0, wire.MaxQueue == 67108864: 0}
-var _ wire.Mux
-var _ wire.Net
-var _ func() []string = new(wire.Net).Addresses
-var _ func() error = new(wire.Net).Close
-var _ func() = new(wire.Net).Collect
-var _ func(ctx context.Context, to core.ID, protocol string) (net.Conn, error) = new(wire.Net).Dial
-var _ func() = new(wire.Net).Flush
-var _ func(on bool) = new(wire.Net).Gather
-var _ func(admit identity.AdmitFunc) = new(wire.Net).HandleJoins
-var _ func(v *wire.Visitors) = new(wire.Net).HandleVisitors
-var _ func(address netip.AddrPort) (io.Closer, error) = new(wire.Net).ListenForVisitors
-var _ func(protocol string) net.Listener = new(wire.Net).Listener
-var _ func(certHash []byte) (core.Peer, bool) = new(wire.Net).PeerByCert
-var _ func(to core.ID, links []int) = new(wire.Net).Prefer
-var _ func(ctx context.Context, to core.ID) string = new(wire.Net).ProbeHost
-var _ func(by core.ID) bool = new(wire.Net).Refused
-var _ func(to core.ID, link int, payload []byte) = new(wire.Net).SendDatagram
-var _ func(to core.ID, payload []byte) = new(wire.Net).SendMessage
-var _ func(self core.Peer, peers []core.Peer) = new(wire.Net).SetPeers
-var _ func() (ids []core.ID) = new(wire.Net).Shut
-var _ func(h wire.Handler) error = new(wire.Net).Start
-var _ func() wire.Stats = new(wire.Net).Stats
-var _ func(id *identity.Identity) error = new(wire.Net).UseIdentity
-var _ func(log hclog.Logger) *wire.Mux = wire.NewMux
-var _ wire.Reason = wire.NoLink
-var _ = holds{false: 0, wire.NoLink == 13: 0}
-var _ wire.Reason = wire.NotForUs
-var _ = holds{false: 0, wire.NotForUs == 5: 0}
-var _ wire.Reason = wire.OldReceiver
-var _ = holds{false: 0, wire.OldReceiver == 9: 0}
-var _ wire.Reason = wire.OldRun
-var _ = holds{false: 0, wire.OldRun == 8: 0}
-var _ wire.Reason = wire.OtherCluster
-var _ = holds{false: 0, wire.OtherCluster == 4: 0}
-var _ wire.Reason = wire.Oversize
-var _ = holds{false: 0, wire.Oversize == 2: 0}
-var _ = wire.PeerProtocol
-var _ = holds{false: 0, wire.PeerProtocol == "holdfast-peer/1": 0}
-var _ wire.PeerStats
-var _ *core.ID = &new(wire.PeerStats).ID
-var _ *string = &new(wire.PeerStats).Name
-var _ *[]wire.LinkStats = &new(wire.PeerStats).Links
-var _ *wire.StreamStats = &new(wire.PeerStats).Stream
-var _ wire.Reason = wire.QueueFull
-var _ = holds{false: 0, wire.QueueFull == 15: 0}
-var _ map[wire.Reason]bool
-var _ = (*int)(new(wire.Reason))
-var _ func() string = wire.Reason(*new(wire.Reason)).String
-var _ wire.Reason = wire.Replayed
-var _ = holds{false: 0, wire.Replayed == 11: 0}
-var _ wire.Reason = wire.SendFailed
-var _ = holds{false: 0, wire.SendFailed == 14: 0}
-var _ wire.Stats
-var _ *[]wire.PeerStats = &new(wire.Stats).Peers
-var _ *[]wire.Drop = &new(wire.Stats).Strays
-var _ wire.Reason = wire.Stranger
-var _ = holds{false: 0, wire.Stranger == 6: 0}
-var _ wire.StreamStats
-var _ *bool = &new(wire.StreamStats).Connected
-var _ *int = &new(wire.StreamStats).Link
-var _ *time.Time = &new(wire.StreamStats).Since
-var _ *uint64 = &new(wire.StreamStats).Sent
-var _ *uint64 = &new(wire.StreamStats).Received
-var _ *int = &new(wire.StreamStats).Queued
-var _ *[]wire.Drop = &new(wire.StreamStats).Dropped
-var _ *string = &new(wire.StreamStats).LastError
-var _ map[wire.Timing]bool
-var _ *time.Duration = &new(wire.Timing).Beat
-var _ *time.Duration = &new(wire.Timing).Stall
-var _ *time.Duration = &new(wire.Timing).Dial
-var _ *time.Duration = &new(wire.Timing).Stagger
-var _ *time.Duration = &new(wire.Timing).BackoffMin
-var _ *time.Duration = &new(wire.Timing).BackoffMax
-var _ *time.Duration = &new(wire.Timing).Quiet
-var _ *time.Duration = &new(wire.Timing).Return
-var _ wire.Reason = wire.Truncated
-var _ = holds{false: 0, wire.Truncated == 1: 0}
-var _ wire.Reason = wire.TurnedBack
-var _ = holds{false: 0, wire.TurnedBack == 10: 0}
-var _ wire.Reason = wire.UnknownFormat
-var _ = holds{false: 0, wire.UnknownFormat == 3: 0}
-var _ wire.Reason = wire.UnknownPeer
-var _ = holds{false: 0, wire.UnknownPeer == 6: 0}
-var _ wire.Visitors
-var _ *func(*tls.ClientHelloInfo) (*tls.Config, error) = &new(wire.Visitors).TLS
-var _ *func(*tls.Conn) error = &new(wire.Visitors).Serve
-var _ wire.Reason = wire.WrongLink
-var _ = holds{false: 0, wire.WrongLink == 7: 0}
-var _ *error = &packaging.ErrChanged
-var _ func(version int, unit string) string = packaging.For
-var _ func(root string, name string, program string) ([]string, error) = packaging.Install
-var _ = packaging.Node
-var _ = holds{false: 0, packaging.Node == "holdfast.service": 0}
-var _ = packaging.Program
-var _ = holds{false: 0, packaging.Program == "/usr/bin/crm": 0}
-var _ func(root string, name string) (string, error) = packaging.Retire
-var _ func(name string, program string) string = packaging.Unit
-var _ = packaging.UnitDir
-var _ = holds{false: 0, packaging.UnitDir == "/usr/lib/systemd/system": 0}
-var _ func(name string, program string) string = packaging.UnitHere
-var _ = packaging.Witness
-var _ = holds{false: 0, packaging.Witness == "holdfast-witness.service": 0}
-var _ policy.Action
-var _ *string = &new(policy.Action).ID
-var _ *policy.ActionKind = &new(policy.Action).Kind
-var _ *string = &new(policy.Action).Task
-var _ *string = &new(policy.Action).Resource
-var _ *string = &new(policy.Action).HistoryID
-var _ *string = &new(policy.Action).Node
-var _ *int64 = &new(policy.Action).IntervalMS
-var _ *string = &new(policy.Action).Detail
-var _ *[]string = &new(policy.Action).After
-var _ *[]policy.Reason = &new(policy.Action).Reasons
-var _ *string = &new(policy.Action).Class
-var _ *string = &new(policy.Action).Provider
-var _ *string = &new(policy.Action).Type
-var _ *map[string]string = &new(policy.Action).Params
-var _ *map[string]string = &new(policy.Action).Meta
-var _ *int64 = &new(policy.Action).TimeoutMS
-var _ *int64 = &new(policy.Action).StartDelayMS
-var _ *int = &new(policy.Action).ExpectedRC
-var _ *string = &new(policy.Action).OnFail
-var _ *bool = &new(policy.Action).Protected
-var _ *string = &new(policy.Action).MigrateSource
-var _ *string = &new(policy.Action).MigrateTarget
-var _ *string = &new(policy.Action).Digest
-var _ *int64 = &new(policy.Action).FenceDelayMS
-var _ func() string = new(policy.Action).String
-var _ map[policy.ActionKind]bool
-var _ = (*string)(new(policy.ActionKind))
-var _ = policy.AttrNotEmptied
-var _ = holds{false: 0, policy.AttrNotEmptied == "#not-emptied-for": 0}
-var _ = policy.AttrSpared
-var _ = holds{false: 0, policy.AttrSpared == "#spared-for": 0}
-var _ = policy.AttrUnfenced
-var _ = holds{false: 0, policy.AttrUnfenced == "#node-unfenced": 0}
-var _ = policy.AttrUnfencedBefore
-var _ = holds{false: 0, policy.AttrUnfencedBefore == "#unfenced-before": 0}
-var _ = policy.AttrUnfencingFailed
-var _ = holds{false: 0, policy.AttrUnfencingFailed == "#unfencing-failed": 0}
-var _ = policy.AttrUnfencingKnown
-var _ = holds{false: 0, policy.AttrUnfencingKnown == "#unfencing-known": 0}
-var _ map[policy.AttributeTest]bool
-var _ *string = &new(policy.AttributeTest).ID
-var _ *string = &new(policy.AttributeTest).Attribute
-var _ *string = &new(policy.AttributeTest).Operation
-var _ *string = &new(policy.AttributeTest).Value
-var _ *bool = &new(policy.AttributeTest).HasValue
-var _ *string = &new(policy.AttributeTest).ValueSource
-var _ *string = &new(policy.AttributeTest).Type
-var _ map[policy.Barred]bool
-var _ *string = &new(policy.Barred).Resource
-var _ *string = &new(policy.Barred).Node
-var _ policy.Verdict = policy.Beaten
-var _ = holds{false: 0, policy.Beaten == "beaten": 0}
-var _ policy.Blocked
-var _ *string = &new(policy.Blocked).Resource
-var _ *string = &new(policy.Blocked).Node
-var _ *string = &new(policy.Blocked).Task
-var _ *[]policy.Reason = &new(policy.Blocked).Reasons
-var _ func() string = new(policy.Blocked).String
-var _ policy.Kind = policy.Bundle
-var _ = holds{false: 0, policy.Bundle == "bundle": 0}
-var _ map[policy.BundlePort]bool
-var _ *string = &new(policy.BundlePort).ID
-var _ *string = &new(policy.BundlePort).Port
-var _ *string = &new(policy.BundlePort).InternalPort
-var _ *string = &new(policy.BundlePort).Range
-var _ policy.BundleSpec
-var _ *string = &new(policy.BundleSpec).Runtime
-var _ *[]policy.Pair = &new(policy.BundleSpec).Container
-var _ *[]policy.Pair = &new(policy.BundleSpec).Network
-var _ *[]policy.BundlePort = &new(policy.BundleSpec).PortMappings
-var _ *[]policy.BundleStorage = &new(policy.BundleSpec).Storage
-var _ map[policy.BundleStorage]bool
-var _ *string = &new(policy.BundleStorage).ID
-var _ *string = &new(policy.BundleStorage).SourceDir
-var _ *string = &new(policy.BundleStorage).SourceDirRoot
-var _ *string = &new(policy.BundleStorage).TargetDir
-var _ *string = &new(policy.BundleStorage).Options
-var _ func(c *policy.Config) []policy.Problem = policy.Check
-var _ = policy.CheckNotPassed
-var _ = holds{false: 0, policy.CheckNotPassed == "its check has not passed yet: ": 0}
-var _ = policy.CheckParameter
-var _ = holds{false: 0, policy.CheckParameter == "holdfast_check": 0}
-var _ policy.Verdict = policy.Chosen
-var _ = holds{false: 0, policy.Chosen == "chosen": 0}
-var _ policy.Kind = policy.Clone
-var _ = holds{false: 0, policy.Clone == "clone": 0}
-var _ policy.Colocation
-var _ *string = &new(policy.Colocation).ID
-var _ *string = &new(policy.Colocation).Resource
-var _ *string = &new(policy.Colocation).With
-var _ *string = &new(policy.Colocation).ResourceRole
-var _ *string = &new(policy.Colocation).WithRole
-var _ *string = &new(policy.Colocation).Score
-var _ *string = &new(policy.Colocation).NodeAttribute
-var _ *string = &new(policy.Colocation).Influence
-var _ *[]policy.ResourceSet = &new(policy.Colocation).Sets
-var _ *policy.Pos = &new(policy.Colocation).Pos
-var _ *string = &new(policy.Colocation).Spread
-var _ *string = &new(policy.Colocation).ResourceInstance
-var _ *string = &new(policy.Colocation).WithInstance
-var _ map[policy.Condition]bool
-var _ **policy.Rule = &new(policy.Condition).Rule
-var _ **policy.AttributeTest = &new(policy.Condition).Attribute
-var _ **policy.DateTest = &new(policy.Condition).Date
-var _ **policy.ResourceTest = &new(policy.Condition).Resource
-var _ **policy.OpTest = &new(policy.Condition).Op
-var _ *string = &new(policy.Condition).Unknown
-var _ policy.Config
-var _ *[]policy.NVSet = &new(policy.Config).Options
-var _ *[]policy.NVSet = &new(policy.Config).ResourceDefaults
-var _ *[]policy.NVSet = &new(policy.Config).OpDefaults
-var _ *[]policy.Node = &new(policy.Config).Nodes
-var _ *[]policy.Resource = &new(policy.Config).Resources
-var _ *[]policy.Resource = &new(policy.Config).Templates
-var _ *[]policy.Constraint = &new(policy.Config).Constraints
-var _ *[]policy.Tag = &new(policy.Config).Tags
-var _ *[]policy.FenceLevel = &new(policy.Config).FencingLevels
-var _ func() []string = new(policy.Config).References
-var _ map[policy.Constraint]bool
-var _ **policy.Location = &new(policy.Constraint).Location
-var _ **policy.Colocation = &new(policy.Constraint).Colocation
-var _ **policy.Order = &new(policy.Constraint).Order
-var _ **policy.Ticket = &new(policy.Constraint).Ticket
-var _ func() string = policy.Constraint(*new(policy.Constraint)).ID
-var _ func() []policy.ResourceSet = policy.Constraint(*new(policy.Constraint)).Sets
-var _ policy.DateTest
-var _ *string = &new(policy.DateTest).ID
-var _ *string = &new(policy.DateTest).Operation
-var _ *string = &new(policy.DateTest).Start
-var _ *string = &new(policy.DateTest).End
-var _ *[]policy.Pair = &new(policy.DateTest).Spec
-var _ *bool = &new(policy.DateTest).HasSpec
-var _ *string = &new(policy.DateTest).SpecID
-var _ *[]policy.Pair = &new(policy.DateTest).Duration
-var _ *bool = &new(policy.DateTest).HasDuration
-var _ *string = &new(policy.DateTest).DurationID
-var _ func(in policy.Input) (*policy.Plan, error) = policy.Decide
-var _ func(in policy.Input, resource string, node string) (*policy.Explanation, error) = policy.Explain
-var _ policy.Explanation
-var _ *string = &new(policy.Explanation).Resource
-var _ *[]policy.Placement = &new(policy.Explanation).Now
-var _ *[]policy.Placement = &new(policy.Explanation).Wanted
-var _ *[]policy.Action = &new(policy.Explanation).Actions
-var _ *[]policy.Blocked = &new(policy.Explanation).Blocked
-var _ *[]policy.Reason = &new(policy.Explanation).Stopped
-var _ *[]policy.NodeVerdict = &new(policy.Explanation).Nodes
-var _ **policy.Plan = &new(policy.Explanation).Plan
-var _ *bool = &new(policy.Explanation).NeedsFencing
-var _ func() string = new(policy.Explanation).String
-var _ policy.ActionKind = policy.FenceAction
-var _ = holds{false: 0, policy.FenceAction == "fence": 0}
-var _ map[policy.FenceCause]bool
-var _ *string = &new(policy.FenceCause).Node
-var _ *string = &new(policy.FenceCause).Resource
-var _ *int64 = &new(policy.FenceCause).At
-var _ *bool = &new(policy.FenceCause).Refused
-var _ policy.FenceLevel
-var _ *string = &new(policy.FenceLevel).ID
-var _ *string = &new(policy.FenceLevel).Target
-var _ *string = &new(policy.FenceLevel).TargetPattern
-var _ *string = &new(policy.FenceLevel).TargetAttribute
-var _ *string = &new(policy.FenceLevel).TargetValue
-var _ *int = &new(policy.FenceLevel).Index
-var _ *[]string = &new(policy.FenceLevel).Devices
-var _ *policy.Pos = &new(policy.FenceLevel).Pos
-var _ policy.Kind = policy.Group
-var _ = holds{false: 0, policy.Group == "group": 0}
-var _ policy.Verdict = policy.Impossible
-var _ = holds{false: 0, policy.Impossible == "impossible": 0}
-var _ map[policy.Input]bool
-var _ *time.Time = &new(policy.Input).Now
-var _ **policy.Config = &new(policy.Input).Config
-var _ **policy.Status = &new(policy.Input).Status
-var _ func(text string) bool = policy.IsFalse
-var _ func(text string) bool = policy.IsTrue
-var _ map[policy.Kind]bool
-var _ = (*string)(new(policy.Kind))
-var _ policy.Location
-var _ *string = &new(policy.Location).ID
-var _ *string = &new(policy.Location).Resource
-var _ *string = &new(policy.Location).Pattern
-var _ *[]policy.ResourceSet = &new(policy.Location).Sets
-var _ *string = &new(policy.Location).Node
-var _ *string = &new(policy.Location).Score
-var _ *[]policy.Rule = &new(policy.Location).Rules
-var _ *string = &new(policy.Location).Role
-var _ *string = &new(policy.Location).Discovery
-var _ *policy.Pos = &new(policy.Location).Pos
-var _ policy.NVSet
-var _ *string = &new(policy.NVSet).ID
-var _ *string = &new(policy.NVSet).IDRef
-var _ *string = &new(policy.NVSet).Score
-var _ *[]policy.Rule = &new(policy.NVSet).Rules
-var _ *[]policy.Pair = &new(policy.NVSet).Pairs
-var _ *policy.Pos = &new(policy.NVSet).Pos
-var _ policy.Node
-var _ *string = &new(policy.Node).ID
-var _ *string = &new(policy.Node).Name
-var _ *string = &new(policy.Node).Type
-var _ *string = &new(policy.Node).Score
-var _ *[]policy.NVSet = &new(policy.Node).Attributes
-var _ *[]policy.NVSet = &new(policy.Node).Utilization
-var _ *policy.Pos = &new(policy.Node).Pos
-var _ policy.ActionKind = policy.NodeAction
-var _ = holds{false: 0, policy.NodeAction == "node": 0}
-var _ policy.NodeState
-var _ *string = &new(policy.NodeState).ID
-var _ *string = &new(policy.NodeState).Name
-var _ *bool = &new(policy.NodeState).Remote
-var _ **string = &new(policy.NodeState).InCCM
-var _ **string = &new(policy.NodeState).Online
-var _ **string = &new(policy.NodeState).Join
-var _ **string = &new(policy.NodeState).Expected
-var _ *string = &new(policy.NodeState).Fenced
-var _ *[]policy.NVSet = &new(policy.NodeState).Attributes
-var _ *[]policy.NVSet = &new(policy.NodeState).Utilization
-var _ *[]policy.ResourceHistory = &new(policy.NodeState).History
-var _ *[]string = &new(policy.NodeState).Without
-var _ *[]string = &new(policy.NodeState).Interrupted
-var _ policy.NodeVerdict
-var _ *string = &new(policy.NodeVerdict).Node
-var _ *string = &new(policy.NodeVerdict).Instance
-var _ *bool = &new(policy.NodeVerdict).Here
-var _ *policy.Verdict = &new(policy.NodeVerdict).Word
-var _ *string = &new(policy.NodeVerdict).Score
-var _ *[]policy.Score = &new(policy.NodeVerdict).Scores
-var _ *[]policy.Reason = &new(policy.NodeVerdict).Why
-var _ *[]policy.Reason = &new(policy.NodeVerdict).Role
-var _ map[policy.NodeView]bool
-var _ *string = &new(policy.NodeView).Name
-var _ *bool = &new(policy.NodeView).Online
-var _ *bool = &new(policy.NodeView).Unclean
-var _ *bool = &new(policy.NodeView).Pending
-var _ *bool = &new(policy.NodeView).Standby
-var _ *bool = &new(policy.NodeView).Maintenance
-var _ *bool = &new(policy.NodeView).Shutdown
-var _ *bool = &new(policy.NodeView).Remote
-var _ *string = &new(policy.NodeView).Reason
-var _ *bool = &new(policy.NodeView).StandbyOnFail
-var _ func() bool = policy.NodeView(*new(policy.NodeView)).KeptEmpty
-var _ policy.Op
-var _ *string = &new(policy.Op).ID
-var _ *string = &new(policy.Op).IDRef
-var _ *string = &new(policy.Op).Name
-var _ *string = &new(policy.Op).Interval
-var _ *[]policy.Pair = &new(policy.Op).Attributes
-var _ *[]policy.NVSet = &new(policy.Op).Params
-var _ *[]policy.NVSet = &new(policy.Op).Meta
-var _ *policy.Pos = &new(policy.Op).Pos
-var _ func() string = new(policy.Op).Check
-var _ func() string = new(policy.Op).Role
-var _ = policy.OpCancelled
-var _ = holds{false: 0, policy.OpCancelled == 1: 0}
-var _ = policy.OpDone
-var _ = holds{false: 0, policy.OpDone == 0: 0}
-var _ = policy.OpError
-var _ = holds{false: 0, policy.OpError == 4: 0}
-var _ = policy.OpFatalError
-var _ = holds{false: 0, policy.OpFatalError == 6: 0}
-var _ = policy.OpHardError
-var _ = holds{false: 0, policy.OpHardError == 5: 0}
-var _ = policy.OpInvalid
-var _ = holds{false: 0, policy.OpInvalid == 9: 0}
-var _ = policy.OpNoFenceDevice
-var _ = holds{false: 0, policy.OpNoFenceDevice == 10: 0}
-var _ = policy.OpNoSecrets
-var _ = holds{false: 0, policy.OpNoSecrets == 11: 0}
-var _ = policy.OpNotConnected
-var _ = holds{false: 0, policy.OpNotConnected == 8: 0}
-var _ = policy.OpNotInstalled
-var _ = holds{false: 0, policy.OpNotInstalled == 7: 0}
-var _ = policy.OpNotSupported
-var _ = holds{false: 0, policy.OpNotSupported == 3: 0}
-var _ = policy.OpPending
-var _ = holds{false: 0, policy.OpPending == -1: 0}
-var _ map[policy.OpRecord]bool
-var _ *string = &new(policy.OpRecord).ID
-var _ *string = &new(policy.OpRecord).Key
-var _ *string = &new(policy.OpRecord).Operation
-var _ *int64 = &new(policy.OpRecord).IntervalMS
-var _ *int64 = &new(policy.OpRecord).CallID
-var _ *int64 = &new(policy.OpRecord).RC
-var _ *int64 = &new(policy.OpRecord).Status
-var _ *int64 = &new(policy.OpRecord).ExpectedRC
-var _ *int64 = &new(policy.OpRecord).TransitionID
-var _ *string = &new(policy.OpRecord).Decider
-var _ *bool = &new(policy.OpRecord).MagicOK
-var _ *string = &new(policy.OpRecord).OnNode
-var _ *string = &new(policy.OpRecord).ExitReason
-var _ *int64 = &new(policy.OpRecord).LastChange
-var _ *int64 = &new(policy.OpRecord).LastRun
-var _ *int64 = &new(policy.OpRecord).ExecMS
-var _ *bool = &new(policy.OpRecord).NeverRan
-var _ *int64 = &new(policy.OpRecord).QueueMS
-var _ *bool = &new(policy.OpRecord).Ended
-var _ *string = &new(policy.OpRecord).MigrateSource
-var _ *string = &new(policy.OpRecord).MigrateTarget
-var _ *string = &new(policy.OpRecord).Digest
-var _ *string = &new(policy.OpRecord).RestartDigest
-var _ *string = &new(policy.OpRecord).RestartParams
-var _ *string = &new(policy.OpRecord).SecureDigest
-var _ *string = &new(policy.OpRecord).SecureParams
-var _ *string = &new(policy.OpRecord).FeatureSet
-var _ *string = &new(policy.OpRecord).DigestsOf
-var _ func() bool = new(policy.OpRecord).Degraded
-var _ func() string = new(policy.OpRecord).WrongRole
-var _ map[policy.OpTest]bool
-var _ *string = &new(policy.OpTest).ID
-var _ *string = &new(policy.OpTest).Name
-var _ *string = &new(policy.OpTest).Interval
-var _ = policy.OpTimeout
-var _ = holds{false: 0, policy.OpTimeout == 2: 0}
-var _ func(in policy.Input, name string, node string, operation string, intervalMS int64) string = policy.OperationDigest
-var _ policy.Operations
-var _ *string = &new(policy.Operations).ID
-var _ *string = &new(policy.Operations).IDRef
-var _ *[]policy.Op = &new(policy.Operations).List
-var _ policy.Order
-var _ *string = &new(policy.Order).ID
-var _ *string = &new(policy.Order).First
-var _ *string = &new(policy.Order).Then
-var _ *string = &new(policy.Order).FirstAction
-var _ *string = &new(policy.Order).ThenAction
-var _ *string = &new(policy.Order).Kind
-var _ *string = &new(policy.Order).Score
-var _ *string = &new(policy.Order).Symmetrical
-var _ *string = &new(policy.Order).RequireAll
-var _ *[]policy.ResourceSet = &new(policy.Order).Sets
-var _ *policy.Pos = &new(policy.Order).Pos
-var _ *string = &new(policy.Order).FirstInstance
-var _ *string = &new(policy.Order).ThenInstance
-var _ func(c *policy.Config) []policy.Problem = policy.OrderLoops
-var _ map[policy.Pair]bool
-var _ *string = &new(policy.Pair).ID
-var _ *string = &new(policy.Pair).IDRef
-var _ *string = &new(policy.Pair).Name
-var _ *string = &new(policy.Pair).Value
-var _ *bool = &new(policy.Pair).NoValue
-var _ *policy.Pos = &new(policy.Pair).Pos
-var _ func(params map[string]string, names string) string = policy.ParameterDigest
-var _ map[policy.Placement]bool
-var _ *string = &new(policy.Placement).Resource
-var _ *string = &new(policy.Placement).Node
-var _ *policy.Role = &new(policy.Placement).Role
-var _ *bool = &new(policy.Placement).Failed
-var _ *bool = &new(policy.Placement).Blocked
-var _ *bool = &new(policy.Placement).Unmanaged
-var _ *bool = &new(policy.Placement).Orphaned
-var _ *bool = &new(policy.Placement).Disabled
-var _ *bool = &new(policy.Placement).Unfencing
-var _ *string = &new(policy.Placement).Pending
-var _ func() string = new(policy.Placement).String
-var _ policy.Plan
-var _ *[]policy.Action = &new(policy.Plan).Actions
-var _ *[]policy.Placement = &new(policy.Plan).Placement
-var _ *[]policy.Placement = &new(policy.Plan).Current
-var _ *[]policy.NodeView = &new(policy.Plan).Nodes
-var _ *[]policy.Blocked = &new(policy.Plan).Blocked
-var _ *[]policy.Problem = &new(policy.Plan).Problems
-var _ *time.Time = &new(policy.Plan).RecheckAt
-var _ *[]policy.FenceCause = &new(policy.Plan).FenceCauses
-var _ *[]policy.StandbyCause = &new(policy.Plan).StandbyCauses
-var _ *[]string = &new(policy.Plan).KeepStopped
-var _ *[]policy.Barred = &new(policy.Plan).Barred
-var _ *[]string = &new(policy.Plan).Unpromoted
-var _ *bool = &new(policy.Plan).KeepsWithoutQuorum
-var _ func() string = new(policy.Plan).String
-var _ map[policy.Pos]bool
-var _ *string = &new(policy.Pos).File
-var _ *int = &new(policy.Pos).Line
-var _ func() string = policy.Pos(*new(policy.Pos)).String
-var _ policy.Verdict = policy.Possible
-var _ = holds{false: 0, policy.Possible == "possible": 0}
-var _ policy.Kind = policy.Primitive
-var _ = holds{false: 0, policy.Primitive == "primitive": 0}
-var _ map[policy.Problem]bool
-var _ *bool = &new(policy.Problem).Error
-var _ *string = &new(policy.Problem).Object
-var _ *string = &new(policy.Problem).Text
-var _ *policy.Pos = &new(policy.Problem).Pos
-var _ *bool = &new(policy.Problem).Grave
-var _ func() string = new(policy.Problem).String
-var _ func(class string, agent string) bool = policy.Promotable
-var _ policy.ActionKind = policy.PseudoAction
-var _ = holds{false: 0, policy.PseudoAction == "pseudo": 0}
-var _ map[policy.Reason]bool
-var _ *string = &new(policy.Reason).Rule
-var _ *string = &new(policy.Reason).Object
-var _ *string = &new(policy.Reason).Text
-var _ *policy.Pos = &new(policy.Reason).Pos
-var _ func() bool = new(policy.Reason).Balances
-var _ policy.Resource
-var _ *string = &new(policy.Resource).ID
-var _ *policy.Kind = &new(policy.Resource).Kind
-var _ *string = &new(policy.Resource).Description
-var _ *string = &new(policy.Resource).Class
-var _ *string = &new(policy.Resource).Provider
-var _ *string = &new(policy.Resource).Type
-var _ *string = &new(policy.Resource).Template
-var _ *[]policy.NVSet = &new(policy.Resource).Params
-var _ *[]policy.NVSet = &new(policy.Resource).Meta
-var _ *[]policy.NVSet = &new(policy.Resource).Utilization
-var _ *policy.Operations = &new(policy.Resource).Operations
-var _ *[]policy.Resource = &new(policy.Resource).Children
-var _ **policy.BundleSpec = &new(policy.Resource).Bundle
-var _ *policy.Pos = &new(policy.Resource).Pos
-var _ policy.ActionKind = policy.ResourceAction
-var _ = holds{false: 0, policy.ResourceAction == "resource": 0}
-var _ policy.ResourceHistory
-var _ *string = &new(policy.ResourceHistory).ID
-var _ *string = &new(policy.ResourceHistory).Class
-var _ *string = &new(policy.ResourceHistory).Provider
-var _ *string = &new(policy.ResourceHistory).Type
-var _ *string = &new(policy.ResourceHistory).Container
-var _ *string = &new(policy.ResourceHistory).ShutdownLock
-var _ *[]policy.OpRecord = &new(policy.ResourceHistory).Ops
-var _ policy.ResourceSet
-var _ *string = &new(policy.ResourceSet).ID
-var _ *string = &new(policy.ResourceSet).IDRef
-var _ *[]string = &new(policy.ResourceSet).Resources
-var _ *string = &new(policy.ResourceSet).Sequential
-var _ *string = &new(policy.ResourceSet).RequireAll
-var _ *string = &new(policy.ResourceSet).Ordering
-var _ *string = &new(policy.ResourceSet).Action
-var _ *string = &new(policy.ResourceSet).Role
-var _ *string = &new(policy.ResourceSet).Score
-var _ *string = &new(policy.ResourceSet).Kind
-var _ *policy.Pos = &new(policy.ResourceSet).Pos
-var _ map[policy.ResourceTest]bool
-var _ *string = &new(policy.ResourceTest).ID
-var _ **string = &new(policy.ResourceTest).Class
-var _ **string = &new(policy.ResourceTest).Provider
-var _ **string = &new(policy.ResourceTest).Type
-var _ = policy.RestartAsked
-var _ = holds{false: 0, policy.RestartAsked == "restart": 0}
-var _ map[policy.Role]bool
-var _ = (*string)(new(policy.Role))
-var _ policy.Role = policy.RolePromoted
-var _ = holds{false: 0, policy.RolePromoted == "Promoted": 0}
-var _ policy.Role = policy.RoleStarted
-var _ = holds{false: 0, policy.RoleStarted == "Started": 0}
-var _ policy.Role = policy.RoleStopped
-var _ = holds{false: 0, policy.RoleStopped == "Stopped": 0}
-var _ policy.Role = policy.RoleUnpromoted
-var _ = holds{false: 0, policy.RoleUnpromoted == "Unpromoted": 0}
-var _ policy.Rule
-var _ *string = &new(policy.Rule).ID
-var _ *string = &new(policy.Rule).IDRef
-var _ *string = &new(policy.Rule).BooleanOp
-var _ *string = &new(policy.Rule).Score
-var _ *string = &new(policy.Rule).ScoreAttribute
-var _ *string = &new(policy.Rule).Role
-var _ *[]policy.Condition = &new(policy.Rule).Conditions
-var _ *policy.Pos = &new(policy.Rule).Pos
-var _ func(in policy.Input) func(resource string, node string) bool = policy.RuledOut
-var _ map[policy.Score]bool
-var _ *policy.Reason = &new(policy.Score).Reason
-var _ *string = &new(policy.Score).Value
-var _ func() bool = new(policy.Score).Balances
-var _ func(text string) string = policy.Shorten
-var _ map[policy.StandbyCause]bool
-var _ *string = &new(policy.StandbyCause).Node
-var _ *string = &new(policy.StandbyCause).Resource
-var _ *int64 = &new(policy.StandbyCause).At
-var _ *bool = &new(policy.StandbyCause).Cloned
-var _ policy.Status
-var _ *bool = &new(policy.Status).Quorum
-var _ *string = &new(policy.Status).DC
-var _ *int = &new(policy.Status).NoQuorumPanic
-var _ *string = &new(policy.Status).FeatureSet
-var _ *[]policy.NodeState = &new(policy.Status).Nodes
-var _ *[]policy.TicketState = &new(policy.Status).Tickets
-var _ *bool = &new(policy.Status).Careful
-var _ policy.Tag
-var _ *string = &new(policy.Tag).ID
-var _ *[]string = &new(policy.Tag).Members
-var _ *policy.Pos = &new(policy.Tag).Pos
-var _ = policy.TaskCancel
-var _ = holds{false: 0, policy.TaskCancel == "cancel": 0}
-var _ = policy.TaskClearFailCount
-var _ = holds{false: 0, policy.TaskClearFailCount == "clear_failcount": 0}
-var _ = policy.TaskDelete
-var _ = holds{false: 0, policy.TaskDelete == "delete": 0}
-var _ = policy.TaskDemote
-var _ = holds{false: 0, policy.TaskDemote == "demote": 0}
-var _ = policy.TaskLRMDelete
-var _ = holds{false: 0, policy.TaskLRMDelete == "lrm_delete": 0}
-var _ = policy.TaskMigrateFrom
-var _ = holds{false: 0, policy.TaskMigrateFrom == "migrate_from": 0}
-var _ = policy.TaskMigrateTo
-var _ = holds{false: 0, policy.TaskMigrateTo == "migrate_to": 0}
-var _ = policy.TaskMonitor
-var _ = holds{false: 0, policy.TaskMonitor == "monitor": 0}
-var _ = policy.TaskNoticed
-var _ = holds{false: 0, policy.TaskNoticed == "asyncmon": 0}
-var _ = policy.TaskNotify
-var _ = holds{false: 0, policy.TaskNotify == "notify": 0}
-var _ = policy.TaskOff
-var _ = holds{false: 0, policy.TaskOff == "off": 0}
-var _ = policy.TaskOn
-var _ = holds{false: 0, policy.TaskOn == "on": 0}
-var _ = policy.TaskPromote
-var _ = holds{false: 0, policy.TaskPromote == "promote": 0}
-var _ = policy.TaskReboot
-var _ = holds{false: 0, policy.TaskReboot == "reboot": 0}
-var _ = policy.TaskReload
-var _ = holds{false: 0, policy.TaskReload == "reload": 0}
-var _ = policy.TaskShutdown
-var _ = holds{false: 0, policy.TaskShutdown == "shutdown": 0}
-var _ = policy.TaskStart
-var _ = holds{false: 0, policy.TaskStart == "start": 0}
-var _ = policy.TaskStop
-var _ = holds{false: 0, policy.TaskStop == "stop": 0}
-var _ = policy.TaskValidate
-var _ = holds{false: 0, policy.TaskValidate == "validate-all": 0}
-var _ policy.Kind = policy.Template
-var _ = holds{false: 0, policy.Template == "template": 0}
-var _ func(rules ...policy.Rule) (names []string) = policy.TestedAttributes
-var _ policy.Ticket
-var _ *string = &new(policy.Ticket).ID
-var _ *string = &new(policy.Ticket).Ticket
-var _ *string = &new(policy.Ticket).Resource
-var _ *string = &new(policy.Ticket).ResourceRole
-var _ *string = &new(policy.Ticket).LossPolicy
-var _ *[]policy.ResourceSet = &new(policy.Ticket).Sets
-var _ *policy.Pos = &new(policy.Ticket).Pos
-var _ policy.TicketState
-var _ *string = &new(policy.TicketState).ID
-var _ *bool = &new(policy.TicketState).Granted
-var _ *bool = &new(policy.TicketState).Standby
-var _ *int64 = &new(policy.TicketState).LastGranted
-var _ *[]policy.Pair = &new(policy.TicketState).Attributes
-var _ = policy.Unset
-var _ = holds{false: 0, policy.Unset == -4611686018427387904: 0}
-var _ func(in policy.Input) iter.Seq[policy.Action] = policy.Validations
-var _ map[policy.Verdict]bool
-var _ = (*string)(new(policy.Verdict))
+func value[T any](v T) T                                                             { return v }
+func entry[K comparable, V any](map[K]V) (K, V)                                      { panic(0) }
+func in0out1[T0 any](func() T0) T0                                                   { panic(0) }
+func in1out0[T0 any](func(T0)) T0                                                    { panic(0) }
+func in1out1[T0, T1 any](func(T0) T1) (T0, T1)                                       { panic(0) }
+func in1out2[T0, T1, T2 any](func(T0) (T1, T2)) (T0, T1, T2)                         { panic(0) }
+func in2out1[T0, T1, T2 any](func(T0, T1) T2) (T0, T1, T2)                           { panic(0) }
+func in2out2[T0, T1, T2, T3 any](func(T0, T1) (T2, T3)) (T0, T1, T2, T3)             { panic(0) }
+func in2out3[T0, T1, T2, T3, T4 any](func(T0, T1) (T2, T3, T4)) (T0, T1, T2, T3, T4) { panic(0) }
+func in3out1[T0, T1, T2, T3 any](func(T0, T1, T2) T3) (T0, T1, T2, T3)               { panic(0) }
+func in3out2[T0, T1, T2, T3, T4 any](func(T0, T1, T2) (T3, T4)) (T0, T1, T2, T3, T4) { panic(0) }
+func in4out2[T0, T1, T2, T3, T4, T5 any](func(T0, T1, T2, T3) (T4, T5)) (T0, T1, T2, T3, T4, T5) {
+	panic(0)
+}
+
+func _() {
+	var _ agents.Action
+	_ = (*new(agents.Action)) == (*new(agents.Action)) // comparable: agents.Action
+	_ = (*string)(&(*new(agents.Action)))
+	var _ agents.ActionDef
+	_ = (*new(agents.ActionDef)) == (*new(agents.ActionDef)) // comparable: agents.ActionDef
+	var _ *string = &(*new(agents.ActionDef)).Name
+	var _ *time.Duration = &(*new(agents.ActionDef)).Timeout
+	var _ *time.Duration = &(*new(agents.ActionDef)).Interval
+	var _ *string = &(*new(agents.ActionDef)).Depth
+	var _ *string = &(*new(agents.ActionDef)).Role
+	var _ agents.Agent
+	_ = (*new(agents.Agent)) == (*new(agents.Agent)) // comparable: agents.Agent
+	(*new(agents.Agent)) = interface {
+		Metadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error)
+		Run(ctx context.Context, req agents.Request) agents.Result
+	}(nil)
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = value((*new(agents.Agent))).Metadata
+	var _ func(ctx context.Context, req agents.Request) agents.Result = value((*new(agents.Agent))).Run
+	var _ agents.Awaiter
+	_ = (*new(agents.Awaiter)) == (*new(agents.Awaiter)) // comparable: agents.Awaiter
+	(*new(agents.Awaiter)) = interface {
+		Await(ctx context.Context, req agents.Request) bool
+	}(nil)
+	var _ func(ctx context.Context, req agents.Request) bool = value((*new(agents.Awaiter))).Await
+	var _ = holds{false: 0, agents.BuiltIn == "holdfast": 0}
+	var _ agents.Status = agents.Cancelled
+	var _ = holds{false: 0, agents.Cancelled == "Cancelled": 0}
+	var _ = holds{false: 0, agents.CannotRestart == "can not start again on this node": 0}
+	var _ = holds{false: 0, agents.CheckLevelParam == "OCF_CHECK_LEVEL": 0}
+	var _ agents.Checker
+	_ = (*new(agents.Checker)) == (*new(agents.Checker)) // comparable: agents.Checker
+	(*new(agents.Checker)) = interface {
+		Check(spec agents.Spec, params map[string]string) []agents.Problem
+	}(nil)
+	var _ func(spec agents.Spec, params map[string]string) []agents.Problem = value((*new(agents.Checker))).Check
+	var _ agents.Code
+	_ = (*new(agents.Code)) == (*new(agents.Code)) // comparable: agents.Code
+	_ = (*int)(&(*new(agents.Code)))
+	var _ func() agents.Code = value((*new(agents.Code))).Healthy
+	var _ func() bool = value((*new(agents.Code))).Known
+	var _ func() string = value((*new(agents.Code))).String
+	var _ agents.Code = agents.Degraded
+	var _ = holds{false: 0, agents.Degraded == 190: 0}
+	var _ agents.Code = agents.DegradedMaster
+	var _ = holds{false: 0, agents.DegradedMaster == 191: 0}
+	var _ agents.Action = agents.Demote
+	var _ = holds{false: 0, agents.Demote == "demote": 0}
+	var _ agents.Status = agents.Done
+	var _ = holds{false: 0, agents.Done == "complete": 0}
+	var _ agents.Code = agents.ErrArgs
+	var _ = holds{false: 0, agents.ErrArgs == 2: 0}
+	var _ agents.Code = agents.ErrConfigured
+	var _ = holds{false: 0, agents.ErrConfigured == 6: 0}
+	var _ agents.Code = agents.ErrGeneric
+	var _ = holds{false: 0, agents.ErrGeneric == 1: 0}
+	var _ agents.Code = agents.ErrInstalled
+	var _ = holds{false: 0, agents.ErrInstalled == 5: 0}
+	var _ agents.Code = agents.ErrPermission
+	var _ = holds{false: 0, agents.ErrPermission == 4: 0}
+	var _ agents.Code = agents.ErrUnsupported
+	var _ = holds{false: 0, agents.ErrUnsupported == 3: 0}
+	var _ agents.Event
+	_ = (*new(agents.Event)) == (*new(agents.Event)) // comparable: agents.Event
+	var _ *string = &(*new(agents.Event)).Resource
+	var _ *time.Time = &(*new(agents.Event)).At
+	var _ *string = &(*new(agents.Event)).Reason
+	var _ *bool = &(*new(agents.Event)).Mended
+	var _ agents.Status = agents.Failed
+	var _ = holds{false: 0, agents.Failed == "Error": 0}
+	var _ agents.Code = agents.FailedMaster
+	var _ = holds{false: 0, agents.FailedMaster == 9: 0}
+	var _ agents.Action = agents.MetaData
+	var _ = holds{false: 0, agents.MetaData == "meta-data": 0}
+	var _ agents.Metadata
+	var _ *string = &(*new(agents.Metadata)).Name
+	var _ *string = &(*new(agents.Metadata)).Version
+	var _ *string = &(*new(agents.Metadata)).Short
+	var _ *string = &(*new(agents.Metadata)).Long
+	var _ *[]agents.Parameter = &(*new(agents.Metadata)).Parameters
+	var _ *[]agents.ActionDef = &(*new(agents.Metadata)).Actions
+	var _ func(a agents.Action) bool = (*new(agents.Metadata)).Offers
+	var _ func(name string) *agents.Parameter = (*new(agents.Metadata)).Parameter
+	var _ agents.Action = agents.MigrateFrom
+	var _ = holds{false: 0, agents.MigrateFrom == "migrate_from": 0}
+	var _ agents.Action = agents.MigrateTo
+	var _ = holds{false: 0, agents.MigrateTo == "migrate_to": 0}
+	var _ agents.Action = agents.Monitor
+	var _ = holds{false: 0, agents.Monitor == "monitor": 0}
+	var _ func(resource string, format string, args ...any) agents.Event = agents.NewEvent
+	var _ agents.Status = agents.NotInstalled
+	var _ = holds{false: 0, agents.NotInstalled == "Not installed": 0}
+	var _ agents.Code = agents.NotRunning
+	var _ = holds{false: 0, agents.NotRunning == 7: 0}
+	var _ agents.Status = agents.NotSupported
+	var _ = holds{false: 0, agents.NotSupported == "Not supported": 0}
+	var _ agents.Action = agents.Notify
+	var _ = holds{false: 0, agents.Notify == "notify": 0}
+	var _ agents.Code = agents.OK
+	var _ = holds{false: 0, agents.OK == 0: 0}
+	var _ agents.Owner
+	_ = (*new(agents.Owner)) == (*new(agents.Owner)) // comparable: agents.Owner
+	(*new(agents.Owner)) = interface {
+		Owns(spec agents.Spec, params map[string]string) []agents.Possession
+	}(nil)
+	var _ func(spec agents.Spec, params map[string]string) []agents.Possession = value((*new(agents.Owner))).Owns
+	var _ agents.Parameter
+	var _ *string = &(*new(agents.Parameter)).Name
+	var _ *string = &(*new(agents.Parameter)).Short
+	var _ *string = &(*new(agents.Parameter)).Long
+	var _ *string = &(*new(agents.Parameter)).Type
+	var _ *string = &(*new(agents.Parameter)).Default
+	var _ *[]string = &(*new(agents.Parameter)).Options
+	var _ *bool = &(*new(agents.Parameter)).Required
+	var _ *bool = &(*new(agents.Parameter)).Unique
+	var _ *bool = &(*new(agents.Parameter)).Reloadable
+	var _ *bool = &(*new(agents.Parameter)).Deprecated
+	var _ *bool = &(*new(agents.Parameter)).Secret
+	var _ *string = &(*new(agents.Parameter)).UniqueGroup
+	var _ *string = &(*new(agents.Parameter)).Replaces
+	var _ func(text string) (agents.Spec, error) = agents.ParseSpec
+	var _ agents.Possession
+	_ = (*new(agents.Possession)) == (*new(agents.Possession)) // comparable: agents.Possession
+	var _ *string = &(*new(agents.Possession)).Parameter
+	var _ *string = &(*new(agents.Possession)).Thing
+	var _ agents.Problem
+	_ = (*new(agents.Problem)) == (*new(agents.Problem)) // comparable: agents.Problem
+	var _ *string = &(*new(agents.Problem)).Parameter
+	var _ *string = &(*new(agents.Problem)).Text
+	var _ agents.Action = agents.Promote
+	var _ = holds{false: 0, agents.Promote == "promote": 0}
+	var _ func(req agents.Request, problems []agents.Problem) agents.Result = agents.Refuse
+	var _ agents.Action = agents.Reload
+	var _ = holds{false: 0, agents.Reload == "reload": 0}
+	var _ agents.Request
+	var _ *string = &(*new(agents.Request)).Resource
+	var _ *agents.Spec = &(*new(agents.Request)).Agent
+	var _ *agents.Action = &(*new(agents.Request)).Action
+	var _ *time.Duration = &(*new(agents.Request)).Interval
+	var _ *time.Duration = &(*new(agents.Request)).Timeout
+	var _ *map[string]string = &(*new(agents.Request)).Params
+	var _ *map[string]string = &(*new(agents.Request)).Meta
+	var _ *string = &(*new(agents.Request)).Node
+	var _ *bool = &(*new(agents.Request)).LetGo
+	var _ *bool = &(*new(agents.Request)).Released
+	var _ *func() bool = &(*new(agents.Request)).LeftAlone
+	var _ *bool = &(*new(agents.Request)).Elsewhere
+	var _ func() int = value((*new(agents.Request))).CheckLevel
+	var _ agents.Result
+	_ = (*new(agents.Result)) == (*new(agents.Result)) // comparable: agents.Result
+	var _ *agents.Status = &(*new(agents.Result)).Status
+	var _ *agents.Code = &(*new(agents.Result)).Code
+	var _ *string = &(*new(agents.Result)).Reason
+	var _ *string = &(*new(agents.Result)).Output
+	var _ *bool = &(*new(agents.Result)).Lasting
+	var _ *bool = &(*new(agents.Result)).Lacks
+	var _ *string = &(*new(agents.Result)).Absent
+	var _ *string = &(*new(agents.Result)).Aside
+	var _ *time.Time = &(*new(agents.Result)).Started
+	var _ *time.Time = &(*new(agents.Result)).Finished
+	var _ func(began time.Time, ended time.Time) agents.Result = value((*new(agents.Result))).During
+	var _ func() string = value((*new(agents.Result))).String
+	var _ agents.Code = agents.RunningMaster
+	var _ = holds{false: 0, agents.RunningMaster == 8: 0}
+	var _ func(problems []agents.Problem) string = agents.Sentence
+	var _ agents.Spec
+	_ = (*new(agents.Spec)) == (*new(agents.Spec)) // comparable: agents.Spec
+	var _ *string = &(*new(agents.Spec)).Class
+	var _ *string = &(*new(agents.Spec)).Provider
+	var _ *string = &(*new(agents.Spec)).Type
+	var _ func() string = value((*new(agents.Spec))).String
+	var _ agents.Action = agents.Start
+	var _ = holds{false: 0, agents.Start == "start": 0}
+	var _ agents.Status
+	_ = (*new(agents.Status)) == (*new(agents.Status)) // comparable: agents.Status
+	_ = (*string)(&(*new(agents.Status)))
+	var _ agents.Action = agents.Stop
+	var _ = holds{false: 0, agents.Stop == "stop": 0}
+	var _ agents.Status = agents.TimedOut
+	var _ = holds{false: 0, agents.TimedOut == "Timed Out": 0}
+	var _ agents.Action = agents.ValidateAll
+	var _ = holds{false: 0, agents.ValidateAll == "validate-all": 0}
+	var _ agents.Watcher
+	_ = (*new(agents.Watcher)) == (*new(agents.Watcher)) // comparable: agents.Watcher
+	(*new(agents.Watcher)) = interface {
+		Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error
+	}(nil)
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = value((*new(agents.Watcher))).Watch
+	var _ func(s balance.Service) []string = balance.Advice
+	var _ balance.Agent
+	var _ func(ctx context.Context, req agents.Request) bool = (*new(balance.Agent)).Await
+	var _ func() = (*new(balance.Agent)).AwaitHandOvers
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(balance.Agent)).Check
+	var _ func() error = (*new(balance.Agent)).Close
+	var _ func() map[string]string = (*new(balance.Agent)).Damage
+	var _ func(all []balance.Objection) = (*new(balance.Agent)).Heed
+	var _ func(c balance.Cluster) = (*new(balance.Agent)).Join
+	var _ func(params map[string]string) string = (*new(balance.Agent)).Lacks
+	var _ func(context.Context, agents.Spec) (*agents.Metadata, error) = (*new(balance.Agent)).Metadata
+	var _ func(_ agents.Spec, params map[string]string) []agents.Possession = (*new(balance.Agent)).Owns
+	var _ func() map[string]string = (*new(balance.Agent)).Removed
+	var _ func() = (*new(balance.Agent)).Resume
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(balance.Agent)).Run
+	var _ func() map[string][]string = (*new(balance.Agent)).Silent
+	var _ func(ctx context.Context, resource string) (balance.Status, error) = (*new(balance.Agent)).Status
+	var _ func() (names []string) = (*new(balance.Agent)).Unanswered
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(balance.Agent)).Watch
+	var _ balance.Cluster
+	_ = (*new(balance.Cluster)) == (*new(balance.Cluster)) // comparable: balance.Cluster
+	(*new(balance.Cluster)) = interface {
+		Changed() <-chan struct{}
+		Instances(clone string) []balance.Server
+		Record(ctx context.Context, resource string, all map[string]balance.Verdict) error
+		RunsElsewhere(resource string) bool
+		Settings(resource string) map[string]balance.Setting
+		Verdicts(resource string) map[string]balance.Verdict
+	}(nil)
+	var _ func() <-chan struct{} = value((*new(balance.Cluster))).Changed
+	var _ func(clone string) []balance.Server = value((*new(balance.Cluster))).Instances
+	var _ func(ctx context.Context, resource string, all map[string]balance.Verdict) error = value((*new(balance.Cluster))).Record
+	var _ func(resource string) bool = value((*new(balance.Cluster))).RunsElsewhere
+	var _ func(resource string) map[string]balance.Setting = value((*new(balance.Cluster))).Settings
+	var _ func(resource string) map[string]balance.Verdict = value((*new(balance.Cluster))).Verdicts
+	var _ balance.Config
+	_ = (*new(balance.Config)) == (*new(balance.Config)) // comparable: balance.Config
+	var _ *string = &(*new(balance.Config)).RunDir
+	var _ *gohclog.Logger = &(*new(balance.Config)).Logger
+	var _ func(links []balance.Peer) bool = balance.CutOff
+	var _ balance.State = balance.Drained
+	var _ = holds{false: 0, balance.Drained == "drained": 0}
+	var _ balance.State = balance.Failed
+	var _ = holds{false: 0, balance.Failed == "failed": 0}
+	var _ balance.Fallback
+	_ = (*new(balance.Fallback)) == (*new(balance.Fallback)) // comparable: balance.Fallback
+	_ = (*string)(&(*new(balance.Fallback)))
+	var _ func() string = value((*new(balance.Fallback))).Effect
+	var _ func(sites []balance.Site, peers ...balance.Peer) []balance.Objection = balance.Firewall
+	var _ func() uint32 = balance.FirewallGeneration
+	var _ func() [2]bool = balance.Forwarding
+	var _ balance.State = balance.Good
+	var _ = holds{false: 0, balance.Good == "good": 0}
+	var _ balance.Fallback = balance.Keep
+	var _ = holds{false: 0, balance.Keep == "keep": 0}
+	var _ balance.Listen
+	_ = (*new(balance.Listen)) == (*new(balance.Listen)) // comparable: balance.Listen
+	x1 := (*new(balance.Listen)).Protocol
+	_ = x1
+	_ = x1 == x1 // comparable: table.Protocol
+	_ = (*string)(&x1)
+	var _ func() uint8 = value(x1).Number
+	var _ *uint16 = &(*new(balance.Listen)).First
+	var _ *uint16 = &(*new(balance.Listen)).Last
+	var _ func() []uint16 = value((*new(balance.Listen))).Ports
+	var _ func() string = value((*new(balance.Listen))).String
+	var _ = holds{false: 0, balance.MaxChecks == 2000: 0}
+	var _ = holds{false: 0, balance.MaxPorts == 1024: 0}
+	var _ = holds{false: 0, balance.MaxPortsIPVS == 64: 0}
+	var _ = holds{false: 0, balance.MaxRanges == 32: 0}
+	var _ = holds{false: 0, balance.MaxServers == 128: 0}
+	var _ = holds{false: 0, balance.MaxVirtualServers == 100: 0}
+	var _ = holds{false: 0, balance.MaxWeight == 65535: 0}
+	var _ balance.Method
+	_ = (*new(balance.Method)) == (*new(balance.Method)) // comparable: balance.Method
+	_ = (*string)(&(*new(balance.Method)))
+	var _ func(cfg balance.Config) *balance.Agent = balance.New
+	var _ balance.Objection
+	var _ *string = &(*new(balance.Objection)).Text
+	var _ *[]string = &(*new(balance.Objection)).Resources
+	var _ *[]string = &(*new(balance.Objection)).Stops
+	var _ *[]string = &(*new(balance.Objection)).Ends
+	var _ *bool = &(*new(balance.Objection)).Certain
+	var _ *bool = &(*new(balance.Objection)).OfCluster
+	var _ *[]netip.AddrPort = &(*new(balance.Objection)).Unasked
+	var _ *map[string][]string = &(*new(balance.Objection)).Unreached
+	var _ func(values map[string]string) (balance.Service, []agents.Problem) = balance.Parse
+	var _ balance.Peer
+	_ = (*new(balance.Peer)) == (*new(balance.Peer)) // comparable: balance.Peer
+	var _ *netip.AddrPort = &(*new(balance.Peer)).Own
+	var _ *netip.AddrPort = &(*new(balance.Peer)).Remote
+	var _ balance.Fallback = balance.Refuse
+	var _ = holds{false: 0, balance.Refuse == "refuse": 0}
+	var _ balance.Remnant
+	_ = (*new(balance.Remnant)) == (*new(balance.Remnant)) // comparable: balance.Remnant
+	var _ *string = &(*new(balance.Remnant)).Address
+	var _ *int = &(*new(balance.Remnant)).Connections
+	var _ balance.Return
+	_ = (*new(balance.Return)) == (*new(balance.Return)) // comparable: balance.Return
+	_ = (*string)(&(*new(balance.Return)))
+	var _ balance.Server
+	_ = (*new(balance.Server)) == (*new(balance.Server)) // comparable: balance.Server
+	var _ *string = &(*new(balance.Server)).Name
+	var _ *netip.Addr = &(*new(balance.Server)).Address
+	var _ *uint16 = &(*new(balance.Server)).Port
+	var _ *int = &(*new(balance.Server)).Weight
+	var _ func() string = value((*new(balance.Server))).Endpoint
+	var _ balance.ServerStatus
+	_ = (*new(balance.ServerStatus)) == (*new(balance.ServerStatus)) // comparable: balance.ServerStatus
+	var _ *balance.Server = &(*new(balance.ServerStatus)).Server
+	var _ *string = &(*new(balance.ServerStatus)).Name
+	var _ *netip.Addr = &(*new(balance.ServerStatus)).Address
+	var _ *uint16 = &(*new(balance.ServerStatus)).Port
+	var _ *int = &(*new(balance.ServerStatus)).Weight
+	var _ *balance.State = &(*new(balance.ServerStatus)).State
+	var _ *bool = &(*new(balance.ServerStatus)).InRotation
+	var _ *int64 = &(*new(balance.ServerStatus)).Since
+	var _ *string = &(*new(balance.ServerStatus)).Reason
+	var _ *string = &(*new(balance.ServerStatus)).Answer
+	var _ *int = &(*new(balance.ServerStatus)).Connections
+	var _ *bool = &(*new(balance.ServerStatus)).Uncounted
+	var _ *bool = &(*new(balance.ServerStatus)).Answered
+	var _ *bool = &(*new(balance.ServerStatus)).Silent
+	var _ func() string = value((*new(balance.ServerStatus))).Endpoint
+	var _ balance.Service
+	var _ *netip.Addr = &(*new(balance.Service)).Address
+	var _ *[]balance.Listen = &(*new(balance.Service)).Listen
+	var _ *balance.Method = &(*new(balance.Service)).Method
+	var _ *balance.Return = &(*new(balance.Service)).Return
+	var _ *bool = &(*new(balance.Service)).Sticky
+	var _ *int = &(*new(balance.Service)).Slots
+	var _ *int = &(*new(balance.Service)).Quorum
+	var _ **balance.Server = &(*new(balance.Service)).Sorry
+	var _ *balance.Fallback = &(*new(balance.Service)).AllFailed
+	var _ *[]balance.Server = &(*new(balance.Service)).Servers
+	var _ *string = &(*new(balance.Service)).Clone
+	var _ *uint16 = &(*new(balance.Service)).Port
+	x2 := (*new(balance.Service)).Checks
+	_ = x2
+	x3 := x2[:][0]
+	_ = x3
+	x4 := x3.Kind
+	_ = x4
+	_ = x4 == x4 // comparable: check.Kind
+	_ = (*string)(&x4)
+	var _ *string = &x3.Host
+	var _ *int = &x3.Port
+	var _ *time.Duration = &x3.Interval
+	var _ *time.Duration = &x3.Timeout
+	var _ *int = &x3.FailAfter
+	var _ *int = &x3.PassAfter
+	var _ *time.Duration = &x3.Grace
+	var _ func() map[string]string = value(x3).Arguments
+	var _ func() bool = value(x3).ByUDP
+	var _ func() []string = value(x3).Files
+	var _ func() error = value(x3).Lacks
+	x5, x6 := in1out1(value(x3).Resolve)
+	_ = x5
+	_ = x5 == x5 // comparable: check.Target
+	var _ *string = &x5.Host
+	var _ *int = &x5.Port
+	x5, x6 = x6, x5
+	x7, x8, x9 := in2out1(value(x3).Run)
+	var _ *context.Context = &x7
+	x5, x8 = x8, x5
+	_ = x9
+	_ = x9 == x9 // comparable: check.Answer
+	var _ *bool = &x9.OK
+	var _ *bool = &x9.Unable
+	var _ *string = &x9.Asked
+	var _ *string = &x9.Text
+	var _ *time.Duration = &x9.Took
+	var _ *bool = &x9.Silent
+	var _ func() string = value(x9).String
+	var _ func() string = value(x3).String
+	var _ func() bool = value((*new(balance.Service))).Adopts
+	var _ func(members []balance.Server, verdicts map[string]balance.Verdict) map[string]balance.Verdict = value((*new(balance.Service))).Assign
+	var _ func(members []balance.Server, settings map[string]balance.Setting, verdicts map[string]balance.Verdict) balance.Status = value((*new(balance.Service))).Decide
+	var _ func(instances []balance.Server) []balance.Server = value((*new(balance.Service))).Members
+	x10, x11 := in1out1(value((*new(balance.Service))).Target)
+	var _ *balance.Server = &x10
+	x5, x11 = x11, x5
+	x12, x13 := in1out1(value((*new(balance.Service))).TrialChecks)
+	var _ *[]balance.Server = &x12
+	x2, x13 = x13, x2
+	var _ balance.Setting
+	_ = (*new(balance.Setting)) == (*new(balance.Setting)) // comparable: balance.Setting
+	var _ *bool = &(*new(balance.Setting)).Drained
+	var _ **int = &(*new(balance.Setting)).Weight
+	var _ *bool = &(*new(balance.Setting)).Stopping
+	var _ *string = &(*new(balance.Setting)).Trouble
+	var _ balance.Site
+	var _ *string = &(*new(balance.Site)).Resource
+	var _ *map[string]string = &(*new(balance.Site)).Params
+	var _ *[]balance.Server = &(*new(balance.Site)).Instances
+	var _ *[]netip.Addr = &(*new(balance.Site)).Floating
+	var _ *[]netip.Addr = &(*new(balance.Site)).VirtualMAC
+	var _ *[]string = &(*new(balance.Site)).Idle
+	var _ balance.Fallback = balance.Sorry
+	var _ = holds{false: 0, balance.Sorry == "sorry": 0}
+	var _ balance.State
+	_ = (*new(balance.State)) == (*new(balance.State)) // comparable: balance.State
+	_ = (*string)(&(*new(balance.State)))
+	var _ balance.Status
+	var _ *[]balance.ServerStatus = &(*new(balance.Status)).Servers
+	var _ **balance.ServerStatus = &(*new(balance.Status)).Sorry
+	var _ *int = &(*new(balance.Status)).Good
+	var _ *int = &(*new(balance.Status)).Quorum
+	var _ *balance.Fallback = &(*new(balance.Status)).Fallback
+	var _ *string = &(*new(balance.Status)).Damage
+	var _ **balance.Takeover = &(*new(balance.Status)).Takeover
+	var _ *[]balance.Remnant = &(*new(balance.Status)).Removed
+	var _ *int = &(*new(balance.Status)).Displaced
+	var _ balance.Takeover
+	_ = (*new(balance.Takeover)) == (*new(balance.Takeover)) // comparable: balance.Takeover
+	var _ *int64 = &(*new(balance.Takeover)).At
+	var _ *int64 = &(*new(balance.Takeover)).Until
+	var _ *bool = &(*new(balance.Takeover)).Reshuffled
+	var _ balance.State = balance.Unchecked
+	var _ = holds{false: 0, balance.Unchecked == "unchecked": 0}
+	var _ func(sites []balance.Site) []balance.Objection = balance.Unforwarded
+	var _ balance.Verdict
+	_ = (*new(balance.Verdict)) == (*new(balance.Verdict)) // comparable: balance.Verdict
+	var _ *bool = &(*new(balance.Verdict)).Good
+	var _ *int64 = &(*new(balance.Verdict)).Since
+	var _ *string = &(*new(balance.Verdict)).Why
+	var _ *bool = &(*new(balance.Verdict)).Away
+	var _ *string = &(*new(balance.Verdict)).Server
+	var _ *string = &(*new(balance.Verdict)).Checks
+	var _ func(ctx context.Context, changed func()) error = balance.WatchFirewall
+	var _ contract.Bad
+	var _ *string = &(*new(contract.Bad)).Names
+	var _ *map[string]string = &(*new(contract.Bad)).Params
+	var _ *bool = &(*new(contract.Bad)).Lasting
+	var _ time.Duration = contract.Grace
+	var _ = holds{false: 0, contract.Grace == 2000000000: 0}
+	var _ contract.Subject
+	var _ *agents.Agent = &(*new(contract.Subject)).Agent
+	var _ *func(t *testing.T) agents.Request = &(*new(contract.Subject)).New
+	var _ *func(t *testing.T, req agents.Request) = &(*new(contract.Subject)).Break
+	var _ *func(t *testing.T) agents.Request = &(*new(contract.Subject)).Hang
+	var _ *[]contract.Bad = &(*new(contract.Subject)).Bad
+	var _ *[]contract.Bad = &(*new(contract.Subject)).Lacks
+	var _ *map[string]string = &(*new(contract.Subject)).Waive
+	var _ *time.Duration = &(*new(contract.Subject)).EventWithin
+	var _ func(t *testing.T, s contract.Subject) = contract.Test
+	var _ fake.Agent
+	var _ func(resource string, action agents.Action, answer fake.Answer) = (*new(fake.Agent)).Always
+	var _ func(req agents.Request, now time.Time) *fake.Operation = (*new(fake.Agent)).Begin
+	var _ func() = (*new(fake.Agent)).Behave
+	var _ func(resource string, reason string, now time.Time) (agents.Event, bool) = (*new(fake.Agent)).Break
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(fake.Agent)).Check
+	var _ func() string = (*new(fake.Agent)).History
+	var _ func(resource string, reason string, now time.Time) = (*new(fake.Agent)).Mend
+	var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(fake.Agent)).Metadata
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(fake.Agent)).Run
+	var _ func(resource string, action agents.Action, answers ...fake.Answer) = (*new(fake.Agent)).Script
+	var _ func(resource string, s fake.State) = (*new(fake.Agent)).Set
+	var _ func(resource string) fake.State = (*new(fake.Agent)).State
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(fake.Agent)).Watch
+	var _ fake.Answer
+	_ = (*new(fake.Answer)) == (*new(fake.Answer)) // comparable: fake.Answer
+	var _ *time.Duration = &(*new(fake.Answer)).Delay
+	var _ *agents.Code = &(*new(fake.Answer)).Code
+	var _ *string = &(*new(fake.Answer)).Reason
+	var _ **fake.State = &(*new(fake.Answer)).Leaves
+	var _ fake.State = fake.Broken
+	var _ = holds{false: 0, fake.Broken == "broken": 0}
+	var _ time.Duration = fake.Forever
+	var _ = holds{false: 0, fake.Forever == 9223372036854775807: 0}
+	var _ func() *fake.Agent = fake.New
+	var _ fake.Operation
+	var _ *time.Duration = &(*new(fake.Operation)).Takes
+	var _ func(now time.Time, why agents.Status) agents.Result = (*new(fake.Operation)).Abandon
+	var _ func(now time.Time) agents.Result = (*new(fake.Operation)).End
+	var _ fake.State = fake.Promoted
+	var _ = holds{false: 0, fake.Promoted == "promoted": 0}
+	var _ = holds{false: 0, fake.Refused == "its parameters ask for this answer": 0}
+	var _ fake.State = fake.Started
+	var _ = holds{false: 0, fake.Started == "started": 0}
+	var _ fake.State
+	_ = (*new(fake.State)) == (*new(fake.State)) // comparable: fake.State
+	_ = (*string)(&(*new(fake.State)))
+	var _ fake.State = fake.Stopped
+	var _ = holds{false: 0, fake.Stopped == "": 0}
+	var _ filesystem.Agent
+	var _ func(ctx context.Context, req agents.Request) bool = (*new(filesystem.Agent)).Await
+	var _ func() (changed <-chan struct{}, end func(), err error) = (*new(filesystem.Agent)).Changes
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(filesystem.Agent)).Check
+	var _ func(context.Context, agents.Spec) (*agents.Metadata, error) = (*new(filesystem.Agent)).Metadata
+	var _ func(_ agents.Spec, params map[string]string) []agents.Possession = (*new(filesystem.Agent)).Owns
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(filesystem.Agent)).Run
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(filesystem.Agent)).Watch
+	var _ func(values map[string]string) []agents.Problem = filesystem.Check
+	var _ filesystem.Config
+	_ = (*new(filesystem.Config)) == (*new(filesystem.Config)) // comparable: filesystem.Config
+	var _ *string = &(*new(filesystem.Config)).HelperDir
+	var _ *string = &(*new(filesystem.Config)).RunDir
+	var _ *gohclog.Logger = &(*new(filesystem.Config)).Logger
+	var _ func(head []byte, tail []byte) string = filesystem.Contents
+	var _ func() filesystem.Config = filesystem.DefaultConfig
+	var _ = holds{false: 0, filesystem.EndLength == 262144: 0}
+	var _ func(cfg filesystem.Config) *filesystem.Agent = filesystem.New
+	var _ func(ctx context.Context, device string) string = filesystem.Number
+	var _ func(directory string) error = filesystem.WriterBelow
+	var _ lsb.Agent
+	_ = (*new(lsb.Agent)) == (*new(lsb.Agent)) // comparable: lsb.Agent
+	var _ func() []agents.Spec = (*new(lsb.Agent)).List
+	var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(lsb.Agent)).Metadata
+	var _ func(spec agents.Spec, _ map[string]string) []agents.Possession = (*new(lsb.Agent)).Owns
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(lsb.Agent)).Run
+	var _ func(dir string, run lsb.Runner) *lsb.Agent = lsb.New
+	var _ func(units agents.Agent, scripts *lsb.Agent) *lsb.Service = lsb.NewService
+	var _ lsb.Runner
+	_ = (*new(lsb.Runner)) == (*new(lsb.Runner)) // comparable: lsb.Runner
+	(*new(lsb.Runner)) = interface {
+		Exec(ctx context.Context, req agents.Request, path string, argument string) agents.Result
+	}(nil)
+	var _ func(ctx context.Context, req agents.Request, path string, argument string) agents.Result = value((*new(lsb.Runner))).Exec
+	var _ lsb.Service
+	_ = (*new(lsb.Service)) == (*new(lsb.Service)) // comparable: lsb.Service
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(lsb.Service)).Metadata
+	var _ func(spec agents.Spec, params map[string]string) []agents.Possession = (*new(lsb.Service)).Owns
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(lsb.Service)).Run
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(lsb.Service)).Watch
+	var _ mariadb.Agent
+	var _ func(ctx context.Context, resource string) bool = (*new(mariadb.Agent)).CatchUp
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(mariadb.Agent)).Check
+	var _ func(c mariadb.Cluster) = (*new(mariadb.Agent)).Join
+	var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(mariadb.Agent)).Metadata
+	var _ func(_ agents.Spec, params map[string]string) []agents.Possession = (*new(mariadb.Agent)).Owns
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(mariadb.Agent)).Run
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(mariadb.Agent)).Watch
+	var _ mariadb.Cluster
+	_ = (*new(mariadb.Cluster)) == (*new(mariadb.Cluster)) // comparable: mariadb.Cluster
+	(*new(mariadb.Cluster)) = interface {
+		Attribute(node string, name string) string
+		Nodes() []mariadb.Node
+		SetAttribute(ctx context.Context, node string, name string, value string) error
+	}(nil)
+	var _ func(node string, name string) string = value((*new(mariadb.Cluster))).Attribute
+	var _ func() []mariadb.Node = value((*new(mariadb.Cluster))).Nodes
+	var _ func(ctx context.Context, node string, name string, value string) error = value((*new(mariadb.Cluster))).SetAttribute
+	var _ mariadb.Config
+	_ = (*new(mariadb.Config)) == (*new(mariadb.Config)) // comparable: mariadb.Config
+	var _ *string = &(*new(mariadb.Config)).RunDir
+	var _ *mariadb.Cluster = &(*new(mariadb.Config)).Cluster
+	var _ *gohclog.Logger = &(*new(mariadb.Config)).Logger
+	var _ = holds{false: 0, mariadb.Copy == "copy": 0}
+	var _ = holds{false: 0, mariadb.Manual == "manual": 0}
+	var _ func(cfg mariadb.Config) *mariadb.Agent = mariadb.New
+	var _ mariadb.Node
+	_ = (*new(mariadb.Node)) == (*new(mariadb.Node)) // comparable: mariadb.Node
+	var _ *string = &(*new(mariadb.Node)).Name
+	var _ *string = &(*new(mariadb.Node)).Address
+	var _ *bool = &(*new(mariadb.Node)).Online
+	var _ mariadb.Record
+	var _ *string = &(*new(mariadb.Record)).Primary
+	var _ *string = &(*new(mariadb.Record)).System
+	var _ *[]string = &(*new(mariadb.Record)).With
+	var _ *bool = &(*new(mariadb.Record)).Whole
+	var _ *string = &(*new(mariadb.Record)).Data
+	var _ *string = &(*new(mariadb.Record)).End
+	var _ = holds{false: 0, mariadb.Strict == "strict": 0}
+	var _ = holds{false: 0, mariadb.Sync == "sync": 0}
+	var _ func(params map[string]string, meta *agents.Metadata, reason string) string = ocf.AbsentPath
+	var _ ocf.Agent
+	var _ func(ctx context.Context, node string) ([]string, error) = (*new(ocf.Agent)).EndOrphans
+	var _ func(ctx context.Context, req agents.Request, path string, argument string) agents.Result = (*new(ocf.Agent)).Exec
+	var _ func() []agents.Spec = (*new(ocf.Agent)).List
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(ocf.Agent)).Metadata
+	var _ func() []string = (*new(ocf.Agent)).Providers
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(ocf.Agent)).Run
+	var _ func(provider string) []string = (*new(ocf.Agent)).Types
+	var _ ocf.Config
+	var _ *string = &(*new(ocf.Config)).Root
+	var _ *string = &(*new(ocf.Config)).RunDir
+	var _ *string = &(*new(ocf.Config)).ShimDir
+	var _ *string = &(*new(ocf.Config)).SbinDir
+	var _ *string = &(*new(ocf.Config)).Shell
+	var _ *string = &(*new(ocf.Config)).Home
+	var _ *string = &(*new(ocf.Config)).User
+	var _ *time.Duration = &(*new(ocf.Config)).Grace
+	var _ *bool = &(*new(ocf.Config)).Debug
+	var _ *[]string = &(*new(ocf.Config)).Env
+	var _ func() error = value((*new(ocf.Config))).Validate
+	var _ func() ocf.Config = ocf.DefaultConfig
+	var _ func(cfg ocf.Config, log gohclog.Logger) (*ocf.Agent, error) = ocf.New
+	var _ func(printed []byte) (*agents.Metadata, error) = ocf.ParseMetadata
+	var _ = holds{false: 0, ocf.TraceFolder == "/var/lib/heartbeat/trace_ra": 0}
+	var _ postgres.Agent
+	var _ func(resource string) (lack uint64, known bool) = (*new(postgres.Agent)).Behind
+	var _ func(ctx context.Context, resource string) bool = (*new(postgres.Agent)).CatchUp
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(postgres.Agent)).Check
+	var _ func(c postgres.Cluster) = (*new(postgres.Agent)).Join
+	var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(postgres.Agent)).Metadata
+	var _ func(_ agents.Spec, params map[string]string) []agents.Possession = (*new(postgres.Agent)).Owns
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(postgres.Agent)).Run
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(postgres.Agent)).Watch
+	var _ = holds{false: 0, postgres.Async == "async": 0}
+	var _ postgres.Cluster
+	_ = (*new(postgres.Cluster)) == (*new(postgres.Cluster)) // comparable: postgres.Cluster
+	(*new(postgres.Cluster)) = interface {
+		Attribute(node string, name string) string
+		Nodes() []mariadb.Node
+		SetAttribute(ctx context.Context, node string, name string, value string) error
+	}(nil)
+	var _ func(node string, name string) string = value((*new(postgres.Cluster))).Attribute
+	var _ func() []mariadb.Node = value((*new(postgres.Cluster))).Nodes
+	var _ func(ctx context.Context, node string, name string, value string) error = value((*new(postgres.Cluster))).SetAttribute
+	var _ postgres.Config
+	_ = (*new(postgres.Config)) == (*new(postgres.Config)) // comparable: postgres.Config
+	var _ *string = &(*new(postgres.Config)).RunDir
+	var _ *postgres.Cluster = &(*new(postgres.Config)).Cluster
+	var _ *gohclog.Logger = &(*new(postgres.Config)).Logger
+	var _ = holds{false: 0, postgres.Copy == "copy": 0}
+	var _ = holds{false: 0, postgres.Manual == "manual": 0}
+	var _ func(cfg postgres.Config) *postgres.Agent = postgres.New
+	var _ postgres.Node
+	_ = (*new(postgres.Node)) == (*new(postgres.Node)) // comparable: postgres.Node
+	var _ *string = &(*new(postgres.Node)).Name
+	var _ *string = &(*new(postgres.Node)).Address
+	var _ *bool = &(*new(postgres.Node)).Online
+	var _ postgres.Record
+	var _ *string = &(*new(postgres.Record)).Primary
+	var _ *[]string = &(*new(postgres.Record)).May
+	var _ *string = &(*new(postgres.Record)).System
+	var _ *uint64 = &(*new(postgres.Record)).Timeline
+	var _ *string = &(*new(postgres.Record)).End
+	var _ *string = &(*new(postgres.Record)).Data
+	var _ *map[string]string = &(*new(postgres.Record)).Folders
+	var _ = holds{false: 0, postgres.Rewind == "rewind": 0}
+	var _ = holds{false: 0, postgres.Strict == "strict": 0}
+	var _ = holds{false: 0, postgres.Sync == "sync": 0}
+	var _ process.Agent
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(process.Agent)).Check
+	var _ func(resources []string) = (*new(process.Agent)).Keep
+	var _ func(_ context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(process.Agent)).Metadata
+	var _ func(_ agents.Spec, params map[string]string) []agents.Possession = (*new(process.Agent)).Owns
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(process.Agent)).Run
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(process.Agent)).Watch
+	var _ func(values map[string]string) []agents.Problem = process.Check
+	var _ = holds{false: 0, process.MaxLog == 4194304: 0}
+	var _ func(runDir string, log gohclog.Logger) (*process.Agent, error) = process.New
+	var _ time.Duration = process.Settle
+	var _ = holds{false: 0, process.Settle == 100000000: 0}
+	var _ func() []string = registry.BuiltInNames
+	var _ registry.Lister
+	_ = (*new(registry.Lister)) == (*new(registry.Lister)) // comparable: registry.Lister
+	(*new(registry.Lister)) = interface{ List() []agents.Spec }(nil)
+	var _ func() []agents.Spec = value((*new(registry.Lister))).List
+	var _ registry.Set
+	_ = (*new(registry.Set)) == (*new(registry.Set)) // comparable: registry.Set
+	var _ *agents.Agent = &(*new(registry.Set)).VIP
+	var _ *agents.Agent = &(*new(registry.Set)).Filesystem
+	var _ *agents.Agent = &(*new(registry.Set)).Process
+	var _ *agents.Agent = &(*new(registry.Set)).Postgres
+	var _ *agents.Agent = &(*new(registry.Set)).MariaDB
+	var _ *agents.Agent = &(*new(registry.Set)).VirtualServer
+	var _ *agents.Agent = &(*new(registry.Set)).Systemd
+	var _ *agents.Agent = &(*new(registry.Set)).OCF
+	var _ *agents.Agent = &(*new(registry.Set)).LSB
+	var _ *agents.Agent = &(*new(registry.Set)).Service
+	var _ *agents.Agent = &(*new(registry.Set)).Fake
+	var _ func(spec agents.Spec, params map[string]string) []agents.Problem = value((*new(registry.Set))).Check
+	var _ func() []string = value((*new(registry.Set))).Classes
+	var _ func(prefix string) []string = value((*new(registry.Set))).Complete
+	var _ func() []agents.Spec = value((*new(registry.Set))).List
+	var _ func(spec agents.Spec) (agents.Agent, error) = value((*new(registry.Set))).Lookup
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = value((*new(registry.Set))).Metadata
+	var _ func(spec agents.Spec, params map[string]string) []agents.Possession = value((*new(registry.Set))).Owns
+	var _ systemd.Agent
+	var _ func(spec agents.Spec, params map[string]string) []agents.Problem = (*new(systemd.Agent)).Check
+	var _ func() error = (*new(systemd.Agent)).Close
+	var _ func(ctx context.Context, spec agents.Spec, params map[string]string) []string = (*new(systemd.Agent)).Conflicts
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = (*new(systemd.Agent)).Metadata
+	var _ func(spec agents.Spec, params map[string]string) []agents.Possession = (*new(systemd.Agent)).Owns
+	var _ func(ctx context.Context, spec agents.Spec, params map[string]string) []string = (*new(systemd.Agent)).PulledIn
+	var _ func(ctx context.Context) bool = (*new(systemd.Agent)).Restarting
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(systemd.Agent)).Run
+	var _ func(apart systemd.Apart) = (*new(systemd.Agent)).SetApart
+	var _ func(ctx context.Context, name string) (systemd.Identity, error) = (*new(systemd.Agent)).StandsFor
+	var _ func(ctx context.Context, units []string) error = (*new(systemd.Agent)).Sync
+	var _ func(ctx context.Context, units []string) ([]string, error) = (*new(systemd.Agent)).Warnings
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(systemd.Agent)).Watch
+	var _ systemd.Apart
+	_ = (*func(unit string, other string) bool)(&(*new(systemd.Apart)))
+	var _ func(r agents.Result) string = systemd.BootWarning
+	var _ systemd.Config
+	var _ *[]systemd.Endpoint = &(*new(systemd.Config)).Endpoints
+	var _ *string = &(*new(systemd.Config)).OwnUnit
+	var _ *string = &(*new(systemd.Config)).DropInDir
+	var _ *func(ctx context.Context, invocation string) string = &(*new(systemd.Config)).Words
+	var _ *gohclog.Logger = &(*new(systemd.Config)).Logger
+	var _ func() systemd.Config = systemd.DefaultConfig
+	var _ func(dir string, ownUnit string, units []string) (changed bool, err error) = systemd.Drops
+	var _ systemd.Endpoint
+	_ = (*new(systemd.Endpoint)) == (*new(systemd.Endpoint)) // comparable: systemd.Endpoint
+	var _ *string = &(*new(systemd.Endpoint)).Address
+	var _ *bool = &(*new(systemd.Endpoint)).Bus
+	var _ systemd.Identity
+	_ = (*new(systemd.Identity)) == (*new(systemd.Identity)) // comparable: systemd.Identity
+	var _ *string = &(*new(systemd.Identity)).Unit
+	var _ *string = &(*new(systemd.Identity)).Device
+	var _ *string = &(*new(systemd.Identity)).FSType
+	var _ func(cfg systemd.Config) *systemd.Agent = systemd.New
+	var _ func(r agents.Result) bool = systemd.StartsAtBoot
+	var _ func(name string) (string, error) = systemd.UnitName
+	var _ fake_.Manager
+	var _ func(u fake_.Unit) = (*new(fake_.Manager)).Add
+	var _ func() string = (*new(fake_.Manager)).Address
+	var _ func(name string, active string) = (*new(fake_.Manager)).Await
+	var _ func() = (*new(fake_.Manager)).Close
+	var _ func() = (*new(fake_.Manager)).Disconnect
+	var _ func(busAddress string) error = (*new(fake_.Manager)).Join
+	var _ func(name string) string = (*new(fake_.Manager)).Mode
+	var _ func(name string) int = (*new(fake_.Manager)).PID
+	var _ func(name string, kind string) = (*new(fake_.Manager)).Queue
+	var _ func(name string) = (*new(fake_.Manager)).Release
+	var _ func() int = (*new(fake_.Manager)).Reloads
+	var _ func(name string) string = (*new(fake_.Manager)).State
+	var _ func(dir string) (*fake_.Manager, error) = fake_.Start
+	var _ fake_.Unit
+	var _ *string = &(*new(fake_.Unit)).Name
+	var _ *string = &(*new(fake_.Unit)).Load
+	var _ *string = &(*new(fake_.Unit)).LoadError
+	var _ *bool = &(*new(fake_.Unit)).StartHangs
+	var _ *bool = &(*new(fake_.Unit)).StopHangs
+	var _ *string = &(*new(fake_.Unit)).StartResult
+	var _ *string = &(*new(fake_.Unit)).FileState
+	var _ *[]string = &(*new(fake_.Unit)).TriggeredBy
+	var _ *[]string = &(*new(fake_.Unit)).WantedBy
+	var _ *string = &(*new(fake_.Unit)).Program
+	var _ *bool = &(*new(fake_.Unit)).Ours
+	var _ *[]string = &(*new(fake_.Unit)).After
+	var _ *[]string = &(*new(fake_.Unit)).Requires
+	var _ *map[string]any = &(*new(fake_.Unit)).Properties
+	var _ vip.Agent
+	var _ func(ctx context.Context) error = (*new(vip.Agent)).Announce
+	var _ func(ctx context.Context, req agents.Request) bool = (*new(vip.Agent)).Await
+	var _ func(_ agents.Spec, params map[string]string) []agents.Problem = (*new(vip.Agent)).Check
+	var _ func() error = (*new(vip.Agent)).Close
+	var _ func(params map[string]string) agents.Result = (*new(vip.Agent)).Isolates
+	var _ func(others func() []netip.Addr) = (*new(vip.Agent)).Join
+	var _ func(context.Context, agents.Spec) (*agents.Metadata, error) = (*new(vip.Agent)).Metadata
+	var _ func(_ agents.Spec, params map[string]string) []agents.Possession = (*new(vip.Agent)).Owns
+	var _ func(ctx context.Context, params map[string]string) agents.Result = (*new(vip.Agent)).Rival
+	var _ func(ctx context.Context, req agents.Request) agents.Result = (*new(vip.Agent)).Run
+	var _ func(isBackup func(resource string) bool) = (*new(vip.Agent)).StandsBy
+	var _ func(ctx context.Context, req agents.Request, emit func(agents.Event)) error = (*new(vip.Agent)).Watch
+	var _ func(values map[string]string) []agents.Problem = vip.Check
+	var _ func(log gohclog.Logger) *vip.Agent = vip.New
+	var _ func(in policy.Input, changes ...advice.Change) policy.Input = advice.CarryOut
+	var _ advice.Change
+	var _ *string = &(*new(advice.Change)).Text
+	var _ func() bool = value((*new(advice.Change))).Possible
+	var _ func(in policy.Input, x *policy.Explanation) map[string][]advice.Change = advice.Changes
+	var _ func(in policy.Input, x *policy.Explanation) map[string][]string = advice.Fixes
+	var _ alert.Kind = alert.Attribute
+	var _ = holds{false: 0, alert.Attribute == "attributes": 0}
+	var _ func(before *state.State, after *state.State) []alert.Event = alert.Between
+	var _ alert.Call
+	var _ *config.Alert = &(*new(alert.Call)).Alert
+	var _ *string = &(*new(alert.Call)).Recipient
+	var _ *map[string]string = &(*new(alert.Call)).Params
+	var _ *time.Duration = &(*new(alert.Call)).Timeout
+	var _ *string = &(*new(alert.Call)).Format
+	var _ func(a config.Alert) []alert.Call = alert.Calls
+	var _ alert.Event
+	_ = (*new(alert.Event)) == (*new(alert.Event)) // comparable: alert.Event
+	var _ *uint64 = &(*new(alert.Event)).Index
+	var _ *time.Time = &(*new(alert.Event)).At
+	var _ *alert.Kind = &(*new(alert.Event)).Kind
+	var _ *string = &(*new(alert.Event)).Node
+	var _ *string = &(*new(alert.Event)).Text
+	var _ *string = &(*new(alert.Event)).State
+	var _ *string = &(*new(alert.Event)).Task
+	var _ *string = &(*new(alert.Event)).Resource
+	var _ *time.Duration = &(*new(alert.Event)).Interval
+	var _ *int64 = &(*new(alert.Event)).RC
+	var _ *int64 = &(*new(alert.Event)).Expected
+	var _ *int64 = &(*new(alert.Event)).Status
+	var _ *time.Duration = &(*new(alert.Event)).Took
+	var _ *string = &(*new(alert.Event)).Reason
+	var _ *string = &(*new(alert.Event)).Failed
+	var _ *string = &(*new(alert.Event)).Good
+	var _ *string = &(*new(alert.Event)).Attribute
+	var _ *string = &(*new(alert.Event)).Value
+	var _ *any = &(*new(alert.Event)).History
+	var _ *string = &(*new(alert.Event)).Cursor
+	var _ func() bool = value((*new(alert.Event))).Stray
+	var _ func() string = value((*new(alert.Event))).String
+	var _ alert.Kind = alert.Fencing
+	var _ = holds{false: 0, alert.Fencing == "fencing": 0}
+	var _ alert.Kind = alert.History
+	var _ = holds{false: 0, alert.History == "history": 0}
+	var _ alert.Kind
+	_ = (*new(alert.Kind)) == (*new(alert.Kind)) // comparable: alert.Kind
+	_ = (*string)(&(*new(alert.Kind)))
+	var _ alert.Signal = alert.Logs
+	var _ = holds{false: 0, alert.Logs == "logs": 0}
+	var _ alert.Kind = alert.Node
+	var _ = holds{false: 0, alert.Node == "nodes": 0}
+	var _ alert.Queue
+	var _ func(events []alert.Event) = (*new(alert.Queue)).Add
+	var _ func(index uint64) []alert.Event = (*new(alert.Queue)).After
+	var _ func(before *state.State, after *state.State) = (*new(alert.Queue)).Note
+	var _ alert.Kind = alert.Resource
+	var _ = holds{false: 0, alert.Resource == "resources": 0}
+	var _ alert.Sender
+	var _ *string = &(*new(alert.Sender)).Cluster
+	var _ *string = &(*new(alert.Sender)).Node
+	var _ *string = &(*new(alert.Sender)).Version
+	var _ *func(node string) uint64 = &(*new(alert.Sender)).Number
+	var _ *func(name string) (string, error) = &(*new(alert.Sender)).Secret
+	var _ func(ctx context.Context, c alert.Call, signal alert.Signal, body []byte) error = value((*new(alert.Sender))).Export
+	var _ func(ctx context.Context, c alert.Call, e alert.Event) error = value((*new(alert.Sender))).Send
+	var _ func(ctx context.Context, c alert.Call, e alert.Event) error = value((*new(alert.Sender))).Try
+	var _ func(ctx context.Context, c alert.Call, signal alert.Signal, body []byte) error = value((*new(alert.Sender))).TryExport
+	var _ func(c alert.Call) string = value((*new(alert.Sender))).Whom
+	var _ = holds{false: 0, alert.ServerFailed == "server-failed": 0}
+	var _ = holds{false: 0, alert.ServerGood == "server-good": 0}
+	var _ alert.Kind = alert.Servers
+	var _ = holds{false: 0, alert.Servers == "servers": 0}
+	var _ = holds{false: 0, alert.ServersLost == "servers-lost": 0}
+	var _ alert.Signal
+	_ = (*new(alert.Signal)) == (*new(alert.Signal)) // comparable: alert.Signal
+	_ = (*string)(&(*new(alert.Signal)))
+	var _ alert.Signal = alert.Traces
+	var _ = holds{false: 0, alert.Traces == "traces": 0}
+	var _ func(a config.Alert, e alert.Event) bool = alert.Wants
+	var _ api.AccessList
+	var _ *bool = &(*new(api.AccessList)).Enforced
+	var _ *string = &(*new(api.AccessList)).Note
+	var _ *[]api.Holder = &(*new(api.AccessList)).Holders
+	var _ api.AgentSource
+	_ = (*new(api.AgentSource)) == (*new(api.AgentSource)) // comparable: api.AgentSource
+	(*new(api.AgentSource)) = interface {
+		AgentMetadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error)
+		AgentNames(ctx context.Context) []string
+		FenceMetadata(ctx context.Context, agent string) (*agents.Metadata, error)
+	}(nil)
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = value((*new(api.AgentSource))).AgentMetadata
+	var _ func(ctx context.Context) []string = value((*new(api.AgentSource))).AgentNames
+	var _ func(ctx context.Context, agent string) (*agents.Metadata, error) = value((*new(api.AgentSource))).FenceMetadata
+	var _ = holds{false: 0, api.AilmentsAttribute == "holdfast-ailments": 0}
+	var _ api.AlertTest
+	_ = (*new(api.AlertTest)) == (*new(api.AlertTest)) // comparable: api.AlertTest
+	var _ *string = &(*new(api.AlertTest)).Alert
+	var _ *string = &(*new(api.AlertTest)).Kind
+	var _ *string = &(*new(api.AlertTest)).Recipient
+	var _ *int64 = &(*new(api.AlertTest)).TookMS
+	var _ *string = &(*new(api.AlertTest)).Error
+	var _ api.AlertTestRequest
+	_ = (*new(api.AlertTestRequest)) == (*new(api.AlertTestRequest)) // comparable: api.AlertTestRequest
+	var _ *string = &(*new(api.AlertTestRequest)).Alert
+	var _ func(st *state.State) []config.Alert = api.Alerts
+	var _ api.Alone
+	_ = (*new(api.Alone)) == (*new(api.Alone)) // comparable: api.Alone
+	_ = (*string)(&(*new(api.Alone)))
+	var _ func() bool = value((*new(api.Alone))).Refused
+	var _ func() string = value((*new(api.Alone))).String
+	var _ api.Alone = api.AloneFencing
+	var _ = holds{false: 0, api.AloneFencing == "fencing": 0}
+	var _ api.Alone = api.AloneNotYet
+	var _ = holds{false: 0, api.AloneNotYet == "not-yet": 0}
+	var _ api.Alone = api.AloneReady
+	var _ = holds{false: 0, api.AloneReady == "ready": 0}
+	var _ api.Alone = api.AloneRemoved
+	var _ = holds{false: 0, api.AloneRemoved == "removed": 0}
+	var _ api.Alone = api.AloneUnknown
+	var _ = holds{false: 0, api.AloneUnknown == "unknown": 0}
+	var _ api.Alone = api.AloneWaiting
+	var _ = holds{false: 0, api.AloneWaiting == "waiting": 0}
+	var _ api.Attribute
+	_ = (*new(api.Attribute)) == (*new(api.Attribute)) // comparable: api.Attribute
+	var _ *string = &(*new(api.Attribute)).Node
+	var _ *string = &(*new(api.Attribute)).Name
+	var _ *bool = &(*new(api.Attribute)).Lasting
+	var _ **string = &(*new(api.Attribute)).Value
+	var _ *bool = &(*new(api.Attribute)).Utilization
+	var _ *string = &(*new(api.Attribute)).Resource
+	var _ *int64 = &(*new(api.Attribute)).DelayMS
+	var _ **int64 = &(*new(api.Attribute)).Add
+	var _ api.Authority
+	var _ *string = &(*new(api.Authority)).Certificate
+	var _ *[]string = &(*new(api.Authority)).Origins
+	var _ api.Backend
+	_ = (*new(api.Backend)) == (*new(api.Backend)) // comparable: api.Backend
+	(*new(api.Backend)) = interface {
+		Agents() api.AgentSource
+		Changed() <-chan struct{}
+		Cluster() api.Cluster
+		CreateToken(ctx context.Context, ttl time.Duration) (token string, expires time.Time, err error)
+		Decision(now time.Time) (*control.Decision, error)
+		FenceLevels(ctx context.Context, node string) api.FenceLevels
+		Heartbeat(node string) time.Time
+		Leave(ctx context.Context) error
+		Propose(ctx context.Context, cmd state.Command) (state.Outcome, error)
+		Prospect(ctx context.Context) (*api.Recovery, error)
+		Recover(ctx context.Context, off []string, cmd state.Command) error
+		Rekey(ctx context.Context) error
+		RemoveMember(ctx context.Context, name string) error
+		Self() string
+		State() *state.State
+		Sync(ctx context.Context) error
+		TakeOver(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error
+		TestAlerts(ctx context.Context, alert string) []api.AlertTest
+		Version() string
+	}(nil)
+	var _ func() api.AgentSource = value((*new(api.Backend))).Agents
+	var _ func() <-chan struct{} = value((*new(api.Backend))).Changed
+	var _ func() api.Cluster = value((*new(api.Backend))).Cluster
+	var _ func(ctx context.Context, ttl time.Duration) (token string, expires time.Time, err error) = value((*new(api.Backend))).CreateToken
+	var _ func(now time.Time) (*control.Decision, error) = value((*new(api.Backend))).Decision
+	var _ func(ctx context.Context, node string) api.FenceLevels = value((*new(api.Backend))).FenceLevels
+	var _ func(node string) time.Time = value((*new(api.Backend))).Heartbeat
+	var _ func(ctx context.Context) error = value((*new(api.Backend))).Leave
+	var _ func(ctx context.Context, cmd state.Command) (state.Outcome, error) = value((*new(api.Backend))).Propose
+	var _ func(ctx context.Context) (*api.Recovery, error) = value((*new(api.Backend))).Prospect
+	var _ func(ctx context.Context, off []string, cmd state.Command) error = value((*new(api.Backend))).Recover
+	var _ func(ctx context.Context) error = value((*new(api.Backend))).Rekey
+	var _ func(ctx context.Context, name string) error = value((*new(api.Backend))).RemoveMember
+	var _ func() string = value((*new(api.Backend))).Self
+	var _ func() *state.State = value((*new(api.Backend))).State
+	var _ func(ctx context.Context) error = value((*new(api.Backend))).Sync
+	var _ func(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error = value((*new(api.Backend))).TakeOver
+	var _ func(ctx context.Context, alert string) []api.AlertTest = value((*new(api.Backend))).TestAlerts
+	var _ func() string = value((*new(api.Backend))).Version
+	var _ api.Backup
+	var _ *int = &(*new(api.Backup)).Format
+	var _ *string = &(*new(api.Backup)).Cluster
+	var _ *string = &(*new(api.Backup)).ID
+	var _ *time.Time = &(*new(api.Backup)).Taken
+	var _ *uint64 = &(*new(api.Backup)).Index
+	var _ *string = &(*new(api.Backup)).Sum
+	var _ *json.RawMessage = &(*new(api.Backup)).Content
+	var _ *bool = &(*new(api.Backup)).ACLs
+	var _ func() (*state.State, error) = (*new(api.Backup)).Open
+	var _ func() string = (*new(api.Backup)).String
+	var _ = holds{false: 0, api.BackupFormat == 1: 0}
+	var _ api.Kind = api.BadRequest
+	var _ = holds{false: 0, api.BadRequest == "bad-request": 0}
+	var _ api.Caller
+	_ = (*new(api.Caller)) == (*new(api.Caller)) // comparable: api.Caller
+	_ = (*string)(&(*new(api.Caller)))
+	var _ func() []api.Caller = api.Callers
+	var _ api.Candidate
+	var _ *int64 = &(*new(api.Candidate)).Base
+	var _ *[]state.Document = &(*new(api.Candidate)).Documents
+	var _ *string = &(*new(api.Candidate)).Comment
+	var _ *map[string]string = &(*new(api.Candidate)).Variables
+	var _ *[]string = &(*new(api.Candidate)).If
+	var _ *bool = &(*new(api.Candidate)).Unchanged
+	var _ *api.CheckOptions = &(*new(api.Candidate)).CheckOptions
+	var _ *bool = &(*new(api.Candidate)).Force
+	var _ *bool = &(*new(api.Candidate)).Unasked
+	var _ *bool = &(*new(api.Candidate)).All
+	var _ api.Catalog
+	var _ func() []string = (*new(api.Catalog)).Agents
+	var _ func(spec agents.Spec, params map[string]string) []agents.Problem = (*new(api.Catalog)).Check
+	var _ func(name string) (*agents.Metadata, error) = (*new(api.Catalog)).Describe
+	var _ func(agent string) (*agents.Metadata, error) = (*new(api.Catalog)).FenceMetadata
+	var _ func(spec agents.Spec) (*agents.Metadata, error) = (*new(api.Catalog)).Lookup
+	var _ func(spec agents.Spec, params map[string]string) []agents.Possession = (*new(api.Catalog)).Owns
+	var _ func() []string = (*new(api.Catalog)).Written
+	var _ api.CertificateInfo
+	var _ *string = &(*new(api.CertificateInfo)).ID
+	var _ *string = &(*new(api.CertificateInfo)).Name
+	var _ *[]string = &(*new(api.CertificateInfo)).Roles
+	var _ *string = &(*new(api.CertificateInfo)).State
+	var _ *time.Time = &(*new(api.CertificateInfo)).Expires
+	var _ *string = &(*new(api.CertificateInfo)).Author
+	var _ api.CertificateRequest
+	var _ *string = &(*new(api.CertificateRequest)).Name
+	var _ *[]string = &(*new(api.CertificateRequest)).Roles
+	var _ *int64 = &(*new(api.CertificateRequest)).For
+	var _ *string = &(*new(api.CertificateRequest)).Request
+	var _ api.Change
+	var _ *bool = &(*new(api.Change)).Changed
+	var _ *uint64 = &(*new(api.Change)).Index
+	var _ *int64 = &(*new(api.Change)).Version
+	var _ *string = &(*new(api.Change)).Text
+	var _ *string = &(*new(api.Change)).Object
+	var _ **api.Plan = &(*new(api.Change)).Plan
+	var _ *bool = &(*new(api.Change)).DryRun
+	var _ *[]string = &(*new(api.Change)).Held
+	var _ *bool = &(*new(api.Change)).Partly
+	var _ *[]string = &(*new(api.Change)).Notes
+	var _ *[]string = &(*new(api.Change)).Resets
+	var _ *[]api.ManualRule = &(*new(api.Change)).StillStopped
+	var _ = holds{false: 0, api.CheckFailed == "failed": 0}
+	var _ = holds{false: 0, api.CheckNotMade == "not made": 0}
+	var _ api.CheckOptions
+	_ = (*new(api.CheckOptions)) == (*new(api.CheckOptions)) // comparable: api.CheckOptions
+	var _ *bool = &(*new(api.CheckOptions)).Force
+	var _ *bool = &(*new(api.CheckOptions)).Unasked
+	var _ *bool = &(*new(api.CheckOptions)).All
+	var _ = holds{false: 0, api.CheckPassed == "passed": 0}
+	var _ api.CheckRequest
+	x14 := (*new(api.CheckRequest)).Questions
+	_ = x14
+	x15 := x14[:][0]
+	_ = x15
+	var _ *string = &x15.Resource
+	var _ *agents.Spec = &x15.Agent
+	var _ *map[string]string = &x15.Params
+	var _ *map[string]string = &x15.Meta
+	var _ *time.Duration = &x15.Timeout
+	var _ *int64 = &(*new(api.CheckRequest)).LimitMS
+	var _ api.CheckResult
+	_ = (*new(api.CheckResult)) == (*new(api.CheckResult)) // comparable: api.CheckResult
+	var _ *string = &(*new(api.CheckResult)).Resource
+	var _ *string = &(*new(api.CheckResult)).Server
+	var _ *string = &(*new(api.CheckResult)).Node
+	var _ *string = &(*new(api.CheckResult)).Result
+	var _ *string = &(*new(api.CheckResult)).Asked
+	var _ *string = &(*new(api.CheckResult)).Answer
+	var _ *int64 = &(*new(api.CheckResult)).TookMS
+	var _ func(text []byte) []byte = api.CleanPEM
+	var _ api.Client
+	var _ func(ctx context.Context) (*api.AccessList, error) = (*new(api.Client)).Access
+	var _ func(ctx context.Context, name string) (*agents.Metadata, error) = (*new(api.Client)).Agent
+	var _ func(ctx context.Context) ([]string, error) = (*new(api.Client)).Agents
+	var _ func(ctx context.Context) ([]string, error) = (*new(api.Client)).Ailments
+	var _ func(ctx context.Context) ([]string, error) = (*new(api.Client)).AllAilments
+	var _ func(ctx context.Context) (*api.Refusals, error) = (*new(api.Client)).AllRefusals
+	var _ func(ctx context.Context, a api.Attribute) (*api.Attribute, error) = (*new(api.Client)).Attribute
+	var _ func(ctx context.Context) (*api.Authority, error) = (*new(api.Client)).Authority
+	var _ func(ctx context.Context) (*api.Backup, error) = (*new(api.Client)).Backup
+	var _ func(ctx context.Context) ([]api.CertificateInfo, error) = (*new(api.Client)).Certificates
+	x16, x17, x18, x19, x20 := in3out2((*new(api.Client)).Check)
+	var _ *context.Context = &x16
+	x14, x17 = x17, x14
+	var _ *time.Duration = &x18
+	_ = x19
+	x21 := x19[:][0]
+	_ = x21
+	x22 := x21.Missing
+	_ = x22
+	x23 := x22[:][0]
+	_ = x23
+	_ = x23 == x23 // comparable: precheck.Secret
+	var _ *string = &x23.Parameter
+	var _ *string = &x23.Name
+	var _ *string = &x23.Path
+	var _ func() string = value(x23).String
+	var _ *agents.Status = &x21.Status
+	var _ *agents.Code = &x21.Code
+	var _ *string = &x21.Reason
+	var _ *bool = &x21.Lasting
+	var _ *bool = &x21.Aside
+	var _ *bool = &x21.Inner
+	var _ *string = &x21.Absent
+	var _ *bool = &x21.Own
+	var _ *[]string = &x21.Paths
+	var _ *[]string = &x21.Pulls
+	var _ *[]string = &x21.Conflicts
+	var _ *map[string]string = &x21.Devices
+	var _ *bool = &x21.Behind
+	var _ *[]balance.Objection = &x21.Objections
+	x24 := x21.Checks
+	_ = x24
+	x25 := x24[:][0]
+	x9, x25 = x25, x9
+	var _ *error = &x20
+	var _ func(ctx context.Context, node string) (*api.Change, error) = (*new(api.Client)).CleanupFencing
+	var _ func() = (*new(api.Client)).Close
+	var _ func(ctx context.Context) (*api.Cluster, error) = (*new(api.Client)).Cluster
+	var _ func(ctx context.Context, cand api.Candidate) (*api.Change, error) = (*new(api.Client)).Commit
+	var _ func(ctx context.Context) (*api.Configuration, error) = (*new(api.Client)).Config
+	var _ func(ctx context.Context, resource string, index uint64) (*balance.Status, error) = (*new(api.Client)).Directed
+	var _ func(ctx context.Context) ([]state.Draft, error) = (*new(api.Client)).Drafts
+	var _ func(ctx context.Context, which string, force bool) (*api.Change, error) = (*new(api.Client)).EndWitness
+	var _ func(ctx context.Context, q api.EventsQuery, tell func(*api.News) error) error = (*new(api.Client)).Events
+	var _ func(ctx context.Context, resource string, node string) (*api.Explanation, error) = (*new(api.Client)).Explain
+	var _ func(ctx context.Context, node string) (*api.FenceLevels, error) = (*new(api.Client)).FenceLevels
+	var _ func(is bool) = (*new(api.Client)).ForAgent
+	var _ func(ctx context.Context) (*api.Change, error) = (*new(api.Client)).GiveUp
+	var _ func(ctx context.Context, q api.HistoryQuery) ([]cli.HistoryEvent, error) = (*new(api.Client)).History
+	var _ func(on bool) = (*new(api.Client)).Hurry
+	var _ func(ctx context.Context, req api.CertificateRequest) (*api.IssuedCertificate, error) = (*new(api.Client)).IssueCertificate
+	var _ func(ctx context.Context, req api.WitnessJoin) (*api.Vote, error) = (*new(api.Client)).JoinAsWitness
+	var _ func(ctx context.Context, node string, name string) (*api.Attribute, error) = (*new(api.Client)).LatestAttribute
+	var _ func(ctx context.Context) (*api.Change, error) = (*new(api.Client)).Leave
+	var _ func(ctx context.Context, req api.MaintenanceRequest, dry bool) (*api.Change, error) = (*new(api.Client)).Maintenance
+	var _ func(ctx context.Context) (*api.Names, error) = (*new(api.Client)).Names
+	var _ func(ctx context.Context, node string, verb string, req api.NodeRequest, dry bool) (*api.Change, error) = (*new(api.Client)).Node
+	var _ func() *api.Client = (*new(api.Client)).OfMember
+	var _ func(fn func(answer any)) = (*new(api.Client)).OnAnswer
+	var _ func(ctx context.Context, cand api.Candidate) (*api.Plan, error) = (*new(api.Client)).Plan
+	var _ func(ctx context.Context, req api.RecoverRequest, dry bool) (*api.Recovery, error) = (*new(api.Client)).Recover
+	var _ func(ctx context.Context) ([]api.Refusal, error) = (*new(api.Client)).Refusals
+	var _ func(ctx context.Context) (*api.Change, error) = (*new(api.Client)).Rekey
+	var _ func(ctx context.Context, node string) (*api.Change, error) = (*new(api.Client)).Remove
+	x26, x27, x28, x29 := in2out2((*new(api.Client)).Report)
+	var _ *context.Context = &x26
+	_ = x27
+	_ = x27 == x27 // comparable: nodelog.Period
+	var _ *time.Time = &x27.Since
+	var _ *time.Time = &x27.Until
+	var _ func(at time.Time) bool = value(x27).Has
+	var _ **api.NodeReport = &x28
+	var _ *error = &x29
+	var _ func(ctx context.Context, q api.ReportQuery) ([]api.NodeReport, error) = (*new(api.Client)).Reports
+	var _ func(ctx context.Context, name string, verb string, req api.ResourceRequest, dry bool) (*api.Change, error) = (*new(api.Client)).Resource
+	var _ func(ctx context.Context, b *api.Backup, dry bool) (*api.Change, error) = (*new(api.Client)).Restore
+	var _ func(ctx context.Context, which string) (*api.Change, error) = (*new(api.Client)).Revoke
+	var _ func(ctx context.Context, resource string) ([]api.CheckResult, error) = (*new(api.Client)).RunChecks
+	var _ func(ctx context.Context, a api.Attribute) (*api.Change, error) = (*new(api.Client)).SetAttribute
+	var _ func(ctx context.Context, set state.SetDraft) (*api.Change, error) = (*new(api.Client)).SetDraft
+	var _ func(ctx context.Context, resource string, server string, verb string, req api.ServerRequest) (*api.Change, error) = (*new(api.Client)).SetServer
+	var _ func(ctx context.Context, req api.LinkRequest) (*api.SignIn, error) = (*new(api.Client)).SignIn
+	var _ func(ctx context.Context, req api.SignOutRequest) (*api.Change, error) = (*new(api.Client)).SignOut
+	var _ func(ctx context.Context) (*state.State, error) = (*new(api.Client)).State
+	var _ func(ctx context.Context) (*state.State, error) = (*new(api.Client)).StateAsAllowed
+	var _ func(ctx context.Context) (*api.Status, error) = (*new(api.Client)).Status
+	var _ func(ctx context.Context, alert string) ([]api.AlertTest, error) = (*new(api.Client)).TestAlerts
+	var _ func(ctx context.Context, node string) (*api.FenceTest, error) = (*new(api.Client)).TestFencing
+	var _ func(ctx context.Context, ttl time.Duration) (*api.Token, error) = (*new(api.Client)).Token
+	var _ func() http.RoundTripper = (*new(api.Client)).Transport
+	var _ func(ctx context.Context, cand api.Candidate) (*api.Verdict, error) = (*new(api.Client)).Validate
+	var _ func(ctx context.Context, n int64) (*api.Configuration, error) = (*new(api.Client)).Version
+	var _ func(ctx context.Context) ([]api.ConfigInfo, error) = (*new(api.Client)).Versions
+	var _ func(ctx context.Context, resource string) ([]api.VirtualServer, error) = (*new(api.Client)).VirtualServers
+	var _ func(ctx context.Context) ([]api.Vote, error) = (*new(api.Client)).Votes
+	var _ func(ctx context.Context, change *api.Change, limit time.Duration, tell func(*api.Event)) (*api.Final, error) = (*new(api.Client)).Wait
+	var _ func(ctx context.Context, index uint64, tell func(*api.Status) error) error = (*new(api.Client)).Watch
+	var _ func(ctx context.Context) (*api.Rights, error) = (*new(api.Client)).Whoami
+	var _ api.Cluster
+	var _ *string = &(*new(api.Cluster)).Name
+	var _ *string = &(*new(api.Cluster)).ID
+	var _ *string = &(*new(api.Cluster)).Self
+	var _ *string = &(*new(api.Cluster)).Leader
+	var _ *uint64 = &(*new(api.Cluster)).Term
+	var _ *bool = &(*new(api.Cluster)).Quorum
+	var _ *int = &(*new(api.Cluster)).Voters
+	var _ *int = &(*new(api.Cluster)).Needed
+	var _ *[]api.Member = &(*new(api.Cluster)).Members
+	var _ *api.Alone = &(*new(api.Cluster)).Alone
+	var _ *string = &(*new(api.Cluster)).ByHand
+	var _ *uint64 = &(*new(api.Cluster)).Format
+	var _ *int64 = &(*new(api.Cluster)).DiskAge
+	var _ *api.Disk = &(*new(api.Cluster)).Disk
+	var _ *[]string = &(*new(api.Cluster)).Strays
+	var _ *string = &(*new(api.Cluster)).FenceError
+	var _ *bool = &(*new(api.Cluster)).Starting
+	var _ *bool = &(*new(api.Cluster)).Stalled
+	var _ *string = &(*new(api.Cluster)).StateGone
+	var _ *[]string = &(*new(api.Cluster)).AtBoot
+	var _ *[]string = &(*new(api.Cluster)).Unfit
+	var _ *[]string = &(*new(api.Cluster)).Unmended
+	var _ *[]string = &(*new(api.Cluster)).ShutOut
+	var _ *[]string = &(*new(api.Cluster)).Unwatched
+	var _ *[]string = &(*new(api.Cluster)).LostAlerts
+	var _ *time.Duration = &(*new(api.Cluster)).FailureTimeout
+	var _ *map[string]bool = &(*new(api.Cluster)).MayRun
+	var _ *map[string]bool = &(*new(api.Cluster)).Demoted
+	var _ func() []string = value((*new(api.Cluster))).Ailments
+	var _ func(s *state.State, now time.Time) []string = value((*new(api.Cluster))).BrokenPaths
+	var _ func() string = value((*new(api.Cluster))).ForOthers
+	var _ func() []string = value((*new(api.Cluster))).LinkFaults
+	var _ func(m api.Member, now time.Time) bool = value((*new(api.Cluster))).LongUnheard
+	var _ func() []string = value((*new(api.Cluster))).NeededNodes
+	var _ func() string = value((*new(api.Cluster))).Takeover
+	var _ func() string = value((*new(api.Cluster))).WithoutQuorum
+	var _ api.ConfigInfo
+	_ = (*new(api.ConfigInfo)) == (*new(api.ConfigInfo)) // comparable: api.ConfigInfo
+	var _ *int64 = &(*new(api.ConfigInfo)).Version
+	var _ *string = &(*new(api.ConfigInfo)).Author
+	var _ *string = &(*new(api.ConfigInfo)).Comment
+	var _ *time.Time = &(*new(api.ConfigInfo)).At
+	var _ api.Configuration
+	var _ *api.ConfigInfo = &(*new(api.Configuration)).ConfigInfo
+	var _ *int64 = &(*new(api.Configuration)).Version
+	var _ *string = &(*new(api.Configuration)).Author
+	var _ *string = &(*new(api.Configuration)).Comment
+	var _ *time.Time = &(*new(api.Configuration)).At
+	var _ *[]state.Document = &(*new(api.Configuration)).Documents
+	var _ func() config.Set = (*new(api.Configuration)).Set
+	var _ api.Confirmation
+	_ = (*new(api.Confirmation)) == (*new(api.Confirmation)) // comparable: api.Confirmation
+	var _ *string = &(*new(api.Confirmation)).Key
+	var _ *uint64 = &(*new(api.Confirmation)).Index
+	var _ *string = &(*new(api.Confirmation)).Request
+	var _ func(resources []string, why string) string = api.CouldNotRun
+	var _ api.Credential
+	_ = (*new(api.Credential)) == (*new(api.Credential)) // comparable: api.Credential
+	var _ *string = &(*new(api.Credential)).Who
+	var _ *string = &(*new(api.Credential)).Session
+	var _ *string = &(*new(api.Credential)).Certificate
+	var _ *time.Time = &(*new(api.Credential)).Expires
+	var _ time.Duration = api.DefaultCertificate
+	var _ = holds{false: 0, api.DefaultCertificate == 7776000000000000: 0}
+	var _ time.Duration = api.DefaultSession
+	var _ = holds{false: 0, api.DefaultSession == 43200000000000: 0}
+	var _ func(st *state.State, node string, remedies map[string]string) []string = api.DescribeStrays
+	var _ api.Disk
+	_ = (*new(api.Disk)) == (*new(api.Disk)) // comparable: api.Disk
+	var _ *string = &(*new(api.Disk)).Path
+	var _ *int64 = &(*new(api.Disk)).Free
+	var _ *int64 = &(*new(api.Disk)).Size
+	var _ func(set config.Set) []state.Document = api.Documents
+	var _ api.Result = api.Done
+	var _ = holds{false: 0, api.Done == "ok": 0}
+	var _ api.Ended
+	_ = (*new(api.Ended)) == (*new(api.Ended)) // comparable: api.Ended
+	var _ *string = &(*new(api.Ended)).Task
+	var _ *string = &(*new(api.Ended)).Resource
+	var _ *string = &(*new(api.Ended)).Node
+	var _ *int64 = &(*new(api.Ended)).Interval
+	var _ *bool = &(*new(api.Ended)).OK
+	var _ *string = &(*new(api.Ended)).Result
+	var _ *string = &(*new(api.Ended)).Reason
+	var _ *int64 = &(*new(api.Ended)).ExecMS
+	var _ api.Error
+	var _ *api.Kind = &(*new(api.Error)).Kind
+	var _ *string = &(*new(api.Error)).Message
+	var _ *config.Diagnostics = &(*new(api.Error)).Diagnostics
+	var _ func() string = (*new(api.Error)).Error
+	var _ func() int = (*new(api.Error)).HTTPStatus
+	var _ api.Event
+	_ = (*new(api.Event)) == (*new(api.Event)) // comparable: api.Event
+	var _ *time.Time = &(*new(api.Event)).At
+	var _ **api.Operation = &(*new(api.Event)).Began
+	var _ **api.Ended = &(*new(api.Event)).Ended
+	var _ **api.FenceNews = &(*new(api.Event)).Fence
+	var _ **api.Final = &(*new(api.Event)).Final
+	var _ api.EventsQuery
+	_ = (*new(api.EventsQuery)) == (*new(api.EventsQuery)) // comparable: api.EventsQuery
+	var _ *string = &(*new(api.EventsQuery)).After
+	var _ *string = &(*new(api.EventsQuery)).Node
+	var _ *string = &(*new(api.EventsQuery)).Resource
+	var _ api.Kind = api.Exists
+	var _ = holds{false: 0, api.Exists == "exists": 0}
+	var _ api.Explanation
+	var _ **policy.Explanation = &(*new(api.Explanation)).Explanation
+	var _ *string = &(*new(api.Explanation)).Resource
+	var _ *[]policy.Placement = &(*new(api.Explanation)).Now
+	var _ *[]policy.Placement = &(*new(api.Explanation)).Wanted
+	var _ *[]policy.Action = &(*new(api.Explanation)).Actions
+	var _ *[]policy.Blocked = &(*new(api.Explanation)).Blocked
+	var _ *[]policy.Reason = &(*new(api.Explanation)).Stopped
+	var _ *[]policy.NodeVerdict = &(*new(api.Explanation)).Nodes
+	var _ **policy.Plan = &(*new(api.Explanation)).Plan
+	var _ *bool = &(*new(api.Explanation)).NeedsFencing
+	var _ *map[string][]string = &(*new(api.Explanation)).Fixes
+	var _ *[]api.ManualRule = &(*new(api.Explanation)).Settings
+	var _ *[]string = &(*new(api.Explanation)).Caveats
+	var _ func() string = value((*new(api.Explanation))).String
+	var _ func() string = (*new(api.Explanation)).Text
+	var _ api.ExtendedBackend
+	_ = (*new(api.ExtendedBackend)) == (*new(api.ExtendedBackend)) // comparable: api.ExtendedBackend
+	var _ func() api.AgentSource = value((*new(api.ExtendedBackend))).Agents
+	var _ func(ctx context.Context, node string) ([]string, error) = value((*new(api.ExtendedBackend))).Ailments
+	var _ func() <-chan struct{} = value((*new(api.ExtendedBackend))).Changed
+	x30, x31, x32, x33, x34, x35 := in4out2(value((*new(api.ExtendedBackend))).Check)
+	var _ *context.Context = &x30
+	var _ *string = &x31
+	x14, x32 = x32, x14
+	var _ *time.Duration = &x33
+	x19, x34 = x34, x19
+	var _ *error = &x35
+	var _ func() api.Cluster = value((*new(api.ExtendedBackend))).Cluster
+	var _ func(ctx context.Context, ttl time.Duration) (token string, expires time.Time, err error) = value((*new(api.ExtendedBackend))).CreateToken
+	var _ func(now time.Time) (*control.Decision, error) = value((*new(api.ExtendedBackend))).Decision
+	var _ func(ctx context.Context, node string, agent string) (*agents.Metadata, error) = value((*new(api.ExtendedBackend))).Describe
+	var _ func(ctx context.Context, node string, resource string, index uint64) (*balance.Status, error) = value((*new(api.ExtendedBackend))).Directed
+	var _ func(ctx context.Context, node string) api.FenceLevels = value((*new(api.ExtendedBackend))).FenceLevels
+	var _ func(ctx context.Context) error = value((*new(api.ExtendedBackend))).GiveUp
+	var _ func(node string) time.Time = value((*new(api.ExtendedBackend))).Heartbeat
+	var _ func(ctx context.Context) error = value((*new(api.ExtendedBackend))).Leave
+	x36 := in0out1(value((*new(api.ExtendedBackend))).Past)
+	_ = x36
+	_ = x36 == x36 // comparable: *history.Store
+	x37 := *x36
+	_ = x37
+	var _ func(index uint64, since time.Time) ([]cli.HistoryEvent, error) = x37.AfterIndex
+	var _ func() time.Time = x37.Begun
+	x38, x39, x40, x41, x42 := in2out3(x37.Beyond)
+	_ = x38
+	_ = x38 == x38 // comparable: history.Gap
+	x43 := x38.After
+	_ = x43
+	_ = x43 == x43 // comparable: history.Place
+	var _ *uint64 = &x43.Term
+	var _ *uint64 = &x43.Index
+	x44, x45 := in1out1(value(x43).Compare)
+	x43, x44 = x44, x43
+	var _ *int = &x45
+	x46 := x38.Until
+	x43, x46 = x46, x43
+	_ = x39
+	_ = x39 == x39 // comparable: history.Cursor
+	x47 := x39.Place
+	x43, x47 = x47, x43
+	var _ *uint64 = &x39.Term
+	var _ *uint64 = &x39.Index
+	var _ *int = &x39.Part
+	x48, x49 := in1out1(value(x39).Compare)
+	x39, x48 = x48, x39
+	var _ *int = &x49
+	var _ func() string = value(x39).String
+	var _ *[]cli.HistoryEvent = &x40
+	x39, x41 = x41, x39
+	var _ *error = &x42
+	var _ func() <-chan struct{} = x37.Changed
+	var _ func() time.Time = x37.CutOff
+	x50 := in0out1(x37.End)
+	x39, x50 = x50, x39
+	x51, x52, x53 := in2out1(x37.Fill)
+	x38, x51 = x51, x38
+	var _ *[]cli.HistoryEvent = &x52
+	var _ *error = &x53
+	x54 := in0out1(x37.Gaps)
+	_ = x54
+	x55 := x54[:][0]
+	x38, x55 = x55, x38
+	x56 := in1out0(x37.Jumped)
+	x43, x56 = x56, x43
+	x57, x58 := in1out1(x37.Lacks)
+	x38, x57 = x57, x38
+	var _ *bool = &x58
+	x59, x60, x61 := in1out2(x37.Next)
+	x39, x59 = x59, x39
+	_ = x60
+	var _ *[]cli.HistoryEvent = &x60.Events
+	x62 := x60.Gap
+	_ = x62
+	_ = x62 == x62 // comparable: *history.Gap
+	x63 := *x62
+	x38, x63 = x63, x38
+	var _ *bool = &x60.Asking
+	var _ *error = &x61
+	var _ func(events []cli.HistoryEvent) = x37.Note
+	x64, x65, x66 := in2out1(x37.Patch)
+	x38, x64 = x64, x38
+	var _ *[]cli.HistoryEvent = &x65
+	var _ *error = &x66
+	x67 := in1out0(x37.Reached)
+	x43, x67 = x67, x43
+	var _ func(ctx context.Context) = x37.Run
+	x68, x69, x70 := in1out2(x37.Select)
+	_ = x68
+	x71 := x68.After
+	x43, x71 = x71, x43
+	x72 := x68.Until
+	x43, x72 = x72, x43
+	var _ *time.Time = &x68.Since
+	var _ *int = &x68.Limit
+	var _ *func(e *cli.HistoryEvent) bool = &x68.Which
+	var _ *[]cli.HistoryEvent = &x69
+	var _ *error = &x70
+	var _ func(since time.Time) = x37.SetCutOff
+	var _ func(ctx context.Context, node string) string = value((*new(api.ExtendedBackend))).ProbeHost
+	var _ func(ctx context.Context, cmd state.Command) (state.Outcome, error) = value((*new(api.ExtendedBackend))).Propose
+	var _ func(ctx context.Context) (*api.Recovery, error) = value((*new(api.ExtendedBackend))).Prospect
+	var _ func(ctx context.Context, off []string, cmd state.Command) error = value((*new(api.ExtendedBackend))).Recover
+	var _ func(ctx context.Context) error = value((*new(api.ExtendedBackend))).Rekey
+	var _ func(ctx context.Context, name string) error = value((*new(api.ExtendedBackend))).RemoveMember
+	var _ func() string = value((*new(api.ExtendedBackend))).Self
+	var _ func() *state.State = value((*new(api.ExtendedBackend))).State
+	var _ func(ctx context.Context) error = value((*new(api.ExtendedBackend))).Sync
+	var _ func(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error = value((*new(api.ExtendedBackend))).TakeOver
+	var _ func(ctx context.Context, alert string) []api.AlertTest = value((*new(api.ExtendedBackend))).TestAlerts
+	var _ func() string = value((*new(api.ExtendedBackend))).Version
+	var _ api.FailCount
+	_ = (*new(api.FailCount)) == (*new(api.FailCount)) // comparable: api.FailCount
+	var _ *string = &(*new(api.FailCount)).Resource
+	var _ *string = &(*new(api.FailCount)).Operation
+	var _ *int64 = &(*new(api.FailCount)).Count
+	var _ *time.Time = &(*new(api.FailCount)).Last
+	var _ *string = &(*new(api.FailCount)).Reason
+	var _ api.Health = api.Failed
+	var _ = holds{false: 0, api.Failed == "CRITICAL": 0}
+	var _ api.Failure
+	_ = (*new(api.Failure)) == (*new(api.Failure)) // comparable: api.Failure
+	var _ *string = &(*new(api.Failure)).Resource
+	var _ *string = &(*new(api.Failure)).Operation
+	var _ *int64 = &(*new(api.Failure)).Interval
+	var _ *string = &(*new(api.Failure)).Node
+	var _ *int64 = &(*new(api.Failure)).RC
+	var _ *string = &(*new(api.Failure)).Result
+	var _ *int64 = &(*new(api.Failure)).Status
+	var _ *int64 = &(*new(api.Failure)).CallID
+	var _ *string = &(*new(api.Failure)).Reason
+	var _ *time.Time = &(*new(api.Failure)).At
+	var _ *int64 = &(*new(api.Failure)).ExecMS
+	var _ *int64 = &(*new(api.Failure)).QueueMS
+	var _ *bool = &(*new(api.Failure)).Barred
+	var _ api.Feed
+	_ = (*new(api.Feed)) == (*new(api.Feed)) // comparable: api.Feed
+	var _ func() <-chan struct{} = value((*new(api.Feed))).Changed
+	var _ func() api.Cluster = value((*new(api.Feed))).Cluster
+	var _ func(limit int) ([]cli.HistoryEvent, error) = value((*new(api.Feed))).Events
+	var _ func(address netip.Addr) []string = value((*new(api.Feed))).Holders
+	var _ func() *api.Status = value((*new(api.Feed))).Status
+	var _ api.FenceDoubt
+	_ = (*new(api.FenceDoubt)) == (*new(api.FenceDoubt)) // comparable: api.FenceDoubt
+	var _ *string = &(*new(api.FenceDoubt)).Device
+	var _ *string = &(*new(api.FenceDoubt)).Target
+	var _ *string = &(*new(api.FenceDoubt)).Hit
+	var _ *string = &(*new(api.FenceDoubt)).Text
+	var _ *time.Time = &(*new(api.FenceDoubt)).At
+	var _ *bool = &(*new(api.FenceDoubt)).Foreign
+	var _ func() string = value((*new(api.FenceDoubt))).String
+	var _ api.FenceLevel
+	var _ *int = &(*new(api.FenceLevel)).Index
+	var _ *[]api.FenceStep = &(*new(api.FenceLevel)).Devices
+	var _ api.FenceLevels
+	var _ *string = &(*new(api.FenceLevels)).Target
+	var _ *string = &(*new(api.FenceLevels)).From
+	var _ *[]api.FenceLevel = &(*new(api.FenceLevels)).Levels
+	var _ *[]string = &(*new(api.FenceLevels)).Absent
+	var _ api.FenceNews
+	_ = (*new(api.FenceNews)) == (*new(api.FenceNews)) // comparable: api.FenceNews
+	var _ *string = &(*new(api.FenceNews)).Target
+	var _ *string = &(*new(api.FenceNews)).Text
+	var _ *bool = &(*new(api.FenceNews)).OK
+	var _ *bool = &(*new(api.FenceNews)).Over
+	var _ api.FenceProof
+	_ = (*new(api.FenceProof)) == (*new(api.FenceProof)) // comparable: api.FenceProof
+	var _ *time.Time = &(*new(api.FenceProof)).At
+	var _ *string = &(*new(api.FenceProof)).By
+	var _ *bool = &(*new(api.FenceProof)).Fenced
+	var _ api.FenceRecord
+	var _ *string = &(*new(api.FenceRecord)).ID
+	var _ *string = &(*new(api.FenceRecord)).Target
+	var _ *uint64 = &(*new(api.FenceRecord)).Boot
+	var _ *string = &(*new(api.FenceRecord)).Action
+	var _ *bool = &(*new(api.FenceRecord)).OK
+	var _ *string = &(*new(api.FenceRecord)).Error
+	var _ *string = &(*new(api.FenceRecord)).Reason
+	var _ *string = &(*new(api.FenceRecord)).Executor
+	var _ *string = &(*new(api.FenceRecord)).Requested
+	var _ **fencing.Receipt = &(*new(api.FenceRecord)).Receipt
+	var _ *time.Time = &(*new(api.FenceRecord)).Begun
+	var _ *time.Time = &(*new(api.FenceRecord)).Ended
+	var _ *uint64 = &(*new(api.FenceRecord)).Index
+	var _ *[]fencing.Doubt = &(*new(api.FenceRecord)).Doubts
+	var _ func() bool = value((*new(api.FenceRecord))).ByBoot
+	var _ api.FenceStep
+	_ = (*new(api.FenceStep)) == (*new(api.FenceStep)) // comparable: api.FenceStep
+	var _ *string = &(*new(api.FenceStep)).Device
+	var _ *string = &(*new(api.FenceStep)).Class
+	var _ *string = &(*new(api.FenceStep)).Text
+	var _ api.FenceTest
+	var _ *string = &(*new(api.FenceTest)).Target
+	var _ *time.Time = &(*new(api.FenceTest)).At
+	var _ *bool = &(*new(api.FenceTest)).OK
+	var _ *[]api.FenceTestFrom = &(*new(api.FenceTest)).Nodes
+	var _ api.FenceTestFrom
+	var _ *string = &(*new(api.FenceTestFrom)).Node
+	var _ *bool = &(*new(api.FenceTestFrom)).Answered
+	var _ *state.TestAnswer = &(*new(api.FenceTestFrom)).TestAnswer
+	var _ *bool = &(*new(api.FenceTestFrom)).OK
+	var _ *[]state.DeviceAnswer = &(*new(api.FenceTestFrom)).Devices
+	var _ *[]string = &(*new(api.FenceTestFrom)).Problems
+	var _ api.Fencing
+	_ = (*new(api.Fencing)) == (*new(api.Fencing)) // comparable: api.Fencing
+	var _ *string = &(*new(api.Fencing)).ID
+	var _ *string = &(*new(api.Fencing)).Target
+	var _ *uint64 = &(*new(api.Fencing)).Boot
+	var _ *string = &(*new(api.Fencing)).Action
+	var _ *string = &(*new(api.Fencing)).Reason
+	var _ *string = &(*new(api.Fencing)).Requested
+	var _ *string = &(*new(api.Fencing)).Executor
+	var _ *int = &(*new(api.Fencing)).Attempt
+	var _ *bool = &(*new(api.Fencing)).Running
+	var _ *time.Time = &(*new(api.Fencing)).Retry
+	var _ *time.Time = &(*new(api.Fencing)).Begun
+	var _ *string = &(*new(api.Fencing)).LastError
+	var _ api.Final
+	var _ *api.Result = &(*new(api.Final)).Result
+	var _ *uint64 = &(*new(api.Final)).Index
+	var _ *[]api.Ended = &(*new(api.Final)).Failed
+	var _ *[]policy.Blocked = &(*new(api.Final)).Blocked
+	var _ *[]string = &(*new(api.Final)).Waiting
+	var _ api.Finding
+	_ = (*new(api.Finding)) == (*new(api.Finding)) // comparable: api.Finding
+	var _ *api.FindingKind = &(*new(api.Finding)).Kind
+	var _ *bool = &(*new(api.Finding)).Critical
+	var _ *string = &(*new(api.Finding)).Text
+	var _ *string = &(*new(api.Finding)).Detail
+	var _ *string = &(*new(api.Finding)).Node
+	var _ *string = &(*new(api.Finding)).Resource
+	var _ *time.Time = &(*new(api.Finding)).Since
+	var _ api.FindingKind = api.FindingBlocked
+	var _ = holds{false: 0, api.FindingBlocked == "blocked": 0}
+	var _ api.FindingKind = api.FindingCrashLoop
+	var _ = holds{false: 0, api.FindingCrashLoop == "crash-loop": 0}
+	var _ api.FindingKind = api.FindingDegraded
+	var _ = holds{false: 0, api.FindingDegraded == "degraded": 0}
+	var _ api.FindingKind = api.FindingDown
+	var _ = holds{false: 0, api.FindingDown == "down": 0}
+	var _ api.FindingKind = api.FindingFailing
+	var _ = holds{false: 0, api.FindingFailing == "failing": 0}
+	var _ api.FindingKind = api.FindingFailure
+	var _ = holds{false: 0, api.FindingFailure == "failure": 0}
+	var _ api.FindingKind = api.FindingFencing
+	var _ = holds{false: 0, api.FindingFencing == "fencing": 0}
+	var _ api.FindingKind
+	_ = (*new(api.FindingKind)) == (*new(api.FindingKind)) // comparable: api.FindingKind
+	_ = (*string)(&(*new(api.FindingKind)))
+	var _ api.FindingKind = api.FindingMaintenance
+	var _ = holds{false: 0, api.FindingMaintenance == "maintenance": 0}
+	var _ api.FindingKind = api.FindingOffline
+	var _ = holds{false: 0, api.FindingOffline == "offline": 0}
+	var _ api.FindingKind = api.FindingOther
+	var _ = holds{false: 0, api.FindingOther == "other": 0}
+	var _ api.FindingKind = api.FindingQuorum
+	var _ = holds{false: 0, api.FindingQuorum == "quorum": 0}
+	var _ api.FindingKind = api.FindingStandby
+	var _ = holds{false: 0, api.FindingStandby == "standby": 0}
+	var _ api.FindingKind = api.FindingUnclean
+	var _ = holds{false: 0, api.FindingUnclean == "unclean": 0}
+	var _ api.FindingKind = api.FindingUnproven
+	var _ = holds{false: 0, api.FindingUnproven == "unproven": 0}
+	var _ api.Kind = api.Gone
+	var _ = holds{false: 0, api.Gone == "gone": 0}
+	var _ api.Health
+	_ = (*new(api.Health)) == (*new(api.Health)) // comparable: api.Health
+	_ = (*string)(&(*new(api.Health)))
+	var _ api.Result = api.HeldBack
+	var _ = holds{false: 0, api.HeldBack == "blocked": 0}
+	var _ api.HistoryQuery
+	_ = (*new(api.HistoryQuery)) == (*new(api.HistoryQuery)) // comparable: api.HistoryQuery
+	var _ *time.Time = &(*new(api.HistoryQuery)).Since
+	var _ *int = &(*new(api.HistoryQuery)).Limit
+	var _ *string = &(*new(api.HistoryQuery)).Node
+	var _ *string = &(*new(api.HistoryQuery)).Resource
+	x73 := (*new(api.HistoryQuery)).After
+	x43, x73 = x73, x43
+	x74 := (*new(api.HistoryQuery)).Until
+	x43, x74 = x74, x43
+	var _ *bool = &(*new(api.HistoryQuery)).Versions
+	var _ *bool = &(*new(api.HistoryQuery)).Whole
+	var _ api.Holder
+	var _ *string = &(*new(api.Holder)).Kind
+	var _ *[]string = &(*new(api.Holder)).Roles
+	var _ *api.Rights = &(*new(api.Holder)).Rights
+	var _ *string = &(*new(api.Holder)).Name
+	var _ *api.Role = &(*new(api.Holder)).Role
+	var _ *[]string = &(*new(api.Holder)).Resources
+	var _ *map[string][]string = &(*new(api.Holder)).Verbs
+	var _ *[]string = &(*new(api.Holder)).Groups
+	var _ func(role api.Role) bool = value((*new(api.Holder))).Has
+	var _ func(resource string) bool = value((*new(api.Holder))).MayOperate
+	var _ api.Kind = api.Internal
+	var _ = holds{false: 0, api.Internal == "internal": 0}
+	var _ api.Kind = api.Invalid
+	var _ = holds{false: 0, api.Invalid == "configuration": 0}
+	var _ api.IssuedCertificate
+	var _ *api.CertificateInfo = &(*new(api.IssuedCertificate)).CertificateInfo
+	var _ *string = &(*new(api.IssuedCertificate)).ID
+	var _ *string = &(*new(api.IssuedCertificate)).Name
+	var _ *[]string = &(*new(api.IssuedCertificate)).Roles
+	var _ *string = &(*new(api.IssuedCertificate)).State
+	var _ *time.Time = &(*new(api.IssuedCertificate)).Expires
+	var _ *string = &(*new(api.IssuedCertificate)).Author
+	var _ *string = &(*new(api.IssuedCertificate)).Certificate
+	var _ *api.Authority = &(*new(api.IssuedCertificate)).Authority
+	var _ *[]api.CertificateInfo = &(*new(api.IssuedCertificate)).Others
+	var _ func(key []byte) []byte = (*new(api.IssuedCertificate)).File
+	var _ api.Issuer
+	_ = (*new(api.Issuer)) == (*new(api.Issuer)) // comparable: api.Issuer
+	(*new(api.Issuer)) = interface {
+		Authority() ([]byte, error)
+		Origins() []string
+		SignCertificate(name string, key crypto.PublicKey, expires time.Time) ([]byte, error)
+		SignLink(api.Person, api.Credential) (string, error)
+		SignSession(api.Person, api.Credential) (string, error)
+	}(nil)
+	var _ func() ([]byte, error) = value((*new(api.Issuer))).Authority
+	var _ func() []string = value((*new(api.Issuer))).Origins
+	var _ func(name string, key crypto.PublicKey, expires time.Time) ([]byte, error) = value((*new(api.Issuer))).SignCertificate
+	var _ func(api.Person, api.Credential) (string, error) = value((*new(api.Issuer))).SignLink
+	var _ func(api.Person, api.Credential) (string, error) = value((*new(api.Issuer))).SignSession
+	var _ func(publicKeyInfo []byte) string = api.KeyHash
+	var _ api.Kind
+	_ = (*new(api.Kind)) == (*new(api.Kind)) // comparable: api.Kind
+	_ = (*string)(&(*new(api.Kind)))
+	var _ api.Later
+	var _ *[]string = &(*new(api.Later)).If
+	var _ *[]api.Movement = &(*new(api.Later)).Moves
+	var _ api.Link
+	_ = (*new(api.Link)) == (*new(api.Link)) // comparable: api.Link
+	var _ *int = &(*new(api.Link)).Index
+	var _ *string = &(*new(api.Link)).Address
+	var _ *bool = &(*new(api.Link)).Up
+	var _ *float64 = &(*new(api.Link)).RTT
+	var _ *int = &(*new(api.Link)).Loss
+	var _ *string = &(*new(api.Link)).Degraded
+	var _ *int = &(*new(api.Link)).Priority
+	var _ *bool = &(*new(api.Link)).Used
+	var _ time.Duration = api.LinkLifetime
+	var _ = holds{false: 0, api.LinkLifetime == 600000000000: 0}
+	var _ api.LinkRequest
+	_ = (*new(api.LinkRequest)) == (*new(api.LinkRequest)) // comparable: api.LinkRequest
+	var _ *int64 = &(*new(api.LinkRequest)).For
+	var _ *api.Role = &(*new(api.LinkRequest)).Role
+	var _ *string = &(*new(api.LinkRequest)).As
+	var _ *bool = &(*new(api.LinkRequest)).Bearer
+	var _ func(path string) (net.Listener, error) = api.ListenLocal
+	var _ api.MaintenanceRequest
+	_ = (*new(api.MaintenanceRequest)) == (*new(api.MaintenanceRequest)) // comparable: api.MaintenanceRequest
+	var _ *bool = &(*new(api.MaintenanceRequest)).Off
+	var _ api.ManualRule
+	_ = (*new(api.ManualRule)) == (*new(api.ManualRule)) // comparable: api.ManualRule
+	var _ *string = &(*new(api.ManualRule)).Kind
+	var _ *string = &(*new(api.ManualRule)).ID
+	var _ *string = &(*new(api.ManualRule)).Object
+	var _ *string = &(*new(api.ManualRule)).Node
+	var _ *string = &(*new(api.ManualRule)).Text
+	var _ *string = &(*new(api.ManualRule)).Undo
+	var _ *string = &(*new(api.ManualRule)).Author
+	var _ *time.Time = &(*new(api.ManualRule)).At
+	var _ *time.Time = &(*new(api.ManualRule)).Expires
+	var _ api.Member
+	var _ *string = &(*new(api.Member)).Name
+	var _ *uint64 = &(*new(api.Member)).Number
+	var _ *[]string = &(*new(api.Member)).Addresses
+	var _ *bool = &(*new(api.Member)).Voter
+	var _ *bool = &(*new(api.Member)).Observer
+	var _ *bool = &(*new(api.Member)).Witness
+	var _ *bool = &(*new(api.Member)).Rests
+	var _ *string = &(*new(api.Member)).State
+	var _ *bool = &(*new(api.Member)).Needed
+	var _ *uint64 = &(*new(api.Member)).Boot
+	var _ *uint64 = &(*new(api.Member)).Incarnation
+	var _ *time.Time = &(*new(api.Member)).LastHeard
+	var _ *[]api.Link = &(*new(api.Member)).Links
+	var _ = holds{false: 0, api.MetricsType == "text/plain; version=0.0.4; charset=utf-8": 0}
+	var _ api.Missing
+	_ = (*new(api.Missing)) == (*new(api.Missing)) // comparable: api.Missing
+	var _ *string = &(*new(api.Missing)).Name
+	var _ *bool = &(*new(api.Missing)).Voter
+	var _ *bool = &(*new(api.Missing)).Witness
+	var _ *time.Time = &(*new(api.Missing)).Heard
+	var _ *uint64 = &(*new(api.Missing)).Last
+	var _ *uint64 = &(*new(api.Missing)).Term
+	var _ *uint64 = &(*new(api.Missing)).Committed
+	var _ func(r *api.Recovery) uint64 = (*new(api.Missing)).Lost
+	var _ api.Movement
+	var _ *string = &(*new(api.Movement)).Resource
+	var _ *[]policy.Placement = &(*new(api.Movement)).From
+	var _ *[]policy.Placement = &(*new(api.Movement)).To
+	var _ func() bool = value((*new(api.Movement))).Stops
+	var _ func() string = value((*new(api.Movement))).String
+	var _ api.Names
+	var _ *config.Names = &(*new(api.Names)).Names
+	var _ *[]string = &(*new(api.Names)).Nodes
+	var _ *[]string = &(*new(api.Names)).Resources
+	var _ *[]string = &(*new(api.Names)).Fences
+	var _ *[]string = &(*new(api.Names)).Constraints
+	var _ *[]string = &(*new(api.Names)).Templates
+	var _ *[]string = &(*new(api.Names)).Tags
+	var _ *[]string = &(*new(api.Names)).Variables
+	var _ *[]string = &(*new(api.Names)).Options
+	var _ *[]string = &(*new(api.Names)).Alerts
+	var _ *[]string = &(*new(api.Names)).Agents
+	var _ *[]api.Object = &(*new(api.Names)).Objects
+	var _ func(given string, known []string) string = api.Nearest
+	var _ func(source api.AgentSource) *api.Catalog = api.NewCatalog
+	var _ func(socket string) *api.Client = api.NewClient
+	var _ func(e *api.Error) *api.Client = api.NewFailingClient
+	var _ func(node string, dial func(context.Context) (net.Conn, error)) *api.Client = api.NewNodeClient
+	var _ func(r *api.Remote, timeout time.Duration) *api.Client = api.NewRemoteClient
+	var _ func(b api.Backend, log gohclog.Logger) *api.Server = api.NewServer
+	var _ func(b api.Backend) *api.Teller = api.NewTeller
+	var _ func(socket string) *api.Client = api.NewWitnessClient
+	var _ func(self string, b api.WitnessBackend, log gohclog.Logger) *api.WitnessServer = api.NewWitnessServer
+	var _ api.News
+	_ = (*new(api.News)) == (*new(api.News)) // comparable: api.News
+	var _ *string = &(*new(api.News)).Cursor
+	var _ **cli.HistoryEvent = &(*new(api.News)).Event
+	var _ *api.Notice = &(*new(api.News)).Notice
+	var _ *string = &(*new(api.News)).Text
+	var _ api.Kind = api.NoQuorum
+	var _ = holds{false: 0, api.NoQuorum == "no-quorum": 0}
+	var _ api.Kind = api.NoSuch
+	var _ = holds{false: 0, api.NoSuch == "no-such": 0}
+	var _ api.Node
+	var _ *policy.NodeView = &(*new(api.Node)).NodeView
+	var _ *string = &(*new(api.Node)).Name
+	var _ *bool = &(*new(api.Node)).Online
+	var _ *bool = &(*new(api.Node)).Unclean
+	var _ *bool = &(*new(api.Node)).Pending
+	var _ *bool = &(*new(api.Node)).Standby
+	var _ *bool = &(*new(api.Node)).Maintenance
+	var _ *bool = &(*new(api.Node)).Shutdown
+	var _ *bool = &(*new(api.Node)).Remote
+	var _ *string = &(*new(api.Node)).Reason
+	var _ *bool = &(*new(api.Node)).StandbyOnFail
+	var _ *string = &(*new(api.Node)).Phase
+	var _ *bool = &(*new(api.Node)).DC
+	var _ *bool = &(*new(api.Node)).Voter
+	var _ *string = &(*new(api.Node)).Membership
+	var _ *[]string = &(*new(api.Node)).Addresses
+	var _ *uint64 = &(*new(api.Node)).Boot
+	var _ *uint64 = &(*new(api.Node)).Incarnation
+	var _ *string = &(*new(api.Node)).Version
+	var _ *time.Time = &(*new(api.Node)).Since
+	var _ *string = &(*new(api.Node)).Leaving
+	var _ *string = &(*new(api.Node)).Unprotected
+	var _ **api.FenceProof = &(*new(api.Node)).Proven
+	var _ *[]string = &(*new(api.Node)).Resources
+	var _ *[]api.FailCount = &(*new(api.Node)).FailCounts
+	var _ *map[string]string = &(*new(api.Node)).Attributes
+	var _ func() bool = value((*new(api.Node))).KeptEmpty
+	var _ api.Caller = api.NodeCaller
+	var _ = holds{false: 0, api.NodeCaller == "node": 0}
+	var _ api.NodeReport
+	var _ *string = &(*new(api.NodeReport)).Node
+	var _ *string = &(*new(api.NodeReport)).Missing
+	var _ *string = &(*new(api.NodeReport)).Version
+	var _ *time.Time = &(*new(api.NodeReport)).At
+	var _ *uint64 = &(*new(api.NodeReport)).Index
+	var _ **api.Cluster = &(*new(api.NodeReport)).Cluster
+	var _ *[]string = &(*new(api.NodeReport)).Problems
+	var _ *map[string]string = &(*new(api.NodeReport)).System
+	x75 := (*new(api.NodeReport)).Log
+	_ = x75
+	x76 := x75.Lines
+	_ = x76
+	x77 := x76[:][0]
+	_ = x77
+	_ = x77 == x77 // comparable: nodelog.Line
+	var _ *time.Time = &x77.At
+	var _ *string = &x77.Text
+	var _ *string = &x75.Note
+	var _ api.NodeRequest
+	_ = (*new(api.NodeRequest)) == (*new(api.NodeRequest)) // comparable: api.NodeRequest
+	var _ *bool = &(*new(api.NodeRequest)).UntilReboot
+	var _ *bool = &(*new(api.NodeRequest)).Force
+	var _ *string = &(*new(api.NodeRequest)).Reason
+	var _ *bool = &(*new(api.NodeRequest)).Off
+	var _ *string = &(*new(api.NodeRequest)).Typed
+	var _ *int = &(*new(api.NodeRequest)).Forced
+	var _ *bool = &(*new(api.NodeRequest)).AcceptLoss
+	var _ *bool = &(*new(api.NodeRequest)).AcceptHalt
+	var _ api.Kind = api.NotApplicable
+	var _ = holds{false: 0, api.NotApplicable == "not-applicable": 0}
+	var _ api.Kind = api.NotConnected
+	var _ = holds{false: 0, api.NotConnected == "not-connected": 0}
+	var _ api.Notice
+	_ = (*new(api.Notice)) == (*new(api.Notice)) // comparable: api.Notice
+	_ = (*string)(&(*new(api.Notice)))
+	var _ api.Notice = api.NoticeAlive
+	var _ = holds{false: 0, api.NoticeAlive == "alive": 0}
+	var _ api.Notice = api.NoticeGap
+	var _ = holds{false: 0, api.NoticeGap == "gap": 0}
+	var _ api.Notice = api.NoticeNoQuorum
+	var _ = holds{false: 0, api.NoticeNoQuorum == "no-quorum": 0}
+	var _ api.Notice = api.NoticeQuorum
+	var _ = holds{false: 0, api.NoticeQuorum == "quorum": 0}
+	var _ api.Notice = api.NoticeStart
+	var _ = holds{false: 0, api.NoticeStart == "start": 0}
+	var _ api.Health = api.OK
+	var _ = holds{false: 0, api.OK == "OK": 0}
+	var _ api.Object
+	_ = (*new(api.Object)) == (*new(api.Object)) // comparable: api.Object
+	var _ *string = &(*new(api.Object)).Name
+	var _ *string = &(*new(api.Object)).Text
+	var _ = holds{false: 0, api.ObjectionsAttribute == "holdfast-balancing": 0}
+	var _ func(all []balance.Objection) string = api.ObjectionsText
+	var _ api.Caller = api.ObserverCaller
+	var _ = holds{false: 0, api.ObserverCaller == "observer": 0}
+	var _ api.Operation
+	_ = (*new(api.Operation)) == (*new(api.Operation)) // comparable: api.Operation
+	var _ *string = &(*new(api.Operation)).ID
+	var _ *string = &(*new(api.Operation)).Task
+	var _ *string = &(*new(api.Operation)).Resource
+	var _ *string = &(*new(api.Operation)).Node
+	var _ *string = &(*new(api.Operation)).Text
+	var _ *int64 = &(*new(api.Operation)).Interval
+	var _ *time.Time = &(*new(api.Operation)).Since
+	var _ *time.Time = &(*new(api.Operation)).Deadline
+	var _ *uint64 = &(*new(api.Operation)).Index
+	var _ func(text []byte) (*api.Remote, error) = api.ParseRemote
+	var _ func(list string) ([]string, error) = api.ParseServers
+	var _ api.Person
+	var _ *string = &(*new(api.Person)).Name
+	var _ *string = &(*new(api.Person)).User
+	var _ *[]string = &(*new(api.Person)).Groups
+	var _ *[]string = &(*new(api.Person)).Roles
+	var _ *api.Role = &(*new(api.Person)).AtMost
+	var _ func(ctx context.Context) (api.Person, bool) = api.PersonOf
+	var _ api.Plan
+	var _ *uint64 = &(*new(api.Plan)).Index
+	var _ *int64 = &(*new(api.Plan)).Base
+	var _ *[]config.Change = &(*new(api.Plan)).Changes
+	var _ *[]policy.Action = &(*new(api.Plan)).Actions
+	var _ *[]api.Movement = &(*new(api.Plan)).Moves
+	var _ *[]policy.Blocked = &(*new(api.Plan)).Blocked
+	var _ *config.Diagnostics = &(*new(api.Plan)).Diagnostics
+	var _ *int = &(*new(api.Plan)).Older
+	var _ *[]api.ManualRule = &(*new(api.Plan)).Ends
+	var _ *[]string = &(*new(api.Plan)).Exposed
+	var _ *[]policy.NodeView = &(*new(api.Plan)).Nodes
+	var _ *[]policy.Placement = &(*new(api.Plan)).Placement
+	var _ *[]string = &(*new(api.Plan)).AfterPromotion
+	var _ *map[string]string = &(*new(api.Plan)).Renamed
+	var _ *[]string = &(*new(api.Plan)).Doubts
+	var _ *[]string = &(*new(api.Plan)).Imagined
+	var _ *[]string = &(*new(api.Plan)).Down
+	var _ *[]string = &(*new(api.Plan)).Unserved
+	var _ *[]string = &(*new(api.Plan)).Undrained
+	var _ *[]string = &(*new(api.Plan)).Resets
+	var _ *[]string = &(*new(api.Plan)).Deferred
+	var _ **api.Later = &(*new(api.Plan)).Later
+	var _ func() string = (*new(api.Plan)).ExposedText
+	var _ func() []string = (*new(api.Plan)).Grants
+	var _ func() string = (*new(api.Plan)).LaterText
+	var _ func() string = (*new(api.Plan)).Text
+	var _ func() error = (*new(api.Plan)).UnservedError
+	var _ api.Kind = api.Privilege
+	var _ = holds{false: 0, api.Privilege == "privilege": 0}
+	var _ api.RecoverRequest
+	var _ *[]string = &(*new(api.RecoverRequest)).Off
+	var _ api.Recovery
+	var _ *string = &(*new(api.Recovery)).Node
+	var _ *bool = &(*new(api.Recovery)).Voter
+	var _ *bool = &(*new(api.Recovery)).Majority
+	var _ *uint64 = &(*new(api.Recovery)).Last
+	var _ *uint64 = &(*new(api.Recovery)).Term
+	var _ *uint64 = &(*new(api.Recovery)).Committed
+	var _ *time.Time = &(*new(api.Recovery)).Changed
+	var _ *int64 = &(*new(api.Recovery)).Config
+	var _ *[]api.Missing = &(*new(api.Recovery)).Others
+	var _ *bool = &(*new(api.Recovery)).Done
+	var _ func() []string = (*new(api.Recovery)).Names
+	var _ api.Refusal
+	_ = (*new(api.Refusal)) == (*new(api.Refusal)) // comparable: api.Refusal
+	var _ *time.Time = &(*new(api.Refusal)).At
+	var _ *time.Time = &(*new(api.Refusal)).Last
+	var _ *int = &(*new(api.Refusal)).Count
+	var _ *string = &(*new(api.Refusal)).Node
+	var _ *string = &(*new(api.Refusal)).Who
+	var _ *string = &(*new(api.Refusal)).What
+	var _ *string = &(*new(api.Refusal)).Why
+	var _ *bool = &(*new(api.Refusal)).Granted
+	var _ api.Refusals
+	var _ *[]api.Refusal = &(*new(api.Refusals)).Refusals
+	var _ *[]api.Refusal = &(*new(api.Refusals)).Sessions
+	var _ *map[string]string = &(*new(api.Refusals)).Missing
+	var _ api.Remote
+	var _ *[]string = &(*new(api.Remote)).Servers
+	var _ *tls.Certificate = &(*new(api.Remote)).Certificate
+	var _ **x509.Certificate = &(*new(api.Remote)).Authority
+	var _ api.RemoveRequest
+	_ = (*new(api.RemoveRequest)) == (*new(api.RemoveRequest)) // comparable: api.RemoveRequest
+	var _ *string = &(*new(api.RemoveRequest)).Node
+	var _ api.Removing
+	var _ *string = &(*new(api.Removing)).Resource
+	var _ *[]string = &(*new(api.Removing)).Nodes
+	var _ *[]string = &(*new(api.Removing)).Waits
+	var _ func() string = value((*new(api.Removing))).String
+	var _ api.Replication
+	var _ *string = &(*new(api.Replication)).Resource
+	var _ *string = &(*new(api.Replication)).Primary
+	var _ *bool = &(*new(api.Replication)).Synchronous
+	var _ *[]string = &(*new(api.Replication)).Replicas
+	var _ func() string = value((*new(api.Replication))).String
+	var _ api.ReportQuery
+	x78 := (*new(api.ReportQuery)).Period
+	x27, x78 = x78, x27
+	var _ *time.Time = &(*new(api.ReportQuery)).Since
+	var _ *time.Time = &(*new(api.ReportQuery)).Until
+	var _ *[]string = &(*new(api.ReportQuery)).Nodes
+	var _ func(at time.Time) bool = value((*new(api.ReportQuery))).Has
+	var _ api.Resource
+	var _ *string = &(*new(api.Resource)).ID
+	var _ *policy.Kind = &(*new(api.Resource)).Kind
+	var _ *string = &(*new(api.Resource)).Agent
+	var _ *string = &(*new(api.Resource)).Description
+	var _ *policy.Role = &(*new(api.Resource)).Role
+	var _ *[]policy.Placement = &(*new(api.Resource)).Instances
+	var _ *bool = &(*new(api.Resource)).Failed
+	var _ *[]string = &(*new(api.Resource)).Blocked
+	var _ *bool = &(*new(api.Resource)).Unmanaged
+	var _ *bool = &(*new(api.Resource)).Disabled
+	var _ *bool = &(*new(api.Resource)).Orphaned
+	var _ *bool = &(*new(api.Resource)).StandsBy
+	var _ *string = &(*new(api.Resource)).Pending
+	var _ *[]api.Resource = &(*new(api.Resource)).Children
+	var _ api.ResourceRequest
+	_ = (*new(api.ResourceRequest)) == (*new(api.ResourceRequest)) // comparable: api.ResourceRequest
+	var _ *string = &(*new(api.ResourceRequest)).Node
+	var _ *int64 = &(*new(api.ResourceRequest)).For
+	var _ *string = &(*new(api.ResourceRequest)).Score
+	var _ *string = &(*new(api.ResourceRequest)).Operation
+	var _ *bool = &(*new(api.ResourceRequest)).Forget
+	var _ *bool = &(*new(api.ResourceRequest)).Off
+	var _ *bool = &(*new(api.ResourceRequest)).Force
+	var _ = holds{false: 0, api.RespondAsync == "respond-async": 0}
+	var _ api.Result
+	_ = (*new(api.Result)) == (*new(api.Result)) // comparable: api.Result
+	_ = (*string)(&(*new(api.Result)))
+	var _ api.RevokeRequest
+	_ = (*new(api.RevokeRequest)) == (*new(api.RevokeRequest)) // comparable: api.RevokeRequest
+	var _ *string = &(*new(api.RevokeRequest)).Certificate
+	var _ api.Rights
+	var _ *string = &(*new(api.Rights)).Name
+	var _ *api.Role = &(*new(api.Rights)).Role
+	var _ *[]string = &(*new(api.Rights)).Resources
+	var _ *map[string][]string = &(*new(api.Rights)).Verbs
+	var _ *[]string = &(*new(api.Rights)).Groups
+	var _ func(role api.Role) bool = value((*new(api.Rights))).Has
+	var _ func(resource string) bool = value((*new(api.Rights))).MayOperate
+	var _ api.Role
+	_ = (*new(api.Role)) == (*new(api.Role)) // comparable: api.Role
+	_ = (*string)(&(*new(api.Role)))
+	var _ api.Role = api.RoleAll
+	var _ = holds{false: 0, api.RoleAll == "all": 0}
+	var _ api.Role = api.RoleConfigure
+	var _ = holds{false: 0, api.RoleConfigure == "configure": 0}
+	var _ api.Role = api.RoleLook
+	var _ = holds{false: 0, api.RoleLook == "look": 0}
+	var _ api.Role = api.RoleOperate
+	var _ = holds{false: 0, api.RoleOperate == "operate": 0}
+	var _ = holds{false: 0, api.RollbackComment == "rollback to version ": 0}
+	var _ api.Caller = api.RootCaller
+	var _ = holds{false: 0, api.RootCaller == "root": 0}
+	var _ api.Route
+	var _ *string = &(*new(api.Route)).Pattern
+	var _ *[]api.Caller = &(*new(api.Route)).Callers
+	var _ *api.Role = &(*new(api.Route)).Role
+	var _ *bool = &(*new(api.Route)).DryRun
+	var _ func() []api.Route = api.Routes
+	var _ api.Server
+	var _ func(ctx context.Context, c api.Confirmation, idempotent bool, act func(context.Context) error) (first *api.Change, err error) = (*new(api.Server)).Confirm
+	var _ func() api.Feed = (*new(api.Server)).Feed
+	var _ func() http.Handler = (*new(api.Server)).Handler
+	var _ func() *api.Client = (*new(api.Server)).InProcess
+	var _ func(h http.Handler) = (*new(api.Server)).Pages
+	var _ func() *api.Client = (*new(api.Server)).Permits
+	var _ func(who string, what string, why string) = (*new(api.Server)).Refused
+	var _ func(p api.Person) api.Rights = (*new(api.Server)).RightsOf
+	var _ func(l net.Listener) error = (*new(api.Server)).Serve
+	var _ func(ctx context.Context) error = (*new(api.Server)).Shutdown
+	var _ = holds{false: 0, api.ServerName == "crm.holdfast": 0}
+	var _ api.ServerRequest
+	_ = (*new(api.ServerRequest)) == (*new(api.ServerRequest)) // comparable: api.ServerRequest
+	var _ *int64 = &(*new(api.ServerRequest)).For
+	var _ **int = &(*new(api.ServerRequest)).Weight
+	var _ *bool = &(*new(api.ServerRequest)).Force
+	var _ api.SignIn
+	var _ *string = &(*new(api.SignIn)).Name
+	var _ *api.Role = &(*new(api.SignIn)).Role
+	var _ *[]string = &(*new(api.SignIn)).Links
+	var _ *time.Time = &(*new(api.SignIn)).OpenUntil
+	var _ *string = &(*new(api.SignIn)).Token
+	var _ *time.Time = &(*new(api.SignIn)).Expires
+	var _ api.SignOutRequest
+	_ = (*new(api.SignOutRequest)) == (*new(api.SignOutRequest)) // comparable: api.SignOutRequest
+	var _ *string = &(*new(api.SignOutRequest)).Name
+	var _ *bool = &(*new(api.SignOutRequest)).Everybody
+	var _ api.Result = api.SomeFailed
+	var _ = holds{false: 0, api.SomeFailed == "failed": 0}
+	var _ api.Kind = api.Stale
+	var _ = holds{false: 0, api.Stale == "stale": 0}
+	var _ api.Status
+	var _ *uint64 = &(*new(api.Status)).Index
+	var _ *time.Time = &(*new(api.Status)).Time
+	var _ *string = &(*new(api.Status)).Node
+	var _ *string = &(*new(api.Status)).Version
+	var _ *api.Health = &(*new(api.Status)).Health
+	var _ *[]string = &(*new(api.Status)).Reasons
+	var _ *[]api.Finding = &(*new(api.Status)).Findings
+	var _ *api.Cluster = &(*new(api.Status)).Cluster
+	var _ *api.ConfigInfo = &(*new(api.Status)).Config
+	var _ *api.Switches = &(*new(api.Status)).Options
+	var _ *[]api.Node = &(*new(api.Status)).Nodes
+	var _ *[]api.Resource = &(*new(api.Status)).Resources
+	var _ *[]api.Failure = &(*new(api.Status)).Failures
+	var _ *[]api.Fencing = &(*new(api.Status)).Fencing
+	var _ *[]api.FenceRecord = &(*new(api.Status)).FenceLog
+	var _ *[]api.ManualRule = &(*new(api.Status)).Manual
+	var _ *[]api.Removing = &(*new(api.Status)).Removing
+	var _ *[]api.Operation = &(*new(api.Status)).Pending
+	var _ *[]policy.Action = &(*new(api.Status)).Next
+	var _ *[]policy.Blocked = &(*new(api.Status)).Blocked
+	var _ *[]control.Spared = &(*new(api.Status)).Spared
+	var _ *[]policy.Problem = &(*new(api.Status)).Problems
+	var _ *[]string = &(*new(api.Status)).Warnings
+	var _ *[]policy.Blocked = &(*new(api.Status)).Stranded
+	var _ *[]api.FenceDoubt = &(*new(api.Status)).FenceDoubts
+	var _ *[]api.VirtualServer = &(*new(api.Status)).VirtualServers
+	var _ *[]api.Replication = &(*new(api.Status)).Replication
+	var _ *[]string = &(*new(api.Status)).NoTakeover
+	var _ *[]string = &(*new(api.Status)).Unprotected
+	var _ **policy.Config = &(*new(api.Status)).Shape
+	var _ *[]policy.Placement = &(*new(api.Status)).Placement
+	var _ func() []byte = (*new(api.Status)).Metrics
+	var _ func() string = (*new(api.Status)).Simple
+	var _ func() render.View = (*new(api.Status)).View
+	var _ api.Result = api.StillWorking
+	var _ = holds{false: 0, api.StillWorking == "timeout": 0}
+	var _ = holds{false: 0, api.StoppingAttribute == "holdfast-stopping": 0}
+	var _ func(ctx context.Context) context.Context = api.Strictly
+	var _ api.Switches
+	_ = (*new(api.Switches)) == (*new(api.Switches)) // comparable: api.Switches
+	var _ *bool = &(*new(api.Switches)).Fencing
+	var _ *bool = &(*new(api.Switches)).Maintenance
+	var _ *bool = &(*new(api.Switches)).StopAll
+	var _ *bool = &(*new(api.Switches)).NoMajority
+	var _ api.Teller
+	var _ func(e cli.HistoryEvent) cli.HistoryEvent = (*new(api.Teller)).Told
+	var _ api.Kind = api.Timeout
+	var _ = holds{false: 0, api.Timeout == "timeout": 0}
+	var _ api.Token
+	_ = (*new(api.Token)) == (*new(api.Token)) // comparable: api.Token
+	var _ *string = &(*new(api.Token)).Token
+	var _ *time.Time = &(*new(api.Token)).Expires
+	var _ *string = &(*new(api.Token)).Command
+	var _ api.TokenRequest
+	_ = (*new(api.TokenRequest)) == (*new(api.TokenRequest)) // comparable: api.TokenRequest
+	var _ *int64 = &(*new(api.TokenRequest)).TTL
+	var _ api.Kind = api.Unavailable
+	var _ = holds{false: 0, api.Unavailable == "unavailable": 0}
+	var _ = holds{false: 0, api.UnheardAttribute == "holdfast-unheard": 0}
+	var _ api.Kind = api.Unknown
+	var _ = holds{false: 0, api.Unknown == "unknown": 0}
+	var _ api.Caller = api.UnknownCaller
+	var _ = holds{false: 0, api.UnknownCaller == "stranger": 0}
+	var _ api.Kind = api.Unsafe
+	var _ = holds{false: 0, api.Unsafe == "unsafe": 0}
+	var _ api.Caller = api.UserCaller
+	var _ = holds{false: 0, api.UserCaller == "other user": 0}
+	var _ api.Verdict
+	var _ *bool = &(*new(api.Verdict)).OK
+	var _ *config.Diagnostics = &(*new(api.Verdict)).Diagnostics
+	var _ api.VirtualServer
+	var _ *string = &(*new(api.VirtualServer)).Resource
+	var _ *string = &(*new(api.VirtualServer)).Address
+	var _ *[]string = &(*new(api.VirtualServer)).Listen
+	var _ *string = &(*new(api.VirtualServer)).Method
+	var _ *string = &(*new(api.VirtualServer)).Clone
+	var _ *string = &(*new(api.VirtualServer)).Director
+	var _ *int = &(*new(api.VirtualServer)).Checks
+	var _ *bool = &(*new(api.VirtualServer)).Adopts
+	var _ *balance.Status = &(*new(api.VirtualServer)).Status
+	var _ *[]balance.ServerStatus = &(*new(api.VirtualServer)).Servers
+	var _ **balance.ServerStatus = &(*new(api.VirtualServer)).Sorry
+	var _ *int = &(*new(api.VirtualServer)).Good
+	var _ *int = &(*new(api.VirtualServer)).Quorum
+	var _ *balance.Fallback = &(*new(api.VirtualServer)).Fallback
+	var _ *string = &(*new(api.VirtualServer)).Damage
+	var _ **balance.Takeover = &(*new(api.VirtualServer)).Takeover
+	var _ *[]balance.Remnant = &(*new(api.VirtualServer)).Removed
+	var _ *int = &(*new(api.VirtualServer)).Displaced
+	var _ *bool = &(*new(api.VirtualServer)).Outdated
+	var _ *bool = &(*new(api.VirtualServer)).Deleted
+	var _ *bool = &(*new(api.VirtualServer)).Counted
+	var _ *string = &(*new(api.VirtualServer)).Silent
+	var _ *[]string = &(*new(api.VirtualServer)).Faults
+	var _ *[]api.ManualRule = &(*new(api.VirtualServer)).Settings
+	var _ api.Vote
+	var _ *string = &(*new(api.Vote)).Cluster
+	var _ *string = &(*new(api.Vote)).ID
+	var _ *string = &(*new(api.Vote)).Name
+	var _ *[]string = &(*new(api.Vote)).Addresses
+	var _ *int = &(*new(api.Vote)).Nodes
+	var _ *int = &(*new(api.Vote)).Up
+	var _ *string = &(*new(api.Vote)).Leader
+	var _ *bool = &(*new(api.Vote)).Quorum
+	var _ *bool = &(*new(api.Vote)).Votes
+	var _ *string = &(*new(api.Vote)).Problem
+	var _ api.Health = api.Warning
+	var _ = holds{false: 0, api.Warning == "WARNING": 0}
+	var _ func(ctx context.Context, c api.Credential) context.Context = api.WithCredential
+	var _ func(ctx context.Context, p api.Person) context.Context = api.WithPerson
+	var _ api.WitnessBackend
+	_ = (*new(api.WitnessBackend)) == (*new(api.WitnessBackend)) // comparable: api.WitnessBackend
+	(*new(api.WitnessBackend)) = interface {
+		Join(ctx context.Context, req api.WitnessJoin) (*api.Vote, error)
+		Leave(ctx context.Context, id string, force bool) error
+		Votes() []api.Vote
+	}(nil)
+	var _ func(ctx context.Context, req api.WitnessJoin) (*api.Vote, error) = value((*new(api.WitnessBackend))).Join
+	var _ func(ctx context.Context, id string, force bool) error = value((*new(api.WitnessBackend))).Leave
+	var _ func() []api.Vote = value((*new(api.WitnessBackend))).Votes
+	var _ api.Caller = api.WitnessCaller
+	var _ = holds{false: 0, api.WitnessCaller == "witness": 0}
+	var _ api.WitnessJoin
+	var _ *string = &(*new(api.WitnessJoin)).Token
+	var _ *string = &(*new(api.WitnessJoin)).Name
+	var _ *[]string = &(*new(api.WitnessJoin)).Addresses
+	var _ api.WitnessServer
+	var _ func() http.Handler = (*new(api.WitnessServer)).Handler
+	var _ func(who string, what string, why string) = (*new(api.WitnessServer)).Refused
+	var _ func(l net.Listener) error = (*new(api.WitnessServer)).Serve
+	var _ func(ctx context.Context) error = (*new(api.WitnessServer)).Shutdown
+	var _ func(env func(string) string) bool = callback.ByAgent
+	var _ func(dir string, program string) error = callback.Install
+	var _ func(root string, program string) error = callback.InstallFixed
+	var _ func(path string) bool = callback.Knows
+	var _ func(ctx context.Context, args []string, socket string, out io.Writer, errs io.Writer) int = callback.Main
+	var _ func() []string = callback.Names
+	var _ func(name string, value string) (verb string, off bool, err error) = callback.OperatorVerb
+	var _ func() []string = callback.Tools
+	var _ cib.Document
+	var _ **policy.Config = &(*new(cib.Document)).Config
+	var _ **policy.Status = &(*new(cib.Document)).Status
+	var _ *[]config.Alert = &(*new(cib.Document)).Alerts
+	var _ *[]config.ACLRole = &(*new(cib.Document)).Roles
+	var _ *[]config.ACLSubject = &(*new(cib.Document)).Users
+	var _ *string = &(*new(cib.Document)).Schema
+	var _ *time.Time = &(*new(cib.Document)).ExecutionDate
+	var _ *[]policy.Problem = &(*new(cib.Document)).Problems
+	var _ func() *config.Decoded = (*new(cib.Document)).Decoded
+	var _ func(w io.Writer) error = (*new(cib.Document)).Export
+	var _ func(w io.Writer) error = (*new(cib.Document)).ExportWithStatus
+	var _ func(cfg *policy.Config, w io.Writer) error = cib.Export
+	var _ = holds{false: 0, cib.ExportSchema == "pacemaker-3.9": 0}
+	var _ func(d *config.Decoded) *cib.Document = cib.FromDecoded
+	var _ func(r io.Reader, file string) (*policy.Config, *policy.Status, []policy.Problem, error) = cib.Import
+	var _ = holds{false: 0, cib.MaxDepth == 100: 0}
+	var _ = holds{false: 0, cib.MaxID == 4096: 0}
+	var _ = holds{false: 0, cib.MaxSize == 268435456: 0}
+	var _ = holds{false: 0, cib.MaxValue == 262144: 0}
+	var _ func(r io.Reader, file string) (*cib.Document, error) = cib.Read
+	var _ cli.App
+	var _ *io.Reader = &(*new(cli.App)).In
+	var _ *io.Writer = &(*new(cli.App)).Out
+	var _ *io.Writer = &(*new(cli.App)).Err
+	var _ *bool = &(*new(cli.App)).Interactive
+	var _ *bool = &(*new(cli.App)).Terminal
+	var _ *bool = &(*new(cli.App)).Color
+	var _ *bool = &(*new(cli.App)).ErrColor
+	var _ *cli.Format = &(*new(cli.App)).Output
+	var _ *bool = &(*new(cli.App)).Yes
+	var _ *bool = &(*new(cli.App)).Force
+	x79 := (*new(cli.App)).Wait
+	_ = x79
+	_ = x79 == x79 // comparable: cli.waitTime
+	_ = (*int64)(&x79)
+	var _ func(text string) error = x79.Set
+	var _ func() string = x79.String
+	var _ func() string = x79.Type
+	var _ *bool = &(*new(cli.App)).NoWait
+	var _ *string = &(*new(cli.App)).Socket
+	var _ **cli.Draft = &(*new(cli.App)).Draft
+	var _ *func(question string) (string, error) = &(*new(cli.App)).Ask
+	var _ func() *api.Client = (*new(cli.App)).API
+	var _ func(ctx context.Context, args []string) cli.ExitCode = (*new(cli.App)).Run
+	var _ cli.Draft
+	var _ **api.Configuration = &(*new(cli.Draft)).Base
+	var _ *config.Set = &(*new(cli.Draft)).Set
+	var _ *bool = &(*new(cli.Draft)).Dirty
+	var _ cli.ExitCode = cli.ExitCannotCreate
+	var _ = holds{false: 0, cli.ExitCannotCreate == 73: 0}
+	var _ cli.ExitCode = cli.ExitChanges
+	var _ = holds{false: 0, cli.ExitChanges == 2: 0}
+	var _ cli.ExitCode
+	_ = (*new(cli.ExitCode)) == (*new(cli.ExitCode)) // comparable: cli.ExitCode
+	_ = (*int)(&(*new(cli.ExitCode)))
+	var _ cli.ExitCode = cli.ExitConfig
+	var _ = holds{false: 0, cli.ExitConfig == 78: 0}
+	var _ cli.ExitCode = cli.ExitData
+	var _ = holds{false: 0, cli.ExitData == 65: 0}
+	var _ cli.ExitError
+	_ = (*new(cli.ExitError)) == (*new(cli.ExitError)) // comparable: cli.ExitError
+	var _ *cli.ExitCode = &(*new(cli.ExitError)).Code
+	var _ *error = &(*new(cli.ExitError)).Err
+	var _ func() string = (*new(cli.ExitError)).Error
+	var _ func() error = (*new(cli.ExitError)).Unwrap
+	var _ cli.ExitCode = cli.ExitExists
+	var _ = holds{false: 0, cli.ExitExists == 108: 0}
+	var _ cli.ExitCode = cli.ExitFailure
+	var _ = holds{false: 0, cli.ExitFailure == 1: 0}
+	var _ cli.ExitCode = cli.ExitMultiple
+	var _ = holds{false: 0, cli.ExitMultiple == 109: 0}
+	var _ cli.ExitCode = cli.ExitNoInput
+	var _ = holds{false: 0, cli.ExitNoInput == 66: 0}
+	var _ cli.ExitCode = cli.ExitNoPermission
+	var _ = holds{false: 0, cli.ExitNoPermission == 77: 0}
+	var _ cli.ExitCode = cli.ExitNoPrivilege
+	var _ = holds{false: 0, cli.ExitNoPrivilege == 4: 0}
+	var _ cli.ExitCode = cli.ExitNoQuorum
+	var _ = holds{false: 0, cli.ExitNoQuorum == 106: 0}
+	var _ cli.ExitCode = cli.ExitNoSuchObject
+	var _ = holds{false: 0, cli.ExitNoSuchObject == 105: 0}
+	var _ cli.ExitCode = cli.ExitNotApplicable
+	var _ = holds{false: 0, cli.ExitNotApplicable == 113: 0}
+	var _ cli.ExitCode = cli.ExitNotConnected
+	var _ = holds{false: 0, cli.ExitNotConnected == 102: 0}
+	var _ cli.ExitCode = cli.ExitOK
+	var _ = holds{false: 0, cli.ExitOK == 0: 0}
+	var _ cli.ExitCode = cli.ExitSoftware
+	var _ = holds{false: 0, cli.ExitSoftware == 70: 0}
+	var _ cli.ExitCode = cli.ExitStale
+	var _ = holds{false: 0, cli.ExitStale == 103: 0}
+	var _ cli.ExitCode = cli.ExitTimeout
+	var _ = holds{false: 0, cli.ExitTimeout == 124: 0}
+	var _ cli.ExitCode = cli.ExitUnavailable
+	var _ = holds{false: 0, cli.ExitUnavailable == 69: 0}
+	var _ cli.ExitCode = cli.ExitUnformatted
+	var _ = holds{false: 0, cli.ExitUnformatted == 3: 0}
+	var _ cli.ExitCode = cli.ExitUnsafe
+	var _ = holds{false: 0, cli.ExitUnsafe == 107: 0}
+	var _ cli.ExitCode = cli.ExitUsage
+	var _ = holds{false: 0, cli.ExitUsage == 64: 0}
+	var _ cli.Failure
+	var _ *string = &(*new(cli.Failure)).Error
+	var _ *cli.ExitCode = &(*new(cli.Failure)).ExitCode
+	var _ *config.Diagnostics = &(*new(cli.Failure)).Diagnostics
+	var _ cli.Format
+	_ = (*new(cli.Format)) == (*new(cli.Format)) // comparable: cli.Format
+	_ = (*string)(&(*new(cli.Format)))
+	var _ func(text string) error = (*new(cli.Format)).Set
+	var _ func() string = (*new(cli.Format)).String
+	var _ func() string = (*new(cli.Format)).Type
+	var _ cli.Founded
+	var _ *string = &(*new(cli.Founded)).Cluster
+	var _ *string = &(*new(cli.Founded)).Node
+	var _ *[]string = &(*new(cli.Founded)).Addresses
+	var _ *bool = &(*new(cli.Founded)).Started
+	var _ **api.Token = &(*new(cli.Founded)).Token
+	var _ cli.HistoryEvent
+	_ = (*new(cli.HistoryEvent)) == (*new(cli.HistoryEvent)) // comparable: cli.HistoryEvent
+	x80 := (*new(cli.HistoryEvent)).Place
+	x43, x80 = x80, x43
+	var _ *uint64 = &(*new(cli.HistoryEvent)).Term
+	var _ *uint64 = &(*new(cli.HistoryEvent)).Index
+	var _ *int = &(*new(cli.HistoryEvent)).Part
+	var _ *time.Time = &(*new(cli.HistoryEvent)).At
+	x81 := (*new(cli.HistoryEvent)).Kind
+	_ = x81
+	_ = x81 == x81 // comparable: history.Kind
+	_ = (*string)(&x81)
+	var _ *string = &(*new(cli.HistoryEvent)).By
+	var _ *string = &(*new(cli.HistoryEvent)).What
+	var _ *string = &(*new(cli.HistoryEvent)).Why
+	var _ *string = &(*new(cli.HistoryEvent)).Node
+	var _ *string = &(*new(cli.HistoryEvent)).Resource
+	var _ *string = &(*new(cli.HistoryEvent)).Task
+	var _ *bool = &(*new(cli.HistoryEvent)).Failed
+	var _ *string = &(*new(cli.HistoryEvent)).Ran
+	x82 := (*new(cli.HistoryEvent)).Turn
+	_ = x82
+	_ = x82 == x82 // comparable: history.Turn
+	_ = (*string)(&x82)
+	var _ *int64 = &(*new(cli.HistoryEvent)).ConfigVersion
+	var _ *time.Time = &(*new(cli.HistoryEvent)).Ordered
+	var _ *int64 = &(*new(cli.HistoryEvent)).TookMS
+	var _ *time.Time = &(*new(cli.HistoryEvent)).LastHeard
+	var _ **state.Version = &(*new(cli.HistoryEvent)).Version
+	var _ func(other cli.HistoryEvent) bool = value((*new(cli.HistoryEvent))).Alike
+	var _ func(other cli.HistoryEvent) int = value((*new(cli.HistoryEvent))).Compare
+	x83 := in0out1(value((*new(cli.HistoryEvent))).Cursor)
+	x39, x83 = x83, x39
+	var _ func() string = value((*new(cli.HistoryEvent))).Teller
+	var _ func() string = value((*new(cli.HistoryEvent))).Text
+	var _ cli.Format = cli.JSON
+	var _ = holds{false: 0, cli.JSON == "json": 0}
+	var _ cli.Joined
+	_ = (*new(cli.Joined)) == (*new(cli.Joined)) // comparable: cli.Joined
+	var _ *string = &(*new(cli.Joined)).Cluster
+	var _ *string = &(*new(cli.Joined)).Node
+	var _ *bool = &(*new(cli.Joined)).Started
+	var _ func(args []string, in io.Reader, out io.Writer, errs io.Writer) int = cli.Main
+	var _ func(in io.Reader, out io.Writer, errs io.Writer) *cli.App = cli.NewApp
+	var _ cli.Remark
+	var _ *string = &(*new(cli.Remark)).Note
+	var _ *config.Diagnostics = &(*new(cli.Remark)).Diagnostics
+	var _ cli.Format = cli.Text
+	var _ = holds{false: 0, cli.Text == "text": 0}
+	var _ *string = &cli.Version
+	var _ config.ACLRole
+	var _ *string = &(*new(config.ACLRole)).Name
+	var _ *string = &(*new(config.ACLRole)).Description
+	var _ *[]string = &(*new(config.ACLRole)).Operate
+	var _ *[]config.Permission = &(*new(config.ACLRole)).Permissions
+	var _ *policy.Pos = &(*new(config.ACLRole)).Pos
+	var _ config.ACLSubject
+	var _ *string = &(*new(config.ACLSubject)).Name
+	var _ *string = &(*new(config.ACLSubject)).Account
+	var _ *bool = &(*new(config.ACLSubject)).Group
+	var _ *[]string = &(*new(config.ACLSubject)).Roles
+	var _ *policy.Pos = &(*new(config.ACLSubject)).Pos
+	var _ func(c *policy.Config) bool = config.ACLsEnabled
+	var _ func(set config.Set, document string, text string) (config.Set, error) = config.AddBlock
+	var _ func(set config.Set, group string, member string, where string, beside string) (config.Set, error) = config.AddMember
+	var _ config.Sign = config.Added
+	var _ = holds{false: 0, config.Added == "+": 0}
+	var _ config.AgentCatalog
+	_ = (*new(config.AgentCatalog)) == (*new(config.AgentCatalog)) // comparable: config.AgentCatalog
+	(*new(config.AgentCatalog)) = interface {
+		Agents() []string
+		FenceMetadata(agent string) (*agents.Metadata, error)
+		Lookup(spec agents.Spec) (*agents.Metadata, error)
+	}(nil)
+	var _ func() []string = value((*new(config.AgentCatalog))).Agents
+	var _ func(agent string) (*agents.Metadata, error) = value((*new(config.AgentCatalog))).FenceMetadata
+	var _ func(spec agents.Spec) (*agents.Metadata, error) = value((*new(config.AgentCatalog))).Lookup
+	var _ config.Alert
+	var _ *string = &(*new(config.Alert)).Name
+	var _ *string = &(*new(config.Alert)).Kind
+	var _ *string = &(*new(config.Alert)).Description
+	var _ *string = &(*new(config.Alert)).Path
+	var _ *string = &(*new(config.Alert)).To
+	var _ *string = &(*new(config.Alert)).From
+	var _ *string = &(*new(config.Alert)).SMTP
+	var _ *string = &(*new(config.Alert)).URL
+	var _ *string = &(*new(config.Alert)).Secret
+	var _ *[]string = &(*new(config.Alert)).Select
+	var _ *[]string = &(*new(config.Alert)).SelectAttributes
+	var _ *map[string]string = &(*new(config.Alert)).Params
+	var _ *map[string]string = &(*new(config.Alert)).Meta
+	var _ *[]config.Recipient = &(*new(config.Alert)).Recipients
+	var _ *policy.Pos = &(*new(config.Alert)).Pos
+	var _ func() bool = value((*new(config.Alert))).Posts
+	var _ func(c *policy.Config) func(primitive string, other string) bool = config.Apart
+	var _ config.ArgumentChange
+	_ = (*new(config.ArgumentChange)) == (*new(config.ArgumentChange)) // comparable: config.ArgumentChange
+	var _ *config.Sign = &(*new(config.ArgumentChange)).Sign
+	var _ *string = &(*new(config.ArgumentChange)).Name
+	var _ *string = &(*new(config.ArgumentChange)).Old
+	var _ *string = &(*new(config.ArgumentChange)).New
+	var _ func() string = value((*new(config.ArgumentChange))).String
+	var _ func() []string = config.BlockTypes
+	var _ func(cfg *policy.Config) *policy.Config = config.Canonical
+	var _ config.Change
+	var _ *config.Sign = &(*new(config.Change)).Sign
+	var _ *string = &(*new(config.Change)).Kind
+	var _ *string = &(*new(config.Change)).ID
+	var _ *[]config.ArgumentChange = &(*new(config.Change)).Arguments
+	var _ *policy.Pos = &(*new(config.Change)).Pos
+	var _ func() string = value((*new(config.Change))).String
+	var _ config.Sign = config.Changed
+	var _ = holds{false: 0, config.Changed == "~": 0}
+	var _ config.Cluster
+	var _ *string = &(*new(config.Cluster)).Name
+	var _ *[]config.Network = &(*new(config.Cluster)).Networks
+	var _ *string = &(*new(config.Cluster)).Quorum
+	var _ *bool = &(*new(config.Cluster)).KeepVotes
+	var _ **config.Watchdog = &(*new(config.Cluster)).Watchdog
+	var _ *time.Duration = &(*new(config.Cluster)).FailureTimeout
+	var _ *time.Duration = &(*new(config.Cluster)).FenceTest
+	var _ *int = &(*new(config.Cluster)).HealthPort
+	var _ *bool = &(*new(config.Cluster)).NoRemoteAccess
+	var _ *[]string = &(*new(config.Cluster)).RemoteNames
+	var _ *[]config.Member = &(*new(config.Cluster)).Members
+	var _ *policy.Pos = &(*new(config.Cluster)).Pos
+	var _ = holds{false: 0, config.CommandDocument == "configure.hcl": 0}
+	var _ config.Conflict
+	_ = (*new(config.Conflict)) == (*new(config.Conflict)) // comparable: config.Conflict
+	var _ *string = &(*new(config.Conflict)).Document
+	var _ *string = &(*new(config.Conflict)).Object
+	var _ *string = &(*new(config.Conflict)).Base
+	var _ *string = &(*new(config.Conflict)).Mine
+	var _ *string = &(*new(config.Conflict)).Theirs
+	var _ func() string = value((*new(config.Conflict))).String
+	var _ func(set config.Set, opt config.Options) (*config.Decoded, config.Diagnostics) = config.Decode
+	var _ config.Decoded
+	var _ *config.Cluster = &(*new(config.Decoded)).Cluster
+	var _ **policy.Config = &(*new(config.Decoded)).Policy
+	var _ *[]config.Fence = &(*new(config.Decoded)).Fences
+	var _ *[]config.Alert = &(*new(config.Decoded)).Alerts
+	var _ *[]config.ACLRole = &(*new(config.Decoded)).Roles
+	var _ *[]config.ACLSubject = &(*new(config.Decoded)).Users
+	var _ *config.Names = &(*new(config.Decoded)).Names
+	var _ *[]string = &(*new(config.Decoded)).Masked
+	var _ func(id string) policy.Pos = (*new(config.Decoded)).Find
+	var _ func(id string, name string) policy.Pos = (*new(config.Decoded)).FindParameter
+	var _ func(remark string) string = (*new(config.Decoded)).Hide
+	var _ func(object string, argument string) bool = (*new(config.Decoded)).IsMasked
+	x84 := in0out1((*new(config.Decoded)).Rights)
+	_ = x84
+	x85 := x84.Roles
+	_ = x85
+	x86, x87 := entry(x85)
+	var _ *string = &x86
+	_ = x87
+	var _ *string = &x87.Role
+	var _ *[]string = &x87.Resources
+	var _ *map[string][]string = &x87.Verbs
+	x88 := in1out0(x87.Add)
+	x87, x88 = x88, x87
+	var _ *map[string][]string = &x84.Users
+	var _ *map[string][]string = &x84.Groups
+	x89, x90 := in1out1(value(x84).Of)
+	_ = x89
+	var _ *string = &x89.User
+	var _ *[]string = &x89.Groups
+	var _ *[]string = &x89.Roles
+	var _ *string = &x89.AtMost
+	x87, x90 = x90, x87
+	var _ func() config.Cluster = config.DefaultCluster
+	var _ = holds{false: 0, config.DefaultPort == 7413: 0}
+	var _ = holds{false: 0, config.DefaultWatchdogDevice == "/dev/watchdog": 0}
+	var _ time.Duration = config.DefaultWatchdogTimeout
+	var _ = holds{false: 0, config.DefaultWatchdogTimeout == 10000000000: 0}
+	var _ func(set config.Set, id string, path string) (config.Set, error) = config.DeleteArgument
+	var _ func(set config.Set, of string, name string) (config.Set, error) = config.DeleteDefault
+	var _ func(set config.Set, resource string, name string) (config.Set, error) = config.DeleteMeta
+	var _ func(set config.Set, id string) (config.Set, []string, error) = config.DeleteObject
+	var _ func(set config.Set, ids []string) (config.Set, []string, error) = config.DeleteObjects
+	var _ func(set config.Set, name string) (config.Set, error) = config.DeleteOption
+	var _ config.Diagnostic
+	_ = (*new(config.Diagnostic)) == (*new(config.Diagnostic)) // comparable: config.Diagnostic
+	var _ *config.Severity = &(*new(config.Diagnostic)).Severity
+	var _ *string = &(*new(config.Diagnostic)).Title
+	var _ *string = &(*new(config.Diagnostic)).Text
+	var _ *string = &(*new(config.Diagnostic)).File
+	var _ *config.Point = &(*new(config.Diagnostic)).Start
+	var _ *config.Point = &(*new(config.Diagnostic)).End
+	var _ *string = &(*new(config.Diagnostic)).Context
+	var _ *string = &(*new(config.Diagnostic)).Source
+	var _ func() policy.Pos = value((*new(config.Diagnostic))).Pos
+	var _ func(color bool) string = value((*new(config.Diagnostic))).Render
+	var _ func() string = value((*new(config.Diagnostic))).String
+	var _ config.Diagnostics
+	_ = (*[]config.Diagnostic)(&(*new(config.Diagnostics)))
+	var _ func() error = value((*new(config.Diagnostics))).Err
+	var _ func() config.Diagnostics = value((*new(config.Diagnostics))).Errors
+	var _ func() bool = value((*new(config.Diagnostics))).FencingOff
+	var _ func() config.Diagnostics = value((*new(config.Diagnostics))).Grave
+	var _ func() bool = value((*new(config.Diagnostics))).HasErrors
+	var _ func(color bool) string = value((*new(config.Diagnostics))).Render
+	var _ func() string = value((*new(config.Diagnostics))).String
+	var _ func() config.Diagnostics = value((*new(config.Diagnostics))).Warnings
+	var _ func(old *config.Decoded, new *config.Decoded) []config.Change = config.Diff
+	var _ func(changes []config.Change) string = config.DiffText
+	var _ config.Disk
+	_ = (*new(config.Disk)) == (*new(config.Disk)) // comparable: config.Disk
+	var _ *string = &(*new(config.Disk)).Resource
+	var _ *string = &(*new(config.Disk)).Top
+	var _ *string = &(*new(config.Disk)).Name
+	var _ *string = &(*new(config.Disk)).Path
+	var _ *policy.Pos = &(*new(config.Disk)).Pos
+	var _ *bool = &(*new(config.Disk)).Slots
+	var _ func() bool = value((*new(config.Disk))).IsMount
+	var _ func() bool = value((*new(config.Disk))).IsUnit
+	var _ func(c *policy.Config, owner agents.Owner) []config.Disk = config.Disks
+	var _ config.Document
+	var _ *string = &(*new(config.Document)).Name
+	var _ *[]byte = &(*new(config.Document)).Text
+	var _ = holds{false: 0, config.DuplicateName == "Duplicate name": 0}
+	var _ func(d *config.Decoded, name string) config.Document = config.Encode
+	var _ func(d *config.Decoded, name string) config.Document = config.EncodeWithIDs
+	var _ *error = &config.ErrUnknownAgent
+	var _ config.Severity = config.Error
+	var _ = holds{false: 0, config.Error == "error": 0}
+	var _ config.Fence
+	var _ *string = &(*new(config.Fence)).Name
+	var _ *string = &(*new(config.Fence)).Agent
+	var _ *map[string]string = &(*new(config.Fence)).Params
+	var _ *[]string = &(*new(config.Fence)).Targets
+	var _ *[]policy.Op = &(*new(config.Fence)).Ops
+	var _ *map[string]string = &(*new(config.Fence)).Meta
+	var _ *[]string = &(*new(config.Fence)).Secrets
+	var _ *policy.Pos = &(*new(config.Fence)).Pos
+	var _ func(set config.Set, values map[string]string) (config.Set, error) = config.FixVariables
+	var _ func(text []byte) []byte = config.Format
+	var _ func(cfg *policy.Config, name string) config.Document = config.FromPolicy
+	var _ func(set config.Set, id string, members []string) (config.Set, error) = config.Group
+	var _ = holds{false: 0, config.InsteadOfBundles == "run the containers from systemd units, or with ocf:heartbeat:podman or ocf:heartbeat:docker": 0}
+	var _ func(word string) bool = config.IsAgentWord
+	var _ func(name string) bool = config.IsOption
+	var _ func(set config.Set, found config.Diagnostics) config.Diagnostics = config.Locate
+	var _ config.Member
+	var _ *string = &(*new(config.Member)).Name
+	var _ *[]string = &(*new(config.Member)).Addresses
+	var _ *policy.Pos = &(*new(config.Member)).Pos
+	var _ time.Duration = config.MinFailureTimeout
+	var _ = holds{false: 0, config.MinFailureTimeout == 1000000000: 0}
+	var _ time.Duration = config.MinFenceTest
+	var _ = holds{false: 0, config.MinFenceTest == 3600000000000: 0}
+	var _ func(c *policy.Config) map[string]string = config.MountPoints
+	var _ config.Names
+	var _ *[]string = &(*new(config.Names)).Nodes
+	var _ *[]string = &(*new(config.Names)).Resources
+	var _ *[]string = &(*new(config.Names)).Fences
+	var _ *[]string = &(*new(config.Names)).Constraints
+	var _ *[]string = &(*new(config.Names)).Templates
+	var _ *[]string = &(*new(config.Names)).Tags
+	var _ *[]string = &(*new(config.Names)).Variables
+	var _ config.Network
+	_ = (*new(config.Network)) == (*new(config.Network)) // comparable: config.Network
+	var _ *string = &(*new(config.Network)).Name
+	var _ *int = &(*new(config.Network)).Port
+	var _ *int = &(*new(config.Network)).Priority
+	var _ *policy.Pos = &(*new(config.Network)).Pos
+	var _ func(c *policy.Config) func(a string, b string) bool = config.NeverTogether
+	var _ func(docs ...config.Document) config.Set = config.NewSet
+	var _ config.Options
+	var _ *config.AgentCatalog = &(*new(config.Options)).Agents
+	var _ *[]string = &(*new(config.Options)).KnownNodes
+	var _ *func(object string, node string) bool = &(*new(config.Options)).Former
+	var _ *map[string][]string = &(*new(config.Options)).NodeAddresses
+	var _ *[]string = &(*new(config.Options)).ClusterNames
+	var _ *map[string]string = &(*new(config.Options)).Variables
+	var _ *bool = &(*new(config.Options)).ACLsWork
+	var _ *bool = &(*new(config.Options)).NoLints
+	var _ *bool = &(*new(config.Options)).ToRun
+	var _ **policy.Config = &(*new(config.Options)).InForce
+	var _ *bool = &(*new(config.Options)).Force
+	var _ *func() []config.ACLRole = &(*new(config.Options)).RolesInForce
+	var _ config.Permission
+	_ = (*new(config.Permission)) == (*new(config.Permission)) // comparable: config.Permission
+	var _ *string = &(*new(config.Permission)).Kind
+	var _ *string = &(*new(config.Permission)).XPath
+	var _ *string = &(*new(config.Permission)).Reference
+	var _ *string = &(*new(config.Permission)).ObjectType
+	var _ *string = &(*new(config.Permission)).Attribute
+	var _ *string = &(*new(config.Permission)).Description
+	var _ config.Point
+	_ = (*new(config.Point)) == (*new(config.Point)) // comparable: config.Point
+	var _ *int = &(*new(config.Point)).Line
+	var _ *int = &(*new(config.Point)).Column
+	var _ *int = &(*new(config.Point)).Byte
+	var _ func(set config.Set, problems []policy.Problem) config.Diagnostics = config.Problems
+	var _ func(base config.Set, mine config.Set, theirs config.Set) (config.Set, []config.Conflict) = config.Rebase
+	var _ config.Recipient
+	var _ *string = &(*new(config.Recipient)).Value
+	var _ *string = &(*new(config.Recipient)).Description
+	var _ *map[string]string = &(*new(config.Recipient)).Params
+	var _ *map[string]string = &(*new(config.Recipient)).Meta
+	var _ func(set config.Set, group string, member string) (config.Set, []string, error) = config.RemoveMember
+	var _ config.Sign = config.Removed
+	var _ = holds{false: 0, config.Removed == "-": 0}
+	var _ func(set config.Set, id string, text string) (config.Set, error) = config.ReplaceBlock
+	var _ config.Sensitive
+	var _ func() []string = (*new(config.Sensitive)).All
+	var _ func(params map[string]string) []string = (*new(config.Sensitive)).Within
+	var _ func(set config.Set) *config.Sensitive = config.SensitiveIn
+	var _ config.Set
+	var _ *[]config.Document = &(*new(config.Set)).Documents
+	var _ func(name string) (config.Document, bool) = value((*new(config.Set))).Document
+	var _ func(doc config.Document) config.Set = value((*new(config.Set))).With
+	var _ func(name string) config.Set = value((*new(config.Set))).Without
+	var _ func(set config.Set, id string, path string, value string) (config.Set, error) = config.SetArgument
+	var _ func(set config.Set, of string, name string, value string) (config.Set, error) = config.SetDefault
+	var _ func(set config.Set, id string, path string, expression string) (config.Set, error) = config.SetExpression
+	var _ func(set config.Set, resource string, name string, value string) (config.Set, error) = config.SetMeta
+	var _ func(set config.Set, name string, value string) (config.Set, error) = config.SetOption
+	var _ config.Severity
+	_ = (*new(config.Severity)) == (*new(config.Severity)) // comparable: config.Severity
+	_ = (*string)(&(*new(config.Severity)))
+	var _ func(d *config.Decoded, ids ...string) string = config.Show
+	var _ config.Sign
+	_ = (*new(config.Sign)) == (*new(config.Sign)) // comparable: config.Sign
+	_ = (*string)(&(*new(config.Sign)))
+	var _ = holds{false: 0, config.SlotsHarm == "SBD slots and a file system overwrite each other, so the slots need a disk of their own": 0}
+	var _ func(set config.Set, id string) (document string, text string, err error) = config.Source
+	var _ func(c *policy.Config, r policy.Resource, name string) time.Duration = config.Timeout
+	var _ func(set config.Set, group string) (config.Set, []string, error) = config.Ungroup
+	var _ = holds{false: 0, config.UnknownNode == "Unknown node": 0}
+	var _ config.Severity = config.Warning
+	var _ = holds{false: 0, config.Warning == "warning": 0}
+	var _ config.Watchdog
+	_ = (*new(config.Watchdog)) == (*new(config.Watchdog)) // comparable: config.Watchdog
+	var _ *string = &(*new(config.Watchdog)).Device
+	var _ *time.Duration = &(*new(config.Watchdog)).Timeout
+	var _ *policy.Pos = &(*new(config.Watchdog)).Pos
+	var _ func(src []byte) []byte = hclformat.Format
+	var _ func(s string) string = hclformat.Quote
+	var _ hclformat.Token
+	var _ *hclsyntax.TokenType = &(*new(hclformat.Token)).Type
+	var _ *[]byte = &(*new(hclformat.Token)).Bytes
+	var _ *int = &(*new(hclformat.Token)).SpacesBefore
+	var _ hclformat.Tokens
+	_ = (*[]*hclformat.Token)(&(*new(hclformat.Tokens)))
+	var _ func() int = value((*new(hclformat.Tokens))).Columns
+	var _ control.Answered
+	var _ *string = &(*new(control.Answered)).Tag
+	var _ *state.Outcome = &(*new(control.Answered)).Outcome
+	var _ *string = &(*new(control.Answered)).Err
+	var _ func(resource string, node string, dir string) string = control.AsideText
+	var _ control.Changed
+	_ = (*new(control.Changed)) == (*new(control.Changed)) // comparable: control.Changed
+	var _ **state.State = &(*new(control.Changed)).State
+	var _ control.Config
+	_ = (*new(control.Config)) == (*new(control.Config)) // comparable: control.Config
+	var _ *string = &(*new(control.Config)).Self
+	var _ *time.Duration = &(*new(control.Config)).AnswerGrace
+	var _ *int = &(*new(control.Config)).NodeLimit
+	var _ *int = &(*new(control.Config)).SmallLimit
+	var _ *time.Duration = &(*new(control.Config)).FenceHangLimit
+	var _ *time.Duration = &(*new(control.Config)).StaleLimit
+	var _ *time.Duration = &(*new(control.Config)).JoinLimit
+	var _ control.Controller
+	var _ func(now time.Time) []control.CrashLoop = (*new(control.Controller)).CrashLoops
+	var _ func(now time.Time) []control.Pause = (*new(control.Controller)).Pauses
+	var _ func(now time.Time, ev control.Event) []control.Effect = (*new(control.Controller)).Step
+	var _ control.CrashLoop
+	_ = (*new(control.CrashLoop)) == (*new(control.CrashLoop)) // comparable: control.CrashLoop
+	var _ *string = &(*new(control.CrashLoop)).Resource
+	var _ *string = &(*new(control.CrashLoop)).Node
+	var _ *time.Time = &(*new(control.CrashLoop)).Since
+	var _ *time.Time = &(*new(control.CrashLoop)).Until
+	var _ func(s *state.State, now time.Time, dc string, quorum bool) (*control.Decision, error) = control.Decide
+	var _ func(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*control.Decision, error) = control.DecideNeeding
+	var _ control.Decided
+	_ = (*new(control.Decided)) == (*new(control.Decided)) // comparable: control.Decided
+	var _ **control.Decision = &(*new(control.Decided)).Decision
+	var _ control.Decision
+	var _ *uint64 = &(*new(control.Decision)).Index
+	var _ *time.Time = &(*new(control.Decision)).At
+	var _ *policy.Input = &(*new(control.Decision)).Input
+	var _ **policy.Plan = &(*new(control.Decision)).Plan
+	var _ *[]policy.Action = &(*new(control.Decision)).Ready
+	var _ *[]policy.Blocked = &(*new(control.Decision)).Gated
+	var _ *[]control.Spared = &(*new(control.Decision)).Spared
+	var _ *[]state.FenceDoubt = &(*new(control.Decision)).Doubts
+	var _ *[]control.Pause = &(*new(control.Decision)).Pauses
+	var _ *[]control.CrashLoop = &(*new(control.Decision)).CrashLoops
+	var _ *[]control.Flapping = &(*new(control.Decision)).Flapping
+	var _ *[]control.Spared = &(*new(control.Decision)).NotEmptied
+	var _ func(p control.Pause) bool = (*new(control.Decision)).CutsShort
+	var _ func(nodes []string) []control.Exposure = (*new(control.Decision)).Exposed
+	var _ func(nodes []string) []string = (*new(control.Decision)).ExposedAfter
+	var _ func() policy.Input = (*new(control.Decision)).InputWithoutBans
+	var _ func(resource string, node string) bool = (*new(control.Decision)).LeavesAlone
+	var _ func(nodes []string) []control.Exposure = (*new(control.Decision)).NotYetProtected
+	var _ func(node string) []string = (*new(control.Decision)).Remaining
+	var _ func(resource string) bool = (*new(control.Decision)).StandsBy
+	var _ func(reasons []policy.Reason) = (*new(control.Decision)).TellExposed
+	var _ func(node string) string = (*new(control.Decision)).Unprotected
+	var _ func(self string) control.Config = control.DefaultConfig
+	var _ control.Effect
+	_ = (*new(control.Effect)) == (*new(control.Effect)) // comparable: control.Effect
+	var _ control.Event
+	_ = (*new(control.Event)) == (*new(control.Event)) // comparable: control.Event
+	var _ control.Exposure
+	var _ *[]string = &(*new(control.Exposure)).Nodes
+	var _ *[]string = &(*new(control.Exposure)).Devices
+	var _ *string = &(*new(control.Exposure)).Text
+	var _ func(c *policy.Config) bool = control.FencingEnabled
+	var _ func(s *state.State) string = control.FencingSuspended
+	var _ control.Flapping
+	_ = (*new(control.Flapping)) == (*new(control.Flapping)) // comparable: control.Flapping
+	var _ *string = &(*new(control.Flapping)).Resource
+	var _ *string = &(*new(control.Flapping)).Node
+	var _ *state.Flap = &(*new(control.Flapping)).Flap
+	var _ *int = &(*new(control.Flapping)).Losses
+	var _ *int64 = &(*new(control.Flapping)).Since
+	var _ *int64 = &(*new(control.Flapping)).Last
+	var _ *string = &(*new(control.Flapping)).Reason
+	var _ func() time.Time = value((*new(control.Flapping))).Until
+	var _ control.Follow
+	_ = (*new(control.Follow)) == (*new(control.Follow)) // comparable: control.Follow
+	var _ func(s *state.State, now time.Time, dc string, quorum bool, needed ...string) ([]*control.Decision, error) = control.Foresee
+	var _ func(s *state.State, node string) bool = control.HasUsableDevice
+	var _ func(s *state.State, now time.Time, node string, nothing bool) bool = control.Idle
+	var _ func(s *state.State, now time.Time, self string) ([]policy.Action, error) = control.Isolated
+	var _ control.IsolationTimer
+	_ = (*new(control.IsolationTimer)) == (*new(control.IsolationTimer)) // comparable: control.IsolationTimer
+	var _ func(now time.Time, alone bool, index uint64, limit time.Duration) bool = (*new(control.IsolationTimer)).Lasts
+	var _ control.Lead
+	_ = (*new(control.Lead)) == (*new(control.Lead)) // comparable: control.Lead
+	var _ *uint64 = &(*new(control.Lead)).Term
+	var _ control.LocalStops
+	var _ func() bool = (*new(control.LocalStops)).Busy
+	var _ func(a policy.Action, ok bool, now time.Time) = (*new(control.LocalStops)).Ended
+	var _ func(mayRun map[string]bool, now time.Time) = (*new(control.LocalStops)).IncludeUnprobed
+	var _ func(now time.Time) ([]policy.Action, error) = (*new(control.LocalStops)).Next
+	var _ func() *state.State = (*new(control.LocalStops)).State
+	var _ control.Members
+	var _ *map[string]control.Presence = &(*new(control.Members)).Nodes
+	var _ *uint64 = &(*new(control.Members)).Format
+	var _ func(cfg control.Config) *control.Controller = control.New
+	var _ func(s *state.State, self string, all bool) *control.LocalStops = control.NewLocalStops
+	var _ control.Note
+	_ = (*new(control.Note)) == (*new(control.Note)) // comparable: control.Note
+	var _ *string = &(*new(control.Note)).Text
+	var _ func(s *state.State, resource string, node string) []policy.Reason = control.PassedOver
+	var _ control.Pause
+	_ = (*new(control.Pause)) == (*new(control.Pause)) // comparable: control.Pause
+	var _ *string = &(*new(control.Pause)).Resource
+	var _ *string = &(*new(control.Pause)).Node
+	var _ *int = &(*new(control.Pause)).Failures
+	var _ *time.Time = &(*new(control.Pause)).Until
+	var _ control.Presence
+	_ = (*new(control.Presence)) == (*new(control.Presence)) // comparable: control.Presence
+	var _ *uint64 = &(*new(control.Presence)).Boot
+	var _ *bool = &(*new(control.Presence)).Lost
+	var _ *bool = &(*new(control.Presence)).Up
+	var _ *bool = &(*new(control.Presence)).Votes
+	var _ *uint64 = &(*new(control.Presence)).Incarnation
+	var _ *bool = &(*new(control.Presence)).Returning
+	var _ *bool = &(*new(control.Presence)).Needed
+	var _ control.Propose
+	_ = (*new(control.Propose)) == (*new(control.Propose)) // comparable: control.Propose
+	var _ *string = &(*new(control.Propose)).Tag
+	var _ *uint64 = &(*new(control.Propose)).Term
+	var _ *state.Command = &(*new(control.Propose)).Command
+	var _ func(s *state.State, now time.Time, self string, peer string, members map[string]control.Presence) time.Duration = control.RaceDelay
+	var _ func(s *state.State, resource string) map[string]bool = control.Related
+	var _ control.Rest
+	_ = (*new(control.Rest)) == (*new(control.Rest)) // comparable: control.Rest
+	var _ *string = &(*new(control.Rest)).Tag
+	var _ *string = &(*new(control.Rest)).Node
+	var _ *uint64 = &(*new(control.Rest)).Incarnation
+	var _ func(plan *policy.Plan, s *state.State) map[string][]string = control.RetriedOn
+	var _ = holds{false: 0, control.RuleNoRestart == "no-restart": 0}
+	var _ = holds{false: 0, control.RuleRemoved == "removed": 0}
+	var _ = holds{false: 0, control.RuleRetried == "retried": 0}
+	var _ = holds{false: 0, control.RuleSpared == "spared": 0}
+	var _ = holds{false: 0, control.RuleUntried == "untried": 0}
+	var _ control.Spared
+	_ = (*new(control.Spared)) == (*new(control.Spared)) // comparable: control.Spared
+	var _ *string = &(*new(control.Spared)).Resource
+	var _ *string = &(*new(control.Spared)).Node
+	var _ *string = &(*new(control.Spared)).Why
+	var _ *string = &(*new(control.Spared)).WayOut
+	var _ func() string = value((*new(control.Spared))).String
+	var _ func(s *state.State, now time.Time, dc string, wanted func(resource string, node string) bool) ([]state.Operation, error) = control.Survey
+	var _ control.SuspendVote
+	_ = (*new(control.SuspendVote)) == (*new(control.SuspendVote)) // comparable: control.SuspendVote
+	var _ *string = &(*new(control.SuspendVote)).Tag
+	var _ *string = &(*new(control.SuspendVote)).Node
+	var _ *uint64 = &(*new(control.SuspendVote)).Incarnation
+	var _ func(s *state.State, primitive string, node string) []string = control.TakingTurns
+	var _ func(s *state.State, actions []policy.Action) = control.TellPassedOver
+	var _ func(reasons []policy.Reason, removed []state.Remains) = control.TellRemoved
+	var _ control.Tick
+	_ = (*new(control.Tick)) == (*new(control.Tick)) // comparable: control.Tick
+	var _ control.Together
+	_ = (*[]control.Event)(&(*new(control.Together)))
+	var _ func(c *policy.Config, plan *policy.Plan, node string) string = control.Unprotected
+	var _ control.WakeAt
+	_ = (*new(control.WakeAt)) == (*new(control.WakeAt)) // comparable: control.WakeAt
+	var _ *time.Time = &(*new(control.WakeAt)).At
+	var _ func(set config.Set, words []string) (out config.Set, notes []string, err error) = crmsh.Apply
+	var _ crmsh.Command
+	var _ *string = &(*new(crmsh.Command)).Name
+	var _ *string = &(*new(crmsh.Command)).Args
+	var _ *string = &(*new(crmsh.Command)).Help
+	var _ *string = &(*new(crmsh.Command)).Example
+	var _ func() bool = value((*new(crmsh.Command))).Refused
+	var _ func() []crmsh.Command = crmsh.Commands
+	var _ crmsh.ExistsError
+	_ = (*new(crmsh.ExistsError)) == (*new(crmsh.ExistsError)) // comparable: crmsh.ExistsError
+	var _ *string = &(*new(crmsh.ExistsError)).Name
+	var _ func() string = (*new(crmsh.ExistsError)).Error
+	var _ func(name string) (crmsh.Command, bool) = crmsh.Find
+	var _ func(text string) ([]string, error) = crmsh.Split
+	var _ func(stateDir string) error = daemon.Abandon
+	var _ func(cfg daemon.Config) (daemon.MachineAgents, error) = daemon.Agents
+	var _ func(ctx context.Context, cfg daemon.Config, in policy.Input, resource string, node string, action agents.Action, timeout time.Duration) (result agents.Result, err error) = daemon.ByHand
+	x91, x92, x93, x94, x95 := in3out2(daemon.CheckHere)
+	var _ *context.Context = &x91
+	var _ *daemon.Config = &x92
+	var _ **policy.Config = &x93
+	_ = x94
+	x96 := x94[:][0]
+	_ = x96
+	x97 := x96.Weight
+	_ = x97
+	_ = x97 == x97 // comparable: precheck.Weight
+	_ = (*int)(&x97)
+	var _ func() string = value(x97).String
+	var _ *string = &x96.Resource
+	var _ *string = &x96.Parameter
+	var _ *[]string = &x96.Nodes
+	var _ *string = &x96.Text
+	var _ func() string = value(x96).String
+	var _ *error = &x95
+	var _ daemon.Config
+	var _ *string = &(*new(daemon.Config)).StateDir
+	var _ *string = &(*new(daemon.Config)).RunDir
+	var _ *string = &(*new(daemon.Config)).Socket
+	var _ *[]string = &(*new(daemon.Config)).FenceAgentPath
+	var _ *time.Duration = &(*new(daemon.Config)).DrainLimit
+	var _ *watcher.Machine = &(*new(daemon.Config)).Machine
+	x98 := (*new(daemon.Config)).RecentLog
+	_ = x98
+	_ = x98 == x98 // comparable: *nodelog.Tail
+	x99 := *x98
+	_ = x99
+	var _ func(record []byte) (int, error) = x99.Write
+	var _ *string = &(*new(daemon.Config)).Version
+	var _ *gohclog.Logger = &(*new(daemon.Config)).Logger
+	var _ func() string = value((*new(daemon.Config))).SocketPath
+	var _ func() error = value((*new(daemon.Config))).Validate
+	var _ daemon.Daemon
+	var _ func() api.AgentSource = (*new(daemon.Daemon)).Agents
+	var _ func(ctx context.Context, node string) ([]string, error) = (*new(daemon.Daemon)).Ailments
+	var _ func() <-chan struct{} = (*new(daemon.Daemon)).Changed
+	x100, x101, x102, x103, x104, x105 := in4out2((*new(daemon.Daemon)).Check)
+	var _ *context.Context = &x100
+	var _ *string = &x101
+	x14, x102 = x102, x14
+	var _ *time.Duration = &x103
+	x19, x104 = x104, x19
+	var _ *error = &x105
+	var _ func() api.Cluster = (*new(daemon.Daemon)).Cluster
+	var _ func(ctx context.Context, ttl time.Duration) (string, time.Time, error) = (*new(daemon.Daemon)).CreateToken
+	var _ func(now time.Time) (*control.Decision, error) = (*new(daemon.Daemon)).Decision
+	var _ func(ctx context.Context, node string, agent string) (*agents.Metadata, error) = (*new(daemon.Daemon)).Describe
+	var _ func(ctx context.Context, node string, resource string, index uint64) (*balance.Status, error) = (*new(daemon.Daemon)).Directed
+	var _ func(ctx context.Context, target string) api.FenceLevels = (*new(daemon.Daemon)).FenceLevels
+	var _ func(ctx context.Context) error = (*new(daemon.Daemon)).GiveUp
+	var _ func(node string) time.Time = (*new(daemon.Daemon)).Heartbeat
+	var _ func() (api.Issuer, error) = (*new(daemon.Daemon)).Issuer
+	var _ func(ctx context.Context) error = (*new(daemon.Daemon)).Leave
+	x106 := in0out1((*new(daemon.Daemon)).Past)
+	x36, x106 = x106, x36
+	var _ func(ctx context.Context, node string) string = (*new(daemon.Daemon)).ProbeHost
+	var _ func(ctx context.Context, cmd state.Command) (state.Outcome, error) = (*new(daemon.Daemon)).Propose
+	var _ func(ctx context.Context) (*api.Recovery, error) = (*new(daemon.Daemon)).Prospect
+	var _ func(ctx context.Context, off []string, cmd state.Command) error = (*new(daemon.Daemon)).Recover
+	var _ func(ctx context.Context, node string) ([]api.Refusal, error) = (*new(daemon.Daemon)).Refusals
+	var _ func() string = (*new(daemon.Daemon)).RefusalsFile
+	var _ func(ctx context.Context) error = (*new(daemon.Daemon)).Rekey
+	var _ func(ctx context.Context, name string) error = (*new(daemon.Daemon)).RemoveMember
+	x107, x108, x109, x110, x111 := in3out2((*new(daemon.Daemon)).Report)
+	var _ *context.Context = &x107
+	var _ *string = &x108
+	x27, x109 = x109, x27
+	var _ **api.NodeReport = &x110
+	var _ *error = &x111
+	var _ func() string = (*new(daemon.Daemon)).Self
+	var _ func() *state.State = (*new(daemon.Daemon)).State
+	var _ func(ctx context.Context) error = (*new(daemon.Daemon)).Sync
+	var _ func(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error = (*new(daemon.Daemon)).TakeOver
+	var _ func(ctx context.Context, name string) []api.AlertTest = (*new(daemon.Daemon)).TestAlerts
+	var _ func() string = (*new(daemon.Daemon)).Version
+	var _ func() daemon.Config = daemon.DefaultConfig
+	var _ *error = &daemon.ErrNotHere
+	var _ *error = &daemon.ErrRuns
+	var _ func(p daemon.Place, cluster string, now time.Time) error = daemon.InitCluster
+	var _ func(ctx context.Context, p daemon.Place, token identity.Token) (*identity.Identity, error) = daemon.JoinCluster
+	var _ func(runDir string) ([]string, error) = daemon.LeftRunning
+	var _ daemon.MachineAgents
+	_ = (*new(daemon.MachineAgents)) == (*new(daemon.MachineAgents)) // comparable: daemon.MachineAgents
+	(*new(daemon.MachineAgents)) = interface {
+		AgentMetadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error)
+		AgentNames(ctx context.Context) []string
+		Close() error
+		FenceMetadata(ctx context.Context, agent string) (*agents.Metadata, error)
+	}(nil)
+	var _ func(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) = value((*new(daemon.MachineAgents))).AgentMetadata
+	var _ func(ctx context.Context) []string = value((*new(daemon.MachineAgents))).AgentNames
+	var _ func() error = value((*new(daemon.MachineAgents))).Close
+	var _ func(ctx context.Context, agent string) (*agents.Metadata, error) = value((*new(daemon.MachineAgents))).FenceMetadata
+	var _ func(stateDir string) string = daemon.MembershipDir
+	var _ func(ctx context.Context, log gohclog.Logger, summary func() string, turns func(context.Context) bool) = daemon.Notify
+	var _ = holds{false: 0, daemon.OwnUnit == "holdfast.service": 0}
+	var _ daemon.Place
+	var _ *string = &(*new(daemon.Place)).StateDir
+	var _ *string = &(*new(daemon.Place)).Node
+	var _ *[]string = &(*new(daemon.Place)).Addresses
+	var _ *string = &(*new(daemon.Place)).Version
+	var _ *bool = &(*new(daemon.Place)).Witness
+	var _ *bool = &(*new(daemon.Place)).Observer
+	x112, x113, x114, x115 := in3out1(daemon.ReportHere)
+	var _ *context.Context = &x112
+	var _ *daemon.Config = &x113
+	x27, x114 = x114, x27
+	var _ **api.NodeReport = &x115
+	var _ func(ctx context.Context, cfg daemon.Config, ready func()) error = daemon.Run
+	var _ func(ctx context.Context, stateDir string, cluster string) (node string, address string) = daemon.StillThere
+	var _ demo.Config
+	_ = (*new(demo.Config)) == (*new(demo.Config)) // comparable: demo.Config
+	var _ *string = &(*new(demo.Config)).Executable
+	var _ *io.Writer = &(*new(demo.Config)).Out
+	var _ *bool = &(*new(demo.Config)).JSON
+	var _ *bool = &(*new(demo.Config)).Keep
+	var _ *bool = &(*new(demo.Config)).Hosts
+	var _ *string = &(*new(demo.Config)).Version
+	var _ *gohclog.Logger = &(*new(demo.Config)).Logger
+	var _ func(ctx context.Context, cfg demo.Config) (err error) = demo.Run
+	var _ func(ctx context.Context, address string) error = demo.Serve
+	var _ executor.Alone
+	_ = (*new(executor.Alone)) == (*new(executor.Alone)) // comparable: executor.Alone
+	var _ func() = (*new(executor.Alone)).Begins
+	var _ func() bool = (*new(executor.Alone)).Busy
+	var _ func(index uint64) = (*new(executor.Alone)).Heard
+	var _ func(op *state.Operation) time.Duration = (*new(executor.Alone)).HoldTime
+	var _ func(op *state.Operation) bool = (*new(executor.Alone)).Voids
+	var _ func(op *state.Operation) bool = (*new(executor.Alone)).VoidsAfterEnd
+	var _ executor.Config
+	var _ *string = &(*new(executor.Config)).Node
+	var _ *uint64 = &(*new(executor.Config)).Incarnation
+	var _ *func(agents.Spec) (agents.Agent, error) = &(*new(executor.Config)).Agents
+	var _ *func(context.Context, state.Result) (uint64, error) = &(*new(executor.Config)).Report
+	var _ *func(ctx context.Context, resource string, operation string) = &(*new(executor.Config)).Regained
+	var _ *func(ctx context.Context, resource string, directory string) = &(*new(executor.Config)).FoundAside
+	x116 := (*new(executor.Config)).Names
+	_ = x116
+	_ = x116 == x116 // comparable: *nameserver.Watch
+	x117 := *x116
+	_ = x117
+	var _ func(ctx context.Context) bool = x117.Await
+	x118 := in0out1(x117.Begin)
+	_ = x118
+	_ = x118 == x118 // comparable: *nameserver.Span
+	x119 := *x118
+	_ = x119
+	var _ func() = x119.End
+	var _ func(ctx context.Context) (missed bool, likely bool) = x119.Missed
+	var _ *func(resource string) bool = &(*new(executor.Config)).LeftAlone
+	var _ *func(resource string) bool = &(*new(executor.Config)).RuledOut
+	var _ *func(name string) (string, error) = &(*new(executor.Config)).Secret
+	var _ *func(params map[string]string) []string = &(*new(executor.Config)).Sensitive
+	var _ *string = &(*new(executor.Config)).RunDir
+	var _ *gohclog.Logger = &(*new(executor.Config)).Logger
+	var _ executor.Executor
+	var _ func() = (*new(executor.Executor)).Close
+	var _ func() map[string]bool = (*new(executor.Executor)).DemotedAlone
+	var _ func(ctx context.Context, a policy.Action) agents.Result = (*new(executor.Executor)).End
+	var _ func(ctx context.Context) map[string]agents.Result = (*new(executor.Executor)).EndAll
+	var _ func(ctx context.Context, a policy.Action, wanted func() bool) agents.Result = (*new(executor.Executor)).EndWhile
+	var _ func() map[string]bool = (*new(executor.Executor)).MayRun
+	var _ func(resource string) agents.Code = (*new(executor.Executor)).Role
+	var _ func(s *state.State) = (*new(executor.Executor)).Sync
+	var _ executor.Ledger
+	var _ *string = &(*new(executor.Ledger)).Node
+	var _ *uint64 = &(*new(executor.Ledger)).Incarnation
+	var _ func(s *state.State) bool = (*new(executor.Ledger)).Member
+	var _ func(id string) bool = (*new(executor.Ledger)).Owed
+	var _ func(s *state.State) []*state.Operation = (*new(executor.Ledger)).Take
+	var _ executor.MonitoredResource
+	var _ **state.Operation = &(*new(executor.MonitoredResource)).Basis
+	var _ *bool = &(*new(executor.MonitoredResource)).Watched
+	var _ *map[int64]*executor.Recurring = &(*new(executor.MonitoredResource)).Recurring
+	var _ func(res agents.Result, why string) (policy.OpRecord, bool) = (*new(executor.MonitoredResource)).Look
+	var _ func(text string, now time.Time) = (*new(executor.MonitoredResource)).Mended
+	var _ func() *executor.Recurring = (*new(executor.MonitoredResource)).Nearest
+	var _ func() *state.Operation = (*new(executor.MonitoredResource)).Question
+	var _ func(r *executor.Recurring, res agents.Result) (policy.OpRecord, bool) = (*new(executor.MonitoredResource)).Remark
+	var _ executor.MonitoredResources
+	_ = (*map[string]*executor.MonitoredResource)(&(*new(executor.MonitoredResources)))
+	var _ func(me *state.Node, incarnation uint64) []string = value((*new(executor.MonitoredResources))).Adopt
+	var _ func(op *state.Operation, res agents.Result) = value((*new(executor.MonitoredResources))).After
+	var _ func(op *state.Operation) *state.Operation = value((*new(executor.MonitoredResources))).Before
+	var _ func(me *state.Node, settled func(name string) bool) []string = value((*new(executor.MonitoredResources))).DropStrangers
+	var _ func(me *state.Node, settled func(name string) bool) []string = value((*new(executor.MonitoredResources))).DropUnknown
+	var _ func(was *executor.MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord = value((*new(executor.MonitoredResources))).EndedAlone
+	var _ func(cfg executor.Config) *executor.Executor = executor.New
+	var _ func(r agents.Result) policy.OpRecord = executor.Record
+	var _ executor.Recurring
+	_ = (*new(executor.Recurring)) == (*new(executor.Recurring)) // comparable: executor.Recurring
+	var _ **state.Operation = &(*new(executor.Recurring)).Op
+	var _ func(res agents.Result, why string) (policy.OpRecord, bool) = (*new(executor.Recurring)).Look
+	var _ func(res agents.Result) bool = executor.Refused
+	var _ executor.Run
+	var _ *map[string]string = &(*new(executor.Run)).Params
+	var _ *bool = &(*new(executor.Run)).Unfinished
+	var _ func(name string, h *state.ResourceHistory) bool = executor.Running
+	var _ executor.Runs
+	_ = (*map[string]executor.Run)(&(*new(executor.Runs)))
+	var _ func(me *state.Node) = value((*new(executor.Runs))).Adopt
+	var _ func(op *state.Operation, res agents.Result) policy.OpRecord = value((*new(executor.Runs))).After
+	var _ func(op *state.Operation) *state.Operation = value((*new(executor.Runs))).Before
+	var _ func() map[string]bool = value((*new(executor.Runs))).Names
+	var _ func(a *policy.Action) bool = value((*new(executor.Runs))).NeedsSecrets
+	var _ func(m *agents.Metadata, op *state.Operation, rec policy.OpRecord) policy.OpRecord = executor.RunsWith
+	var _ func(dir string) ([]string, error) = executor.Started
+	var _ executor.Ward
+	var _ **state.Operation = &(*new(executor.Ward)).Basis
+	var _ *bool = &(*new(executor.Ward)).Watched
+	var _ *map[int64]*executor.Recurring = &(*new(executor.Ward)).Recurring
+	var _ func(res agents.Result, why string) (policy.OpRecord, bool) = (*new(executor.Ward)).Look
+	var _ func(text string, now time.Time) = (*new(executor.Ward)).Mended
+	var _ func() *executor.Recurring = (*new(executor.Ward)).Nearest
+	var _ func() *state.Operation = (*new(executor.Ward)).Question
+	var _ func(r *executor.Recurring, res agents.Result) (policy.OpRecord, bool) = (*new(executor.Ward)).Remark
+	var _ executor.Wards
+	_ = (*map[string]*executor.MonitoredResource)(&(*new(executor.Wards)))
+	var _ func(me *state.Node, incarnation uint64) []string = value((*new(executor.Wards))).Adopt
+	var _ func(op *state.Operation, res agents.Result) = value((*new(executor.Wards))).After
+	var _ func(op *state.Operation) *state.Operation = value((*new(executor.Wards))).Before
+	var _ func(me *state.Node, settled func(name string) bool) []string = value((*new(executor.Wards))).DropStrangers
+	var _ func(me *state.Node, settled func(name string) bool) []string = value((*new(executor.Wards))).DropUnknown
+	var _ func(was *executor.MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord = value((*new(executor.Wards))).EndedAlone
+	var _ func(c *policy.Config) fencing.Action = fencejob.Action
+	var _ func(attempt int, stillOff string, quorum bool) time.Duration = fencejob.Alone
+	var _ func(s *state.State, node string) map[string]string = fencejob.Attributes
+	var _ func(attempt int) time.Duration = fencejob.Backoff
+	var _ func(s *state.State, target string, quorum bool) bool = fencejob.BeingFenced
+	var _ func(target string, boot uint64, attempt int, levels []fencing.Level) fencing.Spec = fencejob.BlindPowerOn
+	var _ func(f *state.Fencing, boot uint64) bool = fencejob.Condemns
+	var _ func(c *policy.Config) []fencing.Device = fencejob.Devices
+	var _ fencejob.Finding
+	var _ *int64 = &(*new(fencejob.Finding)).Version
+	var _ *[]fencing.Doubt = &(*new(fencejob.Finding)).Doubts
+	var _ fencejob.Findings
+	_ = (*map[string]fencejob.Finding)(&(*new(fencejob.Findings)))
+	var _ func(target string, version int64) []fencing.Doubt = value((*new(fencejob.Findings))).About
+	var _ func(target string, version int64, d fencing.Doubt) = value((*new(fencejob.Findings))).Add
+	var _ func(s *state.State, id string, executor string) bool = fencejob.HasReceipt
+	var _ func(s *state.State, target string, quorum bool) bool = fencejob.Hunted
+	var _ func(f *state.Fencing) string = fencejob.Key
+	var _ func(f *state.Fencing, self string, incarnation uint64) bool = fencejob.Mine
+	var _ func(w *state.Waking, self string, incarnation uint64) bool = fencejob.MineToPowerOn
+	var _ func(s *state.State, self string, boot uint64, incarnation uint64) (state.Unfence, bool) = fencejob.MineToUnfence
+	var _ func(w *state.Waking, self string, incarnation uint64) bool = fencejob.MineToWake
+	var _ = holds{false: 0, fencejob.Needed == ", and there is no majority without it": 0}
+	var _ func(r fencing.Receipt, format uint64) bool = fencejob.NeedsPowerOn
+	var _ func(s *state.State, v core.View, target string, n int) bool = fencejob.NoteObsolete
+	var _ func(s *state.State, target string, boot uint64) bool = fencejob.OffByHand
+	var _ func(s *state.State, v core.View, target string, now time.Time) fencing.OthersHeard = fencejob.Others
+	var _ func(f *state.Fencing, s *state.State, self string) (over bool, void bool) = fencejob.Over
+	var _ func(w *state.Waking) string = fencejob.PowerOnKey
+	var _ func(attempt int, stillOff string, quorum bool) time.Duration = fencejob.PowerOnPause
+	var _ func(target string, boot uint64, attempt int, stillOff string, now time.Time, format uint64) *state.Woken = fencejob.PowerOnReport
+	var _ time.Duration = fencejob.RecordLimit
+	var _ = holds{false: 0, fencejob.RecordLimit == 10000000000: 0}
+	var _ func(s *state.State, target string, id string) bool = fencejob.Recorded
+	var _ func(w *state.Waking, levels []fencing.Level) fencing.Spec = fencejob.Resume
+	var _ func(target string, boot uint64, attempt int, levels []fencing.Level) fencing.Spec = fencejob.Revive
+	var _ func(s *state.State, target string, up bool, right bool, quorum bool, voters int, attempt int) bool = fencejob.Settled
+	var _ func(spec *fencing.Spec, s *state.State, v core.View, own fencejob.Findings, now time.Time) = fencejob.Suspect
+	var _ func(begun time.Time) string = fencejob.TakeOverID
+	var _ func(c *policy.Config) []fencing.Topology = fencejob.Topologies
+	var _ func(u state.Unfence, failed string, now time.Time) *state.Unfenced = fencejob.Unfenced
+	var _ func(s *state.State, self string, incarnation uint64) []state.Fencing = fencejob.Unfinished
+	var _ time.Duration = fencejob.UnrecordedLimit
+	var _ = holds{false: 0, fencejob.UnrecordedLimit == 5000000000: 0}
+	var _ func(w *state.Waking) string = fencejob.WakeKey
+	var _ func(r fencing.Receipt, format uint64) bool = fencejob.Wakes
+	var _ func(f *state.Fencing, boot uint64) bool = fencejob.WantsReboot
+	var _ func(target string, boot uint64, attempt int, stillOff string, now time.Time, format uint64) *state.Woken = fencejob.Woken
+	var _ = holds{false: 0, hosts.AllLinks == -1: 0}
+	var _ hosts.Answer
+	_ = (*new(hosts.Answer)) == (*new(hosts.Answer)) // comparable: hosts.Answer
+	var _ *time.Time = &(*new(hosts.Answer)).Asked
+	var _ *time.Time = &(*new(hosts.Answer)).At
+	var _ *string = &(*new(hosts.Answer)).Text
+	var _ time.Duration = hosts.AnswerLimit
+	var _ = holds{false: 0, hosts.AnswerLimit == 900000000: 0}
+	var _ = holds{false: 0, hosts.Client == "client": 0}
+	var _ hosts.Config
+	var _ *int = &(*new(hosts.Config)).Count
+	var _ *int = &(*new(hosts.Config)).Links
+	var _ *[]hosts.Machine = &(*new(hosts.Config)).Machines
+	var _ *[]string = &(*new(hosts.Config)).Interfaces
+	var _ *[]netip.Addr = &(*new(hosts.Config)).Reserved
+	var _ *bool = &(*new(hosts.Config)).WithSystemd
+	var _ *bool = &(*new(hosts.Config)).WithClient
+	var _ *[]hosts.File = &(*new(hosts.Config)).Files
+	var _ *string = &(*new(hosts.Config)).Dir
+	var _ *gohclog.Logger = &(*new(hosts.Config)).Logger
+	var _ hosts.Cut
+	_ = (*new(hosts.Cut)) == (*new(hosts.Cut)) // comparable: hosts.Cut
+	var _ *string = &(*new(hosts.Cut)).From
+	var _ *string = &(*new(hosts.Cut)).To
+	var _ *int = &(*new(hosts.Cut)).Link
+	var _ *int = &(*new(hosts.Cut)).Loss
+	var _ hosts.Disk
+	_ = (*new(hosts.Disk)) == (*new(hosts.Disk)) // comparable: hosts.Disk
+	var _ *string = &(*new(hosts.Disk)).Path
+	var _ hosts.DiskConfig
+	var _ *string = &(*new(hosts.DiskConfig)).Path
+	var _ *int = &(*new(hosts.DiskConfig)).Size
+	var _ *string = &(*new(hosts.DiskConfig)).Type
+	var _ *[]hosts.File = &(*new(hosts.DiskConfig)).Files
+	var _ *error = &hosts.ErrOff
+	var _ = holds{false: 0, hosts.FenceSocket == "/var/lib/hosts/fence.sock": 0}
+	var _ hosts.File
+	var _ *string = &(*new(hosts.File)).Path
+	var _ *os.FileMode = &(*new(hosts.File)).Mode
+	var _ *[]byte = &(*new(hosts.File)).Data
+	var _ *string = &(*new(hosts.File)).From
+	var _ *string = &(*new(hosts.File)).Link
+	var _ func() (int64, error) = hosts.FreeMemory
+	var _ func(init int, f func() error) error = hosts.Inside
+	var _ hosts.Lab
+	var _ func(cuts ...hosts.Cut) error = (*new(hosts.Lab)).AddCuts
+	var _ func(name string, link int) netip.Addr = (*new(hosts.Lab)).Address
+	var _ func(ctx context.Context, name string) error = (*new(hosts.Lab)).Boot
+	var _ func() error = (*new(hosts.Lab)).Close
+	var _ func(ctx context.Context, name string, argv ...string) (*exec.Cmd, error) = (*new(hosts.Lab)).Command
+	var _ func(name string) error = (*new(hosts.Lab)).Cut
+	var _ func(ctx context.Context, name string, argv ...string) (string, error) = (*new(hosts.Lab)).Exec
+	var _ func(name string) error = (*new(hosts.Lab)).Heal
+	var _ func() []string = (*new(hosts.Lab)).Hosts
+	var _ func(name string) int = (*new(hosts.Lab)).Init
+	var _ func(name string, files ...hosts.File) error = (*new(hosts.Lab)).Install
+	var _ func(name string) error = (*new(hosts.Lab)).Kill
+	var _ func(c hosts.DiskConfig) (*hosts.Disk, error) = (*new(hosts.Lab)).MakeDisk
+	var _ func(name string, link int) error = (*new(hosts.Lab)).MakeInterface
+	var _ func(name string, size int, files ...hosts.File) (*hosts.Disk, error) = (*new(hosts.Lab)).NewDisk
+	var _ func(subjects ...hosts.Subject) *hosts.Observer = (*new(hosts.Lab)).Observe
+	var _ func(name string) bool = (*new(hosts.Lab)).On
+	var _ func(name string, path string) string = (*new(hosts.Lab)).Path
+	var _ func() hostagent.Power = (*new(hosts.Lab)).Power
+	var _ func(target netip.AddrPort) *hosts.Probe = (*new(hosts.Lab)).ProbeHTTP
+	var _ func(target netip.AddrPort) *hosts.Probe = (*new(hosts.Lab)).ProbeTCP
+	var _ func(name string, path string) (data []byte, err error) = (*new(hosts.Lab)).Read
+	var _ func(name string, link int) error = (*new(hosts.Lab)).RemoveInterface
+	var _ func(socket string, p hostagent.Power) error = (*new(hosts.Lab)).ServeFencing
+	var _ func(cuts ...hosts.Cut) error = (*new(hosts.Lab)).SetCuts
+	var _ func(name string, link int, on bool) error = (*new(hosts.Lab)).SetPort
+	var _ func() (back func() error, err error) = hosts.LeaveSession
+	var _ func() (string, error) = hosts.LoopbackAddress
+	var _ hosts.Machine
+	var _ *string = &(*new(hosts.Machine)).Name
+	var _ *[][]netip.Prefix = &(*new(hosts.Machine)).Addresses
+	var _ = holds{false: 0, hosts.MemoryFor == 104857600: 0}
+	var _ func(withSystemd bool) []string = hosts.Missing
+	var _ func(ctx context.Context, cfg hosts.Config) (*hosts.Lab, error) = hosts.New
+	var _ hosts.Observer
+	var _ func(ctx context.Context, pleases func([]hosts.Span) bool) ([]hosts.Span, error) = (*new(hosts.Observer)).Await
+	var _ func(limit time.Duration) error = (*new(hosts.Observer)).Err
+	var _ func(s hosts.Subject) []string = (*new(hosts.Observer)).Holders
+	var _ func() []hosts.Overlap = (*new(hosts.Observer)).Overlaps
+	var _ func() []hosts.Span = (*new(hosts.Observer)).Spans
+	var _ func() = (*new(hosts.Observer)).Stop
+	var _ func() string = (*new(hosts.Observer)).String
+	var _ hosts.Outage
+	_ = (*new(hosts.Outage)) == (*new(hosts.Outage)) // comparable: hosts.Outage
+	var _ *time.Time = &(*new(hosts.Outage)).From
+	var _ *time.Time = &(*new(hosts.Outage)).To
+	var _ func() time.Duration = value((*new(hosts.Outage))).For
+	var _ hosts.Overlap
+	_ = (*new(hosts.Overlap)) == (*new(hosts.Overlap)) // comparable: hosts.Overlap
+	var _ *hosts.Subject = &(*new(hosts.Overlap)).Subject
+	var _ *hosts.Span = &(*new(hosts.Overlap)).A
+	var _ *hosts.Span = &(*new(hosts.Overlap)).B
+	var _ *time.Duration = &(*new(hosts.Overlap)).For
+	var _ func() string = value((*new(hosts.Overlap))).String
+	var _ hosts.Probe
+	var _ func() []hosts.Answer = (*new(hosts.Probe)).Answers
+	var _ func(ctx context.Context, after time.Time) (hosts.Answer, error) = (*new(hosts.Probe)).AwaitAnswer
+	var _ func() error = (*new(hosts.Probe)).Err
+	var _ func(after time.Time, limit time.Duration) []hosts.Outage = (*new(hosts.Probe)).Outages
+	var _ func() = (*new(hosts.Probe)).Stop
+	var _ func() int = (*new(hosts.Probe)).Unanswered
+	var _ time.Duration = hosts.ProbeEvery
+	var _ = holds{false: 0, hosts.ProbeEvery == 10000000: 0}
+	var _ func(space *os.File, target netip.AddrPort, http bool, heard func(hosts.Answer)) *hosts.Probe = hosts.ProbeFrom
+	var _ func(target netip.AddrPort) *hosts.Probe = hosts.ProbeFromHere
+	var _ func(init int) bool = hosts.Runs
+	var _ time.Duration = hosts.SampleEvery
+	var _ = holds{false: 0, hosts.SampleEvery == 10000000: 0}
+	var _ hosts.Span
+	_ = (*new(hosts.Span)) == (*new(hosts.Span)) // comparable: hosts.Span
+	var _ *hosts.Subject = &(*new(hosts.Span)).Subject
+	var _ *string = &(*new(hosts.Span)).Host
+	var _ *time.Time = &(*new(hosts.Span)).First
+	var _ *time.Time = &(*new(hosts.Span)).Last
+	var _ *string = &(*new(hosts.Span)).Value
+	var _ *bool = &(*new(hosts.Span)).Open
+	var _ hosts.Subject
+	_ = (*new(hosts.Subject)) == (*new(hosts.Subject)) // comparable: hosts.Subject
+	var _ *netip.Addr = &(*new(hosts.Subject)).Address
+	var _ *string = &(*new(hosts.Subject)).Mount
+	var _ *string = &(*new(hosts.Subject)).Unit
+	var _ func() string = value((*new(hosts.Subject))).String
+	var _ func(pid int) ([]string, error) = hosts.Sweep
+	var _ func(a policy.Action) string = render.ActionText
+	var _ func(w io.Writer, plan *policy.Plan) error = render.Actions
+	var _ func(class string, provider string, kind string) string = render.Agent
+	var _ func(w io.Writer, plan *policy.Plan) error = render.Dot
+	var _ func(w io.Writer, x *policy.Explanation, fixes map[string][]string) error = render.Explanation
+	var _ render.Failure
+	_ = (*new(render.Failure)) == (*new(render.Failure)) // comparable: render.Failure
+	var _ *string = &(*new(render.Failure)).Resource
+	var _ *string = &(*new(render.Failure)).Operation
+	var _ *int64 = &(*new(render.Failure)).IntervalMS
+	var _ *string = &(*new(render.Failure)).Node
+	var _ *int64 = &(*new(render.Failure)).RC
+	var _ *int64 = &(*new(render.Failure)).Status
+	var _ *int64 = &(*new(render.Failure)).CallID
+	var _ *string = &(*new(render.Failure)).Reason
+	var _ *time.Time = &(*new(render.Failure)).LastChange
+	var _ *int64 = &(*new(render.Failure)).QueueMS
+	var _ *int64 = &(*new(render.Failure)).ExecMS
+	var _ func(status *policy.Status) []render.Failure = render.Failures
+	var _ render.FenceEvent
+	_ = (*new(render.FenceEvent)) == (*new(render.FenceEvent)) // comparable: render.FenceEvent
+	var _ *string = &(*new(render.FenceEvent)).Action
+	var _ *string = &(*new(render.FenceEvent)).Target
+	var _ *render.Outcome = &(*new(render.FenceEvent)).Outcome
+	var _ *string = &(*new(render.FenceEvent)).Delegate
+	var _ *string = &(*new(render.FenceEvent)).Client
+	var _ *string = &(*new(render.FenceEvent)).Origin
+	var _ *string = &(*new(render.FenceEvent)).Reason
+	var _ *time.Time = &(*new(render.FenceEvent)).Completed
+	var _ render.Outcome = render.FenceFailed
+	var _ = holds{false: 0, render.FenceFailed == "failed": 0}
+	var _ render.Outcome = render.FencePending
+	var _ = holds{false: 0, render.FencePending == "pending": 0}
+	var _ render.Outcome = render.FenceSucceeded
+	var _ = holds{false: 0, render.FenceSucceeded == "successful": 0}
+	var _ func(status *policy.Status) map[string]string = render.HistoryAgents
+	var _ render.Options
+	_ = (*new(render.Options)) == (*new(render.Options)) // comparable: render.Options
+	var _ *bool = &(*new(render.Options)).Inactive
+	var _ *bool = &(*new(render.Options)).Brief
+	var _ *bool = &(*new(render.Options)).ByNode
+	var _ *bool = &(*new(render.Options)).NoHeaders
+	var _ *int = &(*new(render.Options)).Indent
+	var _ *bool = &(*new(render.Options)).Color
+	var _ render.Outcome
+	_ = (*new(render.Outcome)) == (*new(render.Outcome)) // comparable: render.Outcome
+	_ = (*string)(&(*new(render.Outcome)))
+	var _ func(rc int64) string = render.ResultText
+	var _ func(p policy.Placement) string = render.RoleText
+	var _ func(w io.Writer, plan *policy.Plan) error = render.SVG
+	var _ func(w io.Writer, v render.View, o render.Options) error = render.Status
+	var _ render.Summary
+	_ = (*new(render.Summary)) == (*new(render.Summary)) // comparable: render.Summary
+	var _ *string = &(*new(render.Summary)).Cluster
+	var _ *string = &(*new(render.Summary)).DC
+	var _ *string = &(*new(render.Summary)).Version
+	var _ *bool = &(*new(render.Summary)).Quorum
+	var _ *time.Time = &(*new(render.Summary)).LastUpdated
+	var _ *time.Time = &(*new(render.Summary)).LastChange
+	var _ *string = &(*new(render.Summary)).ChangedBy
+	var _ *bool = &(*new(render.Summary)).Maintenance
+	var _ *bool = &(*new(render.Summary)).StopAll
+	var _ *bool = &(*new(render.Summary)).NoFencing
+	var _ render.View
+	var _ **render.Summary = &(*new(render.View)).Summary
+	var _ **policy.Config = &(*new(render.View)).Config
+	var _ *[]policy.NodeView = &(*new(render.View)).Nodes
+	var _ *[]policy.Placement = &(*new(render.View)).Placement
+	var _ *[]render.Failure = &(*new(render.View)).Failures
+	var _ *[]render.FenceEvent = &(*new(render.View)).Fencing
+	var _ *map[string]string = &(*new(render.View)).Agents
+	var _ shell.Host
+	_ = (*new(shell.Host)) == (*new(shell.Host)) // comparable: shell.Host
+	(*new(shell.Host)) = interface {
+		CloseDraft()
+		Complete(ctx context.Context, args []string) []string
+		Confirm(question string) error
+		Dirty() bool
+		Fail(message string)
+		OpenDraft(ctx context.Context) error
+		Run(ctx context.Context, args []string) int
+		Tree() *cobra.Command
+		Where(ctx context.Context) string
+	}(nil)
+	var _ func() = value((*new(shell.Host))).CloseDraft
+	var _ func(ctx context.Context, args []string) []string = value((*new(shell.Host))).Complete
+	var _ func(question string) error = value((*new(shell.Host))).Confirm
+	var _ func() bool = value((*new(shell.Host))).Dirty
+	var _ func(message string) = value((*new(shell.Host))).Fail
+	var _ func(ctx context.Context) error = value((*new(shell.Host))).OpenDraft
+	var _ func(ctx context.Context, args []string) int = value((*new(shell.Host))).Run
+	var _ func() *cobra.Command = value((*new(shell.Host))).Tree
+	var _ func(ctx context.Context) string = value((*new(shell.Host))).Where
+	var _ func(cmd *cobra.Command, word string) string = shell.Nearest
+	var _ shell.Session
+	var _ *shell.Host = &(*new(shell.Session)).Host
+	var _ *io.Writer = &(*new(shell.Session)).Out
+	var _ *io.Writer = &(*new(shell.Session)).Err
+	var _ *bool = &(*new(shell.Session)).Batch
+	var _ func() bool = (*new(shell.Session)).Done
+	var _ func(ctx context.Context) int = (*new(shell.Session)).End
+	var _ func(ctx context.Context, level ...string) int = (*new(shell.Session)).Enter
+	var _ func(ctx context.Context, text string) int = (*new(shell.Session)).Line
+	var _ func(ctx context.Context) string = (*new(shell.Session)).Prompt
+	var _ func(ctx context.Context, line *liner.State, history string) int = (*new(shell.Session)).Run
+	var _ func(ctx context.Context, in io.Reader, goOn bool) (int, error) = (*new(shell.Session)).RunBatch
+	var _ sim.Fault
+	_ = (*new(sim.Fault)) == (*new(sim.Fault)) // comparable: sim.Fault
+	var _ *time.Duration = &(*new(sim.Fault)).At
+	var _ *time.Duration = &(*new(sim.Fault)).For
+	var _ *string = &(*new(sim.Fault)).Kind
+	var _ *int = &(*new(sim.Fault)).Node
+	var _ *int = &(*new(sim.Fault)).With
+	var _ *string = &(*new(sim.Fault)).What
+	var _ func() string = value((*new(sim.Fault))).String
+	var _ sim.Options
+	var _ *uint64 = &(*new(sim.Options)).Seed
+	var _ *int = &(*new(sim.Options)).Nodes
+	var _ *time.Duration = &(*new(sim.Options)).Duration
+	var _ *[]sim.Fault = &(*new(sim.Options)).Faults
+	var _ *bool = &(*new(sim.Options)).Witness
+	var _ *bool = &(*new(sim.Options)).Watchdogs
+	var _ *bool = &(*new(sim.Options)).Disks
+	var _ *io.Writer = &(*new(sim.Options)).Trace
+	var _ sim.Result
+	var _ *uint64 = &(*new(sim.Result)).Seed
+	var _ *int = &(*new(sim.Result)).Nodes
+	var _ **sim.Violation = &(*new(sim.Result)).Violation
+	var _ *[]sim.Fault = &(*new(sim.Result)).Faults
+	var _ *sim.Stats = &(*new(sim.Result)).Stats
+	var _ func(ctx context.Context, o sim.Options) (sim.Result, error) = sim.Run
+	var _ time.Duration = sim.Settle
+	var _ = holds{false: 0, sim.Settle == 60000000000: 0}
+	var _ func(ctx context.Context, o sim.Options, r sim.Result) (sim.Result, error) = sim.Shrink
+	var _ sim.Stats
+	_ = (*new(sim.Stats)) == (*new(sim.Stats)) // comparable: sim.Stats
+	var _ *time.Duration = &(*new(sim.Stats)).Virtual
+	var _ *int = &(*new(sim.Stats)).Events
+	var _ *int = &(*new(sim.Stats)).Entries
+	var _ *int = &(*new(sim.Stats)).Acked
+	var _ *int = &(*new(sim.Stats)).Leaders
+	var _ *int = &(*new(sim.Stats)).Fencings
+	var _ *int = &(*new(sim.Stats)).Moves
+	var _ *int = &(*new(sim.Stats)).Takeovers
+	var _ func(o sim.Stats) = (*new(sim.Stats)).Add
+	var _ sim.Violation
+	_ = (*new(sim.Violation)) == (*new(sim.Violation)) // comparable: sim.Violation
+	var _ *string = &(*new(sim.Violation)).Promise
+	var _ *time.Duration = &(*new(sim.Violation)).At
+	var _ *string = &(*new(sim.Violation)).Text
+	var _ func() string = (*new(sim.Violation)).String
+	var _ func(s *state.State, actions []policy.Action) *state.State = state.Accomplished
+	var _ state.Alerted
+	_ = (*new(state.Alerted)) == (*new(state.Alerted)) // comparable: state.Alerted
+	var _ *uint64 = &(*new(state.Alerted)).Index
+	var _ **state.Positions = &(*new(state.Alerted)).Behind
+	var _ func(s *state.State) *state.State = state.AllStopped
+	var _ func(s *state.State, e state.Entry) (*state.State, state.Outcome) = state.Apply
+	var _ = holds{false: 0, state.AsideAttribute == "holdfast-mounted-aside": 0}
+	var _ state.AuditRecord
+	_ = (*new(state.AuditRecord)) == (*new(state.AuditRecord)) // comparable: state.AuditRecord
+	var _ *int64 = &(*new(state.AuditRecord)).At
+	var _ *string = &(*new(state.AuditRecord)).By
+	var _ *string = &(*new(state.AuditRecord)).What
+	var _ func(rsc string) string = state.BaseName
+	var _ state.Begin
+	var _ *uint64 = &(*new(state.Begin)).Seen
+	var _ *[]state.Operation = &(*new(state.Begin)).Ops
+	var _ func(r *policy.Resource, node string) bool = state.CanTarget
+	var _ func(c *policy.Config, resource string) string = state.CauseOf
+	var _ state.Certificate
+	var _ *string = &(*new(state.Certificate)).Key
+	var _ *string = &(*new(state.Certificate)).Name
+	var _ *[]string = &(*new(state.Certificate)).Roles
+	var _ *int64 = &(*new(state.Certificate)).Expires
+	var _ *string = &(*new(state.Certificate)).Author
+	var _ *int64 = &(*new(state.Certificate)).At
+	var _ *int64 = &(*new(state.Certificate)).Revoked
+	var _ func() string = value((*new(state.Certificate))).ID
+	var _ func(task string) bool = state.Changes
+	var _ state.Cleanup
+	_ = (*new(state.Cleanup)) == (*new(state.Cleanup)) // comparable: state.Cleanup
+	var _ *string = &(*new(state.Cleanup)).Resource
+	var _ *string = &(*new(state.Cleanup)).Node
+	var _ *string = &(*new(state.Cleanup)).Operation
+	var _ *bool = &(*new(state.Cleanup)).Forget
+	var _ *bool = &(*new(state.Cleanup)).Look
+	var _ *bool = &(*new(state.Cleanup)).Regained
+	var _ state.ClearRules
+	_ = (*new(state.ClearRules)) == (*new(state.ClearRules)) // comparable: state.ClearRules
+	var _ *string = &(*new(state.ClearRules)).Resource
+	var _ *string = &(*new(state.ClearRules)).ID
+	var _ state.Cluster
+	var _ *int64 = &(*new(state.Cluster)).FailureTimeoutMS
+	var _ *int64 = &(*new(state.Cluster)).FenceTestMS
+	var _ *string = &(*new(state.Cluster)).Watchdog
+	var _ *int64 = &(*new(state.Cluster)).WatchdogMS
+	var _ *bool = &(*new(state.Cluster)).KeepVotes
+	var _ *int = &(*new(state.Cluster)).HealthPort
+	var _ *bool = &(*new(state.Cluster)).ACLs
+	var _ *bool = &(*new(state.Cluster)).NoRemoteAccess
+	var _ *[]string = &(*new(state.Cluster)).RemoteNames
+	var _ *[]int = &(*new(state.Cluster)).Priorities
+	var _ state.ClusterSetting
+	_ = (*new(state.ClusterSetting)) == (*new(state.ClusterSetting)) // comparable: state.ClusterSetting
+	var _ *bool = &(*new(state.ClusterSetting)).Maintenance
+	var _ *string = &(*new(state.ClusterSetting)).By
+	var _ *int64 = &(*new(state.ClusterSetting)).At
+	var _ state.Command
+	_ = (*new(state.Command)) == (*new(state.Command)) // comparable: state.Command
+	var _ *int64 = &(*new(state.Command)).At
+	var _ *string = &(*new(state.Command)).By
+	var _ *uint64 = &(*new(state.Command)).Term
+	var _ **state.Once = &(*new(state.Command)).Once
+	var _ *uint64 = &(*new(state.Command)).Weighed
+	var _ **state.SetConfig = &(*new(state.Command)).SetConfig
+	var _ **state.Join = &(*new(state.Command)).Join
+	var _ **state.Lost = &(*new(state.Command)).Lost
+	var _ **state.Leave = &(*new(state.Command)).Leave
+	var _ **state.Left = &(*new(state.Command)).Left
+	var _ **state.Watched = &(*new(state.Command)).Watched
+	var _ **state.Forget = &(*new(state.Command)).Forget
+	var _ **state.Begin = &(*new(state.Command)).Begin
+	var _ **state.Result = &(*new(state.Command)).Result
+	var _ **state.Results = &(*new(state.Command)).Results
+	var _ **state.Expire = &(*new(state.Command)).Expire
+	var _ **state.FenceBegin = &(*new(state.Command)).FenceBegin
+	var _ **state.FenceEnd = &(*new(state.Command)).FenceEnd
+	var _ **state.FenceConfirm = &(*new(state.Command)).FenceConfirm
+	var _ **state.Wake = &(*new(state.Command)).Wake
+	var _ **state.Woken = &(*new(state.Command)).Woken
+	var _ **state.Unfence = &(*new(state.Command)).Unfence
+	var _ **state.Unfenced = &(*new(state.Command)).Unfenced
+	var _ **state.TakeOver = &(*new(state.Command)).TakeOver
+	var _ **state.TestFencing = &(*new(state.Command)).TestFencing
+	var _ **state.FenceTested = &(*new(state.Command)).FenceTested
+	var _ **state.SetNode = &(*new(state.Command)).SetNode
+	var _ **state.SetCluster = &(*new(state.Command)).SetCluster
+	var _ **state.SetAttribute = &(*new(state.Command)).SetAttribute
+	var _ **state.SetResource = &(*new(state.Command)).SetResource
+	var _ **state.ManualRule = &(*new(state.Command)).AddRule
+	var _ **state.ClearRules = &(*new(state.Command)).ClearRules
+	var _ **state.Move = &(*new(state.Command)).StartMove
+	var _ **state.EndMove = &(*new(state.Command)).EndMove
+	var _ **state.Restart = &(*new(state.Command)).Restart
+	var _ **state.Cleanup = &(*new(state.Command)).Cleanup
+	var _ **state.Alerted = &(*new(state.Command)).Alerted
+	var _ **state.Regained = &(*new(state.Command)).Regained
+	var _ **state.SetVerdicts = &(*new(state.Command)).SetVerdicts
+	var _ **state.SetServer = &(*new(state.Command)).SetServer
+	var _ **state.Survived = &(*new(state.Command)).Survived
+	var _ **state.SetUnwatched = &(*new(state.Command)).SetUnwatched
+	var _ **state.SetDraft = &(*new(state.Command)).SetDraft
+	var _ **state.Certificate = &(*new(state.Command)).AddCertificate
+	var _ **state.RevokeCertificates = &(*new(state.Command)).RevokeCertificates
+	var _ **state.EndSessions = &(*new(state.Command)).EndSessions
+	var _ **state.ForgetFencings = &(*new(state.Command)).ForgetFencings
+	var _ **state.Recovered = &(*new(state.Command)).Recovered
+	var _ **state.RestoreBackup = &(*new(state.Command)).RestoreBackup
+	var _ func() ([]byte, error) = (*new(state.Command)).Encode
+	var _ func(inForce uint64) ([]byte, error) = (*new(state.Command)).EncodeFor
+	var _ func(inForce uint64) = (*new(state.Command)).Fit
+	var _ func() uint64 = (*new(state.Command)).Format
+	var _ func(inForce uint64) *state.Refusal = (*new(state.Command)).TooNew
+	var _ state.Config
+	var _ *int64 = &(*new(state.Config)).Version
+	var _ *[]state.Document = &(*new(state.Config)).Documents
+	var _ **policy.Config = &(*new(state.Config)).Policy
+	var _ *state.Cluster = &(*new(state.Config)).Cluster
+	var _ *string = &(*new(state.Config)).Author
+	var _ *string = &(*new(state.Config)).Comment
+	var _ *int64 = &(*new(state.Config)).At
+	var _ state.Kind = state.Conflict
+	var _ = holds{false: 0, state.Conflict == "conflict": 0}
+	var _ func(b []byte) (*state.Command, error) = state.DecodeCommand
+	var _ = holds{false: 0, state.DemotedAlone == "demoted by the no-quorum-policy": 0}
+	var _ func(r *policy.Resource) map[string]bool = state.Descendants
+	var _ state.DeviceAnswer
+	_ = (*new(state.DeviceAnswer)) == (*new(state.DeviceAnswer)) // comparable: state.DeviceAnswer
+	var _ *int = &(*new(state.DeviceAnswer)).Level
+	var _ *string = &(*new(state.DeviceAnswer)).Device
+	var _ *string = &(*new(state.DeviceAnswer)).Action
+	var _ *string = &(*new(state.DeviceAnswer)).Plug
+	var _ *bool = &(*new(state.DeviceAnswer)).OK
+	var _ *string = &(*new(state.DeviceAnswer)).Text
+	var _ *int64 = &(*new(state.DeviceAnswer)).TookMS
+	var _ *bool = &(*new(state.DeviceAnswer)).Foreign
+	var _ state.Directed
+	_ = (*new(state.Directed)) == (*new(state.Directed)) // comparable: state.Directed
+	var _ *string = &(*new(state.Directed)).Resource
+	var _ *string = &(*new(state.Directed)).Address
+	var _ *bool = &(*new(state.Directed)).First
+	var _ state.Document
+	_ = (*new(state.Document)) == (*new(state.Document)) // comparable: state.Document
+	var _ *string = &(*new(state.Document)).Name
+	var _ *string = &(*new(state.Document)).Text
+	var _ state.Draft
+	var _ *string = &(*new(state.Draft)).Name
+	var _ *uint64 = &(*new(state.Draft)).Revision
+	var _ *string = &(*new(state.Draft)).Author
+	var _ *int64 = &(*new(state.Draft)).At
+	var _ *state.DraftText = &(*new(state.Draft)).DraftText
+	var _ *[]state.Document = &(*new(state.Draft)).Base
+	var _ *[]state.Document = &(*new(state.Draft)).Documents
+	var _ state.DraftText
+	var _ *[]state.Document = &(*new(state.DraftText)).Base
+	var _ *[]state.Document = &(*new(state.DraftText)).Documents
+	var _ func(c *policy.Config, f func(r *policy.Resource)) = state.EachResource
+	var _ state.EndMove
+	_ = (*new(state.EndMove)) == (*new(state.EndMove)) // comparable: state.EndMove
+	var _ *string = &(*new(state.EndMove)).Resource
+	var _ *int64 = &(*new(state.EndMove)).At
+	var _ *bool = &(*new(state.EndMove)).Holds
+	var _ state.EndSessions
+	_ = (*new(state.EndSessions)) == (*new(state.EndSessions)) // comparable: state.EndSessions
+	var _ *string = &(*new(state.EndSessions)).Who
+	var _ *string = &(*new(state.EndSessions)).Session
+	var _ func(s *state.State, node string, a policy.Action, ok bool, at int64) *state.State = state.Ended
+	var _ state.Entry
+	var _ *uint64 = &(*new(state.Entry)).Index
+	var _ *uint64 = &(*new(state.Entry)).Term
+	var _ *[]byte = &(*new(state.Entry)).Data
+	var _ func(c *policy.Config, names []string) []string = state.ExpandTags
+	var _ state.Expire
+	_ = (*new(state.Expire)) == (*new(state.Expire)) // comparable: state.Expire
+	var _ *string = &(*new(state.Expire)).Op
+	var _ state.Failure
+	_ = (*new(state.Failure)) == (*new(state.Failure)) // comparable: state.Failure
+	var _ *int64 = &(*new(state.Failure)).Count
+	var _ *int64 = &(*new(state.Failure)).Last
+	var _ *string = &(*new(state.Failure)).Reason
+	var _ state.Fell
+	_ = (*new(state.Fell)) == (*new(state.Fell)) // comparable: state.Fell
+	var _ *string = &(*new(state.Fell)).Node
+	var _ *uint64 = &(*new(state.Fell)).Boot
+	var _ state.FenceBegin
+	var _ *string = &(*new(state.FenceBegin)).Target
+	var _ *uint64 = &(*new(state.FenceBegin)).Boot
+	var _ *string = &(*new(state.FenceBegin)).Action
+	var _ *string = &(*new(state.FenceBegin)).Reason
+	var _ *string = &(*new(state.FenceBegin)).Executor
+	var _ *int = &(*new(state.FenceBegin)).Attempt
+	var _ *int64 = &(*new(state.FenceBegin)).DelayMS
+	var _ *uint64 = &(*new(state.FenceBegin)).Seen
+	var _ *string = &(*new(state.FenceBegin)).Requested
+	var _ *bool = &(*new(state.FenceBegin)).Manual
+	var _ *[]string = &(*new(state.FenceBegin)).Causes
+	var _ *bool = &(*new(state.FenceBegin)).Left
+	var _ *bool = &(*new(state.FenceBegin)).Fell
+	var _ state.FenceConfirm
+	var _ *string = &(*new(state.FenceConfirm)).Target
+	var _ *uint64 = &(*new(state.FenceConfirm)).Boot
+	var _ *fencing.Receipt = &(*new(state.FenceConfirm)).Receipt
+	var _ *bool = &(*new(state.FenceConfirm)).Manual
+	var _ state.FenceDoubt
+	_ = (*new(state.FenceDoubt)) == (*new(state.FenceDoubt)) // comparable: state.FenceDoubt
+	var _ *fencing.Doubt = &(*new(state.FenceDoubt)).Doubt
+	var _ *string = &(*new(state.FenceDoubt)).Device
+	var _ *string = &(*new(state.FenceDoubt)).Hit
+	var _ *uint64 = &(*new(state.FenceDoubt)).HitBoot
+	var _ *string = &(*new(state.FenceDoubt)).Text
+	var _ *bool = &(*new(state.FenceDoubt)).Unsure
+	var _ *bool = &(*new(state.FenceDoubt)).Foreign
+	var _ *string = &(*new(state.FenceDoubt)).Target
+	var _ *int64 = &(*new(state.FenceDoubt)).At
+	var _ state.FenceEnd
+	var _ *string = &(*new(state.FenceEnd)).ID
+	var _ *int = &(*new(state.FenceEnd)).Attempt
+	var _ *string = &(*new(state.FenceEnd)).Target
+	var _ *uint64 = &(*new(state.FenceEnd)).Boot
+	var _ *string = &(*new(state.FenceEnd)).Executor
+	var _ **fencing.Receipt = &(*new(state.FenceEnd)).Receipt
+	var _ *string = &(*new(state.FenceEnd)).Error
+	var _ *int64 = &(*new(state.FenceEnd)).Retry
+	var _ *bool = &(*new(state.FenceEnd)).Wakes
+	var _ *[]fencing.Doubt = &(*new(state.FenceEnd)).Doubts
+	var _ state.FenceProof
+	_ = (*new(state.FenceProof)) == (*new(state.FenceProof)) // comparable: state.FenceProof
+	var _ *int64 = &(*new(state.FenceProof)).At
+	var _ *string = &(*new(state.FenceProof)).By
+	var _ *bool = &(*new(state.FenceProof)).Fenced
+	var _ state.FenceRecord
+	var _ *string = &(*new(state.FenceRecord)).ID
+	var _ *string = &(*new(state.FenceRecord)).Target
+	var _ *uint64 = &(*new(state.FenceRecord)).Boot
+	var _ *string = &(*new(state.FenceRecord)).Action
+	var _ *string = &(*new(state.FenceRecord)).Executor
+	var _ *string = &(*new(state.FenceRecord)).Requested
+	var _ *string = &(*new(state.FenceRecord)).Reason
+	var _ *bool = &(*new(state.FenceRecord)).OK
+	var _ *string = &(*new(state.FenceRecord)).Error
+	var _ **fencing.Receipt = &(*new(state.FenceRecord)).Receipt
+	var _ *int64 = &(*new(state.FenceRecord)).Begun
+	var _ *int64 = &(*new(state.FenceRecord)).Ended
+	var _ *uint64 = &(*new(state.FenceRecord)).Index
+	var _ *[]fencing.Doubt = &(*new(state.FenceRecord)).Doubts
+	var _ *bool = &(*new(state.FenceRecord)).Survived
+	var _ state.FenceTest
+	var _ *string = &(*new(state.FenceTest)).ID
+	var _ *string = &(*new(state.FenceTest)).Target
+	var _ *int64 = &(*new(state.FenceTest)).At
+	var _ *string = &(*new(state.FenceTest)).By
+	var _ *[]string = &(*new(state.FenceTest)).Asked
+	var _ *map[string]state.TestAnswer = &(*new(state.FenceTest)).Answers
+	var _ func(node string, clock int64) bool = (*new(state.FenceTest)).Awaits
+	var _ state.FenceTested
+	var _ *string = &(*new(state.FenceTested)).ID
+	var _ *string = &(*new(state.FenceTested)).Node
+	var _ *state.TestAnswer = &(*new(state.FenceTested)).Answer
+	var _ *bool = &(*new(state.FenceTested)).Remember
+	var _ func(s *state.State, node string) *state.State = state.Fenced
+	var _ state.FencedFor
+	_ = (*new(state.FencedFor)) == (*new(state.FencedFor)) // comparable: state.FencedFor
+	var _ *string = &(*new(state.FencedFor)).Cause
+	var _ *string = &(*new(state.FencedFor)).Node
+	var _ *uint64 = &(*new(state.FencedFor)).Boot
+	var _ *int64 = &(*new(state.FencedFor)).At
+	var _ state.Fencing
+	var _ *string = &(*new(state.Fencing)).ID
+	var _ *string = &(*new(state.Fencing)).Target
+	var _ *uint64 = &(*new(state.Fencing)).Boot
+	var _ *string = &(*new(state.Fencing)).Action
+	var _ *string = &(*new(state.Fencing)).Reason
+	var _ *string = &(*new(state.Fencing)).Requested
+	var _ *bool = &(*new(state.Fencing)).Manual
+	var _ *string = &(*new(state.Fencing)).Executor
+	var _ *uint64 = &(*new(state.Fencing)).Incarnation
+	var _ *int = &(*new(state.Fencing)).Attempt
+	var _ *int64 = &(*new(state.Fencing)).Since
+	var _ *bool = &(*new(state.Fencing)).Running
+	var _ *int64 = &(*new(state.Fencing)).Retry
+	var _ *int64 = &(*new(state.Fencing)).Begun
+	var _ *int64 = &(*new(state.Fencing)).DelayMS
+	var _ *string = &(*new(state.Fencing)).LastError
+	var _ *[]state.Fell = &(*new(state.Fencing)).Fell
+	var _ func(c *policy.Config, name string) *policy.Resource = state.FindResource
+	var _ state.Flap
+	_ = (*new(state.Flap)) == (*new(state.Flap)) // comparable: state.Flap
+	var _ *int = &(*new(state.Flap)).Losses
+	var _ *int64 = &(*new(state.Flap)).Since
+	var _ *int64 = &(*new(state.Flap)).Last
+	var _ *string = &(*new(state.Flap)).Reason
+	var _ func() time.Time = value((*new(state.Flap))).Until
+	var _ state.Forget
+	_ = (*new(state.Forget)) == (*new(state.Forget)) // comparable: state.Forget
+	var _ *string = &(*new(state.Forget)).Node
+	var _ *bool = &(*new(state.Forget)).Idle
+	var _ state.ForgetFencings
+	_ = (*new(state.ForgetFencings)) == (*new(state.ForgetFencings)) // comparable: state.ForgetFencings
+	var _ *string = &(*new(state.ForgetFencings)).Target
+	var _ = holds{false: 0, state.Format >= 1: 0}
+	var _ state.Former
+	_ = (*new(state.Former)) == (*new(state.Former)) // comparable: state.Former
+	var _ *string = &(*new(state.Former)).Resource
+	var _ *string = &(*new(state.Former)).Node
+	var _ func(last *policy.Config, next *policy.Config) map[string]string = state.FormerNames
+	var _ state.Kind = state.Invalid
+	var _ = holds{false: 0, state.Invalid == "invalid": 0}
+	var _ func(r *policy.Resource) bool = state.IsBuiltInDatabase
+	var _ func(id string) bool = state.IsLastFailure
+	var _ state.Join
+	_ = (*new(state.Join)) == (*new(state.Join)) // comparable: state.Join
+	var _ *string = &(*new(state.Join)).Node
+	var _ *uint64 = &(*new(state.Join)).Boot
+	var _ *uint64 = &(*new(state.Join)).Incarnation
+	var _ *string = &(*new(state.Join)).Version
+	var _ *bool = &(*new(state.Join)).Remember
+	var _ *bool = &(*new(state.Join)).Crashed
+	var _ = holds{false: 0, state.KeepOnce == 256: 0}
+	var _ state.Kept
+	_ = (*new(state.Kept)) == (*new(state.Kept)) // comparable: state.Kept
+	var _ *string = &(*new(state.Kept)).Resource
+	var _ *bool = &(*new(state.Kept)).Promoted
+	var _ state.Kind
+	_ = (*new(state.Kind)) == (*new(state.Kind)) // comparable: state.Kind
+	_ = (*string)(&(*new(state.Kind)))
+	var _ state.Leave
+	_ = (*new(state.Leave)) == (*new(state.Leave)) // comparable: state.Leave
+	var _ *string = &(*new(state.Leave)).Node
+	var _ *bool = &(*new(state.Leave)).Cancel
+	var _ *string = &(*new(state.Leave)).Reason
+	var _ state.Left
+	var _ *string = &(*new(state.Left)).Node
+	var _ *uint64 = &(*new(state.Left)).Boot
+	var _ *[]state.Kept = &(*new(state.Left)).Kept
+	var _ *uint64 = &(*new(state.Left)).Seen
+	var _ *bool = &(*new(state.Left)).Recalls
+	var _ = holds{false: 0, state.LetGo == "let-go": 0}
+	var _ = holds{false: 0, state.LiveDraft == "live": 0}
+	var _ state.Lost
+	_ = (*new(state.Lost)) == (*new(state.Lost)) // comparable: state.Lost
+	var _ *string = &(*new(state.Lost)).Node
+	var _ *uint64 = &(*new(state.Lost)).Boot
+	var _ *uint64 = &(*new(state.Lost)).Seen
+	var _ *string = &(*new(state.Lost)).Why
+	var _ *int64 = &(*new(state.Lost)).Heard
+	var _ state.ManualRule
+	_ = (*new(state.ManualRule)) == (*new(state.ManualRule)) // comparable: state.ManualRule
+	var _ *string = &(*new(state.ManualRule)).ID
+	var _ *string = &(*new(state.ManualRule)).Resource
+	var _ *string = &(*new(state.ManualRule)).Node
+	var _ *string = &(*new(state.ManualRule)).Score
+	var _ *int64 = &(*new(state.ManualRule)).Expires
+	var _ *string = &(*new(state.ManualRule)).By
+	var _ *int64 = &(*new(state.ManualRule)).At
+	var _ func(l *policy.Location) = value((*new(state.ManualRule))).Limit
+	var _ func(resource string) bool = value((*new(state.ManualRule))).Pins
+	var _ func(parameter string, value string) string = state.Mark
+	var _ func(parameter string, value string) []string = state.Marks
+	var _ = holds{false: 0, state.MaxCertificates == 1000: 0}
+	var _ = holds{false: 0, state.MaxDraftBytes == 8388608: 0}
+	var _ = holds{false: 0, state.MaxDrafts == 16: 0}
+	var _ time.Duration = state.MaxSession
+	var _ = holds{false: 0, state.MaxSession == 2592000000000000: 0}
+	var _ state.Move
+	_ = (*new(state.Move)) == (*new(state.Move)) // comparable: state.Move
+	var _ *string = &(*new(state.Move)).Resource
+	var _ *string = &(*new(state.Move)).Node
+	var _ *int64 = &(*new(state.Move)).Until
+	var _ *string = &(*new(state.Move)).By
+	var _ *int64 = &(*new(state.Move)).At
+	var _ *bool = &(*new(state.Move)).Returns
+	var _ *bool = &(*new(state.Move)).Holds
+	var _ *bool = &(*new(state.Move)).Replaces
+	var _ func() *state.State = state.New
+	var _ func(s *state.State, config state.SetConfig, source string) *state.RestoreBackup = state.NewRestoreBackup
+	var _ state.Kind = state.NoSuch
+	var _ = holds{false: 0, state.NoSuch == "no-such": 0}
+	var _ state.Node
+	var _ *string = &(*new(state.Node)).Name
+	var _ *state.Phase = &(*new(state.Node)).Phase
+	var _ *uint64 = &(*new(state.Node)).Boot
+	var _ *uint64 = &(*new(state.Node)).Incarnation
+	var _ *uint64 = &(*new(state.Node)).Joined
+	var _ *int64 = &(*new(state.Node)).Since
+	var _ *bool = &(*new(state.Node)).Leaving
+	var _ *string = &(*new(state.Node)).LeaveReason
+	var _ *string = &(*new(state.Node)).Version
+	var _ *bool = &(*new(state.Node)).Fenced
+	var _ *[]state.Kept = &(*new(state.Node)).Kept
+	var _ *[]string = &(*new(state.Node)).Unseen
+	var _ *[]string = &(*new(state.Node)).Awaited
+	var _ *state.Watchdog = &(*new(state.Node)).Watchdog
+	var _ *state.Unfencing = &(*new(state.Node)).Unfencing
+	var _ *state.FenceProof = &(*new(state.Node)).Proven
+	var _ *map[string]string = &(*new(state.Node)).Provides
+	var _ *map[string]string = &(*new(state.Node)).Lasting
+	var _ *map[string]string = &(*new(state.Node)).Attributes
+	var _ *map[string]*state.ResourceHistory = &(*new(state.Node)).History
+	var _ *map[string]state.Failure = &(*new(state.Node)).Failures
+	var _ *map[string]state.Flap = &(*new(state.Node)).Flaps
+	var _ func(instance string) bool = (*new(state.Node)).HasFailures
+	var _ func(name string) bool = (*new(state.Node)).Lacks
+	var _ func(instance string) bool = (*new(state.Node)).LastFailed
+	var _ func(instance string) bool = (*new(state.Node)).MayRun
+	var _ func() map[string]string = (*new(state.Node)).MountedAside
+	var _ func(instance string, index uint64) bool = (*new(state.Node)).NeedsProbe
+	var _ func() (all []state.Objection) = (*new(state.Node)).Objections
+	var _ func(instance string) bool = (*new(state.Node)).Promoted
+	var _ func(primitive string) bool = (*new(state.Node)).ReportsAside
+	var _ func(instance string) bool = (*new(state.Node)).RunsWell
+	var _ func(resource string) []string = (*new(state.Node)).SilentServers
+	var _ func() error = (*new(state.Node)).StillRuns
+	var _ func() map[string]string = (*new(state.Node)).Strays
+	var _ state.NodeSetting
+	_ = (*new(state.NodeSetting)) == (*new(state.NodeSetting)) // comparable: state.NodeSetting
+	var _ *bool = &(*new(state.NodeSetting)).Standby
+	var _ *bool = &(*new(state.NodeSetting)).StandbyReboot
+	var _ *bool = &(*new(state.NodeSetting)).Maintenance
+	var _ *string = &(*new(state.NodeSetting)).Quarantine
+	var _ *string = &(*new(state.NodeSetting)).By
+	var _ *int64 = &(*new(state.NodeSetting)).At
+	var _ = holds{false: 0, state.Noticed == "asyncmon": 0}
+	var _ state.Objection
+	var _ *string = &(*new(state.Objection)).Text
+	var _ *[]string = &(*new(state.Objection)).Resources
+	var _ *[]string = &(*new(state.Objection)).Stops
+	var _ *[]string = &(*new(state.Objection)).Ends
+	var _ = holds{false: 0, state.ObjectionsAttribute == "holdfast-balancing": 0}
+	var _ state.Once
+	_ = (*new(state.Once)) == (*new(state.Once)) // comparable: state.Once
+	var _ *string = &(*new(state.Once)).Key
+	var _ *string = &(*new(state.Once)).Request
+	var _ *string = &(*new(state.Once)).Text
+	var _ *string = &(*new(state.Once)).Object
+	var _ *uint64 = &(*new(state.Once)).Index
+	var _ state.Operation
+	var _ *string = &(*new(state.Operation)).ID
+	var _ *string = &(*new(state.Operation)).Key
+	var _ *uint64 = &(*new(state.Operation)).Index
+	var _ *uint64 = &(*new(state.Operation)).Term
+	var _ *string = &(*new(state.Operation)).Node
+	var _ *uint64 = &(*new(state.Operation)).Incarnation
+	var _ *int64 = &(*new(state.Operation)).At
+	var _ *int64 = &(*new(state.Operation)).Deadline
+	var _ *policy.Action = &(*new(state.Operation)).Action
+	var _ *string = &(*new(state.Operation)).Class
+	var _ *string = &(*new(state.Operation)).Provider
+	var _ *string = &(*new(state.Operation)).Type
+	var _ *bool = &(*new(state.Operation)).Remember
+	var _ *bool = &(*new(state.Operation)).Returns
+	var _ **state.Refresh = &(*new(state.Operation)).Refresh
+	var _ func(rec policy.OpRecord) bool = (*new(state.Operation)).Adopts
+	var _ func() bool = (*new(state.Operation)).GivesUp
+	var _ func(index uint64, place int) string = state.OperationID
+	var _ func(c *policy.Config, name string) string = state.Option
+	var _ state.Outcome
+	var _ **state.Refusal = &(*new(state.Outcome)).Refused
+	var _ *int64 = &(*new(state.Outcome)).Version
+	var _ *uint64 = &(*new(state.Outcome)).Index
+	var _ *[]string = &(*new(state.Outcome)).Ops
+	var _ **state.Command = &(*new(state.Outcome)).Command
+	var _ state.Phase
+	_ = (*new(state.Phase)) == (*new(state.Phase)) // comparable: state.Phase
+	_ = (*string)(&(*new(state.Phase)))
+	var _ state.Phase = state.PhaseDown
+	var _ = holds{false: 0, state.PhaseDown == "down": 0}
+	var _ state.Phase = state.PhaseLost
+	var _ = holds{false: 0, state.PhaseLost == "lost": 0}
+	var _ state.Phase = state.PhaseMember
+	var _ = holds{false: 0, state.PhaseMember == "member": 0}
+	var _ state.Positions
+	_ = (*map[string]uint64)(&(*new(state.Positions)))
+	var _ state.Recovered
+	var _ *string = &(*new(state.Recovered)).Node
+	var _ *[]fencing.Receipt = &(*new(state.Recovered)).Receipts
+	var _ *string = &(*new(state.Recovered)).Account
+	var _ state.Refresh
+	_ = (*new(state.Refresh)) == (*new(state.Refresh)) // comparable: state.Refresh
+	var _ *string = &(*new(state.Refresh)).InsteadOf
+	var _ state.Refusal
+	_ = (*new(state.Refusal)) == (*new(state.Refusal)) // comparable: state.Refusal
+	var _ *state.Kind = &(*new(state.Refusal)).Kind
+	var _ *string = &(*new(state.Refusal)).Text
+	var _ func() string = (*new(state.Refusal)).Error
+	var _ state.Regained
+	_ = (*new(state.Regained)) == (*new(state.Regained)) // comparable: state.Regained
+	var _ *string = &(*new(state.Regained)).Node
+	var _ *int64 = &(*new(state.Regained)).Since
+	var _ *int64 = &(*new(state.Regained)).WithoutMS
+	var _ *string = &(*new(state.Regained)).Why
+	var _ func(s *state.State, c state.Command) *state.Refusal = state.Rehearse
+	var _ = holds{false: 0, state.Released == "released": 0}
+	var _ state.Remains
+	var _ *[]string = &(*new(state.Remains)).Gone
+	var _ *[]policy.Resource = &(*new(state.Remains)).Resources
+	var _ *[]policy.Constraint = &(*new(state.Remains)).Constraints
+	var _ *[]string = &(*new(state.Remains)).Waits
+	var _ *[]string = &(*new(state.Remains)).Later
+	var _ *map[string][]string = &(*new(state.Remains)).On
+	var _ func() map[string]bool = (*new(state.Remains)).Beside
+	var _ func(r *policy.Resource) bool = state.Removing
+	var _ state.ResourceHistory
+	var _ *string = &(*new(state.ResourceHistory)).Class
+	var _ *string = &(*new(state.ResourceHistory)).Provider
+	var _ *string = &(*new(state.ResourceHistory)).Type
+	var _ *map[string]policy.OpRecord = &(*new(state.ResourceHistory)).Records
+	var _ **policy.Action = &(*new(state.ResourceHistory)).Last
+	var _ *bool = &(*new(state.ResourceHistory)).Look
+	var _ *[]string = &(*new(state.ResourceHistory)).FoundBy
+	var _ func(name string) (rec policy.OpRecord, ok bool) = (*new(state.ResourceHistory)).LastRecord
+	var _ func(r policy.OpRecord) string = (*new(state.ResourceHistory)).Task
+	var _ state.ResourceSetting
+	_ = (*new(state.ResourceSetting)) == (*new(state.ResourceSetting)) // comparable: state.ResourceSetting
+	var _ *string = &(*new(state.ResourceSetting)).TargetRole
+	var _ *string = &(*new(state.ResourceSetting)).Maintenance
+	var _ *string = &(*new(state.ResourceSetting)).Managed
+	var _ *string = &(*new(state.ResourceSetting)).By
+	var _ *int64 = &(*new(state.ResourceSetting)).At
+	var _ state.Restart
+	_ = (*new(state.Restart)) == (*new(state.Restart)) // comparable: state.Restart
+	var _ *string = &(*new(state.Restart)).Resource
+	var _ func(b []byte) (*state.State, error) = state.Restore
+	var _ state.RestoreBackup
+	var _ *state.SetConfig = &(*new(state.RestoreBackup)).Config
+	var _ *state.Settings = &(*new(state.RestoreBackup)).Settings
+	var _ *map[string]string = &(*new(state.RestoreBackup)).Attributes
+	var _ *map[string]map[string]string = &(*new(state.RestoreBackup)).Lasting
+	var _ *string = &(*new(state.RestoreBackup)).Source
+	var _ *map[string]state.Certificate = &(*new(state.RestoreBackup)).Certificates
+	var _ func(omitted []string) map[string]string = (*new(state.RestoreBackup)).AwaitPrimaries
+	var _ func(now *state.State) (omitted []string) = (*new(state.RestoreBackup)).KeepReplication
+	var _ state.Result
+	_ = (*new(state.Result)) == (*new(state.Result)) // comparable: state.Result
+	var _ *string = &(*new(state.Result)).Op
+	var _ *string = &(*new(state.Result)).Node
+	var _ *uint64 = &(*new(state.Result)).Incarnation
+	var _ *string = &(*new(state.Result)).Resource
+	var _ *policy.OpRecord = &(*new(state.Result)).Record
+	var _ *bool = &(*new(state.Result)).Void
+	var _ *bool = &(*new(state.Result)).Alone
+	var _ state.Results
+	_ = (*[]state.Result)(&(*new(state.Results)))
+	var _ state.RevokeCertificates
+	var _ *[]string = &(*new(state.RevokeCertificates)).Keys
+	var _ state.ServerDrain
+	_ = (*new(state.ServerDrain)) == (*new(state.ServerDrain)) // comparable: state.ServerDrain
+	var _ *bool = &(*new(state.ServerDrain)).On
+	var _ *int64 = &(*new(state.ServerDrain)).Until
+	var _ *string = &(*new(state.ServerDrain)).By
+	var _ *int64 = &(*new(state.ServerDrain)).At
+	var _ func(now time.Time) bool = value((*new(state.ServerDrain))).Holds
+	var _ state.ServerSetting
+	_ = (*new(state.ServerSetting)) == (*new(state.ServerSetting)) // comparable: state.ServerSetting
+	var _ *state.ServerDrain = &(*new(state.ServerSetting)).Drain
+	var _ *state.ServerWeight = &(*new(state.ServerSetting)).Weight
+	var _ state.ServerWeight
+	_ = (*new(state.ServerWeight)) == (*new(state.ServerWeight)) // comparable: state.ServerWeight
+	var _ *bool = &(*new(state.ServerWeight)).On
+	var _ *int = &(*new(state.ServerWeight)).Value
+	var _ *string = &(*new(state.ServerWeight)).By
+	var _ *int64 = &(*new(state.ServerWeight)).At
+	var _ state.SetAttribute
+	_ = (*new(state.SetAttribute)) == (*new(state.SetAttribute)) // comparable: state.SetAttribute
+	var _ *string = &(*new(state.SetAttribute)).Node
+	var _ *string = &(*new(state.SetAttribute)).Name
+	var _ *string = &(*new(state.SetAttribute)).Value
+	var _ *bool = &(*new(state.SetAttribute)).Delete
+	var _ *bool = &(*new(state.SetAttribute)).Lasting
+	var _ *bool = &(*new(state.SetAttribute)).Utilization
+	var _ *string = &(*new(state.SetAttribute)).Resource
+	var _ state.SetCluster
+	_ = (*new(state.SetCluster)) == (*new(state.SetCluster)) // comparable: state.SetCluster
+	var _ **bool = &(*new(state.SetCluster)).Maintenance
+	var _ state.SetConfig
+	var _ *int64 = &(*new(state.SetConfig)).Base
+	var _ *[]state.Document = &(*new(state.SetConfig)).Documents
+	var _ **policy.Config = &(*new(state.SetConfig)).Policy
+	var _ *state.Cluster = &(*new(state.SetConfig)).Cluster
+	var _ *string = &(*new(state.SetConfig)).Comment
+	var _ *[]string = &(*new(state.SetConfig)).Ends
+	var _ *[]state.Remains = &(*new(state.SetConfig)).Remains
+	var _ *[]string = &(*new(state.SetConfig)).Again
+	var _ *[]string = &(*new(state.SetConfig)).Unproven
+	var _ *[]state.Untried = &(*new(state.SetConfig)).Untried
+	var _ *map[string]string = &(*new(state.SetConfig)).Renamed
+	var _ *map[string]string = &(*new(state.SetConfig)).RenamedAttributes
+	var _ func(from *state.State, name string) state.ResourceSetting = (*new(state.SetConfig)).Carried
+	var _ func(from *state.State) = (*new(state.SetConfig)).Part
+	var _ state.SetDraft
+	var _ *string = &(*new(state.SetDraft)).Name
+	var _ *uint64 = &(*new(state.SetDraft)).Seen
+	var _ *bool = &(*new(state.SetDraft)).Delete
+	var _ *state.DraftText = &(*new(state.SetDraft)).DraftText
+	var _ *[]state.Document = &(*new(state.SetDraft)).Base
+	var _ *[]state.Document = &(*new(state.SetDraft)).Documents
+	var _ state.SetNode
+	_ = (*new(state.SetNode)) == (*new(state.SetNode)) // comparable: state.SetNode
+	var _ *string = &(*new(state.SetNode)).Node
+	var _ **bool = &(*new(state.SetNode)).Standby
+	var _ **bool = &(*new(state.SetNode)).StandbyReboot
+	var _ **bool = &(*new(state.SetNode)).Maintenance
+	var _ *string = &(*new(state.SetNode)).Also
+	var _ state.SetResource
+	_ = (*new(state.SetResource)) == (*new(state.SetResource)) // comparable: state.SetResource
+	var _ *string = &(*new(state.SetResource)).Resource
+	var _ **string = &(*new(state.SetResource)).TargetRole
+	var _ **string = &(*new(state.SetResource)).Maintenance
+	var _ **string = &(*new(state.SetResource)).Managed
+	var _ state.SetServer
+	_ = (*new(state.SetServer)) == (*new(state.SetServer)) // comparable: state.SetServer
+	var _ *string = &(*new(state.SetServer)).Resource
+	var _ *string = &(*new(state.SetServer)).Server
+	var _ **state.ServerDrain = &(*new(state.SetServer)).Drain
+	var _ **state.ServerWeight = &(*new(state.SetServer)).Weight
+	var _ state.SetUnwatched
+	var _ *[]string = &(*new(state.SetUnwatched)).Add
+	var _ *[]string = &(*new(state.SetUnwatched)).Remove
+	var _ state.SetVerdicts
+	var _ *string = &(*new(state.SetVerdicts)).Resource
+	var _ *string = &(*new(state.SetVerdicts)).Node
+	var _ *map[string]state.Verdict = &(*new(state.SetVerdicts)).Verdicts
+	var _ state.Settings
+	var _ *state.ClusterSetting = &(*new(state.Settings)).Cluster
+	var _ *map[string]state.NodeSetting = &(*new(state.Settings)).Nodes
+	var _ *map[string]state.ResourceSetting = &(*new(state.Settings)).Resources
+	var _ *[]state.ManualRule = &(*new(state.Settings)).Rules
+	var _ *map[string]state.Move = &(*new(state.Settings)).Moves
+	var _ *map[string]map[string]state.ServerSetting = &(*new(state.Settings)).Servers
+	var _ state.SignOut
+	_ = (*new(state.SignOut)) == (*new(state.SignOut)) // comparable: state.SignOut
+	var _ *state.EndSessions = &(*new(state.SignOut)).EndSessions
+	var _ *string = &(*new(state.SignOut)).Who
+	var _ *string = &(*new(state.SignOut)).Session
+	var _ *uint64 = &(*new(state.SignOut)).Index
+	var _ *uint64 = &(*new(state.SignOut)).Term
+	var _ *int64 = &(*new(state.SignOut)).At
+	var _ = holds{false: 0, state.SilentAttribute == "holdfast-silent-servers": 0}
+	var _ state.Kind = state.Stale
+	var _ = holds{false: 0, state.Stale == "stale": 0}
+	var _ state.State
+	var _ *uint64 = &(*new(state.State)).Index
+	var _ *uint64 = &(*new(state.State)).Term
+	var _ *int64 = &(*new(state.State)).Clock
+	var _ *state.Config = &(*new(state.State)).Config
+	var _ *[]state.Version = &(*new(state.State)).Versions
+	var _ *map[string]*state.Node = &(*new(state.State)).Nodes
+	var _ *state.Settings = &(*new(state.State)).Settings
+	var _ *[]state.Remains = &(*new(state.State)).Removed
+	var _ *[]state.Untried = &(*new(state.State)).Untried
+	var _ *map[string]string = &(*new(state.State)).Interrupted
+	var _ *map[string]bool = &(*new(state.State)).Unwatched
+	var _ *map[string]*state.Operation = &(*new(state.State)).Pending
+	var _ *map[string]*state.Fencing = &(*new(state.State)).Fencing
+	var _ *map[string]*state.Waking = &(*new(state.State)).Waking
+	var _ *[]state.FenceRecord = &(*new(state.State)).FenceLog
+	var _ *[]state.AuditRecord = &(*new(state.State)).Audit
+	var _ *[]state.FenceTest = &(*new(state.State)).FenceTests
+	var _ *[]state.FencedFor = &(*new(state.State)).FencedFor
+	var _ *[]state.FenceDoubt = &(*new(state.State)).FenceDoubts
+	var _ *map[string]bool = &(*new(state.State)).Answered
+	var _ *map[string]string = &(*new(state.State)).Attributes
+	var _ *map[string]state.Draft = &(*new(state.State)).Drafts
+	var _ *map[string]state.Certificate = &(*new(state.State)).Certificates
+	var _ *[]state.SignOut = &(*new(state.State)).SignOuts
+	var _ *map[string]map[string]string = &(*new(state.State)).Needs
+	var _ *map[string]map[string]state.Verdict = &(*new(state.State)).Verdicts
+	var _ *[]state.Directed = &(*new(state.State)).Directed
+	var _ *uint64 = &(*new(state.State)).Alerted
+	var _ *map[string]uint64 = &(*new(state.State)).AlertsBehind
+	var _ *[]state.Once = &(*new(state.State)).Done
+	var _ *map[string]uint64 = &(*new(state.State)).Changed
+	var _ func(recipient string) uint64 = (*new(state.State)).AlertedFor
+	var _ func(now time.Time) policy.Input = (*new(state.State)).AsConfigured
+	var _ func(but string) *state.Node = (*new(state.State)).Away
+	var _ func(key string) (state.Once, bool) = (*new(state.State)).DoneWith
+	var _ func(target string) []fencing.Doubt = (*new(state.State)).DoubtsAbout
+	var _ func(now time.Time) *policy.Config = (*new(state.State)).Effective
+	var _ func() map[string]bool = (*new(state.State)).FailingApart
+	var _ func(cause string, n *state.Node, failed int64) *state.FencedFor = (*new(state.State)).FencedBefore
+	var _ func(c *policy.Config, wanted map[string]bool) map[string][]state.Former = (*new(state.State)).FormerOwners
+	var _ func(node string) bool = (*new(state.State)).HasDeviceFor
+	var _ func(resource string) bool = (*new(state.State)).HasFirstDirector
+	var _ func() *policy.Config = (*new(state.State)).InForce
+	var _ func() bool = (*new(state.State)).InMaintenance
+	var _ func(now time.Time, dc string, quorum bool) policy.Input = (*new(state.State)).Input
+	var _ func(primitive string) map[string]bool = (*new(state.State)).Instances
+	var _ func(primitive string, n *state.Node) bool = (*new(state.State)).NeverStarted
+	var _ func(now time.Time) time.Time = (*new(state.State)).NextExpiry
+	var _ func() map[string]bool = (*new(state.State)).OnTrial
+	var _ func(name string) []string = (*new(state.State)).OthersAtWork
+	var _ func(weighed uint64) bool = (*new(state.State)).Overtakes
+	var _ func(start *state.Operation) string = (*new(state.State)).RecoveryHeldBy
+	var _ func(index uint64) bool = (*new(state.State)).RemembersSince
+	var _ func() map[string]state.ResourceSetting = (*new(state.State)).ResourceSettings
+	var _ func(primitive string, node string) bool = (*new(state.State)).RunsElsewhere
+	var _ func() *state.State = (*new(state.State)).Saved
+	var _ func(r *policy.Resource) []string = (*new(state.State)).ServingNodes
+	var _ func(who string, session string, term uint64, index uint64) bool = (*new(state.State)).SignedOut
+	var _ func() ([]byte, error) = (*new(state.State)).Snapshot
+	var _ func(dc string, quorum bool) *policy.Status = (*new(state.State)).Status
+	var _ func(gone string) []string = (*new(state.State)).Successors
+	var _ func(node string) bool = (*new(state.State)).Unsettled
+	var _ func(node string) []string = (*new(state.State)).Without
+	var _ = holds{false: 0, state.StoppedAlone == "stopped by the no-quorum-policy": 0}
+	var _ func(c *policy.Config, r *policy.Resource) bool = state.StoppedByText
+	var _ = holds{false: 0, state.StraysAttribute == "holdfast-strays": 0}
+	var _ state.Survived
+	_ = (*new(state.Survived)) == (*new(state.Survived)) // comparable: state.Survived
+	var _ *string = &(*new(state.Survived)).Node
+	var _ *uint64 = &(*new(state.Survived)).Boot
+	var _ state.TakeOver
+	var _ *string = &(*new(state.TakeOver)).Reason
+	var _ *int64 = &(*new(state.TakeOver)).Begun
+	var _ *int64 = &(*new(state.TakeOver)).Heard
+	var _ *fencing.Receipt = &(*new(state.TakeOver)).Receipt
+	var _ *bool = &(*new(state.TakeOver)).Wakes
+	var _ state.TestAnswer
+	var _ *bool = &(*new(state.TestAnswer)).OK
+	var _ *[]state.DeviceAnswer = &(*new(state.TestAnswer)).Devices
+	var _ *[]string = &(*new(state.TestAnswer)).Problems
+	var _ state.TestFencing
+	_ = (*new(state.TestFencing)) == (*new(state.TestFencing)) // comparable: state.TestFencing
+	var _ *string = &(*new(state.TestFencing)).Target
+	var _ state.Tie
+	_ = (*new(state.Tie)) == (*new(state.Tie)) // comparable: state.Tie
+	var _ *string = &(*new(state.Tie)).Resource
+	var _ *string = &(*new(state.Tie)).With
+	var _ *bool = &(*new(state.Tie)).Apart
+	var _ *bool = &(*new(state.Tie)).Mandatory
+	var _ func(c *policy.Config) []state.Tie = state.Ties
+	var _ func(s *state.State, which func(resource string, node string) bool) *state.State = state.Unasked
+	var _ state.Unfence
+	_ = (*new(state.Unfence)) == (*new(state.Unfence)) // comparable: state.Unfence
+	var _ *string = &(*new(state.Unfence)).Node
+	var _ *uint64 = &(*new(state.Unfence)).Boot
+	var _ *uint64 = &(*new(state.Unfence)).Incarnation
+	var _ *int = &(*new(state.Unfence)).Attempt
+	var _ *uint64 = &(*new(state.Unfence)).Seen
+	var _ state.Unfenced
+	_ = (*new(state.Unfenced)) == (*new(state.Unfenced)) // comparable: state.Unfenced
+	var _ *string = &(*new(state.Unfenced)).Node
+	var _ *uint64 = &(*new(state.Unfenced)).Boot
+	var _ *uint64 = &(*new(state.Unfenced)).Incarnation
+	var _ *int = &(*new(state.Unfenced)).Attempt
+	var _ *string = &(*new(state.Unfenced)).Error
+	var _ *int64 = &(*new(state.Unfenced)).Retry
+	var _ func(r *policy.Resource) bool = state.Unfences
+	var _ state.Unfencing
+	_ = (*new(state.Unfencing)) == (*new(state.Unfencing)) // comparable: state.Unfencing
+	var _ *uint64 = &(*new(state.Unfencing)).Index
+	var _ *uint64 = &(*new(state.Unfencing)).Incarnation
+	var _ *int = &(*new(state.Unfencing)).Attempt
+	var _ *bool = &(*new(state.Unfencing)).Running
+	var _ *string = &(*new(state.Unfencing)).Devices
+	var _ *int64 = &(*new(state.Unfencing)).Done
+	var _ *int64 = &(*new(state.Unfencing)).Since
+	var _ *int64 = &(*new(state.Unfencing)).Retry
+	var _ *string = &(*new(state.Unfencing)).LastError
+	var _ func(r policy.Resource) policy.Resource = state.Unmarked
+	var _ state.Untried
+	_ = (*new(state.Untried)) == (*new(state.Untried)) // comparable: state.Untried
+	var _ *string = &(*new(state.Untried)).Resource
+	var _ *string = &(*new(state.Untried)).Tied
+	var _ *bool = &(*new(state.Untried)).Apart
+	var _ *bool = &(*new(state.Untried)).Changed
+	var _ *int64 = &(*new(state.Untried)).Since
+	var _ *string = &(*new(state.Untried)).Node
+	var _ *bool = &(*new(state.Untried)).Lived
+	var _ state.Verdict
+	_ = (*new(state.Verdict)) == (*new(state.Verdict)) // comparable: state.Verdict
+	var _ *bool = &(*new(state.Verdict)).Good
+	var _ *int64 = &(*new(state.Verdict)).Since
+	var _ *string = &(*new(state.Verdict)).Why
+	var _ *bool = &(*new(state.Verdict)).Away
+	var _ *string = &(*new(state.Verdict)).Server
+	var _ *string = &(*new(state.Verdict)).Checks
+	var _ state.Version
+	var _ *int64 = &(*new(state.Version)).Version
+	var _ *[]state.Document = &(*new(state.Version)).Documents
+	var _ *string = &(*new(state.Version)).Author
+	var _ *string = &(*new(state.Version)).Comment
+	var _ *int64 = &(*new(state.Version)).At
+	var _ = holds{false: 0, state.VirtualServerType == "virtual_server": 0}
+	var _ state.Wake
+	_ = (*new(state.Wake)) == (*new(state.Wake)) // comparable: state.Wake
+	var _ *string = &(*new(state.Wake)).Target
+	var _ *uint64 = &(*new(state.Wake)).Boot
+	var _ *string = &(*new(state.Wake)).Executor
+	var _ *int = &(*new(state.Wake)).Attempt
+	var _ state.Waking
+	var _ *string = &(*new(state.Waking)).Target
+	var _ *uint64 = &(*new(state.Waking)).Boot
+	var _ *string = &(*new(state.Waking)).Executor
+	var _ *uint64 = &(*new(state.Waking)).Incarnation
+	var _ *int = &(*new(state.Waking)).Attempt
+	var _ *bool = &(*new(state.Waking)).Running
+	var _ *int64 = &(*new(state.Waking)).Since
+	var _ *int64 = &(*new(state.Waking)).Retry
+	var _ *string = &(*new(state.Waking)).LastError
+	var _ *fencing.Receipt = &(*new(state.Waking)).Receipt
+	var _ state.Watchdog
+	_ = (*new(state.Watchdog)) == (*new(state.Watchdog)) // comparable: state.Watchdog
+	var _ *int64 = &(*new(state.Watchdog)).TimeoutMS
+	var _ *uint64 = &(*new(state.Watchdog)).Count
+	var _ state.Watched
+	_ = (*new(state.Watched)) == (*new(state.Watched)) // comparable: state.Watched
+	var _ *string = &(*new(state.Watched)).Node
+	var _ *uint64 = &(*new(state.Watched)).Boot
+	var _ *uint64 = &(*new(state.Watched)).Incarnation
+	var _ *uint64 = &(*new(state.Watched)).Count
+	var _ *int64 = &(*new(state.Watched)).TimeoutMS
+	var _ state.Woken
+	_ = (*new(state.Woken)) == (*new(state.Woken)) // comparable: state.Woken
+	var _ *string = &(*new(state.Woken)).Target
+	var _ *uint64 = &(*new(state.Woken)).Boot
+	var _ *int = &(*new(state.Woken)).Attempt
+	var _ *string = &(*new(state.Woken)).Error
+	var _ *int64 = &(*new(state.Woken)).Retry
+	var _ witness.Config
+	_ = (*new(witness.Config)) == (*new(witness.Config)) // comparable: witness.Config
+	var _ *string = &(*new(witness.Config)).StateDir
+	var _ *string = &(*new(witness.Config)).RunDir
+	var _ *string = &(*new(witness.Config)).Socket
+	var _ *string = &(*new(witness.Config)).Version
+	var _ *gohclog.Logger = &(*new(witness.Config)).Logger
+	var _ func() string = value((*new(witness.Config))).SocketPath
+	var _ witness.Daemon
+	var _ func(ctx context.Context, req api.WitnessJoin) (*api.Vote, error) = (*new(witness.Daemon)).Join
+	var _ func(ctx context.Context, id string, force bool) error = (*new(witness.Daemon)).Leave
+	var _ func() []api.Vote = (*new(witness.Daemon)).Votes
+	var _ func() witness.Config = witness.DefaultConfig
+	var _ func(ctx context.Context, cfg witness.Config, ready func()) error = witness.Run
+	var _ *embed.FS = &examples.Files
+	var _ fencing.Abilities
+	var _ *bool = &(*new(fencing.Abilities)).Known
+	var _ *[]fencing.Action = &(*new(fencing.Abilities)).Actions
+	var _ *string = &(*new(fencing.Abilities)).PlugArg
+	var _ *bool = &(*new(fencing.Abilities)).AutomaticOn
+	var _ *bool = &(*new(fencing.Abilities)).OnTarget
+	var _ func(action fencing.Action) bool = value((*new(fencing.Abilities))).Can
+	var _ func(target string, devices []fencing.Device, levels []fencing.Level, problems []fencing.Problem) []fencing.Problem = fencing.Absent
+	var _ fencing.Action
+	_ = (*new(fencing.Action)) == (*new(fencing.Action)) // comparable: fencing.Action
+	_ = (*string)(&(*new(fencing.Action)))
+	var _ fencing.Alarm
+	_ = (*new(fencing.Alarm)) == (*new(fencing.Alarm)) // comparable: fencing.Alarm
+	var _ *string = &(*new(fencing.Alarm)).Text
+	var _ func() string = value((*new(fencing.Alarm))).String
+	var _ fencing.Call
+	_ = (*new(fencing.Call)) == (*new(fencing.Call)) // comparable: fencing.Call
+	var _ *fencing.Action = &(*new(fencing.Call)).Action
+	var _ *time.Duration = &(*new(fencing.Call)).Timeout
+	var _ *int = &(*new(fencing.Call)).Tries
+	var _ fencing.Cancel
+	_ = (*new(fencing.Cancel)) == (*new(fencing.Cancel)) // comparable: fencing.Cancel
+	var _ *string = &(*new(fencing.Cancel)).Why
+	var _ func() string = value((*new(fencing.Cancel))).String
+	var _ func(target string, c fencing.ManualConfirm, lastBeat time.Time, now time.Time) error = fencing.CheckManual
+	var _ fencing.Class
+	_ = (*new(fencing.Class)) == (*new(fencing.Class)) // comparable: fencing.Class
+	_ = (*string)(&(*new(fencing.Class)))
+	var _ func() bool = value((*new(fencing.Class))).Dead
+	var _ fencing.Confirmed
+	var _ *fencing.Receipt = &(*new(fencing.Confirmed)).Receipt
+	var _ func() string = value((*new(fencing.Confirmed))).String
+	var _ func(levels []fencing.Level) []fencing.Level = fencing.Deadly
+	var _ time.Duration = fencing.DefaultTimeout
+	var _ = holds{false: 0, fencing.DefaultTimeout == 60000000000: 0}
+	var _ func() fencing.Timing = fencing.DefaultTiming
+	var _ fencing.DelayRange
+	_ = (*new(fencing.DelayRange)) == (*new(fencing.DelayRange)) // comparable: fencing.DelayRange
+	var _ *time.Duration = &(*new(fencing.DelayRange)).Base
+	var _ *time.Duration = &(*new(fencing.DelayRange)).Max
+	var _ fencing.Delays
+	var _ *time.Duration = &(*new(fencing.Delays)).Start
+	var _ *map[string]time.Duration = &(*new(fencing.Delays)).Device
+	var _ fencing.Device
+	var _ *string = &(*new(fencing.Device)).Name
+	var _ *string = &(*new(fencing.Device)).Agent
+	var _ *map[string]string = &(*new(fencing.Device)).Params
+	var _ *[]string = &(*new(fencing.Device)).Targets
+	var _ *map[string]string = &(*new(fencing.Device)).Meta
+	var _ *time.Duration = &(*new(fencing.Device)).Timeout
+	var _ *bool = &(*new(fencing.Device)).Disabled
+	var _ *fencing.Abilities = &(*new(fencing.Device)).Abilities
+	var _ *fencing.Seen = &(*new(fencing.Device)).Seen
+	var _ func() map[string]string = value((*new(fencing.Device))).AgentParams
+	var _ func() bool = value((*new(fencing.Device))).FixesOnePlugForMany
+	var _ func(target string) (arg string, plug string, ok bool) = value((*new(fencing.Device))).Plug
+	var _ func() (fencing.Settings, []fencing.Problem) = value((*new(fencing.Device))).Settings
+	var _ func() string = value((*new(fencing.Device))).String
+	var _ fencing.DeviceResult
+	_ = (*new(fencing.DeviceResult)) == (*new(fencing.DeviceResult)) // comparable: fencing.DeviceResult
+	var _ *string = &(*new(fencing.DeviceResult)).Attempt
+	var _ *fencing.Outcome = &(*new(fencing.DeviceResult)).Outcome
+	var _ *string = &(*new(fencing.DeviceResult)).Reason
+	var _ func() string = value((*new(fencing.DeviceResult))).String
+	var _ fencing.Done
+	var _ *fencing.Receipt = &(*new(fencing.Done)).Receipt
+	var _ *string = &(*new(fencing.Done)).Dark
+	var _ func() string = value((*new(fencing.Done))).String
+	var _ fencing.Doubt
+	_ = (*new(fencing.Doubt)) == (*new(fencing.Doubt)) // comparable: fencing.Doubt
+	var _ *string = &(*new(fencing.Doubt)).Device
+	var _ *string = &(*new(fencing.Doubt)).Hit
+	var _ *uint64 = &(*new(fencing.Doubt)).HitBoot
+	var _ *string = &(*new(fencing.Doubt)).Text
+	var _ *bool = &(*new(fencing.Doubt)).Unsure
+	var _ *bool = &(*new(fencing.Doubt)).Foreign
+	var _ fencing.Doubted
+	_ = (*new(fencing.Doubted)) == (*new(fencing.Doubted)) // comparable: fencing.Doubted
+	var _ *fencing.Doubt = &(*new(fencing.Doubted)).Doubt
+	var _ func() string = value((*new(fencing.Doubted))).String
+	var _ func(levels []fencing.Level, start time.Duration, draw func() float64) fencing.Delays = fencing.DrawDelays
+	var _ fencing.HostCheck = fencing.DynamicList
+	var _ = holds{false: 0, fencing.DynamicList == "dynamic-list": 0}
+	var _ fencing.Effect
+	_ = (*new(fencing.Effect)) == (*new(fencing.Effect)) // comparable: fencing.Effect
+	var _ func() string = value((*new(fencing.Effect))).String
+	var _ fencing.Entry
+	_ = (*new(fencing.Entry)) == (*new(fencing.Entry)) // comparable: fencing.Entry
+	var _ *fencing.OpID = &(*new(fencing.Entry)).OpID
+	var _ *fencing.Action = &(*new(fencing.Entry)).Action
+	var _ *string = &(*new(fencing.Entry)).Target
+	var _ *uint64 = &(*new(fencing.Entry)).Boot
+	var _ *fencing.State = &(*new(fencing.Entry)).State
+	var _ *string = &(*new(fencing.Entry)).Delegate
+	var _ *string = &(*new(fencing.Entry)).Client
+	var _ *string = &(*new(fencing.Entry)).Origin
+	var _ *time.Time = &(*new(fencing.Entry)).Started
+	var _ *time.Time = &(*new(fencing.Entry)).Ended
+	var _ *string = &(*new(fencing.Entry)).Detail
+	var _ func(r fencing.Receipt) fencing.Entry = value((*new(fencing.Entry))).Complete
+	var _ func(f fencing.Failed, at time.Time) fencing.Entry = value((*new(fencing.Entry))).Fail
+	var _ func() string = value((*new(fencing.Entry))).String
+	var _ fencing.Event
+	_ = (*new(fencing.Event)) == (*new(fencing.Event)) // comparable: fencing.Event
+	var _ func() string = value((*new(fencing.Event))).String
+	var _ fencing.Class = fencing.Fabric
+	var _ = holds{false: 0, fencing.Fabric == "fabric": 0}
+	var _ fencing.Failed
+	var _ *string = &(*new(fencing.Failed)).Target
+	var _ *string = &(*new(fencing.Failed)).Why
+	var _ *[]fencing.Reason = &(*new(fencing.Failed)).Reasons
+	var _ func() string = value((*new(fencing.Failed))).Error
+	var _ func() string = value((*new(fencing.Failed))).String
+	var _ fencing.State = fencing.FailedOp
+	var _ = holds{false: 0, fencing.FailedOp == "failed": 0}
+	var _ fencing.Outcome = fencing.Failure
+	var _ = holds{false: 0, fencing.Failure == "failed": 0}
+	var _ time.Duration = fencing.FreshBeat
+	var _ = holds{false: 0, fencing.FreshBeat == 10000000000: 0}
+	var _ fencing.Class = fencing.Guard
+	var _ = holds{false: 0, fencing.Guard == "guard": 0}
+	var _ fencing.Heard
+	_ = (*new(fencing.Heard)) == (*new(fencing.Heard)) // comparable: fencing.Heard
+	var _ *uint64 = &(*new(fencing.Heard)).Boot
+	var _ *time.Time = &(*new(fencing.Heard)).At
+	var _ *bool = &(*new(fencing.Heard)).Goes
+	var _ = holds{false: 0, fencing.HeuristicsAgent == "heuristics": 0}
+	var _ fencing.HostCheck
+	_ = (*new(fencing.HostCheck)) == (*new(fencing.HostCheck)) // comparable: fencing.HostCheck
+	_ = (*string)(&(*new(fencing.HostCheck)))
+	var _ fencing.Outcome = fencing.IsOff
+	var _ = holds{false: 0, fencing.IsOff == "off": 0}
+	var _ fencing.Outcome = fencing.IsOn
+	var _ = holds{false: 0, fencing.IsOn == "on": 0}
+	var _ func(agent string) bool = fencing.LetsIn
+	var _ fencing.Level
+	var _ *int = &(*new(fencing.Level)).Index
+	var _ *[]fencing.Step = &(*new(fencing.Level)).Steps
+	var _ func() string = value((*new(fencing.Level))).String
+	var _ fencing.Action = fencing.List
+	var _ = holds{false: 0, fencing.List == "list": 0}
+	var _ fencing.Class = fencing.Manual
+	var _ = holds{false: 0, fencing.Manual == "manual": 0}
+	var _ = holds{false: 0, fencing.ManualAgent == "manual": 0}
+	var _ fencing.ManualConfirm
+	_ = (*new(fencing.ManualConfirm)) == (*new(fencing.ManualConfirm)) // comparable: fencing.ManualConfirm
+	var _ *string = &(*new(fencing.ManualConfirm)).Who
+	var _ *string = &(*new(fencing.ManualConfirm)).Typed
+	var _ *int = &(*new(fencing.ManualConfirm)).Forced
+	var _ func() string = value((*new(fencing.ManualConfirm))).String
+	var _ func(spec fencing.Spec, c fencing.ManualConfirm, lastBeat time.Time, now time.Time) (fencing.Receipt, error) = fencing.ManualReceipt
+	var _ fencing.Action = fencing.Metadata
+	var _ = holds{false: 0, fencing.Metadata == "metadata": 0}
+	var _ fencing.Action = fencing.Monitor
+	var _ = holds{false: 0, fencing.Monitor == "monitor": 0}
+	var _ func(spec fencing.Spec, now time.Time) *fencing.Operation = fencing.New
+	var _ fencing.HostCheck = fencing.NoCheck
+	var _ = holds{false: 0, fencing.NoCheck == "none": 0}
+	var _ fencing.Action = fencing.Off
+	var _ = holds{false: 0, fencing.Off == "off": 0}
+	var _ fencing.Action = fencing.On
+	var _ = holds{false: 0, fencing.On == "on": 0}
+	var _ func(agent string) bool = fencing.OneMachine
+	var _ fencing.OpID
+	_ = (*new(fencing.OpID)) == (*new(fencing.OpID)) // comparable: fencing.OpID
+	_ = (*string)(&(*new(fencing.OpID)))
+	var _ fencing.Operation
+	var _ func(now time.Time, c fencing.ManualConfirm) error = (*new(fencing.Operation)).CheckManual
+	var _ func() fencing.OpID = (*new(fencing.Operation)).ID
+	var _ func() bool = (*new(fencing.Operation)).Over
+	var _ func() (fencing.Receipt, bool) = (*new(fencing.Operation)).Receipt
+	var _ func(now time.Time, e fencing.Event) []fencing.Effect = (*new(fencing.Operation)).Step
+	var _ func() string = (*new(fencing.Operation)).String
+	var _ fencing.OthersHeard
+	_ = (*map[string]fencing.Heard)(&(*new(fencing.OthersHeard)))
+	var _ func() string = value((*new(fencing.OthersHeard))).String
+	var _ fencing.Outcome
+	_ = (*new(fencing.Outcome)) == (*new(fencing.Outcome)) // comparable: fencing.Outcome
+	_ = (*string)(&(*new(fencing.Outcome)))
+	var _ func(text string) (time.Duration, error) = fencing.ParseDuration
+	var _ fencing.State = fencing.Pending
+	var _ = holds{false: 0, fencing.Pending == "pending": 0}
+	var _ func(target string, devices []fencing.Device, topologies []fencing.Topology, attrs map[string]string, action fencing.Action) ([]fencing.Level, []fencing.Problem) = fencing.Plan
+	var _ fencing.Port
+	_ = (*new(fencing.Port)) == (*new(fencing.Port)) // comparable: fencing.Port
+	var _ *string = &(*new(fencing.Port)).Plug
+	var _ *string = &(*new(fencing.Port)).Alias
+	var _ fencing.Class = fencing.Power
+	var _ = holds{false: 0, fencing.Power == "power": 0}
+	var _ func(levels []fencing.Level) []fencing.Level = fencing.PowerLevels
+	var _ fencing.Problem
+	_ = (*new(fencing.Problem)) == (*new(fencing.Problem)) // comparable: fencing.Problem
+	var _ *string = &(*new(fencing.Problem)).Subject
+	var _ *string = &(*new(fencing.Problem)).Text
+	var _ func() string = value((*new(fencing.Problem))).String
+	var _ fencing.Reason
+	_ = (*new(fencing.Reason)) == (*new(fencing.Reason)) // comparable: fencing.Reason
+	var _ *int = &(*new(fencing.Reason)).Level
+	var _ *string = &(*new(fencing.Reason)).Device
+	var _ *string = &(*new(fencing.Reason)).Text
+	var _ func() string = value((*new(fencing.Reason))).String
+	var _ fencing.Action = fencing.Reboot
+	var _ = holds{false: 0, fencing.Reboot == "reboot": 0}
+	var _ fencing.Class = fencing.Rebooted
+	var _ = holds{false: 0, fencing.Rebooted == "rebooted": 0}
+	var _ func(id fencing.OpID, action fencing.Action, target string, boot uint64, later uint64, now time.Time) fencing.Receipt = fencing.RebootedReceipt
+	var _ fencing.Receipt
+	var _ *fencing.OpID = &(*new(fencing.Receipt)).OpID
+	var _ *fencing.Action = &(*new(fencing.Receipt)).Action
+	var _ *string = &(*new(fencing.Receipt)).Target
+	var _ *uint64 = &(*new(fencing.Receipt)).Boot
+	var _ *[]string = &(*new(fencing.Receipt)).Devices
+	var _ *string = &(*new(fencing.Receipt)).Proof
+	var _ *fencing.Class = &(*new(fencing.Receipt)).Class
+	var _ *time.Time = &(*new(fencing.Receipt)).At
+	var _ func(b fencing.TargetBeat, t fencing.Timing) bool = value((*new(fencing.Receipt))).ContradictedBy
+	var _ func(boot uint64) bool = value((*new(fencing.Receipt))).Covers
+	var _ func() string = value((*new(fencing.Receipt))).String
+	var _ fencing.Recorded
+	_ = (*new(fencing.Recorded)) == (*new(fencing.Recorded)) // comparable: fencing.Recorded
+	var _ func() string = value((*new(fencing.Recorded))).String
+	var _ fencing.Report
+	_ = (*new(fencing.Report)) == (*new(fencing.Report)) // comparable: fencing.Report
+	var _ *string = &(*new(fencing.Report)).Text
+	var _ func() string = value((*new(fencing.Report))).String
+	var _ fencing.RunDevice
+	_ = (*new(fencing.RunDevice)) == (*new(fencing.RunDevice)) // comparable: fencing.RunDevice
+	var _ *string = &(*new(fencing.RunDevice)).Attempt
+	var _ *string = &(*new(fencing.RunDevice)).Device
+	var _ *fencing.Action = &(*new(fencing.RunDevice)).Action
+	var _ *string = &(*new(fencing.RunDevice)).Target
+	var _ *uint64 = &(*new(fencing.RunDevice)).Boot
+	var _ *string = &(*new(fencing.RunDevice)).PlugArg
+	var _ *string = &(*new(fencing.RunDevice)).Plug
+	var _ *time.Duration = &(*new(fencing.RunDevice)).Timeout
+	var _ *bool = &(*new(fencing.RunDevice)).OnTarget
+	var _ func() string = value((*new(fencing.RunDevice))).String
+	var _ func(parameter string) bool = fencing.SaysAction
+	var _ fencing.Seen
+	var _ *bool = &(*new(fencing.Seen)).ListKnown
+	var _ *[]fencing.Port = &(*new(fencing.Seen)).Ports
+	var _ *map[string]bool = &(*new(fencing.Seen)).Status
+	var _ fencing.Settings
+	var _ *fencing.HostCheck = &(*new(fencing.Settings)).HostCheck
+	var _ *[]string = &(*new(fencing.Settings)).HostList
+	var _ *map[string]string = &(*new(fencing.Settings)).HostMap
+	var _ *string = &(*new(fencing.Settings)).HostArgument
+	var _ *fencing.DelayRange = &(*new(fencing.Settings)).Delay
+	var _ *map[string]time.Duration = &(*new(fencing.Settings)).DelayBase
+	var _ *int = &(*new(fencing.Settings)).ActionLimit
+	var _ *map[fencing.Action]fencing.Call = &(*new(fencing.Settings)).Calls
+	var _ fencing.Spec
+	var _ *fencing.OpID = &(*new(fencing.Spec)).ID
+	var _ *string = &(*new(fencing.Spec)).Target
+	var _ *uint64 = &(*new(fencing.Spec)).Boot
+	var _ *fencing.Action = &(*new(fencing.Spec)).Action
+	var _ *[]fencing.Level = &(*new(fencing.Spec)).Levels
+	var _ *time.Duration = &(*new(fencing.Spec)).Timeout
+	var _ *fencing.Delays = &(*new(fencing.Spec)).Delays
+	var _ *time.Time = &(*new(fencing.Spec)).LastBeat
+	var _ *uint64 = &(*new(fencing.Spec)).SeenBoot
+	var _ **fencing.Receipt = &(*new(fencing.Spec)).Fenced
+	var _ *fencing.Timing = &(*new(fencing.Spec)).Timing
+	var _ *fencing.OthersHeard = &(*new(fencing.Spec)).Others
+	var _ *[]fencing.Doubt = &(*new(fencing.Spec)).Doubts
+	var _ *bool = &(*new(fencing.Spec)).Asked
+	var _ fencing.State
+	_ = (*new(fencing.State)) == (*new(fencing.State)) // comparable: fencing.State
+	_ = (*string)(&(*new(fencing.State)))
+	var _ fencing.HostCheck = fencing.StaticList
+	var _ = holds{false: 0, fencing.StaticList == "static-list": 0}
+	var _ fencing.Action = fencing.Status
+	var _ = holds{false: 0, fencing.Status == "status": 0}
+	var _ fencing.HostCheck = fencing.StatusCheck
+	var _ = holds{false: 0, fencing.StatusCheck == "status": 0}
+	var _ fencing.Step
+	_ = (*new(fencing.Step)) == (*new(fencing.Step)) // comparable: fencing.Step
+	var _ *string = &(*new(fencing.Step)).Device
+	var _ *fencing.Class = &(*new(fencing.Step)).Class
+	var _ *string = &(*new(fencing.Step)).PlugArg
+	var _ *string = &(*new(fencing.Step)).Plug
+	var _ *fencing.Call = &(*new(fencing.Step)).Do
+	var _ *fencing.Call = &(*new(fencing.Step)).Verify
+	var _ *fencing.Call = &(*new(fencing.Step)).Restore
+	var _ *fencing.DelayRange = &(*new(fencing.Step)).Delay
+	var _ *bool = &(*new(fencing.Step)).OnTarget
+	var _ func() string = value((*new(fencing.Step))).String
+	var _ fencing.StopDevice
+	_ = (*new(fencing.StopDevice)) == (*new(fencing.StopDevice)) // comparable: fencing.StopDevice
+	var _ *string = &(*new(fencing.StopDevice)).Attempt
+	var _ func() string = value((*new(fencing.StopDevice))).String
+	var _ fencing.Outcome = fencing.Stopped
+	var _ = holds{false: 0, fencing.Stopped == "stopped": 0}
+	var _ fencing.Outcome = fencing.Succeeded
+	var _ = holds{false: 0, fencing.Succeeded == "ok": 0}
+	var _ fencing.State = fencing.Successful
+	var _ = holds{false: 0, fencing.Successful == "successful": 0}
+	var _ fencing.TargetBeat
+	_ = (*new(fencing.TargetBeat)) == (*new(fencing.TargetBeat)) // comparable: fencing.TargetBeat
+	var _ *uint64 = &(*new(fencing.TargetBeat)).Boot
+	var _ *time.Time = &(*new(fencing.TargetBeat)).At
+	var _ *bool = &(*new(fencing.TargetBeat)).Joined
+	var _ func() string = value((*new(fencing.TargetBeat))).String
+	var _ fencing.Tick
+	_ = (*new(fencing.Tick)) == (*new(fencing.Tick)) // comparable: fencing.Tick
+	var _ func() string = value((*new(fencing.Tick))).String
+	var _ fencing.Outcome = fencing.TimedOut
+	var _ = holds{false: 0, fencing.TimedOut == "timed out": 0}
+	var _ fencing.Timing
+	_ = (*new(fencing.Timing)) == (*new(fencing.Timing)) // comparable: fencing.Timing
+	var _ *time.Duration = &(*new(fencing.Timing)).Grace
+	var _ *time.Duration = &(*new(fencing.Timing)).Watch
+	var _ *time.Duration = &(*new(fencing.Timing)).Pause
+	var _ *time.Duration = &(*new(fencing.Timing)).Slack
+	var _ fencing.Topology
+	var _ *string = &(*new(fencing.Topology)).Name
+	var _ *string = &(*new(fencing.Topology)).Target
+	var _ *string = &(*new(fencing.Topology)).Pattern
+	var _ *string = &(*new(fencing.Topology)).Attribute
+	var _ *string = &(*new(fencing.Topology)).Value
+	var _ *[]fencing.TopologyLevel = &(*new(fencing.Topology)).Levels
+	var _ func() string = value((*new(fencing.Topology))).String
+	var _ fencing.TopologyLevel
+	var _ *int = &(*new(fencing.TopologyLevel)).Index
+	var _ *[]string = &(*new(fencing.TopologyLevel)).Devices
+	var _ func(target string, devices []fencing.Device) ([]fencing.Level, []fencing.Problem) = fencing.Unfencing
+	var _ func(params map[string]string, offers func(fencing.Action) bool) string = fencing.UnknownAction
+	var _ fencing.Action = fencing.ValidateAll
+	var _ = holds{false: 0, fencing.ValidateAll == "validate-all": 0}
+	var _ fencing.WakeAt
+	_ = (*new(fencing.WakeAt)) == (*new(fencing.WakeAt)) // comparable: fencing.WakeAt
+	var _ *time.Time = &(*new(fencing.WakeAt)).T
+	var _ func() string = value((*new(fencing.WakeAt))).String
+	var _ agent.ActionInfo
+	_ = (*new(agent.ActionInfo)) == (*new(agent.ActionInfo)) // comparable: agent.ActionInfo
+	var _ *fencing.Action = &(*new(agent.ActionInfo)).Name
+	var _ *bool = &(*new(agent.ActionInfo)).Automatic
+	var _ *bool = &(*new(agent.ActionInfo)).OnTarget
+	var _ *time.Duration = &(*new(agent.ActionInfo)).Timeout
+	var _ func() agent.Runner = agent.DefaultRunner
+	var _ func(values []string, text string) string = agent.Hide
+	var _ = holds{false: 0, agent.MaxMetadata == 524288: 0}
+	var _ agent.Metadata
+	var _ *string = &(*new(agent.Metadata)).Name
+	var _ *string = &(*new(agent.Metadata)).ShortDesc
+	var _ *string = &(*new(agent.Metadata)).LongDesc
+	var _ *string = &(*new(agent.Metadata)).VendorURL
+	var _ *[]agent.Param = &(*new(agent.Metadata)).Params
+	var _ *[]agent.ActionInfo = &(*new(agent.Metadata)).Actions
+	var _ func() fencing.Abilities = value((*new(agent.Metadata))).Abilities
+	var _ func(d fencing.Device) []fencing.Problem = value((*new(agent.Metadata))).Check
+	var _ func(name string) (agent.Param, bool) = value((*new(agent.Metadata))).Param
+	var _ func(params map[string]string) agent.Values = value((*new(agent.Metadata))).Values
+	var _ time.Duration = agent.MetadataTimeout
+	var _ = holds{false: 0, agent.MetadataTimeout == 20000000000: 0}
+	var _ agent.Param
+	var _ *string = &(*new(agent.Param)).Name
+	var _ *string = &(*new(agent.Param)).Type
+	var _ *string = &(*new(agent.Param)).Default
+	var _ *bool = &(*new(agent.Param)).HasDefault
+	var _ *bool = &(*new(agent.Param)).Required
+	var _ *bool = &(*new(agent.Param)).Deprecated
+	var _ *string = &(*new(agent.Param)).Obsoletes
+	var _ *[]string = &(*new(agent.Param)).Options
+	var _ *string = &(*new(agent.Param)).ShortDesc
+	var _ func(d fencing.Device, run fencing.RunDevice) map[string]string = agent.Params
+	var _ func(text string) ([]fencing.Port, error) = agent.ParseList
+	var _ func(data []byte) (agent.Metadata, error) = agent.ParseMetadata
+	var _ func(params map[string]string, text string) string = agent.Redact
+	var _ agent.Request
+	var _ *string = &(*new(agent.Request)).Agent
+	var _ *fencing.Action = &(*new(agent.Request)).Action
+	var _ *map[string]string = &(*new(agent.Request)).Params
+	var _ *time.Duration = &(*new(agent.Request)).Timeout
+	var _ *uint64 = &(*new(agent.Request)).Boot
+	var _ *time.Duration = &(*new(agent.Request)).Shot
+	var _ agent.Result
+	_ = (*new(agent.Result)) == (*new(agent.Result)) // comparable: agent.Result
+	var _ *fencing.Outcome = &(*new(agent.Result)).Outcome
+	var _ *int = &(*new(agent.Result)).Code
+	var _ *string = &(*new(agent.Result)).Reason
+	var _ *string = &(*new(agent.Result)).Stdout
+	var _ *string = &(*new(agent.Result)).Stderr
+	var _ *time.Duration = &(*new(agent.Result)).Took
+	var _ func() error = value((*new(agent.Result))).Err
+	var _ agent.Runner
+	var _ *[]string = &(*new(agent.Runner)).Path
+	var _ *[]string = &(*new(agent.Runner)).Env
+	var _ *time.Duration = &(*new(agent.Runner)).KillGrace
+	var _ *time.Duration = &(*new(agent.Runner)).PipeGrace
+	var _ *int = &(*new(agent.Runner)).MaxOutput
+	var _ **os.File = &(*new(agent.Runner)).Held
+	var _ func(name string) (string, error) = value((*new(agent.Runner))).Find
+	var _ func() []string = value((*new(agent.Runner))).Installed
+	var _ func(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error) = value((*new(agent.Runner))).List
+	var _ func(ctx context.Context, name string) (agent.Metadata, error) = value((*new(agent.Runner))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(agent.Runner))).Run
+	var _ func(name string) bool = agent.Secret
+	var _ agent.Values
+	var _ func(name string) bool = value((*new(agent.Values))).Flag
+	var _ func(name string) int = value((*new(agent.Values))).Number
+	var _ func(name string) string = value((*new(agent.Values))).Text
+	var _ func(name string) time.Duration = value((*new(agent.Values))).Time
+	var _ builtin.Agents
+	var _ *map[string]builtin.Device = &(*new(builtin.Agents)).Devices
+	var _ *agent.Runner = &(*new(builtin.Agents)).Programs
+	var _ func() []string = value((*new(builtin.Agents))).Installed
+	var _ func(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error) = value((*new(builtin.Agents))).List
+	var _ func(ctx context.Context, name string) (agent.Metadata, error) = value((*new(builtin.Agents))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(builtin.Agents))).Run
+	var _ builtin.Device
+	_ = (*new(builtin.Device)) == (*new(builtin.Device)) // comparable: builtin.Device
+	(*new(builtin.Device)) = interface {
+		Metadata() agent.Metadata
+		Run(ctx context.Context, req agent.Request) agent.Result
+	}(nil)
+	var _ func() agent.Metadata = value((*new(builtin.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(builtin.Device))).Run
+	var _ func(programs agent.Runner) builtin.Agents = builtin.New
+	var _ func(watchdog time.Duration) time.Duration = dog.Dead
+	var _ dog.Device
+	var _ *func(node string) (boot uint64, timeout time.Duration, err error) = &(*new(dog.Device)).Watched
+	var _ *func(device string, virtual bool) error = &(*new(dog.Device)).CanArm
+	var _ func() agent.Metadata = value((*new(dog.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(dog.Device))).Run
+	var _ = holds{false: 0, dog.Name == "watchdog": 0}
+	var _ heuristics.Device
+	_ = (*new(heuristics.Device)) == (*new(heuristics.Device)) // comparable: heuristics.Device
+	var _ func() agent.Metadata = value((*new(heuristics.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(heuristics.Device))).Run
+	var _ ipmi.Device
+	_ = (*new(ipmi.Device)) == (*new(ipmi.Device)) // comparable: ipmi.Device
+	var _ func() agent.Metadata = value((*new(ipmi.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(ipmi.Device))).Run
+	var _ = holds{false: 0, ipmi.Name == "ipmi": 0}
+	var _ libvirt.Device
+	_ = (*new(libvirt.Device)) == (*new(libvirt.Device)) // comparable: libvirt.Device
+	var _ func() agent.Metadata = value((*new(libvirt.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(libvirt.Device))).Run
+	var _ = holds{false: 0, libvirt.Name == "libvirt": 0}
+	var _ func() []agent.ActionInfo = power.Actions
+	var _ func(unused ...string) []agent.Param = power.Params
+	var _ func(err error) agent.Result = power.Result
+	var _ func(ctx context.Context, req agent.Request, m agent.Metadata, s power.Switch) agent.Result = power.Run
+	var _ power.Switch
+	_ = (*new(power.Switch)) == (*new(power.Switch)) // comparable: power.Switch
+	(*new(power.Switch)) = interface {
+		IsOn(ctx context.Context) (bool, error)
+		Set(ctx context.Context, on bool) error
+	}(nil)
+	var _ func(ctx context.Context) (bool, error) = value((*new(power.Switch))).IsOn
+	var _ func(ctx context.Context, on bool) error = value((*new(power.Switch))).Set
+	var _ redfish.Device
+	_ = (*new(redfish.Device)) == (*new(redfish.Device)) // comparable: redfish.Device
+	var _ func() agent.Metadata = value((*new(redfish.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(redfish.Device))).Run
+	var _ = holds{false: 0, redfish.Name == "redfish": 0}
+	var _ reservation.Device
+	var _ *func() (node string, boot uint64) = &(*new(reservation.Device)).Self
+	var _ *func(path string) (pr.Disk, error) = &(*new(reservation.Device)).Open
+	var _ func() agent.Metadata = value((*new(reservation.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(reservation.Device))).Run
+	var _ reservation.Key
+	_ = (*new(reservation.Key)) == (*new(reservation.Key)) // comparable: reservation.Key
+	_ = (*uint64)(&(*new(reservation.Key)))
+	var _ func(node string, boot uint64) reservation.Key = reservation.KeyOf
+	var _ = holds{false: 0, reservation.Name == "scsi": 0}
+	var _ slots.Device
+	_ = (*new(slots.Device)) == (*new(slots.Device)) // comparable: slots.Device
+	var _ func() agent.Metadata = value((*new(slots.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(slots.Device))).Run
+	var _ func(text string) []string = slots.Disks
+	var _ = holds{false: 0, slots.Name == "sbd": 0}
+	var _ watchdogonly.Device
+	var _ *func(node string) (boot uint64, timeout time.Duration, err error) = &(*new(watchdogonly.Device)).Watched
+	var _ *func(device string, virtual bool) error = &(*new(watchdogonly.Device)).CanArm
+	var _ func() agent.Metadata = value((*new(watchdogonly.Device))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(watchdogonly.Device))).Run
+	var _ = holds{false: 0, watchdogonly.Name == "watchdog": 0}
+	var _ func(watchdog time.Duration) time.Duration = watchdogonly.ResetTime
+	var _ executor_.Agents
+	_ = (*new(executor_.Agents)) == (*new(executor_.Agents)) // comparable: executor.Agents
+	(*new(executor_.Agents)) = interface {
+		List(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error)
+		Metadata(ctx context.Context, name string) (agent.Metadata, error)
+		Run(ctx context.Context, req agent.Request) agent.Result
+	}(nil)
+	var _ func(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error) = value((*new(executor_.Agents))).List
+	var _ func(ctx context.Context, name string) (agent.Metadata, error) = value((*new(executor_.Agents))).Metadata
+	var _ func(ctx context.Context, req agent.Request) agent.Result = value((*new(executor_.Agents))).Run
+	var _ executor_.Clock
+	_ = (*new(executor_.Clock)) == (*new(executor_.Clock)) // comparable: executor.Clock
+	(*new(executor_.Clock)) = interface {
+		NewTimer(d time.Duration) executor_.Timer
+		Now() time.Time
+	}(nil)
+	var _ func(d time.Duration) executor_.Timer = value((*new(executor_.Clock))).NewTimer
+	var _ func() time.Time = value((*new(executor_.Clock))).Now
+	var _ executor_.Config
+	var _ *executor_.Agents = &(*new(executor_.Config)).Agents
+	var _ *func(name string) (fencing.Device, bool) = &(*new(executor_.Config)).Devices
+	var _ *executor_.Clock = &(*new(executor_.Config)).Clock
+	var _ *gohclog.Logger = &(*new(executor_.Config)).Log
+	var _ *func(name string) error = &(*new(executor_.Config)).Unusable
+	var _ *error = &executor_.ErrNoSuchOp
+	var _ *error = &executor_.ErrUnderWay
+	var _ *error = &executor_.ErrUnrecorded
+	var _ executor_.Executor
+	var _ func(ctx context.Context, id fencing.OpID, c fencing.ManualConfirm) error = (*new(executor_.Executor)).Confirm
+	var _ func(ctx context.Context, d fencing.Device, nodes ...string) (fencing.Device, []fencing.Problem) = (*new(executor_.Executor)).Learn
+	var _ func(id fencing.OpID) (fencing.Receipt, bool) = (*new(executor_.Executor)).Lookup
+	var _ func(ctx context.Context, spec fencing.Spec, beats <-chan fencing.TargetBeat, hooks executor_.Hooks) (fencing.Receipt, error) = (*new(executor_.Executor)).Run
+	var _ func(ctx context.Context, d fencing.Device, targets ...string) []executor_.Finding = (*new(executor_.Executor)).Test
+	var _ executor_.Finding
+	_ = (*new(executor_.Finding)) == (*new(executor_.Finding)) // comparable: executor.Finding
+	var _ *string = &(*new(executor_.Finding)).Device
+	var _ *fencing.Action = &(*new(executor_.Finding)).Action
+	var _ *string = &(*new(executor_.Finding)).Target
+	var _ *agent.Result = &(*new(executor_.Finding)).Result
+	var _ *fencing.Outcome = &(*new(executor_.Finding)).Outcome
+	var _ *int = &(*new(executor_.Finding)).Code
+	var _ *string = &(*new(executor_.Finding)).Reason
+	var _ *string = &(*new(executor_.Finding)).Stdout
+	var _ *string = &(*new(executor_.Finding)).Stderr
+	var _ *time.Duration = &(*new(executor_.Finding)).Took
+	var _ func() error = value((*new(executor_.Finding))).Err
+	var _ func() bool = value((*new(executor_.Finding))).OK
+	var _ func() string = value((*new(executor_.Finding))).String
+	var _ executor_.Hooks
+	var _ *func(fencing.Effect) = &(*new(executor_.Hooks)).Progress
+	var _ *func(context.Context, fencing.Receipt) error = &(*new(executor_.Hooks)).Record
+	var _ *<-chan fencing.OthersHeard = &(*new(executor_.Hooks)).Others
+	var _ *func() fencing.TargetBeat = &(*new(executor_.Hooks)).Latest
+	var _ func(cfg executor_.Config) *executor_.Executor = executor_.New
+	var _ executor_.SystemClock
+	_ = (*new(executor_.SystemClock)) == (*new(executor_.SystemClock)) // comparable: executor.SystemClock
+	var _ func(d time.Duration) executor_.Timer = value((*new(executor_.SystemClock))).NewTimer
+	var _ func() time.Time = value((*new(executor_.SystemClock))).Now
+	var _ executor_.Timer
+	_ = (*new(executor_.Timer)) == (*new(executor_.Timer)) // comparable: executor.Timer
+	(*new(executor_.Timer)) = interface {
+		C() <-chan time.Time
+		Stop() bool
+	}(nil)
+	var _ func() <-chan time.Time = value((*new(executor_.Timer))).C
+	var _ func() bool = value((*new(executor_.Timer))).Stop
+	var _ = holds{false: 0, hostagent.AllHosts == "*": 0}
+	var _ hostagent.Client
+	_ = (*new(hostagent.Client)) == (*new(hostagent.Client)) // comparable: hostagent.Client
+	var _ *string = &(*new(hostagent.Client)).Socket
+	var _ func(ctx context.Context) ([]string, error) = value((*new(hostagent.Client))).List
+	var _ func(ctx context.Context, host string) error = value((*new(hostagent.Client))).Off
+	var _ func(ctx context.Context, host string) error = value((*new(hostagent.Client))).On
+	var _ func(ctx context.Context, host string, fault hostagent.Fault) error = value((*new(hostagent.Client))).SetFault
+	var _ func(ctx context.Context, host string, fault hostagent.Fault) error = value((*new(hostagent.Client))).SetMood
+	var _ func(ctx context.Context, host string) (bool, error) = value((*new(hostagent.Client))).Status
+	var _ = holds{false: 0, hostagent.DefaultSocket == "/run/holdfast/fence_hosts.sock": 0}
+	var _ hostagent.Fault
+	_ = (*new(hostagent.Fault)) == (*new(hostagent.Fault)) // comparable: hostagent.Fault
+	var _ *hostagent.Span = &(*new(hostagent.Fault)).Slow
+	var _ *hostagent.Span = &(*new(hostagent.Fault)).Late
+	var _ *bool = &(*new(hostagent.Fault)).Hang
+	var _ *bool = &(*new(hostagent.Fault)).Refuse
+	var _ *bool = &(*new(hostagent.Fault)).Lie
+	var _ hostagent.Faulty
+	var _ *hostagent.Power = &(*new(hostagent.Faulty)).Power
+	var _ func(host string) int = (*new(hostagent.Faulty)).Asked
+	var _ func(ctx context.Context) ([]string, error) = (*new(hostagent.Faulty)).List
+	var _ func(ctx context.Context, host string) error = (*new(hostagent.Faulty)).Off
+	var _ func(ctx context.Context, host string) error = (*new(hostagent.Faulty)).On
+	var _ func(host string, fault hostagent.Fault) = (*new(hostagent.Faulty)).SetFault
+	var _ func(host string, fault hostagent.Fault) = (*new(hostagent.Faulty)).SetMood
+	var _ func(ctx context.Context, host string) (bool, error) = (*new(hostagent.Faulty)).Status
+	var _ func(stdin io.Reader, stdout io.Writer, stderr io.Writer, args []string) int = hostagent.Main
+	var _ hostagent.Memory
+	var _ func(context.Context) ([]string, error) = (*new(hostagent.Memory)).List
+	var _ func(_ context.Context, host string) error = (*new(hostagent.Memory)).Off
+	var _ func(host string) int = (*new(hostagent.Memory)).Offs
+	var _ func(_ context.Context, host string) error = (*new(hostagent.Memory)).On
+	var _ func(_ context.Context, host string) (bool, error) = (*new(hostagent.Memory)).Status
+	var _ hostagent.Mood
+	_ = (*new(hostagent.Mood)) == (*new(hostagent.Mood)) // comparable: hostagent.Mood
+	var _ *hostagent.Span = &(*new(hostagent.Mood)).Slow
+	var _ *hostagent.Span = &(*new(hostagent.Mood)).Late
+	var _ *bool = &(*new(hostagent.Mood)).Hang
+	var _ *bool = &(*new(hostagent.Mood)).Refuse
+	var _ *bool = &(*new(hostagent.Mood)).Lie
+	var _ hostagent.Moody
+	var _ *hostagent.Power = &(*new(hostagent.Moody)).Power
+	var _ func(host string) int = (*new(hostagent.Moody)).Asked
+	var _ func(ctx context.Context) ([]string, error) = (*new(hostagent.Moody)).List
+	var _ func(ctx context.Context, host string) error = (*new(hostagent.Moody)).Off
+	var _ func(ctx context.Context, host string) error = (*new(hostagent.Moody)).On
+	var _ func(host string, fault hostagent.Fault) = (*new(hostagent.Moody)).SetFault
+	var _ func(host string, fault hostagent.Fault) = (*new(hostagent.Moody)).SetMood
+	var _ func(ctx context.Context, host string) (bool, error) = (*new(hostagent.Moody)).Status
+	var _ func(hosts ...string) *hostagent.Memory = hostagent.NewMemory
+	var _ hostagent.Power
+	_ = (*new(hostagent.Power)) == (*new(hostagent.Power)) // comparable: hostagent.Power
+	(*new(hostagent.Power)) = interface {
+		List(ctx context.Context) ([]string, error)
+		Off(ctx context.Context, host string) error
+		On(ctx context.Context, host string) error
+		Status(ctx context.Context, host string) (on bool, err error)
+	}(nil)
+	var _ func(ctx context.Context) ([]string, error) = value((*new(hostagent.Power))).List
+	var _ func(ctx context.Context, host string) error = value((*new(hostagent.Power))).Off
+	var _ func(ctx context.Context, host string) error = value((*new(hostagent.Power))).On
+	var _ func(ctx context.Context, host string) (on bool, err error) = value((*new(hostagent.Power))).Status
+	var _ func(ctx context.Context, l net.Listener, p hostagent.Power) error = hostagent.Serve
+	var _ hostagent.Span
+	_ = (*new(hostagent.Span)) == (*new(hostagent.Span)) // comparable: hostagent.Span
+	_ = (*int64)(&(*new(hostagent.Span)))
+	var _ func() ([]byte, error) = value((*new(hostagent.Span))).MarshalText
+	var _ func(text []byte) error = (*new(hostagent.Span)).UnmarshalText
+	var _ pr.Disk
+	_ = (*new(pr.Disk)) == (*new(pr.Disk)) // comparable: pr.Disk
+	(*new(pr.Disk)) = interface {
+		Close() error
+		Keys() ([]uint64, error)
+		Preempt(mine uint64, theirs uint64) error
+		Register(key uint64) error
+		Reservation() (pr.Reservation, error)
+		Reserve(key uint64) error
+	}(nil)
+	var _ func() error = value((*new(pr.Disk))).Close
+	var _ func() ([]uint64, error) = value((*new(pr.Disk))).Keys
+	var _ func(mine uint64, theirs uint64) error = value((*new(pr.Disk))).Preempt
+	var _ func(key uint64) error = value((*new(pr.Disk))).Register
+	var _ func() (pr.Reservation, error) = value((*new(pr.Disk))).Reservation
+	var _ func(key uint64) error = value((*new(pr.Disk))).Reserve
+	var _ *error = &pr.ErrConflict
+	var _ func() *pr.Target = pr.NewTarget
+	var _ pr.Type = pr.None
+	var _ = holds{false: 0, pr.None == 0: 0}
+	var _ func(path string) (pr.Disk, error) = pr.Open
+	var _ pr.Type = pr.RegistrantsOnly
+	var _ = holds{false: 0, pr.RegistrantsOnly == 5: 0}
+	var _ pr.Reservation
+	_ = (*new(pr.Reservation)) == (*new(pr.Reservation)) // comparable: pr.Reservation
+	var _ *pr.Type = &(*new(pr.Reservation)).Type
+	var _ *uint64 = &(*new(pr.Reservation)).Key
+	var _ pr.Target
+	var _ func(machine string) pr.Disk = (*new(pr.Target)).From
+	var _ func(machine string) error = (*new(pr.Target)).Write
+	var _ pr.Type
+	_ = (*new(pr.Type)) == (*new(pr.Type)) // comparable: pr.Type
+	_ = (*uint8)(&(*new(pr.Type)))
+	var _ func() string = value((*new(pr.Type))).String
+	var _ sbd.Beat
+	_ = (*new(sbd.Beat)) == (*new(sbd.Beat)) // comparable: sbd.Beat
+	var _ *sbd.State = &(*new(sbd.Beat)).State
+	var _ *time.Duration = &(*new(sbd.Beat)).Watchdog
+	var _ *uint64 = &(*new(sbd.Beat)).Boot
+	var _ *uint64 = &(*new(sbd.Beat)).Count
+	var _ func(name string) error = sbd.CheckName
+	var _ sbd.Kind = sbd.Clear
+	var _ = holds{false: 0, sbd.Clear == 0: 0}
+	var _ sbd.Kind = sbd.Crashdump
+	var _ = holds{false: 0, sbd.Crashdump == 5: 0}
+	var _ func(b []byte) (sbd.Header, error) = sbd.DecodeHeader
+	var _ func(b []byte) (sbd.Message, error) = sbd.DecodeMessage
+	var _ func(b []byte) (string, error) = sbd.DecodeSlot
+	var _ func() sbd.Header = sbd.DefaultHeader
+	var _ sbd.Disk
+	_ = (*new(sbd.Disk)) == (*new(sbd.Disk)) // comparable: sbd.Disk
+	var _ func() error = (*new(sbd.Disk)).Close
+	var _ func(size int) (head []byte, tail []byte, err error) = (*new(sbd.Disk)).Ends
+	var _ func() (sbd.Header, error) = (*new(sbd.Disk)).Header
+	var _ func(h sbd.Header) error = (*new(sbd.Disk)).Initialize
+	var _ func() string = (*new(sbd.Disk)).Path
+	var _ func(node string, m sbd.Message) error = (*new(sbd.Disk)).Send
+	var _ func() (sbd.Header, []sbd.Slot, error) = (*new(sbd.Disk)).Slots
+	var _ sbd.State = sbd.Ending
+	var _ = holds{false: 0, sbd.Ending == 2: 0}
+	var _ sbd.Kind = sbd.Exit
+	var _ = holds{false: 0, sbd.Exit == 4: 0}
+	var _ func(watchdog time.Duration) time.Duration = sbd.Fresh
+	var _ sbd.Header
+	_ = (*new(sbd.Header)) == (*new(sbd.Header)) // comparable: sbd.Header
+	var _ *int = &(*new(sbd.Header)).Slots
+	var _ *int = &(*new(sbd.Header)).SectorSize
+	var _ *time.Duration = &(*new(sbd.Header)).Watchdog
+	var _ *time.Duration = &(*new(sbd.Header)).Allocate
+	var _ *time.Duration = &(*new(sbd.Header)).Loop
+	var _ *time.Duration = &(*new(sbd.Header)).MessageWait
+	var _ *[16]byte = &(*new(sbd.Header)).UUID
+	var _ func() []byte = value((*new(sbd.Header))).Encode
+	var _ func(node string, b sbd.Beat) []byte = value((*new(sbd.Header))).EncodeBeat
+	var _ func(m sbd.Message) []byte = value((*new(sbd.Header))).EncodeMessage
+	var _ func(node string) []byte = value((*new(sbd.Header))).EncodeSlot
+	var _ func(watchdog time.Duration) time.Duration = value((*new(sbd.Header))).Obeyed
+	var _ func(watchdog time.Duration) time.Duration = value((*new(sbd.Header))).ResetTime
+	var _ func() error = value((*new(sbd.Header))).Validate
+	var _ sbd.Kind
+	_ = (*new(sbd.Kind)) == (*new(sbd.Kind)) // comparable: sbd.Kind
+	_ = (*byte)(&(*new(sbd.Kind)))
+	var _ func() string = value((*new(sbd.Kind))).String
+	var _ sbd.Message
+	_ = (*new(sbd.Message)) == (*new(sbd.Message)) // comparable: sbd.Message
+	var _ *sbd.Kind = &(*new(sbd.Message)).Kind
+	var _ *string = &(*new(sbd.Message)).From
+	var _ *uint64 = &(*new(sbd.Message)).Boot
+	var _ func(path string, node string, boot uint64, limit time.Duration) *sbd.OwnSlot = sbd.NewOwnSlot
+	var _ func(path string, node string, boot uint64, limit time.Duration) *sbd.OwnSlot = sbd.NewSeat
+	var _ sbd.Kind = sbd.Off
+	var _ = holds{false: 0, sbd.Off == 3: 0}
+	var _ func(paths []string, limit time.Duration) (sbd.Set, error) = sbd.Open
+	var _ func(path string, limit time.Duration) (*sbd.Disk, error) = sbd.OpenDisk
+	var _ sbd.OwnSlot
+	_ = (*new(sbd.OwnSlot)) == (*new(sbd.OwnSlot)) // comparable: sbd.OwnSlot
+	var _ func() error = (*new(sbd.OwnSlot)).Close
+	var _ func(ctx context.Context) (sbd.Sight, error) = (*new(sbd.OwnSlot)).Look
+	var _ func() string = (*new(sbd.OwnSlot)).Path
+	var _ func(state sbd.State, watchdog time.Duration) error = (*new(sbd.OwnSlot)).Say
+	var _ func(text string) (sbd.Kind, error) = sbd.ParseKind
+	var _ sbd.Kind = sbd.Reset
+	var _ = holds{false: 0, sbd.Reset == 2: 0}
+	var _ sbd.Seat
+	_ = (*new(sbd.Seat)) == (*new(sbd.Seat)) // comparable: sbd.Seat
+	var _ func() error = (*new(sbd.Seat)).Close
+	var _ func(ctx context.Context) (sbd.Sight, error) = (*new(sbd.Seat)).Look
+	var _ func() string = (*new(sbd.Seat)).Path
+	var _ func(state sbd.State, watchdog time.Duration) error = (*new(sbd.Seat)).Say
+	var _ sbd.Set
+	_ = (*[]*sbd.Disk)(&(*new(sbd.Set)))
+	var _ func() error = value((*new(sbd.Set))).Close
+	var _ func(node string, m sbd.Message) error = value((*new(sbd.Set))).Send
+	var _ sbd.Sight
+	_ = (*new(sbd.Sight)) == (*new(sbd.Sight)) // comparable: sbd.Sight
+	var _ *sbd.Header = &(*new(sbd.Sight)).Header
+	var _ *sbd.Message = &(*new(sbd.Sight)).Message
+	var _ *sbd.State = &(*new(sbd.Sight)).Said
+	var _ sbd.Slot
+	_ = (*new(sbd.Slot)) == (*new(sbd.Slot)) // comparable: sbd.Slot
+	var _ *int = &(*new(sbd.Slot)).Index
+	var _ *string = &(*new(sbd.Slot)).Node
+	var _ *sbd.Beat = &(*new(sbd.Slot)).Beat
+	var _ *sbd.Message = &(*new(sbd.Slot)).Message
+	var _ *error = &(*new(sbd.Slot)).Err
+	var _ sbd.State
+	_ = (*new(sbd.State)) == (*new(sbd.State)) // comparable: sbd.State
+	_ = (*byte)(&(*new(sbd.State)))
+	var _ func() string = value((*new(sbd.State))).String
+	var _ sbd.Kind = sbd.Test
+	var _ = holds{false: 0, sbd.Test == 1: 0}
+	var _ sbd.State = sbd.Unwatched
+	var _ = holds{false: 0, sbd.Unwatched == 0: 0}
+	var _ sbd.State = sbd.Watched
+	var _ = holds{false: 0, sbd.Watched == 1: 0}
+	var _ selffence.Ask
+	_ = (*new(selffence.Ask)) == (*new(selffence.Ask)) // comparable: selffence.Ask
+	var _ func() string = value((*new(selffence.Ask))).String
+	var _ selffence.Config
+	_ = (*new(selffence.Config)) == (*new(selffence.Config)) // comparable: selffence.Config
+	var _ *int = &(*new(selffence.Config)).Disks
+	var _ *time.Duration = &(*new(selffence.Config)).Fresh
+	var _ *time.Duration = &(*new(selffence.Config)).Watchdog
+	var _ selffence.Effect
+	_ = (*new(selffence.Effect)) == (*new(selffence.Effect)) // comparable: selffence.Effect
+	var _ func() string = value((*new(selffence.Effect))).String
+	var _ selffence.End
+	_ = (*new(selffence.End)) == (*new(selffence.End)) // comparable: selffence.End
+	var _ *sbd.Message = &(*new(selffence.End)).Message
+	var _ func() string = value((*new(selffence.End))).String
+	var _ selffence.Event
+	_ = (*new(selffence.Event)) == (*new(selffence.Event)) // comparable: selffence.Event
+	var _ selffence.Feed
+	_ = (*new(selffence.Feed)) == (*new(selffence.Feed)) // comparable: selffence.Feed
+	var _ func() string = value((*new(selffence.Feed))).String
+	var _ selffence.Leave
+	_ = (*new(selffence.Leave)) == (*new(selffence.Leave)) // comparable: selffence.Leave
+	var _ *bool = &(*new(selffence.Leave)).Idle
+	var _ selffence.Looked
+	_ = (*new(selffence.Looked)) == (*new(selffence.Looked)) // comparable: selffence.Looked
+	var _ *int = &(*new(selffence.Looked)).Disk
+	var _ *time.Time = &(*new(selffence.Looked)).Began
+	var _ *sbd.Sight = &(*new(selffence.Looked)).Sight
+	var _ func(cfg selffence.Config) *selffence.Watch = selffence.New
+	var _ selffence.Release
+	_ = (*new(selffence.Release)) == (*new(selffence.Release)) // comparable: selffence.Release
+	var _ func() string = value((*new(selffence.Release))).String
+	var _ selffence.Report
+	_ = (*new(selffence.Report)) == (*new(selffence.Report)) // comparable: selffence.Report
+	var _ *string = &(*new(selffence.Report)).Text
+	var _ func() string = value((*new(selffence.Report))).String
+	var _ selffence.Tick
+	_ = (*new(selffence.Tick)) == (*new(selffence.Tick)) // comparable: selffence.Tick
+	var _ selffence.Vouched
+	_ = (*new(selffence.Vouched)) == (*new(selffence.Vouched)) // comparable: selffence.Vouched
+	var _ *time.Time = &(*new(selffence.Vouched)).Asked
+	var _ selffence.Watch
+	var _ func() sbd.State = (*new(selffence.Watch)).State
+	var _ func(now time.Time, e selffence.Event) []selffence.Effect = (*new(selffence.Watch)).Step
+	var _ watchdog.Device
+	_ = (*new(watchdog.Device)) == (*new(watchdog.Device)) // comparable: watchdog.Device
+	var _ func() error = (*new(watchdog.Device)).Abandon
+	var _ func() error = (*new(watchdog.Device)).Disarm
+	var _ func() error = (*new(watchdog.Device)).Feed
+	var _ func(timeout time.Duration) time.Duration = (*new(watchdog.Device)).Shorten
+	var _ func() string = (*new(watchdog.Device)).String
+	var _ func() time.Duration = (*new(watchdog.Device)).Timeout
+	var _ func(path string, timeout time.Duration) (*watchdog.Device, error) = watchdog.Open
+	var _ func(root fs.FS) string = watchdog.Virtual
+	var _ watcher.Config
+	var _ *string = &(*new(watcher.Config)).Node
+	var _ *uint64 = &(*new(watcher.Config)).Boot
+	var _ *[]string = &(*new(watcher.Config)).Disks
+	var _ *time.Duration = &(*new(watcher.Config)).Timeout
+	var _ *watcher.Machine = &(*new(watcher.Config)).Machine
+	var _ *string = &(*new(watcher.Config)).Device
+	var _ *bool = &(*new(watcher.Config)).Virtual
+	var _ *func(context.Context) error = &(*new(watcher.Config)).Vouch
+	var _ *func() time.Time = &(*new(watcher.Config)).Now
+	var _ *gohclog.Logger = &(*new(watcher.Config)).Log
+	var _ watcher.Machine
+	_ = (*new(watcher.Machine)) == (*new(watcher.Machine)) // comparable: watcher.Machine
+	(*new(watcher.Machine)) = interface {
+		Arm(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error)
+		End(sbd.Kind) error
+	}(nil)
+	var _ func(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error) = value((*new(watcher.Machine))).Arm
+	var _ func(sbd.Kind) error = value((*new(watcher.Machine))).End
+	var _ func() time.Time = watcher.Now
+	var _ func(ctx context.Context, cfg watcher.Config, leave <-chan bool) error = watcher.Run
+	var _ watcher.ThisMachine
+	_ = (*new(watcher.ThisMachine)) == (*new(watcher.ThisMachine)) // comparable: watcher.ThisMachine
+	var _ func(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error) = value((*new(watcher.ThisMachine))).Arm
+	var _ func(device string, virtual bool) error = value((*new(watcher.ThisMachine))).CanArm
+	var _ func(kind sbd.Kind) error = value((*new(watcher.ThisMachine))).End
+	var _ watcher.Watchdog
+	_ = (*new(watcher.Watchdog)) == (*new(watcher.Watchdog)) // comparable: watcher.Watchdog
+	(*new(watcher.Watchdog)) = interface {
+		Abandon() error
+		Disarm() error
+		Feed() error
+		Shorten(time.Duration) time.Duration
+		Timeout() time.Duration
+	}(nil)
+	var _ func() error = value((*new(watcher.Watchdog))).Abandon
+	var _ func() error = value((*new(watcher.Watchdog))).Disarm
+	var _ func() error = value((*new(watcher.Watchdog))).Feed
+	var _ func(time.Duration) time.Duration = value((*new(watcher.Watchdog))).Shorten
+	var _ func() time.Duration = value((*new(watcher.Watchdog))).Timeout
+	var _ membership.Application
+	_ = (*new(membership.Application)) == (*new(membership.Application)) // comparable: membership.Application
+	(*new(membership.Application)) = interface {
+		Apply(core.Entry) any
+		Restore([]byte) error
+		Snapshot() ([]byte, error)
+	}(nil)
+	var _ func(core.Entry) any = value((*new(membership.Application))).Apply
+	var _ func([]byte) error = value((*new(membership.Application))).Restore
+	var _ func() ([]byte, error) = value((*new(membership.Application))).Snapshot
+	var _ func(dir string, init membership.Init) error = membership.Bootstrap
+	var _ membership.Config
+	_ = (*new(membership.Config)) == (*new(membership.Config)) // comparable: membership.Config
+	var _ *string = &(*new(membership.Config)).Dir
+	var _ *string = &(*new(membership.Config)).RunDir
+	var _ *membership.Life = &(*new(membership.Config)).Life
+	var _ **membership.Voice = &(*new(membership.Config)).Voice
+	var _ *string = &(*new(membership.Config)).Name
+	var _ *membership.Transport = &(*new(membership.Config)).Transport
+	var _ *membership.Application = &(*new(membership.Config)).App
+	var _ *time.Duration = &(*new(membership.Config)).FailureTimeout
+	var _ *core.Config = &(*new(membership.Config)).Timing
+	var _ *gohclog.Logger = &(*new(membership.Config)).Logger
+	var _ func() error = value((*new(membership.Config))).Validate
+	var _ func(dir string, runDir string) (membership.Life, error) = membership.CountStart
+	var _ func() membership.Config = membership.DefaultConfig
+	var _ *error = &membership.ErrClosed
+	var _ *error = &membership.ErrExists
+	var _ *error = &membership.ErrTooOld
+	var _ membership.Handler
+	_ = (*new(membership.Handler)) == (*new(membership.Handler)) // comparable: membership.Handler
+	(*new(membership.Handler)) = interface {
+		Datagram(from core.ID, boot uint64, link int, payload []byte, at time.Time)
+		Message(from core.ID, payload []byte)
+	}(nil)
+	var _ func(from core.ID, boot uint64, link int, payload []byte, at time.Time) = value((*new(membership.Handler))).Datagram
+	var _ func(from core.ID, payload []byte) = value((*new(membership.Handler))).Message
+	var _ membership.Init
+	var _ *string = &(*new(membership.Init)).ClusterName
+	var _ *string = &(*new(membership.Init)).ClusterID
+	var _ *core.Peer = &(*new(membership.Init)).Self
+	var _ membership.JoinAnswer
+	var _ *string = &(*new(membership.JoinAnswer)).ClusterID
+	var _ *string = &(*new(membership.JoinAnswer)).ClusterName
+	var _ *core.Peer = &(*new(membership.JoinAnswer)).Self
+	var _ *[]core.Peer = &(*new(membership.JoinAnswer)).Members
+	var _ membership.JoinRequest
+	var _ *string = &(*new(membership.JoinRequest)).Token
+	var _ *[]byte = &(*new(membership.JoinRequest)).Hash
+	var _ *core.Peer = &(*new(membership.JoinRequest)).Peer
+	var _ *bool = &(*new(membership.JoinRequest)).Witness
+	var _ *bool = &(*new(membership.JoinRequest)).Observer
+	var _ membership.Life
+	_ = (*new(membership.Life)) == (*new(membership.Life)) // comparable: membership.Life
+	var _ *uint64 = &(*new(membership.Life)).Boot
+	var _ *uint64 = &(*new(membership.Life)).Incarnation
+	var _ membership.Member
+	var _ func(ctx context.Context, id string, hash []byte, ttl time.Duration) error = (*new(membership.Member)).AddToken
+	var _ func(ctx context.Context, r membership.JoinRequest) (membership.JoinAnswer, error) = (*new(membership.Member)).Admit
+	var _ func(ctx context.Context) error = (*new(membership.Member)).Barrier
+	var _ func(ctx context.Context, name string) error = (*new(membership.Member)).CheckRemoval
+	var _ func() error = (*new(membership.Member)).Close
+	var _ func() <-chan struct{} = (*new(membership.Member)).Done
+	var _ func() error = (*new(membership.Member)).Err
+	var _ func() <-chan core.Event = (*new(membership.Member)).Events
+	var _ func(ctx context.Context) error = (*new(membership.Member)).Leave
+	var _ func(ctx context.Context, data []byte) (membership.Outcome, error) = (*new(membership.Member)).Propose
+	var _ func(ctx context.Context, term uint64, data []byte) (membership.Outcome, error) = (*new(membership.Member)).ProposeAsLeader
+	var _ func(ctx context.Context) (core.Prospect, error) = (*new(membership.Member)).Prospect
+	var _ func(ctx context.Context, off []string, data []byte) (membership.Outcome, error) = (*new(membership.Member)).Recover
+	var _ func(ctx context.Context, name string) error = (*new(membership.Member)).RemoveMember
+	var _ func() bool = (*new(membership.Member)).Replayed
+	var _ func(ctx context.Context) error = (*new(membership.Member)).Rest
+	var _ func(ctx context.Context, name string, incarnation uint64) error = (*new(membership.Member)).RestOther
+	var _ func(ctx context.Context, id string) error = (*new(membership.Member)).RevokeToken
+	var _ func(ctx context.Context) (*core.Roster, error) = (*new(membership.Member)).Roster
+	var _ func(d time.Duration) error = (*new(membership.Member)).SetFailureTimeout
+	var _ func(priorities []int) error = (*new(membership.Member)).SetPriorities
+	var _ func(ctx context.Context) error = (*new(membership.Member)).Supersede
+	var _ func(ctx context.Context) error = (*new(membership.Member)).SuspendVote
+	var _ func(ctx context.Context, name string, incarnation uint64) error = (*new(membership.Member)).SuspendVoteOf
+	var _ func(ctx context.Context, name string, boot uint64, data []byte, force bool) (membership.Outcome, error) = (*new(membership.Member)).TakeOver
+	var _ func(ctx context.Context) error = (*new(membership.Member)).TransferLeadership
+	var _ func(ctx context.Context, p core.Peer) error = (*new(membership.Member)).UpdateMember
+	var _ func() core.View = (*new(membership.Member)).View
+	var _ func() (views <-chan core.View, cancel func()) = (*new(membership.Member)).Watch
+	var _ func(ctx context.Context, cfg membership.Config) (*membership.Member, error) = membership.Open
+	var _ membership.Outcome
+	_ = (*new(membership.Outcome)) == (*new(membership.Outcome)) // comparable: membership.Outcome
+	var _ *uint64 = &(*new(membership.Outcome)).Index
+	var _ *uint64 = &(*new(membership.Outcome)).Term
+	var _ *any = &(*new(membership.Outcome)).Value
+	var _ func(dir string, a membership.JoinAnswer) error = membership.Prepare
+	var _ func(dir string) (core.Peer, error) = membership.Self
+	var _ func(cfg membership.Config) (*membership.Voice, error) = membership.Speak
+	var _ membership.Transport
+	_ = (*new(membership.Transport)) == (*new(membership.Transport)) // comparable: membership.Transport
+	(*new(membership.Transport)) = interface {
+		Close() error
+		SendDatagram(to core.ID, link int, payload []byte)
+		SendMessage(to core.ID, payload []byte)
+		SetPeers(self core.Peer, peers []core.Peer)
+		Start(h membership.Handler) error
+	}(nil)
+	var _ func() error = value((*new(membership.Transport))).Close
+	var _ func(to core.ID, link int, payload []byte) = value((*new(membership.Transport))).SendDatagram
+	var _ func(to core.ID, payload []byte) = value((*new(membership.Transport))).SendMessage
+	var _ func(self core.Peer, peers []core.Peer) = value((*new(membership.Transport))).SetPeers
+	var _ func(h membership.Handler) error = value((*new(membership.Transport))).Start
+	var _ membership.Voice
+	var _ func() = (*new(membership.Voice)).Close
+	var _ func(from core.ID, boot uint64, link int, payload []byte, at time.Time) = (*new(membership.Voice)).Datagram
+	var _ func(from core.ID, payload []byte) = (*new(membership.Voice)).Message
+	var _ func(to core.ID) = (*new(membership.Voice)).MessagesLost
+	var _ core.Abandon
+	_ = (*new(core.Abandon)) == (*new(core.Abandon)) // comparable: core.Abandon
+	var _ *uint64 = &(*new(core.Abandon)).Key
+	var _ core.Absent
+	_ = (*new(core.Absent)) == (*new(core.Absent)) // comparable: core.Absent
+	var _ *string = &(*new(core.Absent)).Name
+	var _ *bool = &(*new(core.Absent)).Voter
+	var _ *bool = &(*new(core.Absent)).Witness
+	var _ *time.Time = &(*new(core.Absent)).Heard
+	var _ *uint64 = &(*new(core.Absent)).Applied
+	var _ *core.Disk = &(*new(core.Absent)).Disk
+	var _ *uint64 = &(*new(core.Absent)).Term
+	var _ *uint64 = &(*new(core.Absent)).LastTerm
+	var _ *uint64 = &(*new(core.Absent)).Last
+	var _ core.Admit
+	var _ *time.Time = &(*new(core.Admit)).Now
+	var _ *string = &(*new(core.Admit)).Token
+	var _ *[]byte = &(*new(core.Admit)).Hash
+	var _ *core.Peer = &(*new(core.Admit)).Peer
+	var _ *bool = &(*new(core.Admit)).Witness
+	var _ *bool = &(*new(core.Admit)).Observer
+	var _ core.Apply
+	var _ *core.Entry = &(*new(core.Apply)).Entry
+	var _ *uint64 = &(*new(core.Apply)).Key
+	var _ core.EventKind = core.Back
+	var _ = holds{false: 0, core.Back == 6: 0}
+	var _ core.Beat
+	var _ *core.ID = &(*new(core.Beat)).To
+	var _ *int = &(*new(core.Beat)).Link
+	var _ *[]byte = &(*new(core.Beat)).Payload
+	var _ func(p core.Peer) error = core.CheckPeer
+	var _ core.Command
+	_ = (*new(core.Command)) == (*new(core.Command)) // comparable: core.Command
+	var _ **core.CreateToken = &(*new(core.Command)).CreateToken
+	var _ **core.RevokeToken = &(*new(core.Command)).RevokeToken
+	var _ **core.Admit = &(*new(core.Command)).Admit
+	var _ **core.Remove = &(*new(core.Command)).Remove
+	var _ **core.Update = &(*new(core.Command)).Update
+	var _ **core.SuspendVote = &(*new(core.Command)).Rest
+	var _ core.Config
+	_ = (*new(core.Config)) == (*new(core.Config)) // comparable: core.Config
+	var _ *time.Duration = &(*new(core.Config)).Heartbeat
+	var _ *int = &(*new(core.Config)).LinkMisses
+	var _ *int = &(*new(core.Config)).LinkPongs
+	var _ *time.Duration = &(*new(core.Config)).SuspectTimeout
+	var _ *time.Duration = &(*new(core.Config)).FailureTimeout
+	var _ *time.Duration = &(*new(core.Config)).PauseLimit
+	var _ *time.Duration = &(*new(core.Config)).Tick
+	var _ *int = &(*new(core.Config)).ElectionTicks
+	var _ *int = &(*new(core.Config)).HeartbeatTicks
+	var _ *time.Duration = &(*new(core.Config)).ProposalRetry
+	var _ *time.Duration = &(*new(core.Config)).NoQuorumWait
+	var _ *time.Duration = &(*new(core.Config)).DiskTransfer
+	var _ *time.Duration = &(*new(core.Config)).DiskSilence
+	var _ *time.Duration = &(*new(core.Config)).DiskFailure
+	var _ *time.Duration = &(*new(core.Config)).StableTime
+	var _ *uint64 = &(*new(core.Config)).SnapshotEntries
+	var _ *uint64 = &(*new(core.Config)).SnapshotBytes
+	var _ *uint64 = &(*new(core.Config)).KeepEntries
+	var _ *uint64 = &(*new(core.Config)).KeepBytes
+	var _ *int = &(*new(core.Config)).SnapshotChunk
+	var _ *time.Duration = &(*new(core.Config)).SnapshotWait
+	var _ func() error = value((*new(core.Config))).Validate
+	var _ core.CreateToken
+	var _ *time.Time = &(*new(core.CreateToken)).Now
+	var _ *core.Token = &(*new(core.CreateToken)).Token
+	var _ core.Datagram
+	var _ *core.ID = &(*new(core.Datagram)).From
+	var _ *uint64 = &(*new(core.Datagram)).Boot
+	var _ *int = &(*new(core.Datagram)).Link
+	var _ *[]byte = &(*new(core.Datagram)).Payload
+	var _ *time.Time = &(*new(core.Datagram)).At
+	var _ func(b []byte, room []core.Sight) (core.Heartbeat, error) = core.DecodeHeartbeat
+	var _ func() core.Config = core.DefaultConfig
+	var _ core.Detector
+	var _ func(now time.Time) core.ID = (*new(core.Detector)).Hub
+	var _ func() []core.Prefer = (*new(core.Detector)).Orders
+	var _ func(at time.Time, from core.ID, link int, h core.Heartbeat) []core.Event = (*new(core.Detector)).Receive
+	var _ func(now time.Time) []core.Sight = (*new(core.Detector)).Row
+	var _ func(id core.ID) core.State = (*new(core.Detector)).Sees
+	var _ func(now time.Time, selfVoter bool, peers []core.Watched) = (*new(core.Detector)).SetPeers
+	var _ func(leader core.ID) []core.Sighting = (*new(core.Detector)).Sightings
+	var _ func(now time.Time, own core.Own) ([]core.Beat, []core.Event) = (*new(core.Detector)).Tick
+	var _ core.Disk
+	_ = (*new(core.Disk)) == (*new(core.Disk)) // comparable: core.Disk
+	var _ *uint64 = &(*new(core.Disk)).Term
+	var _ *uint64 = &(*new(core.Disk)).LastTerm
+	var _ *uint64 = &(*new(core.Disk)).Last
+	var _ core.Dropped
+	_ = (*new(core.Dropped)) == (*new(core.Dropped)) // comparable: core.Dropped
+	var _ *core.ID = &(*new(core.Dropped)).To
+	var _ core.Effect
+	_ = (*new(core.Effect)) == (*new(core.Effect)) // comparable: core.Effect
+	var _ core.Entry
+	var _ *uint64 = &(*new(core.Entry)).Index
+	var _ *uint64 = &(*new(core.Entry)).Term
+	var _ *[]byte = &(*new(core.Entry)).Data
+	var _ = holds{false: 0, core.EraFormat == 5: 0}
+	var _ *error = &core.ErrBadCommand
+	var _ *error = &core.ErrBusy
+	var _ *error = &core.ErrCertTaken
+	var _ *error = &core.ErrFull
+	var _ *error = &core.ErrLastVoter
+	var _ *error = &core.ErrMajority
+	var _ *error = &core.ErrNameTaken
+	var _ *error = &core.ErrNoMember
+	var _ *error = &core.ErrNoQuorum
+	var _ *error = &core.ErrNoRight
+	var _ *error = &core.ErrNoTarget
+	var _ *error = &core.ErrNotLeader
+	var _ *error = &core.ErrNotNamed
+	var _ *error = &core.ErrOutcomeUnknown
+	var _ *error = &core.ErrRemoved
+	var _ *error = &core.ErrRevoked
+	var _ *error = &core.ErrSnapshotNewer
+	var _ *error = &core.ErrStillOn
+	var _ *error = &core.ErrTokenExpired
+	var _ *error = &core.ErrTokenSecret
+	var _ *error = &core.ErrTokenUnknown
+	var _ *error = &core.ErrTokenUsed
+	var _ *error = &core.ErrTooLarge
+	var _ *error = &core.ErrVotersDown
+	var _ *error = &core.ErrWitness
+	var _ core.Event
+	_ = (*new(core.Event)) == (*new(core.Event)) // comparable: core.Event
+	var _ *core.EventKind = &(*new(core.Event)).Kind
+	var _ *core.ID = &(*new(core.Event)).Peer
+	var _ *uint64 = &(*new(core.Event)).Boot
+	var _ *uint64 = &(*new(core.Event)).Incarnation
+	var _ *int = &(*new(core.Event)).Link
+	var _ *time.Duration = &(*new(core.Event)).RTT
+	var _ *uint64 = &(*new(core.Event)).Term
+	var _ *core.ID = &(*new(core.Event)).Leader
+	var _ *string = &(*new(core.Event)).Reason
+	var _ func() string = value((*new(core.Event))).String
+	var _ core.EventKind
+	_ = (*new(core.EventKind)) == (*new(core.EventKind)) // comparable: core.EventKind
+	_ = (*int)(&(*new(core.EventKind)))
+	var _ func() string = value((*new(core.EventKind))).String
+	var _ core.Fatal
+	_ = (*new(core.Fatal)) == (*new(core.Fatal)) // comparable: core.Fatal
+	var _ *error = &(*new(core.Fatal)).Err
+	var _ func(clusterID string, clusterName string, first core.Peer) ([]byte, error) = core.FirstSnapshot
+	var _ = holds{false: 0, core.Format >= 8: 0}
+	var _ = holds{false: 0, core.HalfFormat == 4: 0}
+	var _ core.Heartbeat
+	var _ *uint64 = &(*new(core.Heartbeat)).Boot
+	var _ *uint64 = &(*new(core.Heartbeat)).Incarnation
+	var _ *uint64 = &(*new(core.Heartbeat)).Seq
+	var _ *uint64 = &(*new(core.Heartbeat)).Echo
+	var _ *time.Duration = &(*new(core.Heartbeat)).EchoDelay
+	var _ *uint64 = &(*new(core.Heartbeat)).Term
+	var _ *uint64 = &(*new(core.Heartbeat)).Applied
+	var _ *time.Duration = &(*new(core.Heartbeat)).DiskAge
+	var _ *bool = &(*new(core.Heartbeat)).Settled
+	var _ *bool = &(*new(core.Heartbeat)).Idle
+	var _ *bool = &(*new(core.Heartbeat)).Rightful
+	var _ *[]core.Sight = &(*new(core.Heartbeat)).Row
+	var _ *uint64 = &(*new(core.Heartbeat)).Format
+	var _ *core.Disk = &(*new(core.Heartbeat)).Disk
+	var _ *bool = &(*new(core.Heartbeat)).Large
+	var _ func(b []byte) []byte = (*new(core.Heartbeat)).AppendBinary
+	var _ core.ID
+	_ = (*new(core.ID)) == (*new(core.ID)) // comparable: core.ID
+	_ = (*uint64)(&(*new(core.ID)))
+	var _ core.Input
+	_ = (*new(core.Input)) == (*new(core.Input)) // comparable: core.Input
+	var _ core.Role = core.Joining
+	var _ = holds{false: 0, core.Joining == "joining": 0}
+	var _ core.EventKind = core.Lapsed
+	var _ = holds{false: 0, core.Lapsed == 9: 0}
+	var _ func(others int) bool = core.Large
+	var _ core.EventKind = core.LeaderChange
+	var _ = holds{false: 0, core.LeaderChange == 7: 0}
+	var _ core.Role = core.Learner
+	var _ = holds{false: 0, core.Learner == "learner": 0}
+	var _ core.Role = core.Leaving
+	var _ = holds{false: 0, core.Leaving == "leaving": 0}
+	var _ core.EventKind = core.LinkDown
+	var _ = holds{false: 0, core.LinkDown == 2: 0}
+	var _ core.EventKind = core.LinkQuality
+	var _ = holds{false: 0, core.LinkQuality == 10: 0}
+	var _ core.EventKind = core.LinkUp
+	var _ = holds{false: 0, core.LinkUp == 1: 0}
+	var _ core.LinkView
+	_ = (*new(core.LinkView)) == (*new(core.LinkView)) // comparable: core.LinkView
+	var _ *bool = &(*new(core.LinkView)).Up
+	var _ *time.Duration = &(*new(core.LinkView)).RTT
+	var _ *int = &(*new(core.LinkView)).Loss
+	var _ *string = &(*new(core.LinkView)).Degraded
+	var _ *int = &(*new(core.LinkView)).Priority
+	var _ *bool = &(*new(core.LinkView)).Used
+	var _ core.EventKind = core.Lost
+	var _ = holds{false: 0, core.Lost == 4: 0}
+	var _ = holds{false: 0, core.MaxData == 8388608: 0}
+	var _ = holds{false: 0, core.MaxLinks == 8: 0}
+	var _ = holds{false: 0, core.MaxMembers == 128: 0}
+	var _ = holds{false: 0, core.MaxVoters == 7: 0}
+	var _ core.Member
+	var _ *core.Peer = &(*new(core.Member)).Peer
+	var _ *core.ID = &(*new(core.Member)).ID
+	var _ *string = &(*new(core.Member)).Name
+	var _ *[]string = &(*new(core.Member)).Addresses
+	var _ *[]byte = &(*new(core.Member)).Key
+	var _ *[]byte = &(*new(core.Member)).Cert
+	var _ *core.Role = &(*new(core.Member)).Role
+	var _ *uint64 = &(*new(core.Member)).Joined
+	var _ *string = &(*new(core.Member)).Token
+	var _ *uint64 = &(*new(core.Member)).Rests
+	var _ *bool = &(*new(core.Member)).Voted
+	var _ *uint64 = &(*new(core.Member)).Keyed
+	var _ *bool = &(*new(core.Member)).Worked
+	var _ *bool = &(*new(core.Member)).Witness
+	var _ *bool = &(*new(core.Member)).Observer
+	var _ func() core.Peer = value((*new(core.Member))).Clone
+	var _ core.MemberView
+	var _ *core.ID = &(*new(core.MemberView)).ID
+	var _ *string = &(*new(core.MemberView)).Name
+	var _ *core.Role = &(*new(core.MemberView)).Role
+	var _ *bool = &(*new(core.MemberView)).Voter
+	var _ *bool = &(*new(core.MemberView)).Witness
+	var _ *bool = &(*new(core.MemberView)).Observer
+	var _ *bool = &(*new(core.MemberView)).Voted
+	var _ *bool = &(*new(core.MemberView)).Rests
+	var _ *core.State = &(*new(core.MemberView)).State
+	var _ *bool = &(*new(core.MemberView)).Partial
+	var _ *bool = &(*new(core.MemberView)).Returning
+	var _ *uint64 = &(*new(core.MemberView)).Boot
+	var _ *uint64 = &(*new(core.MemberView)).Incarnation
+	var _ *[]core.LinkView = &(*new(core.MemberView)).Links
+	var _ *time.Time = &(*new(core.MemberView)).LastHeard
+	var _ *time.Duration = &(*new(core.MemberView)).DiskAge
+	var _ *[]string = &(*new(core.MemberView)).Addresses
+	var _ *uint64 = &(*new(core.MemberView)).Format
+	var _ core.Message
+	var _ *core.ID = &(*new(core.Message)).From
+	var _ *[]byte = &(*new(core.Message)).Payload
+	var _ func(now time.Time, o core.Options) (*core.Node, error) = core.New
+	var _ func(cfg core.Config, self core.ID, boot uint64, incarnation uint64) *core.Detector = core.NewDetector
+	var _ func(now time.Time, o core.Options, spoken time.Duration) *core.Voice = core.NewVoice
+	var _ core.Node
+	var _ func() []core.Effect = (*new(core.Node)).Begin
+	var _ func() uint64 = (*new(core.Node)).Changes
+	var _ func(name string) error = (*new(core.Node)).CheckRemoval
+	var _ func() time.Duration = (*new(core.Node)).DiskAge
+	var _ func(term uint64) bool = (*new(core.Node)).Leads
+	var _ func() core.Prospect = (*new(core.Node)).Prospect
+	var _ func() *core.Roster = (*new(core.Node)).Roster
+	var _ func(d time.Duration) = (*new(core.Node)).SetFailureTimeout
+	var _ func(priorities []int) = (*new(core.Node)).SetPriorities
+	var _ func(now time.Time, in core.Input) (out []core.Effect) = (*new(core.Node)).Step
+	var _ func(v *core.Voice) = (*new(core.Node)).Succeed
+	var _ func() core.View = (*new(core.Node)).View
+	var _ core.Notify
+	_ = (*new(core.Notify)) == (*new(core.Notify)) // comparable: core.Notify
+	var _ *core.Event = &(*new(core.Notify)).Event
+	var _ core.Options
+	var _ *core.Config = &(*new(core.Options)).Config
+	var _ *core.Peer = &(*new(core.Options)).Self
+	var _ *uint64 = &(*new(core.Options)).Boot
+	var _ *uint64 = &(*new(core.Options)).Incarnation
+	var _ *core.Stored = &(*new(core.Options)).Stored
+	var _ *uint64 = &(*new(core.Options)).Format
+	var _ **core.Roster = &(*new(core.Options)).Seed
+	var _ core.Own
+	_ = (*new(core.Own)) == (*new(core.Own)) // comparable: core.Own
+	var _ *bool = &(*new(core.Own)).Leading
+	var _ *uint64 = &(*new(core.Own)).Term
+	var _ *uint64 = &(*new(core.Own)).Applied
+	var _ *time.Duration = &(*new(core.Own)).DiskAge
+	var _ *uint64 = &(*new(core.Own)).Format
+	var _ *core.Disk = &(*new(core.Own)).Disk
+	var _ *bool = &(*new(core.Own)).Rightful
+	var _ *bool = &(*new(core.Own)).Unread
+	var _ = holds{false: 0, core.PadFormat == 4: 0}
+	var _ = holds{false: 0, core.PairFormat == 3: 0}
+	var _ core.EventKind = core.Partial
+	var _ = holds{false: 0, core.Partial == 5: 0}
+	var _ core.Peer
+	var _ *core.ID = &(*new(core.Peer)).ID
+	var _ *string = &(*new(core.Peer)).Name
+	var _ *[]string = &(*new(core.Peer)).Addresses
+	var _ *[]byte = &(*new(core.Peer)).Key
+	var _ *[]byte = &(*new(core.Peer)).Cert
+	var _ func() core.Peer = value((*new(core.Peer))).Clone
+	var _ core.Persist
+	var _ *uint64 = &(*new(core.Persist)).Seq
+	var _ *core.Write = &(*new(core.Persist)).Write
+	var _ core.Persisted
+	_ = (*new(core.Persisted)) == (*new(core.Persisted)) // comparable: core.Persisted
+	var _ *uint64 = &(*new(core.Persisted)).Seq
+	var _ *error = &(*new(core.Persisted)).Err
+	var _ core.Prefer
+	var _ *core.ID = &(*new(core.Prefer)).To
+	var _ *[]int = &(*new(core.Prefer)).Links
+	var _ core.Propose
+	var _ *uint64 = &(*new(core.Propose)).Key
+	var _ *[]byte = &(*new(core.Propose)).Data
+	var _ **core.Command = &(*new(core.Propose)).Command
+	var _ *uint64 = &(*new(core.Propose)).LeaderTerm
+	var _ core.Prospect
+	var _ *core.Disk = &(*new(core.Prospect)).Disk
+	var _ *uint64 = &(*new(core.Prospect)).Term
+	var _ *uint64 = &(*new(core.Prospect)).LastTerm
+	var _ *uint64 = &(*new(core.Prospect)).Last
+	var _ *uint64 = &(*new(core.Prospect)).Committed
+	var _ *uint64 = &(*new(core.Prospect)).InTerm
+	var _ *bool = &(*new(core.Prospect)).Voter
+	var _ *bool = &(*new(core.Prospect)).Majority
+	var _ *[]core.Absent = &(*new(core.Prospect)).Others
+	var _ core.Read
+	_ = (*new(core.Read)) == (*new(core.Read)) // comparable: core.Read
+	var _ *uint64 = &(*new(core.Read)).Key
+	var _ core.Recover
+	var _ *uint64 = &(*new(core.Recover)).Key
+	var _ *[]string = &(*new(core.Recover)).Off
+	var _ *[]byte = &(*new(core.Recover)).Data
+	var _ core.Remove
+	_ = (*new(core.Remove)) == (*new(core.Remove)) // comparable: core.Remove
+	var _ *string = &(*new(core.Remove)).Name
+	var _ *core.ID = &(*new(core.Remove)).ID
+	var _ core.EventKind = core.Removed
+	var _ = holds{false: 0, core.Removed == 8: 0}
+	var _ core.Resolved
+	_ = (*new(core.Resolved)) == (*new(core.Resolved)) // comparable: core.Resolved
+	var _ *uint64 = &(*new(core.Resolved)).Key
+	var _ *uint64 = &(*new(core.Resolved)).Index
+	var _ *uint64 = &(*new(core.Resolved)).Term
+	var _ *any = &(*new(core.Resolved)).Value
+	var _ *error = &(*new(core.Resolved)).Err
+	var _ core.Rest
+	_ = (*new(core.Rest)) == (*new(core.Rest)) // comparable: core.Rest
+	var _ *string = &(*new(core.Rest)).Name
+	var _ *uint64 = &(*new(core.Rest)).Incarnation
+	var _ core.Restore
+	var _ *[]byte = &(*new(core.Restore)).Data
+	var _ core.Revocation
+	var _ *core.ID = &(*new(core.Revocation)).ID
+	var _ *string = &(*new(core.Revocation)).Name
+	var _ *[]byte = &(*new(core.Revocation)).Cert
+	var _ *uint64 = &(*new(core.Revocation)).Index
+	var _ core.RevokeToken
+	_ = (*new(core.RevokeToken)) == (*new(core.RevokeToken)) // comparable: core.RevokeToken
+	var _ *string = &(*new(core.RevokeToken)).ID
+	var _ core.Role
+	_ = (*new(core.Role)) == (*new(core.Role)) // comparable: core.Role
+	_ = (*string)(&(*new(core.Role)))
+	var _ core.Roster
+	var _ *string = &(*new(core.Roster)).ClusterID
+	var _ *string = &(*new(core.Roster)).ClusterName
+	var _ *core.ID = &(*new(core.Roster)).NextID
+	var _ *[]core.Member = &(*new(core.Roster)).Members
+	var _ *[]core.Revocation = &(*new(core.Roster)).Revoked
+	var _ *[]core.Token = &(*new(core.Roster)).Tokens
+	var _ *uint64 = &(*new(core.Roster)).Format
+	var _ *uint64 = &(*new(core.Roster)).VotersSince
+	var _ *[]string = &(*new(core.Roster)).Eras
+	var _ *uint64 = &(*new(core.Roster)).EraSince
+	var _ func() *core.Roster = (*new(core.Roster)).Clone
+	var _ func(cert []byte) bool = (*new(core.Roster)).IsRevoked
+	var _ func(id core.ID) *core.Member = (*new(core.Roster)).Member
+	var _ func(name string) *core.Member = (*new(core.Roster)).Named
+	var _ func(self core.ID) []core.Peer = (*new(core.Roster)).Peers
+	var _ func(name string) core.Command = (*new(core.Roster)).Removal
+	var _ func() string = (*new(core.Roster)).String
+	var _ func(id string) *core.Token = (*new(core.Roster)).Token
+	var _ func() int = (*new(core.Roster)).Voters
+	var _ core.SendDatagram
+	var _ *core.ID = &(*new(core.SendDatagram)).To
+	var _ *int = &(*new(core.SendDatagram)).Link
+	var _ *[]byte = &(*new(core.SendDatagram)).Payload
+	var _ core.SendMessage
+	var _ *core.ID = &(*new(core.SendMessage)).To
+	var _ *[]byte = &(*new(core.SendMessage)).Payload
+	var _ core.SetPeers
+	var _ *core.Peer = &(*new(core.SetPeers)).Self
+	var _ *[]core.Peer = &(*new(core.SetPeers)).Peers
+	var _ core.Sight
+	_ = (*new(core.Sight)) == (*new(core.Sight)) // comparable: core.Sight
+	var _ *core.ID = &(*new(core.Sight)).ID
+	var _ *bool = &(*new(core.Sight)).Hears
+	var _ *bool = &(*new(core.Sight)).Lost
+	var _ core.Sighting
+	var _ *core.ID = &(*new(core.Sighting)).ID
+	var _ *core.State = &(*new(core.Sighting)).State
+	var _ *bool = &(*new(core.Sighting)).Partial
+	var _ *bool = &(*new(core.Sighting)).Returning
+	var _ *uint64 = &(*new(core.Sighting)).Boot
+	var _ *uint64 = &(*new(core.Sighting)).Incarnation
+	var _ *[]core.LinkView = &(*new(core.Sighting)).Links
+	var _ *time.Time = &(*new(core.Sighting)).LastHeard
+	var _ *uint64 = &(*new(core.Sighting)).Term
+	var _ *time.Duration = &(*new(core.Sighting)).DiskAge
+	var _ = holds{false: 0, core.SnapshotFormat == 1: 0}
+	var _ core.SnapshotTaken
+	var _ *uint64 = &(*new(core.SnapshotTaken)).Index
+	var _ *[]byte = &(*new(core.SnapshotTaken)).Data
+	var _ *error = &(*new(core.SnapshotTaken)).Err
+	var _ core.StartOver
+	var _ *uint64 = &(*new(core.StartOver)).After
+	var _ *[]string = &(*new(core.StartOver)).Eras
+	var _ *[]core.Peer = &(*new(core.StartOver)).Peers
+	var _ *string = &(*new(core.StartOver)).Why
+	var _ func() string = (*new(core.StartOver)).Error
+	var _ core.State
+	_ = (*new(core.State)) == (*new(core.State)) // comparable: core.State
+	_ = (*int)(&(*new(core.State)))
+	var _ func() string = value((*new(core.State))).String
+	var _ core.State = core.StateLost
+	var _ = holds{false: 0, core.StateLost == 3: 0}
+	var _ core.State = core.StateSuspect
+	var _ = holds{false: 0, core.StateSuspect == 2: 0}
+	var _ core.Stored
+	var _ **raftpb.Snapshot = &(*new(core.Stored)).Snapshot
+	var _ **raftpb.HardState = &(*new(core.Stored)).HardState
+	var _ *[]*raftpb.Entry = &(*new(core.Stored)).Entries
+	var _ core.EventKind = core.Suspect
+	var _ = holds{false: 0, core.Suspect == 3: 0}
+	var _ core.SuspendVote
+	_ = (*new(core.SuspendVote)) == (*new(core.SuspendVote)) // comparable: core.SuspendVote
+	var _ *string = &(*new(core.SuspendVote)).Name
+	var _ *uint64 = &(*new(core.SuspendVote)).Incarnation
+	var _ core.TakeOver
+	var _ *uint64 = &(*new(core.TakeOver)).Key
+	var _ *string = &(*new(core.TakeOver)).Name
+	var _ *uint64 = &(*new(core.TakeOver)).Boot
+	var _ *[]byte = &(*new(core.TakeOver)).Data
+	var _ *bool = &(*new(core.TakeOver)).Force
+	var _ core.TakeSnapshot
+	_ = (*new(core.TakeSnapshot)) == (*new(core.TakeSnapshot)) // comparable: core.TakeSnapshot
+	var _ *uint64 = &(*new(core.TakeSnapshot)).Index
+	var _ core.TakeoverRequest
+	_ = (*new(core.TakeoverRequest)) == (*new(core.TakeoverRequest)) // comparable: core.TakeoverRequest
+	var _ *core.ID = &(*new(core.TakeoverRequest)).ID
+	var _ *string = &(*new(core.TakeoverRequest)).Name
+	var _ *uint64 = &(*new(core.TakeoverRequest)).Boot
+	var _ *string = &(*new(core.TakeoverRequest)).Reason
+	var _ *int = &(*new(core.TakeoverRequest)).After
+	var _ core.Tick
+	_ = (*new(core.Tick)) == (*new(core.Tick)) // comparable: core.Tick
+	var _ core.Token
+	var _ *string = &(*new(core.Token)).ID
+	var _ *[]byte = &(*new(core.Token)).Hash
+	var _ *time.Time = &(*new(core.Token)).Expires
+	var _ *int = &(*new(core.Token)).UsesLeft
+	var _ *[]string = &(*new(core.Token)).UsedBy
+	var _ core.Transfer
+	_ = (*new(core.Transfer)) == (*new(core.Transfer)) // comparable: core.Transfer
+	var _ *uint64 = &(*new(core.Transfer)).Key
+	var _ *core.ID = &(*new(core.Transfer)).To
+	var _ core.State = core.Unknown
+	var _ = holds{false: 0, core.Unknown == 0: 0}
+	var _ core.State = core.Up
+	var _ = holds{false: 0, core.Up == 1: 0}
+	var _ core.Update
+	var _ *core.Peer = &(*new(core.Update)).Peer
+	var _ core.View
+	var _ *string = &(*new(core.View)).ClusterID
+	var _ *string = &(*new(core.View)).ClusterName
+	var _ *core.ID = &(*new(core.View)).Self
+	var _ *string = &(*new(core.View)).SelfName
+	var _ *uint64 = &(*new(core.View)).Boot
+	var _ *uint64 = &(*new(core.View)).Incarnation
+	var _ *uint64 = &(*new(core.View)).Term
+	var _ *core.ID = &(*new(core.View)).Leader
+	var _ *string = &(*new(core.View)).LeaderName
+	var _ *bool = &(*new(core.View)).Leading
+	var _ *bool = &(*new(core.View)).Quorum
+	var _ *bool = &(*new(core.View)).Waiting
+	var _ *bool = &(*new(core.View)).Right
+	var _ *core.TakeoverRequest = &(*new(core.View)).Fence
+	var _ *time.Duration = &(*new(core.View)).DiskAge
+	var _ *uint64 = &(*new(core.View)).Applied
+	var _ *uint64 = &(*new(core.View)).Format
+	var _ *[]core.MemberView = &(*new(core.View)).Members
+	var _ *uint64 = &(*new(core.View)).Change
+	var _ func(name string) core.MemberView = value((*new(core.View))).Named
+	var _ func(name string) bool = value((*new(core.View))).Needs
+	var _ func() string = value((*new(core.View))).String
+	var _ func() int = value((*new(core.View))).Voters
+	var _ core.Voice
+	_ = (*new(core.Voice)) == (*new(core.Voice)) // comparable: core.Voice
+	var _ func(in core.Datagram) = (*new(core.Voice)).Receive
+	var _ func(now time.Time) []core.Beat = (*new(core.Voice)).Tick
+	var _ core.Role = core.Voter
+	var _ = holds{false: 0, core.Voter == "voter": 0}
+	var _ core.Watched
+	_ = (*new(core.Watched)) == (*new(core.Watched)) // comparable: core.Watched
+	var _ *core.ID = &(*new(core.Watched)).ID
+	var _ *int = &(*new(core.Watched)).Links
+	var _ *bool = &(*new(core.Watched)).Voter
+	var _ *bool = &(*new(core.Watched)).Known
+	var _ *bool = &(*new(core.Watched)).Unsure
+	var _ core.Wish
+	_ = (*new(core.Wish)) == (*new(core.Wish)) // comparable: core.Wish
+	var _ *core.ID = &(*new(core.Wish)).ID
+	var _ *string = &(*new(core.Wish)).Name
+	var _ *uint64 = &(*new(core.Wish)).Boot
+	var _ *string = &(*new(core.Wish)).Reason
+	var _ *int = &(*new(core.Wish)).After
+	var _ = holds{false: 0, core.WitnessFormat == 4: 0}
+	var _ core.Write
+	var _ **raftpb.Snapshot = &(*new(core.Write)).Snapshot
+	var _ **raftpb.HardState = &(*new(core.Write)).HardState
+	var _ *[]*raftpb.Entry = &(*new(core.Write)).Entries
+	var _ *bool = &(*new(core.Write)).Install
+	var _ identity.RefusalCode = identity.AddressTaken
+	var _ = holds{false: 0, identity.AddressTaken == "address-taken": 0}
+	var _ identity.AdmitFunc
+	_ = (*func(ctx context.Context, r identity.JoinRequest) (identity.JoinAnswer, error))(&(*new(identity.AdmitFunc)))
+	var _ identity.Applicant
+	var _ *string = &(*new(identity.Applicant)).Name
+	var _ *[]string = &(*new(identity.Applicant)).Addresses
+	var _ *string = &(*new(identity.Applicant)).Version
+	var _ *bool = &(*new(identity.Applicant)).Witness
+	var _ *bool = &(*new(identity.Applicant)).Observer
+	var _ func() string = value((*new(identity.Applicant))).GoString
+	var _ func() string = value((*new(identity.Applicant))).String
+	var _ identity.RefusalCode = identity.BadRequest
+	var _ = holds{false: 0, identity.BadRequest == "bad-request": 0}
+	var _ func(key ed25519.PublicKey) ([]byte, error) = identity.CertHash
+	var _ func(state tls.ConnectionState) ([]byte, error) = identity.CertHashOf
+	var _ func(what string, name string) error = identity.CheckName
+	var _ identity.RefusalCode = identity.ClusterFull
+	var _ = holds{false: 0, identity.ClusterFull == "cluster-full": 0}
+	var _ func(serverName string) string = identity.ClusterOfServerName
+	var _ func(clusterName string, node string, now time.Time) (*identity.Identity, error) = identity.Create
+	var _ *error = &identity.ErrMistyped
+	var _ *error = &identity.ErrNone
+	var _ *error = &identity.ErrOtherCluster
+	var _ func(err error) error = identity.ExplainRefusal
+	var _ identity.Identity
+	var _ func() bool = (*new(identity.Identity)).CanAdmit
+	var _ func() []byte = (*new(identity.Identity)).CertHash
+	var _ func(protocol string, roster identity.Roster) *tls.Config = (*new(identity.Identity)).ClientTLS
+	var _ func() string = (*new(identity.Identity)).ClusterID
+	var _ func() string = (*new(identity.Identity)).ClusterName
+	var _ func(purpose string) ([]byte, error) = (*new(identity.Identity)).DeriveSecret
+	var _ func() string = (*new(identity.Identity)).GoString
+	var _ func() *tls.Config = (*new(identity.Identity)).JoinTLS
+	var _ func() []byte = (*new(identity.Identity)).LinkKey
+	var _ func(addresses []string) (identity.Token, error) = (*new(identity.Identity)).NewToken
+	var _ func() string = (*new(identity.Identity)).Node
+	var _ func() time.Time = (*new(identity.Identity)).NotAfter
+	var _ func(now time.Time) (*identity.Identity, error) = (*new(identity.Identity)).Rekey
+	var _ func(now time.Time) (*identity.Identity, error) = (*new(identity.Identity)).Renew
+	var _ func(stateDir string) error = (*new(identity.Identity)).Save
+	var _ func(ctx context.Context, conn *tls.Conn, admit identity.AdmitFunc) (identity.JoinRequest, error) = (*new(identity.Identity)).ServeJoin
+	var _ func(protocols []string, roster identity.Roster) *tls.Config = (*new(identity.Identity)).ServerTLS
+	var _ func(theirs []byte) ([]byte, error) = (*new(identity.Identity)).SharedSecret
+	var _ func(purpose string, message []byte) ([]byte, error) = (*new(identity.Identity)).Sign
+	var _ func() string = (*new(identity.Identity)).String
+	var _ func(err error) bool = identity.IsRefusal
+	var _ func(ctx context.Context, t identity.Token, me identity.Applicant) (identity.JoinAnswer, error) = identity.Join
+	var _ identity.JoinAnswer
+	var _ *core.ID = &(*new(identity.JoinAnswer)).ID
+	var _ *[]core.Peer = &(*new(identity.JoinAnswer)).Peers
+	var _ *bool = &(*new(identity.JoinAnswer)).WithholdAuthority
+	var _ **identity.Identity = &(*new(identity.JoinAnswer)).Identity
+	var _ = holds{false: 0, identity.JoinProtocol == "holdfast-join/1": 0}
+	var _ identity.JoinRequest
+	var _ *string = &(*new(identity.JoinRequest)).TokenID
+	var _ *string = &(*new(identity.JoinRequest)).Name
+	var _ *[]string = &(*new(identity.JoinRequest)).Addresses
+	var _ *[]byte = &(*new(identity.JoinRequest)).Cert
+	var _ *[]byte = &(*new(identity.JoinRequest)).LinkKey
+	var _ *string = &(*new(identity.JoinRequest)).Version
+	var _ *bool = &(*new(identity.JoinRequest)).Witness
+	var _ *bool = &(*new(identity.JoinRequest)).Observer
+	var _ *string = &(*new(identity.JoinRequest)).Remote
+	var _ func(verifier []byte) bool = value((*new(identity.JoinRequest))).Verify
+	var _ func(stateDir string) (*identity.Identity, error) = identity.Load
+	var _ func(stateDir string) bool = identity.Missing
+	var _ identity.RefusalCode = identity.NameTaken
+	var _ = holds{false: 0, identity.NameTaken == "name-taken": 0}
+	var _ func(stateDir string, name string, addresses []string, version string) (identity.Applicant, error) = identity.NewApplicant
+	var _ func(text string) (identity.Token, error) = identity.ParseToken
+	var _ identity.Refusal
+	_ = (*new(identity.Refusal)) == (*new(identity.Refusal)) // comparable: identity.Refusal
+	var _ *identity.RefusalCode = &(*new(identity.Refusal)).Code
+	var _ *string = &(*new(identity.Refusal)).Reason
+	var _ func() string = (*new(identity.Refusal)).Error
+	var _ identity.RefusalCode
+	_ = (*new(identity.RefusalCode)) == (*new(identity.RefusalCode)) // comparable: identity.RefusalCode
+	_ = (*string)(&(*new(identity.RefusalCode)))
+	var _ func(stateDir string) error = identity.Remove
+	var _ identity.Roster
+	_ = (*func(node string, hash []byte) error)(&(*new(identity.Roster)))
+	var _ = holds{false: 0, identity.SignatureSize == 96: 0}
+	var _ func(purpose string, message []byte, signed []byte) ([]byte, error) = identity.Signer
+	var _ identity.Token
+	var _ *string = &(*new(identity.Token)).Cluster
+	var _ *string = &(*new(identity.Token)).ID
+	var _ *[]netip.AddrPort = &(*new(identity.Token)).Addresses
+	var _ func(id *identity.Identity) bool = value((*new(identity.Token))).Admits
+	var _ func() string = value((*new(identity.Token))).GoString
+	var _ func() string = value((*new(identity.Token))).Reveal
+	var _ func() string = value((*new(identity.Token))).String
+	var _ func() []byte = value((*new(identity.Token))).Verifier
+	var _ identity.RefusalCode = identity.TokenExpired
+	var _ = holds{false: 0, identity.TokenExpired == "token-expired": 0}
+	var _ identity.RefusalCode = identity.TokenUsed
+	var _ = holds{false: 0, identity.TokenUsed == "token-used": 0}
+	var _ identity.RefusalCode = identity.Unavailable
+	var _ = holds{false: 0, identity.Unavailable == "unavailable": 0}
+	var _ identity.RefusalCode = identity.VersionTooNew
+	var _ = holds{false: 0, identity.VersionTooNew == "version-too-new": 0}
+	var _ identity.RefusalCode = identity.VersionTooOld
+	var _ = holds{false: 0, identity.VersionTooOld == "version-too-old": 0}
+	var _ identity.RefusalCode = identity.WitnessTaken
+	var _ = holds{false: 0, identity.WitnessTaken == "witness-taken": 0}
+	var _ identity.RefusalCode = identity.WrongToken
+	var _ = holds{false: 0, identity.WrongToken == "wrong-token": 0}
+	var _ memnet.Network
+	var _ func(from core.ID, to core.ID, link int) = (*new(memnet.Network)).Cut
+	var _ func(d time.Duration) = (*new(memnet.Network)).Delay
+	var _ func(from core.ID, to core.ID, link int) = (*new(memnet.Network)).Heal
+	var _ func(id core.ID) = (*new(memnet.Network)).Isolate
+	var _ func(share float64) = (*new(memnet.Network)).Loss
+	var _ func(id core.ID) = (*new(memnet.Network)).Rejoin
+	var _ func() *memnet.Transport = (*new(memnet.Network)).Transport
+	var _ func(r *v2.Rand) *memnet.Network = memnet.New
+	var _ memnet.Transport
+	var _ func() error = (*new(memnet.Transport)).Close
+	var _ func(to core.ID, link int, payload []byte) = (*new(memnet.Transport)).SendDatagram
+	var _ func(to core.ID, payload []byte) = (*new(memnet.Transport)).SendMessage
+	var _ func(self core.Peer, peers []core.Peer) = (*new(memnet.Transport)).SetPeers
+	var _ func(h membership.Handler) error = (*new(memnet.Transport)).Start
+	var _ func(dir string, first *raftpb.Snapshot) error = storage.Create
+	var _ *error = &storage.ErrDamaged
+	var _ func(dir string) bool = storage.Exists
+	var _ func(dir string) (bool, error) = storage.InUse
+	var _ storage.Log
+	var _ func() error = (*new(storage.Log)).Close
+	var _ func(w core.Write) error = (*new(storage.Log)).Write
+	var _ func(dir string, logger gohclog.Logger) (*storage.Log, core.Stored, error) = storage.Open
+	var _ func(dir string) error = storage.SyncDir
+	var _ int64 = wal.CrcType
+	var _ = holds{false: 0, wal.CrcType == 4: 0}
+	var _ func(lg *zap.Logger, dirpath string, metadata []byte) (*wal.WAL, error) = wal.Create
+	var _ wal.Decoder
+	_ = (*new(wal.Decoder)) == (*new(wal.Decoder)) // comparable: wal.Decoder
+	(*new(wal.Decoder)) = interface {
+		Decode(rec *walpb.Record) error
+		LastCRC() uint32
+		LastOffset() int64
+		UpdateCRC(prevCrc uint32)
+	}(nil)
+	var _ func(rec *walpb.Record) error = value((*new(wal.Decoder))).Decode
+	var _ func() uint32 = value((*new(wal.Decoder))).LastCRC
+	var _ func() int64 = value((*new(wal.Decoder))).LastOffset
+	var _ func(prevCrc uint32) = value((*new(wal.Decoder))).UpdateCRC
+	var _ int64 = wal.EntryType
+	var _ = holds{false: 0, wal.EntryType == 2: 0}
+	var _ *error = &wal.ErrCRCMismatch
+	var _ *error = &wal.ErrDecoderNotFound
+	var _ *error = &wal.ErrFileNotFound
+	var _ *error = &wal.ErrMetadataConflict
+	var _ *error = &wal.ErrSliceOutOfRange
+	var _ *error = &wal.ErrSnapshotMismatch
+	var _ *error = &wal.ErrSnapshotNotFound
+	var _ func(dir string) bool = wal.Exist
+	var _ int64 = wal.MetadataType
+	var _ = holds{false: 0, wal.MetadataType == 1: 0}
+	var _ func(d []byte) *raftpb.Entry = wal.MustUnmarshalEntry
+	var _ func(d []byte) *raftpb.HardState = wal.MustUnmarshalState
+	var _ func(r ...fileutil.FileReader) wal.Decoder = wal.NewDecoder
+	var _ func(continueOnCrcError bool, r ...fileutil.FileReader) wal.Decoder = wal.NewDecoderAdvanced
+	var _ func(lg *zap.Logger, dirpath string, snap *walpb.Snapshot) (*wal.WAL, error) = wal.Open
+	var _ *int64 = &wal.SegmentSizeBytes
+	var _ int64 = wal.SnapshotType
+	var _ = holds{false: 0, wal.SnapshotType == 5: 0}
+	var _ int64 = wal.StateType
+	var _ = holds{false: 0, wal.StateType == 3: 0}
+	var _ func(lg *zap.Logger, walDir string) ([]*walpb.Snapshot, error) = wal.ValidSnapshotEntries
+	var _ wal.WAL
+	var _ func() error = (*new(wal.WAL)).Close
+	var _ func() (metadata []byte, state *raftpb.HardState, ents []*raftpb.Entry, err error) = (*new(wal.WAL)).ReadAll
+	var _ func(index uint64) error = (*new(wal.WAL)).ReleaseLockTo
+	var _ func(st *raftpb.HardState, ents []*raftpb.Entry) error = (*new(wal.WAL)).Save
+	var _ func(e *walpb.Snapshot) error = (*new(wal.WAL)).SaveSnapshot
+	var _ func() error = (*new(wal.WAL)).Sync
+	var _ wire.Reason = wire.Away
+	var _ = holds{false: 0, wire.Away == 16: 0}
+	var _ wire.Config
+	var _ *core.Peer = &(*new(wire.Config)).Self
+	var _ **identity.Identity = &(*new(wire.Config)).Identity
+	var _ **wire.Mux = &(*new(wire.Config)).Mux
+	var _ *uint64 = &(*new(wire.Config)).Boot
+	var _ *uint64 = &(*new(wire.Config)).Incarnation
+	var _ *gohclog.Logger = &(*new(wire.Config)).Logger
+	var _ *wire.Timing = &(*new(wire.Config)).Timing
+	var _ func() wire.Timing = wire.DefaultTiming
+	var _ wire.Drop
+	_ = (*new(wire.Drop)) == (*new(wire.Drop)) // comparable: wire.Drop
+	var _ *wire.Reason = &(*new(wire.Drop)).Reason
+	var _ *uint64 = &(*new(wire.Drop)).Count
+	var _ wire.Reason = wire.Forged
+	var _ = holds{false: 0, wire.Forged == 12: 0}
+	var _ wire.Handler
+	_ = (*new(wire.Handler)) == (*new(wire.Handler)) // comparable: wire.Handler
+	(*new(wire.Handler)) = interface {
+		Datagram(from core.ID, boot uint64, link int, payload []byte, at time.Time)
+		Message(from core.ID, payload []byte)
+	}(nil)
+	var _ func(from core.ID, boot uint64, link int, payload []byte, at time.Time) = value((*new(wire.Handler))).Datagram
+	var _ func(from core.ID, payload []byte) = value((*new(wire.Handler))).Message
+	var _ wire.LinkStats
+	var _ *int = &(*new(wire.LinkStats)).Link
+	var _ *string = &(*new(wire.LinkStats)).Local
+	var _ *string = &(*new(wire.LinkStats)).Remote
+	var _ *uint64 = &(*new(wire.LinkStats)).Sent
+	var _ *uint64 = &(*new(wire.LinkStats)).Received
+	var _ *time.Time = &(*new(wire.LinkStats)).LastReceived
+	var _ *[]wire.Drop = &(*new(wire.LinkStats)).Dropped
+	var _ func(config wire.Config) (*wire.Net, error) = wire.Listen
+	var _ wire.Listener
+	_ = (*new(wire.Listener)) == (*new(wire.Listener)) // comparable: wire.Listener
+	var _ func() (net.Conn, error) = (*new(wire.Listener)).Accept
+	var _ func() net.Addr = (*new(wire.Listener)).Addr
+	var _ func() error = (*new(wire.Listener)).Close
+	var _ wire.LossHandler
+	_ = (*new(wire.LossHandler)) == (*new(wire.LossHandler)) // comparable: wire.LossHandler
+	(*new(wire.LossHandler)) = interface{ MessagesLost(to core.ID) }(nil)
+	var _ func(to core.ID) = value((*new(wire.LossHandler))).MessagesLost
+	var _ = holds{false: 0, wire.MaxDatagram == 8192: 0}
+	var _ = holds{false: 0, wire.MaxLinks == 8: 0}
+	var _ = holds{false: 0, wire.MaxMessage == 67108864: 0}
+	var _ = holds{false: 0, wire.MaxQueue == 67108864: 0}
+	var _ wire.Mux
+	var _ wire.Net
+	var _ func() []string = (*new(wire.Net)).Addresses
+	var _ func() error = (*new(wire.Net)).Close
+	var _ func() = (*new(wire.Net)).Collect
+	var _ func(ctx context.Context, to core.ID, protocol string) (net.Conn, error) = (*new(wire.Net)).Dial
+	var _ func() = (*new(wire.Net)).Flush
+	var _ func(on bool) = (*new(wire.Net)).Gather
+	var _ func(admit identity.AdmitFunc) = (*new(wire.Net)).HandleJoins
+	var _ func(v *wire.Visitors) = (*new(wire.Net)).HandleVisitors
+	var _ func(address netip.AddrPort) (io.Closer, error) = (*new(wire.Net)).ListenForVisitors
+	var _ func(protocol string) net.Listener = (*new(wire.Net)).Listener
+	var _ func(certHash []byte) (core.Peer, bool) = (*new(wire.Net)).PeerByCert
+	var _ func(to core.ID, links []int) = (*new(wire.Net)).Prefer
+	var _ func(ctx context.Context, to core.ID) string = (*new(wire.Net)).ProbeHost
+	var _ func(by core.ID) bool = (*new(wire.Net)).Refused
+	var _ func(to core.ID, link int, payload []byte) = (*new(wire.Net)).SendDatagram
+	var _ func(to core.ID, payload []byte) = (*new(wire.Net)).SendMessage
+	var _ func(self core.Peer, peers []core.Peer) = (*new(wire.Net)).SetPeers
+	var _ func() (ids []core.ID) = (*new(wire.Net)).Shut
+	var _ func(h wire.Handler) error = (*new(wire.Net)).Start
+	var _ func() wire.Stats = (*new(wire.Net)).Stats
+	var _ func(id *identity.Identity) error = (*new(wire.Net)).UseIdentity
+	var _ func(log gohclog.Logger) *wire.Mux = wire.NewMux
+	var _ wire.Reason = wire.NoLink
+	var _ = holds{false: 0, wire.NoLink == 13: 0}
+	var _ wire.Reason = wire.NotForUs
+	var _ = holds{false: 0, wire.NotForUs == 5: 0}
+	var _ wire.Reason = wire.OldReceiver
+	var _ = holds{false: 0, wire.OldReceiver == 9: 0}
+	var _ wire.Reason = wire.OldRun
+	var _ = holds{false: 0, wire.OldRun == 8: 0}
+	var _ wire.Reason = wire.OtherCluster
+	var _ = holds{false: 0, wire.OtherCluster == 4: 0}
+	var _ wire.Reason = wire.Oversize
+	var _ = holds{false: 0, wire.Oversize == 2: 0}
+	var _ = holds{false: 0, wire.PeerProtocol == "holdfast-peer/1": 0}
+	var _ wire.PeerStats
+	var _ *core.ID = &(*new(wire.PeerStats)).ID
+	var _ *string = &(*new(wire.PeerStats)).Name
+	var _ *[]wire.LinkStats = &(*new(wire.PeerStats)).Links
+	var _ *wire.StreamStats = &(*new(wire.PeerStats)).Stream
+	var _ wire.Reason = wire.QueueFull
+	var _ = holds{false: 0, wire.QueueFull == 15: 0}
+	var _ wire.Reason
+	_ = (*new(wire.Reason)) == (*new(wire.Reason)) // comparable: wire.Reason
+	_ = (*int)(&(*new(wire.Reason)))
+	var _ func() string = value((*new(wire.Reason))).String
+	var _ wire.Reason = wire.Replayed
+	var _ = holds{false: 0, wire.Replayed == 11: 0}
+	var _ wire.Reason = wire.SendFailed
+	var _ = holds{false: 0, wire.SendFailed == 14: 0}
+	var _ wire.Stats
+	var _ *[]wire.PeerStats = &(*new(wire.Stats)).Peers
+	var _ *[]wire.Drop = &(*new(wire.Stats)).Strays
+	var _ wire.Reason = wire.Stranger
+	var _ = holds{false: 0, wire.Stranger == 6: 0}
+	var _ wire.StreamStats
+	var _ *bool = &(*new(wire.StreamStats)).Connected
+	var _ *int = &(*new(wire.StreamStats)).Link
+	var _ *time.Time = &(*new(wire.StreamStats)).Since
+	var _ *uint64 = &(*new(wire.StreamStats)).Sent
+	var _ *uint64 = &(*new(wire.StreamStats)).Received
+	var _ *int = &(*new(wire.StreamStats)).Queued
+	var _ *[]wire.Drop = &(*new(wire.StreamStats)).Dropped
+	var _ *string = &(*new(wire.StreamStats)).LastError
+	var _ wire.Timing
+	_ = (*new(wire.Timing)) == (*new(wire.Timing)) // comparable: wire.Timing
+	var _ *time.Duration = &(*new(wire.Timing)).Beat
+	var _ *time.Duration = &(*new(wire.Timing)).Stall
+	var _ *time.Duration = &(*new(wire.Timing)).Dial
+	var _ *time.Duration = &(*new(wire.Timing)).Stagger
+	var _ *time.Duration = &(*new(wire.Timing)).BackoffMin
+	var _ *time.Duration = &(*new(wire.Timing)).BackoffMax
+	var _ *time.Duration = &(*new(wire.Timing)).Quiet
+	var _ *time.Duration = &(*new(wire.Timing)).Return
+	var _ wire.Reason = wire.Truncated
+	var _ = holds{false: 0, wire.Truncated == 1: 0}
+	var _ wire.Reason = wire.TurnedBack
+	var _ = holds{false: 0, wire.TurnedBack == 10: 0}
+	var _ wire.Reason = wire.UnknownFormat
+	var _ = holds{false: 0, wire.UnknownFormat == 3: 0}
+	var _ wire.Reason = wire.UnknownPeer
+	var _ = holds{false: 0, wire.UnknownPeer == 6: 0}
+	var _ wire.Visitors
+	var _ *func(*tls.ClientHelloInfo) (*tls.Config, error) = &(*new(wire.Visitors)).TLS
+	var _ *func(*tls.Conn) error = &(*new(wire.Visitors)).Serve
+	var _ wire.Reason = wire.WrongLink
+	var _ = holds{false: 0, wire.WrongLink == 7: 0}
+	var _ *error = &packaging.ErrChanged
+	var _ func(version int, unit string) string = packaging.For
+	var _ func(root string, name string, program string) ([]string, error) = packaging.Install
+	var _ = holds{false: 0, packaging.Node == "holdfast.service": 0}
+	var _ = holds{false: 0, packaging.Program == "/usr/bin/crm": 0}
+	var _ func(root string, name string) (string, error) = packaging.Retire
+	var _ func(name string, program string) string = packaging.Unit
+	var _ = holds{false: 0, packaging.UnitDir == "/usr/lib/systemd/system": 0}
+	var _ func(name string, program string) string = packaging.UnitHere
+	var _ = holds{false: 0, packaging.Witness == "holdfast-witness.service": 0}
+	var _ policy.Action
+	var _ *string = &(*new(policy.Action)).ID
+	var _ *policy.ActionKind = &(*new(policy.Action)).Kind
+	var _ *string = &(*new(policy.Action)).Task
+	var _ *string = &(*new(policy.Action)).Resource
+	var _ *string = &(*new(policy.Action)).HistoryID
+	var _ *string = &(*new(policy.Action)).Node
+	var _ *int64 = &(*new(policy.Action)).IntervalMS
+	var _ *string = &(*new(policy.Action)).Detail
+	var _ *[]string = &(*new(policy.Action)).After
+	var _ *[]policy.Reason = &(*new(policy.Action)).Reasons
+	var _ *string = &(*new(policy.Action)).Class
+	var _ *string = &(*new(policy.Action)).Provider
+	var _ *string = &(*new(policy.Action)).Type
+	var _ *map[string]string = &(*new(policy.Action)).Params
+	var _ *map[string]string = &(*new(policy.Action)).Meta
+	var _ *int64 = &(*new(policy.Action)).TimeoutMS
+	var _ *int64 = &(*new(policy.Action)).StartDelayMS
+	var _ *int = &(*new(policy.Action)).ExpectedRC
+	var _ *string = &(*new(policy.Action)).OnFail
+	var _ *bool = &(*new(policy.Action)).Protected
+	var _ *string = &(*new(policy.Action)).MigrateSource
+	var _ *string = &(*new(policy.Action)).MigrateTarget
+	var _ *string = &(*new(policy.Action)).Digest
+	var _ *int64 = &(*new(policy.Action)).FenceDelayMS
+	var _ func() string = (*new(policy.Action)).String
+	var _ policy.ActionKind
+	_ = (*new(policy.ActionKind)) == (*new(policy.ActionKind)) // comparable: policy.ActionKind
+	_ = (*string)(&(*new(policy.ActionKind)))
+	var _ = holds{false: 0, policy.AttrNotEmptied == "#not-emptied-for": 0}
+	var _ = holds{false: 0, policy.AttrSpared == "#spared-for": 0}
+	var _ = holds{false: 0, policy.AttrUnfenced == "#node-unfenced": 0}
+	var _ = holds{false: 0, policy.AttrUnfencedBefore == "#unfenced-before": 0}
+	var _ = holds{false: 0, policy.AttrUnfencingFailed == "#unfencing-failed": 0}
+	var _ = holds{false: 0, policy.AttrUnfencingKnown == "#unfencing-known": 0}
+	var _ policy.AttributeTest
+	_ = (*new(policy.AttributeTest)) == (*new(policy.AttributeTest)) // comparable: policy.AttributeTest
+	var _ *string = &(*new(policy.AttributeTest)).ID
+	var _ *string = &(*new(policy.AttributeTest)).Attribute
+	var _ *string = &(*new(policy.AttributeTest)).Operation
+	var _ *string = &(*new(policy.AttributeTest)).Value
+	var _ *bool = &(*new(policy.AttributeTest)).HasValue
+	var _ *string = &(*new(policy.AttributeTest)).ValueSource
+	var _ *string = &(*new(policy.AttributeTest)).Type
+	var _ policy.Barred
+	_ = (*new(policy.Barred)) == (*new(policy.Barred)) // comparable: policy.Barred
+	var _ *string = &(*new(policy.Barred)).Resource
+	var _ *string = &(*new(policy.Barred)).Node
+	var _ policy.Verdict = policy.Beaten
+	var _ = holds{false: 0, policy.Beaten == "beaten": 0}
+	var _ policy.Blocked
+	var _ *string = &(*new(policy.Blocked)).Resource
+	var _ *string = &(*new(policy.Blocked)).Node
+	var _ *string = &(*new(policy.Blocked)).Task
+	var _ *[]policy.Reason = &(*new(policy.Blocked)).Reasons
+	var _ func() string = (*new(policy.Blocked)).String
+	var _ policy.Kind = policy.Bundle
+	var _ = holds{false: 0, policy.Bundle == "bundle": 0}
+	var _ policy.BundlePort
+	_ = (*new(policy.BundlePort)) == (*new(policy.BundlePort)) // comparable: policy.BundlePort
+	var _ *string = &(*new(policy.BundlePort)).ID
+	var _ *string = &(*new(policy.BundlePort)).Port
+	var _ *string = &(*new(policy.BundlePort)).InternalPort
+	var _ *string = &(*new(policy.BundlePort)).Range
+	var _ policy.BundleSpec
+	var _ *string = &(*new(policy.BundleSpec)).Runtime
+	var _ *[]policy.Pair = &(*new(policy.BundleSpec)).Container
+	var _ *[]policy.Pair = &(*new(policy.BundleSpec)).Network
+	var _ *[]policy.BundlePort = &(*new(policy.BundleSpec)).PortMappings
+	var _ *[]policy.BundleStorage = &(*new(policy.BundleSpec)).Storage
+	var _ policy.BundleStorage
+	_ = (*new(policy.BundleStorage)) == (*new(policy.BundleStorage)) // comparable: policy.BundleStorage
+	var _ *string = &(*new(policy.BundleStorage)).ID
+	var _ *string = &(*new(policy.BundleStorage)).SourceDir
+	var _ *string = &(*new(policy.BundleStorage)).SourceDirRoot
+	var _ *string = &(*new(policy.BundleStorage)).TargetDir
+	var _ *string = &(*new(policy.BundleStorage)).Options
+	var _ func(c *policy.Config) []policy.Problem = policy.Check
+	var _ = holds{false: 0, policy.CheckNotPassed == "its check has not passed yet: ": 0}
+	var _ = holds{false: 0, policy.CheckParameter == "holdfast_check": 0}
+	var _ policy.Verdict = policy.Chosen
+	var _ = holds{false: 0, policy.Chosen == "chosen": 0}
+	var _ policy.Kind = policy.Clone
+	var _ = holds{false: 0, policy.Clone == "clone": 0}
+	var _ policy.Colocation
+	var _ *string = &(*new(policy.Colocation)).ID
+	var _ *string = &(*new(policy.Colocation)).Resource
+	var _ *string = &(*new(policy.Colocation)).With
+	var _ *string = &(*new(policy.Colocation)).ResourceRole
+	var _ *string = &(*new(policy.Colocation)).WithRole
+	var _ *string = &(*new(policy.Colocation)).Score
+	var _ *string = &(*new(policy.Colocation)).NodeAttribute
+	var _ *string = &(*new(policy.Colocation)).Influence
+	var _ *[]policy.ResourceSet = &(*new(policy.Colocation)).Sets
+	var _ *policy.Pos = &(*new(policy.Colocation)).Pos
+	var _ *string = &(*new(policy.Colocation)).Spread
+	var _ *string = &(*new(policy.Colocation)).ResourceInstance
+	var _ *string = &(*new(policy.Colocation)).WithInstance
+	var _ policy.Condition
+	_ = (*new(policy.Condition)) == (*new(policy.Condition)) // comparable: policy.Condition
+	var _ **policy.Rule = &(*new(policy.Condition)).Rule
+	var _ **policy.AttributeTest = &(*new(policy.Condition)).Attribute
+	var _ **policy.DateTest = &(*new(policy.Condition)).Date
+	var _ **policy.ResourceTest = &(*new(policy.Condition)).Resource
+	var _ **policy.OpTest = &(*new(policy.Condition)).Op
+	var _ *string = &(*new(policy.Condition)).Unknown
+	var _ policy.Config
+	var _ *[]policy.NVSet = &(*new(policy.Config)).Options
+	var _ *[]policy.NVSet = &(*new(policy.Config)).ResourceDefaults
+	var _ *[]policy.NVSet = &(*new(policy.Config)).OpDefaults
+	var _ *[]policy.Node = &(*new(policy.Config)).Nodes
+	var _ *[]policy.Resource = &(*new(policy.Config)).Resources
+	var _ *[]policy.Resource = &(*new(policy.Config)).Templates
+	var _ *[]policy.Constraint = &(*new(policy.Config)).Constraints
+	var _ *[]policy.Tag = &(*new(policy.Config)).Tags
+	var _ *[]policy.FenceLevel = &(*new(policy.Config)).FencingLevels
+	var _ func() []string = (*new(policy.Config)).References
+	var _ policy.Constraint
+	_ = (*new(policy.Constraint)) == (*new(policy.Constraint)) // comparable: policy.Constraint
+	var _ **policy.Location = &(*new(policy.Constraint)).Location
+	var _ **policy.Colocation = &(*new(policy.Constraint)).Colocation
+	var _ **policy.Order = &(*new(policy.Constraint)).Order
+	var _ **policy.Ticket = &(*new(policy.Constraint)).Ticket
+	var _ func() string = value((*new(policy.Constraint))).ID
+	var _ func() []policy.ResourceSet = value((*new(policy.Constraint))).Sets
+	var _ policy.DateTest
+	var _ *string = &(*new(policy.DateTest)).ID
+	var _ *string = &(*new(policy.DateTest)).Operation
+	var _ *string = &(*new(policy.DateTest)).Start
+	var _ *string = &(*new(policy.DateTest)).End
+	var _ *[]policy.Pair = &(*new(policy.DateTest)).Spec
+	var _ *bool = &(*new(policy.DateTest)).HasSpec
+	var _ *string = &(*new(policy.DateTest)).SpecID
+	var _ *[]policy.Pair = &(*new(policy.DateTest)).Duration
+	var _ *bool = &(*new(policy.DateTest)).HasDuration
+	var _ *string = &(*new(policy.DateTest)).DurationID
+	var _ func(in policy.Input) (*policy.Plan, error) = policy.Decide
+	var _ func(in policy.Input, resource string, node string) (*policy.Explanation, error) = policy.Explain
+	var _ policy.Explanation
+	var _ *string = &(*new(policy.Explanation)).Resource
+	var _ *[]policy.Placement = &(*new(policy.Explanation)).Now
+	var _ *[]policy.Placement = &(*new(policy.Explanation)).Wanted
+	var _ *[]policy.Action = &(*new(policy.Explanation)).Actions
+	var _ *[]policy.Blocked = &(*new(policy.Explanation)).Blocked
+	var _ *[]policy.Reason = &(*new(policy.Explanation)).Stopped
+	var _ *[]policy.NodeVerdict = &(*new(policy.Explanation)).Nodes
+	var _ **policy.Plan = &(*new(policy.Explanation)).Plan
+	var _ *bool = &(*new(policy.Explanation)).NeedsFencing
+	var _ func() string = (*new(policy.Explanation)).String
+	var _ policy.ActionKind = policy.FenceAction
+	var _ = holds{false: 0, policy.FenceAction == "fence": 0}
+	var _ policy.FenceCause
+	_ = (*new(policy.FenceCause)) == (*new(policy.FenceCause)) // comparable: policy.FenceCause
+	var _ *string = &(*new(policy.FenceCause)).Node
+	var _ *string = &(*new(policy.FenceCause)).Resource
+	var _ *int64 = &(*new(policy.FenceCause)).At
+	var _ *bool = &(*new(policy.FenceCause)).Refused
+	var _ policy.FenceLevel
+	var _ *string = &(*new(policy.FenceLevel)).ID
+	var _ *string = &(*new(policy.FenceLevel)).Target
+	var _ *string = &(*new(policy.FenceLevel)).TargetPattern
+	var _ *string = &(*new(policy.FenceLevel)).TargetAttribute
+	var _ *string = &(*new(policy.FenceLevel)).TargetValue
+	var _ *int = &(*new(policy.FenceLevel)).Index
+	var _ *[]string = &(*new(policy.FenceLevel)).Devices
+	var _ *policy.Pos = &(*new(policy.FenceLevel)).Pos
+	var _ policy.Kind = policy.Group
+	var _ = holds{false: 0, policy.Group == "group": 0}
+	var _ policy.Verdict = policy.Impossible
+	var _ = holds{false: 0, policy.Impossible == "impossible": 0}
+	var _ policy.Input
+	_ = (*new(policy.Input)) == (*new(policy.Input)) // comparable: policy.Input
+	var _ *time.Time = &(*new(policy.Input)).Now
+	var _ **policy.Config = &(*new(policy.Input)).Config
+	var _ **policy.Status = &(*new(policy.Input)).Status
+	var _ func(text string) bool = policy.IsFalse
+	var _ func(text string) bool = policy.IsTrue
+	var _ policy.Kind
+	_ = (*new(policy.Kind)) == (*new(policy.Kind)) // comparable: policy.Kind
+	_ = (*string)(&(*new(policy.Kind)))
+	var _ policy.Location
+	var _ *string = &(*new(policy.Location)).ID
+	var _ *string = &(*new(policy.Location)).Resource
+	var _ *string = &(*new(policy.Location)).Pattern
+	var _ *[]policy.ResourceSet = &(*new(policy.Location)).Sets
+	var _ *string = &(*new(policy.Location)).Node
+	var _ *string = &(*new(policy.Location)).Score
+	var _ *[]policy.Rule = &(*new(policy.Location)).Rules
+	var _ *string = &(*new(policy.Location)).Role
+	var _ *string = &(*new(policy.Location)).Discovery
+	var _ *policy.Pos = &(*new(policy.Location)).Pos
+	var _ policy.NVSet
+	var _ *string = &(*new(policy.NVSet)).ID
+	var _ *string = &(*new(policy.NVSet)).IDRef
+	var _ *string = &(*new(policy.NVSet)).Score
+	var _ *[]policy.Rule = &(*new(policy.NVSet)).Rules
+	var _ *[]policy.Pair = &(*new(policy.NVSet)).Pairs
+	var _ *policy.Pos = &(*new(policy.NVSet)).Pos
+	var _ policy.Node
+	var _ *string = &(*new(policy.Node)).ID
+	var _ *string = &(*new(policy.Node)).Name
+	var _ *string = &(*new(policy.Node)).Type
+	var _ *string = &(*new(policy.Node)).Score
+	var _ *[]policy.NVSet = &(*new(policy.Node)).Attributes
+	var _ *[]policy.NVSet = &(*new(policy.Node)).Utilization
+	var _ *policy.Pos = &(*new(policy.Node)).Pos
+	var _ policy.ActionKind = policy.NodeAction
+	var _ = holds{false: 0, policy.NodeAction == "node": 0}
+	var _ policy.NodeState
+	var _ *string = &(*new(policy.NodeState)).ID
+	var _ *string = &(*new(policy.NodeState)).Name
+	var _ *bool = &(*new(policy.NodeState)).Remote
+	var _ **string = &(*new(policy.NodeState)).InCCM
+	var _ **string = &(*new(policy.NodeState)).Online
+	var _ **string = &(*new(policy.NodeState)).Join
+	var _ **string = &(*new(policy.NodeState)).Expected
+	var _ *string = &(*new(policy.NodeState)).Fenced
+	var _ *[]policy.NVSet = &(*new(policy.NodeState)).Attributes
+	var _ *[]policy.NVSet = &(*new(policy.NodeState)).Utilization
+	var _ *[]policy.ResourceHistory = &(*new(policy.NodeState)).History
+	var _ *[]string = &(*new(policy.NodeState)).Without
+	var _ *[]string = &(*new(policy.NodeState)).Interrupted
+	var _ policy.NodeVerdict
+	var _ *string = &(*new(policy.NodeVerdict)).Node
+	var _ *string = &(*new(policy.NodeVerdict)).Instance
+	var _ *bool = &(*new(policy.NodeVerdict)).Here
+	var _ *policy.Verdict = &(*new(policy.NodeVerdict)).Word
+	var _ *string = &(*new(policy.NodeVerdict)).Score
+	var _ *[]policy.Score = &(*new(policy.NodeVerdict)).Scores
+	var _ *[]policy.Reason = &(*new(policy.NodeVerdict)).Why
+	var _ *[]policy.Reason = &(*new(policy.NodeVerdict)).Role
+	var _ policy.NodeView
+	_ = (*new(policy.NodeView)) == (*new(policy.NodeView)) // comparable: policy.NodeView
+	var _ *string = &(*new(policy.NodeView)).Name
+	var _ *bool = &(*new(policy.NodeView)).Online
+	var _ *bool = &(*new(policy.NodeView)).Unclean
+	var _ *bool = &(*new(policy.NodeView)).Pending
+	var _ *bool = &(*new(policy.NodeView)).Standby
+	var _ *bool = &(*new(policy.NodeView)).Maintenance
+	var _ *bool = &(*new(policy.NodeView)).Shutdown
+	var _ *bool = &(*new(policy.NodeView)).Remote
+	var _ *string = &(*new(policy.NodeView)).Reason
+	var _ *bool = &(*new(policy.NodeView)).StandbyOnFail
+	var _ func() bool = value((*new(policy.NodeView))).KeptEmpty
+	var _ policy.Op
+	var _ *string = &(*new(policy.Op)).ID
+	var _ *string = &(*new(policy.Op)).IDRef
+	var _ *string = &(*new(policy.Op)).Name
+	var _ *string = &(*new(policy.Op)).Interval
+	var _ *[]policy.Pair = &(*new(policy.Op)).Attributes
+	var _ *[]policy.NVSet = &(*new(policy.Op)).Params
+	var _ *[]policy.NVSet = &(*new(policy.Op)).Meta
+	var _ *policy.Pos = &(*new(policy.Op)).Pos
+	var _ func() string = (*new(policy.Op)).Check
+	var _ func() string = (*new(policy.Op)).Role
+	var _ = holds{false: 0, policy.OpCancelled == 1: 0}
+	var _ = holds{false: 0, policy.OpDone == 0: 0}
+	var _ = holds{false: 0, policy.OpError == 4: 0}
+	var _ = holds{false: 0, policy.OpFatalError == 6: 0}
+	var _ = holds{false: 0, policy.OpHardError == 5: 0}
+	var _ = holds{false: 0, policy.OpInvalid == 9: 0}
+	var _ = holds{false: 0, policy.OpNoFenceDevice == 10: 0}
+	var _ = holds{false: 0, policy.OpNoSecrets == 11: 0}
+	var _ = holds{false: 0, policy.OpNotConnected == 8: 0}
+	var _ = holds{false: 0, policy.OpNotInstalled == 7: 0}
+	var _ = holds{false: 0, policy.OpNotSupported == 3: 0}
+	var _ = holds{false: 0, policy.OpPending == -1: 0}
+	var _ policy.OpRecord
+	_ = (*new(policy.OpRecord)) == (*new(policy.OpRecord)) // comparable: policy.OpRecord
+	var _ *string = &(*new(policy.OpRecord)).ID
+	var _ *string = &(*new(policy.OpRecord)).Key
+	var _ *string = &(*new(policy.OpRecord)).Operation
+	var _ *int64 = &(*new(policy.OpRecord)).IntervalMS
+	var _ *int64 = &(*new(policy.OpRecord)).CallID
+	var _ *int64 = &(*new(policy.OpRecord)).RC
+	var _ *int64 = &(*new(policy.OpRecord)).Status
+	var _ *int64 = &(*new(policy.OpRecord)).ExpectedRC
+	var _ *int64 = &(*new(policy.OpRecord)).TransitionID
+	var _ *string = &(*new(policy.OpRecord)).Decider
+	var _ *bool = &(*new(policy.OpRecord)).MagicOK
+	var _ *string = &(*new(policy.OpRecord)).OnNode
+	var _ *string = &(*new(policy.OpRecord)).ExitReason
+	var _ *int64 = &(*new(policy.OpRecord)).LastChange
+	var _ *int64 = &(*new(policy.OpRecord)).LastRun
+	var _ *int64 = &(*new(policy.OpRecord)).ExecMS
+	var _ *bool = &(*new(policy.OpRecord)).NeverRan
+	var _ *int64 = &(*new(policy.OpRecord)).QueueMS
+	var _ *bool = &(*new(policy.OpRecord)).Ended
+	var _ *string = &(*new(policy.OpRecord)).MigrateSource
+	var _ *string = &(*new(policy.OpRecord)).MigrateTarget
+	var _ *string = &(*new(policy.OpRecord)).Digest
+	var _ *string = &(*new(policy.OpRecord)).RestartDigest
+	var _ *string = &(*new(policy.OpRecord)).RestartParams
+	var _ *string = &(*new(policy.OpRecord)).SecureDigest
+	var _ *string = &(*new(policy.OpRecord)).SecureParams
+	var _ *string = &(*new(policy.OpRecord)).FeatureSet
+	var _ *string = &(*new(policy.OpRecord)).DigestsOf
+	var _ func() bool = (*new(policy.OpRecord)).Degraded
+	var _ func() string = (*new(policy.OpRecord)).WrongRole
+	var _ policy.OpTest
+	_ = (*new(policy.OpTest)) == (*new(policy.OpTest)) // comparable: policy.OpTest
+	var _ *string = &(*new(policy.OpTest)).ID
+	var _ *string = &(*new(policy.OpTest)).Name
+	var _ *string = &(*new(policy.OpTest)).Interval
+	var _ = holds{false: 0, policy.OpTimeout == 2: 0}
+	var _ func(in policy.Input, name string, node string, operation string, intervalMS int64) string = policy.OperationDigest
+	var _ policy.Operations
+	var _ *string = &(*new(policy.Operations)).ID
+	var _ *string = &(*new(policy.Operations)).IDRef
+	var _ *[]policy.Op = &(*new(policy.Operations)).List
+	var _ policy.Order
+	var _ *string = &(*new(policy.Order)).ID
+	var _ *string = &(*new(policy.Order)).First
+	var _ *string = &(*new(policy.Order)).Then
+	var _ *string = &(*new(policy.Order)).FirstAction
+	var _ *string = &(*new(policy.Order)).ThenAction
+	var _ *string = &(*new(policy.Order)).Kind
+	var _ *string = &(*new(policy.Order)).Score
+	var _ *string = &(*new(policy.Order)).Symmetrical
+	var _ *string = &(*new(policy.Order)).RequireAll
+	var _ *[]policy.ResourceSet = &(*new(policy.Order)).Sets
+	var _ *policy.Pos = &(*new(policy.Order)).Pos
+	var _ *string = &(*new(policy.Order)).FirstInstance
+	var _ *string = &(*new(policy.Order)).ThenInstance
+	var _ func(c *policy.Config) []policy.Problem = policy.OrderLoops
+	var _ policy.Pair
+	_ = (*new(policy.Pair)) == (*new(policy.Pair)) // comparable: policy.Pair
+	var _ *string = &(*new(policy.Pair)).ID
+	var _ *string = &(*new(policy.Pair)).IDRef
+	var _ *string = &(*new(policy.Pair)).Name
+	var _ *string = &(*new(policy.Pair)).Value
+	var _ *bool = &(*new(policy.Pair)).NoValue
+	var _ *policy.Pos = &(*new(policy.Pair)).Pos
+	var _ func(params map[string]string, names string) string = policy.ParameterDigest
+	var _ policy.Placement
+	_ = (*new(policy.Placement)) == (*new(policy.Placement)) // comparable: policy.Placement
+	var _ *string = &(*new(policy.Placement)).Resource
+	var _ *string = &(*new(policy.Placement)).Node
+	var _ *policy.Role = &(*new(policy.Placement)).Role
+	var _ *bool = &(*new(policy.Placement)).Failed
+	var _ *bool = &(*new(policy.Placement)).Blocked
+	var _ *bool = &(*new(policy.Placement)).Unmanaged
+	var _ *bool = &(*new(policy.Placement)).Orphaned
+	var _ *bool = &(*new(policy.Placement)).Disabled
+	var _ *bool = &(*new(policy.Placement)).Unfencing
+	var _ *string = &(*new(policy.Placement)).Pending
+	var _ func() string = (*new(policy.Placement)).String
+	var _ policy.Plan
+	var _ *[]policy.Action = &(*new(policy.Plan)).Actions
+	var _ *[]policy.Placement = &(*new(policy.Plan)).Placement
+	var _ *[]policy.Placement = &(*new(policy.Plan)).Current
+	var _ *[]policy.NodeView = &(*new(policy.Plan)).Nodes
+	var _ *[]policy.Blocked = &(*new(policy.Plan)).Blocked
+	var _ *[]policy.Problem = &(*new(policy.Plan)).Problems
+	var _ *time.Time = &(*new(policy.Plan)).RecheckAt
+	var _ *[]policy.FenceCause = &(*new(policy.Plan)).FenceCauses
+	var _ *[]policy.StandbyCause = &(*new(policy.Plan)).StandbyCauses
+	var _ *[]string = &(*new(policy.Plan)).KeepStopped
+	var _ *[]policy.Barred = &(*new(policy.Plan)).Barred
+	var _ *[]string = &(*new(policy.Plan)).Unpromoted
+	var _ *bool = &(*new(policy.Plan)).KeepsWithoutQuorum
+	var _ func() string = (*new(policy.Plan)).String
+	var _ policy.Pos
+	_ = (*new(policy.Pos)) == (*new(policy.Pos)) // comparable: policy.Pos
+	var _ *string = &(*new(policy.Pos)).File
+	var _ *int = &(*new(policy.Pos)).Line
+	var _ func() string = value((*new(policy.Pos))).String
+	var _ policy.Verdict = policy.Possible
+	var _ = holds{false: 0, policy.Possible == "possible": 0}
+	var _ policy.Kind = policy.Primitive
+	var _ = holds{false: 0, policy.Primitive == "primitive": 0}
+	var _ policy.Problem
+	_ = (*new(policy.Problem)) == (*new(policy.Problem)) // comparable: policy.Problem
+	var _ *bool = &(*new(policy.Problem)).Error
+	var _ *string = &(*new(policy.Problem)).Object
+	var _ *string = &(*new(policy.Problem)).Text
+	var _ *policy.Pos = &(*new(policy.Problem)).Pos
+	var _ *bool = &(*new(policy.Problem)).Grave
+	var _ func() string = (*new(policy.Problem)).String
+	var _ func(class string, agent string) bool = policy.Promotable
+	var _ policy.ActionKind = policy.PseudoAction
+	var _ = holds{false: 0, policy.PseudoAction == "pseudo": 0}
+	var _ policy.Reason
+	_ = (*new(policy.Reason)) == (*new(policy.Reason)) // comparable: policy.Reason
+	var _ *string = &(*new(policy.Reason)).Rule
+	var _ *string = &(*new(policy.Reason)).Object
+	var _ *string = &(*new(policy.Reason)).Text
+	var _ *policy.Pos = &(*new(policy.Reason)).Pos
+	var _ func() bool = (*new(policy.Reason)).Balances
+	var _ policy.Resource
+	var _ *string = &(*new(policy.Resource)).ID
+	var _ *policy.Kind = &(*new(policy.Resource)).Kind
+	var _ *string = &(*new(policy.Resource)).Description
+	var _ *string = &(*new(policy.Resource)).Class
+	var _ *string = &(*new(policy.Resource)).Provider
+	var _ *string = &(*new(policy.Resource)).Type
+	var _ *string = &(*new(policy.Resource)).Template
+	var _ *[]policy.NVSet = &(*new(policy.Resource)).Params
+	var _ *[]policy.NVSet = &(*new(policy.Resource)).Meta
+	var _ *[]policy.NVSet = &(*new(policy.Resource)).Utilization
+	var _ *policy.Operations = &(*new(policy.Resource)).Operations
+	var _ *[]policy.Resource = &(*new(policy.Resource)).Children
+	var _ **policy.BundleSpec = &(*new(policy.Resource)).Bundle
+	var _ *policy.Pos = &(*new(policy.Resource)).Pos
+	var _ policy.ActionKind = policy.ResourceAction
+	var _ = holds{false: 0, policy.ResourceAction == "resource": 0}
+	var _ policy.ResourceHistory
+	var _ *string = &(*new(policy.ResourceHistory)).ID
+	var _ *string = &(*new(policy.ResourceHistory)).Class
+	var _ *string = &(*new(policy.ResourceHistory)).Provider
+	var _ *string = &(*new(policy.ResourceHistory)).Type
+	var _ *string = &(*new(policy.ResourceHistory)).Container
+	var _ *string = &(*new(policy.ResourceHistory)).ShutdownLock
+	var _ *[]policy.OpRecord = &(*new(policy.ResourceHistory)).Ops
+	var _ policy.ResourceSet
+	var _ *string = &(*new(policy.ResourceSet)).ID
+	var _ *string = &(*new(policy.ResourceSet)).IDRef
+	var _ *[]string = &(*new(policy.ResourceSet)).Resources
+	var _ *string = &(*new(policy.ResourceSet)).Sequential
+	var _ *string = &(*new(policy.ResourceSet)).RequireAll
+	var _ *string = &(*new(policy.ResourceSet)).Ordering
+	var _ *string = &(*new(policy.ResourceSet)).Action
+	var _ *string = &(*new(policy.ResourceSet)).Role
+	var _ *string = &(*new(policy.ResourceSet)).Score
+	var _ *string = &(*new(policy.ResourceSet)).Kind
+	var _ *policy.Pos = &(*new(policy.ResourceSet)).Pos
+	var _ policy.ResourceTest
+	_ = (*new(policy.ResourceTest)) == (*new(policy.ResourceTest)) // comparable: policy.ResourceTest
+	var _ *string = &(*new(policy.ResourceTest)).ID
+	var _ **string = &(*new(policy.ResourceTest)).Class
+	var _ **string = &(*new(policy.ResourceTest)).Provider
+	var _ **string = &(*new(policy.ResourceTest)).Type
+	var _ = holds{false: 0, policy.RestartAsked == "restart": 0}
+	var _ policy.Role
+	_ = (*new(policy.Role)) == (*new(policy.Role)) // comparable: policy.Role
+	_ = (*string)(&(*new(policy.Role)))
+	var _ policy.Role = policy.RolePromoted
+	var _ = holds{false: 0, policy.RolePromoted == "Promoted": 0}
+	var _ policy.Role = policy.RoleStarted
+	var _ = holds{false: 0, policy.RoleStarted == "Started": 0}
+	var _ policy.Role = policy.RoleStopped
+	var _ = holds{false: 0, policy.RoleStopped == "Stopped": 0}
+	var _ policy.Role = policy.RoleUnpromoted
+	var _ = holds{false: 0, policy.RoleUnpromoted == "Unpromoted": 0}
+	var _ policy.Rule
+	var _ *string = &(*new(policy.Rule)).ID
+	var _ *string = &(*new(policy.Rule)).IDRef
+	var _ *string = &(*new(policy.Rule)).BooleanOp
+	var _ *string = &(*new(policy.Rule)).Score
+	var _ *string = &(*new(policy.Rule)).ScoreAttribute
+	var _ *string = &(*new(policy.Rule)).Role
+	var _ *[]policy.Condition = &(*new(policy.Rule)).Conditions
+	var _ *policy.Pos = &(*new(policy.Rule)).Pos
+	var _ func(in policy.Input) func(resource string, node string) bool = policy.RuledOut
+	var _ policy.Score
+	_ = (*new(policy.Score)) == (*new(policy.Score)) // comparable: policy.Score
+	var _ *policy.Reason = &(*new(policy.Score)).Reason
+	var _ *string = &(*new(policy.Score)).Rule
+	var _ *string = &(*new(policy.Score)).Object
+	var _ *string = &(*new(policy.Score)).Text
+	var _ *policy.Pos = &(*new(policy.Score)).Pos
+	var _ *string = &(*new(policy.Score)).Value
+	var _ func() bool = (*new(policy.Score)).Balances
+	var _ func(text string) string = policy.Shorten
+	var _ policy.StandbyCause
+	_ = (*new(policy.StandbyCause)) == (*new(policy.StandbyCause)) // comparable: policy.StandbyCause
+	var _ *string = &(*new(policy.StandbyCause)).Node
+	var _ *string = &(*new(policy.StandbyCause)).Resource
+	var _ *int64 = &(*new(policy.StandbyCause)).At
+	var _ *bool = &(*new(policy.StandbyCause)).Cloned
+	var _ policy.Status
+	var _ *bool = &(*new(policy.Status)).Quorum
+	var _ *string = &(*new(policy.Status)).DC
+	var _ *int = &(*new(policy.Status)).NoQuorumPanic
+	var _ *string = &(*new(policy.Status)).FeatureSet
+	var _ *[]policy.NodeState = &(*new(policy.Status)).Nodes
+	var _ *[]policy.TicketState = &(*new(policy.Status)).Tickets
+	var _ *bool = &(*new(policy.Status)).Careful
+	var _ policy.Tag
+	var _ *string = &(*new(policy.Tag)).ID
+	var _ *[]string = &(*new(policy.Tag)).Members
+	var _ *policy.Pos = &(*new(policy.Tag)).Pos
+	var _ = holds{false: 0, policy.TaskCancel == "cancel": 0}
+	var _ = holds{false: 0, policy.TaskClearFailCount == "clear_failcount": 0}
+	var _ = holds{false: 0, policy.TaskDelete == "delete": 0}
+	var _ = holds{false: 0, policy.TaskDemote == "demote": 0}
+	var _ = holds{false: 0, policy.TaskLRMDelete == "lrm_delete": 0}
+	var _ = holds{false: 0, policy.TaskMigrateFrom == "migrate_from": 0}
+	var _ = holds{false: 0, policy.TaskMigrateTo == "migrate_to": 0}
+	var _ = holds{false: 0, policy.TaskMonitor == "monitor": 0}
+	var _ = holds{false: 0, policy.TaskNoticed == "asyncmon": 0}
+	var _ = holds{false: 0, policy.TaskNotify == "notify": 0}
+	var _ = holds{false: 0, policy.TaskOff == "off": 0}
+	var _ = holds{false: 0, policy.TaskOn == "on": 0}
+	var _ = holds{false: 0, policy.TaskPromote == "promote": 0}
+	var _ = holds{false: 0, policy.TaskReboot == "reboot": 0}
+	var _ = holds{false: 0, policy.TaskReload == "reload": 0}
+	var _ = holds{false: 0, policy.TaskShutdown == "shutdown": 0}
+	var _ = holds{false: 0, policy.TaskStart == "start": 0}
+	var _ = holds{false: 0, policy.TaskStop == "stop": 0}
+	var _ = holds{false: 0, policy.TaskValidate == "validate-all": 0}
+	var _ policy.Kind = policy.Template
+	var _ = holds{false: 0, policy.Template == "template": 0}
+	var _ func(rules ...policy.Rule) (names []string) = policy.TestedAttributes
+	var _ policy.Ticket
+	var _ *string = &(*new(policy.Ticket)).ID
+	var _ *string = &(*new(policy.Ticket)).Ticket
+	var _ *string = &(*new(policy.Ticket)).Resource
+	var _ *string = &(*new(policy.Ticket)).ResourceRole
+	var _ *string = &(*new(policy.Ticket)).LossPolicy
+	var _ *[]policy.ResourceSet = &(*new(policy.Ticket)).Sets
+	var _ *policy.Pos = &(*new(policy.Ticket)).Pos
+	var _ policy.TicketState
+	var _ *string = &(*new(policy.TicketState)).ID
+	var _ *bool = &(*new(policy.TicketState)).Granted
+	var _ *bool = &(*new(policy.TicketState)).Standby
+	var _ *int64 = &(*new(policy.TicketState)).LastGranted
+	var _ *[]policy.Pair = &(*new(policy.TicketState)).Attributes
+	var _ = holds{false: 0, policy.Unset == -4611686018427387904: 0}
+	var _ func(in policy.Input) iter.Seq[policy.Action] = policy.Validations
+	var _ policy.Verdict
+	_ = (*new(policy.Verdict)) == (*new(policy.Verdict)) // comparable: policy.Verdict
+	_ = (*string)(&(*new(policy.Verdict)))
+}
