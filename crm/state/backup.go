@@ -18,6 +18,7 @@ func (s *State) Saved() *State {
 	out.Index, out.Term, out.Clock = s.Index, s.Term, s.Clock
 	out.Config, out.Attributes, out.Audit = s.Config, s.Attributes, s.Audit
 	out.Config.Policy, out.Config.Cluster = &policy.Config{}, Cluster{}
+	out.Config.Cluster.FailureTimeoutMS = s.Config.Cluster.FailureTimeoutMS // its default depends on the age of the cluster
 	out.Settings = Settings{Cluster: s.Settings.Cluster, Nodes: s.Settings.Nodes, Resources: s.Settings.Resources, Rules: s.Settings.Rules, Servers: s.Settings.Servers, Jobs: s.Settings.Jobs}
 	for name, n := range s.Nodes {
 		out.Nodes[name] = &Node{Name: name, Phase: PhaseDown, Lasting: n.Lasting}

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -43,6 +44,9 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 		return nil, err
 	}
 	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
+	if cluster := &cmd.SetConfig.Cluster; !dec.Cluster.NamesTimeout {
+		cluster.FailureTimeoutMS = cmp.Or(savedTimeout(saved), cluster.FailureTimeoutMS)
+	}
 	restore := state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())
 	omitted := restore.KeepReplication(now)
 	attributes := restoredAttributes(restore, saved, now)
@@ -62,6 +66,17 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 			unknownPrimaries(omitted, waiting, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 	}
 	return change, err
+}
+
+// savedTimeout returns the default failure timeout of a backup's cluster in milliseconds, or 0 if it is unknown.
+// Releases up to 0.3 did not save it. Audit records have had an action since 0.3, which also shortened the default,
+// so a record without one identifies a cluster that was created with the earlier default.
+func savedTimeout(saved *state.State) int64 {
+	timeout := saved.Config.Cluster.FailureTimeoutMS
+	if timeout == 0 && len(saved.Audit) > 0 && saved.Audit[0].Action == "" {
+		return config.DefaultCluster().FailureTimeout.Milliseconds()
+	}
+	return timeout
 }
 
 // restoredAttributes names the attributes of the cluster that a restore sets back.
