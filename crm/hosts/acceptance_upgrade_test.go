@@ -1,7 +1,7 @@
 package hosts_test
 
 import (
-	"os/exec"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,13 +13,17 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // releases are those that clusters are upgraded from, with their log formats.
-var releases = map[string]uint64{"284fcca": firstFormat, "3235d6a7": 8}
+var releases = map[string]uint64{"284fcca": firstFormat, "3235d6a7": 8, "7001a8f5": storeFormat}
 
-const firstFormat = 7
+const (
+	firstFormat = 7
+	storeFormat = 9 // adds the store, jobs, files and secrets
+)
 
 // The steps of docs/install.md for one node.
 const (
@@ -58,13 +62,26 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 		hosts.File{Path: "/opt/crm-old", Mode: 0o755, From: old},
 		hosts.File{Path: "/opt/crm-new", Mode: 0o755, From: current},
 	)
-	c.configure("", group(), workers)
+	blocks, checkData := []string{group(), workers}, c.refusesStore
+	c.configure("", blocks...)
 	c.awaitOn(began, 30*time.Second)
+	if releaseFormat >= storeFormat {
+		blocks = append(blocks, dataBlocks)
+		checkData = c.writeReleasedData(blocks).check
+	}
 
 	t.Log("the leader is upgraded, and goes back")
 	leader := c.await("all vote", 40*time.Second, c.whole).Cluster.Leader
-	c.replaceDaemon(leader, upgradeSteps, releaseFormat)
-	c.replaceDaemon(leader, goBackSteps, releaseFormat)
+	upgradeAndGoBack := func() {
+		c.replaceDaemon(leader, upgradeSteps, releaseFormat)
+		c.replaceDaemon(leader, goBackSteps, releaseFormat)
+	}
+	if releaseFormat >= storeFormat {
+		c.keepsRunAndSession(leader, upgradeAndGoBack)
+		checkData(leader)
+	} else {
+		upgradeAndGoBack()
+	}
 
 	last := c.await("all vote", 40*time.Second, c.whole).Cluster.Leader
 	others := slices.DeleteFunc(c.lab.Hosts(), func(name string) bool { return name == last })
@@ -74,8 +91,8 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 	c.moveAndCompare(first)
 	c.replaceDaemon(first, upgradeSteps, releaseFormat)
 	c.wantLeader(last)
-	c.refusesStore(first)
-	c.addAndRemove(last, first)
+	checkData(first)
+	c.addAndRemove(last, first, blocks)
 	c.failOver(first)
 	c.moveAndCompare(second)
 	c.replaceDaemon(second, upgradeSteps, releaseFormat)
@@ -84,8 +101,8 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 	c.moveAndCompare(last)
 	c.failOver(last)
 	c.wantLeader(first, second)
-	c.refusesStore(first)
-	c.addAndRemove(first, last)
+	checkData(first)
+	c.addAndRemove(first, last, blocks)
 	c.moveAndCompare(last)
 	c.moveAndCompare(first)
 
@@ -96,12 +113,16 @@ func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
 	t.Log("all are upgraded")
 	c.replaceDaemon(first, upgradeSteps, releaseFormat)
 	c.replaceDaemon(last, upgradeSteps, core.Format)
-	c.addAndRemove(last, first)
+	c.addAndRemove(last, first, blocks)
 	c.moveAndCompare(second)
-	if audit := c.equalStates().Audit; audit[0].Action != "" || audit[len(audit)-1].Action == "" {
+	if audit := c.equalStates().Audit; (audit[0].Action != "") != (releaseFormat >= storeFormat) || audit[len(audit)-1].Action == "" {
 		t.Errorf("only the records of the new format have typed fields; these are %+v", audit)
 	}
-	c.configureOn(first, "", group(), workers, storeBlock)
+	if releaseFormat >= storeFormat {
+		checkData(last)
+	} else {
+		c.configureOn(first, "", group(), workers, storeBlock)
+	}
 	mustExec(t, c.lab, first, "crm", "kv", "put", "colour", "blue")
 	if got := mustExec(t, c.lab, last, "crm", "kv", "get", "colour"); got != "blue" {
 		t.Errorf("the store has %q", got)
@@ -123,24 +144,20 @@ func (c *cluster) refusesStore(host string) {
 	}
 }
 
-// releasedProgram builds the release from the repository's history.
+// releasedProgram returns the binary of a release from the cache that packaging/build-releases fills.
 func releasedProgram(t testing.TB, release string) string {
-	if reasons := hosts.Missing(true); len(reasons) > 0 {
-		t.Skipf("left out: %s", strings.Join(reasons, "; "))
-	}
 	if testing.Short() {
 		t.Skip("left out: boots hosts (-short)")
 	}
-	dir := t.TempDir()
-	if out, err := exec.Command("git", "-C", "../..", "archive", "-o", filepath.Join(dir, "source.tar"), release).CombinedOutput(); err != nil {
-		t.Skipf("left out: needs git and a clone with commit %s: %v: %s", release, err, out)
+	cache, err := os.UserCacheDir()
+	path := filepath.Join(cache, "holdfast/releases", release, "crm")
+	if err == nil {
+		_, err = os.Stat(path)
 	}
-	build := exec.Command("sh", "-c", "tar -xf source.tar && CGO_ENABLED=0 go build -buildvcs=false -trimpath -ldflags '-s -w' -o crm-old ./crm")
-	build.Dir = dir
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building %s: %v: %s", release, err, out)
+	if err != nil {
+		testenv.Missing(t, "needs release %s (run packaging/build-releases): %v", release, err)
 	}
-	return filepath.Join(dir, "crm-old")
+	return path
 }
 
 // replaceDaemon runs the steps on a host, and expects the log to have a format afterwards.
@@ -171,7 +188,7 @@ func (c *cluster) logFormat() uint64 {
 }
 
 // addAndRemove adds a resource through one host and removes it through another.
-func (c *cluster) addAndRemove(adds, removes string) {
+func (c *cluster) addAndRemove(adds, removes string, blocks []string) {
 	c.t.Helper()
 	holders := func() (count int) {
 		c.equalStates()
@@ -181,9 +198,9 @@ func (c *cluster) addAndRemove(adds, removes string) {
 		return count
 	}
 	c.untouched("adding and removing a resource", func() {
-		c.configureOn(adds, "", group(), workers, `resource "vip" "extra" { ip = "10.77.0.101/24" }`)
+		c.configureOn(adds, "", strings.Join(blocks, "\n"), `resource "vip" "extra" { ip = "10.77.0.101/24" }`)
 		added := holders()
-		c.configureOn(removes, "", group(), workers)
+		c.configureOn(removes, "", blocks...)
 		if left := holders(); added != 1 || left != 0 {
 			c.t.Fatalf("%d hosts had the added address, and %d after its removal", added, left)
 		}
