@@ -102,7 +102,10 @@ func (m *model) notifyLists(clone *resource, actions bool) *notifyLists {
 		}
 		switch as {
 		case stopped:
-			l.inactive = append(l.inactive, e)
+			// A probe on a spare node creates an instance beyond clone-max, which only holds that result.
+			if !p.removed {
+				l.inactive = append(l.inactive, e)
+			}
 		case started:
 			l.active = append(l.active, e)
 		case unpromoted:
