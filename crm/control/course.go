@@ -335,6 +335,10 @@ func (c *Controller) stuck(d *decide.Decision, p *progress, fresh *course) []str
 		if a.Kind == policy.FenceAction && c.state.Fencing[a.Node] != nil {
 			flying[a.ID] = true
 		}
+		// A fence device that is ready to start, or is still being probed, is also worth waiting for.
+		if a.Class == "stonith" && a.Task == policy.TaskStart && moves[c.setOf(a)] {
+			flying[a.ID] = true
+		}
 	}
 	for _, a := range d.Plan.Actions { // it may wait for a fence device or a fencing outside its set
 		if set := c.setOf(a); !moves[set] && slices.ContainsFunc(a.After, func(id string) bool { return flying[id] }) {

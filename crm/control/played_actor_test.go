@@ -194,13 +194,18 @@ func (h *actor) ask(op *state.Operation, then func(agents.Result)) {
 		h.stage.log("%s: %s %s %s%s", h.name, task, a.HistoryID, rc, detail)
 		then(res)
 	}
+	how, seconds, _ := strings.Cut(h.fails[rsc+" "+task], " ")
+	if how == "slow" {
+		d, _ := time.ParseDuration(seconds + "s")
+		took += d
+	}
 	if op.Class == "stonith" {
 		h.after(took, func() { end("", agents.Result{Status: agents.Done, Code: fenceAnswer(h, a)}) })
 		return
 	}
 	timeout := time.Duration(a.TimeoutMS) * time.Millisecond
-	switch how, seconds, _ := strings.Cut(h.fails[rsc+" "+task], " "); how {
-	case "":
+	switch how {
+	case "", "slow":
 	case "hang":
 		if task == policy.TaskMonitor {
 			h.after(timeout, func() { then(agents.Result{Status: agents.TimedOut, Code: agents.ErrGeneric}) })
@@ -209,9 +214,6 @@ func (h *actor) ask(op *state.Operation, then func(agents.Result)) {
 		h.stage.calls = append(h.stage.calls, call{began, began, rsc + " " + task + " " + h.name + " hang" + detail})
 		h.after(timeout, func() { then(agents.Result{Status: agents.TimedOut, Code: agents.ErrGeneric}) })
 		return
-	case "slow":
-		d, _ := time.ParseDuration(seconds + "s")
-		took += d
 	default:
 		code, _ := strconv.Atoi(how)
 		h.after(h.stage.millis(5, 20), func() { end(how, agents.Result{Status: agents.Done, Code: agents.Code(code)}) })
