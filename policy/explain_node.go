@@ -239,7 +239,7 @@ func (m *model) failedTooOften(r *resource, n *node) *resource {
 
 // fatal is whether a single failure was enough to forbid a node, whatever the threshold.
 func (m *model) fatal(r *resource, n *node) bool {
-	return m.failCount(r, n, failCountOptions{effective: true, launched: true}).count >= infinity
+	return m.failCount(r, n, failCountOptions{effective: true, launched: true}).counted >= infinity
 }
 
 // fatalText says what that failure was. With start-failure-is-fatal it is mostly a start.

@@ -24,6 +24,7 @@ func (m *model) plan() *Plan {
 		})
 	}
 	p.Problems, p.FenceCauses, p.KeepStopped, p.Barred = m.problems, m.fenceCauses, m.keepStopped, m.barred
+	p.IgnoredFailCounts = m.ignoredFailCounts()
 	p.StandbyCauses = m.standbyCauses
 	p.KeepsWithoutQuorum = (m.opt.quorumPolicy == "freeze" || m.opt.quorumPolicy == "ignore") && !m.opt.stopAll
 	if m.recheckAt != 0 {

@@ -31,6 +31,10 @@ type Plan struct {
 	// Barred are the nodes that failures forbid. A clone has an entry for each instance.
 	Barred []Barred `json:"-"`
 
+	// IgnoredFailCounts are the fail counts in the input that have no effect, because they belong to a
+	// start, stop, promotion or demotion with on-fail=ignore.
+	IgnoredFailCounts []FailCountKey `json:"-"`
+
 	// Unpromoted are the promotable clones that run and should have a promoted instance, but have none
 	// and will get none by this plan.
 	Unpromoted []string `json:"-"`
@@ -39,6 +43,9 @@ type Plan struct {
 	// ignore, and stop-all-resources is off.
 	KeepsWithoutQuorum bool `json:"-"`
 }
+
+// FailCountKey identifies a fail count on a node. Key has the form RESOURCE#OPERATION_INTERVAL.
+type FailCountKey struct{ Node, Key string }
 
 // Barred says that a resource has reached its migration-threshold on a node.
 type Barred struct{ Resource, Node string }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -11,16 +12,23 @@ import (
 type failureSum struct {
 	count int
 	last  int64 // epoch seconds of the latest
+
+	// counted is count without the failures that ignoresFailure selects. Those still expire by failure-timeout.
+	counted int
 }
 
-func (s *failureSum) add(count int, last int64) {
-	s.count = addScores(s.count, count)
-	s.last = max(s.last, last)
+func (s *failureSum) add(more failureSum) {
+	s.count = addScores(s.count, more.count)
+	s.counted = addScores(s.counted, more.counted)
+	s.last = max(s.last, more.last)
 }
 
 // failureTable indexes a node's failure attributes by resource name, with and
 // without instance number.
-type failureTable struct{ exact, base map[string]*failureSum }
+type failureTable struct {
+	exact, base map[string]*failureSum
+	ignored     []string // NAME#OP_INTERVAL of the counts that ignoresFailure selects
+}
 
 const (
 	failCountPrefix   = "fail-count-"
@@ -40,13 +48,17 @@ func (m *model) failureTable(n *node) *failureTable {
 		if rest, ok := strings.CutPrefix(name, failCountPrefix); ok {
 			if rsc, ok := failureName(rest); ok {
 				if v, good := m.colours.parseScore(value, 0); good {
-					t.add(rsc, v, 0)
+					sum := failureSum{count: v, counted: v}
+					if m.ignoresFailure(rest) {
+						sum.counted, t.ignored = 0, append(t.ignored, rest)
+					}
+					t.add(rsc, sum)
 				}
 			}
 		} else if rest, ok := strings.CutPrefix(name, lastFailurePrefix); ok {
 			if rsc, ok := failureName(rest); ok {
 				if v, good := parseInt(value); good {
-					t.add(rsc, 0, v)
+					t.add(rsc, failureSum{last: v})
 				}
 			}
 		}
@@ -54,7 +66,31 @@ func (m *model) failureTable(n *node) *failureTable {
 	return t
 }
 
-func (t *failureTable) add(name string, count int, last int64) {
+// ignoresFailure reports whether NAME#OP_INTERVAL is a start, stop, promotion or demotion with on-fail=ignore.
+// The replicated state counts every failure, a failed stop as INFINITY. Such a count must not ban the node
+// once another failure has replaced the ignored one in the history. The counts of a CIB are used as they are.
+func (m *model) ignoresFailure(key string) bool {
+	name, op, _ := strings.Cut(key, "#")
+	switch task := strings.TrimSuffix(op, "_0"); task {
+	case TaskStart, TaskStop, TaskPromote, TaskDemote:
+		r := cmp.Or(m.byID[name], m.byID[baseName(name)+":0"])
+		return m.st.Careful && r != nil && !r.isCollective() && m.opInfo(r, opKey{task, 0}).onFail == "ignore"
+	}
+	return false
+}
+
+// ignoredFailCounts returns the value of [Plan.IgnoredFailCounts].
+func (m *model) ignoredFailCounts() []FailCountKey {
+	var out []FailCountKey
+	for _, n := range m.nodes {
+		for _, key := range m.failureTable(n).ignored {
+			out = append(out, FailCountKey{n.name, key})
+		}
+	}
+	return out
+}
+
+func (t *failureTable) add(name string, more failureSum) {
 	for _, x := range []struct {
 		index map[string]*failureSum
 		name  string
@@ -62,7 +98,7 @@ func (t *failureTable) add(name string, count int, last int64) {
 		if x.index[x.name] == nil {
 			x.index[x.name] = &failureSum{}
 		}
-		x.index[x.name].add(count, last)
+		x.index[x.name].add(more)
 	}
 }
 
@@ -101,12 +137,13 @@ func (m *model) failCount(r *resource, n *node, o failCountOptions) failureSum {
 	}
 	if o.effective && sum.count > 0 && sum.last > 0 && r.failTimeout > 0 &&
 		m.now.Unix() > sum.last+roundedSeconds(r.failTimeout) {
-		sum.count = 0
+		sum.count, sum.counted = 0, 0
 	}
 	if o.launched && len(r.launches) > 0 && !r.bundled() {
 		for _, l := range r.launches {
 			inner := m.failCount(l, n, failCountOptions{effective: o.effective})
 			sum.count += inner.count
+			sum.counted += inner.counted
 			sum.last = max(sum.last, inner.last)
 		}
 	}
@@ -280,6 +317,7 @@ func (m *model) reachedThreshold(r *resource, n *node) bool {
 // are ignored only reports, so its count is left out.
 func (m *model) countedFailures(r *resource, n *node) failureSum {
 	f := m.failCount(r, n, failCountOptions{effective: true, launched: true})
+	f.count = f.counted
 	if f.count == 0 || f.count >= infinity {
 		return f
 	}

@@ -28,3 +28,29 @@ resource "process" "web" {
 		}
 	}
 }
+
+func TestAnIgnoredStartIsListedWithoutAFailCount(t *testing.T) {
+	for onFail, counts := range map[string]int{"ignore": 0, "block": 1} {
+		f := newFakeDaemon(t, "n1")
+		f.broken["start web"] = true
+		c := serve(t, f)
+		change, err := c.Commit(t.Context(), document(`options { fencing-enabled = false }
+resource "process" "web" {
+  command = "/bin/web"
+  op "start" { on-fail = "`+onFail+`" }
+}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Wait(t.Context(), change, time.Minute, func(*Event) {}); err != nil {
+			t.Fatal(err)
+		}
+		st, err := c.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(st.Failures) != 1 || len(st.Nodes[0].FailCounts) != counts {
+			t.Errorf("%s: failures %+v, fail counts %+v", onFail, st.Failures, st.Nodes[0].FailCounts)
+		}
+	}
+}

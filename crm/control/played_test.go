@@ -13,11 +13,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// scenarios are what was played on real Pacemaker clusters, call by call.
-const scenarios = "../../../shared/conformance/live/public"
 
 // ours has the expectations that differ on purpose, each with its reason: see docs/pacemaker.md.
 const ours = "../hosts/testdata/live"
@@ -25,12 +23,18 @@ const ours = "../hosts/testdata/live"
 // seeds are how often each is played, every time with other delays.
 const seeds = 10
 
-// TestPlayed plays the scenarios with the real controller, engine, state and rules of the
-// executors, in virtual time.
+// TestPlayed plays the scenarios that were recorded on Pacemaker clusters, with the real
+// controller, engine, state and rules of the executors, in virtual time.
 func TestPlayed(t *testing.T) {
-	folders, err := filepath.Glob(filepath.Join(scenarios, "*", "steps"))
+	t.Run("conformance", func(t *testing.T) { playRecorded(t, filepath.Join(testenv.Cases(t, "conformance/live"), "public")) })
+	t.Run("cases", func(t *testing.T) { playRecorded(t, testenv.Cases(t, "cases/live")) })
+}
+
+// playRecorded plays each scenario in dir as a subtest.
+func playRecorded(t *testing.T, dir string) {
+	folders, err := filepath.Glob(filepath.Join(dir, "*", "steps"))
 	if err != nil || len(folders) == 0 {
-		t.Skip("no recorded scenarios here")
+		t.Fatalf("no scenarios in %s: %v", dir, err)
 	}
 	for _, steps := range folders {
 		folder := filepath.Dir(steps)
@@ -308,6 +312,10 @@ func setPair(sets *[]policy.NVSet, id, name, value string, has bool) {
 
 // end is what is so in the end, one fact a line.
 func (s *stage) end() []string {
+	plan, err := policy.Decide(s.s.Input(s.now, s.leader, true))
+	if err != nil {
+		s.t.Fatal(err)
+	}
 	var out []string
 	for _, name := range s.names {
 		h := s.hosts[name]
@@ -324,6 +332,9 @@ func (s *stage) end() []string {
 		}
 		count := map[string]int64{}
 		for key, f := range s.s.Nodes[name].Failures {
+			if slices.Contains(plan.IgnoredFailCounts, policy.FailCountKey{Node: name, Key: key}) {
+				continue // as in the status
+			}
 			rsc, op, _ := strings.Cut(key, "#")
 			count[state.BaseName(rsc)+" failed "+op[:strings.LastIndex(op, "_")]+" on "+name] += f.Count
 		}

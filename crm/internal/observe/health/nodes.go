@@ -48,7 +48,7 @@ func (b *builder) listNodes() {
 		}
 		n := apitypes.Node{NodeView: view, DC: name == b.cluster.Leader, Voter: m.Voter, Membership: m.State, Addresses: m.Addresses}
 		if st := names[name]; st != nil {
-			describeNode(&n, st)
+			describeNode(&n, st, b.decision.Plan.IgnoredFailCounts)
 		}
 		if unheard && n.Phase == string(state.PhaseMember) && !m.LastHeard.IsZero() { // the state has the time of its join
 			n.Since = m.LastHeard.UTC()
@@ -66,7 +66,7 @@ func (b *builder) listNodes() {
 	}
 }
 
-func describeNode(n *apitypes.Node, st *state.Node) {
+func describeNode(n *apitypes.Node, st *state.Node, ignored []policy.FailCountKey) {
 	n.Phase, n.Boot, n.Incarnation, n.Version, n.Since = string(st.Phase), st.Boot, st.Incarnation, st.Version, lookup.Time(st.Since)
 	if st.Leaving {
 		n.Leaving = st.LeaveReason
@@ -79,6 +79,9 @@ func describeNode(n *apitypes.Node, st *state.Node) {
 		delete(n.Attributes, apitypes.StoppingAttribute)
 	}
 	for _, key := range mapkeys.Sorted(st.Failures) {
+		if slices.Contains(ignored, policy.FailCountKey{Node: st.Name, Key: key}) {
+			continue
+		}
 		rsc, op, _ := strings.Cut(key, "#")
 		f := st.Failures[key]
 		n.FailCounts = append(n.FailCounts, apitypes.FailCount{Resource: rsc, Operation: op, Count: f.Count, Last: time.Unix(f.Last, 0).UTC(), Reason: f.Reason})
