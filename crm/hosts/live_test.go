@@ -11,27 +11,40 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // players is how many scenarios are played at a time. Each mostly waits.
 const players = 3
 
-// TestLive plays what was recorded on real Pacemaker clusters, call by call, on real
-// daemons. Where docs/pacemaker.md says that we differ, testdata/live has what is expected.
+// intended lists the scenarios in which Holdfast differs from Pacemaker on purpose; docs/pacemaker.md
+// explains each. They must match testdata/live/NAME/expected instead of the recording.
+var intended = map[string]string{
+	"clone-ordered":        "instances stop in reverse order of node names, so that a plan does not depend on past joins",
+	"member-removed":       "later members of a group stop before a deleted member, which they may be using",
+	"probe-not-configured": "a refused probe excludes only its node, so that it cannot stop a service that is healthy elsewhere",
+	"resource-removed":     "resources that are ordered after a deleted one stop before it, because they may be using it",
+}
+
+// TestLive plays the scenarios that were recorded on Pacemaker clusters, once each, on real
+// daemons. Every scenario must match its expectation, call by call.
 func TestLive(t *testing.T) {
-	tool, err := filepath.Abs("../../../shared/conformance/live")
-	if err != nil {
-		t.Fatal(err)
-	}
-	recorded, err := filepath.Glob(filepath.Join(tool, "public", "*"))
-	if err != nil || len(recorded) == 0 {
-		t.Skip("no recorded scenarios here")
+	tool := testenv.Cases(t, "conformance/live")
+	var recorded []string
+	for _, set := range []string{filepath.Join(tool, "public"), testenv.Cases(t, "cases/live")} {
+		found, err := filepath.Glob(filepath.Join(set, "*", "steps"))
+		if err != nil || len(found) == 0 {
+			t.Fatalf("no scenarios in %s: %v", set, err)
+		}
+		for _, steps := range found {
+			recorded = append(recorded, filepath.Dir(steps))
+		}
 	}
 	if why := hosts.Missing(true); len(why) > 0 {
-		t.Skip(strings.Join(why, "; "))
+		testenv.Missing(t, "%s", strings.Join(why, "; "))
 	}
 	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("needs python3 (package python3)")
+		testenv.Missing(t, "needs python3 (package python3)")
 	}
 	crm, err := program()
 	if err != nil {
@@ -49,24 +62,16 @@ func TestLive(t *testing.T) {
 		wg.Go(func() {
 			args := append([]string{"testdata/live/play.py", tool, "-bed", bed, "-crm", crm, "-work", filepath.Join(dir, fmt.Sprint(i))}, lists[i]...)
 			out, err := exec.CommandContext(t.Context(), "python3", args...).CombinedOutput()
-			said[i] = fmt.Sprintf("%s(%v)", out, err)
+			if said[i] = string(out); err != nil {
+				t.Errorf("player %d: %v\n%s", i, err, out)
+			}
 		})
 	}
 	wg.Wait()
-	all := strings.Join(said, "\n")
-	var others []string
-	for _, folder := range recorded {
-		if name := filepath.Base(folder); !strings.Contains(all, "same     "+name+" (") {
-			others = append(others, name)
+	for i, folder := range recorded {
+		if name := filepath.Base(folder); !strings.Contains(said[i%players], "same     "+name+" (") {
+			t.Errorf("%s differs from its expectation, or was not played", name)
 		}
-	}
-	// On a busy machine an event may come between two others once in a while: then a notification
-	// is given twice, for instance, which TestPlayed in crm/control looks at in every order.
-	if len(others) > 0 {
-		t.Logf("not the same: %v\n%s", others, all)
-	}
-	if len(others) > len(recorded)/20 {
-		t.Errorf("%d scenarios are not the same", len(others))
 	}
 }
 
@@ -104,11 +109,16 @@ func scenario(t *testing.T, recorded, folder string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	name := filepath.Base(recorded)
+	own := filepath.Join(testenv.Root(t), "crm/hosts/testdata/live", name, "expected")
+	reason, differs := intended[name]
+	if _, err := os.Stat(own); (err == nil) != differs {
+		t.Fatalf("%s needs both an entry in the intended differences and the file %s, or neither", name, own)
+	}
 	for _, file := range files {
-		if own, err := filepath.Abs(filepath.Join("testdata", "live", filepath.Base(recorded), filepath.Base(file))); err == nil {
-			if _, err := os.Stat(own); err == nil {
-				file = own
-			}
+		if differs && filepath.Base(file) == "expected" {
+			t.Logf("%s differs from Pacemaker on purpose: %s", name, reason)
+			file = own
 		}
 		if err := os.Symlink(file, filepath.Join(folder, filepath.Base(file))); err != nil {
 			t.Fatal(err)
