@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/storage"
 )
@@ -153,8 +153,5 @@ func writeJSON(file string, v any) error {
 	if err != nil {
 		return err
 	}
-	if err := renameio.WriteFile(file, append(b, '\n'), 0o600, renameio.WithTempDir(filepath.Dir(file))); err != nil {
-		return err
-	}
-	return storage.SyncDir(filepath.Dir(file))
+	return durable.WriteFile(file, append(b, '\n'), 0o600)
 }

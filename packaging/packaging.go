@@ -18,7 +18,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/google/renameio/v2"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // The units of the daemons.
@@ -89,7 +89,7 @@ func Install(root, name, program string) ([]string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, fmt.Errorf("unit %s: %w", name, err)
 	}
-	if err := renameio.WriteFile(path, []byte(UnitHere(name, program)), 0o644); err != nil {
+	if err := durable.WriteFile(path, []byte(UnitHere(name, program)), 0o644); err != nil {
 		return nil, fmt.Errorf("unit %s: %w", name, err)
 	}
 	return []string{path}, nil

@@ -10,9 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
@@ -102,7 +101,7 @@ func (r *resource) saveMemo(text []byte) error {
 	if err := os.MkdirAll(r.agent.dir, 0o700); err != nil {
 		return err
 	}
-	return renameio.WriteFile(r.memoPath(), text, 0o600, renameio.WithTempDir(r.agent.dir))
+	return durable.WriteFile(r.memoPath(), text, 0o600)
 }
 
 func (r *resource) removeMemo() error {

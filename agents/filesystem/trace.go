@@ -12,11 +12,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/go-hclog"
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
@@ -178,7 +178,7 @@ func (ts *traces) keep(c config, t trace) {
 		err = os.MkdirAll(ts.dir, 0o700)
 	}
 	if err == nil {
-		err = renameio.WriteFile(filepath.Join(ts.dir, name), text, 0o600)
+		err = durable.WriteFile(filepath.Join(ts.dir, name), text, 0o600)
 	}
 	if err != nil {
 		ts.log.Warn("the next daemon will not know that this was mounted", "directory", c.directory, "error", err)

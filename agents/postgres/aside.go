@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // ownFile says whether an entry of a data folder is the server's (PostgreSQL's manual, "Database File
@@ -53,14 +54,5 @@ func keepSettings(data string, o owner, names ...string) (restore func() error) 
 
 // replaceFile writes a file of the server's user as a whole, and follows no link.
 func replaceFile(path string, text []byte, o owner) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".holdfast-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(text)
-	if err := errors.Join(err, o.Own(f.Name()), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return durable.Replace(path, 0o600, func(f *os.File) error { return errors.Join(durable.Bytes(text)(f), o.Own(f.Name())) })
 }

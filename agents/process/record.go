@@ -10,8 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
@@ -43,7 +42,7 @@ func (id identity) write(file string) error {
 		return err
 	}
 	text := fmt.Sprintf("%d\nborn %d\nboot %s\n", id.pid, id.born, id.boot)
-	return renameio.WriteFile(file, []byte(text), 0o644)
+	return durable.WriteFile(file, []byte(text), 0o644)
 }
 
 // foreignPidfile says whose pid file a start would overwrite; "" if that is no running process's,

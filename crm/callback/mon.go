@@ -16,11 +16,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -208,7 +207,7 @@ func (d display) print(out io.Writer, write func(io.Writer) error) error {
 	if info, err := os.Stat(d.file); err == nil && !info.Mode().IsRegular() { // a pipe, or /dev/stdout
 		return os.WriteFile(d.file, text.Bytes(), 0o644)
 	}
-	return renameio.WriteFile(d.file, text.Bytes(), 0o644)
+	return durable.WriteFile(d.file, text.Bytes(), 0o644)
 }
 
 func (d display) write(w io.Writer, v snapshot) error {
@@ -256,7 +255,7 @@ func (c *call) showInBackground(ctx context.Context, d display, pidfile string) 
 	if pidfile == "" {
 		return nil
 	}
-	if err := renameio.WriteFile(pidfile, []byte(strconv.Itoa(cmd.Process.Pid)+"\n"), 0o644); err != nil {
+	if err := durable.WriteFile(pidfile, []byte(strconv.Itoa(cmd.Process.Pid)+"\n"), 0o644); err != nil {
 		_ = cmd.Process.Kill() // nobody could find it
 		return fmt.Errorf("%s: %w", filepath.Base(pidfile), err)
 	}

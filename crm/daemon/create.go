@@ -13,8 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -143,7 +142,7 @@ func rememberFormer(stateDir string, v core.View) error {
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(formerFile(stateDir), data, 0o600)
+	return durable.WriteFile(formerFile(stateDir), data, 0o600)
 }
 
 func forgetFormer(stateDir string) error {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // fence runs a fencing operation and passes its findings and its receipt to the loop.
@@ -206,7 +206,7 @@ func writeNote(dir string, f state.Fencing) error {
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(notePath(dir, f.Target), data, 0o600)
+	return durable.WriteFile(notePath(dir, f.Target), data, 0o600)
 }
 
 func removeNote(dir, target string) error {

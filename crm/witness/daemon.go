@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/membership/wire"
@@ -209,7 +210,7 @@ func (d *Daemon) Join(ctx context.Context, req api.WitnessJoin) (*api.Vote, erro
 	}
 	dir := filepath.Join(d.cfg.StateDir, id.ClusterID())
 	d.end(id.ClusterID()) // the cluster took a new witness, so it has removed the old one
-	if err := errors.Join(os.RemoveAll(dir), os.Rename(place.StateDir, dir)); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.Rename(place.StateDir, dir), durable.SyncName(dir)); err != nil {
 		return nil, fmt.Errorf("witness: %w", err)
 	}
 	s := d.open(id, dir)

@@ -181,3 +181,14 @@ func TestNothingIsCalledUtil(t *testing.T) {
 		}
 	}
 }
+
+// renameio does not sync the directory, so a power cut can undo its writes.
+func TestOnlyDurableUsesRenameio(t *testing.T) {
+	for _, f := range sources(t) {
+		for _, imp := range f.ast.Imports {
+			if strings.Contains(imp.Path.Value, "google/renameio") && f.dir != "internal/durable" {
+				t.Errorf("%s imports renameio: use internal/durable", f.path)
+			}
+		}
+	}
+}

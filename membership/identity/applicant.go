@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // Applicant is a machine that wants to become a node, with fresh keys.
@@ -52,7 +54,7 @@ func NewApplicant(stateDir, name string, addresses []string, version string) (Ap
 	if err := writeFile(dir, applicantFile, append(pemKey(me.nodeKey), pemKey(me.linkKey)...)); err != nil {
 		return me, err
 	}
-	return me, syncFolder(dir)
+	return me, durable.SyncName(dir) // the directory may be new
 }
 
 func (me *Applicant) load(dir string) error {

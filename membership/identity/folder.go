@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // The files of <state dir>/identity. A certificate and its key share one file,
@@ -81,7 +81,7 @@ func (id *Identity) Save(stateDir string) error {
 	if err := os.Remove(filepath.Join(dir, applicantFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the keys of the finished join: %w", err)
 	}
-	return syncFolder(dir)
+	return errors.Join(durable.SyncDir(dir), durable.SyncName(dir)) // the directory may be new
 }
 
 // Load reads what Save wrote. Without any it returns an error that wraps
@@ -158,21 +158,8 @@ func makeFolder(stateDir string) (string, error) {
 }
 
 func writeFile(dir, name string, data []byte) error {
-	if err := renameio.WriteFile(filepath.Join(dir, name), data, 0o600, renameio.IgnoreUmask()); err != nil {
+	if err := durable.Replace(filepath.Join(dir, name), 0o600, durable.Bytes(data)); err != nil {
 		return fmt.Errorf("writing %s: %w", filepath.Join(dir, name), err)
-	}
-	return nil
-}
-
-// syncFolder makes the renames durable.
-func syncFolder(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("opening the identity folder: %w", err)
-	}
-	defer d.Close()
-	if err := d.Sync(); err != nil {
-		return fmt.Errorf("syncing %s: %w", dir, err)
 	}
 	return nil
 }

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"weak"
 
-	"github.com/google/renameio/v2"
 	"go.etcd.io/raft/v3/raftpb"
-	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // A snapshot file is this magic, the CRC-32C of the rest, and the rest: a
@@ -68,10 +68,7 @@ func (l *Log) putSnapshot(s *raftpb.Snapshot) error {
 }
 
 func writeSnapshot(dir string, s *raftpb.Snapshot) error {
-	if err := writeSnapshotFile(snapName(dir, s.GetMetadata().GetIndex()), s); err != nil {
-		return err
-	}
-	return SyncDir(snapDir(dir))
+	return writeSnapshotFile(snapName(dir, s.GetMetadata().GetIndex()), s)
 }
 
 // writeSnapshotFile writes the message's first field by itself, which spares a copy of the data.
@@ -85,41 +82,14 @@ func writeSnapshotFile(name string, s *raftpb.Snapshot) error {
 		tag = protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.BytesType), uint64(len(s.Data)))
 	}
 	sum := crc32.Update(crc32.Update(crc32.Checksum(tag, castagnoli), castagnoli, s.Data), castagnoli, rest)
-	if err := writeParts(name, binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), sum), tag, s.Data, rest); err != nil {
+	if err := durable.Replace(name, 0o600, durable.Bytes(binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), sum), tag, s.Data, rest)); err != nil {
 		return fmt.Errorf("snapshot: %w", err)
 	}
 	return nil
 }
 
-func writeParts(name string, parts ...[]byte) error {
-	f, err := renameio.NewPendingFile(name, renameio.WithPermissions(0o600), renameio.WithTempDir(filepath.Dir(name)))
-	if err != nil {
-		return err
-	}
-	defer f.Cleanup()
-	for _, part := range parts {
-		if _, err := f.Write(part); err != nil {
-			return err
-		}
-	}
-	return f.CloseAtomicallyReplace()
-}
-
-// SyncDir makes the names in a folder durable.
-func SyncDir(dir string) error {
-	fd, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return &fs.PathError{Op: "open", Path: dir, Err: err}
-	}
-	err = unix.Fsync(fd)
-	if cerr := unix.Close(fd); err == nil {
-		err = cerr
-	}
-	if err != nil {
-		return &fs.PathError{Op: "fsync", Path: dir, Err: err}
-	}
-	return nil
-}
+// SyncDir makes the names in a directory durable.
+func SyncDir(dir string) error { return durable.SyncDir(dir) }
 
 func readSnapshot(dir string, index, term uint64) (*raftpb.Snapshot, error) {
 	name := snapName(dir, index)

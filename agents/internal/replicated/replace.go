@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // The primary can be lost while it is copied, and all replicas can need a copy at the same time. So
@@ -40,7 +42,7 @@ func Replace(data, sign string, o Owner, fill func() error) error {
 	if err != nil {
 		return errors.Join(err, PutBack(data))
 	}
-	if err := errors.Join(syncFolder(data), os.Remove(note), syncFolder(filepath.Dir(note))); err != nil {
+	if err := errors.Join(durable.SyncDir(data), os.Remove(note), durable.SyncDir(filepath.Dir(note))); err != nil {
 		return err
 	}
 	return os.RemoveAll(filepath.Join(data, oldFolder))
@@ -52,13 +54,13 @@ func keep(data string) error {
 	if err := os.Mkdir(moving, 0o755); err != nil { // a server may list it
 		return err
 	}
-	if err := errors.Join(syncFolder(data), os.WriteFile(data+".holdfast-copy", nil, 0o600), syncFolder(filepath.Dir(data))); err != nil {
+	if err := errors.Join(durable.SyncDir(data), os.WriteFile(data+".holdfast-copy", nil, 0o600), durable.SyncDir(filepath.Dir(data))); err != nil {
 		return err
 	}
 	if err := MoveEntries(data, moving); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(moving, filepath.Join(data, oldFolder)), syncFolder(data))
+	return errors.Join(os.Rename(moving, filepath.Join(data, oldFolder)), durable.SyncDir(data))
 }
 
 // PutBack undoes a [Replace] that broke off, as by a loss of power. No server may run on the folder.
@@ -103,7 +105,7 @@ func MoveEntries(from, into string) error {
 			}
 		}
 	}
-	return errors.Join(syncFolder(into), syncFolder(from))
+	return errors.Join(durable.SyncDir(into), durable.SyncDir(from))
 }
 
 // moveEntry renames a file or folder. An overlay, as in a container, does not rename the folders of its lower
@@ -148,12 +150,4 @@ func NoRoomForTwo(data string, logs ...string) string {
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist)
-}
-
-func syncFolder(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }

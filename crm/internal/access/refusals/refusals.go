@@ -5,14 +5,13 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -156,7 +155,7 @@ func (b *Book) write() {
 	timer.Stop()
 	text, err := json.Marshal(all)
 	if err == nil {
-		err = renameio.WriteFile(b.file, text, 0o600, renameio.WithTempDir(filepath.Dir(b.file)))
+		err = durable.WriteFile(b.file, text, 0o600)
 	}
 	if err != nil {
 		b.log.Warn("refusals could not be saved", "error", err)

@@ -7,12 +7,12 @@ import (
 	"os"
 	"strings"
 
-	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -68,7 +68,7 @@ func formatFiles(a *console.App, files []string, check, diff bool) error {
 		if err != nil {
 			return console.FileError(err)
 		}
-		if err := renameio.WriteFile(path, canonical, info.Mode().Perm()); err != nil {
+		if err := durable.WriteFile(path, canonical, info.Mode().Perm()); err != nil {
 			return exit.Errorf(exit.CannotCreate, "%w", err)
 		}
 	}

@@ -12,10 +12,9 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // maxDocument bounds what is read from one file, in bytes.
@@ -103,7 +102,7 @@ func writeInto(path string, flags int, text func(io.Writer) error, mode fs.FileM
 	}
 	err = text(f)
 	if flags&os.O_CREATE != 0 {
-		err = errors.Join(err, f.Sync())
+		err = errors.Join(err, f.Sync(), durable.SyncName(path))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
@@ -111,17 +110,10 @@ func writeInto(path string, flags int, text func(io.Writer) error, mode fs.FileM
 	return nil
 }
 
-// replaceFile puts a whole new file in the place of one, with the mode that a new one has: the old
-// one may have been open to all, and the new one hold secrets.
+// replaceFile replaces a file as a whole. The new file does not inherit the permissions: the old
+// one may have been open to all, and the new one may hold secrets.
 func replaceFile(path string, text func(io.Writer) error, mode fs.FileMode) error {
-	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))
-	if err != nil {
-		return err
-	}
-	if err = text(f); err != nil {
-		return errors.Join(err, f.Cleanup())
-	}
-	return errors.Join(f.CloseAtomicallyReplace(), f.Cleanup())
+	return durable.Replace(path, mode, func(f *os.File) error { return text(f) })
 }
 
 // ReadInput reads a file, or standard input for "-".

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
 
@@ -164,7 +165,11 @@ func installUnit(ctx context.Context, a *console.App, conn *systemd.Conn, unit s
 			return exit.Errorf(exit.Unavailable, "systemd did not read its units again: %w", err)
 		}
 	}
-	if _, _, err := conn.EnableUnitFilesContext(ctx, []string{unit}, false, false); err != nil {
+	_, links, err := conn.EnableUnitFilesContext(ctx, []string{unit}, false, false)
+	for _, link := range links { // systemd syncs neither a link nor the directory that it creates for the link
+		err = errors.Join(err, durable.SyncName(link.Filename), durable.SyncName(filepath.Dir(link.Filename)))
+	}
+	if err != nil {
 		return exit.Errorf(exit.Unavailable, "enabling %s: %w", unit, err)
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -159,17 +160,10 @@ func (p *Pacemaker) install(text []byte) error {
 	if err := os.Remove(path + ".sig"); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := writeDurably(path+".new", text, 0o600); err != nil {
-		return err
-	}
 	owner := folder.Sys().(*syscall.Stat_t)
-	if err := os.Chown(path+".new", int(owner.Uid), int(owner.Gid)); err != nil {
-		return err
-	}
-	if err := os.Rename(path+".new", path); err != nil {
-		return err
-	}
-	return syncFolders(filepath.Dir(path))
+	return durable.Replace(path, 0o600, func(f *os.File) error {
+		return errors.Join(durable.Bytes(text)(f), f.Chown(int(owner.Uid), int(owner.Gid)))
+	})
 }
 
 // restoreDelays gives the attributes of ping resources their dampening again. Pacemaker takes a delay

@@ -9,10 +9,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // markerName is the cluster property of Pacemaker, and the cluster attribute of Holdfast, that
@@ -111,24 +111,10 @@ func bootID() (string, error) {
 
 // writeDurably replaces a file, and returns when a power cut can no longer undo that.
 func writeDurably(path string, text []byte, mode fs.FileMode) error {
-	if err := renameio.WriteFile(path, text, mode); err != nil {
+	if err := durable.WriteFile(path, text, mode); err != nil {
 		return err
 	}
-	return syncFolders(filepath.Dir(path))
-}
-
-// syncFolders syncs a folder, which may be new, and its parent.
-func syncFolders(dir string) error {
-	for _, path := range []string{dir, filepath.Dir(dir)} {
-		f, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(f.Sync(), f.Close()); err != nil {
-			return err
-		}
-	}
-	return nil
+	return durable.SyncName(filepath.Dir(path)) // the directory may be new
 }
 
 // lock keeps a second run on this node out. A dry run needs no lock, and creates no folder.

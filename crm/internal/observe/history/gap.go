@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // Gap is a part of the log of which this member saw only what came of it: it was off, or
@@ -45,12 +47,8 @@ func (s *Store) saveKnown() error {
 	data, err := json.Marshal(known{Until: s.written, Gaps: s.gaps, Holes: s.holes})
 	s.stale = false
 	s.mu.Unlock()
-	next := knownFile(s.dir) + ".new"
 	if err == nil {
-		err = os.WriteFile(next, data, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(next, knownFile(s.dir))
+		err = durable.WriteFile(knownFile(s.dir), data, 0o600)
 	}
 	if err != nil {
 		s.mu.Lock()

@@ -6,17 +6,16 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // A local user's session carries the account's name and groups, and other nodes need not know that
@@ -143,7 +142,7 @@ func (m *makers) save() {
 	defer m.saving.Unlock()
 	text, err := json.Marshal(m.list())
 	if err == nil {
-		err = renameio.WriteFile(m.file, text, 0o600, renameio.WithTempDir(filepath.Dir(m.file)))
+		err = durable.WriteFile(m.file, text, 0o600)
 	}
 	if err != nil {
 		m.log.Warn("after a restart, sessions of local users may not end with their accounts", "error", err)

@@ -11,14 +11,12 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // An observer has no key of the authority. It has a server key of its own, and asks a node that
@@ -109,7 +107,7 @@ func (s *Server) Obtain(conn io.ReadWriter) error {
 		return err
 	}
 	file := s.cfg.ObtainedFile
-	if err := renameio.WriteFile(file, answer, 0o600, renameio.WithTempDir(filepath.Dir(file))); err != nil {
+	if err := durable.WriteFile(file, answer, 0o600); err != nil {
 		s.cfg.Log.Warn("after a restart, this observer serves HTTPS only once it reaches a voter", "error", err)
 	}
 	return nil
