@@ -32,6 +32,7 @@ func (n *Node) disk() Disk {
 
 // diskRecord is what a voter's disk is known to have held.
 type diskRecord struct {
+	Boot        uint64
 	Incarnation uint64
 	Disk        Disk
 	Applied     uint64 // and to have applied, so it was committed
@@ -91,7 +92,7 @@ func (n *Node) forgot(k readmitRequest) string {
 	switch {
 	case k.Disk.Term == 0: // an older program does not say
 		return ""
-	case k.From.Incarnation < newest, twice && silent:
+	case k.From.Incarnation < newest, twice && silent, k.From.Incarnation == old.Incarnation && k.From.Boot != old.Boot:
 		return fmt.Sprintf("its disk is an old copy: this is start %d of its daemon, and start %d was seen before", k.From.Incarnation, newest)
 	case (k.From.Incarnation > old.Incarnation || twice) && k.Disk.lacks(old.Disk):
 		return fmt.Sprintf("its disk is an old copy: the log ends at %d in term %d, and had reached %d in term %d",

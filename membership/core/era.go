@@ -136,6 +136,8 @@ func (n *Node) refuseReadmission(k readmitRequest) bool {
 		}
 	case !voter && n.now.Sub(l.at) >= 2*time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick:
 		n.sendJSON(id, msgStartOver, startOver{To: k.From, After: l.past, Eras: n.roster.Eras, Peers: n.roster.Peers(id), Why: why})
+	case slices.Equal(k.Voters, []uint64{uint64(id)}): // by its old disk it needs nobody, and would soon continue alone
+		n.sendJSON(id, msgLapsed, startOver{To: k.From, Why: why})
 	}
 	return true
 }
@@ -167,7 +169,7 @@ func (n *Node) lapse(k readmitRequest) string {
 // records it. The member concerned keeps waiting until a leader tells it to start over.
 func (n *Node) toldOfLapse(from ID, body []byte) {
 	var s startOver
-	if voter, _ := inConf(n.conf, from); !voter || json.Unmarshal(body, &s) != nil {
+	if voter, _ := inConf(n.conf, from); !voter && !n.waitsAsOnlyVoter() || json.Unmarshal(body, &s) != nil {
 		return
 	}
 	switch {
@@ -177,6 +179,10 @@ func (n *Node) toldOfLapse(from ID, body []byte) {
 		n.noteLapse(s.To, s.Why)
 	}
 }
+
+// waitsAsOnlyVoter reports whether this member awaits readmission with a disk that names no other voter.
+// If that disk is an old copy, the present voters appear on it as learners, so any member's objection counts.
+func (n *Node) waitsAsOnlyVoter() bool { return n.readmission.waiting && n.soleVoter() }
 
 // clearPlace removes the vote of a lapsed member when there is no majority without it. The
 // member awaits readmission and has sent no raft message in this incarnation, so it is safe
@@ -207,7 +213,7 @@ func (n *Node) toldToStartOver(from ID, body []byte) {
 	m := n.roster.Member(from)
 	switch {
 	case json.Unmarshal(body, &s) != nil || s.To != (life{n.self.ID, n.boot, n.inc}) || m == nil:
-	case precedes(n.roster.Eras, s.Eras), m.Role == Voter && n.readmission.waiting && slices.Equal(n.roster.Eras, s.Eras):
+	case precedes(n.roster.Eras, s.Eras), (m.Role == Voter || n.waitsAsOnlyVoter()) && n.readmission.waiting && slices.Equal(n.roster.Eras, s.Eras):
 		peers := slices.DeleteFunc(s.Peers, func(p Peer) bool { return p.ID == 0 || p.ID == n.self.ID || CheckPeer(p) != nil })
 		n.fatal(&StartOver{After: s.After, Eras: s.Eras, Peers: peers, Why: s.Why})
 	}

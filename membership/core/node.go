@@ -374,7 +374,7 @@ func (n *Node) datagram(in Datagram) {
 		return
 	}
 	n.notify(n.det.Receive(in.At, in.From, in.Link, h))
-	n.remember(in.From, diskRecord{h.Incarnation, h.Disk, h.Applied})
+	n.remember(in.From, diskRecord{h.Boot, h.Incarnation, h.Disk, h.Applied})
 	n.introduce(in.From, h.Applied)
 	n.adoptTimeout(in.From, h.Timeout)
 }
