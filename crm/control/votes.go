@@ -21,7 +21,7 @@ func (t *turn) suspendVotes() {
 	}
 	for _, name := range mapkeys.Sorted(c.state.Nodes) {
 		n, m := c.state.Nodes[name], c.members[name]
-		if n.Phase != state.PhaseDown || !n.Fenced || !m.Votes || !m.Lost || m.Returning { // a returning daemon would have no vote until its next start
+		if n.Phase != state.PhaseDown || !n.Fenced || !m.Votes || !m.Lost || m.Returning || m.Boot > n.Boot { // a returning daemon, or one of a later boot, would have no vote until its next start
 			continue
 		}
 		last := max(n.Incarnation, m.Incarnation)

@@ -143,6 +143,8 @@ func (w *world) missing() string {
 			return h.name + " has not joined"
 		case h.daemon.view.Leader != l.id:
 			return h.name + " does not follow the leader"
+		case l.daemon.view.Named(h.name).Rests:
+			return "the vote of " + h.name + " is still suspended"
 		}
 	}
 	if w.file.inForce != w.file.wanted {

@@ -154,7 +154,7 @@ func (w *world) operateRolls() {
 	switch luck := w.rng.IntN(8); {
 	case !r.Open() && !w.rolls.over && len(w.rolls.held) == 0 && !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.rebooting }):
 		w.startRoll()
-	case r.Open() && w.rolls.over && r.Waits != "" && w.needsPerson():
+	case r.Open() && w.rolls.over && r.Waits != "" && len(w.truth.state.FenceDoubts) > 0: // it rightly waits until the device is mended
 		w.operate(state.Command{SteerRoll: &state.SteerRoll{Roll: r.ID, Abort: true}})
 	case !r.Open() || r.Stopped == "":
 	case luck == 0 && !w.rolls.over:
@@ -170,16 +170,6 @@ func (w *world) operateRolls() {
 			w.operate(state.Command{SetNode: &state.SetNode{Node: t.Node, Standby: new(false)}})
 		}
 	}
-}
-
-// needsPerson says whether a roll may rightly wait for ever: a fence device is in doubt, or a member has joined
-// with a daemon whose vote was suspended, and gets none before its next one.
-func (w *world) needsPerson() bool {
-	l := w.leader()
-	return len(w.truth.state.FenceDoubts) > 0 || l != nil && slices.ContainsFunc(l.daemon.view.Members, func(m core.MemberView) bool {
-		n := w.truth.state.Nodes[m.Name]
-		return m.Rests && m.State == core.Up && n != nil && n.Phase == state.PhaseMember && n.Incarnation == m.Incarnation
-	})
 }
 
 func (w *world) startRoll() {

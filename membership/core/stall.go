@@ -172,7 +172,7 @@ func (d *Detector) heardMessage(from ID) {
 	}
 }
 
-// mayBeOurFault says whether the stream with p is cut, and messages come from less than half of the voters,
+// mayBeOurFault says whether the stream with p is cut, and messages pass both ways with less than half of the voters,
 // or did so a moment ago: mended streams come back one after the other.
 func (d *Detector) mayBeOurFault(now time.Time, p *peerState) bool {
 	if p.streams() != cut {
@@ -181,7 +181,7 @@ func (d *Detector) mayBeOurFault(now time.Time, p *peerState) bool {
 	voters, reached := 1, 1
 	for _, w := range d.peers {
 		if w.voter {
-			if voters++; now.Sub(w.messaged) < overdueAfter {
+			if voters++; now.Sub(w.messaged) < overdueAfter && w.theirs.Stream < overdue {
 				reached++
 			}
 		}
