@@ -19,7 +19,7 @@ func (e *Executor) adopt(s *state.State) []string {
 	if e.adopted || !e.ledger.Member(s) {
 		return nil
 	}
-	e.adopted = true
+	e.adopted, e.inherited = true, nil
 	e.runs.Adopt(s.Nodes[e.cfg.Node])
 	names := e.monitored.Adopt(s.Nodes[e.cfg.Node], e.cfg.Incarnation)
 	e.resumeEndedAlone(slices.Collect(maps.Keys(s.Nodes[e.cfg.Node].History)))
@@ -72,10 +72,12 @@ func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() 
 }
 
 // EndAll stops all monitored resources, in reverse order of starting. It is for a node that
-// still runs after fabric fencing, whose resources have been started elsewhere.
+// still runs after fabric fencing, whose resources have been started elsewhere. A daemon that starts
+// in such a boot can never join, so it stops the resources of its predecessors instead.
 func (e *Executor) EndAll(ctx context.Context) map[string]agents.Result {
 	e.mu.Lock()
-	var all []*state.Operation
+	all := e.inherited
+	e.inherited = nil
 	for _, w := range e.monitored {
 		all = append(all, w.Basis)
 	}
@@ -119,7 +121,7 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 		e.mu.Unlock()
 		return e.run(e.ctx, op)
 	}
-	e.alone.Begins()
+	e.alone.Begins(name)
 	e.mu.Unlock()
 	op = e.before(op)
 	res := e.run(e.ctx, op)
@@ -138,12 +140,12 @@ func (e *Executor) reportEndedAlone(was *MonitoredResource, op *state.Operation,
 		e.keepEndedAlone(name, op.Action.Task)
 	}
 	if was == nil {
-		e.alone.Heard(0)
+		e.alone.Heard(name, 0)
 		e.mu.Unlock()
 		return
 	}
 	rec := e.monitored.EndedAlone(was, &op.Action, res, at)
 	e.syncMonitors(name)
 	e.mu.Unlock()
-	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec, Alone: true}, e.alone.Heard)
+	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec, Alone: true}, func(index uint64) { e.alone.Heard(name, index) })
 }

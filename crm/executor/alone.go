@@ -68,15 +68,16 @@ func (a *Alone) HoldTime(op *state.Operation) time.Duration {
 // the log, because until then the same order would be repeated.
 func (e *Executor) outdated(op *state.Operation) bool {
 	e.mu.Lock()
-	void, quiet := e.alone.Voids(op), e.alone.quiet
+	alone := e.alone.For(e.state, op)
+	void, quiet := alone.Voids(op), alone.quiet
 	if e.endedAlone[op.Action.HistoryID] != "" {
-		void = e.alone.VoidsAfterEnd(op)
+		void = alone.VoidsAfterEnd(op)
 	}
 	e.mu.Unlock()
 	if void && quiet != nil {
 		select {
 		case <-quiet:
-		case <-time.After(e.alone.HoldTime(op)):
+		case <-time.After(alone.HoldTime(op)):
 		case <-e.ctx.Done():
 		}
 	}
@@ -119,7 +120,7 @@ func (e *Executor) resumeEndedAlone(names []string) {
 	for _, name := range names {
 		path := keptPath(e.cfg.RunDir, name, aloneFile)
 		if file, err := os.Stat(path); err == nil && os.Remove(path) == nil && e.monitored[name] != nil {
-			e.alone.Begins()
+			e.alone.Begins(name)
 			e.enqueue(e.lanes, name, func() { e.confirmEndedAlone(name, file.ModTime()) })
 		}
 	}
@@ -130,7 +131,7 @@ func (e *Executor) confirmEndedAlone(name string, at time.Time) {
 	e.mu.Lock()
 	was := e.monitored[name]
 	if was == nil {
-		e.alone.Heard(0)
+		e.alone.Heard(name, 0)
 		e.mu.Unlock()
 		return
 	}
@@ -143,7 +144,7 @@ func (e *Executor) confirmEndedAlone(name string, at time.Time) {
 		op.Action.Task = policy.TaskDemote
 	default:
 		e.mu.Lock()
-		e.alone.Heard(0)
+		e.alone.Heard(name, 0)
 		e.mu.Unlock()
 		return
 	}

@@ -103,3 +103,49 @@ func TestTheNextDaemonReportsWhatWasEndedAlone(t *testing.T) {
 		})
 	}
 }
+
+func TestASlowStopWithoutQuorumDelaysOnlyRelatedStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := state.New()
+		s.Config.Policy = &policy.Config{
+			Resources: []policy.Resource{{ID: "disk", Template: "disks"}, {ID: "db"}, {ID: "web"}, {ID: "address"}},
+			Constraints: []policy.Constraint{
+				{Order: &policy.Order{First: "disk", Then: "db"}},
+				{Order: &policy.Order{First: "disks", Then: "web"}},
+			},
+		}
+		n := newNode(t, 1, fake.New(), s)
+		n.order("disk", policy.TaskStart, 0, 0)
+		synctest.Wait()
+		n.agent.Script("disk", agents.Stop, fake.Answer{Delay: time.Minute})
+		go n.exec.End(t.Context(), policy.Action{Task: policy.TaskStop, Resource: "disk", TimeoutMS: 100_000, Class: "holdfast", Type: "fake"})
+		synctest.Wait()
+		for _, name := range []string{"db", "web", "address"} {
+			n.order(name, policy.TaskStart, 0, 0)
+		}
+		n.want("disk rc 0", "address rc 0")
+		time.Sleep(2 * time.Minute)
+		if got, want := n.agent.History(), "start disk -> ok\nstart address -> ok\nstop disk -> ok\n"; got != want {
+			t.Errorf("agent ran:\n%swant:\n%s", got, want)
+		}
+	})
+}
+
+// A boot that was fenced cannot join, and the log has forgotten its resources.
+func TestADaemonThatNeverJoinedStopsItsPredecessorsResources(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		n := unsyncedNode(t, 1, fake.New(), state.New(), dir)
+		for _, name := range []string{"disk", "db", "web"} {
+			n.order(name, policy.TaskStart, 0, 0)
+			synctest.Wait()
+		}
+		n.exec.Close()
+		next := unsyncedNode(t, 2, n.agent, state.New(), dir)
+		next.exec.EndAll(t.Context())
+		next.exec.EndAll(t.Context())
+		if got := n.agent.History(); !strings.HasSuffix(got, "start web -> ok\nstop web -> ok\nstop db -> ok\nstop disk -> ok\n") {
+			t.Errorf("agent ran:\n%s", got)
+		}
+	})
+}

@@ -59,7 +59,8 @@ type Executor struct {
 	lanes     map[string]*lane
 	out       map[string]*lane
 	monitored MonitoredResources
-	alone     Alone
+	alone     LocalEnds
+	state     *state.State // of the latest Sync
 	runs      Runs
 	monitors  map[string]*monitorSet // the goroutines of each monitored resource
 
@@ -71,8 +72,9 @@ type Executor struct {
 
 	endedAlone map[string]string // by resource, its last operation if that was a stop or demote without an order
 
-	adopted  bool              // the resources of an earlier incarnation have been adopted
-	reported map[string]uint64 // per resource, the index of its last report
+	inherited []*state.Operation // the orders of earlier incarnations, until their resources are adopted or stopped
+	adopted   bool               // the resources of an earlier incarnation have been adopted
+	reported  map[string]uint64  // per resource, the index of its last report
 }
 
 // New makes an executor that does nothing until Sync.
@@ -89,7 +91,7 @@ func New(cfg Config) *Executor {
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
 		cfg.Logger.Warn("what earlier daemons of this boot have started is taken from the cluster's history alone", "error", err)
 	}
-	e.held = readSecrets(cfg.RunDir, e.runs)
+	e.held, e.inherited = readSecrets(cfg.RunDir, e.runs), e.runs.Orders()
 	return e
 }
 
@@ -114,6 +116,7 @@ func (e *Executor) Sync(s *state.State) {
 	if e.ctx.Err() != nil {
 		return
 	}
+	e.state = s
 	me := s.Nodes[e.cfg.Node]
 	adopted := e.adopt(s)
 	for _, op := range e.ledger.Take(s) {

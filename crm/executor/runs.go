@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"maps"
 	"strings"
 
@@ -35,6 +36,9 @@ type Run struct {
 	Params map[string]string `json:"params"`
 	// Unfinished says that the start has failed, was broken off, or is still under way, and no stop was tried.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Order is the operation that started or found the resource. With it a later daemon can stop the
+	// resource without the log. It is nil if an older version has written the run.
+	Order *state.Operation `json:"order,omitempty"`
 
 	untried bool // nothing was known of it before the start that is under way
 }
@@ -46,6 +50,16 @@ func (r Runs) Names() map[string]bool {
 		out[name] = true
 	}
 	return out
+}
+
+// Orders returns the known orders by which the resources run, in no particular order.
+func (r Runs) Orders() (orders []*state.Operation) {
+	for _, run := range r {
+		if run.Order != nil {
+			orders = append(orders, run.Order)
+		}
+	}
+	return orders
 }
 
 // given returns an action's parameters, never nil, since nil means unknown.
@@ -76,7 +90,7 @@ func (r Runs) Before(op *state.Operation) *state.Operation {
 	run, known := r[a.HistoryID]
 	switch a.Task {
 	case policy.TaskStart, policy.TaskMigrateFrom:
-		r[a.HistoryID] = Run{Params: given(a), Unfinished: true, untried: !known}
+		r[a.HistoryID] = Run{Params: given(a), Order: op, Unfinished: true, untried: !known}
 	case policy.TaskStop, policy.TaskDemote:
 		if run.Params != nil {
 			own := *op
@@ -106,7 +120,7 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		}
 	case policy.TaskReload:
 		if ok {
-			r[a.HistoryID] = Run{Params: given(a)} // it runs with these as if it had been started with them
+			r[a.HistoryID] = Run{Params: given(a), Order: cmp.Or(run.Order, op)} // it runs with these as if it had been started with them
 		}
 	case policy.TaskMonitor:
 		if !known && a.IntervalMS == 0 && (Refused(res) || res.Code == agents.ErrPermission) {
@@ -118,7 +132,7 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		switch {
 		case res.Status != agents.Done:
 		case !known && runs(int64(res.Code)):
-			r[a.HistoryID] = Run{Params: given(a)}
+			r[a.HistoryID] = Run{Params: given(a), Order: op}
 		case a.IntervalMS == 0 && res.Code == agents.NotRunning && run.Unfinished && !maps.Equal(run.Params, a.Params):
 			res.Code, res.Reason = agents.ErrGeneric, "a start with other parameters has not succeeded here, and was not followed by a stop"
 		case known && runs(int64(res.Code)):

@@ -51,14 +51,14 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 	a.HistoryID = name
 	was := d.monitored[name]
 	op := d.runsBefore(d.monitored.Before(&state.Operation{Action: a}))
-	d.ends.Begins()
+	d.ends.Begins(name)
 	d.ended[name] = true
 	d.runAgent(op.Action, func(res agents.Result) {
 		d.h.runs.After(op, res)
 		if was != nil {
-			d.reportThen(name, state.Result{Resource: name, Alone: true, Record: d.monitored.EndedAlone(was, &a, res, d.clock())}, d.ends.Heard)
+			d.reportThen(name, state.Result{Resource: name, Alone: true, Record: d.monitored.EndedAlone(was, &a, res, d.clock())}, func(index uint64) { d.ends.Heard(name, index) })
 		} else {
-			d.ends.Heard(0)
+			d.ends.Heard(name, 0)
 		}
 		then(res.Status == agents.Done && res.Code == agents.OK)
 	})
@@ -67,6 +67,9 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 // allStops are the stops of all monitored resources, in the reverse order of their starts.
 func (d *daemon) allStops() []policy.Action {
 	var started []*state.Operation
+	if !d.adopted { // and a fenced boot never will
+		started, d.adopted = d.h.runs.Orders(), true
+	}
 	for _, name := range mapkeys.Sorted(d.monitored) {
 		started = append(started, d.monitored[name].Basis)
 	}

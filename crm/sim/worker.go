@@ -23,7 +23,7 @@ type worker struct {
 	told      map[string]uint64 // per resource, the index of its last report
 	checks    map[string]func() // per resource, what ends the recurring monitor that runs at this moment
 	adopted   bool
-	ends      executor.Alone
+	ends      executor.LocalEnds
 	ended     map[string]bool // resources whose last operation was a stop or demotion without an order
 }
 
@@ -91,9 +91,10 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 		done() // it became void while it waited
 		return
 	}
-	void := d.ends.Voids(op) || d.ended[op.Action.HistoryID] && d.ends.VoidsAfterEnd(op)
+	alone := d.ends.For(d.state, op)
+	void := alone.Voids(op) || d.ended[op.Action.HistoryID] && alone.VoidsAfterEnd(op)
 	if void && !d.h.w.opts.mutant.runsStaleOrders {
-		d.voidWhenHeard(op, d.clock().Add(d.ends.HoldTime(op)), done)
+		d.voidWhenHeard(op, d.clock().Add(alone.HoldTime(op)), done)
 		return
 	}
 	delete(d.ended, op.Action.HistoryID)
@@ -122,7 +123,7 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 
 // voidWhenHeard answers an order that is out of date for what this node has ended alone.
 func (d *daemon) voidWhenHeard(op *state.Operation, until time.Time, done func()) {
-	if d.ends.Busy() && d.clock().Before(until) {
+	if d.ends.For(d.state, op).Busy() && d.clock().Before(until) {
 		d.after(50*time.Millisecond, func() { d.voidWhenHeard(op, until, done) })
 		return
 	}

@@ -39,6 +39,7 @@ func (r *Relations) Of(s *state.State, instance string) string {
 
 func (r *Relations) build(c *policy.Config) {
 	r.parent, r.directed = map[string]string{}, nil
+	tags := map[string][]string{} // a constraint on a template applies to its resources, as with a tag
 	var walk func(list []policy.Resource, top string)
 	walk = func(list []policy.Resource, top string) {
 		for i := range list {
@@ -47,6 +48,9 @@ func (r *Relations) build(c *policy.Config) {
 				name = list[i].ID
 			}
 			r.join(name, list[i].ID)
+			if template := list[i].Template; template != "" {
+				tags[template] = append(tags[template], list[i].ID)
+			}
 			walk(list[i].Children, name)
 		}
 	}
@@ -54,7 +58,6 @@ func (r *Relations) build(c *policy.Config) {
 	if r.Capacity {
 		r.joinAll(measured(c.Resources), nil)
 	}
-	tags := map[string][]string{}
 	for _, tag := range c.Tags {
 		tags[tag.ID] = tag.Members
 	}

@@ -15,8 +15,8 @@ const isolationPeriod = 500 * time.Millisecond
 // isolation is the state of that check.
 type isolation struct {
 	timer    control.IsolationTimer
-	stopping bool // the check is suspended meanwhile
-	over     bool // there was a majority again: stops under way may have been cancelled, so none follows them
+	stopping bool                // the check is suspended meanwhile
+	stops    *control.LocalStops // the current sequence of stops without a majority, or nil
 }
 
 // checkIsolation stops resources without an order in two situations.
@@ -32,6 +32,7 @@ func (l *Loop) checkIsolation() {
 	s, v := l.in.State, l.in.View
 	n := s.Nodes[l.self]
 	limit := IsolationLimit(v)
+	l.abandonStops()
 	switch {
 	case l.isolation.stopping:
 	case n != nil && n.Fenced && n.Phase == state.PhaseDown && n.Boot == v.Boot:
@@ -42,7 +43,17 @@ func (l *Loop) checkIsolation() {
 		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", limit)
 		stops := control.NewLocalStops(s, l.self, false)
 		stops.IncludeUnprobed(l.in.MayRun(), l.in.Now)
+		l.isolation.stops = stops
 		l.stopIsolated(stops)
+	}
+}
+
+// abandonStops gives up the sequence of stops once there was a majority again: stops in progress may have been
+// cancelled, so none follows them. The check resumes without waiting for a slow stop, because unrelated resources
+// can start meanwhile, and must stop if the majority is lost again.
+func (l *Loop) abandonStops() {
+	if stops := l.isolation.stops; stops != nil && !StillIsolated(l.in.State, l.in.View, stops.State().Index) {
+		l.isolation = isolation{}
 	}
 }
 
@@ -66,10 +77,7 @@ func IsolationLimit(v core.View) time.Duration {
 // is a majority again.
 func (l *Loop) stopIsolated(stops *control.LocalStops) {
 	index := stops.State().Index
-	if l.isolation.over = l.isolation.over || !StillIsolated(l.in.State, l.in.View, index); l.isolation.over {
-		if !stops.Busy() {
-			l.isolation = isolation{}
-		}
+	if l.abandonStops(); l.isolation.stops != stops {
 		return
 	}
 	actions, err := stops.Next(l.in.Now)
@@ -100,7 +108,7 @@ func hasMajority(v core.View) bool { return v.Quorum || v.Right }
 
 // EndsRuns says whether the runs of jobs have to end here now, as resources do: the boot is fenced, or has no majority.
 func (l *Loop) EndsRuns() bool {
-	if !l.isolation.stopping || l.isolation.over {
+	if !l.isolation.stopping {
 		return false
 	}
 	s := l.in.State
