@@ -289,16 +289,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		return errors.Join(err, d.close())
 	}
 	defer d.markRunning()()
-	for _, loop := range []func(context.Context){
-		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
-		d.runSettings, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
-		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runStore, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
-		d.runLags, d.runFigures, d.runFenceMetadata,
-	} {
-		d.work.Go(func() { loop(life) })
-	}
-	ready()
+	d.startLoops(life, ready)
 	idle := false
 	select {
 	case <-ctx.Done():
@@ -328,6 +319,28 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		err = errors.Join(err, d.forgetCluster())
 	}
 	return err
+}
+
+// startLoops starts most loops only after the log is replayed. Until then the state passes through
+// old configurations, on which nothing may act.
+func (d *Daemon) startLoops(ctx context.Context, ready func()) {
+	start := func(loops ...func(context.Context)) {
+		for _, loop := range loops {
+			d.work.Go(func() { loop(ctx) })
+		}
+	}
+	start(d.runNotify, d.runSelfFencing, d.machine.past.Run, d.runStore)
+	ready()
+	if !d.awaitReplay(ctx) {
+		return
+	}
+	d.machine.changes.notify() // self-fencing follows the state from now on
+	start(
+		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests, d.runSettings, d.runAlerts, d.runKeys,
+		d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
+		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
+		d.runLags, d.runFigures, d.runFenceMetadata,
+	)
 }
 
 func (d *Daemon) close() error {

@@ -86,11 +86,13 @@ func (d *Daemon) runRemoteAccess(ctx context.Context) {
 	})
 }
 
-// awaitReplay waits until this node has applied what its own disk holds. It is false if ctx ends first.
+// awaitReplay waits until this node has applied what its own disk holds. It is false if ctx or the membership ends first.
 func (d *Daemon) awaitReplay(ctx context.Context) bool {
 	for !d.member.Replayed() {
 		select {
 		case <-time.After(10 * time.Millisecond):
+		case <-d.member.Done():
+			return false
 		case <-ctx.Done():
 			return false
 		}

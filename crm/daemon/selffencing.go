@@ -97,16 +97,35 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 	var tried selfFencing // the configuration whose run has ended; not repeated before retry
 	var retry <-chan time.Time
 	said := ""
+	record := selfFencingRecord(filepath.Join(d.cfg.RunDir, "self-fencing"))
+	var recorded *selfFencing
+	wanted := func() selfFencing {
+		if !d.member.Replayed() {
+			return record.duringReplay(d.machine.State(), d.name, d.member.View().Boot)
+		}
+		want := selfFencingOf(d.machine.State(), d.name)
+		if recorded == nil || *recorded != want {
+			recorded = &want
+			if err := record.write(want); err != nil {
+				d.log.Warn("cannot record the watchdog's configuration for the next daemon", "error", err)
+			}
+		}
+		return want
+	}
 	for {
 		changed := d.machine.changes.wait()
-		want := selfFencingOf(d.machine.State(), d.name)
+		want := wanted()
 		if want != tried {
 			tried, retry = selfFencing{}, nil
 		}
 		if want != tried { // so it is not the zero value
-			over, err := d.selfFenceWith(ctx, want)
+			over, err := d.selfFenceWith(ctx, want, wanted)
 			if over {
 				return
+			}
+			if errors.Is(err, errReconfigured) { // the configuration may have changed back by now
+				said = ""
+				continue
 			}
 			tried, retry = want, nil // without an error, the watchdog was released on request
 			if err == nil {
@@ -133,9 +152,11 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 	}
 }
 
+var errReconfigured = errors.New("the watchdog was released for another configuration")
+
 // selfFenceWith runs self-fencing until its configuration changes. over means that the daemon is
 // ending.
-func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing) (over bool, err error) {
+func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func() selfFencing) (over bool, err error) {
 	leave, ended := make(chan bool, 2), make(chan error, 1)
 	machine, confirmMembership, takeBack := d.cfg.Machine, d.confirmMembership, func() { leave <- false }
 	timeout, stopped := w.timeout, func() {}
@@ -163,7 +184,7 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing) (over bool, e
 	})
 	for leaving := false; ; {
 		changed := d.machine.changes.wait()
-		if !leaving && selfFencingOf(d.machine.State(), d.name) != w {
+		if !leaving && wanted() != w {
 			leaving = true
 			takeBack()
 		}
@@ -176,6 +197,9 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing) (over bool, e
 			}
 			return true, err
 		case err := <-ended:
+			if leaving && err == nil {
+				err = errReconfigured
+			}
 			return ctx.Err() != nil, err
 		}
 	}

@@ -47,6 +47,11 @@ func (d *Device) set(timeout time.Duration) error {
 	if info.Options&unix.WDIOF_MAGICCLOSE == 0 {
 		return fmt.Errorf("%s stops counting when the program that feeds it dies, which is when it is needed", d.identity)
 	}
+	// An earlier user, such as systemd, may have written the magic character to a stopped watchdog. The kernel
+	// keeps that permission to stop until the next write, and would stop the watchdog when this process dies.
+	if _, err := d.file.Write([]byte{0}); err != nil {
+		return err
+	}
 	return d.count(timeout)
 }
 
