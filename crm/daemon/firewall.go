@@ -65,26 +65,6 @@ func linksBetween(here, there []string) (links []balance.Peer) {
 	return links
 }
 
-// cutOffFrom says whether this node's own firewall stops its heartbeats with another, or the streams with one
-// that is stalled. A takeover waits for the answer, so a ruleset that takes long to read counts as innocent.
-func (d *Daemon) cutOffFrom(m core.MemberView) bool {
-	peer, drops := m.Name, balance.CutOff
-	if m.Stalled {
-		drops = balance.StreamsCutOff
-	}
-	addresses, answer := d.memberAddresses(), make(chan bool, 1)
-	d.work.Go(func() { answer <- drops(linksBetween(addresses[d.name], addresses[peer])) })
-	select {
-	case cut := <-answer:
-		if cut {
-			d.log.Warn("this node's firewall drops the cluster's packets with a peer, so that one may fence first", "peer", peer)
-		}
-		return cut
-	case <-time.After(100 * time.Millisecond):
-		return false
-	}
-}
-
 // lookAtFirewall judges the ruleset if it may have changed.
 func (d *Daemon) lookAtFirewall() {
 	w := &d.firewall

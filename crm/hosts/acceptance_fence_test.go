@@ -79,15 +79,26 @@ func TestTwoWithoutAWorkingDevice(t *testing.T) {
 
 // The active node would win the race of the fencings, and then serve nobody.
 func TestOfTwoTheOneThatLocksItselfOutLoses(t *testing.T) {
+	activeNodeLoses(t, "nft", "add table inet filter; add chain inet filter input { type filter hook input priority 0; policy drop; }")
+}
+
+func TestOfTwoTheOneWithoutACarrierLoses(t *testing.T) {
+	activeNodeLoses(t, "ip", "link", "set", "eth0", "down")
+}
+
+// activeNodeLoses breaks the network of the active one of two nodes with a command.
+func activeNodeLoses(t *testing.T, command ...string) {
 	alongside(t)
 	c := newCluster(t, 2)
 	c.configure("", group())
 	active := c.awaitOn(time.Now(), 30*time.Second)
 	c.await("both may take over", 40*time.Second, c.readyToTakeOver)
-	reloaded := time.Now()
-	mustExec(t, c.lab, active, "nft", "add table inet filter; add chain inet filter input { type filter hook input priority 0; policy drop; }")
-	next := c.awaitOn(reloaded, 30*time.Second, active)
-	c.fencedFirst(active, reloaded)
-	t.Logf("%s answers after %s", next, ms(time.Since(reloaded)))
+	broken := time.Now()
+	mustExec(t, c.lab, active, command...)
+	next := c.awaitOn(broken, 10*time.Second, active)
+	c.fencedFirst(active, broken)
+	if c.faulty.Asked(next) > 0 {
+		t.Errorf("the healthy node %s was fenced", next)
+	}
 	c.neverTwo()
 }

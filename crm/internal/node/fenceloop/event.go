@@ -14,7 +14,7 @@ type Input struct {
 	State *state.State
 	View  core.View
 
-	// CutOff says that this node's own firewall stops the heartbeats of the node that View.Fence names.
+	// CutOff says that a fault of this node's own network has cut it off from the node that View.Fence names.
 	CutOff bool
 
 	// MayRun returns the resources that this boot has started, and not stopped since.

@@ -39,8 +39,8 @@ func (l *Loop) TakeoverFailure() string {
 // is also the shortest pause between attempts.
 const rebootPoll = 200 * time.Millisecond
 
-// cutOffDelay is added to the race's delay of a node that has cut itself off. Its firewall is likely to stop
-// clients too, so it loses even against a less important node. If both have done that, the usual order holds.
+// cutOffDelay is added to the race's delay of a node whose own network has failed. That is likely to stop
+// clients too, so it loses even against a less important node. If both have such a fault, the usual order holds.
 const cutOffDelay = 4 * time.Second
 
 // stalledStretch stretches the delays while the other node is heard. It is alive then and fences too, so even a

@@ -1,0 +1,114 @@
+package daemon
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// A takeover waits for the checks of this node's network. A check that takes longer counts as passed.
+const (
+	connectivityLimit = 100 * time.Millisecond
+	racePingLimit     = 60 * time.Millisecond
+)
+
+// cutOffFrom reports whether the contact with a peer was lost by a fault of this node's own network. Clients
+// probably cannot reach this node either, so the peer should win the fencing race.
+func (d *Daemon) cutOffFrom(m core.MemberView) bool {
+	s, addresses, drops := d.machine.State(), d.memberAddresses(), balance.CutOff
+	if m.Stalled {
+		drops = balance.StreamsCutOff
+	}
+	checks := map[string]func() bool{
+		"its firewall drops the cluster's packets": func() bool { return drops(linksBetween(addresses[d.name], addresses[m.Name])) },
+		"a link has no carrier": func() bool {
+			carrier, err := carrierByAddress()
+			return err == nil && lacksCarrier(carrier, addresses[d.name], s.Nodes[d.name])
+		},
+		"no address in 'reaches' answers": func() bool { return allSilent(reach.Addresses(reach.Needs(s.Config.Policy))) },
+	}
+	faults, limit := make(chan string, len(checks)), time.After(connectivityLimit)
+	for fault, found := range checks {
+		d.work.Go(func() {
+			if !found() {
+				fault = ""
+			}
+			faults <- fault
+		})
+	}
+	for range checks {
+		select {
+		case fault := <-faults:
+			if fault != "" {
+				d.log.Warn("this node's own network has failed, so the peer may fence first", "peer", m.Name, "reason", fault)
+				return true
+			}
+		case <-limit:
+			return false
+		}
+	}
+	return false
+}
+
+// lacksCarrier reports whether none of the node's cluster links has a carrier, or the link of one of its
+// floating addresses has none. A cluster address may have been removed with its carrier.
+func lacksCarrier(carrier map[netip.Addr]bool, links []string, node *state.Node) bool {
+	if node != nil {
+		for _, h := range node.History {
+			if h.Last == nil {
+				continue
+			}
+			text, _, _ := strings.Cut(h.Last.Params["ip"], "/") // of vip and IPaddr2
+			ip, _ := netip.ParseAddr(text)
+			if up, here := carrier[ip]; here && !up {
+				return true
+			}
+		}
+	}
+	return len(links) > 0 && !slices.ContainsFunc(links, func(link string) bool {
+		at, err := netip.ParseAddrPort(link)
+		return err != nil || at.Addr().IsLoopback() || carrier[at.Addr().Unmap().WithZone("")]
+	})
+}
+
+// carrierByAddress returns the addresses of this machine, and whether their interface has a carrier.
+func carrierByAddress() (map[netip.Addr]bool, error) {
+	links, err := netlink.LinkList()
+	if err != nil {
+		return nil, err
+	}
+	up := map[int]bool{}
+	for _, link := range links {
+		up[link.Attrs().Index] = link.Attrs().RawFlags&unix.IFF_LOWER_UP != 0
+	}
+	addresses, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+	carrier := map[netip.Addr]bool{}
+	for _, a := range addresses {
+		if ip, ok := netip.AddrFromSlice(a.IP); ok {
+			carrier[ip.Unmap()] = carrier[ip.Unmap()] || up[a.LinkIndex]
+		}
+	}
+	return carrier, err
+}
+
+// allSilent pings the addresses now, because the results in the log are older than the fault.
+func allSilent(addresses []string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), racePingLimit)
+	defer cancel()
+	for _, result := range pingAll(ctx, addresses) {
+		if result != reach.No {
+			return false
+		}
+	}
+	return len(addresses) > 0
+}
