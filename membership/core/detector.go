@@ -63,6 +63,7 @@ type Detector struct {
 	alert         bool      // see pace
 	hungAt        time.Time // when our own disk was last seen to hang
 	mendedAt      time.Time // when a stalled peer last came back
+	commits       commitWatch
 	out           []Event
 	priorities    []int    // of the links; what is missing is 0
 	orders        []Prefer // that changed since they were last taken

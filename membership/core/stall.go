@@ -80,6 +80,7 @@ func (d *Detector) judgeStalls(now time.Time, passed time.Duration, own Own) {
 	if own.DiskAge >= d.cfg.DiskTransfer {
 		d.hungAt = now
 	}
+	d.commits.tick(now, own)
 	involved := d.markInvolved(now)
 	for _, p := range d.peers {
 		switch {
@@ -172,8 +173,24 @@ func (d *Detector) heardMessage(from ID) {
 	}
 }
 
+// commitWatch notices that a leader has entries which it cannot commit.
+type commitWatch struct {
+	applied    uint64
+	progressed time.Time // an entry was applied, or none was waiting
+	stuck      time.Time // the last tick at which that was overdue
+}
+
+func (c *commitWatch) tick(now time.Time, own Own) {
+	if !own.Leading || own.Applied != c.applied || own.Applied >= own.Disk.Last {
+		c.applied, c.progressed = own.Applied, now
+	} else if now.Sub(c.progressed) >= overdueAfter {
+		c.stuck = now
+	}
+}
+
 // mayBeOurFault says whether the stream with p is cut, and messages pass both ways with less than half of the voters,
-// or did so a moment ago: mended streams come back one after the other.
+// or did so a moment ago: mended streams come back one after the other. With an odd number of voters, stuck commits
+// show the same, and sooner than a voter that has just returned. With an even number they may need a takeover instead.
 func (d *Detector) mayBeOurFault(now time.Time, p *peerState) bool {
 	if p.streams() != cut {
 		return false
@@ -189,7 +206,7 @@ func (d *Detector) mayBeOurFault(now time.Time, p *peerState) bool {
 	if 2*reached < voters {
 		p.excused = now.Add(reconnectTime)
 	}
-	return now.Before(p.excused)
+	return now.Before(p.excused) || voters%2 == 1 && now.Sub(d.commits.stuck) < reconnectTime
 }
 
 // stalledSince is from when a stalled member counts as silent. When another has just come
