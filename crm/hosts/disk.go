@@ -80,7 +80,7 @@ func (c *DiskConfig) write(image string) error {
 			return err
 		}
 		defer os.RemoveAll(content)
-		if err := writeFiles(content, c.Files); err != nil {
+		if err := WriteFiles(content, c.Files); err != nil {
 			return err
 		}
 		// The journal is small, and no table is left to be written while a test measures.

@@ -41,6 +41,9 @@ type Config struct {
 	Dir string
 	// Logger, nil for none.
 	Logger hclog.Logger
+	// External says that the caller runs the hosts, for example as virtual machines, and connects
+	// them with [Lab.Plug]. The lab then provides only the switch and the client.
+	External bool
 }
 
 // File is a file of every host.
@@ -113,10 +116,13 @@ func (l *Lab) build(ctx context.Context) error {
 		return err
 	}
 	l.onClose(l.net.close)
-	if err := l.keeper.do(func() error { return writeFiles(commonDir, l.cfg.Files) }); err != nil {
+	if err := l.keeper.do(func() error { return WriteFiles(commonDir, l.cfg.Files) }); err != nil {
 		return err
 	}
 	for _, h := range l.hosts {
+		if h.external() {
+			continue
+		}
 		if err := l.keeper.do(h.makeRoot); err != nil {
 			return fmt.Errorf("%s: %w", h.name, err)
 		}
@@ -146,11 +152,14 @@ func (l *Lab) onClose(f func() error) {
 	l.undo = append(l.undo, f)
 }
 
-// each does something to all hosts at the same time.
+// each does something to all hosts at the same time, except external ones.
 func (l *Lab) each(do func(*host) error) error {
 	errs := make([]error, len(l.hosts))
 	var all sync.WaitGroup
 	for i, h := range l.hosts {
+		if h.external() {
+			continue
+		}
 		all.Go(func() {
 			if err := do(h); err != nil {
 				errs[i] = fmt.Errorf("%s: %w", h.name, err)

@@ -62,20 +62,27 @@ func (l *Lab) ServeFencing(socket string, p hostagent.Power) error {
 	return nil
 }
 
-// serveFencing listens in one host. The socket lies on the host's disk, so it is
-// there at each boot.
-func (h *host) serveFencing(socket string, p hostagent.Power) error {
-	l := h.lab
-	if err := l.keeper.do(func() error {
-		return writeFile(h.root(), File{Path: filepath.Dir(FenceSocket) + "/README", Data: []byte("the power switch of this test host\n")})
-	}); err != nil {
-		return err
+// Listen listens on a Unix socket of a host, in the directory of [FenceSocket]. The socket is on the
+// host's disk, so it exists at each boot.
+func (l *Lab) Listen(name, socket string) (listener net.Listener, err error) {
+	h, err := l.host(name)
+	if err != nil {
+		return nil, err
 	}
-	var listener net.Listener
-	err := l.keeper.do(func() (err error) {
-		listener, err = net.Listen("unix", filepath.Join(h.root(), socket))
+	err = l.keeper.do(func() error {
+		err := writeFile(h.root(), File{Path: filepath.Dir(FenceSocket) + "/README", Data: []byte("the power switch of this test host\n")})
+		if err == nil {
+			listener, err = net.Listen("unix", filepath.Join(h.root(), socket))
+		}
 		return err
 	})
+	return listener, err
+}
+
+// serveFencing listens in one host.
+func (h *host) serveFencing(socket string, p hostagent.Power) error {
+	l := h.lab
+	listener, err := l.Listen(h.name, socket)
 	if err != nil {
 		return err
 	}

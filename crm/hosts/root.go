@@ -29,8 +29,8 @@ func mountLab() error {
 	return os.Mkdir(commonDir, 0o755)
 }
 
-// writeFiles puts files below a root.
-func writeFiles(root string, files []File) error {
+// WriteFiles puts files below a root.
+func WriteFiles(root string, files []File) error {
 	for _, f := range files {
 		if err := writeFile(root, f); err != nil {
 			return fmt.Errorf("file %s: %w", f.Path, err)
@@ -123,10 +123,10 @@ func (h *host) makeRoot() error {
 			return err
 		}
 	}
-	if err := writeFiles(h.root(), []File{
+	if err := WriteFiles(h.root(), []File{
 		{Path: "/etc/machine-id", Mode: 0o444, Data: fmt.Appendf(nil, "%x\n", md5.Sum([]byte(h.lab.id+h.name)))},
 		{Path: "/etc/hostname", Data: []byte(h.name + "\n")},
-		{Path: "/etc/hosts", Data: []byte(h.lab.names())},
+		h.lab.HostsFile(),
 		{Path: "/etc/fstab"},
 	}); err != nil {
 		return err
@@ -213,7 +213,7 @@ func (h *host) chooseUnits() error {
 		masks = append(masks, File{Path: "/etc/systemd/system-generators/systemd-" + name + "-generator", Link: "/dev/null"})
 	}
 	masks = append(masks, File{Path: "/etc/systemd/system/default.target", Link: "/usr/lib/systemd/system/multi-user.target"})
-	return writeFiles(h.root(), masks)
+	return WriteFiles(h.root(), masks)
 }
 
 // Install puts files into a host, whether it is on or off.
@@ -222,7 +222,7 @@ func (l *Lab) Install(name string, files ...File) error {
 	if err != nil {
 		return err
 	}
-	return l.keeper.do(func() error { return writeFiles(h.root(), files) })
+	return l.keeper.do(func() error { return WriteFiles(h.root(), files) })
 }
 
 // Read reads a file of a host's disk, whether it is on or off. What lies on a
