@@ -16,6 +16,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/records"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 )
 
 // Client speaks with the keeper of a lab.
@@ -58,6 +60,11 @@ func (c *Client) Change(ctx context.Context, change Change) (*Status, error) {
 	return ask[Status](ctx, c, http.MethodPost, "change", change)
 }
 
+// Records returns what the lab's observer has seen of the writers.
+func (c *Client) Records(ctx context.Context) (*records.Report, error) {
+	return ask[records.Report](ctx, c, http.MethodGet, "records", struct{}{})
+}
+
 // Host is a host that is on.
 func (c *Client) Host(ctx context.Context, name string) (*Host, error) {
 	s, err := c.machines(ctx)
@@ -68,8 +75,14 @@ func (c *Client) Host(ctx context.Context, name string) (*Host, error) {
 	if i < 0 {
 		return nil, fail(api.NoSuch, "there is no host %q in lab %s: see 'crm lab status'", name, s.Name)
 	}
-	if !s.Hosts[i].On {
+	switch h := &s.Hosts[i]; {
+	case !h.On:
 		return nil, fail(api.NotApplicable, "%s is off: 'crm lab boot %s' switches it on", name, name)
+	case h.responsive():
+	case h.VM.State == vm.Paused:
+		return nil, fail(api.NotApplicable, "%s is paused: run 'crm lab resume %s' first", name, name)
+	default:
+		return nil, fail(api.NotApplicable, "the kernel of %s has panicked: restart it with 'crm lab kill %s' and 'crm lab boot %s'", name, name, name)
 	}
 	return &s.Hosts[i], nil
 }
@@ -82,10 +95,13 @@ func (c *Client) Node(ctx context.Context) (*Host, error) {
 	}
 	for _, view := range []string{"online, DC", "online", ""} {
 		for i, h := range s.Hosts {
-			if h.On && h.Name != hosts.Client && h.Name != Witness && (h.View == view || view == "") {
+			if h.responsive() && h.Name != hosts.Client && h.Name != Witness && (h.View == view || view == "") {
 				return &s.Hosts[i], nil
 			}
 		}
+	}
+	if s.Accel != "" {
+		return nil, fail(api.NotApplicable, "no node of lab %s is running: see 'crm lab status'", s.Name)
 	}
 	return nil, fail(api.NotApplicable, "all hosts of lab %s are off: 'crm lab boot' switches them on", s.Name)
 }

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -81,6 +82,8 @@ const (
 	Hangs   Fault = "hangs"
 	Slow    Fault = "slow"
 	Lies    Fault = "lies"
+	// StaysOff is a device that works, on a host that does not power on again.
+	StaysOff Fault = "stays-off"
 )
 
 // Faults are all faults, with what each of them means.
@@ -91,22 +94,40 @@ func Faults() []string {
 		string(Hangs) + "\tnever answers",
 		string(Slow) + "\tneeds ten seconds",
 		string(Lies) + "\tsays that it is done and does nothing",
+		string(StaysOff) + "\tswitches hosts off, and they stay off",
 	}
 }
 
 // device converts the fault to the fence device's own form.
 func (m Fault) device() (hostagent.Fault, bool) {
 	d, ok := map[Fault]hostagent.Fault{
-		Works: {}, Refuses: {Refuse: true}, Hangs: {Hang: true}, Slow: {Slow: hostagent.Span(10 * time.Second)}, Lies: {Lie: true},
+		Works: {}, StaysOff: {}, Refuses: {Refuse: true}, Hangs: {Hang: true}, Slow: {Slow: hostagent.Span(10 * time.Second)}, Lies: {Lie: true},
 	}[m]
 	return d, ok
+}
+
+// powerSwitch ignores a fence agent's request to power on a host that has the fault StaysOff.
+type powerSwitch struct {
+	hostagent.Power
+	keeper *keeper
+}
+
+// On implements hostagent.Power.
+func (p powerSwitch) On(ctx context.Context, host string) error {
+	p.keeper.changing.Lock()
+	fault := p.keeper.faults[host]
+	p.keeper.changing.Unlock()
+	if fault == StaysOff {
+		return nil
+	}
+	return p.Power.On(ctx, host)
 }
 
 // setFault changes how the device behaves towards hosts.
 func (k *keeper) setFault(names []string, m Fault) error {
 	fault, ok := m.device()
 	if !ok {
-		return fail(api.BadRequest, "a fence device works, refuses, hangs, is slow or lies, but not %q", m)
+		return fail(api.BadRequest, "%q is not a fencing fault: use works, refuses, hangs, slow, lies or stays-off", m)
 	}
 	k.changing.Lock()
 	defer k.changing.Unlock()
@@ -123,9 +144,11 @@ func (k *keeper) setFault(names []string, m Fault) error {
 // describeFaults says for which hosts the device misbehaves, a line for each fault.
 func describeFaults(faults map[string]Fault) []string {
 	var lines []string
-	for _, m := range []Fault{Refuses, Hangs, Slow, Lies} {
+	for _, m := range []Fault{Refuses, Hangs, Slow, Lies, StaysOff} {
 		names := lists.Filter(slices.Sorted(maps.Keys(faults)), func(name string) bool { return faults[name] == m })
-		if len(names) > 0 {
+		if len(names) > 0 && m == StaysOff {
+			lines = append(lines, list(names)+" will stay off after fencing")
+		} else if len(names) > 0 {
 			verb := map[bool]string{true: "is slow", false: string(m)}[m == Slow]
 			lines = append(lines, "the fence device "+verb+" when it is about "+list(names))
 		}

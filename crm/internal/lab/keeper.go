@@ -20,6 +20,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/records"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 )
 
@@ -45,10 +47,16 @@ type keeper struct {
 	began   time.Time
 	leave   context.CancelFunc // ends the process in good order
 
-	back  func() error // returns the process to the cgroups at the top
-	lab   *hosts.Lab
-	disks []*hosts.Disk
-	fence *hostagent.Faulty // the power switch
+	back     func() error // returns the process to the cgroups at the top
+	lab      *hosts.Lab
+	vms      *vm.Group         // nil if the hosts are containers
+	machines machines          // lab or vms
+	fence    *hostagent.Faulty // the power switch
+	observer records.Observer
+
+	serving     context.Context // of the servers that the hosts use
+	stopServing context.CancelFunc
+	servers     sync.WaitGroup
 
 	changing sync.Mutex // one change at a time
 	wires    wires
@@ -73,6 +81,7 @@ func Keep(ctx context.Context, in io.Reader, errs io.Writer) error {
 		log:    hclog.New(&hclog.LoggerOptions{Name: "lab", Level: hclog.Info, Output: errs}),
 		events: json.NewEncoder(events), began: time.Now(), leave: leave, faults: map[string]Fault{},
 	}
+	k.serving, k.stopServing = context.WithCancel(ctx)
 	if err := k.start(ctx, in); err != nil {
 		_, cerr := k.close()
 		err = errors.Join(err, cerr)
@@ -124,30 +133,14 @@ func (k *keeper) open(ctx context.Context) error {
 	if k.back, err = hosts.LeaveSession(); err != nil {
 		return fmt.Errorf("leave the session: %w", err)
 	}
-	o := &k.options
-	k.lab, err = hosts.New(ctx, hosts.Config{
-		Machines: o.machines(), Links: o.Links, Interfaces: o.Interfaces, Reserved: o.Services,
-		WithSystemd: true, WithClient: true, Files: o.files(), Dir: string(k.place), Logger: k.log,
-	})
-	if err != nil {
+	if err := k.startMachines(ctx); err != nil {
 		return err
 	}
 	if err := os.WriteFile(k.place.words(), []byte(strings.Join(k.lab.Hosts(), "\n")+"\n"), 0o644); err != nil {
 		return err
 	}
 	k.tell("%s up", are(k.lab.Hosts()))
-	k.fence = &hostagent.Faulty{Power: k.lab.Power()}
-	if err := k.lab.ServeFencing(hosts.FenceSocket, k.fence); err != nil {
-		return err
-	}
-	for _, d := range o.Disks {
-		disk, err := k.lab.MakeDisk(hosts.DiskConfig{Path: d.Path, Size: d.Size, Type: d.Type})
-		if err != nil {
-			return err
-		}
-		k.disks = append(k.disks, disk)
-	}
-	if o.Cluster != "" {
+	if k.options.Cluster != "" {
 		if err := k.form(ctx); err != nil {
 			return err
 		}
@@ -155,11 +148,20 @@ func (k *keeper) open(ctx context.Context) error {
 	return k.serve()
 }
 
+// writerUnit runs 'crm lab writer' as a service that a cluster can manage.
+const writerUnit = `[Unit]
+Description=Holdfast lab writer for /srv/%i
+
+[Service]
+ExecStart=/usr/local/bin/crm lab writer /srv/%i/records
+`
+
 // files are those that every host has beside this machine's.
 func (o *Options) files() []hosts.File {
 	files := []hosts.File{
 		{Path: "/usr/local/bin/crm", Mode: 0o755, From: "/proc/self/exe"},
 		{Path: "/usr/lib/holdfast/fence/fence_hosts", Link: "/usr/local/bin/crm"},
+		{Path: "/usr/local/lib/systemd/system/lab-writer@.service", Data: []byte(writerUnit)},
 		{Path: "/var/log/journal/README", Data: []byte("With this folder the journal of earlier boots is kept.\n")},
 		{Path: "/etc/systemd/journald.conf.d/lab.conf", Data: []byte("[Journal]\nSystemMaxUse=64M\nSystemMaxFileSize=8M\n")},
 	}
@@ -183,12 +185,15 @@ func (k *keeper) close() (*Removed, error) {
 		return k.closed, k.err
 	}
 	k.closed = &Removed{Name: k.options.Name}
+	k.stopServing()
+	k.servers.Wait()
+	if k.vms != nil {
+		k.err = k.vms.Close()
+	}
 	if k.lab != nil {
 		k.closed.What = append(k.closed.What, k.lab.Hosts()...)
-		for _, d := range k.disks {
-			k.closed.What = append(k.closed.What, d.Path)
-		}
-		k.err = k.lab.Close()
+		k.closed.What = append(k.closed.What, k.options.diskPaths()...)
+		k.err = errors.Join(k.err, k.lab.Close())
 	}
 	if k.back != nil {
 		k.err = errors.Join(k.err, k.back())
@@ -203,7 +208,12 @@ func (k *keeper) close() (*Removed, error) {
 }
 
 // formLimit bounds how long the hosts need to become a cluster.
-const formLimit = 2 * time.Minute
+func (o *Options) formLimit() time.Duration {
+	if o.VM != nil {
+		return 10 * time.Minute
+	}
+	return 2 * time.Minute
+}
 
 // powerFile is the configuration of the lab's own fence device. It is a document of
 // its own, so that a user's documents come beside it.
@@ -221,19 +231,15 @@ fence "fence_hosts" "lab-power" {
 
 // form makes the hosts a cluster, with the commands that an administrator uses.
 func (k *keeper) form(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, formLimit, fmt.Errorf("the hosts are no cluster after %v", formLimit))
+	limit := k.options.formLimit()
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the hosts are no cluster after %v", limit))
 	defer cancel()
 	first := k.nodes()[0]
-	for _, name := range k.lab.Hosts() {
-		if err := k.join(ctx, name, first); err != nil {
-			return err
-		}
+	if err := k.joinAll(ctx, first); err != nil {
+		return err
 	}
 	if !k.options.OwnFencing {
-		if err := k.lab.Install(first, hosts.File{Path: powerFile, Data: []byte(k.power())}); err != nil {
-			return err
-		}
-		if _, err := k.lab.Exec(ctx, first, "crm", "-y", "apply", powerFile); err != nil {
+		if err := k.apply(ctx, first, powerFile, k.power()); err != nil {
 			return err
 		}
 	}
@@ -244,11 +250,44 @@ func (k *keeper) form(ctx context.Context) error {
 	return nil
 }
 
+// joinAll creates the cluster on the first node, and adds the other hosts. Virtual machines are slow,
+// so they join concurrently, and the steps are reported.
+func (k *keeper) joinAll(ctx context.Context, first string) error {
+	join := func(name string) error { return k.join(ctx, name, first) }
+	if k.vms == nil {
+		for _, name := range k.lab.Hosts() {
+			if err := join(name); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	k.tell("creating the cluster on %s", first)
+	if err := join(first); err != nil {
+		return err
+	}
+	others := k.lab.Hosts()[1:]
+	if err := k.setFailureTimeout(ctx, first); err != nil || len(others) == 0 {
+		return err
+	}
+	k.tell("adding %s", list(others))
+	return each(others, join)
+}
+
+// apply writes a document to a node and applies it.
+func (k *keeper) apply(ctx context.Context, node, path, text string) error {
+	if err := Write(ctx, k.host(node), path, []byte(text)); err != nil {
+		return err
+	}
+	_, err := k.machines.Exec(ctx, node, "crm", "-y", "apply", path)
+	return err
+}
+
 // join makes a host a member. The first node makes the cluster.
 func (k *keeper) join(ctx context.Context, name, first string) error {
 	command := []string{"crm", "cluster", "init", k.options.Cluster}
 	if name != first {
-		token, err := k.lab.Exec(ctx, first, "crm", "cluster", "token")
+		token, err := k.machines.Exec(ctx, first, "crm", "cluster", "token")
 		if err != nil {
 			return err
 		}
@@ -265,14 +304,14 @@ func (k *keeper) join(ctx context.Context, name, first string) error {
 		}
 		command = append(command, "--address", address)
 	}
-	_, err := k.lab.Exec(ctx, name, command...)
+	_, err := k.machines.Exec(ctx, name, command...)
 	return err
 }
 
 // awaitMembers waits until every node takes part.
 func (k *keeper) awaitMembers(ctx context.Context) error {
 	names := k.nodes()
-	client := api.NewClient(k.lab.Path(names[0], "/run/holdfast/crm.sock"))
+	client := api.NewClient(k.host(names[0]).daemonSocket())
 	defer client.Close()
 	enough := errors.New("all nodes take part")
 	err := client.Watch(ctx, 0, func(s *api.Status) error {

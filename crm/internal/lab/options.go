@@ -34,6 +34,8 @@ type Options struct {
 	Folders []string `json:"folders,omitempty"`
 	// OwnFencing leaves the fence device to a configuration that comes later.
 	OwnFencing bool `json:"own-fencing,omitempty"`
+	// VM makes the hosts virtual machines; nil: they are containers.
+	VM *VMOptions `json:"vm,omitempty"`
 }
 
 // Node is a host that is to be a node.
@@ -138,7 +140,18 @@ func (o *Options) check() error {
 			return fail(api.BadRequest, "the disk %s is there twice", d.Path)
 		}
 	}
+	if o.VM != nil {
+		return o.VM.check(o.Disks)
+	}
 	return nil
+}
+
+// diskPaths returns the paths of the shared disks.
+func (o *Options) diskPaths() (paths []string) {
+	for _, d := range o.Disks {
+		paths = append(paths, d.Path)
+	}
+	return paths
 }
 
 // machines are the hosts to make, the witness last.

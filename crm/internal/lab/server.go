@@ -15,6 +15,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/blockdev"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/records"
 )
 
 // serve answers at the lab's socket until the lab is closed.
@@ -38,6 +40,7 @@ func (k *keeper) serve() error {
 func (k *keeper) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /status", answer(func(context.Context, struct{}) (*Status, error) { return k.status(), nil }))
+	mux.HandleFunc("GET /records", answer(func(context.Context, struct{}) (*records.Report, error) { return k.observer.Report(), nil }))
 	mux.HandleFunc("POST /change", answer(k.change))
 	mux.HandleFunc("POST /down", func(w http.ResponseWriter, r *http.Request) {
 		answer(func(context.Context, struct{}) (*Removed, error) { return k.close() })(w, r)
@@ -80,6 +83,17 @@ const (
 	Fence Verb = "fencing" // let the fence device behave in some way towards them
 )
 
+// The verbs that need virtual machines.
+const (
+	Panic     Verb = "panic"
+	Pause     Verb = "pause"
+	Resume    Verb = "resume"
+	DiskFault Verb = "disk"
+	Clock     Verb = "clock"
+	Snapshot  Verb = "snapshot"
+	Revert    Verb = "revert"
+)
+
 // Change is a request to do something to hosts.
 type Change struct {
 	Verb  Verb     `json:"verb"`
@@ -91,6 +105,13 @@ type Change struct {
 	OneWay bool     `json:"one-way,omitempty"`
 	// For Fence:
 	Fault Fault `json:"mood,omitempty"`
+	// For DiskFault:
+	DiskFault blockdev.Fault `json:"disk-fault,omitempty"`
+	Disks     []string       `json:"disks,omitempty"` // none: the shared disks, or all disks for a repair
+	// For Clock:
+	Offset time.Duration `json:"offset,omitempty"`
+	// For Snapshot and Revert:
+	Snapshot string `json:"snapshot,omitempty"`
 }
 
 // change carries a change out and returns what is then. It goes on if the client is gone:
@@ -106,13 +127,15 @@ func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 	var err error
 	switch c.Verb {
 	case Kill:
-		err = each(c.Hosts, k.lab.Kill)
+		err = each(c.Hosts, k.machines.Kill)
 	case Boot:
-		err = each(c.Hosts, func(name string) error { return k.lab.Boot(ctx, name) })
+		err = k.boot(ctx, c.Hosts)
 	case Cut, Heal:
 		err = k.rewire(c)
 	case Fence:
 		err = k.setFault(c.Hosts, c.Fault)
+	case Panic, Pause, Resume, DiskFault, Clock, Snapshot, Revert:
+		err = k.changeVMs(ctx, c)
 	default:
 		err = fail(api.BadRequest, "this lab's keeper does not know %q: it is of another version", c.Verb)
 	}

@@ -8,11 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/guest"
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
@@ -30,12 +30,15 @@ type Session struct {
 // searchPath is that of a login of root.
 const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// Run runs the session in the host with that process 1, and returns the command's
+// Run runs the session in a host, and returns the command's
 // exit code: 128 and the signal's number if a signal has ended it, as shells do.
 // When ctx ends the command is told to end.
-func (s *Session) Run(ctx context.Context, init int) (int, error) {
+func (s *Session) Run(ctx context.Context, h *Host) (int, error) {
+	if h.VM != nil {
+		return s.runInVM(ctx, h.VM.Agent())
+	}
 	var state *os.ProcessState
-	err := hosts.Inside(init, func() (err error) {
+	err := hosts.Inside(h.Init, func() (err error) {
 		cmd := s.command()
 		if s.Terminal {
 			err = runOnTerminal(ctx, cmd, s.In.(*os.File), s.Out.(*os.File))
@@ -48,11 +51,7 @@ func (s *Session) Run(ctx context.Context, init int) (int, error) {
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		return 0, err
 	}
-	status := state.Sys().(syscall.WaitStatus)
-	if status.Signaled() {
-		return 128 + int(status.Signal()), nil
-	}
-	return status.ExitStatus(), nil
+	return guest.ExitCode(state), nil
 }
 
 // command prepares the command as a login of root would run it.
@@ -112,42 +111,55 @@ func runOnTerminal(ctx context.Context, cmd *exec.Cmd, in, out *os.File) error {
 	if err != nil {
 		return err
 	}
-	restore, err := screen.MakeRaw(in)
+	detach, err := attachTerminal(in, ours, func() { copySize(in, ours) })
 	if err != nil {
 		return errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}
-	defer restore()
+	defer detach()
 	defer context.AfterFunc(ctx, func() { _ = unix.Kill(-cmd.Process.Pid, unix.SIGHUP) })()
-
-	sizes := make(chan os.Signal, 1)
-	signal.Notify(sizes, unix.SIGWINCH)
-	defer signal.Stop(sizes)
-	over := make(chan struct{})
-	defer close(over)
-	go func() {
-		for {
-			select {
-			case <-sizes:
-				copySize(in, ours)
-			case <-over:
-				return
-			}
-		}
-	}()
-	typed, err := screen.Typed(in, func(keys []byte) error {
-		_, err := ours.Write(keys)
-		return err
-	})
-	if err != nil {
-		return errors.Join(err, cmd.Process.Kill(), cmd.Wait())
-	}
-	defer typed()
 	_, _ = io.Copy(out, ours) // it ends with EIO when nobody has the terminal any more
 	return cmd.Wait()
 }
 
-func copySize(from, to *os.File) {
-	if size, err := unix.IoctlGetWinsize(int(from.Fd()), unix.TIOCGWINSZ); err == nil {
-		_ = unix.IoctlSetWinsize(int(to.Fd()), unix.TIOCSWINSZ, size) // the old size serves as well
+// attachTerminal puts the user's terminal into raw mode, copies what is typed to keys, and calls
+// resized when the terminal's size changes.
+func attachTerminal(terminal *os.File, keys io.Writer, resized func()) (detach func(), err error) {
+	restore, err := screen.MakeRaw(terminal)
+	if err != nil {
+		return nil, err
 	}
+	stopTyping, err := screen.Typed(terminal, func(typed []byte) error {
+		_, err := keys.Write(typed)
+		return err
+	})
+	if err != nil {
+		restore()
+		return nil, err
+	}
+	sizes := make(chan os.Signal, 1)
+	signal.Notify(sizes, unix.SIGWINCH)
+	go func() {
+		for range sizes {
+			resized()
+		}
+	}()
+	return func() {
+		signal.Stop(sizes)
+		close(sizes)
+		stopTyping()
+		restore()
+	}, nil
+}
+
+// sizeOf returns the size of a terminal, which is zero if it is unknown.
+func sizeOf(terminal *os.File) *unix.Winsize {
+	size, err := unix.IoctlGetWinsize(int(terminal.Fd()), unix.TIOCGWINSZ)
+	if err != nil {
+		return &unix.Winsize{}
+	}
+	return size
+}
+
+func copySize(from, to *os.File) {
+	_ = unix.IoctlSetWinsize(int(to.Fd()), unix.TIOCSWINSZ, sizeOf(from)) // the old size serves as well
 }

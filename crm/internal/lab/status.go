@@ -10,6 +10,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/guest"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 )
 
 // Status is a lab as it is.
@@ -24,6 +26,8 @@ type Status struct {
 	// Cluster is what a node with a majority says of it, or else any node; nil where
 	// no daemon answers.
 	Cluster *Cluster `json:"cluster,omitempty"`
+	// Accel is the accelerator of the virtual machines; empty if the hosts are containers.
+	Accel string `json:"accel,omitempty"`
 }
 
 // Host is one machine of a lab.
@@ -34,6 +38,21 @@ type Host struct {
 	Addresses []string `json:"addresses"`      // one for each link
 	// View is what the host's own daemon says, in a few words.
 	View string `json:"view,omitempty"`
+	// VM is set if the host is a virtual machine. Init is then 0.
+	VM *vm.Status `json:"vm,omitempty"`
+}
+
+// responsive reports whether the host can run a command, if necessary after it has finished booting.
+func (h *Host) responsive() bool {
+	return h.On && (h.VM == nil || h.VM.State == vm.Running || h.VM.State == vm.Booting)
+}
+
+// daemonSocket returns the path at which this machine reaches the host's daemon.
+func (h *Host) daemonSocket() string {
+	if h.VM != nil {
+		return h.VM.DaemonSocket
+	}
+	return fmt.Sprintf("/proc/%d/root%s", h.Init, guest.DaemonSocket)
 }
 
 // Cluster is a cluster in a few words.
@@ -59,18 +78,27 @@ func (k *keeper) status() *Status {
 	k.changing.Lock()
 	s := &Status{Name: k.options.Name, Since: k.began, Cuts: k.wires.describe(k.everybody(), k.options.Links), Fencing: describeFaults(k.faults)}
 	k.changing.Unlock()
-	for _, d := range k.disks {
-		s.Disks = append(s.Disks, d.Path)
+	s.Disks = k.options.diskPaths()
+	if k.options.VM != nil {
+		s.Accel = k.options.VM.Accel
 	}
 	for _, name := range k.everybody() {
-		h := Host{Name: name, Init: k.lab.Init(name)}
-		h.On = h.Init > 0
-		for link := range k.options.Links {
-			h.Addresses = append(h.Addresses, k.lab.Address(name, link).String())
-		}
-		s.Hosts = append(s.Hosts, h)
+		s.Hosts = append(s.Hosts, *k.host(name))
 	}
 	return s
+}
+
+func (k *keeper) host(name string) *Host {
+	h := &Host{Name: name, Init: k.lab.Init(name)}
+	h.On = h.Init > 0
+	if k.vms != nil && name != hosts.Client {
+		h.VM = k.vms.Machine(name).Status()
+		h.On = h.VM.State != vm.Off
+	}
+	for link := range k.options.Links {
+		h.Addresses = append(h.Addresses, k.lab.Address(name, link).String())
+	}
+	return h
 }
 
 // viewLimit is how long a daemon may take to say how it sees its cluster.
@@ -78,13 +106,17 @@ const viewLimit = 2 * time.Second
 
 // askDaemons adds what the hosts' daemons say.
 func (s *Status) askDaemons(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, viewLimit)
+	limit := viewLimit
+	if s.Accel == vm.TCG {
+		limit *= 5
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	said := make([]*api.Status, len(s.Hosts))
 	var all sync.WaitGroup
 	for i := range s.Hosts {
 		h := &s.Hosts[i]
-		if h.On && h.Name != hosts.Client && h.Name != Witness {
+		if h.On && (h.VM == nil || h.VM.State == vm.Running) && h.Name != hosts.Client && h.Name != Witness {
 			all.Go(func() { said[i], h.View = h.ask(ctx) })
 		}
 	}
@@ -107,7 +139,7 @@ func (s *Status) askDaemons(ctx context.Context) {
 
 // ask is what a host's daemon says, and that in a few words.
 func (h *Host) ask(ctx context.Context) (*api.Status, string) {
-	client := api.NewClient(fmt.Sprintf("/proc/%d/root/run/holdfast/crm.sock", h.Init))
+	client := api.NewClient(h.daemonSocket())
 	defer client.Close()
 	s, err := client.Status(ctx)
 	switch {

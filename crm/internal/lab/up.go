@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,6 +27,13 @@ func Up(ctx context.Context, o Options, tell func(string)) (*Status, error) {
 	}
 	if missing := o.missing(); len(missing) > 0 {
 		return nil, fail(api.Unavailable, "a lab %s", strings.Join(missing, "; it "))
+	}
+	if o.VM != nil {
+		image, err := Image(ctx, o.VM.Packages, tell)
+		if err != nil {
+			return nil, err
+		}
+		o.VM.Image = image.Dir
 	}
 	place, err := placeOf(o.Name)
 	if err != nil {
@@ -59,20 +65,41 @@ func Up(ctx context.Context, o Options, tell func(string)) (*Status, error) {
 	}
 	client := newClient(place)
 	defer client.Close()
-	return client.Status(ctx)
+	s, err := client.Status(ctx)
+	if ctx.Err() == nil {
+		return s, err
+	}
+	// The interrupt came too late for the keeper to notice. Down needs the lock.
+	_ = lock.Close()
+	if _, err := Down(context.WithoutCancel(ctx), o.Name); err != nil {
+		return nil, err
+	}
+	return nil, interrupted(o.Name)
+}
+
+func interrupted(name string) error {
+	return fail(api.Unavailable, "interrupted: nothing is left of lab %s", name)
 }
 
 // missing is what the lab would miss on this machine.
 func (o *Options) missing() []string {
-	missing := hosts.Missing(true)
+	missing := hosts.Missing(o.VM == nil)
 	wanted := int64(len(o.Nodes)+1) * hosts.MemoryFor
+	if o.VM != nil {
+		missing = append(missing, o.VM.missing()...)
+		wanted += int64(len(o.machines())*o.VM.Memory) << 20
+	}
 	for _, d := range o.Disks {
 		wanted += int64(d.Size) << 20
 		if _, err := exec.LookPath("mkfs." + d.Type); err != nil && d.Type != "" {
-			missing = append(missing, fmt.Sprintf("needs mkfs.%s for %s (package %s)", d.Type, d.Path, cmp.Or(map[string]string{"ext4": "e2fsprogs", "xfs": "xfsprogs", "btrfs": "btrfs-progs"}[d.Type], "?")))
+			reason := fmt.Sprintf("needs mkfs.%s for %s", d.Type, d.Path)
+			if name, known := map[string]string{"ext4": "e2fsprogs", "xfs": "xfsprogs", "btrfs": "btrfs-progs"}[d.Type]; known {
+				reason += ": run 'apt-get install " + name + "'"
+			}
+			missing = append(missing, reason)
 		}
 	}
-	if _, err := os.Stat("/dev/loop-control"); err != nil && len(o.Disks) > 0 {
+	if _, err := os.Stat("/dev/loop-control"); err != nil && len(o.Disks) > 0 && o.VM == nil {
 		missing = append(missing, "needs loop devices for its shared disks ('modprobe loop', or --disk none)")
 	}
 	// The hosts' disks are in memory.
@@ -139,7 +166,7 @@ func (s *starting) follow(ctx context.Context, p place, o Options, tell func(str
 		werr := s.cmd.Wait()
 		switch {
 		case ctx.Err() != nil:
-			return fail(api.Unavailable, "interrupted: nothing is left of lab %s", o.Name)
+			return interrupted(o.Name)
 		case e.Error != nil:
 			return e.Error
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -23,11 +24,16 @@ func Lab(app *console.App) *cobra.Command {
 	cmd := console.Noun("lab", "Try things on a cluster of whole machines, all on this one",
 		newLabUp(app, name), newLabStatus(app, name), newLabExec(app, name), newLabApply(app, name), newLabCopy(app, name),
 		newLabKill(app, name), newLabBoot(app, name), newLabCut(app, name), newLabHeal(app, name), newLabFencing(app, name),
+		newLabPanic(app, name), newLabPause(app, name), newLabResume(app, name), newLabDisk(app, name), newLabClock(app, name),
+		newLabSnapshot(app, name), newLabRevert(app, name), newLabWriter(), newLabRecords(app, name), newLabImage(app), newLabGuestAgent(),
 		newLabProbe(app, name), newLabForward(app, name), newLabDown(app, name), newLabKeep(app))
 	cmd.Long = `Try things on a cluster of whole machines, all on this one: a configuration before
 production gets it, a failure, an upgrade. Each host has this machine's programs
 and a systemd, a disk and a network of its own. Nothing that happens there reaches
-this machine, and 'crm lab down' leaves nothing behind. Needs root.`
+this machine, and 'crm lab down' leaves nothing behind. Needs root.
+
+With 'crm lab up --vm' the hosts are virtual machines with their own kernels. Use them
+to rehearse power cuts, panics, pauses, disk failures, wrong clocks and snapshots.`
 	cmd.Example = "  crm lab up\n  crm lab exec n1 -- crm status\n  crm lab kill n1\n  crm lab down"
 	cmd.PersistentFlags().StringVar(name, "name", console.EnvOr("HOLDFAST_LAB", lab.DefaultName), "which lab, where there are several (HOLDFAST_LAB)")
 	// A flag without completion is no reason to fail.
@@ -62,6 +68,9 @@ are numbered from 0, as 'crm cluster links' does: eth0, eth1 and so on.`,
 }
 
 func power(h lab.Host) string {
+	if h.VM != nil && h.VM.State != vm.Running {
+		return string(h.VM.State)
+	}
 	if h.On {
 		return "on"
 	}
@@ -89,12 +98,16 @@ func labText(s *lab.Status) string {
 	if len(s.Disks) > 0 {
 		b.WriteString("Shared: " + strings.Join(s.Disks, ", ") + "\n")
 	}
-	for _, cut := range s.Cuts {
-		b.WriteString("CUT: " + cut + "\n")
+	section := func(label string, lines []string) {
+		for _, line := range lines {
+			b.WriteString(label + line + "\n")
+		}
 	}
-	for _, fault := range s.Fencing {
-		b.WriteString("FENCING: " + fault + "\n")
-	}
+	section("", fromVMs(s, describeSnapshots))
+	section("CUT: ", s.Cuts)
+	section("FENCING: ", s.Fencing)
+	section("DISK: ", fromVMs(s, describeDisks))
+	section("CLOCK: ", fromVMs(s, describeClock))
 	return b.String()
 }
 
@@ -175,7 +188,7 @@ func onLabHost(ctx context.Context, a *console.App, name, host string, command .
 		return err
 	}
 	s := lab.Session{Command: command, In: a.In, Out: a.Out, Err: a.Err, Terminal: a.Interactive && a.Terminal}
-	code, err := s.Run(ctx, h.Init)
+	code, err := s.Run(ctx, h)
 	switch {
 	case errors.Is(err, hosts.ErrOff):
 		return exit.Errorf(exit.NotApplicable, "%s has just been switched off", host)
@@ -207,13 +220,13 @@ existing file is replaced only with -F.`,
 			if err != nil {
 				return err
 			}
-			to.Keep = to.Init == 0 && !app.Force // what is on a host of a lab ends with the lab
+			to.Keep = to.Host == nil && !app.Force // what is on a host of a lab ends with the lab
 			for _, arg := range args[:last] {
 				from, err := labSpot(cmd.Context(), c, arg)
 				if err != nil {
 					return err
 				}
-				if _, err := lab.Copy(from, to); errors.Is(err, fs.ErrExist) {
+				if err := lab.Copy(cmd.Context(), from, to); errors.Is(err, fs.ErrExist) {
 					return exit.Refuse(exit.Exists, hazard.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
 				} else if err != nil {
 					return exit.Errorf(exit.CannotCreate, "copy %s to %s: %w", arg, args[last], err)
@@ -234,5 +247,5 @@ func labSpot(ctx context.Context, c *lab.Client, text string) (lab.Spot, error) 
 	if err != nil {
 		return lab.Spot{}, err
 	}
-	return lab.Spot{Init: h.Init, Path: path}, nil
+	return lab.Spot{Host: h, Path: path}, nil
 }

@@ -34,6 +34,12 @@ func changeText(s *lab.Status, c lab.Change) string {
 		return linesOr(s.Cuts, "nothing is cut")
 	case lab.Fence:
 		return linesOr(s.Fencing, "the fence device works")
+	case lab.DiskFault:
+		return linesOr(fromVMs(s, describeDisks), "all disks work")
+	case lab.Clock:
+		return linesOr(fromVMs(s, describeClock), "no clock has an offset")
+	case lab.Snapshot:
+		return fmt.Sprintf("saved snapshot %q of %s\n", c.Snapshot, strings.Join(c.Hosts, ", "))
 	}
 	var b strings.Builder
 	for _, h := range s.Hosts {
@@ -56,7 +62,8 @@ func newLabKill(app *console.App, name *string) *cobra.Command {
 		Use:   "kill HOST…",
 		Short: "Cut the power of hosts",
 		Long: `Cut the power of hosts: all that runs there ends at once, as in a crash. The disk
-stays as it is. For a shutdown: crm lab exec HOST -- systemctl poweroff`,
+stays as it is; a virtual machine loses the data that it has not synced.
+For a shutdown: crm lab exec HOST -- systemctl poweroff`,
 		Example:           "  crm lab kill n2",
 		Args:              console.Takes(1, -1, "hosts"),
 		ValidArgsFunction: completeLabHosts(name),
@@ -129,13 +136,14 @@ func wireFlags(cmd *cobra.Command, change *lab.Change, name *string) {
 
 func newLabFencing(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
-		Use:   "fencing works|refuses|hangs|slow|lies [HOST…]",
+		Use:   "fencing works|refuses|hangs|slow|lies|stays-off [HOST…]",
 		Short: "Let the fence device misbehave",
 		Long: `Let the fence device misbehave when it is about these hosts, or about any: it refuses,
 hangs, is slow (ten seconds), or lies, which means that it says "done" and does
-nothing. With "works" it is good again.`,
+nothing. With "stays-off" fencing succeeds, but the host stays off until 'crm lab boot'.
+With "works" it is good again.`,
 		Example: "  crm lab fencing refuses n2\n  crm lab fencing works",
-		Args:    console.Takes(1, -1, "works, refuses, hangs, slow or lies"),
+		Args:    console.Takes(1, -1, "works, refuses, hangs, slow, lies or stays-off"),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 0 {
 				return console.Matching(lab.Faults(), nil, prefix), console.WordsOnly

@@ -21,6 +21,7 @@ type labUp struct {
 	disks   []string
 	bare    bool
 	files   labFiles
+	vm      vmFlags
 	options lab.Options
 }
 
@@ -34,13 +35,17 @@ go on in the background until 'crm lab down'.
 
 With configuration files the hosts are made for them: with the names and addresses
 of their nodes, and with networks, disks and folders for their resources. Then the
-files are applied, as 'crm lab apply' does.`,
+files are applied, as 'crm lab apply' does.
+
+With --vm the hosts are QEMU virtual machines with Debian's kernel, a watchdog and a
+blank disk /dev/local. Their image is built on first use; see 'crm lab image'.`,
 		Example: `  crm lab up
   crm lab up cluster.hcl web.hcl
+  crm lab up --vm --package nginx-light
   crm lab up --name upgrade --nodes 5 --links 2
   crm lab up --nodes db1,db2 --witness --disk /dev/vg/data:256`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := up.complete(*name); err != nil {
+			if err := up.complete(cmd, *name); err != nil {
 				return err
 			}
 			return upLab(cmd.Context(), app, &up, args)
@@ -53,6 +58,7 @@ files are applied, as 'crm lab apply' does.`,
 	f.BoolVar(&up.options.Witness, "witness", false, "one more host, which only votes")
 	f.BoolVar(&up.bare, "no-cluster", false, "leave it to you to make the cluster")
 	up.files.flags(cmd)
+	up.vm.register(cmd)
 	return cmd
 }
 
@@ -74,11 +80,7 @@ func upLab(ctx context.Context, a *console.App, up *labUp, paths []string) error
 			a.Note("%s", note)
 		}
 	}
-	s, err := lab.Up(ctx, up.options, func(step string) {
-		if a.Output == console.Text {
-			_ = a.Print("%s\n", step) // the lab matters more than a lost line
-		}
-	})
+	s, err := lab.Up(ctx, up.options, labProgress(a))
 	if err != nil {
 		return err
 	}
@@ -90,8 +92,20 @@ func upLab(ctx context.Context, a *console.App, up *labUp, paths []string) error
 	return a.Show(s, func() string { return labText(s) })
 }
 
+// labProgress returns a function that prints the steps of a long command, unless the output is JSON.
+func labProgress(a *console.App) func(string) {
+	return func(step string) {
+		if a.Output == console.Text {
+			_ = a.Print("%s\n", step) // the lab matters more than a lost line
+		}
+	}
+}
+
 // complete reads the flags.
-func (u *labUp) complete(name string) (err error) {
+func (u *labUp) complete(cmd *cobra.Command, name string) (err error) {
+	if u.options.VM, err = u.vm.result(cmd); err != nil {
+		return err
+	}
 	u.options.Name = name
 	if !u.bare {
 		u.options.Cluster = name
@@ -160,6 +174,12 @@ func applyInLab(ctx context.Context, a *console.App, name string, docs []config.
 	if err != nil {
 		return err
 	}
+	if empty, err := c.YieldClusterBlock(ctx, docs); err != nil {
+		return err
+	} else if empty != nil {
+		a.Note("your cluster block replaces the lab's; with a failure-timeout below %s, busy emulated machines may be fenced", lab.EmulatedTimeout)
+		docs = append(docs, *empty)
+	}
 	command := append([]string{"crm"}, globalArguments(a)...)
 	command = append(command, "apply")
 	for _, name := range mapkeys.Sorted(files.vars) {
@@ -172,7 +192,7 @@ func applyInLab(ctx context.Context, a *console.App, name string, docs []config.
 				a.Note("%s: the lab's power switch is in the place of %s", d.Name, strings.Join(swapped, ", "))
 			}
 		}
-		if err := lab.Write(h.Init, lab.Home+"/"+d.Name, d.Text); err != nil {
+		if err := lab.Write(ctx, h, lab.Home+"/"+d.Name, d.Text); err != nil {
 			return exit.Errorf(exit.CannotCreate, "%s on %s: %w", d.Name, h.Name, err)
 		}
 		command = append(command, d.Name)
