@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"path/filepath"
+	"strconv"
 
 	"github.com/vishvananda/netlink"
 
@@ -38,6 +40,21 @@ func (l *Lab) Plug(name string, link int) (*os.File, Interface, error) {
 		return errors.Join(netlink.LinkSetMaster(port, bridge), netlink.LinkSetUp(port))
 	})
 	return tap, Interface{l.cfg.interfaceName(link), hostMAC(link, h.number).String(), h.addresses[link]}, err
+}
+
+// Adopt moves the process that runs an external host into that host's cgroups, so that it gets the same
+// share of the CPU as any other host. The process must have exited before the lab is closed.
+func (l *Lab) Adopt(name string, pid int) error {
+	h, err := l.host(name)
+	if err != nil {
+		return err
+	}
+	cgroups, err := makeCgroups(h.cgroup())
+	l.onClose(func() error { return removeCgroups(cgroups) })
+	for _, dir := range cgroups {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte(strconv.Itoa(pid)), 0))
+	}
+	return err
 }
 
 func (h *host) external() bool { return h.lab.cfg.External && h.name != Client }

@@ -43,15 +43,15 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // Status is the lab as it is, with what the daemons on its hosts say.
 func (c *Client) Status(ctx context.Context) (*Status, error) {
-	s, err := c.machines(ctx)
+	s, err := c.Machines(ctx)
 	if err == nil {
 		s.askDaemons(ctx)
 	}
 	return s, err
 }
 
-// machines is the lab as the keeper knows it.
-func (c *Client) machines(ctx context.Context) (*Status, error) {
+// Machines returns the status without asking the daemons.
+func (c *Client) Machines(ctx context.Context) (*Status, error) {
 	return ask[Status](ctx, c, http.MethodGet, "status", struct{}{})
 }
 
@@ -67,7 +67,7 @@ func (c *Client) Records(ctx context.Context) (*records.Report, error) {
 
 // Host is a host that is on.
 func (c *Client) Host(ctx context.Context, name string) (*Host, error) {
-	s, err := c.machines(ctx)
+	s, err := c.Machines(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -159,6 +159,8 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		return fail(api.Unavailable, "interrupted")
 	case errors.Is(err, fs.ErrPermission):
 		return notRoot()
+	case c.place.starting():
+		return fail(api.NotConnected, "lab %s is still starting: wait until 'crm lab up' has finished", name)
 	case !c.place.exists():
 		if others, err := Names(); err == nil && len(others) > 0 {
 			return fail(api.NotConnected, "there is no lab %s, but %s: choose with --name, or make one with 'crm lab up'", name, list(others))

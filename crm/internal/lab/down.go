@@ -34,6 +34,9 @@ func Down(ctx context.Context, name string) (*Removed, error) {
 	if err != nil && !c.place.exists() {
 		return nil, err
 	}
+	if err != nil && c.place.starting() {
+		_ = unix.Kill(c.place.pid(), unix.SIGTERM) // if this fails, takeOver kills the keeper
+	}
 	lock, err := c.place.takeOver(ctx, limited)
 	if err != nil {
 		return removed, err
@@ -69,6 +72,13 @@ func (p place) takeOver(ctx, inTime context.Context) (*os.File, error) {
 			return nil, fail(api.Unavailable, "interrupted: lab %s may not be removed yet", p.name())
 		}
 	}
+}
+
+// starting reports whether the keeper is still creating the lab, and does not accept requests yet.
+func (p place) starting() bool {
+	_, err := os.Stat(p.socket())
+	args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.pid()))
+	return err != nil && string(args) == "crm\x00lab\x00keep\x00"+p.name()+"\x00"
 }
 
 // pid is the keeper's, 0 if it did not get so far as to write it down.

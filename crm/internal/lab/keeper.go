@@ -83,6 +83,9 @@ func Keep(ctx context.Context, in io.Reader, errs io.Writer) error {
 	}
 	k.serving, k.stopServing = context.WithCancel(ctx)
 	if err := k.start(ctx, in); err != nil {
+		if ctx.Err() != nil {
+			err = interrupted(k.options.Name)
+		}
 		_, cerr := k.close()
 		err = errors.Join(err, cerr)
 		_ = k.events.Encode(event{Error: asError(err)}) // the caller may be gone
@@ -148,6 +151,9 @@ func (k *keeper) open(ctx context.Context) error {
 	return k.serve()
 }
 
+// unitDir holds the units that the lab installs.
+const unitDir = "/usr/local/lib/systemd/system/"
+
 // writerUnit runs 'crm lab writer' as a service that a cluster can manage.
 const writerUnit = `[Unit]
 Description=Holdfast lab writer for /srv/%i
@@ -161,7 +167,7 @@ func (o *Options) files() []hosts.File {
 	files := []hosts.File{
 		{Path: "/usr/local/bin/crm", Mode: 0o755, From: "/proc/self/exe"},
 		{Path: "/usr/lib/holdfast/fence/fence_hosts", Link: "/usr/local/bin/crm"},
-		{Path: "/usr/local/lib/systemd/system/lab-writer@.service", Data: []byte(writerUnit)},
+		{Path: unitDir + "lab-writer@.service", Data: []byte(writerUnit)},
 		{Path: "/var/log/journal/README", Data: []byte("With this folder the journal of earlier boots is kept.\n")},
 		{Path: "/etc/systemd/journald.conf.d/lab.conf", Data: []byte("[Journal]\nSystemMaxUse=64M\nSystemMaxFileSize=8M\n")},
 	}

@@ -51,8 +51,12 @@ func (k *keeper) startMachines(ctx context.Context) (err error) {
 func (k *keeper) startVMs(ctx context.Context, disks []hosts.DiskConfig) (err error) {
 	o := &k.options
 	k.tell("creating the disks")
+	files := o.files()
+	for name, text := range o.VM.Units {
+		files = append(files, hosts.File{Path: unitDir + name, Data: []byte(text)})
+	}
 	k.vms, err = vm.New(ctx, vm.Config{
-		Hardware: o.VM.Hardware, Image: o.VM.Image, Switch: k.lab, Links: o.Links, Shared: disks, Files: o.files(), Dir: string(k.place), Logger: k.log,
+		Hardware: o.VM.Hardware, Image: o.VM.Image, Switch: k.lab, Links: o.Links, Shared: disks, Files: files, Dir: string(k.place), Logger: k.log,
 	})
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ func (c *Client) YieldClusterBlock(ctx context.Context, docs []config.Document) 
 	if !slices.ContainsFunc(docs, hasClusterBlock) || slices.ContainsFunc(docs, func(d config.Document) bool { return d.Name == timeoutDocument }) {
 		return nil, nil
 	}
-	s, err := c.machines(ctx)
+	s, err := c.Machines(ctx)
 	if err != nil || s.Accel != vm.TCG {
 		return nil, err
 	}

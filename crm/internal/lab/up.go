@@ -71,10 +71,15 @@ func Up(ctx context.Context, o Options, tell func(string)) (*Status, error) {
 	}
 	// The interrupt came too late for the keeper to notice. Down needs the lock.
 	_ = lock.Close()
-	if _, err := Down(context.WithoutCancel(ctx), o.Name); err != nil {
-		return nil, err
+	return nil, Abandon(ctx, o.Name)
+}
+
+// Abandon removes a lab whose creation was interrupted, and returns the error to report.
+func Abandon(ctx context.Context, name string) error {
+	if _, err := Down(context.WithoutCancel(ctx), name); err != nil {
+		return err
 	}
-	return nil, interrupted(o.Name)
+	return interrupted(name)
 }
 
 func interrupted(name string) error {

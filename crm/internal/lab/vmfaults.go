@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/blockdev"
@@ -14,9 +13,6 @@ import (
 
 // DefaultSnapshot is the name of a snapshot for which the user gives none.
 const DefaultSnapshot = "default"
-
-// maxClockOffset keeps a clock within the range that the kernel and the hardware clock accept.
-const maxClockOffset = 30 * 365 * 24 * time.Hour
 
 // requiredStates lists the states in which a verb applies. Other verbs apply in every state.
 var requiredStates = map[Verb][]vm.State{
@@ -61,8 +57,6 @@ func (c *Change) checkArguments() error {
 		return fail(api.BadRequest, "the lab has no shared disk: name another disk, such as --disk %s", vm.LocalDisk)
 	case c.Verb == Snapshot && !goodName().MatchString(c.Snapshot):
 		return fail(api.BadRequest, "%q is not a valid snapshot name: use up to 31 lowercase letters, digits and dashes", c.Snapshot)
-	case c.Offset.Abs() > maxClockOffset:
-		return fail(api.BadRequest, "the offset of a clock must not exceed 30 years")
 	}
 	return nil
 }

@@ -19,6 +19,9 @@ type VMOptions struct {
 	vm.Hardware
 	Packages []string `json:"packages,omitempty"` // to add to the image
 	Image    string   `json:"image,omitempty"`    // the image's directory, set by Up
+	// Units are installed before the first boot, as a package would do. This saves each node a reload
+	// of systemd when it joins the cluster.
+	Units map[string]string `json:"units,omitempty"`
 }
 
 // The range of a machine's memory, in MiB.

@@ -100,7 +100,7 @@ the clock.`,
 	cmd.PreRunE = func(*cobra.Command, []string) (err error) {
 		length, behind := strings.CutPrefix(strings.TrimPrefix(*offset, "+"), "-")
 		if change.Offset, err = console.ParseDuration(length); err != nil || length == "" {
-			return exit.Errorf(exit.Usage, "--offset needs a duration such as 24h, -10m or 0, not %q", *offset)
+			return exit.Errorf(exit.Usage, "--offset needs a duration of up to ten years, such as 24h, -10m or 0, not %q", *offset)
 		}
 		if behind {
 			change.Offset = -change.Offset
@@ -146,7 +146,7 @@ func completeFromVMs(app *console.App, name *string, words func(*vm.Status) []st
 			return nil
 		}
 		defer c.Close()
-		s, err := c.Status(ctx)
+		s, err := c.Machines(ctx)
 		if err != nil {
 			return nil
 		}

@@ -12,7 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/packaging"
 )
 
 // labUp is what "crm lab up" was told.
@@ -85,11 +87,25 @@ func upLab(ctx context.Context, a *console.App, up *labUp, paths []string) error
 		return err
 	}
 	if len(docs) > 0 {
-		own := *a
-		own.Yes = true // the lab is new, so there is nothing to disturb
-		return applyInLab(ctx, &own, s.Name, docs, &up.files)
+		return applyInNewLab(ctx, *a, up, docs)
 	}
 	return a.Show(s, func() string { return labText(s) })
+}
+
+// applyInNewLab is the last step of 'crm lab up'. If it is interrupted, a lab of virtual machines is
+// removed, as in the earlier steps.
+func applyInNewLab(ctx context.Context, a console.App, up *labUp, docs []config.Document) error {
+	name := up.options.Name
+	a.Yes = true // the lab is new, so there is nothing to disturb
+	if !up.vm.enabled {
+		return applyInLab(ctx, &a, name, docs, &up.files)
+	}
+	a.Interactive = false // Ctrl-C must reach this process, not a terminal in the host
+	labProgress(&a)("applying the configuration")
+	if err := applyInLab(ctx, &a, name, docs, &up.files); ctx.Err() == nil {
+		return err
+	}
+	return lab.Abandon(ctx, name)
 }
 
 // labProgress returns a function that prints the steps of a long command, unless the output is JSON.
@@ -109,6 +125,9 @@ func (u *labUp) complete(cmd *cobra.Command, name string) (err error) {
 	u.options.Name = name
 	if !u.bare {
 		u.options.Cluster = name
+	}
+	if !u.bare && u.vm.enabled {
+		u.options.VM.Units = map[string]string{packaging.Node: packaging.UnitHere(packaging.Node, vm.Program)}
 	}
 	if u.options.Nodes, err = lab.ParseNodes(u.nodes); err != nil {
 		return exit.Errorf(exit.Usage, "--nodes %s: %w", u.nodes, err)

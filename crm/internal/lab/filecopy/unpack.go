@@ -37,7 +37,7 @@ func Unpack(r io.Reader, t Target) error {
 		} else if err != nil {
 			return err
 		}
-		if !fs.ValidPath(h.Name) || types[h.Name] != 0 || h.Name != "." && types[filepath.Dir(h.Name)] != tar.TypeDir {
+		if !filepath.IsLocal(h.Name) || filepath.Clean(h.Name) != h.Name || types[h.Name] != 0 || h.Name != "." && types[filepath.Dir(h.Name)] != tar.TypeDir {
 			return fmt.Errorf("the source sent the invalid name %q", h.Name)
 		}
 		types[h.Name] = h.Typeflag

@@ -13,7 +13,7 @@ import (
 // bootModules drive the devices of a guest. The initramfs loads them, so udev need not search for drivers.
 var bootModules = []string{"virtio_pci", "virtio_rng", "virtio_blk", "virtio_net", "crc32c_generic", "ext4", "virtio_scsi", "sd_mod", "i6300esb"}
 
-// initScript mounts the first three disks and starts systemd. A module for a CPU feature may fail to load.
+// initScript mounts the first three disks and starts systemd.
 const initScript = `#!/busybox sh
 for module in /*.ko*; do /busybox insmod $module; done
 set -e
@@ -39,6 +39,9 @@ func (b *builder) writeInitramfs(ctx context.Context) error {
 	for line := range strings.Lines(order) {
 		fields := strings.Fields(line)
 		if len(fields) < 2 || fields[0] != "insmod" || slices.Contains(added, fields[1]) {
+			continue
+		}
+		if strings.Contains(fields[1], "/arch/x86/crypto/") { // optional, and the emulated CPU cannot load them
 			continue
 		}
 		added = append(added, fields[1])

@@ -18,9 +18,9 @@ import (
 const kernelParameters = "console=ttyS0 quiet net.ifnames=0 unknown_nmi_panic scsi_mod.scan=sync systemd.unit=multi-user.target systemd.show_status=no"
 
 // emulationParameters skip self-tests and hardening that are slow under emulation. Fixed addresses let
-// QEMU reuse translated code.
+// QEMU reuse translated code, and timers of low resolution cause fewer interrupts.
 const emulationParameters = "nokaslr norandmaps mitigations=off no_timer_check nowatchdog cryptomgr.notests audit=0 noreplace-smp init_on_alloc=0 " +
-	"acpi=noirq rodata=off preempt=none lsm=capability i8042.nokbd i8042.noaux " +
+	"acpi=noirq rodata=off highres=off lsm=capability i8042.nokbd i8042.noaux " +
 	"initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,slab_sysfs_init tsc=reliable"
 
 // arguments returns the part of QEMU's command line that needs no file descriptors. The caller holds m.mu.

@@ -75,6 +75,9 @@ func (m *Machine) startProcess() (*process, error) {
 			_ = f.Close() // QEMU has its own copy
 		}
 		if started <- err; err == nil {
+			if err := m.group.cfg.Switch.Adopt(m.name, p.cmd.Process.Pid); err != nil {
+				p.kill(err)
+			}
 			_ = p.cmd.Wait() // ProcessState has the result
 			err = fmt.Errorf("QEMU exited (%v)", p.cmd.ProcessState)
 		}

@@ -14,7 +14,8 @@ const (
 	// Program is the path of crm in a machine.
 	Program = usrLocal + "/bin/crm"
 	// agentProgram is a hard link to Program, so that the agent keeps its version when a user replaces Program.
-	agentProgram = usrLocal + "/lib/holdfast-lab/crm"
+	// Its name differs so that 'pkill crm' does not kill the agent.
+	agentProgram = usrLocal + "/lib/holdfast-lab/lab-agent"
 )
 
 const agentUnit = `[Unit]
