@@ -2,6 +2,7 @@ package pr
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"debug/elf"
 	"errors"
@@ -13,7 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // passed is what the machine says when all went well there.
@@ -24,29 +26,31 @@ const passed = "the kernel's disk keeps the rules"
 var modules = []string{"sd_mod", "tcm_loop"}
 
 // TestTheKernelsTarget boots a virtual machine that runs nothing but this test's
-// program, for a machine's own kernel may have no SCSI.
+// program, for a machine's own kernel may have no SCSI. The kernel is that of the lab's guest image.
 func TestTheKernelsTarget(t *testing.T) {
 	if testing.Short() {
 		t.Skip("left out: boots a virtual machine")
 	}
 	qemu, err := exec.LookPath("qemu-system-x86_64")
 	if err != nil {
-		t.Skip("left out: needs qemu-system-x86_64 (Debian: qemu-system-x86)")
+		testenv.Missing(t, "needs qemu-system-x86_64 (Debian: qemu-system-x86)")
 	}
-	kernels, _ := filepath.Glob("/boot/vmlinuz-*-amd64")
-	if len(kernels) == 0 {
-		t.Skip("left out: needs a kernel with SCSI modules (Debian: linux-image-amd64)")
+	guest := filepath.Join(cmp.Or(os.Getenv("HOLDFAST_LAB_CACHE"), "/var/cache/holdfast/lab"), "default")
+	kernel := filepath.Join(guest, "kernel")
+	if _, err := os.Stat(kernel); err != nil {
+		testenv.Missing(t, "needs the guest image (run 'crm lab image')")
 	}
-	kernel := kernels[len(kernels)-1]
-	image, err := initramfs(strings.TrimPrefix(filepath.Base(kernel), "vmlinuz-"))
-	if err != nil {
-		t.Skipf("left out: %v", err)
+	image, err := initramfs(filepath.Join(guest, "modules"))
+	if errors.Is(err, errNotStatic) {
+		testenv.Missing(t, "%v", err)
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	disk := filepath.Join(t.TempDir(), "initramfs")
 	if err := os.WriteFile(disk, image, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Hang)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, qemu, "-m", "512", "-nographic", "-no-reboot", "-nodefaults", "-serial", "stdio",
 		"-kernel", kernel, "-initrd", disk, "-append", "console=ttyS0 quiet panic=-1").CombinedOutput()
@@ -55,23 +59,25 @@ func TestTheKernelsTarget(t *testing.T) {
 	}
 }
 
+var errNotStatic = errors.New("needs a static test binary (CGO_ENABLED=0)")
+
 // initramfs holds this program as the first process, and the modules in the order in
 // which they load.
-func initramfs(version string) ([]byte, error) {
+func initramfs(moduleDir string) ([]byte, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
 	if f, err := elf.Open(self); err != nil || len(f.Sections) == 0 || f.Section(".interp") != nil {
-		return nil, errors.New("this test's program is not static")
+		return nil, errNotStatic
 	}
 	program, err := os.ReadFile(self)
 	if err != nil {
 		return nil, err
 	}
 	files := map[string]string{}
-	err = filepath.WalkDir("/lib/modules/"+version, func(path string, _ fs.DirEntry, err error) error {
-		if name, is := strings.CutSuffix(filepath.Base(path), ".ko"); is {
+	err = filepath.WalkDir(moduleDir, func(path string, _ fs.DirEntry, err error) error {
+		if name, is := strings.CutSuffix(strings.TrimSuffix(filepath.Base(path), ".xz"), ".ko"); is {
 			files[strings.ReplaceAll(name, "-", "_")] = path
 		}
 		return err
@@ -88,7 +94,11 @@ func initramfs(version string) ([]byte, error) {
 			return nil
 		}
 		loaded = append(loaded, name)
-		f, err := elf.Open(files[name])
+		data, err := readModule(files[name])
+		if err != nil {
+			return fmt.Errorf("the kernel's module %s: %w", name, err)
+		}
+		f, err := elf.NewFile(bytes.NewReader(data))
 		if err != nil {
 			return fmt.Errorf("the kernel's module %s: %w", name, err)
 		}
@@ -107,10 +117,9 @@ func initramfs(version string) ([]byte, error) {
 				}
 			}
 		}
-		data, err := os.ReadFile(files[name])
 		order++
 		entry(&image, fmt.Sprintf("%02d.ko", order), data)
-		return err
+		return nil
 	}
 	order = 0
 	for _, name := range modules {
@@ -120,6 +129,14 @@ func initramfs(version string) ([]byte, error) {
 	}
 	entry(&image, "TRAILER!!!", nil)
 	return image.Bytes(), nil
+}
+
+// readModule decompresses a module if necessary, as for Debian 13.
+func readModule(path string) ([]byte, error) {
+	if filepath.Ext(path) == ".xz" {
+		return exec.Command("xz", "--decompress", "--stdout", path).Output()
+	}
+	return os.ReadFile(path)
 }
 
 var order int
