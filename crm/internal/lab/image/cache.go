@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 )
 
@@ -65,7 +64,13 @@ func (i *Image) Ensure(ctx context.Context, progress func(string)) error {
 	if current, _ := os.Readlink(link); len(i.Packages) > 0 || current == name {
 		return nil
 	}
-	return renameio.Symlink(name, link)
+	if err := os.Remove(link); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if err := os.Symlink(name, link); !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	return nil // a concurrent process has created the link
 }
 
 // add builds the image in a temporary directory and moves it into the cache.
