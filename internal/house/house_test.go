@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -75,11 +76,8 @@ type file struct {
 	ast  *ast.File
 }
 
-// sources parses every Go file that is not a test.
-func sources(t *testing.T) []file {
-	t.Helper()
-	var files []file
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+var parseSources = sync.OnceValues(func() (files []file, err error) {
+	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -96,6 +94,13 @@ func sources(t *testing.T) []file {
 		files = append(files, file{path: rel, dir: filepath.ToSlash(filepath.Dir(rel)), ast: parsed})
 		return nil
 	})
+	return files, err
+})
+
+// sources returns every Go file that is not a test.
+func sources(t *testing.T) []file {
+	t.Helper()
+	files, err := parseSources()
 	if err != nil {
 		t.Fatal(err)
 	}
