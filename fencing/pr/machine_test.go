@@ -67,8 +67,9 @@ func loopback(machines ...string) (from func(string) Disk, write func(string) er
 		mkdir(group + "/lun/lun_0")
 		err = errors.Join(err, os.Symlink(disk, group+"/lun/lun_0/disk"))
 		paths[m] = fmt.Sprintf("/dev/sd%c", 'a'+i)
-		for range 1000 { // the disk appears by itself, soon
-			if _, missing := os.Stat(paths[m]); missing == nil {
+		for range 1000 { // the kernel probes the disk asynchronously, and creates its node before it can be opened
+			if f, missing := os.Open(paths[m]); missing == nil {
+				err = errors.Join(err, f.Close())
 				break
 			}
 			time.Sleep(10 * time.Millisecond)
