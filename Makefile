@@ -59,7 +59,7 @@ unit test integration e2e vm race lint: export GOGC ?= 400
 except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
 
 test: ## needs no root and installs nothing: pure packages, the simulator, compatibility, one real failover
-	@$(call run,test,./...) -p 3
+	@$(call run,test,./crm/sim ./...) -p 3
 
 unit: ## 'make test' with fewer seeds, and without the tests that start daemons
 	@$(call run,test,$(call except,./...,./crm/demo)) -short -p 3
@@ -71,7 +71,7 @@ DATABASES = ./agents/postgres ./agents/mariadb
 # The packages that take longest start first.
 integration: ## CLI, daemons, agents, protocol servers and the core failovers; as root it installs packages
 	@$(INSTALL) integration
-	@$(call run,integration,$(call except,./crm/cli ./crm/daemon ./...,$(HOSTS))) -p 3 -parallel 4
+	@$(call run,integration,$(call except,./crm/cli ./crm/sim ./crm/daemon ./membership/core ./...,$(HOSTS))) -p 4 -parallel 4
 	@$(call run,integration,$(HOSTS)) -p 1
 
 e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as root it installs packages
