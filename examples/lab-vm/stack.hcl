@@ -3,7 +3,12 @@
 # The unit reports each record that it has synced, and "crm lab records" shows whether
 # one was lost. The lab provides the disk, the mount point, the unit and the fence device.
 
-defaults "resource" { resource-stickiness = 100 }
+# Running resources stay on their nodes. A default of your own takes precedence.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 defaults "op" { timeout = "100s" }
 
 group "stack" {
