@@ -58,7 +58,7 @@ func TestReleasedJSON(t *testing.T) {
 			t.Fatalf("%s has no list of members: %v", release, err)
 		}
 		for line := range strings.Lines(string(released)) {
-			if !got[line] {
+			if !got.has(line) {
 				t.Errorf("%s had %s", release, strings.TrimSpace(line))
 			}
 		}
@@ -101,6 +101,14 @@ func ready(ts *testscript.TestScript, _ bool, _ []string) {
 
 // members is a set of lines such as "crm status: .nodes[].name string".
 type members map[string]bool
+
+// has finds a member. An operation that ends before its command looks has no "began" event, so the
+// members of that event count in whichever command has shown them.
+func (m members) has(line string) bool {
+	_, member, _ := strings.Cut(line, ": ")
+	return m[line] || strings.HasPrefix(member, ".events[].began.") &&
+		slices.ContainsFunc(slices.Collect(maps.Keys(m)), func(other string) bool { return strings.HasSuffix(other, ": "+member) })
+}
 
 // ofCommand runs crm with -o json. With "!" it reads the error. A command that a release lacks has no members.
 func (m members) ofCommand(ts *testscript.TestScript, fails bool, args []string) {
