@@ -84,6 +84,9 @@ func (m *model) respond(r *resource, n *node, g response, active bool) {
 	case respBlock:
 		r.managed, r.blocked = false, true
 	case respBan:
+		if n.lists(AttrNotEmptied, r) && r.top.isClone() && !r.unique {
+			r = r.top // or another instance would start there, inherit the failure and stop, again and again
+		}
 		m.apply(r, n, -infinity)
 	case respStop:
 		r.next = stopped
