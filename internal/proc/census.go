@@ -130,8 +130,7 @@ func (c *Census) add(pid int) (lives bool) {
 
 // marksOf are the entries of a process's environment that may be marks.
 func marksOf(pid int) (marks []string) {
-	env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // it may have ended
-	for entry := range bytes.SplitSeq(env, []byte{0}) {
+	for entry := range bytes.SplitSeq(readMemory(pid, "environ"), []byte{0}) {
 		if bytes.HasPrefix(entry, []byte(program.MarkPrefix)) {
 			marks = append(marks, string(entry))
 		}

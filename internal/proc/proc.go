@@ -1,4 +1,3 @@
-// Package proc reads what the kernel says of processes, in /proc, and finds and ends those of a resource or a lock.
 package proc
 
 import (
@@ -119,11 +118,7 @@ func list() (pids []int, err error) {
 // Variable gives the value of a variable in a process's environment as it was at
 // exec; false if it is not there or may not be read.
 func Variable(pid int, variable string) (string, bool) {
-	env, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
-	if err != nil {
-		return "", false
-	}
-	for entry := range bytes.SplitSeq(env, []byte{0}) {
+	for entry := range bytes.SplitSeq(readMemory(pid, "environ"), []byte{0}) {
 		if value, ok := bytes.CutPrefix(entry, []byte(variable+"=")); ok {
 			return string(value), true
 		}
@@ -134,8 +129,8 @@ func Variable(pid int, variable string) (string, bool) {
 // Arguments is a process's command line, with the program's name. It is nil for a process that has
 // ended, and for a thread of the kernel.
 func Arguments(pid int) []string {
-	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	if err != nil || len(line) == 0 {
+	line := readMemory(pid, "cmdline")
+	if len(line) == 0 {
 		return nil
 	}
 	return strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
