@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // A backup that is put into a data folder looks like a replica that is behind. The later commits would be replayed on it,
@@ -30,7 +32,7 @@ func noteFolder(s settings) error {
 	if noted, _ := os.ReadFile(folderFile(s)); now == "" || string(noted) == now {
 		return nil
 	}
-	return os.WriteFile(folderFile(s), []byte(now), 0o600)
+	return durable.WriteFile(folderFile(s), []byte(now), 0o600)
 }
 
 // accept ends the state of restored data. A failure, as on a full disk, only keeps the folder from being replaced.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // A server that is started by hand on the primary's data does not write the cluster's binary log, so its
@@ -28,10 +29,10 @@ func lastWritten(s settings) (stamp string) {
 
 // noteStopped records the state in which this agent's server left the data.
 func noteStopped(s settings) error {
-	return os.WriteFile(stoppedFile(s), []byte(lastWritten(s)), 0o600)
+	return durable.WriteFile(stoppedFile(s), []byte(lastWritten(s)), 0o600)
 }
 
-func markUnlogged(s settings) error { return os.WriteFile(unloggedFile(s), nil, 0o600) }
+func markUnlogged(s settings) error { return durable.WriteFile(unloggedFile(s), nil, 0o600) }
 
 // checkStopped marks the last primary's data if it has changed since [noteStopped].
 func checkStopped(s settings, wasPrimary bool) error {

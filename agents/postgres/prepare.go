@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 type job = replicated.Job
@@ -73,7 +74,7 @@ func markReplica(op operation) error {
 		return err
 	}
 	path := filepath.Join(op.s.data, "standby.signal")
-	if err := os.WriteFile(path, nil, 0o600); err != nil {
+	if err := durable.WriteFile(path, nil, 0o600); err != nil {
 		return err
 	}
 	return errors.Join(o.Own(path), replicated.RemoveIfThere(filepath.Join(op.s.data, "recovery.signal")), dropOverrides(op, o))

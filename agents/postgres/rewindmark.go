@@ -3,11 +3,11 @@ package postgres
 import (
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // pg_rewind changes the data folder in place. If it breaks off, as when the new primary dies too, the
@@ -18,13 +18,7 @@ import (
 func rewindMark(data string) string { return data + ".holdfast-rewind" }
 
 // markRewind puts the mark on the disk, so that it survives a loss of power.
-func markRewind(data string) error {
-	f, err := os.Create(rewindMark(data))
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
-}
+func markRewind(data string) error { return durable.WriteFile(rewindMark(data), nil, 0o600) }
 
 func unmarkRewind(data string) error { return replicated.RemoveIfThere(rewindMark(data)) }
 

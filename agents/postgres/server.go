@@ -71,8 +71,7 @@ func young(data string) (*running, error) {
 		if p.Session != p.PID || p.Dead() || !proc.SameNamespace(p.PID) {
 			continue
 		}
-		words, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))
-		if err == nil && strings.Contains(string(words), "\x00-D\x00"+data+"\x00-c\x00config_file=") {
+		if strings.Contains(strings.Join(proc.Arguments(p.PID), "\x00"), "\x00-D\x00"+data+"\x00-c\x00config_file=") {
 			return &running{pid: p.PID, data: data}, nil
 		}
 	}

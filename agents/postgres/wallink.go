@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // pg_wal may be a link to another disk. A copy has a plain folder instead, and the agent writes nowhere
@@ -26,7 +27,7 @@ func walLink(data string) string {
 func (a *Agent) noteWALLink(ctx context.Context, op operation) {
 	target := walLink(op.s.data)
 	if noted, _ := os.ReadFile(walNote(op.s.data)); target != "" && target != string(noted) {
-		_ = os.WriteFile(walNote(op.s.data), []byte(target), 0o600)
+		_ = durable.WriteFile(walNote(op.s.data), []byte(target), 0o600)
 	}
 	if a.cfg.Cluster != nil {
 		ctx, cancel := context.WithTimeout(ctx, time.Second) // the log may have no majority

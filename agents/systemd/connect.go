@@ -51,8 +51,8 @@ var errShut = errors.New("the systemd agent was shut down")
 func (a *Agent) do(ctx context.Context, f func(*link) error) error {
 	pause := 5 * time.Millisecond
 	var since time.Time
-	for {
-		l, err := a.connect(ctx)
+	for began := time.Now(); ; {
+		l, err := a.connect(ctx, handshake+time.Since(began)) // a busy machine needs longer
 		if err == nil {
 			if err = f(l); err == nil || !transient(err) {
 				return err
@@ -103,7 +103,7 @@ func nobody(err error) bool {
 }
 
 // connect returns the connection, making one when there is none.
-func (a *Agent) connect(ctx context.Context) (*link, error) {
+func (a *Agent) connect(ctx context.Context, limit time.Duration) (*link, error) {
 	select {
 	case a.dial <- struct{}{}:
 		defer func() { <-a.dial }()
@@ -121,7 +121,7 @@ func (a *Agent) connect(ctx context.Context) (*link, error) {
 	}
 	var errs []error
 	for _, e := range a.cfg.Endpoints {
-		l, err := open(ctx, e)
+		l, err := open(ctx, e, limit)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", e.Address, err))
 			continue
@@ -158,13 +158,13 @@ func newLink() *link {
 	return &link{early: map[dbus.ObjectPath]string{}, jobs: map[dbus.ObjectPath]chan string{}, rules: map[string]int{}}
 }
 
-// handshake bounds the making of a connection. At shutdown the bus's socket
+// handshake bounds the first attempt to connect. At shutdown the bus's socket
 // may accept connections that no bus will ever serve; then systemd's own is next.
 const handshake = time.Second
 
 // open dials one endpoint and subscribes to the manager.
-func open(ctx context.Context, e Endpoint) (*link, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshake)
+func open(ctx context.Context, e Endpoint, limit time.Duration) (*link, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	// The connection must outlive this operation, so ctx bounds the handshake only.
 	conn, err := dbus.Dial(e.Address, dbus.WithSignalHandler(dbus.NewSequentialSignalHandler()))

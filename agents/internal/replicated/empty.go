@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // Empty clears a data folder. It begins with sign, a file that every database has. A note beside the folder records that
@@ -19,12 +21,12 @@ func Empty(data, sign string, o Owner) error {
 	}
 	entries, err := os.ReadDir(data)
 	if err != nil || len(entries) == 0 {
-		return errors.Join(err, os.WriteFile(note, nil, 0o600))
+		return errors.Join(err, durable.WriteFile(note, nil, 0o600))
 	}
 	if why := Occupied(data, sign); why != "" {
 		return errors.New(why)
 	}
-	if err := os.WriteFile(note, nil, 0o600); err != nil {
+	if err := durable.WriteFile(note, nil, 0o600); err != nil {
 		return err
 	}
 	if err := os.Remove(filepath.Join(data, sign)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -54,7 +54,7 @@ func keep(data string) error {
 	if err := os.Mkdir(moving, 0o755); err != nil { // a server may list it
 		return err
 	}
-	if err := errors.Join(durable.SyncDir(data), os.WriteFile(data+".holdfast-copy", nil, 0o600), durable.SyncDir(filepath.Dir(data))); err != nil {
+	if err := errors.Join(durable.SyncDir(data), durable.WriteFile(data+".holdfast-copy", nil, 0o600)); err != nil {
 		return err
 	}
 	if err := MoveEntries(data, moving); err != nil {
