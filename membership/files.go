@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/storage"
 )
@@ -147,11 +148,11 @@ func readJSON(file string, v any) error {
 	return nil
 }
 
-// writeJSON replaces a file durably: content, then name.
+// writeJSON replaces a file durably, also on a full disk.
 func writeJSON(file string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(file, append(b, '\n'), 0o600)
+	return reserve.In(filepath.Dir(file)).Use(int64(len(b)), func() error { return durable.WriteFile(file, append(b, '\n'), 0o600) })
 }

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"syscall"
 	"weak"
 
 	"github.com/hashicorp/go-hclog"
@@ -17,6 +16,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -87,11 +87,16 @@ func Create(dir string, first *raftpb.Snapshot) error {
 func Open(dir string, logger hclog.Logger) (*Log, core.Stored, error) {
 	setSegmentSize()
 	l := &Log{dir: dir, logger: logger}
-	stored, err := l.open()
-	if err != nil {
-		if l.wal != nil {
+	l.allocateAhead(0)
+	var stored core.Stored
+	err := reserve.In(dir).Use(0, func() (err error) {
+		if stored, err = l.open(); err != nil && l.wal != nil {
 			_ = l.wal.Close() // the first error is the one that matters
+			l.wal = nil
 		}
+		return err
+	})
+	if err != nil {
 		return nil, core.Stored{}, fmt.Errorf("open log in %s: %w", dir, err)
 	}
 	return l, stored, nil
@@ -179,7 +184,7 @@ func dropStale(entries []*raftpb.Entry, term uint64) []*raftpb.Entry {
 }
 
 func damaged(file string, err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+	if reserve.NoSpace(err) {
 		return fmt.Errorf("%s: %w; nothing is damaged: make room for one more log file (%d MB) and start again", file, err, segmentBytes>>20)
 	}
 	return fmt.Errorf("%w: %s: %v; %s", ErrDamaged, file, err, rejoin)
@@ -202,6 +207,13 @@ func (l *Log) Write(w core.Write) error {
 func (l *Log) write(w core.Write) error {
 	if n := len(l.snaps); w.Snapshot != nil && n > 0 && w.Snapshot.GetMetadata().GetIndex() < l.snaps[n-1] {
 		return fmt.Errorf("snapshot %d comes after snapshot %d", w.Snapshot.GetMetadata().GetIndex(), l.snaps[n-1])
+	}
+	size := 0
+	for _, e := range w.Entries {
+		size += len(e.GetData()) + 64 // the record's frame
+	}
+	if l.allocateAhead(int64(size)) {
+		defer l.reclaim()
 	}
 	if w.Snapshot != nil {
 		if err := l.putSnapshot(w.Snapshot); err != nil {
@@ -239,6 +251,7 @@ func (l *Log) Close() error {
 	}
 	err := l.wal.Close()
 	l.wal = nil
+	l.reclaim()
 	if l.failed != nil {
 		return nil // it was reported
 	}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
 // A snapshot file is this magic, the CRC-32C of the rest, and the rest: a
@@ -40,7 +41,7 @@ func (l *Log) Stage(s *raftpb.Snapshot) error {
 	l.staging.Lock()
 	l.staged = weak.Pointer[raftpb.Snapshot]{}
 	l.staging.Unlock()
-	if err := writeSnapshotFile(stagedName(l.dir), s); err != nil {
+	if err := writeSnapshotFile(l.dir, stagedName(l.dir), s); err != nil {
 		return err
 	}
 	l.staging.Lock()
@@ -68,11 +69,11 @@ func (l *Log) putSnapshot(s *raftpb.Snapshot) error {
 }
 
 func writeSnapshot(dir string, s *raftpb.Snapshot) error {
-	return writeSnapshotFile(snapName(dir, s.GetMetadata().GetIndex()), s)
+	return writeSnapshotFile(dir, snapName(dir, s.GetMetadata().GetIndex()), s)
 }
 
 // writeSnapshotFile writes the message's first field by itself, which spares a copy of the data.
-func writeSnapshotFile(name string, s *raftpb.Snapshot) error {
+func writeSnapshotFile(dir, name string, s *raftpb.Snapshot) error {
 	rest, err := proto.Marshal(&raftpb.Snapshot{Metadata: s.GetMetadata()})
 	if err != nil {
 		return fmt.Errorf("snapshot %d: %w", s.GetMetadata().GetIndex(), err)
@@ -82,7 +83,8 @@ func writeSnapshotFile(name string, s *raftpb.Snapshot) error {
 		tag = protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.BytesType), uint64(len(s.Data)))
 	}
 	sum := crc32.Update(crc32.Update(crc32.Checksum(tag, castagnoli), castagnoli, s.Data), castagnoli, rest)
-	if err := durable.Replace(name, 0o600, durable.Bytes(binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), sum), tag, s.Data, rest)); err != nil {
+	content := durable.Bytes(binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), sum), tag, s.Data, rest)
+	if err := reserve.In(dir).Use(int64(len(s.Data)), func() error { return durable.Replace(name, 0o600, content) }); err != nil {
 		return fmt.Errorf("snapshot: %w", err)
 	}
 	return nil
