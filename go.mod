@@ -2,6 +2,9 @@ module github.com/holdfast-ha/holdfast
 
 go 1.26.0
 
+// The certificates of some management boards have negative serial numbers.
+godebug x509negativeserial=1
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/antchfx/xpath v1.4.1

@@ -26,6 +26,7 @@ type TargetBeat struct {
 	Boot   uint64
 	At     time.Time // when it was received here, on the clock of Step; zero: now
 	Joined bool      // the target counts itself a member (it is not waiting for readmission)
+	Kernel bool      // no heartbeat came at that time, but the machine answered a probe
 }
 
 // ManualConfirm is an operator's confirmation that the target is off.
@@ -64,6 +65,9 @@ func (e DeviceResult) text() string {
 }
 
 func (e TargetBeat) String() string {
+	if e.Kernel {
+		return "answer of the kernel"
+	}
 	if e.Joined {
 		return fmt.Sprintf("heartbeat of boot %d (joined)", e.Boot)
 	}

@@ -48,6 +48,10 @@ type Spec struct {
 	// LastBeat is when the target's boot was last heard before the operation
 	// began, on the clock of Step; zero: long ago.
 	LastBeat time.Time
+	// LastAnswer is when the target's machine last answered a probe before the operation began.
+	LastAnswer time.Time
+	// StatusOnly switches nothing: the operation is confirmed only if the target is off already.
+	StatusOnly bool
 	// SeenBoot is the latest boot in which the target was heard before the operation began. If
 	// it is later than Boot, the target has already rebooted and must not be fenced.
 	SeenBoot uint64

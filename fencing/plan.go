@@ -25,6 +25,9 @@ type Step struct {
 	Restore  Call       // on, after a reboot's confirmation; no Action: not run
 	Delay    DelayRange // before the first attempt
 	OnTarget bool       // Do has to run on the target itself
+
+	// keepsOff says that the device switches and reports the power itself. The status of SBD only describes a slot.
+	keepsOff bool
 }
 
 // String is one line: level and devices.
@@ -359,6 +362,7 @@ func (p *planner) calls(step *Step, d Device, s Settings, alone bool) string {
 	}
 	if d.Abilities.Can(Status) && step.Class != Guard && step.Do.Action == Off {
 		step.Verify = s.Calls[Status]
+		step.keepsOff = step.Class == Power && able.Can(On) && d.Agent != "fence_sbd"
 	}
 	// Fabric is given back by the target when it has booted, never by us; and
 	// a device whose reboot is mapped to off is meant to leave its target off.

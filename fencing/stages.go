@@ -40,7 +40,25 @@ func (o *Operation) enterLevel(now time.Time, level int) {
 		return
 	}
 	o.stage, o.level, o.step, o.said, o.before = acting, level, 0, nil, nil
+	if o.spec.StatusOnly {
+		o.askStatus(now)
+		return
+	}
 	o.enterStep(now)
+}
+
+// askStatus verifies a level without switching. Each of its power devices must have a status that nobody doubts.
+func (o *Operation) askStatus(now time.Time) {
+	for _, s := range o.steps() {
+		doubted := slices.ContainsFunc(o.doubts, func(d Doubt) bool { return d.Device == s.Device })
+		if !o.keepsOff() || doubted || s.Class == Power && !s.keepsOff {
+			o.levelFailed(now, []string{s.Device}, "cannot tell whether the node is off")
+			return
+		}
+		o.said = append(o.said, s.Device)
+	}
+	o.stage, o.lastSaid = verifying, now
+	o.verify(now)
 }
 
 // enterStep turns to the current device: first its delay, then its first
@@ -183,6 +201,9 @@ func (o *Operation) verified(now time.Time, r DeviceResult) {
 	switch {
 	case r.Outcome == IsOff:
 		o.said[o.step] += ", status off"
+	case o.spec.StatusOnly:
+		o.levelFailed(now, []string{s.Device}, "status "+r.text())
+		return
 	case o.again(now, r):
 		return
 	case o.sawOn:
@@ -203,7 +224,8 @@ func (o *Operation) verified(now time.Time, r DeviceResult) {
 func (o *Operation) watch(now time.Time) {
 	o.stage = watching
 	until := o.lastSaid.Add(o.spec.Timing.Watch)
-	heard := !o.lastBeat.IsZero() && o.lastBeat.After(o.lastSaid.Add(-cmp.Or(o.spec.Timing.Recent, o.spec.Timing.Watch)))
+	recent := o.lastSaid.Add(-cmp.Or(o.spec.Timing.Recent, o.spec.Timing.Watch))
+	heard := o.lastBeat.After(recent) || o.spec.LastAnswer.After(recent) && o.keepsOff()
 	if !heard || o.levelClass() != Power || !until.After(now) {
 		o.settle(now)
 		return

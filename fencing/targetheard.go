@@ -2,6 +2,7 @@ package fencing
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -13,6 +14,8 @@ func (o *Operation) beat(now time.Time, b TargetBeat) {
 		at = now
 	}
 	switch {
+	case b.Kernel && b.Boot <= o.spec.Boot:
+		o.spec.LastAnswer = at
 	case o.spec.Action == On || b.Boot < o.spec.Boot:
 	case o.spec.Boot == 0 && b.Joined:
 		// Never seen before, but a member somewhere: the very node to fence.
@@ -64,6 +67,21 @@ func (o *Operation) heard(now, at time.Time) {
 		}
 	case fresh, identifying, acting, failed:
 	}
+}
+
+// confirmUnlessAnswering fails the level if the target's machine answers while its devices keep it off, as a guest
+// does that has migrated to another hypervisor. Probes are not authenticated, so this leaves no [Doubt].
+func (o *Operation) confirmUnlessAnswering(now time.Time) {
+	if !o.keepsOff() || !o.contradicts(o.spec.LastAnswer, Power, o.lastSaid) {
+		o.confirm(now)
+		return
+	}
+	o.levelFailed(now, o.powerDevices(), "said off, but the node's address still answers: check that the device controls this machine, and that no firewall resets connections for it")
+}
+
+// keepsOff reports whether the current level leaves its target off. After a reset, the next kernel may answer.
+func (o *Operation) keepsOff() bool {
+	return slices.ContainsFunc(o.steps(), func(s Step) bool { return s.keepsOff })
 }
 
 // contradicts says whether a heartbeat received at that time was sent after the target was

@@ -107,7 +107,7 @@ func (o *Operation) settle(now time.Time) {
 	silent := o.silent()
 	switch until := o.lastSaid.Add(reappear); {
 	case len(silent) == 0 || o.levelClass() != Power:
-		o.confirm(now)
+		o.confirmUnlessAnswering(now)
 	case now.Before(until):
 		if o.othersDeadline.IsZero() {
 			o.report("listening for %s: did the shot hit another member?", strings.Join(silent, ", "))

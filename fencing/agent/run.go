@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -53,6 +54,13 @@ type Request struct {
 	Shot time.Duration
 }
 
+// agentTimeouts are the parameters by which agents limit their own steps, and which disable_timeout overrides.
+var agentTimeouts = []string{"login_timeout", "power_timeout", "shell_timeout"}
+
+func (r Request) setsAgentTimeouts() bool {
+	return slices.ContainsFunc(agentTimeouts, func(name string) bool { return r.Params[name] != "" })
+}
+
 // Result is how a run ended.
 type Result struct {
 	Outcome fencing.Outcome
@@ -98,6 +106,9 @@ func (r Runner) run(ctx context.Context, req Request) Result {
 	}
 	if req.Timeout <= 0 {
 		return failed("fence agent %s %s: no time is given for it", req.Agent, req.Action)
+	}
+	if !req.setsAgentTimeouts() { // agents then leave the time limit to their caller
+		r.Env = append(slices.Clip(r.Env), "PCMK_service=pacemaker-fenced")
 	}
 	p := &process{runner: r, stdout: &bounded{max: r.MaxOutput}, stderr: &bounded{max: r.MaxOutput}}
 	if err := p.start(path, input); err != nil {

@@ -68,7 +68,7 @@ func TestWhatAnAgentSees(t *testing.T) {
 	t.Setenv("HOLDFAST_SECRET", "leak")
 	r := script(t, "fence_t", `cat; echo "args=$#"; env | cut -d= -f1 | sort | tr '\n' ' '; pwd; [ $(ps -o pgid= -p $$) = $$ ] && echo leader`)
 	res := run(t, r, fencing.Off, map[string]string{"plug": "7", "ip": "10.0.0.1", "nodename": "n3", "equals": "a=b c"})
-	want := "action=off\nequals=a=b c\nip=10.0.0.1\nnodename=n3\nplug=7\nargs=0\nHOME LC_ALL PATH PWD /\nleader\n"
+	want := "action=off\nequals=a=b c\nip=10.0.0.1\nnodename=n3\nplug=7\nargs=0\nHOME LC_ALL PATH PCMK_service PWD /\nleader\n"
 	if res.Outcome != fencing.Succeeded || res.Stdout != want {
 		t.Errorf("%s %s\ngot  %q\nwant %q", res.Outcome, res.Reason, res.Stdout, want)
 	}
@@ -236,5 +236,13 @@ func TestConfiguredAction(t *testing.T) {
 	got, err := input(Request{Action: fencing.Off, Params: Params(d, fencing.RunDevice{Target: "n1"})})
 	if want := "action=off\nip=192.0.2.1\nnodename=n1\n"; err != nil || got != want {
 		t.Errorf("the agent reads %q, %v; want %q", got, err, want)
+	}
+}
+
+// With PCMK_service set, agents would ignore a timeout that the user has chosen.
+func TestAnExplicitTimeoutStaysInForce(t *testing.T) {
+	r := script(t, "fence_t", `echo "[$PCMK_service]"`)
+	if res := run(t, r, fencing.Off, map[string]string{"login_timeout": "3"}); res.Stdout != "[]\n" {
+		t.Errorf("%+v", res)
 	}
 }

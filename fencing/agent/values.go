@@ -46,8 +46,12 @@ func (v Values) Number(name string) int {
 	return n
 }
 
-// Time is a parameter of type "second"; negative times are none.
+// Time is a parameter of type "second"; negative times are none. With disable_timeout, only the
+// request's deadline ends a step.
 func (v Values) Time(name string) time.Duration {
+	if slices.Contains(agentTimeouts, name) && v.Flag("disable_timeout") {
+		return 24 * time.Hour
+	}
 	d, err := fencing.ParseDuration(v.Text(name))
 	if err != nil {
 		return 0

@@ -102,13 +102,16 @@ type machine struct {
 // IsOn asks for the machine's state. A paused or crashed one has its memory
 // still, and so is on.
 func (m machine) IsOn(ctx context.Context) (bool, error) {
-	state, err := m.virsh(ctx, "domstate", "--domain", m.name)
+	state, err := m.virsh(ctx, "domstate", "--domain", m.name, "--reason")
+	state, reason, _ := strings.Cut(state, " (")
 	var said refusal
 	switch {
 	case errors.As(err, &said) && said.missing() && m.missingIsOff:
 		return false, nil
 	case err != nil:
 		return false, err
+	case state == "shut off" && reason == "migrated)":
+		return false, fmt.Errorf("%s has migrated away from %s, and may run on another hypervisor", m.name, m.hypervisor)
 	case state == "shut off":
 		return false, nil
 	case slices.Contains([]string{"running", "idle", "paused", "in shutdown", "pmsuspended", "blocked", "crashed"}, state):

@@ -26,9 +26,10 @@ func Params(unused ...string) []agent.Param {
 		{Name: "delay", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long before switching off"},
 		{Name: "power_wait", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long after a command before asking for its effect"},
 		{Name: "power_timeout", Type: "second", Default: "20", HasDefault: true, ShortDesc: "How long a machine may take to go off or on"},
+		{Name: "disable_timeout", Type: "string", ShortDesc: "If true, only the pcmk_*_timeout parameters limit the time"},
 	}
 	for _, name := range append([]string{
-		"debug", "debug_file", "disable_timeout", "plug_separator", "quiet", "retry_on", "stonith_status_sleep", "verbose", "verbose_level",
+		"debug", "debug_file", "plug_separator", "quiet", "retry_on", "stonith_status_sleep", "verbose", "verbose_level",
 	}, unused...) {
 		params = append(params, agent.Param{Name: name, Type: "string", Deprecated: true, ShortDesc: "Not used: it is about the program, and there is none"})
 	}

@@ -1,6 +1,7 @@
 package redfish
 
 import (
+	"bytes"
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
@@ -226,6 +227,17 @@ func TestOldKeyExchange(t *testing.T) {
 	s := httptest.NewUnstartedServer(&controller{systems: []string{"1"}, types: all, state: "On"})
 	s.TLS = &tls.Config{MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}}
 	s.StartTLS()
+	mustReach(t, s)
+}
+
+func TestNegativeSerialNumber(t *testing.T) {
+	s := httptest.NewTLSServer(&controller{systems: []string{"1"}, types: all, state: "On"})
+	der := s.TLS.Certificates[0].Certificate[0]
+	der[bytes.Index(der, []byte{0xa0, 3, 2, 1, 2})+7] = 0x80 // the serial number follows the version
+	mustReach(t, s)
+}
+
+func mustReach(t *testing.T, s *httptest.Server) {
 	defer s.Close()
 	host, port, _ := net.SplitHostPort(s.Listener.Addr().String())
 	params := map[string]string{"ip": host, "ipport": port, "username": "admin", "password": "hunter2", "ssl_insecure": "1"}
