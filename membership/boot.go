@@ -52,8 +52,7 @@ func nextLife(dir, runDir, bootID string) (Life, error) {
 	if err := writeJSON(file, l); err != nil {
 		return l.Life, fmt.Errorf("count this start: %w", err)
 	}
-	// The mark comes last: a crash in between counts one boot too many, which
-	// is safe, and never one too few.
+	// The mark comes last: a crash in between skips a number that no packet has carried.
 	if err := os.MkdirAll(runDir, 0o755); err != nil {
 		return l.Life, fmt.Errorf("boot mark: %w", err)
 	}

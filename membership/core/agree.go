@@ -306,6 +306,10 @@ func (n *Node) raftMessage(from ID, boot uint64, body []byte) {
 	if err := proto.Unmarshal(body, m); err != nil || m.GetFrom() != uint64(from) || m.GetTo() != uint64(n.self.ID) || !fromPeer(m.GetType()) {
 		return
 	}
+	if n.fromRivalLeader(m) {
+		n.announceEra(from)
+		return
+	}
 	n.takesPart(from, boot)
 	if m.GetType() == raftpb.MsgReadIndex && n.mayLag() {
 		return // it is asked again

@@ -88,6 +88,9 @@ type Config struct {
 	// travels, and SnapshotWait how long one piece may stay unanswered.
 	SnapshotChunk int
 	SnapshotWait  time.Duration
+	// AwaitFormerVoters makes an only voter that starts wait for the members that had a vote before. The owner
+	// must then deal with each member that is MemberView.Awaited; see formervoters.go.
+	AwaitFormerVoters bool
 }
 
 // DefaultConfig returns the values that the comments of Config explain.

@@ -65,10 +65,11 @@ type Detector struct {
 	mendedAt      time.Time // when a stalled peer last came back
 	commits       commitWatch
 	out           []Event
-	priorities    []int    // of the links; what is missing is 0
-	orders        []Prefer // that changed since they were last taken
-	probes        []Probe  // that are due
-	missed        Silence  // the longest of our own, as peers tell
+	priorities    []int        // of the links; what is missing is 0
+	orders        []Prefer     // that changed since they were last taken
+	probes        []Probe      // that are due
+	missed        Silence      // the longest of our own, as peers tell
+	clock         clockReading // the cluster's time
 }
 
 // peerState is what the detector knows about one peer.
@@ -85,16 +86,18 @@ type peerState struct {
 	partial     bool
 	boot        uint64
 	incarnation uint64
-	heard       time.Time // last packet from it
-	echoed      time.Time // when we sent the newest packet that it echoed
-	settled     bool      // its row is evidence
-	idle        bool      // it does not lead
-	hasRight    bool      // it may act for its half
+	heard       time.Time     // last packet from it
+	unheardFor  time.Duration // since then; a pause of our own counts as one tick
+	echoed      time.Time     // when we sent the newest packet that it echoed
+	settled     bool          // its row is evidence
+	idle        bool          // it does not lead
+	hasRight    bool          // it may act for its half
 	row         []Sight
 	term        uint64
 	diskAge     time.Duration
 	format      uint64
 	applied     uint64
+	clocks      peerClocks
 	stall
 	probing
 }
@@ -172,6 +175,9 @@ func (d *Detector) Tick(now time.Time, own Own) ([]Beat, []Event) {
 	if !d.started || now.Sub(d.lastTick) > d.cfg.PauseLimit {
 		d.pause(now)
 	}
+	for _, p := range d.peers {
+		p.unheardFor += min(now.Sub(d.lastTick), d.cfg.Tick)
+	}
 	passed := now.Sub(latest(d.lastTick, d.observing))
 	d.lastTick, d.leading = now, own.Leading
 	d.judgeStalls(now, passed, own)
@@ -226,11 +232,12 @@ func (d *Detector) pause(now time.Time) {
 
 func (d *Detector) beats(now time.Time, own Own) []Beat {
 	d.seq++
+	d.agreeOnTime(now)
 	d.sent[d.seq%uint64(len(d.sent))] = now
 	h := Heartbeat{
 		Boot: d.boot, Incarnation: d.incarnation, Seq: d.seq, Term: own.Term, Applied: own.Applied, DiskAge: own.DiskAge,
 		Settled: d.settled(now), Idle: !d.leading, Rightful: own.Rightful, Row: d.Row(now), Format: own.Format, Disk: own.Disk,
-		Waits: own.waits,
+		Waits: own.waits, Wall: now.UnixMilli(), ClusterTime: d.clock.millis,
 	}
 	if d.leading {
 		h.Timeout = d.cfg.FailureTimeout
@@ -322,8 +329,12 @@ func (d *Detector) contact(p *peerState) time.Time {
 	return c
 }
 
-// lastBeat is rawContact, but never before we began to watch without a pause.
+// lastBeat is rawContact, but never before we began to watch without a pause. An overloaded member may pause
+// all the time, so that does not protect a peer that was silent for twice the daemon's time between the pauses.
 func (d *Detector) lastBeat(p *peerState) time.Time {
+	if p.unheardFor >= 2*d.cfg.daemonTimeout() {
+		return latest(d.rawContact(p), p.since)
+	}
 	return latest(d.rawContact(p), d.observing, p.since)
 }
 
@@ -355,9 +366,10 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 		p.settled, p.idle, p.hasRight, p.term, p.diskAge, p.format = h.Settled, h.Idle, h.Rightful, h.Term, h.DiskAge, h.Format
 		p.applied, p.waits = h.Applied, h.Waits
 		d.missed.raise(h.Missed)
+		p.clocks = peerClocks{clockReading{h.Wall, at}, clockReading{h.ClusterTime, at}, h.Seq}
 		p.theirs, _ = sightOf(p.row, d.self)
 	}
-	p.heard = latest(p.heard, at)
+	p.heard, p.unheardFor = latest(p.heard, at), 0
 	d.echo(at, p, link, h)
 	d.markUp(at, p)
 	return d.take()

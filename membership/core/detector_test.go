@@ -321,3 +321,14 @@ func TestALostMemberReturns(t *testing.T) {
 func drawMillis(t *rapid.T) time.Duration {
 	return time.Duration(rapid.IntRange(0, 60_000).Draw(t, "milliseconds")) * time.Millisecond
 }
+
+func TestAnOverloadedLeaderNoticesADeadMember(t *testing.T) {
+	f := newField(1, "a", "b", "c")
+	out := f.do("lead a") + f.do("run 2s") + f.do("kill c")
+	for range 15 {
+		out += f.do("pause a 400ms") + f.do("run 2s")
+	}
+	if strings.Count(out, ": lost ") != 1 || f.post("a").d.Sees(3) != StateLost {
+		t.Errorf("exactly c should be lost:\n%s", out)
+	}
+}

@@ -10,7 +10,8 @@ import (
 // each member's log position, the others remember it, and a starting member is readmitted
 // only if its disk still has that position. Otherwise it starts over; see era.go.
 //
-// Positions are kept in memory only, so a member forgets them when it restarts.
+// Positions are kept in memory only, so a member forgets them when it restarts. Its log still shows which
+// incarnations have existed; see readmitRequest.Logged.
 
 // Disk is the raft position on a member's disk: its term, and the last entry of its log.
 type Disk struct{ Term, LastTerm, Last uint64 }
@@ -52,10 +53,15 @@ func (n *Node) newest(id ID) uint64 {
 	if p := n.det.find(id); p != nil {
 		newest = max(newest, p.incarnation)
 	}
+	return max(newest, n.logged(id))
+}
+
+// logged returns the highest incarnation of a member that has an entry in this node's log.
+func (n *Node) logged(id ID) uint64 {
 	if i, found := n.once.search(id); found {
-		newest = max(newest, n.once.Proposers[i].Incarnation)
+		return n.once.Proposers[i].Incarnation
 	}
-	return newest
+	return 0
 }
 
 // late reports whether a message comes from an older incarnation than one heard just now.
@@ -97,6 +103,10 @@ func (n *Node) forgot(k readmitRequest) string {
 	case (k.From.Incarnation > old.Incarnation || twice) && k.Disk.lacks(old.Disk):
 		return fmt.Sprintf("its disk is an old copy: the log ends at %d in term %d, and had reached %d in term %d",
 			k.Disk.Last, k.Disk.Term, old.Disk.Last, old.Disk.Term)
+	case k.OldCopy, n.leads() && k.From.Boot > n.boots[k.From.ID] && n.progress(k.From.ID).Match > k.Disk.Last:
+		return "its disk is an old copy: another member has a newer log"
+	case n.diverged(k):
+		return "its log differs from the cluster's, because one node continued alone from an old copy of its disk"
 	}
 	return ""
 }

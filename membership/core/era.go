@@ -83,6 +83,7 @@ func (n *Node) announceEra(to ID) {
 type startOver struct {
 	To    life   // the incarnation that is addressed
 	After uint64 // the newest incarnation that is known of it
+	Since uint64 `json:",omitempty"` // the sender's Roster.VotersSince
 	Eras  []string
 	Peers []Peer
 	Why   string
@@ -127,16 +128,16 @@ func (n *Node) refuseReadmission(k readmitRequest) bool {
 	}
 	id, l := k.From.ID, n.noteLapse(k.From, why)
 	voter, _ := inConf(n.conf, id)
-	n.clearPlace(id)
+	n.clearPlace(k)
 	switch {
 	case !n.leads():
 		n.sendJSON(id, msgLapsed, startOver{To: k.From, Why: why})
 		if n.leader != 0 { // it may have started since, and remember nothing
 			n.sendJSON(n.leader, msgLapsed, startOver{To: k.From, Why: why})
 		}
-	case !voter && n.now.Sub(l.at) >= 2*time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick:
-		n.sendJSON(id, msgStartOver, startOver{To: k.From, After: l.past, Eras: n.roster.Eras, Peers: n.roster.Peers(id), Why: why})
-	case slices.Equal(k.Voters, []uint64{uint64(id)}): // by its old disk it needs nobody, and would soon continue alone
+	case !voter && n.progress(id).Match == 0 && n.now.Sub(l.at) >= 2*time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick:
+		n.sendJSON(id, msgStartOver, startOver{To: k.From, After: l.past, Since: n.roster.VotersSince, Eras: n.roster.Eras, Peers: n.roster.Peers(id), Why: why})
+	case k.onlyVoter(): // by its old disk it needs nobody, and would soon continue alone
 		n.sendJSON(id, msgLapsed, startOver{To: k.From, Why: why})
 	}
 	return true
@@ -175,6 +176,7 @@ func (n *Node) toldOfLapse(from ID, body []byte) {
 	switch {
 	case s.To == (life{n.self.ID, n.boot, n.inc}):
 		n.readmission.refused = n.readmission.refused || n.readmission.waiting
+		n.changes++
 	case n.leads() && n.roster.Member(s.To.ID) != nil && s.To.ID != n.self.ID && !n.late(s.To):
 		n.noteLapse(s.To, s.Why)
 	}
@@ -187,19 +189,23 @@ func (n *Node) waitsAsOnlyVoter() bool { return n.readmission.waiting && n.soleV
 // clearPlace removes the vote of a lapsed member when there is no majority without it. The
 // member awaits readmission and has sent no raft message in this incarnation, so it is safe
 // to answer on its behalf. With a majority the leader removes it; see nextChange.
-func (n *Node) clearPlace(id ID) {
-	if n.pair() == id && n.hasTakeoverRight() && n.proxy.peer == 0 {
+//
+// A member that knows of its old disk never continues by itself, so that case needs no right to take over.
+func (n *Node) clearPlace(k readmitRequest) {
+	id := k.From.ID
+	if n.pair() == id && (n.hasTakeoverRight() || k.OldCopy && n.changing <= n.applied) && n.proxy.peer == 0 {
 		n.proxy, n.takeoverRequest = proxy{peer: id, since: n.now}, TakeoverRequest{}
 		n.changes++
 		n.campaignByProxy()
 	}
 }
 
-// nextLapsed is a voter that lapsed, 0 for none.
+// nextLapsed is a lapsed member that has a vote, or of which raft remembers entries; 0 for none.
+// Removing it from the configuration makes raft forget them.
 func (n *Node) nextLapsed() ID {
-	for _, v := range n.conf.GetVoters() {
-		p := n.det.find(ID(v))
-		if past := n.lapsed[ID(v)].past; past != 0 && p != nil && p.incarnation <= past {
+	for _, v := range slices.Concat(n.conf.GetVoters(), n.conf.GetLearners()) {
+		p, past := n.det.find(ID(v)), n.lapsed[ID(v)].past
+		if past != 0 && p != nil && p.incarnation <= past && (slices.Contains(n.conf.GetVoters(), v) || n.progress(ID(v)).Match > 0) {
 			return ID(v)
 		}
 	}
@@ -207,13 +213,15 @@ func (n *Node) nextLapsed() ID {
 }
 
 // toldToStartOver handles an order to start over, if it addresses this incarnation. Within one era
-// only a voter may give it, and only before readmission. A newer era may have been begun by any member.
+// only a voter, or a member that knows later voters, may give it, and only before readmission;
+// formervoters.go has the exceptions. A newer era may have been begun by any member.
 func (n *Node) toldToStartOver(from ID, body []byte) {
 	var s startOver
 	m := n.roster.Member(from)
 	switch {
 	case json.Unmarshal(body, &s) != nil || s.To != (life{n.self.ID, n.boot, n.inc}) || m == nil:
-	case precedes(n.roster.Eras, s.Eras), (m.Role == Voter || n.waitsAsOnlyVoter()) && n.readmission.waiting && slices.Equal(n.roster.Eras, s.Eras):
+	case precedes(n.roster.Eras, s.Eras), slices.Equal(n.roster.Eras, s.Eras) &&
+		((m.Role == Voter || s.Since > n.roster.VotersSince) && n.readmission.waiting || n.waitsAsOnlyVoter() || n.missedVoterChange(s.Since)):
 		peers := slices.DeleteFunc(s.Peers, func(p Peer) bool { return p.ID == 0 || p.ID == n.self.ID || CheckPeer(p) != nil })
 		n.fatal(&StartOver{After: s.After, Eras: s.Eras, Peers: peers, Why: s.Why})
 	}

@@ -28,6 +28,8 @@ type Heartbeat struct {
 	Waits       bool          // the sender has a proposal under way
 	Timeout     time.Duration // the failure timeout, if the sender leads
 	Missed      Silence       // the longest silence of the receiver that the sender has seen
+	Wall        int64         // the sender's clock, in Unix milliseconds; 0: not told
+	ClusterTime int64         // the cluster's time as the sender knows it; see clock.go
 }
 
 // Sight is one cell of the connectivity matrix: what one member sees of
@@ -68,7 +70,7 @@ func (h *Heartbeat) AppendBinary(b []byte) []byte {
 		b = binary.AppendUvarint(b, uint64(s.ID))
 		b = append(b, byte(bit(s.Hears, 1)|bit(s.Lost, 2)|bit(s.Hung, 4)|bit(s.Lossy, 8)|bit(s.Answers, 64))|byte(s.Stream)<<4)
 	}
-	for _, v := range []uint64{h.Format, h.Disk.Term, h.Disk.LastTerm, h.Disk.Last, millis(h.Timeout), millis(h.Missed.Daemon), millis(h.Missed.Machine)} {
+	for _, v := range []uint64{h.Format, h.Disk.Term, h.Disk.LastTerm, h.Disk.Last, millis(h.Timeout), millis(h.Missed.Daemon), millis(h.Missed.Machine), uint64(h.Wall), uint64(h.ClusterTime)} {
 		b = binary.AppendUvarint(b, v)
 	}
 	if size := len(b) - begin; h.Large && size < largeBeat {
@@ -112,6 +114,9 @@ func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 	}
 	if len(r.b) > 0 {
 		h.Timeout, h.Missed = r.millis(), Silence{Daemon: r.millis(), Machine: r.millis()}
+	}
+	if len(r.b) > 0 {
+		h.Wall, h.ClusterTime = int64(r.uvarint()), int64(r.uvarint())
 	}
 	if r.bad {
 		return Heartbeat{}, errHeartbeat

@@ -307,7 +307,7 @@ func (n *Node) tickRaft() {
 	if n.nextTick.Before(n.now) {
 		n.nextTick = n.now.Add(n.cfg.Tick)
 	}
-	if n.readmission.waiting || n.role != raft.StateLeader && n.DiskAge() > n.cfg.DiskTransfer {
+	if !n.readmission.judged || n.readmission.waiting || n.role != raft.StateLeader && n.DiskAge() > n.cfg.DiskTransfer {
 		return
 	}
 	n.campaignByProxy()

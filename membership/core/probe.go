@@ -67,9 +67,10 @@ func (d *Detector) probe(now time.Time, p *peerState) {
 	switch silent := now.Sub(d.lastBeat(p)); {
 	case !d.talksTo(p):
 		return
-	case silent >= d.cfg.daemonTimeout(): // no answer would help it
-		p.ongoing.Daemon = silent
-		return
+	case silent >= d.cfg.daemonTimeout(): // no answer would help it, but one can refute a fence device
+		if p.ongoing.Daemon = silent; now.Sub(p.answered) >= DaemonTimeout {
+			return
+		}
 	case silent >= missed:
 		p.ongoing.raise(Silence{Daemon: silent, Machine: min(now.Sub(contact), unansweredFor(p, beat))})
 		p.unanswered++
@@ -156,7 +157,8 @@ func (d *Detector) seemsOff(now time.Time, p *peerState) bool {
 	return d.cfg.quick() && d.machineSilence(now, p, suspectProbes) >= d.cfg.FailureTimeout*6/10
 }
 
-// answers says whether p's daemon is silent, and its machine has answered of late. Probes end with the daemon's time.
+// answers says whether p's daemon is silent, and its machine has answered of late, within the daemon's time.
 func (d *Detector) answers(now time.Time, p *peerState) bool {
-	return d.outlivesDaemon(p) && now.Sub(p.answered) < d.cfg.SuspectTimeout
+	return d.outlivesDaemon(p) && now.Sub(p.answered) < d.cfg.SuspectTimeout &&
+		now.Sub(d.lastBeat(p)) < d.cfg.daemonTimeout()+d.cfg.SuspectTimeout
 }

@@ -10,7 +10,7 @@ import (
 // acknowledged entries that this node lacks. So a daemon that starts as one of two voters
 // takes no part in raft until it is readmitted, in one of these ways:
 //
-//   - it turns out to be the only voter, by the configuration on its own disk;
+//   - it turns out to be the only voter, by the configuration on its own disk, and rule R6 allows it;
 //   - the leader readmits it, whatever its role is by now;
 //   - the other voter readmits it, if that voter is active and is not fencing this node;
 //   - all voters of its configuration wait as it does, and none of them has a
@@ -46,7 +46,12 @@ type readmitRequest struct {
 	Disk   Disk
 	Age    time.Duration // since it started
 	AtWork bool          `json:",omitempty"` // the sender is not waiting, and only identifies itself
+
+	Logged  uint64 `json:",omitempty"` // the receiver's newest incarnation that has an entry in the sender's log
+	OldCopy bool   `json:",omitempty"` // the sender knows that its own disk is an old copy
 }
+
+func (k readmitRequest) onlyVoter() bool { return slices.Equal(k.Voters, []uint64{uint64(k.From.ID)}) }
 
 // readmission is the state of a starting member's wait to take part in raft.
 type readmission struct {
@@ -56,6 +61,7 @@ type readmission struct {
 	others    []readmitRequest // the newest message of each member that has no objection
 	grantedBy ID               // the member that granted readmission
 	refused   bool             // a voter remembers more of this member's disk than is there
+	excused   []life           // former voters that need not answer; see formervoters.go
 }
 
 // decideReadmission decides whether this member must wait, once it has applied all
@@ -66,6 +72,7 @@ func (n *Node) decideReadmission() {
 	}
 	n.readmission.judged = true
 	n.readmission.waiting = n.pair() != 0 && n.roster.format() >= PairFormat || n.applied != 0 && (!n.soleVoter() || n.awaitsNonVoter()) && n.roster.format() >= EraFormat
+	n.changes++
 }
 
 // otherEvenVoters are the other voters, by id, if the number of voters is even. Half of them is no majority, but may
@@ -117,6 +124,7 @@ func (n *Node) sendReadmitRequest(p *peerState) {
 	n.sendJSON(p.id, msgReadmitRequest, readmitRequest{
 		From: life{n.self.ID, n.boot, n.inc}, To: life{p.id, p.boot, p.incarnation},
 		Since: n.roster.VotersSince, Voters: n.conf.GetVoters(), Eras: n.roster.Eras, Disk: n.disk(), Age: n.now.Sub(n.spoke), AtWork: !n.readmission.waiting,
+		Logged: n.logged(p.id), OldCopy: n.readmission.refused,
 	})
 }
 
@@ -142,12 +150,16 @@ func (n *Node) handleReadmitRequest(from ID, body []byte) {
 	case !precedes(k.Eras, n.roster.Eras) && !slices.Equal(k.Eras, n.roster.Eras): // two recoveries: a person has to choose
 	case !n.readmission.waiting && n.refuseReadmission(k):
 	case n.readmission.waiting:
+		n.changes++
+		if n.recovery.then.Key == 0 && slices.Equal(k.Eras, n.roster.Eras) && (k.Logged >= n.inc || n.missedVoterChange(k.Since)) {
+			n.readmission.refused = true
+		}
 		if k.To == (life{n.self.ID, n.boot, n.inc}) {
 			n.readmission.others = append(slices.DeleteFunc(n.readmission.others, func(o readmitRequest) bool { return o.From.ID == from }), k)
 			n.tryReadmission()
 		}
 	case k.AtWork:
-	case n.leads() && n.roster.Member(from) != nil, n.isPairPartner(k):
+	case n.leads() && n.roster.Member(from) != nil && !k.onlyVoter(), n.isPairPartner(k):
 		n.takesPart(from, k.From.Boot)
 		n.sendJSON(from, msgReadmit, k.From)
 	default:
@@ -229,13 +241,16 @@ func (n *Node) awaits(id ID) bool {
 	return n.now.Sub(n.began) < readmitTimeouts*n.cfg.slowTimeout() && n.hears(id)
 }
 
-// awaitsNonVoter says whether one may yet tell of a recovery. None is made on a witness.
+// awaitsNonVoter says whether one may yet tell of a recovery, or of a newer log. No recovery is made on a witness.
 func (n *Node) awaitsNonVoter() bool {
 	return slices.ContainsFunc(n.roster.Members, func(m Member) bool {
 		voter, _ := inConf(n.conf, m.ID)
-		answered := slices.ContainsFunc(n.readmission.others, func(o readmitRequest) bool { return o.From.ID == m.ID })
-		return !voter && !m.Witness && m.ID != n.self.ID && !answered && n.awaits(m.ID)
+		return n.awaitsFormerVoter(m) || !voter && !m.Witness && m.ID != n.self.ID && !n.hasAnswered(m.ID) && n.awaits(m.ID)
 	})
+}
+
+func (n *Node) hasAnswered(id ID) bool {
+	return slices.ContainsFunc(n.readmission.others, func(o readmitRequest) bool { return o.From.ID == id })
 }
 
 // hears says whether a member was heard in this life, or may yet be.

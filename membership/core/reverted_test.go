@@ -9,42 +9,70 @@ import (
 // Of two nodes, the one that stops last is the only voter on its own disk. If that disk is restored later,
 // the node must not continue alone beside its peer.
 func TestARevertedOnlyVoterStartsOver(t *testing.T) {
-	for _, rebooted := range []bool{true, false} {
-		for seed := range uint64(5) {
-			t.Run(fmt.Sprintf("rebooted after the copy %t, seed %d", rebooted, seed), func(t *testing.T) {
+	for _, peer := range []string{"has taken over", "has taken over and restarts", "lost power at the same time"} {
+		for seed := range uint64(10) {
+			t.Run(fmt.Sprintf("the peer %s, seed %d", peer, seed), func(t *testing.T) {
 				w := newWorld(t, seed)
-				w.found(2)
-				w.ready()
-				last := w.leader()
-				first := w.otherThan(last)
-				w.command(Command{Rest: &SuspendVote{Name: first.self.Name, Incarnation: first.life}})
-				w.runUntil(5*time.Second, "one voter", last.leadsAlone)
-				w.run(time.Second)
-				first.crash()
-				last.crash()
-				disk, boot, life := last.stored(), last.boot, last.life
-
-				last.start(rebooted)
-				first.start(rebooted)
-				w.runUntil(time.Minute, "two voters", func() bool { return w.voters() == 2 })
-				w.ready()
-				w.write(first, "after the copy")
-				w.run(5 * time.Second)
-
-				w.power.back = time.Hour
-				last.losePower(time.Hour)
-				w.runUntil(time.Minute, "a takeover", first.leadsAlone)
-				w.run(5 * time.Second)
-				last.disk, last.boot, last.life = disk, boot, life
-				last.start(true)
+				last, first, revert := w.copyOnlyVoter(seed%2 == 0)
+				if peer != "lost power at the same time" {
+					w.runUntil(time.Minute, "a takeover", first.leadsAlone)
+					w.run(5 * time.Second)
+				}
+				if peer != "has taken over" {
+					first.crash()
+					first.start(true)
+				}
+				revert()
 				w.runUntil(time.Minute, "two voters again", func() bool {
 					if w.saw("old copy") == 0 && last.leadsAlone() {
-						w.fail("both nodes lead alone")
+						w.fail("the old copy leads alone")
 					}
-					return w.voters() == 2
+					return w.saw("old copy") > 0 && w.voters() == 2
 				})
 				w.settle()
 			})
 		}
+	}
+}
+
+// Without fencing, an old copy that hears nobody continues alone. The split ends when the two meet.
+func TestOfTwoOnlyVotersTheOlderStartsOver(t *testing.T) {
+	w := newWorld(t, 1)
+	last, first, revert := w.copyOnlyVoter(true)
+	w.runUntil(time.Minute, "a takeover", first.leadsAlone)
+	w.run(5 * time.Second)
+	w.cut[[2]ID{1, 2}], w.cut[[2]ID{2, 1}] = true, true
+	clear(w.leaders) // the old copy repeats a term
+	revert()
+	w.runUntil(time.Minute, "the old copy leads", last.leadsAlone)
+	clear(w.cut)
+	w.runUntil(time.Minute, "two voters again", func() bool { return w.voters() == 2 })
+	w.settle()
+}
+
+// copyOnlyVoter copies the disk of the node that stops last. Both nodes then start and write, and that node loses power.
+func (w *world) copyOnlyVoter(reboot bool) (last, first *machine, revert func()) {
+	w.found(2)
+	w.ready()
+	last = w.leader()
+	first = w.otherThan(last)
+	w.command(Command{Rest: &SuspendVote{Name: first.self.Name, Incarnation: first.life}})
+	w.runUntil(5*time.Second, "one voter", last.leadsAlone)
+	w.run(time.Second)
+	first.crash()
+	last.crash()
+	disk, boot, life := last.stored(), last.boot, last.life
+
+	last.start(reboot)
+	first.start(reboot)
+	w.runUntil(time.Minute, "two voters", func() bool { return w.voters() == 2 })
+	w.ready()
+	w.write(first, "after the copy")
+	w.run(5 * time.Second)
+	w.power.back = time.Hour
+	last.losePower(time.Hour)
+	return last, first, func() {
+		last.disk, last.boot, last.life = disk, boot, life
+		last.start(true)
 	}
 }

@@ -189,7 +189,7 @@ func (c *commitWatch) tick(now time.Time, own Own) {
 }
 
 // mayBeOurFault says whether the stream with p is cut, and messages pass both ways with less than half of the voters,
-// or did so a moment ago: mended streams come back one after the other. With an odd number of voters, stuck commits
+// or did so a moment ago: repaired streams come back one after the other. With an odd number of voters, stuck commits
 // show the same, and sooner than a voter that has just returned. With an even number they may need a takeover instead.
 func (d *Detector) mayBeOurFault(now time.Time, p *peerState) bool {
 	if p.streams() != cut {

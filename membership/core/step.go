@@ -55,6 +55,7 @@ type (
 	// counts; being cut off from disks or network does not. This member goes on alone, and then proposes Data, which should
 	// tell the application the same. It is refused with ErrNoRight if this member may lack an acknowledged entry. With Force
 	// an operator accepts that loss and confirms that the other voter is off for good.
+	// For a member that is MemberView.Awaited, it only ends the wait, and Data is not proposed.
 	TakeOver struct {
 		Key   uint64
 		Name  string

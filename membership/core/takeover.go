@@ -105,6 +105,10 @@ func (n *Node) takeOver(in TakeOver) {
 	case peer == nil:
 		n.emit(Resolved{Key: in.Key, Err: fmt.Errorf("take over from %q: %w", in.Name, ErrNoMember)})
 		return
+	case n.waitsAsOnlyVoter() && !n.readmission.refused:
+		n.excuse(peer.ID, in.Boot)
+		n.emit(Resolved{Key: in.Key})
+		return
 	case n.answersFor(peer.ID):
 	case in.Force && n.pair() == peer.ID && !n.hasTakeoverRight():
 		n.beginRecovery(Propose{Key: in.Key, Data: in.Data})

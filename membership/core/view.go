@@ -37,6 +37,8 @@ type View struct {
 
 	FailureTimeout time.Duration // in force; a large cluster has at least 1 s
 	Heartbeat      time.Duration // the pause between two
+
+	clock clockReading
 }
 
 // MemberView is one member in a View.
@@ -73,6 +75,10 @@ type MemberView struct {
 	Unprobed bool
 	// Longest is its longest silence that ended within the daemon's time and without a reboot. It is not kept on disk.
 	Longest Silence
+	// LastAnswer is when its machine last answered a probe.
+	LastAnswer time.Time
+	// Awaited says that it is a former voter, and that this member does not continue alone before it answers or is off.
+	Awaited bool
 }
 
 // View returns what this member knows now.
@@ -82,7 +88,7 @@ func (n *Node) View() View {
 		Boot: n.boot, Incarnation: n.inc, Term: n.term, Leader: n.leader, Leading: n.leads() && n.proxy.peer == 0,
 		Quorum: n.led && n.proxy.peer == 0, Waiting: n.readmission.waiting, Right: n.mayGoOn(), Fence: n.takeoverRequest,
 		DiskAge: n.DiskAge(), Applied: n.applied, Change: n.changes, Format: n.roster.format(),
-		FailureTimeout: n.cfg.FailureTimeout, Heartbeat: n.cfg.beat(),
+		FailureTimeout: n.cfg.FailureTimeout, Heartbeat: n.cfg.beat(), clock: n.det.clock,
 	}
 	seen := n.det.Sightings(n.leader) // sorted by id, as the members are
 	v.Members = make([]MemberView, len(n.roster.Members))
@@ -109,8 +115,9 @@ func (n *Node) View() View {
 			mv.Format, mv.Returning = n.det.format(m.ID), s.Returning
 			mv.Links, mv.LastHeard, mv.DiskAge = s.Links, s.LastHeard, s.DiskAge
 			mv.Stalled, mv.DiskHangs = s.Stalled, s.DiskAge >= overdueAfter && s.Term != 0 && n.now.Sub(s.LastHeard) < n.cfg.SuspectTimeout
+			mv.Awaited = n.readmission.waiting && !n.readmission.refused && n.awaitsFormerVoter(*m)
 			if p := n.det.find(m.ID); p != nil {
-				mv.Answers, mv.Longest = n.det.answers(n.now, p), p.longest
+				mv.Answers, mv.Longest, mv.LastAnswer = n.det.answers(n.now, p), p.longest, p.answered
 				mv.Unprobed = n.cfg.quick() && p.state == Up && !p.probesPass() && n.now.Sub(p.upSince) >= 2*time.Second
 			}
 		}

@@ -63,5 +63,5 @@ func (v *Voice) Receive(in Datagram) {
 // see one incarnation with growing sequence numbers. Call it before the first Step.
 func (n *Node) Succeed(v *Voice) {
 	n.spoke = v.began
-	n.det.seq, n.det.sent = v.det.seq, v.det.sent
+	n.det.seq, n.det.sent, n.det.clock = v.det.seq, v.det.sent, v.det.clock
 }

@@ -26,6 +26,7 @@ func TestVoiceSaysNothingElse(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := Heartbeat{Boot: 4, Incarnation: 7, Seq: seq, Echo: seq - 1, Idle: true, Format: Format, Large: got.Large, DiskAge: cfg.DiskTransfer + now.Sub(time.Unix(0, 0))}
+			want.Wall, want.ClusterTime = now.UnixMilli(), now.UnixMilli()
 			if seq > 1 {
 				want.EchoDelay = cfg.Heartbeat
 			}

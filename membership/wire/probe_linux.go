@@ -72,7 +72,7 @@ func (ps *probes) send(p probe, from netip.Addr, to netip.AddrPort) {
 		ps.open = append(ps.open, p)
 		return
 	}
-	unix.Close(p.fd)
+	defer unix.Close(p.fd)
 	if p.answeredBy(err) || errors.Is(err, unix.EADDRNOTAVAIL) { // no free port
 		ps.early = append(ps.early, p.to)
 	}
@@ -90,6 +90,7 @@ func probeSocket(from netip.Addr) (int, error) {
 		return 0, err
 	}
 	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0)
+	recordICMP(fd)
 	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 	_ = unix.Bind(fd, sockaddr(netip.AddrPortFrom(from, 0))) // if the address is gone, the route chooses one
 	return fd, nil
@@ -112,7 +113,35 @@ func sockaddr(a netip.AddrPort) unix.Sockaddr {
 
 // answeredBy says whether the outcome of a connection comes from the peer's kernel.
 func (p probe) answeredBy(err error) bool {
-	return err == nil || !p.local && (errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ECONNRESET))
+	return err == nil || !p.local && (errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ECONNRESET)) && !rejectedByICMP(p.fd)
+}
+
+// A kernel refuses a connection with a reset. A firewall on the way usually rejects it by ICMP, which gives the
+// same error, and says nothing about the peer. The socket's error queue tells the two apart.
+
+func recordICMP(fd int) {
+	_ = unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_RECVERR, 1)
+	_ = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVERR, 1) // fails for IPv4
+}
+
+func rejectedByICMP(fd int) bool {
+	_, _, err := unix.Recvfrom(fd, make([]byte, 1), unix.MSG_ERRQUEUE|unix.MSG_DONTWAIT)
+	return err == nil
+}
+
+// firewallRejects reports whether a connection to an address is rejected by ICMP. It waits for the answer.
+func firewallRejects(from netip.Addr, to netip.AddrPort) bool {
+	fd, err := probeSocket(from)
+	if err != nil {
+		return false
+	}
+	defer unix.Close(fd)
+	_ = unix.Connect(fd, sockaddr(to))
+	// The kernel may drop an ICMP error that arrives during connect, so this includes the first retransmission.
+	for err = unix.EINTR; errors.Is(err, unix.EINTR); {
+		_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, 1500)
+	}
+	return rejectedByICMP(fd)
 }
 
 // Answers returns the peers whose machines have answered a probe since the last call. It never blocks.
@@ -125,7 +154,7 @@ func (n *Net) Answers() []core.ID {
 	ps.open = slices.DeleteFunc(ps.open, func(p probe) bool {
 		ended, err := outcome(p.fd)
 		if ended {
-			unix.Close(p.fd)
+			defer unix.Close(p.fd)
 		}
 		if ended && p.answeredBy(err) {
 			answers = append(answers, p.to)

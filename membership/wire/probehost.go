@@ -40,7 +40,8 @@ func (n *Net) ProbeHost(ctx context.Context, to core.ID) string {
 			if conn != nil {
 				conn.NetConn().Close()
 			}
-			answers <- answerOf(err, addr.String(), isHere(addr.Addr()))
+			foreign := isHere(addr.Addr()) || errors.Is(err, syscall.ECONNREFUSED) && firewallRejects(n.links[link].local.Addr(), addr)
+			answers <- answerOf(err, addr.String(), foreign)
 		}) {
 			asked++
 		}
@@ -56,8 +57,8 @@ func (n *Net) ProbeHost(ctx context.Context, to core.ID) string {
 }
 
 // answerOf says what the outcome of a connection tells about the machine behind an address,
-// or "". A reset from an address of this very machine is this one's own word.
-func answerOf(err error, address string, here bool) string {
+// or "". foreign says that a refusal comes from this machine or from a firewall.
+func answerOf(err error, address string, foreign bool) string {
 	var a answered
 	switch {
 	case err == nil:
@@ -66,8 +67,8 @@ func answerOf(err error, address string, here bool) string {
 		return "it answers at " + address + ", and refuses this node's certificate"
 	case errors.As(err, &a):
 		return fmt.Sprintf("something answers at %s (%v)", address, a.error)
-	case errors.Is(err, syscall.ECONNREFUSED) && !here:
-		return "its machine answers at " + address + ", where no daemon listens"
+	case errors.Is(err, syscall.ECONNREFUSED) && !foreign:
+		return "its machine answers at " + address + ", where no daemon listens (or a firewall resets connections for it)"
 	}
 	return ""
 }
