@@ -68,6 +68,7 @@ var checks = []func(*builder){
 	(*builder).unreachedAddresses,
 	(*builder).untiedVirtualServers,
 	(*builder).outages, // after all critical checks: it leaves out their resources
+	(*builder).pendingRecoveries,
 	(*builder).longInterruptions,
 	(*builder).deferredActions,
 }

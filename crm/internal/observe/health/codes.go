@@ -136,7 +136,7 @@ var Codes = slices.Concat(databaseCodes, balancerCodes, storeCodes, jobCodes, ro
 	{Code: Degraded, Meaning: "A resource runs, but its agent reports a fault. It is critical for a primary that takes no writes.", Remedy: "Mend what the agent names. The finding ends by itself."},
 	{Code: CheckNotPassed, Meaning: "A resource's check has not passed since it began, and its grace is not over.", Remedy: "Wait if the service starts slowly. Otherwise mend the service or the check."},
 	{Code: NotPromoted, Meaning: "All instances of a promotable clone run unpromoted, mostly because the agent has set no promotion score.", Remedy: "Run 'crm explain RESOURCE'."},
-	{Code: PromotionWaits, Meaning: "A clone has no promoted instance, because a promotion waits for all starts and one takes long.", Remedy: "Wait, or see what that start waits for."},
+	{Code: PromotionWaits, Meaning: "A clone has no promoted instance, although a promotion is planned. It waits for all starts and notifications.", Remedy: "Wait, or look at the pending operations in 'crm status'."},
 	{Code: NodeTestFails, Meaning: "A node fails the test that a resource's placement reads. The resource may not serve there.", Remedy: "Mend what the test checks on that node."},
 
 	{Code: ClusterMaintenance, Meaning: "The cluster is in maintenance, so no node is fenced and nothing is recovered until that ends.", Remedy: "Run 'crm maintenance off' when the work is done."},

@@ -38,19 +38,9 @@ func (b *builder) longInterruptions() {
 	if !b.cluster.Quorum || len(b.found.At(finding.Critical)) > 0 || b.found.Has(OperationSlow) {
 		return
 	}
-	awaited, since := map[string]policy.Role{}, map[string]time.Time{}
-	await := func(task, resource string) {
-		if name := state.BaseName(resource); task == policy.TaskPromote {
-			awaited[name] = policy.RolePromoted
-		} else if task == policy.TaskStart && awaited[name] == "" {
-			awaited[name] = policy.RoleStarted
-		}
-	}
-	for _, a := range b.out.Next {
-		await(a.Task, a.Resource)
-	}
+	awaited, since := b.awaitedRoles(), map[string]time.Time{}
 	for _, op := range slices.Backward(b.out.Pending) { // the oldest one last
-		if await(op.Task, op.Resource); state.Changes(op.Task) {
+		if state.Changes(op.Task) {
 			since[state.BaseName(op.Resource)] = op.Since
 		}
 	}
@@ -68,6 +58,25 @@ func (b *builder) longInterruptions() {
 	if longest != "" {
 		b.warn(Interrupted, "%s does not serve since %s, and is on its way back", longest, began.Format(lookup.TimeFormat)).about(longest, "").since(began)
 	}
+}
+
+// awaitedRoles returns the role of each primitive whose start or promotion is decided or in progress.
+func (b *builder) awaitedRoles() map[string]policy.Role {
+	awaited := map[string]policy.Role{}
+	await := func(task, resource string) {
+		if name := state.BaseName(resource); task == policy.TaskPromote {
+			awaited[name] = policy.RolePromoted
+		} else if task == policy.TaskStart && awaited[name] == "" {
+			awaited[name] = policy.RoleStarted
+		}
+	}
+	for _, a := range b.out.Next {
+		await(a.Task, a.Resource)
+	}
+	for _, op := range b.out.Pending {
+		await(op.Task, op.Resource)
+	}
+	return awaited
 }
 
 // serves reports whether an instance of a primitive runs, promoted if that is the role, and is not being changed.

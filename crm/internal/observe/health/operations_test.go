@@ -53,3 +53,21 @@ func TestAStartThatHoldsUpAPromotionIsCritical(t *testing.T) {
 		t.Errorf("with one: %+v", found)
 	}
 }
+
+func TestAPlannedRecoveryIsCritical(t *testing.T) {
+	now, s := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC), state.New()
+	s.FenceLog = []state.FenceRecord{{Target: "n1", OK: true, Begun: now.UnixMilli(), Ended: now.UnixMilli()}}
+	primary := []policy.Placement{{Resource: "db:1", Node: "n2", Role: policy.RolePromoted}}
+	b := &builder{
+		now: now, state: s, cluster: apitypes.Cluster{Quorum: true}, decision: &control.Decision{Plan: &policy.Plan{Placement: primary}},
+		out:    &apitypes.Status{Next: []policy.Action{{Task: policy.TaskPromote, Resource: "db:1"}, {Task: policy.TaskStart, Resource: "web"}}},
+		placed: map[string][]policy.Placement{"db": {{Resource: "db:1", Node: "n2", Role: policy.RoleUnpromoted}}},
+	}
+	if found := b.run((*builder).pendingRecoveries).At(finding.Critical); !found.Has(PromotionWaits) || !found.Has(Down) {
+		t.Errorf("while nothing serves: %+v", found)
+	}
+	b.found, b.placed = nil, map[string][]policy.Placement{"db": primary, "web": {{Resource: "web", Node: "n2", Role: policy.RoleStarted}}}
+	if found := b.run((*builder).pendingRecoveries); len(found) > 0 {
+		t.Errorf("before a move: %+v", found)
+	}
+}

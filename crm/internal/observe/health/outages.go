@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
@@ -27,6 +28,39 @@ func (b *builder) outages() {
 	for _, name := range mapkeys.Sorted(failures) {
 		b.outageOf(name, failures[name])
 	}
+}
+
+// pendingRecoveries finds services that do not serve although no operation has failed: a clone without a
+// promoted instance, and a resource that has not started since a fencing. A planned recovery is not health.
+func (b *builder) pendingRecoveries() {
+	if !b.cluster.Quorum {
+		return
+	}
+	told := lookup.FenceDevices(b.state)
+	for _, f := range b.found.At(finding.Critical) {
+		told[state.BaseName(f.Resource)] = true
+	}
+	var fenced state.FenceRecord
+	for _, f := range b.state.FenceLog {
+		if f.OK && f.Ended > b.state.Config.At && b.now.Sub(lookup.Time(f.Ended)) < recoveryOfRole {
+			fenced = f
+		}
+	}
+	awaited := b.awaitedRoles()
+	for _, name := range mapkeys.Sorted(awaited) {
+		switch {
+		case told[name] || b.serves(name, awaited[name]):
+		case awaited[name] == policy.RolePromoted && b.awaitsPromotion(name):
+			b.critical(PromotionWaits, "%s has no promoted instance yet", name).about(name, "")
+		case fenced.OK && !b.endedSince(name, fenced.Begun):
+			b.critical(Down, "%s has not started since %s was fenced", name, fenced.Target).about(name, "").since(lookup.Time(fenced.Begun))
+		}
+	}
+}
+
+// endedSince reports whether a primitive was stopped or demoted after a time in Unix milliseconds, or is being so.
+func (b *builder) endedSince(name string, at int64) bool {
+	return lastEnded(b.state, name).Unix() >= at/1000 || slices.ContainsFunc(b.placed[name], func(p policy.Placement) bool { return decide.Ends(p.Pending) })
 }
 
 // outageOf judges one primitive. It is critical unless another instance serves and nothing is tied to the failed one.

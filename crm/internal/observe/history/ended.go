@@ -29,12 +29,23 @@ func ranThere(n *state.Node, turn Turn) []string {
 	return slices.Compact(names)
 }
 
-// withRoles marks those of a node's primitives that were promoted there.
-func withRoles(n *state.Node, names []string) []string {
-	out := slices.Clone(names)
+// promotedOn returns the sorted primitives that are promoted on a node.
+func promotedOn(n *state.Node) (names []string) {
 	for instance := range n.History {
-		if i, ran := slices.BinarySearch(names, state.BaseName(instance)); ran && n.Promoted(instance) {
-			out[i] = names[i] + " (promoted)"
+		if n.MayRun(instance) && n.Promoted(instance) {
+			names = append(names, state.BaseName(instance))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// withRoles marks the promoted ones among sorted names.
+func withRoles(names, promoted []string) []string {
+	out := slices.Clone(names)
+	for _, name := range promoted {
+		if i, ran := slices.BinarySearch(names, name); ran {
+			out[i] += " (promoted)"
 		}
 	}
 	return out

@@ -31,8 +31,9 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 		e := &events[i]
 		explain(e, before, after, cmd)
 		if ran := ranThere(before.Nodes[e.Node], e.Turn); len(ran) > 0 {
-			e.Ran = strings.Join(ran, " ")
-			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(withRoles(before.Nodes[e.Node], ran), namedResources), "; ")
+			promoted := promotedOn(before.Nodes[e.Node])
+			e.Ran, e.Promoted = strings.Join(ran, " "), strings.Join(promoted, " ")
+			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(withRoles(ran, promoted), namedResources), "; ")
 		}
 	}
 	more := append(reported(before, after, cmd), failedNotifications(before, after, cmd)...)

@@ -70,6 +70,8 @@ type Event struct {
 	// Ran are the resources of a node that is lost or has rebooted, separated by spaces. Not a slice,
 	// so that events stay comparable.
 	Ran string `json:"ran,omitempty"`
+	// Promoted are those of them that were promoted there.
+	Promoted string `json:"promoted,omitempty"`
 
 	Action state.AuditAction `json:"action,omitempty"` // the kind of a change
 

@@ -26,14 +26,14 @@ type Failover struct {
 // was noticed, until it was started or promoted.
 type Outage struct {
 	Service    string    // a group counts as one
-	From, Back time.Time // Back is zero if the failover did not bring it back
+	From, Back time.Time // Back is zero while it is down
 }
 
 // Failovers finds those among events, the oldest first. Today's resources tell what is a group and what a clone.
 func Failovers(events []history.Event, resources []apitypes.Resource) (out []Failover) {
 	episodes, _ := trace.Divide(events)
 	var single map[string]string
-	for _, ep := range episodes {
+	for i, ep := range episodes {
 		if !slices.ContainsFunc(ep, func(e history.Event) bool { return e.Failed || takesNode(e) }) {
 			continue
 		}
@@ -41,6 +41,7 @@ func Failovers(events []history.Event, resources []apitypes.Resource) (out []Fai
 			single = map[string]string{}
 			addSingles(single, resources, "")
 		}
+		ep = withRecoveries(ep, episodes[i+1:], single)
 		f := Failover{Events: ep, Outages: outages(ep, single)}
 		for _, e := range ep {
 			if takesNode(e) && !slices.Contains(f.Nodes, e.Node) {
@@ -52,6 +53,43 @@ func Failovers(events []history.Event, resources []apitypes.Resource) (out []Fai
 		}
 	}
 	return out
+}
+
+// withRecoveries moves those later episodes into a failover that bring one of its services back.
+// However long the cluster is quiet, a failover is not over while a service is down.
+func withRecoveries(ep trace.Episode, later []trace.Episode, single map[string]string) trace.Episode {
+	awaited := awaitedTasks(ep, single)
+	for i := 0; i < len(later) && len(awaited) > 0; i++ {
+		if slices.ContainsFunc(later[i], func(e history.Event) bool { return e.Task != "" && awaited[state.BaseName(e.Resource)] == e.Task }) {
+			ep, later[i] = slices.Concat(ep, later[i]), nil
+			awaited = awaitedTasks(ep, single)
+		}
+	}
+	return ep
+}
+
+// awaitedTasks returns the start or promotion that each lost or failed primitive still needs after some events.
+func awaitedTasks(events []history.Event, single map[string]string) map[string]string {
+	awaited, failed := map[string]string{}, map[string]bool{}
+	for i, e := range events {
+		for _, name := range struck(e, events[i+1:]) {
+			if failed[name] = true; single[name] != "" {
+				awaited[name] = policy.TaskStart
+			} else if lostPrimary(e, name) {
+				awaited[name] = policy.TaskPromote
+			}
+		}
+		if name := state.BaseName(e.Resource); e.Task == policy.TaskDemote && failed[name] {
+			awaited[name] = policy.TaskPromote
+		} else if !e.Failed && awaited[name] == e.Task {
+			delete(awaited, name)
+		}
+	}
+	return awaited
+}
+
+func lostPrimary(e history.Event, name string) bool {
+	return e.Turn == history.Lost && slices.Contains(strings.Fields(e.Promoted), name)
 }
 
 func takesNode(e history.Event) bool {
@@ -83,7 +121,7 @@ func outages(events []history.Event, single map[string]string) (out []Outage) {
 			} else {
 				o.Back = first(events[i+1:], name, policy.TaskPromote)
 			}
-			if !o.Back.IsZero() || once && e.Turn == history.Lost {
+			if !o.Back.IsZero() || once && e.Turn == history.Lost || lostPrimary(e, name) {
 				out = append(out, o)
 			}
 		}

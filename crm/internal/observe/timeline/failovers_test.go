@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// story reads "SECOND WHAT NODE [RESOURCE…]" between commas. A node is lost after 3 s of silence, and ! marks a failure.
+// story reads "SECOND WHAT NODE [RESOURCE…]" between commas. A node is lost after 3 s of silence, ! marks a failure,
+// and * the last of its resources as promoted.
 func story(text string) (events []history.Event) {
 	for line := range strings.SplitSeq(text, ",") {
 		words := strings.Fields(line)
@@ -22,6 +23,9 @@ func story(text string) (events []history.Event) {
 		switch task {
 		case "lost":
 			e = history.Event{At: at, Kind: history.Node, Turn: history.Lost, Failed: true, Node: e.Node, Ran: e.Resource, LastHeard: at.Add(-3 * time.Second)}
+			if ran, promoted := strings.CutSuffix(e.Ran, "*"); promoted {
+				e.Ran, e.Promoted = ran, ran[strings.LastIndex(ran, " ")+1:]
+			}
 		case "fenced":
 			e.Kind, e.Task, e.Turn = history.Fencing, "reboot", history.Fenced
 		}
@@ -46,6 +50,10 @@ func TestAFailoverTellsWhatWasAway(t *testing.T) {
 		"3 lost n2, 4 fenced n2, 5 monitor! n2 ip, 6 start n2 db":                            "n2 was lost and fenced (n2 was lost and fenced)",
 		"1 monitor! n1 disk, 2 stop n1 app, 2 stop n1 disk, 3 start n1 disk, 4 start n1 app": "shop was away for 3.0 s (monitor! n1 disk)",
 		"1 monitor! n1 db, 2 stop n1 db, 3 start n1 db":                                      "",
+		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip":                                       "db went down; ip was away for 5.0 s (n2 was lost and fenced)",
+		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip, 20 start n2 power, 43 promote n1 db":  "ip, db were away for 43 s (n2 was lost and fenced)",
+		"3 lost n2 db, 4 fenced n2, 60 demote n1 db, 61 promote n2 db":                       "n2 was lost and fenced (n2 was lost and fenced)",
+		"1 monitor! n1 db, 21 demote n1 db, 41 promote n2 db":                                "db was away for 40 s (monitor! n1 db)",
 		"1 stop n1 ip, 2 start n2 ip":                                                        "",
 	} {
 		got := ""

@@ -35,7 +35,7 @@ func Divide(events []history.Event) (episodes []Episode, rest []history.Event) {
 		}
 		if cur == nil || !cur.takes(e, rest) {
 			cur, episodes = &open{began: e.At, fencing: map[string]bool{}}, append(episodes, nil)
-			rest = slices.DeleteFunc(rest, func(c history.Event) bool { return ordered(e).Sub(c.At) > waitsForAction(c) })
+			rest = slices.DeleteFunc(rest, func(c history.Event) bool { return ordered(e).Sub(c.At) > waitsForAction(c, e) })
 		}
 		for _, each := range append(rest, e) {
 			cur.add(each)
@@ -87,7 +87,13 @@ func Settles(events []history.Event) time.Duration {
 	return shortRest
 }
 
-func waitsForAction(cause history.Event) time.Duration { return Settles([]history.Event{cause}) }
+// waitsForAction is long for the demotion of a failed instance, which follows notifications that leave no event.
+func waitsForAction(cause, action history.Event) time.Duration {
+	if cause.Failed && action.Task == policy.TaskDemote && cause.Resource == action.Resource && cause.Node == action.Node {
+		return Longest
+	}
+	return Settles([]history.Event{cause})
+}
 
 // isAction is false for what monitors and checks find.
 func isAction(e history.Event) bool {

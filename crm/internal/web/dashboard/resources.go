@@ -52,7 +52,7 @@ var (
 )
 
 // conditions are the findings that tell how a resource runs now.
-var conditions = []finding.Code{health.CrashLoop, decide.PromotionFails, health.Down, health.Failing, health.CheckNotPassed, health.Degraded}
+var conditions = []finding.Code{health.CrashLoop, decide.PromotionFails, health.Down, health.PromotionWaits, health.Failing, health.CheckNotPassed, health.Degraded}
 
 // place is where an instance is active.
 type place struct {
