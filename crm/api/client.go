@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -188,6 +189,9 @@ func (c *Client) unreachable(ctx context.Context, err error, changes bool) *Erro
 	case errors.Is(err, fs.ErrPermission):
 		return apitypes.Errorf(Privilege, "the control socket %s is for root until enable-acl is true: run this as root, or ask root for a role (see 'crm access --help')", c.socket)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
+		if why, _ := os.ReadFile(apitypes.StartFailureFile(c.socket)); len(why) > 0 {
+			return apitypes.Errorf(NotConnected, "the daemon of this node cannot start: %s", why)
+		}
 		return apitypes.Errorf(NotConnected, c.advice, c.socket)
 	case errors.Is(ctx.Err(), context.Canceled):
 		return interrupted(changes)

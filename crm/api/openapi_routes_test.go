@@ -391,6 +391,8 @@ var routeTexts = map[string]routeText{
 		id: "deliver", summary: "Ask this node about its files and secrets", body: apitypes.DeliveryRequest{}, answer: apitypes.DeliveryAnswer{}, errors: []Kind{NotApplicable},
 		more: "Members use it among each other.", try: `POST /v1/delivery {"verb":"look"}`,
 	},
+	"GET /v1/watchdog-lease/{node}": {id: "getWatchdogLease", summary: "Ask whether a node may feed its watchdog", answer: apitypes.WatchdogLease{}, try: "GET /v1/watchdog-lease/n1", more: "A restarted daemon asks the other members until it has read its own log."},
+
 	"GET /v1/clock": {id: "getClock", summary: "Get this node's time", answer: apitypes.Clock{}, try: "GET /v1/clock", more: "The leader asks the members, and fires jobs by the middle one of their clocks."},
 
 	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},

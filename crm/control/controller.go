@@ -197,6 +197,8 @@ type Controller struct {
 	unledSince map[string]time.Time
 	// configuredAt is when this node saw the last change of the configuration.
 	configuredAt time.Time
+	// testedAt is when this node last began a periodic fence test.
+	testedAt time.Time
 	// releases are the resources that were stopped cleanly a moment ago.
 	releases releases
 	distrust distrust

@@ -19,7 +19,7 @@ func (t *turn) testFencing() {
 		return
 	}
 	tried := map[string]time.Time{}
-	free := time.Time{} // when the next test may begin
+	free := t.c.testedAt.Add(testPause) // when the next test may begin; this node's clock may differ from the cluster's
 	for _, test := range s.FenceTests {
 		at := time.UnixMilli(test.At)
 		tried[test.Target] = at
@@ -46,6 +46,7 @@ func (t *turn) testFencing() {
 	case t.now.Before(at):
 		t.wake(at)
 	case t.propose("test fencing of "+target, state.Command{TestFencing: &state.TestFencing{Target: target}}):
+		t.c.testedAt = t.now
 		t.note("the fencing of %s is tested, as it is every %v", target, every)
 	}
 }

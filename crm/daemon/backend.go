@@ -136,7 +136,9 @@ func (d *Daemon) Cluster() api.Cluster {
 			}
 			am.Links = append(am.Links, link)
 		}
-		c.Members = append(c.Members, am)
+		if c.Members = append(c.Members, am); m.Awaited {
+			c.Awaited = append(c.Awaited, m.Name)
+		}
 	}
 	c.Needed = c.Voters/2 + 1
 	if c.Alone = refused(v, d.net.Refused); c.Alone == "" {
@@ -170,7 +172,7 @@ func takeoverByHand(s *state.State, v core.View) string {
 
 func alone(v core.View, voters int) api.Alone {
 	switch {
-	case v.Waiting && voters == 2:
+	case v.Waiting && voters == 2, slices.ContainsFunc(v.Members, func(m core.MemberView) bool { return m.Awaited }):
 		return api.AloneWaiting
 	case v.Fence.ID != 0:
 		return api.AloneFencing

@@ -135,7 +135,7 @@ func TestHalfARequestHoldsNobodyUpAndWritesNothing(t *testing.T) {
 func TestAFullDiskLosesNoAcknowledgedKey(t *testing.T) {
 	n := newNode(t, "n1")
 	filler := filepath.Join(n.onSmallDisk(), "filler")
-	address, keys := withStore(t, n, "quota = \"256MiB\"\n bytes-per-second = \"1GiB\"")
+	address, keys := withStore(t, n, "quota = \"256MiB\"\n bytes-per-second = \"4MiB\"")
 	const size = 64 << 10
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // reached only if the test fails
 	defer cancel()
@@ -158,16 +158,13 @@ func TestAFullDiskLosesNoAcknowledgedKey(t *testing.T) {
 			for i := 0; err == nil; i++ {
 				err = put(fmt.Sprint(w, "/", i))
 			}
-			t.Logf("writer %d: %v", w, err)
+			if !strings.Contains(err.Error(), "the disk is full on n1") {
+				t.Errorf("writer %d: %v", w, err)
+			}
 		})
 	}
 	writers.Wait()
-	if log := n.exit(); !strings.Contains(log, "no space left") {
-		t.Errorf("the error does not say that the disk is full:\n%.2000s", log)
-	}
-	if err := os.Remove(filler); err != nil {
-		t.Fatal(err)
-	}
+	n.kill()
 	n.start()
 	keys = n.awaitStore(address)
 	for key, revision := range acknowledged.Range {
@@ -176,8 +173,8 @@ func TestAFullDiskLosesNoAcknowledgedKey(t *testing.T) {
 			t.Fatalf("%s was acknowledged at revision %d, and is lost (%v)", key, revision, err)
 		}
 	}
-	if err := put("after"); err != nil {
-		t.Error(err)
+	if err := os.Remove(filler); err != nil || !testenv.Poll(func() bool { return put("after") == nil }) {
+		t.Errorf("no write is accepted after space was freed: %v", err)
 	}
 	t.Logf("the store has %d keys", countKeys(t, keys))
 }

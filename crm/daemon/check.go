@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -74,7 +75,11 @@ func (d *Daemon) peer(node string) (*api.Client, error) {
 	if member.Name == "" {
 		return nil, fmt.Errorf("%s is no member now", node)
 	}
-	return api.NewNodeClient(node, func(ctx context.Context) (net.Conn, error) { return d.net.Dial(ctx, member.ID, "http/1.1") }), nil
+	return d.clientFor(node, member.ID), nil
+}
+
+func (d *Daemon) clientFor(node string, id core.ID) *api.Client {
+	return api.NewNodeClient(node, func(ctx context.Context) (net.Conn, error) { return d.net.Dial(ctx, id, "http/1.1") })
 }
 
 // CheckHere runs the checks that this machine would get as the first node of a cluster with

@@ -161,7 +161,7 @@ func (d *Daemon) proposeFor(ctx context.Context, p control.Propose, answers chan
 		own.Heard = d.lastHeard(l.Node)
 		p.Command.Lost = &own
 	}
-	data, err := p.Command.EncodeFor(d.member.View().Format)
+	data, err := d.encode(p.Command)
 	if err == nil {
 		wait, cancel := context.WithTimeout(ctx, proposalLimit)
 		defer cancel()

@@ -77,6 +77,7 @@ type Daemon struct {
 	unopened       foundFaults                             // ports of the cluster block
 	unserved       foundFaults                             // addresses of the store that can not be opened
 	strained       foundFaults                             // disks that fill, and lasting pressure
+	diskFull       foundFaults
 	firewall       firewallWatch
 	stall          stall
 	lostAlerts     dispatch.Losses
@@ -107,11 +108,12 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 	ready = sync.OnceFunc(ready)
 	for newKeys, switches := true, 0; ; {
 		d, err := start(ctx, cfg, newKeys)
-		if err != nil {
+		if noteStart(ctx, cfg, err); err != nil {
 			return err
 		}
 		d.keySwitches = switches
 		err = d.run(ctx, ready)
+		noteStart(ctx, cfg, nil) // a second daemon may have failed beside this one
 		if ctx.Err() == nil && errors.Is(err, errOtherKeys) {
 			newKeys, switches = !d.newKeys, d.keySwitches+1
 			continue
@@ -241,6 +243,9 @@ func (d *Daemon) startHeartbeats() (cfg membership.Config, err error) {
 	if err != nil {
 		return cfg, err
 	}
+	if err := checkMachine(dir); err != nil {
+		return cfg, err
+	}
 	life, err := membership.CountStart(dir, d.cfg.RunDir)
 	if err != nil {
 		return cfg, err
@@ -255,6 +260,7 @@ func (d *Daemon) startHeartbeats() (cfg membership.Config, err error) {
 	cfg = membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.Name, cfg.Life = dir, d.cfg.RunDir, d.name, life
 	cfg.Transport, cfg.App, cfg.Logger = d.net, d.machine, d.log.Named("membership")
+	cfg.Timing.AwaitFormerVoters = true
 	if cfg.Voice, err = membership.Speak(cfg); err != nil {
 		return cfg, errors.Join(err, d.net.Close())
 	}
@@ -339,7 +345,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests, d.runSettings, d.runAlerts, d.runKeys,
 		d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
-		d.runLags, d.runFigures, d.runFenceMetadata,
+		d.runLags, d.runFigures, d.runFenceMetadata, d.runReserve,
 	)
 }
 

@@ -46,14 +46,9 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	f := &fenceDriver{Daemon: d, stopped: ctx.Done(), events: make(chan fenceloop.Event, eventBuffer), running: map[fenceloop.ID]fenceRequest{}}
 	loop := fenceloop.New(d.name, rand.Float64)
 	var event fenceloop.Event = fenceloop.Started{Notes: readNotes(d.cfg.StateDir)}
-	var judged core.TakeoverRequest
 	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
-		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun}
-		if in.View.Fence != judged {
-			judged = in.View.Fence
-			in.CutOff = judged.ID != 0 && d.cutOffFrom(in.View.Named(judged.Name))
-		}
+		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom}
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
 		}
@@ -127,6 +122,8 @@ func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request
 		done.Err = f.proposeWithRetry(ctx, r.Command)
 	case fenceloop.TakeOver:
 		done.Err = f.takeOver(ctx, r.Receipt, r.Command, false)
+	case fenceloop.StartWithout:
+		_, done.Err = f.member.TakeOver(ctx, r.Member, r.Boot, nil, false)
 	case fenceloop.Barrier:
 		wait, cancel := context.WithTimeout(ctx, proposalLimit)
 		defer cancel()
@@ -194,7 +191,7 @@ func (d *Daemon) takeOver(ctx context.Context, r fencing.Receipt, cmd state.Comm
 		own := *cmd.TakeOver
 		own.Heard, cmd.TakeOver = d.lastHeard(r.Target), &own
 	}
-	data, err := cmd.EncodeFor(d.member.View().Format)
+	data, err := d.encode(cmd)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
 // fence runs a fencing operation and passes its findings and its receipt to the loop.
@@ -125,7 +126,7 @@ func (d *Daemon) beats(ctx context.Context, target string) (<-chan fencing.Targe
 		var last time.Time
 		for {
 			view := d.member.View()
-			if beat := fenceloop.Heartbeat(d.machine.State(), view, target); beat.At.After(last) {
+			if beat := fenceloop.SignOfLife(d.machine.State(), view, target); beat.At.After(last) {
 				last = beat.At
 				select {
 				case ch <- beat:
@@ -206,7 +207,7 @@ func writeNote(dir string, f state.Fencing) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(notePath(dir, f.Target), data, 0o600)
+	return reserve.In(MembershipDir(dir)).Use(0, func() error { return durable.WriteFile(notePath(dir, f.Target), data, 0o600) })
 }
 
 func removeNote(dir, target string) error {

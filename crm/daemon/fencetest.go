@@ -23,7 +23,7 @@ func (d *Daemon) runFenceTests(ctx context.Context) {
 		changed := d.machine.changes.wait()
 		s := d.machine.State()
 		for _, test := range s.FenceTests {
-			if begun[test.ID] || !test.Awaits(d.name, max(s.Clock, time.Now().UnixMilli())) {
+			if begun[test.ID] || !test.Awaits(d.name, max(s.Clock, d.member.View().ClusterTime(time.Now()).UnixMilli())) {
 				continue
 			}
 			begun[test.ID] = true

@@ -70,7 +70,7 @@ func jumped(from, to time.Time) bool {
 // order says whether the log has taken what this node has decided as the leader of a term.
 func (d *Daemon) order(ctx context.Context, term uint64, cmd state.Command) bool {
 	cmd.By, cmd.Term = cmp.Or(cmd.By, d.name), term
-	data, err := cmd.EncodeFor(d.member.View().Format)
+	data, err := d.encode(cmd)
 	if err != nil {
 		return false
 	}

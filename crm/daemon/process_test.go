@@ -403,7 +403,7 @@ func overwrite(t *testing.T, file string, part float64) {
 	}
 }
 
-// TestAFullDiskAcknowledgesNothing fills the disk under a daemon.
+// TestAFullDiskAcknowledgesNothing fills the disk under a daemon that has no reserve.
 func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("left out with -short: writes megabytes of configuration, which takes minutes under the race detector")
@@ -411,6 +411,9 @@ func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 	n := newNode(t, "n1")
 	st := n.onSmallDisk()
 	if err := daemon.InitCluster(n.place(), "test", time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(daemon.MembershipDir(st), "reserve"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n.start()

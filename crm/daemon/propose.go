@@ -12,7 +12,7 @@ import (
 // Propose brings a command to the log and waits until it is applied here.
 func (d *Daemon) Propose(ctx context.Context, cmd state.Command) (state.Outcome, error) {
 	cmd.At = time.Now().UnixMilli()
-	data, err := cmd.EncodeFor(d.member.View().Format)
+	data, err := d.encode(cmd)
 	if r, ok := errors.AsType[*state.Refusal](err); ok {
 		return state.Outcome{Refused: r}, nil
 	}
@@ -28,6 +28,13 @@ func (d *Daemon) Propose(ctx context.Context, cmd state.Command) (state.Outcome,
 		return state.Outcome{}, core.ErrOutcomeUnknown
 	}
 	return answer, nil
+}
+
+// encode renders a command for the log, with the cluster's time.
+func (d *Daemon) encode(cmd state.Command) ([]byte, error) {
+	v := d.member.View()
+	cmd.SetClock(v.ClusterTime(time.Now()))
+	return cmd.EncodeFor(v.Format)
 }
 
 // proposeWithRetry proposes a command until the log applies or refuses it. The command must be

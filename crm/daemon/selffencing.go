@@ -208,6 +208,9 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 // confirmMembership asks a majority whether this node is a member and is not being fenced. Every ordered
 // fencing is in the log before it begins.
 func (d *Daemon) confirmMembership(ctx context.Context) error {
+	if !d.member.Replayed() {
+		return d.leaseFromPeers(ctx)
+	}
 	if err := d.member.Barrier(ctx); err != nil {
 		return err
 	}
@@ -215,7 +218,7 @@ func (d *Daemon) confirmMembership(ctx context.Context) error {
 	if fencejob.WantsReboot(s.Fencing[d.name], d.member.View().Boot) {
 		return errRebootOrdered
 	}
-	if n := s.Nodes[d.name]; n == nil || n.Phase != state.PhaseMember || s.Fencing[d.name] != nil {
+	if !s.MayFeedWatchdog(d.name) {
 		return errors.New("this node is no member now, or is being fenced")
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"google.golang.org/grpc/codes"
@@ -71,12 +72,12 @@ func (d *Daemon) notListening(u unopened[settings.Endpoint]) fault.Fault {
 // ZooKeeper has the figures of this node's clients, for the API.
 func (d *Daemon) ZooKeeper() zkserve.Stats { return d.zk.Stats() }
 
-// storeFaults say why applications get no answer on this node.
-func (d *Daemon) storeFaults() fault.List {
-	if d.machine.store.Err() == nil {
-		return d.unserved.list()
+// storeFaults say why applications get no answer on this node, or cannot write.
+func (d *Daemon) storeFaults() (out fault.List) {
+	if d.machine.store.Err() != nil {
+		out = fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and answers no application: the daemon's log says why"}}
 	}
-	return append(fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and answers no application: the daemon's log says why"}}, d.unserved.list()...)
+	return slices.Concat(out, d.unserved.list(), d.diskFull.list())
 }
 
 // Store is the applications' store, for the API.

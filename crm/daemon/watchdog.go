@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // A watchdog promise is a log entry by which this node undertakes to reset itself when no
@@ -35,6 +37,36 @@ func (d *Daemon) promiseOf(node string) (boot uint64, timeout time.Duration, err
 		return 0, 0, fmt.Errorf("%s is not watched by its watchdog: see the log of its daemon", node)
 	}
 	return n.Boot, time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond, nil
+}
+
+// leaseFromPeers is confirmMembership while this daemon replays its log, which may outlast the watchdog's timeout.
+func (d *Daemon) leaseFromPeers(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	roster, err := d.member.Roster(ctx) // the view is as old as the replayed state
+	if err != nil {
+		return err
+	}
+	members := roster.Members
+	answers := make(chan bool, len(members))
+	for _, m := range members {
+		d.work.Go(func() {
+			answers <- m.Name != d.name && m.Role == core.Voter && !m.Witness && d.grantsLease(ctx, m.Peer)
+		})
+	}
+	for range members {
+		if <-answers {
+			return nil
+		}
+	}
+	return errors.New("no other node confirms that this node is a member")
+}
+
+func (d *Daemon) grantsLease(ctx context.Context, peer core.Peer) bool {
+	client := d.clientFor(peer.Name, peer.ID)
+	defer client.Close()
+	lease, err := client.WatchdogLease(ctx, d.name)
+	return err == nil && lease.Granted
 }
 
 // startPromise keeps the promise in step with the watchdog. Arming the returned machine makes the

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -142,10 +144,18 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 }
 
 // protected reports whether a fence device works, judged by the agent's true answers to the
-// operations that the log has recorded.
-func (t *truth) protected(c *state.Command, s *state.State) bool {
+// operations that the log has recorded. A device that has worked as it is configured now needs no node.
+func (t *truth) protected(c *state.Command, before, s *state.State) bool {
 	if c != nil && c.Result != nil && c.Result.Resource == "power" {
 		t.devices[c.Result.Node] = t.works[c.Result.Op] || c.Result.Op == "" && c.Result.Record.RC == 0
+		if op := before.Pending[c.Result.Op]; t.works[c.Result.Op] && op != nil {
+			t.proven = op.Action.Params
+		} else if op != nil && op.Action.Task == policy.TaskStart && !c.Result.Void {
+			t.proven = nil
+		}
+	}
+	if all := fencejob.Devices(s.Config.Policy); len(all) > 0 && t.proven != nil && maps.Equal(all[0].Params, t.proven) && s.Settings.Resources["power"].TargetRole == "" {
+		return true
 	}
 	for name, works := range t.devices {
 		if n := s.Nodes[name]; works && n != nil && n.History["power"] != nil {

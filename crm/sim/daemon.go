@@ -64,13 +64,19 @@ var errTimeout = errors.New("no answer in time")
 const proposalLimit = 10 * time.Second
 
 func (h *host) startDaemon() {
-	h.starts++
+	if h.voice == nil {
+		h.starts++
+	}
 	n, err := core.New(h.clock(), core.Options{
 		Config: h.w.timing, Self: h.self, Boot: h.boot, Incarnation: h.starts, Stored: h.disk.read(), Seed: h.seed, Format: h.format,
 	})
 	if err != nil {
 		h.w.violate("I2", "%s does not start from its own disk: %v", h.name, err)
 		return
+	}
+	if h.voice != nil {
+		n.Succeed(h.voice)
+		h.voice = nil
 	}
 	d := &daemon{
 		h: h, node: n, inc: h.starts, began: h.w.now, state: h.w.machine.first, waiting: map[uint64]func(reply){},
@@ -209,7 +215,9 @@ func (d *daemon) fatal(err error) {
 		return
 	}
 	if s := (*core.StartOver)(nil); errors.As(err, &s) {
-		h.w.violate("I7", "%s is taken for one whose disk forgot: %v", h.name, err) // no disk does so here
+		if h.startOver(s); !h.reverted {
+			h.w.violate("I7", "%s is taken for one whose disk forgot: %v", h.name, err)
+		}
 		return
 	}
 	h.restartDaemon(2 * time.Second)
@@ -250,7 +258,7 @@ func (d *daemon) propose(c state.Command, term uint64, then func(reply)) {
 }
 
 func (d *daemon) proposeStamped(c state.Command, term uint64, then func(reply)) {
-	data, err := c.EncodeFor(d.view.Format)
+	data, err := d.encode(c)
 	if r, ok := errors.AsType[*state.Refusal](err); ok {
 		then(reply{out: state.Outcome{Refused: r}})
 		return
@@ -260,6 +268,12 @@ func (d *daemon) proposeStamped(c state.Command, term uint64, then func(reply)) 
 		return
 	}
 	d.ask(proposalLimit, func(key uint64) core.Input { return core.Propose{Key: key, Data: data, LeaderTerm: term} }, then)
+}
+
+// encode renders a command for the log, with the cluster's time.
+func (d *daemon) encode(c state.Command) ([]byte, error) {
+	c.SetClock(d.node.View().ClusterTime(d.clock()))
+	return c.EncodeFor(d.view.Format)
 }
 
 // firstPause is the pause before a failed proposal is first repeated.

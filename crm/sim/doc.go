@@ -11,7 +11,7 @@
 //	          ▼
 //	        invariants after every event; everything runs when the faults are over
 //
-// The invariants are the product's promises, I1 to I36. docs/dev/testing.md lists them; here is
+// The invariants are the product's promises, I1 to I39. docs/dev/testing.md lists them; here is
 // what they come to:
 //
 //   - nothing runs twice, and nothing that was acknowledged is lost (I1 to I5);
@@ -23,7 +23,8 @@
 //     nothing is touched in maintenance (I13 to I15);
 //   - nothing starts on an unfit node while a fit one could take it (I16);
 //   - applications see one order of their writes, miss no event, and lose no session or lock early (I19 to I28);
-//   - a job's run happens once (I29 to I31), and a roll takes out only what the cluster can spare (I32 to I36).
+//   - a job's run happens once (I29 to I31), and a roll takes out only what the cluster can spare (I32 to I36);
+//   - a service runs whenever it can, waits for nothing unrelated, and no clock moves the cluster's time (I37 to I39).
 //
 // A seed decides everything: equal seeds give equal traces, byte for byte.
 // Modelled, because the real thing has goroutines or does I/O, are the daemon's

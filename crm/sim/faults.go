@@ -173,6 +173,20 @@ var kinds = map[string]kind{
 	"disk-dead":     {"the disk of NODE hangs", 0, time.Minute, theNode, hangDisk, nothing},
 	"break-primary": {"the promoted instance breaks", 0, time.Second, nobody, breakPrimary, nothing},
 	"slow-roles":    {"promotions and demotions take long", 0, 40 * time.Second, nobody, slowRoles, allBehave},
+
+	// These are drawn by drawPair.
+	"carrier":         {"the cable of NODE is pulled", 0, 30 * time.Second, theNode, pullCable(1), pullCable(-1)},
+	"outage":          {"the network is down", 0, 6 * time.Second, everybody, cutEverybody(1), cutEverybody(-1)},
+	"disks-full":      {"all disks are full", 0, time.Minute, nobody, fillAll, nothing},
+	"revert":          {"NODE is reverted to a snapshot, which it has kept", 0, 15 * time.Second, theNode, revert, nothing},
+	"revert-survivor": {"NODE is reverted to a snapshot from an outage of WITH, which it has kept", 0, 20 * time.Second, both, revertSurvivor, nothing},
+	"clone-disk":      {"another machine runs with a copy of the disk of NODE", 0, 15 * time.Second, nobody, cloneDisk, nothing},
+	"clock":           {"the clock of NODE is wrong by a day", 0, 15 * time.Second, theNode, setClock(1), setClock(-1)},
+	"slow-replay":     {"the daemon of NODE restarts and reads its log", 0, 12 * time.Second, theNode, replaySlowly, nothing},
+	"long-stop":       {"the stop of web takes long", 0, 30 * time.Second, nobody, takesLong("web", agents.Stop), allBehave},
+	"slow-device":     {"the start of the fence device takes long", 0, 30 * time.Second, nobody, takesLong("power", agents.Start), allBehave},
+	// Not drawn: as with fence-blind, nothing can tell if the machine is also cut off.
+	"migrated": {"NODE has left its fence device's hypervisor, and its daemon freezes", 0, 20 * time.Second, theNode, migrate, nothing},
 }
 
 func hangDisk(w *world, f Fault, h, _ *host) { h.disk.hang = w.now.Add(f.For) }
@@ -336,6 +350,8 @@ func (w *world) inject(f Fault) {
 	for _, o := range w.hosts {
 		if k.blames == everybody || k.blames == pendingTargets && w.now.Before(o.blamed) || k.blames >= theNode && o == h || k.blames == both && o == with {
 			o.blamed = later(o.blamed, w.now.Add(f.For+faultGrace))
+			o.faults++
+			w.after(f.For, func() { o.faults-- })
 		}
 	}
 	if k.blames == theLinks {

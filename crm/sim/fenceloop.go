@@ -43,7 +43,7 @@ func (d *daemon) stepFencing(events ...fenceloop.Event) {
 		return
 	}
 	for ; len(d.fenceEvents) > 0 && d.h.daemon == d; d.fenceEvents = d.fenceEvents[1:] {
-		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), MayRun: d.h.runs.Names}
+		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), MayRun: d.h.runs.Names, CutOff: d.h.lacksCarrier}
 		for _, effect := range d.fenceLoop.Step(in, d.fenceEvents[0]) {
 			d.applyFenceEffect(effect)
 		}
@@ -86,6 +86,8 @@ func (d *daemon) startFenceRequest(id fenceloop.ID, request fenceloop.Request) {
 		d.insistWhile(func() bool { return !d.cancelled[id] }, r.Command, firstPause, func(a reply) { done(a.failure()) })
 	case fenceloop.TakeOver:
 		d.takeOver(r.Receipt, r.Command, done)
+	case fenceloop.StartWithout:
+		d.ask(proposalLimit, func(key uint64) core.Input { return core.TakeOver{Key: key, Name: r.Member, Boot: r.Boot} }, func(a reply) { done(a.err) })
 	case fenceloop.Barrier:
 		d.barrier(proposalLimit, done)
 	case fenceloop.WriteNote:
@@ -122,7 +124,7 @@ func (w *world) fenceDevices(s *state.State) fenceloop.Devices {
 // takeOver makes this node a majority, and c the first thing that it decides.
 func (d *daemon) takeOver(r fencing.Receipt, c state.Command, then func(error)) {
 	c.At = d.clock().UnixMilli()
-	data, err := c.EncodeFor(d.view.Format)
+	data, err := d.encode(c)
 	if err != nil {
 		then(err)
 		return
@@ -167,7 +169,7 @@ func (o *fenceOp) listen() {
 		return
 	}
 	d, view := o.d, o.d.node.View()
-	if beat := fenceloop.Heartbeat(d.state, view, o.Spec.Target); beat.At.After(o.beat) {
+	if beat := fenceloop.SignOfLife(d.state, view, o.Spec.Target); beat.At.After(o.beat) && !(beat.Kernel && d.h.w.opts.mutant.ignoresKernel) {
 		o.beat = beat.At
 		o.step(beat)
 	}

@@ -62,6 +62,10 @@ type host struct {
 	unstopped  map[string]uint64 // per resource whose last stop has failed, the boot of that
 	edition    int               // how many machines have had this name before
 	lacking    []string          // resources whose secret it has lost
+	faults     int               // that affect it now
+	unplugged  int               // faults that have pulled its cable
+	reverted   bool              // its disk was replaced by an old copy
+	voice      *core.Voice       // of a daemon that is reading its log
 }
 
 // clock is what a host's own clock shows.
@@ -119,6 +123,7 @@ func (h *host) stop(why string) {
 
 // endDaemon ends the daemon and nothing else.
 func (h *host) endDaemon() {
+	h.voice = nil
 	if h.daemon != nil {
 		h.daemon, h.silent = nil, h.w.now
 		h.disk.tear(h.w)

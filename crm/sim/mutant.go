@@ -50,6 +50,18 @@ type mutant struct {
 	heartbeatsSuffice bool
 	// silentKernels leaves probes unanswered while a daemon pauses, as if the daemon had to answer them.
 	silentKernels bool
+	// ignoresKernel believes a device although the target's kernel answers.
+	ignoresKernel bool
+	// ignoresCarrier lets a node without a carrier fence as early as its peer.
+	ignoresCarrier bool
+	// trustsOwnDisk lets an only voter start without the former voters.
+	trustsOwnDisk bool
+	// startsAnywhere starts a daemon on a copy of another machine's disk.
+	startsAnywhere bool
+	// noReserve fails every write on a full disk.
+	noReserve bool
+	// awaitsAllStops starts nothing while web is being stopped without quorum.
+	awaitsAllStops bool
 }
 
 // mutate gives the state and the data that an entry has under a mutant.

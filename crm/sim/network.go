@@ -35,6 +35,9 @@ type packet struct {
 func (p *packet) happen() {
 	w := p.from.w
 	h := w.member(p.to)
+	if h != nil && h.voice != nil && p.link >= 0 && w.net.cut[[2]*host{p.from, h}] == 0 {
+		h.voice.Receive(p.input(h.clock()).(core.Datagram))
+	}
 	if h == nil || h.daemon == nil || w.net.cut[[2]*host{p.from, h}] > 0 {
 		return
 	}

@@ -78,7 +78,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I36, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I39, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -98,6 +98,9 @@ type Stats struct {
 	Fencings  int           `json:"fencings"`  // running machines switched off
 	Moves     int           `json:"moves"`     // resources started elsewhere than before
 	Takeovers int           `json:"takeovers"` // by one of two voters
+
+	NodeSeconds int `json:"node-seconds,omitempty"` // of all nodes while faults occurred
+	Excused     int `json:"excused,omitempty"`      // those in which a fault would have justified a fencing
 
 	Calls   int `json:"calls,omitempty"`   // reads and writes of applications that were answered
 	Watched int `json:"watched,omitempty"` // events that a watch has had
@@ -119,6 +122,8 @@ func (s *Stats) Add(o Stats) {
 	s.Fencings += o.Fencings
 	s.Moves += o.Moves
 	s.Takeovers += o.Takeovers
+	s.NodeSeconds += o.NodeSeconds
+	s.Excused += o.Excused
 	s.Calls += o.Calls
 	s.Watched += o.Watched
 	s.Locks += o.Locks
@@ -141,6 +146,7 @@ type Result struct {
 func Run(ctx context.Context, o Options) (Result, error) {
 	defer seeded(o.Seed)()
 	w := newWorld(o)
+	w.timing.AwaitFormerVoters = !o.mutant.trustsOwnDisk
 	w.form()
 	faults := w.opts.Faults
 	for _, f := range faults {
@@ -148,6 +154,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	}
 	w.after(0, w.client)
 	w.after(0, w.watchStalls)
+	w.after(0, w.watchServices)
 	if o.Clients {
 		w.after(0, w.superviseApplications)
 	}
@@ -163,6 +170,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 			return Result{}, err
 		}
 		w.run(time.Second)
+		w.countExcuses()
 	}
 	w.endRollLosses()
 	w.heal()
@@ -203,6 +211,8 @@ func newWorld(o Options) *world {
 		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
 		if o.FailureTimeout != 0 {
 			o.Faults = drawHiccups(rand.New(rand.NewPCG(o.Seed, 8)), o.members(), o.Duration, o.Faults)
+		} else if !o.Clients && !o.Jobs && !o.Rolls {
+			o.Faults = drawPair(rand.New(rand.NewPCG(o.Seed, 9)), o.Nodes, o.Duration, o.Faults)
 		}
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()

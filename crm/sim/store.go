@@ -87,6 +87,9 @@ func (d *daemon) restore(data []byte) error {
 func (d *daemon) begin(op kv.Op, then func(kv.Result)) {
 	r, err := datalane.NewRequest(op, then)
 	if err == nil {
+		err = r.CheckSpace(d.state, d.h.name)
+	}
+	if err == nil {
 		err = d.queue.Add(d.clock(), r)
 	}
 	if err != nil {

@@ -31,6 +31,9 @@ type truth struct {
 	devices     map[string]bool   // by node, whether the fence device worked there when the log last heard of it
 	maintenance uint64            // the entry since which the cluster is in maintenance; 0: it is not
 	exposed     uint64            // the entry since which no fence device works; 0: one does
+	proven      map[string]string // the parameters with which the fence device has worked, and not failed since
+	view        core.View         // of the latest leader
+	waits       map[string]waits  // by service
 	outage      outage
 	concerned   map[string]time.Time // until when something happens to a resource that is reason to stop it
 }
@@ -38,7 +41,7 @@ type truth struct {
 func newTruth() truth {
 	return truth{
 		single: slices.Clone(single), concerned: map[string]time.Time{}, works: map[string]bool{}, devices: map[string]bool{}, fencedFor: map[string]bootOf{}, last: map[string]*host{}, leaders: map[uint64]core.ID{}, log: map[uint64]core.Entry{}, state: state.New(),
-		orders: map[uint64]uint64{}, known: map[uint64]uint64{},
+		orders: map[uint64]uint64{}, known: map[uint64]uint64{}, waits: map[string]waits{},
 	}
 }
 
@@ -50,7 +53,7 @@ func (t *truth) look(w *world) {
 			continue
 		}
 		var on *host
-		for _, h := range w.hosts {
+		for _, h := range append(slices.Clip(w.hosts), w.originals...) {
 			if !h.up || h.agent.State(rsc) == fake.Stopped || !w.writes(h) || rsc == thing(twin) && t.stuckTwin(h) {
 				continue
 			}
@@ -81,6 +84,9 @@ func (t *truth) started(h *host, rsc string) {
 func (t *truth) leads(d *daemon) {
 	if !d.view.Leading {
 		return
+	}
+	if d.view.Term >= t.view.Term {
+		t.view = d.view
 	}
 	old, known := t.leaders[d.view.Term]
 	if known && old != d.h.id {
@@ -122,7 +128,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 		}
 		w.log("log", "%d: %.200s: %s", e.Index, e.Data, verdict)
 	}
-	if exposed := !t.protected(out.Command, next); !exposed {
+	if exposed := !t.protected(out.Command, before, next); !exposed {
 		t.exposed = 0
 	} else if t.exposed == 0 {
 		t.exposed = e.Index
@@ -143,6 +149,7 @@ func (t *truth) checkCommand(w *world, before *state.State, e core.Entry, out st
 		if c.Term != 0 && c.Term != e.Term {
 			w.violate("I5", "what was decided in term %d counts in term %d: %.200s", c.Term, e.Term, e.Data)
 		}
+		t.checkClock(w, c)
 		if c.FenceBegin != nil {
 			t.checkFenceOrder(w, before, c.FenceBegin)
 			t.checkColdStart(w, before, c)

@@ -52,6 +52,11 @@ func (d *daemon) reportFaults() {
 	for _, rsc := range slices.Compact(slices.Sorted(slices.Values(d.h.lacking))) {
 		faults = append(faults, fault.Fault{Code: code, Resource: rsc, Text: "it lacks the secret"})
 	}
+	if d.h.w.disksFull.After(d.h.w.now) {
+		faults, format = append(faults, fault.Fault{Code: fault.NoSpace}), d.view.Format
+	} else if d.state.Nodes[d.h.name].DiskIsFull() {
+		format = d.view.Format
+	}
 	if due := d.state.ReportFaults(d.h.name, faults, format); len(due) > 0 {
 		d.reporting, due[0].By = true, d.h.name
 		d.propose(due[0], 0, func(reply) { d.reporting = false })

@@ -72,12 +72,11 @@ func (d *daemon) confirmMembership() {
 	asked := d.h.monotonic()
 	d.barrier(proposalLimit, func(err error) {
 		d.asking = false
-		n := d.state.Nodes[d.h.name]
 		if err == nil && fencejob.WantsReboot(d.state.Fencing[d.h.name], d.h.boot) && !d.h.w.opts.mutant.alwaysFeeds {
 			d.h.reset("it does what the majority wants")
 			return
 		}
-		if !d.h.w.opts.mutant.alwaysFeeds && (err != nil || n == nil || n.Phase != state.PhaseMember || d.state.Fencing[d.h.name] != nil) {
+		if !d.h.w.opts.mutant.alwaysFeeds && (err != nil || !d.state.MayFeedWatchdog(d.h.name)) {
 			return
 		}
 		if d.watch == nil {

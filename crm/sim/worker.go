@@ -92,6 +92,10 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 		return
 	}
 	alone := d.ends.For(d.state, op)
+	if d.h.w.opts.mutant.awaitsAllStops && d.ended["web"] && busy(d.lanes, "web") && op.Action.HistoryID != "web" {
+		d.after(time.Second, func() { d.carryOut(op, done) })
+		return
+	}
 	void := alone.Voids(op) || d.ended[op.Action.HistoryID] && alone.VoidsAfterEnd(op)
 	if void && !d.h.w.opts.mutant.runsStaleOrders {
 		d.voidWhenHeard(op, d.clock().Add(alone.HoldTime(op)), done)

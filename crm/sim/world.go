@@ -19,6 +19,8 @@ type world struct {
 	queue     events
 	order     uint64
 	hosts     []*host
+	originals []*host   // machines whose clone has taken their place
+	disksFull time.Time // until then
 	net       network
 	power     power
 	calm      bool // only people and agents make mistakes

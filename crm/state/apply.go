@@ -63,7 +63,7 @@ func Apply(s *State, e Entry) (*State, Outcome) {
 	if err != nil {
 		return &next, Outcome{Refused: refuse(Invalid, "%v", err), Index: e.Index, Version: s.Config.Version}
 	}
-	next.Clock = max(next.Clock, c.At)
+	next.advanceClock(c)
 	if c.Term != 0 && c.Term != e.Term {
 		return &next, Outcome{
 			Refused: refuse(Stale, "decided in term %d, committed in term %d", c.Term, e.Term),

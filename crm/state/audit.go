@@ -40,7 +40,7 @@ func (t *transition) audit(about AuditRecord, format string, args ...any) {
 	if t.c.Log < 9 {
 		about = AuditRecord{}
 	}
-	about.At, about.By, about.What = t.c.At, t.c.By, fmt.Sprintf(format, args...)
+	about.At, about.By, about.What = t.c.clusterTime(), t.c.By, fmt.Sprintf(format, args...)
 	t.s.Audit = bounded(t.s.Audit, keepAudit, about)
 }
 

@@ -155,7 +155,7 @@ func (t *transition) restore(r *RestoreBackup) *Refusal {
 		}
 	}
 	set.Rules = slices.DeleteFunc(slices.Clone(r.Settings.Rules), func(m ManualRule) bool {
-		return m.Expires != 0 && m.Expires < t.c.At/1000 || !t.knownNode(m.Node)
+		return m.Expires != 0 && m.Expires < t.c.clusterTime()/1000 || !t.knownNode(m.Node)
 	})
 	t.s.Settings, t.s.Attributes = set, attributes
 	for _, name := range mapkeys.Sorted(t.s.Nodes) {

@@ -5,13 +5,16 @@ import "github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
 // Command is one change, as it travels through the log. Exactly one of the
 // pointers is set.
 type Command struct {
-	At   int64  `json:"at"`             // proposed, Unix milliseconds: the only time that Apply knows
+	At   int64  `json:"at"`             // proposed, in Unix milliseconds of the proposer's clock
 	By   string `json:"by,omitempty"`   // the author: "root@n1", or a node's name
 	Term uint64 `json:"term,omitempty"` // set on a controller's commands: refused in any other term
 
 	// Log is the log's format when the command was proposed, from 9 on; see [Command.EncodeFor].
 	// Apply fills in the fields that the state has gained in a format only if Log has reached it.
 	Log uint64 `json:"log,omitempty"`
+
+	// Clock is the cluster's time at At, if the proposer's clock is wrong; see [Command.SetClock].
+	Clock int64 `json:"clock,omitempty"`
 
 	Once *Once `json:"once,omitempty"` // set beside another pointer, for a request with an idempotency key
 

@@ -68,7 +68,7 @@ func (s *State) SignedOut(who, session string, term, index uint64) bool {
 func (t *transition) addCertificate(issued *Certificate) *Refusal {
 	c := *issued
 	all := clone(t.s.Certificates)
-	maps.DeleteFunc(all, func(_ string, old Certificate) bool { return old.Expires < t.c.At })
+	maps.DeleteFunc(all, func(_ string, old Certificate) bool { return old.Expires < t.c.clusterTime() })
 	old, renewed := all[c.Key]
 	switch {
 	case c.Key == "" || c.Name == "":
@@ -80,7 +80,7 @@ func (t *transition) addCertificate(issued *Certificate) *Refusal {
 	case !renewed && len(all) >= MaxCertificates:
 		return refuse(Conflict, "a cluster keeps at most %d certificates, including revoked ones until they expire", MaxCertificates)
 	}
-	c.Author, c.At, c.Revoked = t.c.By, t.c.At, 0
+	c.Author, c.At, c.Revoked = t.c.By, t.c.clusterTime(), 0
 	all[c.Key] = c
 	t.s.Certificates = all
 	t.audit(AuditRecord{Action: AuditCredential}, "issued the certificate %s to %s, with the roles %s", c.ID(), c.Name, strings.Join(c.Roles, ", "))
@@ -94,7 +94,7 @@ func (t *transition) revokeCertificates(r *RevokeCertificates) *Refusal {
 			return refuse(NoSuch, "there is no certificate %.12s", key)
 		}
 		if c.Revoked == 0 {
-			c.Revoked = max(t.c.At, 1)
+			c.Revoked = max(t.c.clusterTime(), 1)
 			t.putCertificate(c)
 			t.audit(AuditRecord{Action: AuditCredential}, "revoked the certificate %s of %s", c.ID(), c.Name)
 		}
@@ -113,7 +113,7 @@ var certificatesBackup = backupPart{
 func (t *transition) restoreCertificates(r *RestoreBackup) {
 	for _, key := range mapkeys.Sorted(r.Certificates) {
 		c := r.Certificates[key]
-		if now, known := t.s.Certificates[key]; c.Key == key && c.Expires >= t.c.At && (!known || now.Revoked == 0 && c.Revoked != 0) {
+		if now, known := t.s.Certificates[key]; c.Key == key && c.Expires >= t.c.clusterTime() && (!known || now.Revoked == 0 && c.Revoked != 0) {
 			t.putCertificate(c)
 		}
 	}
@@ -132,7 +132,7 @@ func (t *transition) endSessions(e *EndSessions) *Refusal {
 	if e.Session != "" && e.Who == "" {
 		return refuse(Invalid, "a session belongs to somebody")
 	}
-	next, singles := SignOut{EndSessions: *e, Index: t.s.Index, Term: t.s.Term, At: t.c.At}, 0
+	next, singles := SignOut{EndSessions: *e, Index: t.s.Index, Term: t.s.Term, At: t.c.clusterTime()}, 0
 	for _, o := range t.s.SignOuts {
 		if o.Who == e.Who && o.Session != "" {
 			singles++
@@ -144,7 +144,7 @@ func (t *transition) endSessions(e *EndSessions) *Refusal {
 	const margin = 24 * time.Hour // for clocks that differ
 	t.s.SignOuts = append(slices.DeleteFunc(slices.Clone(t.s.SignOuts), func(o SignOut) bool {
 		covered := next.Who == "" || next.Who == o.Who && (next.Session == "" || next.Session == o.Session)
-		return covered || o.At < t.c.At-(MaxSession+margin).Milliseconds()
+		return covered || o.At < t.c.clusterTime()-(MaxSession+margin).Milliseconds()
 	}), next)
 	// Anybody who may look can sign out, and must not push the changes of others out of the audit.
 	text, n := "ended the sessions of "+cmp.Or(next.Who, "everybody"), len(t.s.Audit)

@@ -68,7 +68,7 @@ func (t *transition) setDraft(c *SetDraft) *Refusal {
 		delete(drafts, c.Name)
 		t.audit(AuditRecord{Action: AuditDraft}, "deleted the draft %s", c.Name)
 	} else {
-		drafts[c.Name] = Draft{Name: c.Name, Revision: t.s.Index, Author: t.c.By, At: t.c.At, DraftText: c.DraftText}
+		drafts[c.Name] = Draft{Name: c.Name, Revision: t.s.Index, Author: t.c.By, At: t.c.clusterTime(), DraftText: c.DraftText}
 	}
 	if !exists {
 		t.audit(AuditRecord{Action: AuditDraft}, "created the draft %s", c.Name)

@@ -48,6 +48,9 @@ func (n *Node) Faults() fault.List {
 	return n.Report.Faults
 }
 
+// DiskIsFull reports whether the node writes its log into reserved space.
+func (n *Node) DiskIsFull() bool { return len(n.Report.Faults.Of(fault.NoSpace)) > 0 }
+
 // ReportFaults returns the commands by which a node makes these its faults, in a log of the given format.
 // There are none if the state has them already.
 func (s *State) ReportFaults(node string, faults fault.List, format uint64) (out []Command) {

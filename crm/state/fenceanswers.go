@@ -22,7 +22,7 @@ func (t *transition) noteAnswer(op *Operation, rec policy.OpRecord) {
 // noteTested does the same for the devices that have given only good answers in a fence test. One that
 // began before the last change may have asked a device as it was.
 func (t *transition) noteTested(test *FenceTest, a TestAnswer) {
-	if test.At <= t.s.Config.At {
+	if t.precedesConfig(test) {
 		return
 	}
 	for _, d := range a.Devices {

@@ -81,7 +81,7 @@ func (t *transition) updateDoubts(e *FenceEnd) {
 	}
 	for _, doubt := range e.Doubts {
 		t.dropDoubts(func(d FenceDoubt) bool { return d.Target == e.Target && d.Device == doubt.Device })
-		t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: doubt, Target: e.Target, At: t.c.At})
+		t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: doubt, Target: e.Target, At: t.c.clusterTime()})
 		t.touch("nodes")
 	}
 }
@@ -121,7 +121,7 @@ func (t *transition) crossed(f *Fencing, e *FenceEnd) string {
 func (t *transition) doubtCrossed(e *FenceEnd, other string) {
 	for _, device := range e.Receipt.Devices {
 		text := fmt.Sprintf("%s was asked to switch %s off, and %s went down too: the devices of %[2]s and %[3]s may be swapped", device, e.Target, other)
-		t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: fencing.Doubt{Device: device, Text: text}, Target: e.Target, At: t.c.At})
+		t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: fencing.Doubt{Device: device, Text: text}, Target: e.Target, At: t.c.clusterTime()})
 	}
 }
 
@@ -149,7 +149,7 @@ func (t *transition) clearDoubts(target string) {
 //
 // Invariant: a device that calls a running node off does not confirm the fencing of that node.
 func (t *transition) notePlugs(test *FenceTest, answer TestAnswer) {
-	if test.At <= t.s.Config.At {
+	if t.precedesConfig(test) {
 		return
 	}
 	for _, a := range answer.Devices {
@@ -159,7 +159,7 @@ func (t *transition) notePlugs(test *FenceTest, answer TestAnswer) {
 		t.dropDoubts(func(d FenceDoubt) bool { return d.Foreign && d.Target == test.Target && d.Device == a.Device })
 		if a.Foreign {
 			text := fmt.Sprintf("%s says that %s is off, and it runs: that is the plug of another machine", a.Device, test.Target)
-			t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: fencing.Doubt{Device: a.Device, Text: text, Foreign: true}, Target: test.Target, At: t.c.At})
+			t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: fencing.Doubt{Device: a.Device, Text: text, Foreign: true}, Target: test.Target, At: t.c.clusterTime()})
 			t.touch("nodes")
 		}
 	}

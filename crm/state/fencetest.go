@@ -58,7 +58,7 @@ func (t *transition) testFencing(c *TestFencing) *Refusal {
 	if t.s.Nodes[c.Target] == nil {
 		return refuse(NoSuch, "there is no node %s", c.Target)
 	}
-	test := FenceTest{ID: fmt.Sprintf("t%d", t.s.Index), Target: c.Target, At: t.c.At, By: t.c.By, Asked: t.s.OthersAtWork(c.Target)}
+	test := FenceTest{ID: fmt.Sprintf("t%d", t.s.Index), Target: c.Target, At: t.c.clusterTime(), By: t.c.By, Asked: t.s.OthersAtWork(c.Target)}
 	if len(test.Asked) == 0 {
 		return refuse(Conflict, "no other node is here to fence %s, and none can confirm its own end", c.Target)
 	}
@@ -78,7 +78,7 @@ func (t *transition) fenceTested(c *FenceTested) *Refusal {
 	test.Answers[c.Node] = c.Answer
 	t.notePlugs(test, c.Answer)
 	if n := t.node(test.Target); n != nil && c.Answer.OK {
-		n.Proven = FenceProof{At: t.c.At, By: c.Node}
+		n.Proven = FenceProof{At: t.c.clusterTime(), By: c.Node}
 		t.clearDoubts(test.Target)
 		if c.Remember {
 			t.noteTested(test, c.Answer)

@@ -40,7 +40,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 		return r
 	}
 	running := t.s.Fencing[f.Target]
-	op := Fencing{ID: fmt.Sprintf("f%d", t.s.Index), Begun: t.c.At, Requested: f.Requested, Manual: f.Manual}
+	op := Fencing{ID: fmt.Sprintf("f%d", t.s.Index), Begun: t.c.clusterTime(), Requested: f.Requested, Manual: f.Manual}
 	if running != nil {
 		if f.Attempt != running.Attempt+1 {
 			return refuse(Stale, "attempt %d on node %s is not the next one", f.Attempt, f.Target)
@@ -58,7 +58,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 	}
 	if n.Phase == PhaseMember && op.Running {
 		n = t.node(f.Target) // a member that is about to be fenced follows no further orders
-		n.Phase, n.Since = PhaseLost, t.c.At
+		n.Phase, n.Since = PhaseLost, t.c.clusterTime()
 	}
 	if op.Running {
 		t.cutOff(f.Target)
@@ -85,7 +85,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	t.updateDoubts(e)
 	rec := FenceRecord{
 		ID: f.ID, Target: f.Target, Boot: f.Boot, Action: f.Action, Executor: e.Executor, Requested: f.Requested,
-		Reason: f.Reason, Begun: f.Begun, Ended: t.c.At, Index: t.s.Index, Error: e.Error,
+		Reason: f.Reason, Begun: f.Begun, Ended: t.c.clusterTime(), Index: t.s.Index, Error: e.Error,
 		Doubts: e.Doubts,
 	}
 	if e.Receipt == nil {
@@ -110,7 +110,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	if crossed != "" {
 		t.doubtCrossed(e, crossed)
 	} else if c := e.Receipt.Class; (c == fencing.Power || c == fencing.Fabric) && !t.duringManualFencing() {
-		t.node(f.Target).Proven = FenceProof{At: t.c.At, By: e.Executor, Fenced: true}
+		t.node(f.Target).Proven = FenceProof{At: t.c.clusterTime(), By: e.Executor, Fenced: true}
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 	receipt := c.Receipt
 	t.fenced(FenceRecord{
 		ID: fmt.Sprintf("f%d", t.s.Index), Target: c.Target, Boot: c.Boot, Action: policy.TaskOff, Executor: t.c.By,
-		Requested: t.c.By, Reason: "confirmed by hand", OK: true, Receipt: &receipt, Begun: t.c.At, Ended: t.c.At, Index: t.s.Index,
+		Requested: t.c.By, Reason: "confirmed by hand", OK: true, Receipt: &receipt, Begun: t.c.clusterTime(), Ended: t.c.clusterTime(), Index: t.s.Index,
 	}, c.Manual)
 	t.audit(AuditRecord{Node: c.Target}, "%s confirmed that node %s is off", t.c.By, c.Target)
 	return nil
@@ -141,7 +141,7 @@ func (t *transition) fenced(rec FenceRecord, manual bool) {
 	n := t.node(rec.Target)
 	t.jobs().EndBoot(n.Name, n.Name+" was lost and confirmed off")
 	t.forgetBoot(n)
-	n.Phase, n.Since, n.Leaving, n.Fenced = PhaseDown, t.c.At, false, true
+	n.Phase, n.Since, n.Leaving, n.Fenced = PhaseDown, t.c.clusterTime(), false, true
 	t.cutOff(rec.Target)
 	delete(t.fencings(), rec.Target)
 	t.s.FenceLog = bounded(t.s.FenceLog, keepFencings, rec)

@@ -144,7 +144,7 @@ func (t *transition) setSecret(c *SetSecret) *Refusal {
 	}
 	d := &t.s.Deliveries
 	d.Index, d.Secrets = t.s.Index, clone(d.Secrets)
-	d.Secrets[c.Name] = Secret{ID: c.ID, By: t.c.By, At: t.c.At}
+	d.Secrets[c.Name] = Secret{ID: c.ID, By: t.c.By, At: t.c.clusterTime()}
 	if c.ID == "" {
 		t.audit(AuditRecord{}, "deleted the secret %s", c.Name)
 	} else {

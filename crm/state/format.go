@@ -56,6 +56,8 @@ func DecodeCommand(b []byte) (*Command, error) {
 func (c *Command) Format() uint64 {
 	format := uint64(1)
 	switch {
+	case c.Clock != 0:
+		format = max(c.Log, clockFormat)
 	case c.Log != 0:
 		format = max(c.Log, firstStampedFormat)
 	case c.Once != nil, c.Weighed != 0:
@@ -80,6 +82,9 @@ func (c *Command) TooNew(inForce uint64) *Refusal {
 func (c *Command) Fit(inForce uint64) {
 	if c.Log = 0; inForce >= firstStampedFormat {
 		c.Log = inForce
+	}
+	if inForce < clockFormat {
+		c.Clock = 0
 	}
 	if inForce < 8 {
 		c.Weighed = 0 // commands that overlap are not judged again, then

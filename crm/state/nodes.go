@@ -77,7 +77,7 @@ func (t *transition) join(j *Join) *Refusal {
 		n.Watchdog = Watchdog{} // a new daemon must make its own watchdog promise
 	}
 	if n.Phase != PhaseMember {
-		n.Since = t.c.At
+		n.Since = t.c.clusterTime()
 	}
 	n.Phase, n.Boot, n.Incarnation, n.Version = PhaseMember, j.Boot, j.Incarnation, j.Version
 	if j.Remember {
@@ -95,7 +95,7 @@ func (t *transition) join(j *Join) *Refusal {
 func (t *transition) startCold() {
 	for _, name := range mapkeys.Sorted(t.s.Nodes) {
 		if t.s.Nodes[name].Phase != PhaseDown {
-			t.node(name).ColdStart = t.c.At
+			t.node(name).ColdStart = t.c.clusterTime()
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (t *transition) lost(l *Lost) *Refusal {
 		return nil
 	}
 	n = t.node(l.Node)
-	n.Phase, n.Since = PhaseLost, t.c.At
+	n.Phase, n.Since = PhaseLost, t.c.clusterTime()
 	t.touch("nodes")
 	return nil
 }
@@ -187,7 +187,7 @@ func (t *transition) takeOut(l *Left) {
 	if l.Recalls {
 		n.Attributes, n.Report = said, report
 	}
-	n.Phase, n.Since, n.Leaving, n.LeaveReason, n.Kept = PhaseDown, t.c.At, false, "", l.Kept
+	n.Phase, n.Since, n.Leaving, n.LeaveReason, n.Kept = PhaseDown, t.c.clusterTime(), false, "", l.Kept
 	if t.s.Fencing[l.Node] != nil {
 		delete(t.fencings(), l.Node)
 	}
@@ -210,6 +210,11 @@ func (t *transition) watched(w *Watched) *Refusal {
 	}
 	t.node(w.Node).Watchdog = Watchdog{TimeoutMS: w.TimeoutMS, Count: w.Count}
 	return nil
+}
+
+// MayFeedWatchdog reports whether a node is a member and is not being fenced.
+func (s *State) MayFeedWatchdog(node string) bool {
+	return s.Nodes[node] != nil && s.Nodes[node].Phase == PhaseMember && s.Fencing[node] == nil
 }
 
 // stillRuns refuses to remove a node that has left without stopping everything.

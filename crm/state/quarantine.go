@@ -19,7 +19,7 @@ const (
 // quarantine puts a node into standby that was fenced too often. What a person
 // asked for does not count, and the last node that may run anything stays.
 func (t *transition) quarantine(node string) {
-	count, since := 0, t.c.At-quarantineWithin.Milliseconds()
+	count, since := 0, t.c.clusterTime()-quarantineWithin.Milliseconds()
 	for _, f := range t.s.FenceLog {
 		if f.OK && f.Target == node && f.Requested == "" && f.Ended > since {
 			count++
@@ -29,7 +29,7 @@ func (t *transition) quarantine(node string) {
 		return
 	}
 	set := t.s.Settings.Nodes[node]
-	set.Standby, set.By, set.At = true, "holdfast", t.c.At
+	set.Standby, set.By, set.At = true, "holdfast", t.c.clusterTime()
 	set.Quarantine = fmt.Sprintf("fenced %d times within an hour", count)
 	t.setting(node, set)
 	t.audit(AuditRecord{Action: AuditQuarantine, Node: node, Settings: "standby=true"}, "node %s: standby, for it was %s", node, set.Quarantine)

@@ -33,7 +33,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.forgetChangedDevices(cur.Policy, c.Policy)
 	t.s.Config = Config{
 		Version: cur.Version + 1, Documents: c.Documents, Policy: c.Policy, Cluster: c.Cluster,
-		Author: t.c.By, Comment: c.Comment, At: t.c.At, Parted: c.Parted,
+		Author: t.c.By, Comment: c.Comment, At: t.c.clusterTime(), Parted: c.Parted,
 	}
 	removing := len(t.s.Removed) > 0
 	t.keepRemains(c.Remains)

@@ -41,7 +41,7 @@ func (t *transition) setOneNode(c *SetNode) *Refusal {
 	if len(said) == 0 {
 		return nil
 	}
-	set.By, set.At = t.c.By, t.c.At
+	set.By, set.At = t.c.By, t.c.clusterTime()
 	if c.Standby != nil {
 		set.Quarantine = "" // an explicit standby setting replaces the quarantine
 		if t.s.Roll.Holds(c.Node) {
@@ -60,7 +60,7 @@ func (t *transition) setCluster(c *SetCluster) *Refusal {
 	}
 	t.s.Settings.Cluster = ClusterSetting{}
 	if *c.Maintenance {
-		t.s.Settings.Cluster = ClusterSetting{Maintenance: true, By: t.c.By, At: t.c.At}
+		t.s.Settings.Cluster = ClusterSetting{Maintenance: true, By: t.c.By, At: t.c.clusterTime()}
 	}
 	t.touch("config")
 	t.audit(AuditRecord{Action: AuditSetting, Settings: "maintenance=" + strconv.FormatBool(*c.Maintenance)}, "the cluster: maintenance%s", onOff(*c.Maintenance))
@@ -107,7 +107,7 @@ func (t *transition) setResource(c *SetResource) *Refusal {
 	if len(said) == 0 {
 		return nil
 	}
-	set.By, set.At = t.c.By, t.c.At
+	set.By, set.At = t.c.By, t.c.clusterTime()
 	t.s.Settings.Resources = clone(t.s.Settings.Resources)
 	if set.TargetRole == "" && set.Maintenance == "" && set.Managed == "" {
 		delete(t.s.Settings.Resources, c.Resource)
@@ -129,9 +129,9 @@ func (t *transition) addRule(c *ManualRule) *Refusal {
 	case !t.knownNode(r.Node):
 		return refuse(NoSuch, "there is no node %s", r.Node)
 	}
-	r.By, r.At = t.c.By, t.c.At
+	r.By, r.At = t.c.By, t.c.clusterTime()
 	rules := slices.DeleteFunc(slices.Clone(t.s.Settings.Rules), func(o ManualRule) bool {
-		return o.ID == r.ID || o.Expires != 0 && o.Expires < t.c.At/1000
+		return o.ID == r.ID || o.Expires != 0 && o.Expires < t.c.clusterTime()/1000
 	})
 	t.s.Settings.Rules = append(rules, r)
 	t.touch("config")
@@ -177,7 +177,7 @@ func (t *transition) startMove(c *Move) *Refusal {
 	if m.Replaces {
 		t.s.Settings.Rules = slices.DeleteFunc(slices.Clone(t.s.Settings.Rules), func(r ManualRule) bool { return r.Pins(m.Resource) && r.Expires != 0 })
 	}
-	m.By, m.At, m.Replaces = t.c.By, t.c.At, false
+	m.By, m.At, m.Replaces = t.c.By, t.c.clusterTime(), false
 	t.s.Settings.Moves = clone(t.s.Settings.Moves)
 	t.s.Settings.Moves[m.Resource] = m
 	t.touch("config")

@@ -12,7 +12,7 @@ import (
 type State struct {
 	Index uint64 `json:"index"` // of the last applied entry
 	Term  uint64 `json:"term"`
-	Clock int64  `json:"clock"` // latest time that a command carried, Unix milliseconds
+	Clock int64  `json:"clock"` // the cluster's time at the last command, Unix milliseconds
 
 	Config   Config           `json:"config"`
 	Versions []Version        `json:"versions,omitempty"` // earlier configurations, newest last, bounded

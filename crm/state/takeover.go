@@ -49,7 +49,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 	}
 	rec := FenceRecord{
 		ID: fmt.Sprintf("f%d", t.s.Index), Target: r.Target, Boot: r.Boot, Action: string(r.Action), Executor: t.c.By,
-		Reason: o.Reason, OK: true, Receipt: &r, Begun: cmp.Or(o.Begun, t.c.At), Ended: t.c.At, Index: t.s.Index,
+		Reason: o.Reason, OK: true, Receipt: &r, Begun: cmp.Or(o.Begun, t.c.clusterTime()), Ended: t.c.clusterTime(), Index: t.s.Index,
 	}
 	if f := t.s.Fencing[r.Target]; f != nil {
 		rec.ID, rec.Requested = f.ID, f.Requested
@@ -64,7 +64,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 		t.powerOns()[r.Target] = w
 	}
 	if r.Class == fencing.Power {
-		t.node(r.Target).Proven = FenceProof{At: t.c.At, By: t.c.By, Fenced: true}
+		t.node(r.Target).Proven = FenceProof{At: t.c.clusterTime(), By: t.c.By, Fenced: true}
 	}
 	t.audit(AuditRecord{Node: r.Target}, "%s took over from %s", t.c.By, r.Target)
 	return nil

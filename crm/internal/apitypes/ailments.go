@@ -156,3 +156,6 @@ func (c Cluster) BrokenPaths(s *state.State, now time.Time) []string {
 	}
 	return out
 }
+
+// StartFailureFile is where a daemon leaves the reason why it could not start.
+func StartFailureFile(socket string) string { return socket + ".failure" }

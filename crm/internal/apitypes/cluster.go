@@ -28,6 +28,8 @@ type Cluster struct {
 
 	FenceError string `json:"fence-error,omitempty"` // why this node has not fenced the voter without which it would go on
 
+	Awaited []string `json:"awaited,omitempty"` // former voters that must answer or be off before this node starts alone
+
 	Starting bool `json:"starting,omitempty"` // the daemon has just started, and it is too early to miss a majority
 
 	Stalled bool `json:"stalled,omitempty"` // this node has quorum, and its proposals have got no answer for a while
@@ -76,6 +78,8 @@ func (c Cluster) Takeover() string {
 	switch {
 	case c.Starting && c.Alone == AloneWaiting:
 		return justStarted
+	case len(c.Awaited) > 0:
+		return fmt.Sprintf("%s may have continued without this node, and is fenced after dc-deadtime: start its daemon, or switch it off and run 'crm node confirm-off %[1]s'", c.Awaited[0])
 	case c.Alone == AloneReady && c.ByHand != "":
 		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":
@@ -215,4 +219,9 @@ func (c Cluster) Addresses() map[string][]string {
 		out[m.Name] = m.Addresses
 	}
 	return out
+}
+
+// WatchdogLease says whether a majority has just confirmed that a node is a member, and is not being fenced.
+type WatchdogLease struct {
+	Granted bool `json:"granted"`
 }

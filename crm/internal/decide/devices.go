@@ -34,6 +34,16 @@ func (e evidence) standsBy(plan *policy.Plan, device, node string) bool {
 	return e.answered[device] && !doubted(e.doubts, device, []string{node}) && hasNoNode(plan, device)
 }
 
+// comesBack reports whether a device protects a node although it has lost its own node, or the quorum. It has
+// answered, has neither failed nor changed since, and is about to start again. No recovery waits for that start.
+func (e evidence) comesBack(plan *policy.Plan, device, node string, away map[string]bool) bool {
+	return e.answered[device] && !doubted(e.doubts, device, []string{node}) && !e.lackedByOthers(device, node) &&
+		!slices.ContainsFunc(plan.Current, func(p policy.Placement) bool { return p.Resource == device && Works(p) && !away[p.Node] }) &&
+		slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool {
+			return p.Resource == device && p.Role != policy.RoleStopped && !p.Unmanaged && !away[p.Node]
+		})
+}
+
 // StandsBy reports whether a resource is a fence device that does its work although a location
 // leaves it no node.
 func (d *Decision) StandsBy(resource string) bool {

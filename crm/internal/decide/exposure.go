@@ -93,7 +93,8 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 	for _, node := range nodes {
 		protects := func(device string) bool {
 			return slices.ContainsFunc(places, func(p policy.Placement) bool { return p.Resource == device && Works(p) && !away[p.Node] }) &&
-				!doubted(known.doubts, device, []string{node}) && !known.lackedByOthers(device, node) || known.standsBy(plan, device, node)
+				!doubted(known.doubts, device, []string{node}) && !known.lackedByOthers(device, node) ||
+				known.standsBy(plan, device, node) || known.comesBack(plan, device, node, away)
 		}
 		levels, named := usableLevels(c, known.nodes, node)
 		found := Exposure{named: named}

@@ -18,7 +18,7 @@ import (
 // it ([state.FenceDoubt]). Otherwise, when the node is lost, its resources could never be
 // recovered safely. The option fencing-enabled=false switches this off, for laboratories.
 //
-// A device that has worked and now has no node to run on still counts; see standsBy.
+// A device that has worked and now has no node to run on, or has lost its node, still counts; see standsBy and comesBack.
 //
 // If the plan itself starts a suitable device, the action is ordered after that start
 // instead.

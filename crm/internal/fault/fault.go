@@ -49,6 +49,7 @@ const (
 	PortUnopened finding.Code = "port-not-opened" // Object is the argument of the cluster block
 	AlertsLost   finding.Code = "alerts-lost"
 	DiskFull     finding.Code = "disk-nearly-full"
+	NoSpace      finding.Code = "disk-full"
 	DiskFilling  finding.Code = "disk-filling"     // Object is the mount point
 	Pressure     finding.Code = "lasting-pressure" // Object is the metric
 	Other        finding.Code = "node-fault"
@@ -91,7 +92,7 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -112,7 +113,8 @@ var Codes = []finding.Explanation{
 	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
 	{Code: PortUnopened, Meaning: "A node cannot open the health-port or the metrics-port, mostly because a program has it. The daemon takes the port as soon as it is free, and that program could not start again.", Remedy: "Configure another port, or end that program."},
 	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the recipient. The message has its last error."},
-	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full. With a full disk the node cannot follow the cluster.", Remedy: "Make room on that disk."},
+	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full.", Remedy: "Make room on that disk."},
+	{Code: NoSpace, Meaning: "The disk under a node's state directory is full. The node manages resources from reserved space, starts no jobs, and refuses writes that add to the store. If half of the nodes are full, all nodes refuse them.", Remedy: "Free at least 100 MB on that disk. Do not remove files from the state directory."},
 	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the applications' store. It answers no client of the store and does not shorten its log. Resources are managed as before.", Remedy: "Let clients use other nodes. Bring the node to the others' version; if the fault stays, let it leave the cluster and join again."},
 	{Code: StoreUnserved, Meaning: "A node cannot open an address of the coordination block, mostly because an etcd still runs there. Its applications get no answer, or that of the other program.", Remedy: "End that program, or change the address. The node tries again every 5 seconds."},
 	{Code: DiskFilling, Meaning: "For a minute, more of a file system's space or inodes has been in use than disk-warning allows, by default 90%. The node has the attribute holdfast-disk-filling meanwhile.", Remedy: "Make room; 'crm top NODE' lists the disks. If it is meant to be full, raise disk-warning in the cluster block."},

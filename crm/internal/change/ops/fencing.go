@@ -69,7 +69,7 @@ func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Clu
 	if name == c.Self {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself", name)
 	}
-	if (c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet) && !req.AcceptLoss {
+	if (c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet) && !req.AcceptLoss && !slices.Contains(c.Awaited, name) {
 		return nil, unsafe(MayLoseChanges, name, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
 	}
 	who := r.By

@@ -93,7 +93,7 @@ func (a *App) NewClient() *api.Client { return a.ClientWith(commandSilence) }
 func (a *App) ClientWith(timeout time.Duration) *api.Client {
 	if !a.IsRemote() {
 		client := api.NewClient(a.Socket)
-		if dir := StateDir(); storage.Exists(daemon.MembershipDir(dir)) && (a.Socket == daemon.DefaultConfig().Socket) == (dir == daemon.DefaultConfig().StateDir) {
+		if dir := StateDir(); storage.Exists(daemon.MembershipDir(dir)) && (a.Socket == daemon.DefaultConfig().SocketPath()) == (dir == daemon.DefaultConfig().StateDir) {
 			return client.OfMember()
 		}
 		return client

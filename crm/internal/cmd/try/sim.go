@@ -172,6 +172,9 @@ func simText(s simSummary) string {
 	}
 	text := fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d takeovers by one of two, %d services moved\n",
 		s.Seeds, len(s.Failed), s.Stats.Virtual.Round(time.Second), s.Seconds, s.Stats.Acked, s.Stats.Leaders, s.Stats.Fencings, s.Stats.Takeovers, s.Stats.Moves)
+	if s.Stats.NodeSeconds > 0 {
+		text += fmt.Sprintf("a recent fault would have excused a node's fencing for %d%% of the time\n", 100*s.Stats.Excused/s.Stats.NodeSeconds)
+	}
 	if s.Stats.Calls > 0 {
 		text += fmt.Sprintf("%d calls of applications answered, %d events watched, %d guarded locks taken\n", s.Stats.Calls, s.Stats.Watched, s.Stats.Locks)
 	}

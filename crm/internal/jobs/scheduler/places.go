@@ -90,6 +90,8 @@ func (p *Place) judge(n policy.NodeView, s *state.State) {
 		p.Closed, p.Drains = "is leaving", true
 	case n.KeptEmpty():
 		p.Closed, p.Drains = "is in standby", true
+	case known.DiskIsFull():
+		p.Closed = cmp.Or(p.Wrong, "has a full disk")
 	default:
 		p.Closed = cmp.Or(p.Wrong, p.Closed)
 	}

@@ -32,6 +32,7 @@ func (m *Machine) arguments() []string {
 	}
 	return []string{
 		"-name", m.name, "-accel", cfg.Accel, "-cpu", cpu, "-m", fmt.Sprint(cfg.Memory),
+		"-uuid", fmt.Sprintf("%x-%x-%x-%x-%x", m.id[:4], m.id[4:6], m.id[6:8], m.id[8:10], m.id[10:]),
 		"-nodefaults", "-no-user-config", "-display", "none", "-serial", "stdio",
 		"-rtc", "base=" + m.now().UTC().Format("2006-01-02T15:04:05"),
 		"-kernel", filepath.Join(cfg.Image, image.Kernel), "-initrd", filepath.Join(cfg.Image, image.Initramfs), "-append", parameters,

@@ -45,7 +45,7 @@ type Status struct {
 type Machine struct {
 	group   *Group
 	name    string
-	id      [16]byte       // its /etc/machine-id
+	id      [16]byte       // its DMI UUID and /etc/machine-id
 	ns      netns.NsHandle // of the lab's end of the management link
 	overlay *blockdev.Overlay
 	disks   []disk

@@ -16,13 +16,14 @@ import (
 //
 //	lock ─ find levels ─ write note ─ off ─ record receipt ─ on ─ unlock ─ report "on" ─ remove note
 type attempt struct {
-	loop     *Loop
-	job      *job
-	state    *state.State // its configuration holds from the first use of a device on
-	fencing  state.Fencing
-	takeover bool
-	record   func(*attempt)        // records the receipt, then calls proceed
-	failed   func(*attempt, error) // is not called once the job is cancelled
+	loop       *Loop
+	job        *job
+	state      *state.State // its configuration holds from the first use of a device on
+	fencing    state.Fencing
+	takeover   bool
+	statusOnly bool                  // see [fencing.Spec]
+	record     func(*attempt)        // records the receipt, then calls proceed
+	failed     func(*attempt, error) // is not called once the job is cancelled
 
 	id       ID               // of the Fence request
 	receipt  *fencing.Receipt // nil until the target is fenced
@@ -44,6 +45,10 @@ func (a *attempt) start() {
 // Invariant: the write of the note has ended before a device is used.
 func (a *attempt) prepare(levels []fencing.Level, err error) {
 	l, f := a.loop, a.fencing
+	if a.statusOnly && err == nil {
+		a.run(levels)
+		return
+	}
 	if a.takeover && err == nil {
 		levels, err = takeoverLevels(a.state, l.self, f.Target, f.Boot, levels)
 	}
@@ -86,7 +91,7 @@ func (a *attempt) run(levels []fencing.Level) {
 	spec := fencing.Spec{
 		ID: fencing.OpID(fmt.Sprintf("%s.%d", f.ID, f.Attempt)), Target: f.Target, Boot: f.Boot, Action: fencing.Action(f.Action),
 		Levels: levels, Delays: fencing.DrawDelays(levels, time.Duration(f.DelayMS)*time.Millisecond, l.random),
-		Timing: timing(l.in.View, target), LastBeat: target.LastHeard, SeenBoot: target.Boot,
+		Timing: timing(l.in.View, target), LastBeat: target.LastHeard, LastAnswer: target.LastAnswer, SeenBoot: target.Boot, StatusOnly: a.statusOnly,
 	}
 	fencejob.Suspect(&spec, l.in.State, l.in.View, l.findings, l.in.Now)
 	a.id = l.requestFor(a.job, Fence{spec, f, a.takeover}, a.ended)

@@ -89,6 +89,12 @@ type TakeOver struct {
 	Command state.Command
 }
 
+// StartWithout ends the wait for a former voter; see core.MemberView.Awaited.
+type StartWithout struct {
+	Member string
+	Boot   uint64 // that is off; 0: the member need not be off
+}
+
 // Barrier waits until this node has applied every entry that the cluster has acknowledged.
 type Barrier struct{}
 
@@ -118,6 +124,7 @@ func (PowerOn) request()        {}
 func (Unfence) request()        {}
 func (Propose) request()        {}
 func (TakeOver) request()       {}
+func (StartWithout) request()   {}
 func (Barrier) request()        {}
 func (WriteNote) request()      {}
 func (RemoveNote) request()     {}

@@ -14,8 +14,8 @@ type Input struct {
 	State *state.State
 	View  core.View
 
-	// CutOff says that a fault of this node's own network has cut it off from the node that View.Fence names.
-	CutOff bool
+	// CutOff reports whether a fault of this node's own network has cut it off from a member. It may be nil.
+	CutOff func(core.MemberView) bool
 
 	// MayRun returns the resources that this boot has started, and not stopped since.
 	MayRun func() map[string]bool

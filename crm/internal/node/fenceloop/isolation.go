@@ -12,6 +12,10 @@ import (
 // isolationPeriod is how often a node checks whether it has to stop resources by itself.
 const isolationPeriod = 500 * time.Millisecond
 
+// joinGrace is the extra time of a daemon that has inherited resources and has not joined. All daemons may have
+// restarted, and may read their logs for that long.
+const joinGrace = 30 * time.Second
+
 // isolation is the state of that check.
 type isolation struct {
 	timer    control.IsolationTimer
@@ -32,13 +36,16 @@ func (l *Loop) checkIsolation() {
 	s, v := l.in.State, l.in.View
 	n := s.Nodes[l.self]
 	limit := IsolationLimit(v)
+	if !Joined(n, v) {
+		limit += joinGrace
+	}
 	l.abandonStops()
 	switch {
 	case l.isolation.stopping:
 	case n != nil && n.Fenced && n.Phase == state.PhaseDown && n.Boot == v.Boot:
 		l.isolation.stopping = true
 		l.request(StopAll{}, func(Done) { l.isolation = isolation{} })
-	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && Joined(n, v), s.Index, limit):
+	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && n != nil && n.Boot == v.Boot && n.Phase != state.PhaseDown, s.Index, limit):
 		l.isolation.stopping = true
 		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", limit)
 		stops := control.NewLocalStops(s, l.self, false)

@@ -73,6 +73,7 @@ func (l *Loop) reconcile() {
 	l.acceptUnassigned()
 	l.acceptUnfencing()
 	l.followTakeoverRequest()
+	l.followFormerVoters()
 	l.resumeWaits()
 }
 

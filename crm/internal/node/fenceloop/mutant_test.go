@@ -102,14 +102,21 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"the order still stands", "unfence.go", "!mine || current.Attempt != o.Attempt", never},
 
 	{"a fenced boot stops everything", "isolation.go", "n.Fenced", never},
-	{"a later boot does not", "isolation.go", "n.Boot == v.Boot", always},
+	{"a later boot does not", "isolation.go", "n.Phase == state.PhaseDown && n.Boot == v.Boot", always},
 	{"one sequence of stops at a time", "isolation.go", "case l.isolation.stopping", "@ && !BROKEN"},
 	{"stops wait for the failure timeout", "isolation.go", "limit := IsolationLimit(v)", "@; if BROKEN { limit = 0 }"},
-	{"only a member stops resources", "isolation.go", "Joined(n, v)", always},
+	{"a restarted daemon gets time to join", "isolation.go", "Joined(n, v)", always},
 	{"the right to take over keeps resources", "isolation.go", "v.Right", never},
 	{"a new entry ends the stops", "isolation.go", "s.Index == index", always},
 	{"a majority ends the stops", "isolation.go", "return !hasMajority(v)", "if BROKEN { v.Quorum = false }; @"},
 	{"a failed stop is not a stop", "isolation.go", "d.Err == nil", always},
+
+	{"a new boot waits for former voters", "formervoters.go", "n.Boot != boot", never},
+	{"a former voter gets time to boot", "formervoters.go", "l.in.Now.Sub(v.begun) < control.ColdStartWait(s)", never},
+	{"no former voter is fenced in maintenance", "formervoters.go", "s.InMaintenance()", never},
+	{"nor one that is heard", "formervoters.go", "l.isUp(v.name)", never},
+	{"nor by a node without a network", "formervoters.go", "l.cutOffFrom(v.name)", never},
+	{"a former voter's later boot is no proof", "formervoters.go", "r.Class != fencing.Power", never},
 }
 
 // The usual replacements, for a condition and for a statement.

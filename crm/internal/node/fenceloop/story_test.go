@@ -188,6 +188,16 @@ func (s *story) change(command string, a args) {
 		v.Members[1].State, v.Members[1].Boot = core.Up, uint64(a.number("boot"))
 	case "request-takeover": // [nth=N]: the Nth node of the other half
 		v.Quorum, v.Fence = false, core.TakeoverRequest{ID: 2, Name: target, Boot: 1, After: a.number("nth") - 1}
+	case "only-voter": // [boot=N] [deadtime=DURATION]
+		v.Quorum, v.Boot, v.Members[1].Awaited = false, uint64(a.number("boot")), true
+		next.Config.Policy = &policy.Config{
+			Options:   []policy.NVSet{{Pairs: []policy.Pair{{Name: "dc-deadtime", Value: cmp.Or(a["deadtime"], "2s")}}}},
+			Resources: []policy.Resource{{ID: "power", Kind: policy.Primitive, Class: "stonith"}},
+		}
+	case "n2-answers":
+		v.Members[1].Awaited = false
+	case "no-carrier":
+		s.in.CutOff = func(core.MemberView) bool { return true }
 	case "end-request":
 		v.Fence = core.TakeoverRequest{}
 	default:

@@ -72,7 +72,7 @@ func (t *takeover) start() {
 	var delay time.Duration
 	if r.After == 0 {
 		delay = control.RaceDelay(t.state, l.in.Now, l.self, r.Name, Presence(l.in.View))
-		if l.in.CutOff {
+		if l.cutOffFrom(r.Name) {
 			delay += cutOffDelay
 		}
 		if l.in.View.Named(r.Name).Stalled {
@@ -81,6 +81,10 @@ func (t *takeover) start() {
 	}
 	l.log(Warn, "fencing the other node, to take over", "target", r.Name, "boot", r.Boot, "reason", r.Reason, "after", delay)
 	t.attemptAfter(delay)
+}
+
+func (l *Loop) cutOffFrom(member string) bool {
+	return l.in.CutOff != nil && l.in.CutOff(l.in.View.Named(member))
 }
 
 // attemptAfter pauses before the next attempt. The pause ends early when the target is

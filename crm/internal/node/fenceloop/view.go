@@ -20,6 +20,15 @@ func Heartbeat(s *state.State, v core.View, target string) fencing.TargetBeat {
 	return fencing.TargetBeat{Boot: m.Boot, At: m.LastHeard, Joined: n != nil && n.Boot == m.Boot}
 }
 
+// SignOfLife is [Heartbeat], or the latest answer of the target's kernel if that is newer.
+func SignOfLife(s *state.State, v core.View, target string) fencing.TargetBeat {
+	beat := Heartbeat(s, v, target)
+	if answer := v.Named(target).LastAnswer; answer.Sub(beat.At) > v.Heartbeat {
+		beat.At, beat.Kernel = answer, true
+	}
+	return beat
+}
+
 // Presence translates the failure detector's view of each member for package control.
 func Presence(v core.View) map[string]control.Presence {
 	out := make(map[string]control.Presence, len(v.Members))

@@ -86,6 +86,9 @@ func (s *Service) Begin(op kv.Op) func(context.Context) kv.Result {
 	answer := make(chan kv.Result, 1)
 	r, err := lane.NewRequest(op, answer)
 	if err == nil {
+		err = r.CheckSpace(s.state(), s.Log.View().SelfName)
+	}
+	if err == nil {
 		s.mu.Lock()
 		err = s.queue.Add(time.Now(), r)
 		s.mu.Unlock()

@@ -1,0 +1,105 @@
+package fenceloop
+
+import (
+	"errors"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+)
+
+// formerVoter makes sure that a silent member is off before this node, the only voter on its own disk, starts
+// alone. That disk may be an old copy, and the member may be running the resources.
+//
+// A member that is off stays off. One that is on may still be booting, or this node's network may be late,
+// so it is fenced only after dc-deadtime.
+type formerVoter struct {
+	job
+	loop     *Loop
+	name     string
+	begun    time.Time
+	attempts int
+	off      bool // the last attempt has succeeded, and may have to switch the member on
+	over     bool
+}
+
+// listenFirst is how long a member has to answer before its fence devices are asked.
+const listenFirst = time.Second
+
+// followFormerVoters starts one job for each member that the membership waits for.
+func (l *Loop) followFormerVoters() {
+	for _, m := range l.in.View.Members {
+		if !m.Awaited {
+			continue
+		}
+		key := "former voter " + m.Name
+		if l.accepted[key] {
+			continue
+		}
+		l.accepted[key] = true
+		if !mustBeOff(l.in.State, l.self, l.in.View.Boot, m.Name) {
+			l.request(StartWithout{Member: m.Name}, func(Done) {})
+			continue
+		}
+		v := &formerVoter{loop: l, name: m.Name, begun: l.in.Now}
+		l.when(func() bool { return !l.in.View.Named(v.name).Awaited }, func() {
+			delete(l.accepted, key)
+			if v.over = true; !v.off {
+				l.cancel(&v.job)
+			}
+		})
+		l.sleep(listenFirst, v.attempt)
+	}
+}
+
+// mustBeOff is false if this boot has joined before, so that its disk is no copy from an earlier boot, and
+// in a cluster that does not fence.
+func mustBeOff(s *state.State, self string, boot uint64, member string) bool {
+	n := s.Nodes[self]
+	return n != nil && n.Boot != boot && s.Nodes[member] != nil && control.FencingEnabled(s.Config.Policy) && s.HasDeviceFor(member)
+}
+
+func (v *formerVoter) attempt() {
+	l, s := v.loop, v.loop.in.State
+	if v.over {
+		return
+	}
+	v.attempts, v.off = v.attempts+1, false
+	a := &attempt{loop: l, job: &v.job, state: s, takeover: true, record: v.record, failed: v.failed, fencing: state.Fencing{
+		ID: fencejob.TakeOverID(v.begun), Attempt: v.attempts, Target: v.name, Boot: max(s.Nodes[v.name].Boot, l.in.View.Named(v.name).Boot),
+		Action: string(fencejob.Action(s.Config.Policy)), Reason: "it does not answer, and may have continued without " + l.self,
+	}}
+	// Invariant: a member that is heard is not fenced, and a node whose own network has failed fences nobody.
+	a.statusOnly = v.attempts == 1 || l.in.Now.Sub(v.begun) < control.ColdStartWait(s) || s.InMaintenance() || l.isUp(v.name) || l.cutOffFrom(v.name)
+	if a.statusOnly {
+		a.fencing.Action = string(fencing.Off)
+	}
+	a.start()
+}
+
+// record lets this node start. A later boot of the member proves nothing here, because that boot may act alone too.
+func (v *formerVoter) record(a *attempt) {
+	l, r := v.loop, *a.receipt
+	if r.Class != fencing.Power {
+		a.powersOn = false
+		a.proceed(nil)
+		v.failed(a, errors.New(r.Proof))
+		return
+	}
+	v.off = true
+	l.request(StartWithout{v.name, r.Boot}, func(Done) {
+		if !a.statusOnly {
+			l.request(Propose{state.Command{By: l.self, TakeOver: &state.TakeOver{Reason: a.fencing.Reason, Receipt: r, Wakes: a.powersOn}}}, func(Done) {})
+		}
+		a.proceed(nil)
+		l.sleep(listenFirst, v.attempt) // in case the member has booted meanwhile
+	})
+}
+
+func (v *formerVoter) failed(a *attempt, err error) {
+	const longestPause = 10 * time.Second
+	a.log(Warn, "this node does not start alone before the other node answers or is off", "reason", err)
+	v.loop.sleep(min(fencejob.Backoff(v.attempts), longestPause), v.attempt)
+}

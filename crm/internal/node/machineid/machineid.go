@@ -1,0 +1,44 @@
+// Package machineid ties a node's state directory to one machine.
+//
+// The cluster takes a later boot of a node as proof that the earlier one is over, and the boot number is a counter
+// in that directory. On another machine it proves nothing, and the fence device still controls the original. So a
+// copy must not send a single packet until an operator has accepted the new machine.
+package machineid
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Variable is the environment variable that replaces this machine's identity.
+const Variable = "HOLDFAST_MACHINE_ID"
+
+// Current returns the identity of this machine, or "" if it has none that survives a reboot.
+func Current() string {
+	if id := strings.TrimSpace(os.Getenv(Variable)); id != "" {
+		return id
+	}
+	sources := []string{"/sys/class/dmi/id/product_uuid", "/sys/firmware/devicetree/base/serial-number", "/etc/machine-id"}
+	if _, err := os.Stat("/run/systemd/container"); err == nil { // containers share their hardware
+		sources = sources[2:]
+	}
+	for _, path := range sources {
+		var fs unix.Statfs_t
+		text, _ := os.ReadFile(path)
+		if id := strings.Trim(string(text), "\x00\n "); id != "" && unix.Statfs(path, &fs) == nil && fs.Type != unix.TMPFS_MAGIC {
+			return id
+		}
+	}
+	return ""
+}
+
+// Check refuses a machine other than the one that is recorded in a file. recorded is "" if there is no record yet.
+func Check(recorded, current, file string) error {
+	if recorded = strings.TrimSpace(recorded); recorded == "" || strings.EqualFold(recorded, current) {
+		return nil
+	}
+	return fmt.Errorf("this node's state comes from another machine: if that one stays off and the fence device controls this one, remove %s", file)
+}
