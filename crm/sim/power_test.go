@@ -42,7 +42,7 @@ func TestSwappedDevices(t *testing.T) {
 				t.Errorf("%d nodes, seed %d: %v %v", nodes, seed, err, r.Violation)
 			}
 			alarms += strings.Count(trace.String(), "it seems to be the device of n2")
-			o.mutant.ignoresOthers, o.Trace = true, nil
+			o.mutant, o.Trace = mutant{ignoresOthers: true, ignoresKernel: true}, nil
 			if r, err = Run(t.Context(), o); err == nil && r.Violation != nil && r.Violation.Promise == "I1" {
 				twice++
 			}

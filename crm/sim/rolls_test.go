@@ -65,7 +65,15 @@ func TestMutantsOfRolls(t *testing.T) {
 		}}},
 	} {
 		t.Run(m.rule, func(t *testing.T) {
-			r := noticed(t, Options{Seed: 1, Nodes: 3 + 2*count(m.promise == "I32"), Rolls: true, Duration: 40 * s, Faults: m.faults, mutant: m.mutant})
+			o := Options{Seed: 1, Nodes: 3 + 2*count(m.promise == "I32"), Rolls: true, Duration: 40 * s, Faults: m.faults, mutant: m.mutant}
+			r := noticed(t, o)
+			for ; r.Violation.Promise != m.promise && r.Seed < 10; r = noticed(t, o) { // a mutant may break another promise first
+				o.Seed, o.mutant = r.Seed, mutant{}
+				if whole, err := Run(t.Context(), o); err != nil || whole.Violation != nil {
+					t.Fatalf("seed %d with the rule: %v, %v", o.Seed, whole.Violation, err)
+				}
+				o.Seed, o.mutant = r.Seed+1, m.mutant
+			}
 			if t.Logf("seed %d notices: %v", r.Seed, r.Violation); r.Violation.Promise != m.promise {
 				t.Errorf("it breaks %v, not %s", r.Violation, m.promise)
 			}

@@ -2,6 +2,7 @@ package vmtest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -28,6 +29,17 @@ func TestNode(t *testing.T) {
 		becomes("inactive")
 		l.must("apply -y", l.file("cluster.hcl", fmt.Sprintf("cluster %q {\n  watchdog { timeout = \"60s\" }\n}\n", l.name)))
 		becomes("active")
+		// A restarted daemon replays a configuration without the watchdog, between two with it.
+		for _, block := range []string{"", `watchdog { timeout = "60s" }`} {
+			l.must("apply -y", l.file("cluster.hcl", fmt.Sprintf("cluster %q {\n%s\n}\n", l.name, block)))
+		}
+		becomes("active")
+		l.shell("n1", "systemctl restart holdfast")
+		const journal = "journalctl -o cat _PID=$(systemctl show -p MainPID --value holdfast)"
+		l.await("the new daemon has joined", func() bool { return strings.Contains(l.shell("n1", journal), "this node is a member") })
+		if log := l.shell("n1", journal); strings.Count(log, "this node is watched") != 1 {
+			l.Errorf("the watchdog should be taken over once, and never released:\n%s", log)
+		}
 		// Without its program the daemon cannot restart and arm the watchdog again.
 		l.expect(0, `\Aactive\z`, "exec n1 sh -ec", `pid=$(systemctl show -p MainPID --value holdfast)
 			chmod -x /proc/$pid/exe; kill -KILL $pid; tail --pid $pid -f /dev/null; `+state)

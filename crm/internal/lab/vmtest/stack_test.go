@@ -67,7 +67,7 @@ func (l testLab) awaitService(knownWriters int) string {
 	defer daemon.Close()
 	l.await("all nodes are online and vote", func() bool {
 		s, err := daemon.Status(l.Context())
-		return err == nil && len(s.Nodes) == 3 && len(s.Fencing) == 0 && !slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return !n.Online || !n.Voter })
+		return err == nil && len(s.Nodes) == len(s.Cluster.Members) && len(s.Fencing) == 0 && !slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return !n.Online || !n.Voter })
 	})
 	active := l.awaitWriter(knownWriters)
 	l.must("exec client ping -c1 -w60 10.77.0.100")
