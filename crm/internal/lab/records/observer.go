@@ -20,7 +20,7 @@ type File struct {
 	Path         string    `json:"path"`
 	Synced       int       `json:"synced"`
 	Lost         int       `json:"lost"`
-	LongestGapMS int64     `json:"longest-gap-ms"` // between two synced records
+	LongestGapMS int64     `json:"longest-gap-ms"` // between two synced records, or since the last one
 	Writers      []Writer  `json:"writers"`        // in the order in which they started
 	Overlaps     []Overlap `json:"overlaps,omitempty"`
 }
@@ -131,6 +131,9 @@ func (o *Observer) Report() *Report {
 	for _, path := range slices.Sorted(maps.Keys(o.files)) {
 		f := o.files[path].File
 		f.Writers, f.Overlaps = slices.Clone(f.Writers), slices.Clone(f.Overlaps)
+		if last := o.files[path].last; !last.IsZero() {
+			f.LongestGapMS = max(f.LongestGapMS, time.Since(last).Milliseconds())
+		}
 		r.Files = append(r.Files, f)
 		r.OK = r.OK && f.Lost == 0 && len(f.Overlaps) == 0
 	}
