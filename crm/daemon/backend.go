@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -107,7 +108,8 @@ func (d *Daemon) Cluster() api.Cluster {
 		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
 	}
 	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), v.FailureTimeout
-	c.FailureTimeoutMS = v.FailureTimeout.Milliseconds()
+	now := time.Now()
+	c.FailureTimeoutMS, c.ClockOffset = v.FailureTimeout.Milliseconds(), v.ClusterTime(now).Sub(now)
 	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
 	c.ShutOut, c.StoreFaults = d.shutOut(v), d.storeFaults()
@@ -147,7 +149,10 @@ func (d *Daemon) Cluster() api.Cluster {
 	if c.Alone == api.AloneReady || c.Alone == api.AloneFencing {
 		c.ByHand = takeoverByHand(d.machine.State(), v)
 	}
-	if c.Alone == api.AloneFencing {
+	if len(c.Awaited) > 0 {
+		c.ByHand = fenceloop.SparesFormerVoter(d.machine.State(), c.Awaited[0])
+	}
+	if c.Alone == api.AloneFencing || len(c.Awaited) > 0 {
 		c.FenceError = d.takeoverFailed(d.machine.past.CutOff())
 	}
 	return c

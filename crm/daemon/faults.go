@@ -57,6 +57,9 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	add(fault.PortClosed, c.ShutOut...)
 	add(fault.AlertsLost, c.LostAlerts...)
 	add(fault.DiskFull, api.Cluster{Disk: c.Disk}.ForOthers())
+	if c.ClockOffset.Abs() > time.Minute {
+		add(fault.ClockWrong, "its clock differs from the cluster's time by more than a minute: check the time synchronization")
+	}
 	out = slices.Concat(out, c.StoreFaults, d.unopened.list(), d.strains(s))
 	for _, member := range c.BrokenPaths(s, time.Now()) {
 		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})

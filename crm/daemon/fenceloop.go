@@ -179,7 +179,15 @@ func (d *Daemon) takeoverFailed(since time.Time) string {
 func (d *Daemon) TakeOver(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error {
 	d.log.Warn("a person says that the other node is off: taking over", "target", r.Target, "who", who, "accept-loss", acceptLoss)
 	cmd := state.Command{By: who, TakeOver: &state.TakeOver{Reason: "confirmed by " + who, Receipt: r}}
-	return d.takeOver(ctx, r, cmd, acceptLoss)
+	awaited := d.member.View().Named(r.Target).Awaited
+	if err := d.takeOver(ctx, r, cmd, acceptLoss); err != nil || !awaited {
+		return err
+	}
+	cmd.TakeOver.Record = true
+	if err := d.proposeOnce(ctx, cmd); err != nil { // the membership has only ended its wait, and may await others
+		d.log.Warn("the history will lack this confirmation", "error", err)
+	}
+	return nil
 }
 
 // takeOver makes this node a majority, with cmd as its first entry.

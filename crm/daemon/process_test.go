@@ -463,7 +463,7 @@ func (n *node) onSmallDisk() string {
 	if err := os.MkdirAll(st, 0o700); err != nil {
 		n.t.Fatal(err)
 	}
-	if err := syscall.Mount("tmpfs", st, "tmpfs", 0, "size=96m"); err != nil {
+	if err := syscall.Mount("tmpfs", st, "tmpfs", 0, "size=128m"); err != nil {
 		testenv.Missing(n.t, "no tmpfs here (%v)", err)
 	}
 	n.t.Cleanup(func() { _ = syscall.Unmount(st, syscall.MNT_DETACH) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -83,4 +84,29 @@ func TestARejectingFirewallIsNoSignOfLife(t *testing.T) {
 	}) {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+// The only voter boots, and its fence device cannot tell whether the stopped peer is off.
+func TestAnOnlyVoterWaitsForAConfirmation(t *testing.T) {
+	alongside(t)
+	c := newCluster(t, 2)
+	c.configure("", `options { dc-deadtime = "1s" }`, group())
+	c.awaitOn(time.Now(), 30*time.Second)
+	c.await("both may take over", 40*time.Second, c.readyToTakeOver)
+	mustExec(t, c.lab, "n2", "systemctl", "stop", "holdfast")
+	c.faulty.SetFault("n2", hostagent.Fault{Refuse: true})
+	if err := errors.Join(c.lab.Kill("n2"), c.lab.Kill("n1"), c.lab.Boot(t.Context(), "n1")); err != nil {
+		t.Fatal(err)
+	}
+	n1 := c.client("n1")
+	defer n1.Close()
+	if !testenv.Poll(func() bool {
+		s, err := n1.Status(t.Context())
+		return err == nil && !s.Cluster.Quorum && strings.Contains(strings.Join(s.Reasons, "\n"), "fencing of n2 failed")
+	}) {
+		t.Fatal("n1 does not report the failed fencing")
+	}
+	mustExec(t, c.lab, "n1", "crm", "-y", "node", "confirm-off", "n2", "--typed", "n2")
+	c.awaitOn(time.Now(), 30*time.Second)
+	c.await("the confirmation is recorded", 10*time.Second, func(s *api.Status) bool { return len(s.FenceLog) == 1 })
 }

@@ -155,7 +155,10 @@ var commands = []kind{
 	row[Woken]{since: 2, apply: (*transition).poweredOn, added: []addition[Woken]{required(6, (*Woken).looksAgain)}},
 	row[Unfence]{since: 5, apply: (*transition).unfence},
 	row[Unfenced]{since: 5, apply: (*transition).unfenced},
-	row[TakeOver]{since: 3, apply: (*transition).takeOver, added: []addition[TakeOver]{field(8, func(o *TakeOver) *int64 { return &o.Heard })}},
+	row[TakeOver]{since: 3, apply: (*transition).takeOver, added: []addition[TakeOver]{
+		field(8, func(o *TakeOver) *int64 { return &o.Heard }),
+		field(10, func(o *TakeOver) *bool { return &o.Record }),
+	}},
 	row[Recovered]{since: 5, apply: (*transition).recovered},
 	row[TestFencing]{apply: (*transition).testFencing},
 	row[FenceTested]{apply: (*transition).fenceTested, added: []addition[FenceTested]{

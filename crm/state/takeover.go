@@ -44,7 +44,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 		return refuse(Invalid, "a fencing of class %q does not prove that %s is off", r.Class, r.Target)
 	case !r.Covers(n.Boot):
 		return refuse(Stale, "node %s is in boot %d, and boot %d was fenced", r.Target, n.Boot, r.Boot)
-	case n.Phase == PhaseDown && !o.Wakes: // a node that had left but was fenced anyway must be switched on
+	case n.Phase == PhaseDown && !o.Wakes && !o.Record: // a node that had left but was fenced anyway must be switched on
 		return nil
 	}
 	rec := FenceRecord{
@@ -77,5 +77,6 @@ type TakeOver struct {
 	Begun   int64           `json:"begun,omitempty"` // Unix milliseconds
 	Heard   int64           `json:"heard,omitempty"` // the node's last heartbeat, Unix milliseconds; for the history
 	Receipt fencing.Receipt `json:"receipt"`
-	Wakes   bool            `json:"wakes,omitempty"` // the one that takes over goes on to switch the node on
+	Wakes   bool            `json:"wakes,omitempty"`  // the one that takes over goes on to switch the node on
+	Record  bool            `json:"record,omitempty"` // the fencing is recorded even if the node counts as down already
 }

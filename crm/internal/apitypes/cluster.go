@@ -1,6 +1,7 @@
 package apitypes
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -49,6 +50,8 @@ type Cluster struct {
 	FailureTimeout   time.Duration `json:"-"`                            // in force; 0: not known
 	FailureTimeoutMS int64         `json:"failure-timeout-ms,omitempty"` // the same
 
+	ClockOffset time.Duration `json:"-"` // from this node's clock to the cluster's time
+
 	MayRun  map[string]bool `json:"-"` // the instances that this node may run, as it knows itself; nil: it does not
 	Demoted map[string]bool `json:"-"` // the instances that this node has demoted without quorum
 }
@@ -79,7 +82,11 @@ func (c Cluster) Takeover() string {
 	case c.Starting && c.Alone == AloneWaiting:
 		return justStarted
 	case len(c.Awaited) > 0:
-		return fmt.Sprintf("%s may have continued without this node, and is fenced after dc-deadtime: start its daemon, or switch it off and run 'crm node confirm-off %[1]s'", c.Awaited[0])
+		fate := cmp.Or(c.FenceError, "is fenced after dc-deadtime")
+		if c.ByHand != "" {
+			fate = "is not fenced, because " + c.ByHand
+		}
+		return fmt.Sprintf("%s may have continued without this node, and %s: start its daemon, or switch it off and run 'crm node confirm-off %[1]s'", c.Awaited[0], fate)
 	case c.Alone == AloneReady && c.ByHand != "":
 		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":

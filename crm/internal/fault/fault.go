@@ -50,6 +50,7 @@ const (
 	AlertsLost   finding.Code = "alerts-lost"
 	DiskFull     finding.Code = "disk-nearly-full"
 	NoSpace      finding.Code = "disk-full"
+	ClockWrong   finding.Code = "clock-wrong"
 	DiskFilling  finding.Code = "disk-filling"     // Object is the mount point
 	Pressure     finding.Code = "lasting-pressure" // Object is the metric
 	Other        finding.Code = "node-fault"
@@ -92,7 +93,7 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -115,6 +116,7 @@ var Codes = []finding.Explanation{
 	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the recipient. The message has its last error."},
 	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full.", Remedy: "Make room on that disk."},
 	{Code: NoSpace, Meaning: "The disk under a node's state directory is full. The node manages resources from reserved space, starts no jobs, and refuses writes that add to the store. If half of the nodes are full, all nodes refuse them.", Remedy: "Free at least 100 MB on that disk. Do not remove files from the state directory."},
+	{Code: ClockWrong, Meaning: "A node's clock is far from the median of all clocks. Events keep the right time, but ages and periods such as --since are wrong on that node. If it is the DC, timed rules and moves end at the wrong time.", Remedy: "Repair the time synchronization of that node."},
 	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the applications' store. It answers no client of the store and does not shorten its log. Resources are managed as before.", Remedy: "Let clients use other nodes. Bring the node to the others' version; if the fault stays, let it leave the cluster and join again."},
 	{Code: StoreUnserved, Meaning: "A node cannot open an address of the coordination block, mostly because an etcd still runs there. Its applications get no answer, or that of the other program.", Remedy: "End that program, or change the address. The node tries again every 5 seconds."},
 	{Code: DiskFilling, Meaning: "For a minute, more of a file system's space or inodes has been in use than disk-warning allows, by default 90%. The node has the attribute holdfast-disk-filling meanwhile.", Remedy: "Make room; 'crm top NODE' lists the disks. If it is meant to be full, raise disk-warning in the cluster block."},

@@ -116,7 +116,7 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 		}
 	}
 	if req.For > 0 {
-		m.Expires = time.Now().Unix() + req.For
+		m.Expires = time.Now().Add(r.backend.Cluster().ClockOffset).Unix() + req.For
 		ch.Text += " until " + time.Unix(m.Expires, 0).Format("2006-01-02 15:04:05")
 		if m.Pins(name) { // a move with a lifetime
 			r.withSuccessor(&ch, lookup.CloneOf(st.Config.Policy, name), req.Node)

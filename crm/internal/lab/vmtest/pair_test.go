@@ -16,6 +16,7 @@ func TestPairSurvivesDisksAndClocks(t *testing.T) {
 	l.step("one clock is a day ahead", func(l testLab) {
 		l.must("clock n1 --offset 24h")
 		l.shell("n1", "crm -y node standby n2")
+		l.awaitStatus("n2", "n1: its clock differs")
 		l.must("clock n1 --offset 0")
 		l.shell("n2", "crm -y node online n2; crm fence test n1")
 		daemon := api.NewClient(l.machine("n2").DaemonSocket)

@@ -2,6 +2,7 @@ package fenceloop
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
@@ -46,6 +47,7 @@ func (l *Loop) followFormerVoters() {
 		v := &formerVoter{loop: l, name: m.Name, begun: l.in.Now}
 		l.when(func() bool { return !l.in.View.Named(v.name).Awaited }, func() {
 			delete(l.accepted, key)
+			l.startFailure = ""
 			if v.over = true; !v.off {
 				l.cancel(&v.job)
 			}
@@ -61,6 +63,19 @@ func mustBeOff(s *state.State, self string, boot uint64, member string) bool {
 	return n != nil && n.Boot != boot && s.Nodes[member] != nil && control.FencingEnabled(s.Config.Policy) && s.HasDeviceFor(member)
 }
 
+// SparesFormerVoter says why a former voter that is on is awaited indefinitely instead of fenced, or is "".
+func SparesFormerVoter(s *state.State, member string) string {
+	switch {
+	case s.InMaintenance() || s.Settings.Nodes[member].Maintenance:
+		return "it is in maintenance"
+	case s.Shutdown != nil:
+		return "the cluster was stopped"
+	case s.Nodes[member] != nil && len(s.Nodes[member].Kept) > 0:
+		return "it left resources running"
+	}
+	return ""
+}
+
 func (v *formerVoter) attempt() {
 	l, s := v.loop, v.loop.in.State
 	if v.over {
@@ -69,10 +84,10 @@ func (v *formerVoter) attempt() {
 	v.attempts, v.off = v.attempts+1, false
 	a := &attempt{loop: l, job: &v.job, state: s, takeover: true, record: v.record, failed: v.failed, fencing: state.Fencing{
 		ID: fencejob.TakeOverID(v.begun), Attempt: v.attempts, Target: v.name, Boot: max(s.Nodes[v.name].Boot, l.in.View.Named(v.name).Boot),
-		Action: string(fencejob.Action(s.Config.Policy)), Reason: "it does not answer, and may have continued without " + l.self,
+		Action: string(fencejob.Action(s.Config.Policy)), Reason: "it does not answer, and may have continued without " + l.self, Begun: l.in.Now.UnixMilli(),
 	}}
 	// Invariant: a member that is heard is not fenced, and a node whose own network has failed fences nobody.
-	a.statusOnly = v.attempts == 1 || l.in.Now.Sub(v.begun) < control.ColdStartWait(s) || s.InMaintenance() || l.isUp(v.name) || l.cutOffFrom(v.name)
+	a.statusOnly = v.attempts == 1 || l.in.Now.Sub(v.begun) < control.ColdStartWait(s) || SparesFormerVoter(s, v.name) != "" || l.isUp(v.name) || l.cutOffFrom(v.name)
 	if a.statusOnly {
 		a.fencing.Action = string(fencing.Off)
 	}
@@ -91,7 +106,8 @@ func (v *formerVoter) record(a *attempt) {
 	v.off = true
 	l.request(StartWithout{v.name, r.Boot}, func(Done) {
 		if !a.statusOnly {
-			l.request(Propose{state.Command{By: l.self, TakeOver: &state.TakeOver{Reason: a.fencing.Reason, Receipt: r, Wakes: a.powersOn}}}, func(Done) {})
+			fenced := &state.TakeOver{Reason: a.fencing.Reason, Begun: a.fencing.Begun, Receipt: r, Wakes: a.powersOn, Record: true}
+			l.request(Propose{state.Command{By: l.self, TakeOver: fenced}}, func(Done) {})
 		}
 		a.proceed(nil)
 		l.sleep(listenFirst, v.attempt) // in case the member has booted meanwhile
@@ -100,6 +116,9 @@ func (v *formerVoter) record(a *attempt) {
 
 func (v *formerVoter) failed(a *attempt, err error) {
 	const longestPause = 10 * time.Second
+	if !a.statusOnly {
+		v.loop.startFailure = fmt.Sprintf("fencing of %s failed: %v", v.name, err)
+	}
 	a.log(Warn, "this node does not start alone before the other node answers or is off", "reason", err)
 	v.loop.sleep(min(fencejob.Backoff(v.attempts), longestPause), v.attempt)
 }

@@ -25,6 +25,7 @@ type Loop struct {
 	recovering     map[string]bool   // targets of a running blind power-on
 	takeover       *takeover         // the latest one
 	unfenceAttempt int               // the latest one that has a job
+	startFailure   string            // why a former voter could not be fenced
 	isolation      isolation
 }
 

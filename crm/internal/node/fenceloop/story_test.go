@@ -194,6 +194,10 @@ func (s *story) change(command string, a args) {
 			Options:   []policy.NVSet{{Pairs: []policy.Pair{{Name: "dc-deadtime", Value: cmp.Or(a["deadtime"], "2s")}}}},
 			Resources: []policy.Resource{{ID: "power", Kind: policy.Primitive, Class: "stonith"}},
 		}
+	case "cluster-stopped":
+		next.Shutdown = &state.Shutdown{Over: true}
+	case "left-running":
+		next.Nodes[target].Kept = []state.Kept{{Resource: "web"}}
 	case "n2-answers":
 		v.Members[1].Awaited = false
 	case "no-carrier":

@@ -32,7 +32,7 @@ func (l *Loop) TakeoverFailure() string {
 	if t := l.takeover; t.failure != nil && !t.confirmed {
 		return fmt.Sprintf("fencing of %s failed: %v", t.request.Name, t.failure)
 	}
-	return ""
+	return l.startFailure
 }
 
 // rebootPoll is how often a paused takeover checks whether its target has rebooted. It
