@@ -167,6 +167,9 @@ type Controller struct {
 	together decide.Relations // related, also by the nodes' capacity
 	positive decide.Relations // related, but not by being kept apart
 
+	// clockOffset is the difference from this node's clock to the cluster's time.
+	clockOffset time.Duration
+
 	// awaits is the index of the last answered proposal. No decision is made on an older
 	// state, which would lack that proposal's effect.
 	awaits      uint64
@@ -216,6 +219,10 @@ func (c *Controller) Step(now time.Time, ev Event) []Effect {
 	}
 	return c.act(now)
 }
+
+// SetClockOffset sets the difference from the times given to Step to the cluster's time. Rules, moves and failures
+// expire by the cluster's time. Timeouts and pauses stay on this node's clock.
+func (c *Controller) SetClockOffset(offset time.Duration) { c.clockOffset = offset }
 
 // take notes what has happened, and says whether that is anything new.
 func (c *Controller) take(now time.Time, ev Event) bool {
@@ -281,7 +288,7 @@ func (c *Controller) act(now time.Time) []Effect {
 		return append(t.effects, WakeAt{At: t.next})
 	}
 	c.standing = nil
-	d, err := c.decide(now)
+	d, err := c.decide(now.Add(c.clockOffset))
 	if err != nil {
 		t.note("no decision: %v", err)
 		t.wake(now.Add(10 * time.Second))
@@ -303,8 +310,8 @@ func (c *Controller) act(now time.Time) []Effect {
 	t.finishLeaving(d, moved)
 	t.endMoves(d)
 	t.testFencing()
-	t.wake(d.Plan.RecheckAt)
-	t.wake(c.state.NextExpiry(now))
+	t.wakeByClusterTime(d.Plan.RecheckAt)
+	t.wakeByClusterTime(c.state.NextExpiry(d.At))
 	if st := c.standing; st != nil {
 		st.due = t.next
 	}
@@ -352,6 +359,12 @@ func (t *turn) wake(at time.Time) {
 	}
 	if t.next.IsZero() || at.Before(t.next) {
 		t.next = at
+	}
+}
+
+func (t *turn) wakeByClusterTime(at time.Time) {
+	if !at.IsZero() {
+		t.wake(at.Add(-t.c.clockOffset))
 	}
 }
 

@@ -35,7 +35,7 @@ func (t *turn) endMoves(d *decide.Decision) {
 		switch {
 		case m.Holds && here(func(p policy.Placement) bool { return p.Unmanaged }):
 			continue // nothing moves in maintenance, with or without it
-		case (m.Holds || m.Returns) && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= t.now.Unix():
+		case (m.Holds || m.Returns) && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= d.At.Unix():
 		case !arrived(d, s, m):
 			continue
 		case isClone(s, name):

@@ -105,7 +105,7 @@ func (t *turn) operation(a policy.Action) state.Operation {
 	timeout := time.Duration(a.TimeoutMS+a.StartDelayMS) * time.Millisecond
 	a.HistoryID = decide.HistoryName(a)
 	class, provider, typ := a.Class, a.Provider, a.Type
-	tellLetGo(t.c.state, &a, t.now)
+	tellLetGo(t.c.state, &a, t.now.Add(t.c.clockOffset))
 	t.c.releases.tell(t.c.state, &a, t.now)
 	a.After = nil // predecessors are done; the log need not carry their names
 	return state.Operation{

@@ -43,7 +43,7 @@ func (t *turn) endQuarantines(d *decide.Decision) {
 		set.Standby = false
 		trial.Settings.Nodes[name] = set
 	}
-	with, err := decide.Decide(&trial, t.now, t.c.cfg.Self, true)
+	with, err := decide.Decide(&trial, d.At, t.c.cfg.Self, true)
 	if err != nil {
 		return
 	}

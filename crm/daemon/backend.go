@@ -35,7 +35,7 @@ func (d *Daemon) Changed() <-chan struct{} { return d.machine.changes.wait() }
 // Decision is the decision on the state as applied here, with the pauses that this
 // node's controller knows of.
 func (d *Daemon) Decision(now time.Time) (*control.Decision, error) {
-	is, err := d.decisionAt(now)
+	is, err := d.decisionAt(now.Add(d.clockOffset()))
 	known := d.pauses.Load()
 	if err != nil || known == nil {
 		return is, err
@@ -45,6 +45,8 @@ func (d *Daemon) Decision(now time.Time) (*control.Decision, error) {
 	own.CrashLoops = slices.DeleteFunc(slices.Clone(known.loops), func(l control.CrashLoop) bool { return !now.Before(l.Until) })
 	return &own, nil
 }
+
+func (d *Daemon) clockOffset() time.Duration { return d.member.View().ClockOffset(time.Now()) }
 
 // crashLoops is what the controller knows of them, for the API. Each pause belongs to a loop.
 type crashLoops struct {
@@ -80,7 +82,7 @@ func servesReaders(d *control.Decision, s *state.State, now time.Time) bool {
 		return false
 	}
 	passed := func(t time.Time) bool { return !t.IsZero() && !now.Before(t) }
-	age, life := now.Sub(d.At), perResource*time.Duration(len(d.Plan.Placement))
+	age, life := now.Sub(d.At).Abs(), perResource*time.Duration(len(d.Plan.Placement))
 	return age < time.Second || age < life && !passed(d.Plan.RecheckAt) && !passed(s.NextExpiry(d.At))
 }
 
@@ -109,7 +111,7 @@ func (d *Daemon) Cluster() api.Cluster {
 	}
 	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), v.FailureTimeout
 	now := time.Now()
-	c.FailureTimeoutMS, c.ClockOffset = v.FailureTimeout.Milliseconds(), v.ClusterTime(now).Sub(now)
+	c.FailureTimeoutMS, c.ClockOffset = v.FailureTimeout.Milliseconds(), v.ClockOffset(now)
 	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
 	c.ShutOut, c.StoreFaults = d.shutOut(v), d.storeFaults()

@@ -78,6 +78,7 @@ func (d *Daemon) runController(ctx context.Context) {
 func (d *Daemon) stepController(c *control.Controller, now time.Time, ev control.Event) []control.Effect {
 	d.deciding.Lock()
 	defer d.deciding.Unlock()
+	c.SetClockOffset(d.clockOffset())
 	effects := c.Step(now, ev)
 	for _, e := range effects {
 		if e, ok := e.(control.Decided); ok {
@@ -211,7 +212,7 @@ func (d *Daemon) leftAlone(resource string) bool {
 	h := &d.unmanagedCache
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if now := time.Now(); !stillValid(h.last, d.machine.State(), resource, now) {
+	if now := time.Now(); !stillValid(h.last, d.machine.State(), resource, now.Add(d.clockOffset())) {
 		is, err := d.Decision(now)
 		if err != nil {
 			return false
@@ -229,6 +230,6 @@ func (d *Daemon) leftAlone(resource string) bool {
 // invalidates it. In maintenance an operator may move an address to another node, and a stale
 // decision would put it back.
 func stillValid(d *control.Decision, s *state.State, resource string, now time.Time) bool {
-	return d != nil && now.Sub(d.At) < time.Second && // rules may depend on the time
+	return d != nil && now.Sub(d.At).Abs() < time.Second && // rules may depend on the time
 		d.Index >= max(s.Changed["config"], s.Changed["nodes"], s.Changed["rsc:"+resource])
 }

@@ -60,6 +60,7 @@ func (d *daemon) decide(ev control.Event) {
 	if _, follows := ev.(control.Follow); follows {
 		d.decision, d.compared = nil, time.Time{}
 	}
+	d.control.SetClockOffset(d.node.View().ClockOffset(d.clock()))
 	for _, e := range d.control.Step(d.clock(), ev) {
 		switch e := e.(type) {
 		case control.Decided:

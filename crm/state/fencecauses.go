@@ -85,7 +85,7 @@ func (t *transition) noteCauses(f *FenceBegin) {
 	}
 	for _, cause := range causes {
 		others := slices.DeleteFunc(slices.Clone(t.s.FencedFor), func(o FencedFor) bool { return o.Cause == cause })
-		t.s.FencedFor = bounded(others, keepCauses, FencedFor{Cause: cause, Node: f.Target, Boot: f.Boot, At: t.c.At})
+		t.s.FencedFor = bounded(others, keepCauses, FencedFor{Cause: cause, Node: f.Target, Boot: f.Boot, At: t.c.clusterTime()})
 	}
 }
 

@@ -45,7 +45,7 @@ func (t *transition) countFlap(n *Node, rsc, operation string) {
 	if failure.Count == 0 || operation == policy.TaskStart+"_0" {
 		return
 	}
-	name, at := tree.BaseName(rsc), t.c.At
+	name, at := tree.BaseName(rsc), t.c.clusterTime()
 	flaps := clone(n.Flaps)
 	maps.DeleteFunc(flaps, func(_ string, f Flap) bool { return !f.goesOn(at) })
 	f, known := flaps[name]

@@ -117,7 +117,7 @@ func (t *transition) expire(e *Expire) *Refusal {
 	delete(t.pending(), e.Op)
 	rec := policy.OpRecord{
 		RC: 1, Status: policy.OpTimeout, TransitionID: int64(op.Index), CallID: int64(t.s.Index),
-		LastChange: t.c.At / 1000, Decider: "holdfast", MagicOK: true,
+		LastChange: t.c.clusterTime() / 1000, Decider: "holdfast", MagicOK: true,
 		ExitReason: "the node's executor did not answer in time",
 	}
 	t.record(t.node(op.Node), op, rec)

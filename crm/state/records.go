@@ -118,7 +118,7 @@ func (t *transition) countFailure(n *Node, name string, r policy.OpRecord) {
 	case f.Count < infinity:
 		f.Count++
 	}
-	f.Last, f.Reason = t.c.At/1000, r.ExitReason
+	f.Last, f.Reason = t.c.clusterTime()/1000, r.ExitReason
 	n.Failures[key] = f
 }
 

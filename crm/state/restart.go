@@ -63,7 +63,7 @@ func (t *transition) keepPromotedRole(parts map[string]bool) (kept bool) {
 			continue
 		}
 		t.s.Settings.Moves = clone(t.s.Settings.Moves)
-		t.s.Settings.Moves[top.ID] = Move{Resource: top.ID, Node: home, Until: t.c.At/1000 + returnLimit, By: t.c.By, At: t.c.clusterTime(), Returns: true}
+		t.s.Settings.Moves[top.ID] = Move{Resource: top.ID, Node: home, Until: t.c.clusterTime()/1000 + returnLimit, By: t.c.By, At: t.c.clusterTime(), Returns: true}
 		kept = true
 	}
 	return kept

@@ -75,6 +75,9 @@ func (t *transition) result(r *Result) *Refusal {
 	if rec.LastChange == 0 {
 		rec.LastChange = t.c.At / 1000
 	}
+	if rec.LastChange > 0 { // from the node's clock to the cluster's time
+		rec.LastChange += t.c.clusterTime()/1000 - t.c.At/1000
+	}
 	rec.Decider, rec.MagicOK = "holdfast", true
 	if r.Op == "" {
 		return t.noticed(n, r, rec)

@@ -6,7 +6,7 @@ import (
 )
 
 // The cluster's time is the median of the members' wall clocks, which heartbeats carry. It is for
-// timestamps only: no timeout uses it.
+// timestamps, timed rules and expiry times. No failure detection uses it.
 //
 // Invariant: one wrong clock does not move it. Of two clocks in the middle, the one nearer to the cluster's
 // previous time counts, and a daemon takes that previous time from a member that has run for longer.
@@ -58,3 +58,6 @@ func (v View) ClusterTime(now time.Time) time.Time {
 	}
 	return now
 }
+
+// ClockOffset returns the difference from this machine's time, now, to the cluster's time.
+func (v View) ClockOffset(now time.Time) time.Duration { return v.ClusterTime(now).Sub(now) }

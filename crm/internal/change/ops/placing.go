@@ -50,7 +50,7 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 	case slices.Equal(from, []string{req.Node}):
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is on %s already", name, req.Node)
 	}
-	m := &state.Move{Resource: name, Node: req.Node, Until: w.Now.Add(moveLimit).Unix()}
+	m := &state.Move{Resource: name, Node: req.Node, Until: w.Now.Add(w.Cluster.ClockOffset + moveLimit).Unix()}
 	ch := ofResource(guard.Move, name, req, name+" moves to "+req.Node, state.Command{StartMove: m})
 	mayReplace := (&state.Command{StartMove: &state.Move{Replaces: true}}).TooNew(w.Cluster.Format) == nil
 	for _, pin := range st.Settings.Rules { // a move replaces earlier moves with a lifetime
