@@ -56,6 +56,7 @@ func peer(n, edition int) core.Peer {
 
 func (w *world) newHost(p core.Peer, seed *core.Roster) *host {
 	h := &host{w: w, name: p.Name, id: p.ID, self: p, seed: seed, notes: map[string]state.Fencing{}, ran: map[string]uint64{}, unstopped: map[string]uint64{}}
+	h.sbd = make([]sbdDisk, w.opts.sbdDisks())
 	h.skew = w.between(-time.Hour, time.Hour)
 	if w.opts.Jobs && h.skew%6 != 0 {
 		h.skew /= 2000

@@ -96,7 +96,10 @@ func (h *host) startDaemon() {
 	if h.w.opts.Rolls {
 		d.after(0, d.rollLoop)
 	}
-	if h.w.opts.Watchdogs {
+	if h.w.opts.SBD {
+		d.after(0, d.pollSlots)
+	}
+	if h.w.opts.Watchdogs || h.w.opts.SBD {
 		d.after(0, d.serviceWatchdog)
 	}
 }

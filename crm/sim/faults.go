@@ -174,6 +174,10 @@ var kinds = map[string]kind{
 	"break-primary": {"the promoted instance breaks", 0, time.Second, nobody, breakPrimary, nothing},
 	"slow-roles":    {"promotions and demotions take long", 0, 40 * time.Second, nobody, slowRoles, allBehave},
 
+	// These are drawn by drawLostPaths.
+	"sbd-path":  {"NODE cannot reach one SBD disk", 0, 30 * time.Second, pendingTargets, breakPaths(1, 1), breakPaths(1, -1)},
+	"sbd-paths": {"NODE cannot reach any SBD disk", 0, 30 * time.Second, pendingTargets, breakPaths(3, 1), breakPaths(3, -1)},
+
 	// These are drawn by drawPair.
 	"carrier":         {"the cable of NODE is pulled", 0, 30 * time.Second, theNode, pullCable(1), pullCable(-1)},
 	"outage":          {"the network is down", 0, 6 * time.Second, everybody, cutEverybody(1), cutEverybody(-1)},

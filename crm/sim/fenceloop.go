@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -114,6 +115,8 @@ func (w *world) fenceDevices(s *state.State) fenceloop.Devices {
 		switch {
 		case w.opts.Disks:
 			list[i].Abilities = reservation.Device{}.Metadata().Abilities()
+		case w.opts.SBD:
+			list[i].Abilities = slots.Device{}.Metadata().Abilities()
 		case w.opts.Watchdogs:
 			list[i].Abilities = watchdogonly.Device{}.Metadata().Abilities()
 		}
@@ -222,9 +225,12 @@ func (o *fenceOp) apply(effect fencing.Effect) fenceloop.Event {
 	}
 	switch x := effect.(type) {
 	case fencing.RunDevice:
-		if w.opts.Watchdogs {
+		switch {
+		case w.opts.Watchdogs:
 			o.awaitWatchdog(x)
-		} else {
+		case w.opts.SBD:
+			o.useSlots(x)
+		default:
 			w.useDevice(o, x)
 		}
 	case fencing.StopDevice:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -34,6 +35,9 @@ func (w *world) text() *policy.Config {
 	}
 	if w.opts.Watchdogs {
 		c.Resources[0].Type = watchdogonly.Name
+	}
+	if w.opts.SBD {
+		c.Resources[0].Type = slots.Name
 	}
 	if w.opts.Disks {
 		overDisks(c, w.file.disks)

@@ -49,12 +49,14 @@ type host struct {
 	frozen     time.Time // the daemon does nothing before that
 	hiccup     time.Time // when the last short pause or restart ends
 	skew       time.Duration
-	drift      int64             // parts per million
-	blamed     time.Time         // a fault gives reason to fence it until then
-	emptied    time.Time         // a person wants nothing to run there until then
-	cutOff     time.Time         // its links gave it reason to fence the other one of two voters until then
-	gone       error             // the daemon stopped for good
-	feeds      int               // how often its watchdog was fed
+	drift      int64     // parts per million
+	blamed     time.Time // a fault gives reason to fence it until then
+	emptied    time.Time // a person wants nothing to run there until then
+	cutOff     time.Time // its links gave it reason to fence the other one of two voters until then
+	gone       error     // the daemon stopped for good
+	feeds      int       // how often its watchdog was fed
+	armed      uint64    // the boot in which its watchdog was last fed
+	sbd        []sbdDisk
 	unfencing  bool              // its kernel has an "on" for it under way
 	format     uint64            // of the log that its program knows; 0: ours
 	leaving    bool              // it is to be drained and let go

@@ -18,6 +18,8 @@ type mutant struct {
 	trustsDevice bool
 	// alwaysFeeds feeds a watchdog although no majority confirms the node's membership.
 	alwaysFeeds bool
+	// feedsWithoutDisks takes an SBD disk that cannot be read for one without a message.
+	feedsWithoutDisks bool
 	// skipsWatchdogWait does not wait for the target's watchdog to expire.
 	skipsWatchdogWait bool
 	// lateUnfence reports an unfencing as ended while part of it is still running.

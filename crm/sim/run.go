@@ -27,6 +27,8 @@ type Options struct {
 	Witness bool
 	// Watchdogs selects watchdog-only fencing instead of a power switch.
 	Watchdogs bool
+	// SBD selects fencing by messages on shared disks. The seed chooses one to three disks.
+	SBD bool
 	// Disks fence by persistent reservations: a node that is cut off runs on.
 	Disks bool
 	// Clients adds applications that use the store by etcd's and ZooKeeper's protocols. Then the seed chooses 2 to 5 nodes.
@@ -213,6 +215,9 @@ func newWorld(o Options) *world {
 			o.Faults = drawHiccups(rand.New(rand.NewPCG(o.Seed, 8)), o.members(), o.Duration, o.Faults)
 		} else if !o.Clients && !o.Jobs && !o.Rolls {
 			o.Faults = drawPair(rand.New(rand.NewPCG(o.Seed, 9)), o.Nodes, o.Duration, o.Faults)
+		}
+		if o.SBD {
+			o.Faults = drawLostPaths(rand.New(rand.NewPCG(o.Seed, 10)), o.Duration, o.Faults)
 		}
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()

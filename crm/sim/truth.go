@@ -208,12 +208,17 @@ func (t *truth) checkFencing(w *world, s *fenceOp, target *host, seen uint64) {
 		return
 	}
 	w.stats.Fencings++
+	t.checkCause(w, s, target)
+	if target.boot > s.Fencing.Boot && seen > s.Fencing.Boot && !w.opts.Disks {
+		w.violate("I9", "%s shoots %s in boot %d for boot %d, though it has heard boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
+	}
+}
+
+// checkCause checks I7 alone.
+func (t *truth) checkCause(w *world, s *fenceOp, target *host) {
 	// With two voters or fewer, a failure of the fencing node's own links also justifies it.
 	pair := s.Takeover || w.opts.Nodes == 2 || s.d.view.Voters() <= 2
 	if either := pair && !w.now.After(s.d.h.cutOff); w.now.After(target.blamed) && !either && s.Fencing.Requested == "" {
 		w.violate("I7", "%s is fenced by %s, and nothing is wrong with it: %s", target.name, s.d.h.name, s.Fencing.Reason)
-	}
-	if target.boot > s.Fencing.Boot && seen > s.Fencing.Boot && !w.opts.Disks {
-		w.violate("I9", "%s shoots %s in boot %d for boot %d, though it has heard boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
 	}
 }

@@ -17,7 +17,7 @@ const watchdogTimeout = 5 * time.Second
 // feed restarts a machine's watchdog. The watchdog is hardware: when it expires the machine
 // reboots, whatever the daemon does.
 func (h *host) feed() {
-	h.feeds++
+	h.feeds, h.armed = h.feeds+1, h.boot
 	feed, boot := h.feeds, h.boot
 	h.w.after(watchdogTimeout, func() {
 		if h.up && h.boot == boot && h.feeds == feed {
@@ -51,11 +51,13 @@ func (h *host) monotonic() time.Time { return h.clock().Add(-h.skew) }
 func (d *daemon) serviceWatchdog() {
 	d.after(500*time.Millisecond, d.serviceWatchdog)
 	if d.watch == nil {
-		d.confirmMembership()
+		if !d.h.w.opts.SBD || d.h.armed == d.h.boot { // the first daemon of a boot reads the timeout from the disks
+			d.confirmMembership()
+		}
 		return
 	}
 	d.stepSelfFencing(selffence.Tick{})
-	if n := d.state.Nodes[d.h.name]; d.joined() && n.Watchdog.TimeoutMS != watchdogTimeout.Milliseconds() {
+	if n := d.state.Nodes[d.h.name]; d.h.w.opts.Watchdogs && d.joined() && n.Watchdog.TimeoutMS != watchdogTimeout.Milliseconds() {
 		d.promises++
 		d.propose(state.Command{By: d.h.name, Watched: &state.Watched{
 			Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Count: d.promises, TimeoutMS: watchdogTimeout.Milliseconds(),
@@ -72,19 +74,23 @@ func (d *daemon) confirmMembership() {
 	asked := d.h.monotonic()
 	d.barrier(proposalLimit, func(err error) {
 		d.asking = false
-		if err == nil && fencejob.WantsReboot(d.state.Fencing[d.h.name], d.h.boot) && !d.h.w.opts.mutant.alwaysFeeds {
+		if err == nil && d.h.w.opts.Watchdogs && fencejob.WantsReboot(d.state.Fencing[d.h.name], d.h.boot) && !d.h.w.opts.mutant.alwaysFeeds {
 			d.h.reset("it does what the majority wants")
 			return
 		}
 		if !d.h.w.opts.mutant.alwaysFeeds && (err != nil || !d.state.MayFeedWatchdog(d.h.name)) {
 			return
 		}
-		if d.watch == nil {
-			d.h.feed()
-			d.watch = selffence.New(selffence.Config{Fresh: sbd.Fresh(watchdogTimeout), Watchdog: watchdogTimeout})
-		}
+		d.armWatchdog()
 		d.stepSelfFencing(selffence.Vouched{Asked: asked})
 	})
+}
+
+func (d *daemon) armWatchdog() {
+	if d.watch == nil {
+		d.h.feed()
+		d.watch = selffence.New(selffence.Config{Disks: len(d.h.sbd), Fresh: sbd.Fresh(watchdogTimeout), Watchdog: watchdogTimeout})
+	}
 }
 
 // stepSelfFencing steps the self-fencing machine. The feeding may be late, because the daemon can be
@@ -94,6 +100,9 @@ func (d *daemon) stepSelfFencing(e selffence.Event) {
 		switch effect.(type) {
 		case selffence.Feed:
 			d.after(d.h.w.between(0, time.Millisecond), d.h.feed)
+		case selffence.End:
+			d.h.writeSlots(sbd.Ending)
+			d.h.reset("it obeys a message on the SBD disks")
 		case selffence.Ask:
 			d.confirmMembership()
 		}

@@ -13,5 +13,5 @@
 // It refuses a target that is not watched, or whose watcher is of another boot
 // than the one to fence, and never says "off" while the slot still changes.
 //
-// [delivery] decides this, from what is read and when, and is pure.
+// [sbdmessage.Delivery] makes that decision.
 package slots

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/sbdmessage"
 )
 
 // Name is how a configuration names this agent.
@@ -87,7 +88,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	case req.Action == fencing.Off:
 		m.Kind = sbd.Off
 	}
-	return deliver(ctx, set, newDelivery(node, m, len(set)))
+	return deliver(ctx, set, sbdmessage.New(node, m, len(set)))
 }
 
 func outcome(o fencing.Outcome, err error) agent.Result {
@@ -102,11 +103,11 @@ func failure(err error) agent.Result {
 }
 
 // deliver sends the message and waits until the target is surely off.
-func deliver(ctx context.Context, set sbd.Set, s *delivery) agent.Result {
+func deliver(ctx context.Context, set sbd.Set, s *sbdmessage.Delivery) agent.Result {
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	for {
-		write, proof, err := s.step(time.Now(), look(set, s.target))
+		write, proof, err := s.Step(time.Now(), look(set, s.Target))
 		switch {
 		case err != nil:
 			return failure(err)
@@ -115,20 +116,20 @@ func deliver(ctx context.Context, set sbd.Set, s *delivery) agent.Result {
 		}
 		var all sync.WaitGroup
 		for _, i := range write {
-			all.Go(func() { _ = set[i].Send(s.target, s.message) }) // the next look shows whether it is there
+			all.Go(func() { _ = set[i].Send(s.Target, s.Message) }) // the next look shows whether it is there
 		}
 		all.Wait()
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return failure(fmt.Errorf("%s is not surely off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.target, s.wait()+2*quietTime))
+			return failure(fmt.Errorf("%s is not surely off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.Target, s.Wait()+2*sbdmessage.QuietTime))
 		}
 	}
 }
 
 // look reads all disks at the same time.
-func look(set sbd.Set, node string) []view {
-	views := make([]view, len(set))
+func look(set sbd.Set, node string) []sbdmessage.View {
+	views := make([]sbdmessage.View, len(set))
 	var all sync.WaitGroup
 	for i, disk := range set {
 		all.Go(func() { views[i] = read(disk, node) })
@@ -138,28 +139,28 @@ func look(set sbd.Set, node string) []view {
 }
 
 // read looks at one disk, and at a node's slot there if one is named.
-func read(disk *sbd.Disk, node string) view {
+func read(disk *sbd.Disk, node string) sbdmessage.View {
 	h, slots, err := disk.Slots()
 	if err != nil || node == "" {
-		return view{header: h, err: err}
+		return sbdmessage.View{Header: h, Err: err}
 	}
 	for _, s := range slots {
 		if strings.EqualFold(s.Node, node) {
-			return view{header: h, slot: s}
+			return sbdmessage.View{Header: h, Slot: s}
 		}
 	}
-	return view{header: h, err: fmt.Errorf("%s: node %s has no slot on it", disk.Path(), node)}
+	return sbdmessage.View{Header: h, Err: fmt.Errorf("%s: node %s has no slot on it", disk.Path(), node)}
 }
 
 // check says whether a message could be sent by these disks.
-func check(views []view) error {
+func check(views []sbdmessage.View) error {
 	var errs []error
 	for _, v := range views {
 		switch {
-		case v.err != nil:
-			errs = append(errs, v.err)
-		case v.header.MessageWait < 2*v.header.Watchdog:
-			return fmt.Errorf("msgwait %v is less than twice the watchdog's timeout %v: write new slots with crm sbd create", v.header.MessageWait, v.header.Watchdog)
+		case v.Err != nil:
+			errs = append(errs, v.Err)
+		case v.Header.MessageWait < 2*v.Header.Watchdog:
+			return fmt.Errorf("msgwait %v is less than twice the watchdog's timeout %v: write new slots with crm sbd create", v.Header.MessageWait, v.Header.Watchdog)
 		}
 	}
 	if good := len(views) - len(errs); good <= len(views)/2 {
@@ -176,20 +177,20 @@ func status(ctx context.Context, set sbd.Set, node string, req agent.Request) ag
 		return failure(err)
 	}
 	select {
-	case <-time.After(quietTime):
+	case <-time.After(sbdmessage.QuietTime):
 	case <-ctx.Done():
 		return failure(ctx.Err())
 	}
 	result := agent.Result{Outcome: fencing.IsOff}
 	for i, v := range look(set, node) {
-		beat := v.slot.Beat
+		beat := v.Slot.Beat
 		switch {
-		case v.err != nil || first[i].err != nil:
+		case v.Err != nil || first[i].Err != nil:
 		case beat.State == sbd.Unwatched:
 			return failure(fmt.Errorf("%s does not watch its slot, so no message can fence it: see the log of its daemon", node))
-		case req.Shot > 0 && v.header.ResetTime(beat.Watchdog)+2*quietTime > req.Shot:
-			return failure(fmt.Errorf("fencing %s may take %v, and only %v are given for it: set pcmk_reboot_timeout and pcmk_off_timeout", node, v.header.ResetTime(beat.Watchdog)+2*quietTime, req.Shot))
-		case beat != first[i].slot.Beat && (req.Boot == 0 || beat.Boot == req.Boot):
+		case req.Shot > 0 && v.Header.ResetTime(beat.Watchdog)+2*sbdmessage.QuietTime > req.Shot:
+			return failure(fmt.Errorf("fencing %s may take %v, and only %v are given for it: set pcmk_reboot_timeout and pcmk_off_timeout", node, v.Header.ResetTime(beat.Watchdog)+2*sbdmessage.QuietTime, req.Shot))
+		case beat != first[i].Slot.Beat && (req.Boot == 0 || beat.Boot == req.Boot):
 			result.Outcome = fencing.IsOn
 		}
 	}

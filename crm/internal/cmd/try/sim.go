@@ -52,6 +52,8 @@ Nothing outside of this process is touched.`,
 				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: of two, the one that is left has no majority either")
 			case o.Watchdogs && o.Disks:
 				return exit.Errorf(exit.Usage, "say either --watchdogs or --disks")
+			case o.SBD && (o.Watchdogs || o.Disks):
+				return exit.Errorf(exit.Usage, "--sbd cannot be combined with --watchdogs or --disks")
 			case o.FailureTimeout != 0 && o.FailureTimeout < config.ShortestFailureTimeout:
 				return exit.Errorf(exit.Usage, "--failure-timeout %v: the shortest is %v", o.FailureTimeout, config.ShortestFailureTimeout)
 			case single:
@@ -77,6 +79,7 @@ Nothing outside of this process is touched.`,
 	f.IntVar(&jobs, "jobs", 0, "run so many clusters at the same time (default: one for each processor)")
 	f.BoolVar(&o.Witness, "witness", false, "one more member only votes")
 	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
+	f.BoolVar(&o.SBD, "sbd", false, "nodes are fenced by messages on one to three SBD disks")
 	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced by reservations of their shared disks alone, and run on")
 	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&o.Jobs, "with-jobs", false, "the clusters run jobs of every kind, and the seed chooses 2 to 5 nodes")
@@ -236,7 +239,7 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
 		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs),
-		"--with-rolls="+strconv.FormatBool(o.Rolls), "--failure-timeout", o.FailureTimeout.String())
+		"--sbd="+strconv.FormatBool(o.SBD), "--with-rolls="+strconv.FormatBool(o.Rolls), "--failure-timeout", o.FailureTimeout.String())
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second

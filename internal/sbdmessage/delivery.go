@@ -1,4 +1,4 @@
-package slots
+package sbdmessage
 
 import (
 	"fmt"
@@ -8,24 +8,24 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 )
 
-// view is what one disk showed about the target.
-type view struct {
-	header sbd.Header
-	slot   sbd.Slot
-	err    error // the disk or the slot cannot be read; the rest is empty
+// View is what one disk showed about the target.
+type View struct {
+	Header sbd.Header
+	Slot   sbd.Slot
+	Err    error // the disk or the slot cannot be read; the rest is empty
 }
 
 // margin is for clocks that run apart, and for a watchdog that counts in ticks.
 const margin = time.Second
 
-// quietTime is how long the target's slot must have been unchanged in the end: three
+// QuietTime is how long the target's slot must have been unchanged in the end: three
 // of its beats.
-const quietTime = 3 * time.Second
+const QuietTime = 3 * time.Second
 
-// delivery is one message on its way to a node. Time is an argument.
-type delivery struct {
-	target  string
-	message sbd.Message
+// Delivery is one message on its way to a node. Time is an argument.
+type Delivery struct {
+	Target  string
+	Message sbd.Message
 	disks   []diskProgress
 	began   time.Time
 	moved   time.Time // when the target's slot last changed
@@ -45,13 +45,14 @@ type diskProgress struct {
 	err     error
 }
 
-func newDelivery(target string, m sbd.Message, disks int) *delivery {
-	return &delivery{target: target, message: m, disks: make([]diskProgress, disks)}
+// New begins the delivery of a message through a number of disks.
+func New(target string, m sbd.Message, disks int) *Delivery {
+	return &Delivery{Target: target, Message: m, disks: make([]diskProgress, disks)}
 }
 
-// step looks at all disks. It returns those that the message is to be written to;
+// Step looks at all disks. It returns those that the message is to be written to;
 // or, once the target is surely off, how that is known.
-func (s *delivery) step(now time.Time, views []view) (write []int, proof string, err error) {
+func (s *Delivery) Step(now time.Time, views []View) (write []int, proof string, err error) {
 	if s.began.IsZero() {
 		s.began = now
 	}
@@ -66,7 +67,7 @@ func (s *delivery) step(now time.Time, views []view) (write []int, proof string,
 		if d.relied {
 			relied++
 		}
-		if d.seen && d.beat.Boot == s.message.Boot && d.beat.State != sbd.Unwatched {
+		if d.seen && d.beat.Boot == s.Message.Boot && d.beat.State != sbd.Unwatched {
 			watched++
 			if !d.written && d.err == nil {
 				write = append(write, i)
@@ -80,36 +81,36 @@ func (s *delivery) step(now time.Time, views []view) (write []int, proof string,
 	case s.sent.IsZero():
 		s.sent = now
 	}
-	quiet := now.Sub(s.moved) >= quietTime
+	quiet := now.Sub(s.moved) >= QuietTime
 	switch {
 	case !s.ended.IsZero() && quiet && now.Sub(s.ended) >= s.count+margin:
 		return nil, fmt.Sprintf("it read the message, and its watchdog of %v has run out since", s.count), nil
 	case !s.ended.IsZero():
 		return nil, "", nil
-	case watched < majority && now.Sub(s.began) >= quietTime:
+	case watched < majority && now.Sub(s.began) >= QuietTime:
 		return nil, "", s.unwatched(watched)
-	case !s.sent.IsZero() && quiet && now.Sub(s.sent) >= s.wait():
-		return nil, fmt.Sprintf("it had the message for %v, within which it obeys or its watchdog resets it", s.wait()), nil
+	case !s.sent.IsZero() && quiet && now.Sub(s.sent) >= s.Wait():
+		return nil, fmt.Sprintf("it had the message for %v, within which it obeys or its watchdog resets it", s.Wait()), nil
 	}
 	return write, "", nil
 }
 
-func (s *delivery) look(now time.Time, d *diskProgress, v view) {
-	d.err = v.err
-	if v.err != nil {
+func (s *Delivery) look(now time.Time, d *diskProgress, v View) {
+	d.err = v.Err
+	if v.Err != nil {
 		return // keep the last state: a failed read does not remove a written message
 	}
-	beat := v.slot.Beat
+	beat := v.Slot.Beat
 	fresh := !d.seen || beat != d.beat
 	if d.seen && fresh {
 		d.changed = true
 		s.moved = now
 	}
-	written := s.does(v.slot.Message)
-	d.relied = d.written && written && beat.Boot == s.message.Boot && beat.State != sbd.Unwatched
+	written := s.does(v.Slot.Message)
+	d.relied = d.written && written && beat.Boot == s.Message.Boot && beat.State != sbd.Unwatched
 	d.written = written
-	d.seen, d.beat, d.wait = true, beat, v.header.ResetTime(beat.Watchdog)
-	if beat.Boot == s.message.Boot && beat.State == sbd.Ending {
+	d.seen, d.beat, d.wait = true, beat, v.Header.ResetTime(beat.Watchdog)
+	if beat.Boot == s.Message.Boot && beat.State == sbd.Ending {
 		if fresh { // a new daemon that did not see the first "ending" has armed the watchdog again
 			s.ended = now
 		}
@@ -119,26 +120,26 @@ func (s *delivery) look(now time.Time, d *diskProgress, v view) {
 
 // does reports whether a message has the same effect as ours. Another node may be fencing
 // the same target, and two senders that kept overwriting each other would never finish.
-func (s *delivery) does(m sbd.Message) bool {
-	if m.Boot != 0 && m.Boot != s.message.Boot {
+func (s *Delivery) does(m sbd.Message) bool {
+	if m.Boot != 0 && m.Boot != s.Message.Boot {
 		return false
 	}
-	return m.Kind == s.message.Kind || s.message.Kind == sbd.Reset && (m.Kind == sbd.Off || m.Kind == sbd.Crashdump)
+	return m.Kind == s.Message.Kind || s.Message.Kind == sbd.Reset && (m.Kind == sbd.Off || m.Kind == sbd.Crashdump)
 }
 
 // newer recognizes a later boot than the one to fence. That boot must be seen writing: an old beat may predate a
 // reinstallation of the node, which counts boots from 1 again.
-func (s *delivery) newer() (uint64, bool) {
+func (s *Delivery) newer() (uint64, bool) {
 	for _, d := range s.disks {
-		if d.changed && d.beat.Boot > s.message.Boot {
+		if d.changed && d.beat.Boot > s.Message.Boot {
 			return d.beat.Boot, true
 		}
 	}
 	return 0, false
 }
 
-// wait is how long the message takes to be surely obeyed.
-func (s *delivery) wait() time.Duration {
+// Wait is how long the message takes to be surely obeyed.
+func (s *Delivery) Wait() time.Duration {
 	var longest time.Duration
 	for _, d := range s.disks {
 		longest = max(longest, d.wait)
@@ -147,7 +148,7 @@ func (s *delivery) wait() time.Duration {
 }
 
 // unwatched says why the message would prove nothing.
-func (s *delivery) unwatched(watched int) error {
+func (s *Delivery) unwatched(watched int) error {
 	var why []string
 	for _, d := range s.disks {
 		switch {
@@ -155,11 +156,11 @@ func (s *delivery) unwatched(watched int) error {
 			why = append(why, d.err.Error())
 		case d.beat.Boot == 0:
 			why = append(why, "no node of this cluster ever watched its slot")
-		case d.beat.Boot != s.message.Boot:
-			why = append(why, fmt.Sprintf("boot %d watched its slot, and boot %d is to be fenced", d.beat.Boot, s.message.Boot))
+		case d.beat.Boot != s.Message.Boot:
+			why = append(why, fmt.Sprintf("boot %d watched its slot, and boot %d is to be fenced", d.beat.Boot, s.Message.Boot))
 		case d.beat.State == sbd.Unwatched:
 			why = append(why, "it stopped watching its slot")
 		}
 	}
-	return fmt.Errorf("%s obeys messages on %d of %d disks, and that is no majority: %s", s.target, watched, len(s.disks), strings.Join(why, "; "))
+	return fmt.Errorf("%s obeys messages on %d of %d disks, and that is no majority: %s", s.Target, watched, len(s.disks), strings.Join(why, "; "))
 }
