@@ -16,10 +16,11 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// A takeover waits for the checks of this node's network. A check that takes longer counts as passed.
+// A takeover waits for the checks of this node's network. They usually take a millisecond, but far longer on a busy
+// machine. A check that exceeds the limit counts as passed. The limit is half of the preferred node's head start.
 const (
-	connectivityLimit = 100 * time.Millisecond
-	racePingLimit     = 60 * time.Millisecond
+	connectivityLimit = time.Second
+	racePingLimit     = 500 * time.Millisecond
 )
 
 // cutOffFrom reports whether the contact with a peer was lost by a fault of this node's own network. Clients
@@ -37,6 +38,15 @@ func (d *Daemon) cutOffFrom(m core.MemberView) bool {
 		},
 		"no address in 'reaches' answers": func() bool { return allSilent(reach.Addresses(reach.Needs(s.Config.Policy))) },
 	}
+	fault := d.firstFault(checks)
+	if fault != "" {
+		d.log.Warn("this node's own network has failed, so the peer may fence first", "peer", m.Name, "reason", fault)
+	}
+	return fault != ""
+}
+
+// firstFault runs all checks concurrently, and returns the key of the first one that finds a fault, or "".
+func (d *Daemon) firstFault(checks map[string]func() bool) string {
 	faults, limit := make(chan string, len(checks)), time.After(connectivityLimit)
 	for fault, found := range checks {
 		d.work.Go(func() {
@@ -50,14 +60,14 @@ func (d *Daemon) cutOffFrom(m core.MemberView) bool {
 		select {
 		case fault := <-faults:
 			if fault != "" {
-				d.log.Warn("this node's own network has failed, so the peer may fence first", "peer", m.Name, "reason", fault)
-				return true
+				return fault
 			}
 		case <-limit:
-			return false
+			d.log.Warn("the check of this node's network has not finished, and counts as passed", "limit", connectivityLimit)
+			return ""
 		}
 	}
-	return false
+	return ""
 }
 
 // lacksCarrier reports whether none of the node's cluster links has a carrier, or the link of one of its
@@ -101,12 +111,16 @@ func carrierByAddress() (map[netip.Addr]bool, error) {
 	return carrier, err
 }
 
-// allSilent pings the addresses now, because the results in the log are older than the fault.
+// allSilent pings the addresses now, because the results in the log are older than the fault. It returns at the first answer.
 func allSilent(addresses []string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), racePingLimit)
 	defer cancel()
-	for _, result := range pingAll(ctx, addresses) {
-		if result != reach.No {
+	results := make(chan reach.Result, len(addresses))
+	for _, address := range addresses {
+		go func() { results <- pingAll(ctx, []string{address})[address] }()
+	}
+	for range addresses {
+		if <-results != reach.No {
 			return false
 		}
 	}

@@ -3,6 +3,10 @@ package daemon
 import (
 	"net/netip"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -25,5 +29,22 @@ func TestWhichLostCarrierLosesTheRace(t *testing.T) {
 		if got := lacksCarrier(c.carrier, []string{"192.0.2.1:7413", "[2001:db8::1]:7413"}, node); got != c.loses {
 			t.Errorf("%s: loses %t", name, got)
 		}
+	}
+}
+
+// A busy machine must still find its lost carrier, and a check that hangs must not prevent the takeover.
+func TestASlowCheckOfTheNetworkCounts(t *testing.T) {
+	for takes, want := range map[time.Duration]string{800 * time.Millisecond: "carrier", time.Minute: ""} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &Daemon{log: hclog.NewNullLogger()}
+			defer d.work.Wait()
+			got := d.firstFault(map[string]func() bool{
+				"firewall": func() bool { return false },
+				"carrier":  func() bool { <-time.After(takes); return true },
+			})
+			if got != want {
+				t.Errorf("a check of %v: found %q, want %q", takes, got, want)
+			}
+		})
 	}
 }
