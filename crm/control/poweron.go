@@ -14,8 +14,12 @@ import (
 const powerOnLimit = 10
 
 // assignPowerOn gives the "on" of a reboot to the next executor when the last one is gone or has failed.
-// A node that is heard booting needs no further attempt.
+// A node that is heard booting needs no further attempt. During a stop of the cluster, nodes stay off until
+// the stop is cancelled, the cluster starts again, or another fencing may need them.
 func (t *turn) assignPowerOn(d *decide.Decision) {
+	if t.c.state.Shutdown != nil && len(t.c.state.Fencing) == 0 {
+		return
+	}
 	for _, target := range mapkeys.Sorted(t.c.state.Waking) {
 		w := t.c.state.Waking[target]
 		if m := t.c.members[target]; m.Boot > w.Boot && !m.Lost || w.Attempt >= powerOnLimit {

@@ -82,7 +82,7 @@ func (c *cluster) stopAll() {
 	out := mustExec(c.t, c.lab, "n2", "crm", "-y", "cluster", "stop", "--all")
 	c.t.Logf("%s after %s", out, ms(time.Since(began)))
 	for _, name := range c.lab.Hosts() {
-		mustExec(c.t, c.lab, name, "sh", "-c", `pid=$(systemctl show -P MainPID holdfast); [ $pid = 0 ] || tail -s 0.1 --pid $pid -f /dev/null`)
+		c.awaitDaemonExit(name)
 	}
 	c.t.Logf("all daemons have ended after %s", ms(time.Since(began)))
 	c.onAll(c.lab.Kill)

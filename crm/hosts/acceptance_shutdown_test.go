@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
 // TestShutdown is about machines that somebody shuts down without moving the services
@@ -47,4 +48,37 @@ func (c *cluster) shutDown(verb string) {
 		}
 	}
 	c.t.Logf("%s of %s: %s answers after %s", verb, active, next, ms(c.outage(began)))
+}
+
+// A node fails during a stop of the cluster. If it booted, it could start the services again.
+func TestANodeFencedDuringAClusterStopStaysOff(t *testing.T) {
+	alongside(t)
+	c := newCluster(t, 2, hosts.File{Path: "/etc/systemd/system/slow.service", Data: []byte("[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 60\n")})
+	c.configure("", `resource "systemd" "slow" {
+  unit    = "slow.service"
+  prefers = { n1 = 50 }
+}`)
+	unitIs := func(state string) func(*api.Status) bool {
+		return func(*api.Status) bool {
+			return mustExec(t, c.lab, "n1", "systemctl", "show", "-P", "ActiveState", "slow") == state
+		}
+	}
+	c.await("the unit runs", time.Minute, unitIs("active"))
+	c.await("both may take over", time.Minute, c.readyToTakeOver)
+	mustExec(t, c.lab, "n2", "systemd-run", "crm", "-y", "cluster", "stop", "--all")
+	c.await("the unit stops", time.Minute, unitIs("deactivating"))
+	if err := c.lab.Kill("n1"); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitDaemonExit("n2")
+	if c.lab.On("n1") {
+		t.Fatal("n1 was switched on during the stop")
+	}
+	mustExec(t, c.lab, "n2", "systemctl", "start", "holdfast")
+	c.await("the cluster switches n1 on", time.Minute, func(s *api.Status) bool { return c.lab.On("n1") && nodeOf(s, "n1").Online })
+}
+
+func (c *cluster) awaitDaemonExit(name string) {
+	c.t.Helper()
+	mustExec(c.t, c.lab, name, "sh", "-c", `pid=$(systemctl show -P MainPID holdfast); [ $pid = 0 ] || tail -s 0.1 --pid $pid -f /dev/null`)
 }

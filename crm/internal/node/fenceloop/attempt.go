@@ -28,6 +28,7 @@ type attempt struct {
 	id       ID               // of the Fence request
 	receipt  *fencing.Receipt // nil until the target is fenced
 	powersOn bool             // the log will wait for a report that the target is on again
+	staysOff bool             // the power-on is left to the controller
 }
 
 // start waits for the target's lock.
@@ -87,6 +88,10 @@ func (a *attempt) run(levels []fencing.Level) {
 		l.findLevels(a.job, a.state, f.Target, fencing.Action(f.Action), a.prepare)
 		return
 	}
+	// A node that boots into a stopped cluster would start the services again if it finds a witness.
+	if a.staysOff = l.in.State.Shutdown.UnderWay(); a.staysOff {
+		levels = withoutPowerOn(levels)
+	}
 	target := l.in.View.Named(f.Target)
 	spec := fencing.Spec{
 		ID: fencing.OpID(fmt.Sprintf("%s.%d", f.ID, f.Attempt)), Target: f.Target, Boot: f.Boot, Action: fencing.Action(f.Action),
@@ -140,6 +145,9 @@ func (a *attempt) ended(d Done) {
 		l.removeNote(note)
 		l.targets.unlock(f.Target)
 		return
+	}
+	if a.staysOff {
+		d.StillOff = "the cluster is being stopped"
 	}
 	w := &state.Waking{Target: f.Target, Boot: f.Boot, Receipt: *a.receipt}
 	l.retryPowerOn(a.state, w, 1, d.StillOff, func(stillOff string) {

@@ -18,7 +18,8 @@ func (s *story) describe(request Request) string {
 	switch r := request.(type) {
 	case Fence:
 		return s.describeSpec(r.Spec) + " " + fields("action", r.Spec.Action, "attempt", r.Fencing.Attempt,
-			"boot", r.Spec.Boot, "heard-boot", r.Spec.SeenBoot, "status-only", r.Spec.StatusOnly, "doubts", len(r.Spec.Doubts))
+			"boot", r.Spec.Boot, "heard-boot", r.Spec.SeenBoot, "status-only", r.Spec.StatusOnly, "doubts", len(r.Spec.Doubts),
+			"stays-off", s.in.State.Shutdown.UnderWay() && r.Spec.Levels[0].Steps[0].Restore.Action == "")
 	case PowerOn:
 		return s.describeSpec(r.Spec)
 	case Unfence:

@@ -31,6 +31,8 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"an attempt cancelled during the write ends", "attempt.go", "if a.job.cancelled", "@ && !BROKEN"},
 	{"the operation knows of a later boot", "attempt.go", "spec := fencing.Spec{", "if BROKEN { target.Boot = f.Boot }; @"},
 	{"a corrected device is not used as it was", "attempt.go", "a.state.Config.Version != l.in.State.Config.Version", never},
+	{"no power-on while the cluster stops", "attempt.go", "levels = withoutPowerOn(levels)", skip},
+	{"the log learns that the target stays off", "attempt.go", `d.StillOff = "the cluster is being stopped"`, skip},
 	{"doubts reach the next attempt", "attempt.go", "fencejob.Suspect(&spec, l.in.State, l.in.View, l.findings, l.in.Now)", skip},
 	{"a receipt outlives cancellation", "attempt.go", "a.record(a)", "if BROKEN && a.job.cancelled { a.proceed(errCancelled); return }; @"},
 	{"the note stays until the report", "attempt.go", "if !a.powersOn", "if BROKEN { l.removeNote(note) }; @"},

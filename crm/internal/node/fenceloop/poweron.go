@@ -97,3 +97,15 @@ func (l *Loop) reportPowerOn(fencingID string, w *state.Waking, stillOff string,
 		})
 	})
 }
+
+// withoutPowerOn returns levels with which a reboot ends after its first half.
+func withoutPowerOn(levels []fencing.Level) []fencing.Level {
+	levels = slices.Clone(levels)
+	for i := range levels {
+		levels[i].Steps = slices.Clone(levels[i].Steps)
+		for j := range levels[i].Steps {
+			levels[i].Steps[j].Restore = fencing.Call{}
+		}
+	}
+	return levels
+}

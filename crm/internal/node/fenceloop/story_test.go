@@ -194,6 +194,8 @@ func (s *story) change(command string, a args) {
 			Options:   []policy.NVSet{{Pairs: []policy.Pair{{Name: "dc-deadtime", Value: cmp.Or(a["deadtime"], "2s")}}}},
 			Resources: []policy.Resource{{ID: "power", Kind: policy.Primitive, Class: "stonith"}},
 		}
+	case "cluster-stops":
+		next.Shutdown = &state.Shutdown{}
 	case "cluster-stopped":
 		next.Shutdown = &state.Shutdown{Over: true}
 	case "left-running":

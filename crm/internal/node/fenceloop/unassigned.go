@@ -46,7 +46,7 @@ func (l *Loop) followUnassigned(target string, round int, then func()) {
 
 func (l *Loop) isUnassigned(target string) bool {
 	s := l.in.State
-	if !l.in.View.Quorum || s.Waking[target] == nil || target == l.self {
+	if !l.in.View.Quorum || s.Waking[target] == nil || target == l.self || s.Shutdown.Ends(l.self, l.in.View.Incarnation) {
 		return false
 	}
 	for _, n := range s.Nodes {
