@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -13,10 +14,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
 )
@@ -197,4 +201,35 @@ func TestACommandEndsWithItsRight(t *testing.T) {
 	commit(t, s, strings.Replace(withRoles, `"conny"`, `"conrad"`, 1))
 	<-ended
 	s.errands.Close(t.Context())
+}
+
+// slowHandshakes is a daemon whose connections fail after a second.
+type slowHandshakes struct {
+	*fakeDaemon
+	begun atomic.Int32
+}
+
+func (s *slowHandshakes) DialMember(context.Context, string) (net.Conn, error) {
+	s.begun.Add(1)
+	<-time.After(time.Second)
+	return nil, errors.New("no route")
+}
+
+func TestACommandOpensFewConnectionsAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var names []string
+		for i := range 100 {
+			names = append(names, fmt.Sprint("n", i+1))
+		}
+		n1 := &slowHandshakes{fakeDaemon: newFakeDaemon(t, names...)}
+		run, done := runOn("n[2-100]", "true"), make(chan error)
+		go func() {
+			done <- NewServer(n1, hclog.NewNullLogger()).errands.Spread(&ops.Request{Ctx: t.Context()}, &run, nil, func(errand.Progress) error { return nil })
+		}()
+		synctest.Wait()
+		first := n1.begun.Load()
+		if err := <-done; err != nil || first != 16 || n1.begun.Load() != 99 {
+			t.Errorf("%d connections at first, %d in total: %v", first, n1.begun.Load(), err)
+		}
+	})
 }

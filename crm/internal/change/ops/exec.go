@@ -25,6 +25,9 @@ const (
 	answerLimit = errand.Grace + 10*time.Second // after the deadline, for a node to end the errand and say so
 )
 
+// maxDials limits the concurrent TLS handshakes of a daemon's errands, which compete with its heartbeats for the CPU.
+const maxDials = 16
+
 const switchedOff = `the fleet block has run = "off"`
 
 // AskMember gives an errand to the member at the other end of a connection, and tells the lines of its answer.
@@ -35,12 +38,13 @@ type Errands struct {
 	*Service
 	host   *errand.Host
 	ask    AskMember
-	failed sync.Map // by author, the nodes on which their last errand has failed
+	dials  chan struct{} // one value for each connection that is being opened
+	failed sync.Map      // by author, the nodes on which their last errand has failed
 }
 
 // NewErrands also ends the commands that an earlier daemon has left.
 func NewErrands(s *Service, ask AskMember) *Errands {
-	x := &Errands{Service: s, ask: ask, host: errand.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
+	x := &Errands{Service: s, ask: ask, dials: make(chan struct{}, maxDials), host: errand.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
 	if _, isDaemon := s.backend.(backend.WithMembers); isDaemon {
 		x.host.EndOrphans()
 	}
@@ -83,7 +87,7 @@ func (x *Errands) Serve(r *Request, e errand.Errand, content io.Reader, tell fun
 	}
 	ctx, cancel := context.WithCancelCause(r.Ctx)
 	defer cancel(nil)
-	go x.awaitLoss(ctx, r.By, cancel)
+	go x.awaitLosses(ctx, map[string]context.CancelCauseFunc{r.By: cancel})
 	t := &trip{Errands: x, errand: e, via: r.By, tell: tell}
 	t.run(ctx, errand.Progress{Nodes: []string{x.backend.Self()}}, content)
 	return nil
@@ -112,8 +116,8 @@ func memberNamed(members []apitypes.Member, name string) apitypes.Member {
 	return apitypes.Member{}
 }
 
-// awaitLoss breaks an errand off when a member is lost. A machine without power closes no connection.
-func (x *Errands) awaitLoss(ctx context.Context, node string, cancel context.CancelCauseFunc) {
+// awaitLosses calls a member's cancel function when that member is lost. A machine without power closes no connection.
+func (x *Errands) awaitLosses(ctx context.Context, cancels map[string]context.CancelCauseFunc) {
 	look := time.NewTicker(2 * time.Second)
 	defer look.Stop()
 	for {
@@ -121,8 +125,10 @@ func (x *Errands) awaitLoss(ctx context.Context, node string, cancel context.Can
 		case <-ctx.Done():
 			return
 		case <-look.C:
-			if memberNamed(x.backend.Cluster().Members, node).State == "lost" {
-				cancel(errand.Ended(errand.Unknown, "%s was lost meanwhile", node))
+			for _, m := range x.backend.Cluster().Members {
+				if cancel := cancels[m.Name]; cancel != nil && m.State == "lost" {
+					cancel(errand.Ended(errand.Unknown, "%s was lost meanwhile", m.Name))
+				}
 			}
 		}
 	}
@@ -148,8 +154,12 @@ func (t *trip) run(ctx context.Context, first errand.Progress, content io.Reader
 	t.pass(first)
 	var visits sync.WaitGroup
 	var outlets []outlet
+	others := map[string]context.CancelCauseFunc{}
 	for _, node := range first.Nodes {
 		ctx, cancel := context.WithCancelCause(ctx)
+		if node != t.backend.Self() {
+			others[node] = cancel
+		}
 		var share io.Reader
 		if content != nil {
 			share, outlets = addOutlet(ctx, outlets, cancel)
@@ -160,6 +170,9 @@ func (t *trip) run(ctx context.Context, first errand.Progress, content io.Reader
 			out.Node = node
 			t.pass(errand.Progress{Node: node, Outcome: &out})
 		})
+	}
+	if len(others) > 0 {
+		go t.awaitLosses(ctx, others)
 	}
 	if content != nil {
 		distribute(content, outlets)
@@ -189,7 +202,6 @@ func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel
 	defer time.AfterFunc(limit+answerLimit, func() { cancel(errand.Ended(errand.TimedOut, "it has not answered within %v", limit)) }).Stop()
 	tell := func(p errand.Progress) { t.pass(errand.Progress{Node: node, Stdout: p.Stdout, Stderr: p.Stderr}) }
 	if node != t.backend.Self() {
-		go t.awaitLoss(ctx, node, cancel)
 		return t.elsewhere(ctx, node, content, tell)
 	}
 	if t.backend.State().Config.Cluster.Fleet.Off {
@@ -245,6 +257,12 @@ func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 		return nil, errors.New("it is lost")
 	case m.State == "lost":
 		return nil, errors.New("lost since " + m.LastHeard.Format(lookup.TimeFormat))
+	}
+	select {
+	case t.dials <- struct{}{}:
+		defer func() { <-t.dials }()
+	case <-ctx.Done():
+		return nil, errors.New("no connection was attempted before the command ended")
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialLimit)
 	defer cancel()
