@@ -11,7 +11,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/storage"
@@ -154,5 +153,5 @@ func writeJSON(file string, v any) error {
 	if err != nil {
 		return err
 	}
-	return reserve.In(filepath.Dir(file)).Use(int64(len(b)), func() error { return durable.WriteFile(file, append(b, '\n'), 0o600) })
+	return reserve.In(filepath.Dir(file)).WriteFile(file, append(b, '\n'))
 }

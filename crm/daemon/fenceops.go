@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
-	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
@@ -207,7 +206,7 @@ func writeNote(dir string, f state.Fencing) error {
 	if err != nil {
 		return err
 	}
-	return reserve.In(MembershipDir(dir)).Use(0, func() error { return durable.WriteFile(notePath(dir, f.Target), data, 0o600) })
+	return reserve.In(MembershipDir(dir)).WriteFile(notePath(dir, f.Target), data)
 }
 
 func removeNote(dir, target string) error {

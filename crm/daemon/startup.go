@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/machineid"
-	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
@@ -22,7 +21,7 @@ func checkMachine(dir string) error {
 		return err
 	}
 	if len(recorded) == 0 && current != "" {
-		return reserve.In(dir).Use(0, func() error { return durable.WriteFile(file, []byte(current+"\n"), 0o600) })
+		return reserve.In(dir).WriteFile(file, []byte(current+"\n"))
 	}
 	return machineid.Check(string(recorded), current, file)
 }

@@ -11,6 +11,8 @@ import (
 	"strconv"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 const (
@@ -70,6 +72,11 @@ func (r Reserve) Use(size int64, write func() error) error {
 	}
 	_ = r.grow(f, before) // the disk is full, so this is expected to fall short
 	return err
+}
+
+// WriteFile replaces a private file durably, with reserved space if the disk is full.
+func (r Reserve) WriteFile(path string, data []byte) error {
+	return r.Use(int64(len(data)), func() error { return durable.WriteFile(path, data, 0o600) })
 }
 
 // Allocate gives a file the blocks for its first size bytes, without changing its length. It creates the file if necessary.
