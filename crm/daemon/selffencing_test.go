@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // process is a machine that is nothing but this process.
@@ -116,6 +118,49 @@ func TestANodeIsFencedByItsWatchdogAlone(t *testing.T) {
 	if log := nodes[2].exit(); !strings.Contains(log, "the machine ends: reset") {
 		t.Errorf("n3 ended otherwise:\n%s", log)
 	}
+}
+
+// A restarted daemon takes the watchdog over at the start of a long replay, and keeps feeding it.
+func TestTheWatchdogIsFedDuringALongReplay(t *testing.T) {
+	nodes := form(t)
+	n1, n3 := nodes[0], nodes[2]
+	// The cost of applying an attribute grows with the number of attributes.
+	const writers, each = 100, 40
+	var all sync.WaitGroup
+	for w := range writers {
+		all.Go(func() {
+			for i := range each {
+				if _, err := n1.client.SetAttribute(t.Context(), api.Attribute{Node: "n1", Name: fmt.Sprint("a", w*each+i), Value: new("1")}); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	all.Wait()
+	text := "fence \"watchdog\" \"dogs\" {\n  targets = [n1, n2, n3]\n  timeout = 3\n}\n"
+	if _, err := n1.client.Commit(t.Context(), api.Candidate{Documents: []state.Document{{Name: "test.hcl", Text: text}}}); err != nil {
+		t.Fatal(err)
+	}
+	awaitLog := func(words string, times int) {
+		if !testenv.Poll(func() bool {
+			log, _ := os.ReadFile(filepath.Join(n3.dir, "log"))
+			return strings.Count(string(log), words) == times
+		}) {
+			t.Fatalf("n3 has not logged %q %d times", words, times)
+		}
+	}
+	awaitLog("this node is watched: ", 1)
+	n3.kill()
+	n3.start()
+	began := time.Now()
+	awaitLog("this node is watched: ", 2)
+	armed := time.Since(began)
+	if s, err := n3.client.Status(t.Context()); err != nil || s.Index >= writers*each {
+		t.Errorf("the watchdog was taken over only after the replay (%v)", err)
+	}
+	awaitLog("this node is a member", 2)
+	t.Logf("the watchdog was taken over after %v, and the node joined after %v", armed, time.Since(began))
 }
 
 // TestTheClustersWatchdogIsStoppedWithItsDaemon, where no fence device needs it.
