@@ -3,6 +3,7 @@ package hosts_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // After a short outage of the network, an address does not wait for the slow stop of an unrelated unit on its node.
@@ -109,4 +111,26 @@ func TestAnOnlyVoterWaitsForAConfirmation(t *testing.T) {
 	mustExec(t, c.lab, "n1", "crm", "-y", "node", "confirm-off", "n2", "--typed", "n2")
 	c.awaitOn(time.Now(), 30*time.Second)
 	c.await("the confirmation is recorded", 10*time.Second, func(s *api.Status) bool { return len(s.FenceLog) == 1 })
+}
+
+// The primary's node is fenced and comes back, while a notification delays the next promotion.
+func TestNoPrimaryIsCritical(t *testing.T) {
+	alongside(t)
+	agent := strings.Replace(leaderAgent, "stop)", `notify) [ $OCF_RESKEY_CRM_meta_notify_operation != demote ] || sleep 600 ;;
+stop)`, 1)
+	c := newCluster(t, 3, hosts.File{Path: "/usr/lib/ocf/resource.d/test/leader", Mode: 0o755, Data: []byte(agent)})
+	c.configure("", `resource "ocf:test:leader" "db" {
+  op "notify" { timeout = "10m" }
+  promotable { notify = true }
+}`)
+	promoted := func(p policy.Placement) bool { return p.Role == policy.RolePromoted }
+	s := c.await("a primary", time.Minute, func(s *api.Status) bool { return c.settled(s) && slices.ContainsFunc(s.Placement, promoted) })
+	primary := s.Placement[slices.IndexFunc(s.Placement, promoted)].Node
+	if err := c.lab.Kill(primary); err != nil {
+		t.Fatal(err)
+	}
+	s = c.await("its node is back", time.Minute, func(s *api.Status) bool { return len(s.FenceLog) > 0 && nodeOf(s, primary).Online })
+	if slices.ContainsFunc(s.Placement, promoted) || s.Health != api.Failed {
+		t.Errorf("the health is %s (%q) with %+v", s.Health, s.Reasons, s.Placement)
+	}
 }
