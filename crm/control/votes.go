@@ -13,10 +13,11 @@ const suspendVoteTag = "rest "
 // one node after another, down to two, of which one may take over.
 //
 // A node that left in good order keeps its vote: after all were stopped one by one, any
-// majority can start again, and it does not matter which stopped last.
+// majority can start again, and it does not matter which stopped last. For the same reason, no vote is
+// suspended during a stop of the cluster.
 func (t *turn) suspendVotes() {
 	c := t.c
-	if c.state.Config.Cluster.KeepVotes {
+	if c.state.Config.Cluster.KeepVotes || c.state.Shutdown != nil {
 		return
 	}
 	for _, name := range mapkeys.Sorted(c.state.Nodes) {

@@ -2,6 +2,7 @@ package hosts_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,7 +54,12 @@ func (c *cluster) shutDown(verb string) {
 // A node fails during a stop of the cluster. If it booted, it could start the services again.
 func TestANodeFencedDuringAClusterStopStaysOff(t *testing.T) {
 	alongside(t)
-	c := newCluster(t, 2, hosts.File{Path: "/etc/systemd/system/slow.service", Data: []byte("[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 60\n")})
+	t.Run("2", func(t *testing.T) { failDuringClusterStop(t, 2) })
+	t.Run("3", func(t *testing.T) { failDuringClusterStop(t, 3) })
+}
+
+func failDuringClusterStop(t *testing.T, count int) {
+	c := newCluster(t, count, hosts.File{Path: "/etc/systemd/system/slow.service", Data: []byte("[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 60\n")})
 	c.configure("", `resource "systemd" "slow" {
   unit    = "slow.service"
   prefers = { n1 = 50 }
@@ -64,17 +70,25 @@ func TestANodeFencedDuringAClusterStopStaysOff(t *testing.T) {
 		}
 	}
 	c.await("the unit runs", time.Minute, unitIs("active"))
-	c.await("both may take over", time.Minute, c.readyToTakeOver)
+	c.await("all vote", time.Minute, func(s *api.Status) bool { return c.whole(s) && (count > 2 || c.readyToTakeOver(s)) })
 	mustExec(t, c.lab, "n2", "systemd-run", "crm", "-y", "cluster", "stop", "--all")
 	c.await("the unit stops", time.Minute, unitIs("deactivating"))
 	if err := c.lab.Kill("n1"); err != nil {
 		t.Fatal(err)
 	}
-	c.awaitDaemonExit("n2")
+	survivors := c.lab.Hosts()[1:]
+	for _, name := range survivors {
+		c.awaitDaemonExit(name)
+	}
 	if c.lab.On("n1") {
 		t.Fatal("n1 was switched on during the stop")
 	}
-	mustExec(t, c.lab, "n2", "systemctl", "start", "holdfast")
+	for _, name := range survivors {
+		if log := mustExec(t, c.lab, name, "journalctl", "-u", "holdfast"); strings.Contains(log, "the majority is counted without it") {
+			t.Errorf("%s has suspended a vote, so not every majority can start the cluster", name)
+		}
+		mustExec(t, c.lab, name, "systemctl", "start", "holdfast")
+	}
 	c.await("the cluster switches n1 on", time.Minute, func(s *api.Status) bool { return c.lab.On("n1") && nodeOf(s, "n1").Online })
 }
 

@@ -56,6 +56,8 @@ func tellOfShutdown(answer *apitypes.Change, before, after *state.State) {
 			answer.Held = append(answer.Held, fmt.Sprintf("%s may still run on %s", strings.Join(kept, ", "), name))
 		case n.Phase == state.PhaseLost:
 			answer.Notes = append(answer.Notes, name+" was lost, and has not left with the others")
+		case after.Waking[name] != nil && after.Waking[name].LastError != "":
+			answer.Notes = append(answer.Notes, name+" was fenced and is off: the cluster will switch it on at its next start")
 		case n.Fenced && was != nil && !was.Fenced:
 			answer.Notes = append(answer.Notes, name+" was fenced meanwhile: it may be off, or booting")
 		}

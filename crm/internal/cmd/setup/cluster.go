@@ -50,7 +50,7 @@ func clusterText(c *api.Cluster, now time.Time) string {
 	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, cmp.Or(c.Leader, "NONE"), c.Term)
 	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plain.Count(c.Voters, "voter"), c.Needed)
 	if off := resting(c); len(off) > 0 && len(c.Awaited) == 0 {
-		fmt.Fprintf(&b, "counted without %s until it is back and has been well for 10s: the next loss is survived, too\n", strings.Join(off, ", "))
+		fmt.Fprintf(&b, "counted without %s until it is back and has been well for 10s\n", strings.Join(off, ", "))
 	}
 	switch {
 	case !c.Quorum:

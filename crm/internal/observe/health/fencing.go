@@ -69,7 +69,9 @@ func (b *builder) fencedAndRunning() {
 // notBackFromFencing finds the fenced nodes that could not be switched on, or given access again.
 func (b *builder) notBackFromFencing() {
 	for _, name := range mapkeys.Sorted(b.state.Waking) {
-		if w := b.state.Waking[name]; w.LastError != "" {
+		if w := b.state.Waking[name]; w.LastError != "" && b.state.Shutdown != nil {
+			b.warn(StillOff, "%s was fenced, and will be switched on when the cluster starts again or its stop is cancelled", name).on(name)
+		} else if w.LastError != "" {
 			b.warn(StillOff, "%s was fenced and is still off: %s could not switch it on (%s); if that lasts, do it by hand", name, w.Executor, w.LastError).on(name)
 		}
 	}
