@@ -125,7 +125,7 @@ func TestTheWatchdogIsFedDuringALongReplay(t *testing.T) {
 	nodes := form(t)
 	n1, n3 := nodes[0], nodes[2]
 	// The cost of applying an attribute grows with the number of attributes.
-	const writers, each = 100, 40
+	const writers, each = 20, 200
 	var all sync.WaitGroup
 	for w := range writers {
 		all.Go(func() {

@@ -29,6 +29,10 @@ func TestNode(t *testing.T) {
 		becomes("inactive")
 		l.must("apply -y", l.file("cluster.hcl", fmt.Sprintf("cluster %q {\n  watchdog { timeout = \"60s\" }\n}\n", l.name)))
 		becomes("active")
+		// Only the first close after systemd's use could stop the watchdog. Without its program the daemon cannot restart and arm it again.
+		l.expect(0, `\Aactive\z`, "exec n1 sh -ec", `pid=$(systemctl show -p MainPID --value holdfast)
+			chmod -x /usr/local/bin/crm; kill -KILL $pid; tail --pid $pid -f /dev/null; `+state+`; chmod +x /usr/local/bin/crm`)
+		l.await("the daemon is back", func() bool { _, code := l.try("exec n1 crm kv put /daemon back"); return code == 0 })
 		// A restarted daemon replays a configuration without the watchdog, between two with it.
 		for _, block := range []string{"", `watchdog { timeout = "60s" }`} {
 			l.must("apply -y", l.file("cluster.hcl", fmt.Sprintf("cluster %q {\n%s\n}\n", l.name, block)))
@@ -40,8 +44,5 @@ func TestNode(t *testing.T) {
 		if log := l.shell("n1", journal); strings.Count(log, "this node is watched") != 1 {
 			l.Errorf("the watchdog should be taken over once, and never released:\n%s", log)
 		}
-		// Without its program the daemon cannot restart and arm the watchdog again.
-		l.expect(0, `\Aactive\z`, "exec n1 sh -ec", `pid=$(systemctl show -p MainPID --value holdfast)
-			chmod -x /proc/$pid/exe; kill -KILL $pid; tail --pid $pid -f /dev/null; `+state)
 	})
 }
