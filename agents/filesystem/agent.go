@@ -38,6 +38,7 @@ type Agent struct {
 
 	traces *traces
 	hidden hiddenWriters
+	disks  storageChecks
 	tools  recentTools
 
 	mu     sync.Mutex

@@ -2,7 +2,7 @@
 //
 //	start   ──▶ what is there already? ──▶ build the mount ──▶ attach it ──▶ look
 //	stop    ──▶ unmount ──▶ busy? name the holders ──▶ TERM, KILL ──▶ unmount ──▶ is the device free?
-//	monitor ──▶ is this device at that directory, writable? (deeper: read it, write it)
+//	monitor ──▶ is this device at that directory, writable? does the disk respond? (deeper: write a file)
 //	watch   ──▶ the kernel's mount table changed, or went read-only ──▶ Event
 //
 // Promises beyond the contract of all agents:

@@ -3,6 +3,7 @@ package filesystem
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -156,7 +157,23 @@ func look(link string) (unix.Statx_t, bool) {
 	var st unix.Statx_t
 	flags := unix.AT_STATX_DONT_SYNC | unix.AT_NO_AUTOMOUNT
 	err := unix.Statx(unix.AT_FDCWD, link, flags, unix.STATX_MNT_ID|unix.STATX_INO|unix.STATX_TYPE, &st)
+	if errors.Is(err, unix.EIO) { // a shut-down XFS refuses even this
+		return mountOnly(link)
+	}
 	return st, err == nil && st.Mask&unix.STATX_MNT_ID != 0
+}
+
+// mountOnly fills in only the mount ID. The kernel knows that without calling the file system; see proc_pid_fdinfo(5).
+func mountOnly(link string) (st unix.Statx_t, ok bool) {
+	fd, err := unix.Open(link, unix.O_PATH|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return st, false
+	}
+	defer unix.Close(fd)
+	info, _ := os.ReadFile("/proc/self/fdinfo/" + strconv.Itoa(fd))
+	_, id, _ := strings.Cut(string(info), "mnt_id:")
+	_, err = fmt.Sscan(id, &st.Mnt_id)
+	return st, err == nil
 }
 
 func target(link string) string {

@@ -7,8 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// The depths of a monitor: the table only, below the first; then reading; then
-// writing too.
+// The depths at which a monitor must be able to read, and to write too.
 const (
 	depthRead  = 10
 	depthWrite = 20

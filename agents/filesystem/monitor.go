@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
-// monitor looks at the table of mounts; the deeper levels also use the disk.
+// monitor checks the mount table and the storage. The deeper levels tolerate no error, and can write a file.
 func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agents.Result {
 	t, err := readTable()
 	if err != nil {
@@ -43,7 +43,13 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 	if c.serverDied(top) {
 		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, but its FUSE server has ended", c.device, top.Mountpoint)
 	}
-	if req.Interval > 0 {
+	if s.kind == block {
+		r = a.disks.check(ctx, c, func() (error, error) { return readDisk(s), shutDown(top) })
+		if r.Code == agents.ErrGeneric {
+			return r
+		}
+	}
+	if req.Interval > 0 && r.Code == agents.OK {
 		if why := a.hidden.find(c.directory, top); why != "" {
 			r = outcome.Of(agents.Degraded, "%s", why)
 		}
@@ -57,7 +63,9 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	defer unlock()
-	if err := check(); err != nil {
+	if err := check(); errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+		return outcome.Of(agents.Degraded, "%v", err) // it would be as full on any other node
+	} else if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	return r

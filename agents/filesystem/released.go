@@ -210,6 +210,6 @@ func (s source) knows(st unix.Statx_t) bool {
 		return true
 	}
 	// Of a server, several mounts can share one file system; and btrfs gives each
-	// subvolume a number of its own. The mount itself tells.
-	return s.trace != nil && slices.Contains(s.trace.Mounts, int(st.Mnt_id)) && (fs == s.trace.FS || s.trace.Type == "btrfs")
+	// subvolume a number of its own. The mount itself tells. It is also all that is known of a shut-down XFS.
+	return s.trace != nil && slices.Contains(s.trace.Mounts, int(st.Mnt_id)) && (fs == s.trace.FS || fs == 0 || s.trace.Type == "btrfs")
 }

@@ -17,6 +17,7 @@ import (
 // start mounts the file system.
 func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Result {
 	a.hidden.forget(c.directory)
+	a.disks.forget(c.directory)
 	unlock, err := a.lock(ctx, c.directory)
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
