@@ -3,9 +3,11 @@ package inquiry
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -101,7 +104,7 @@ func (a *Answers) Take(q Question, answer Answer) {
 func (a *Answers) Put(round *precheck.Round, limit time.Duration) (silent map[string]string) {
 	silent = map[string]string{}
 	for _, node := range mapkeys.Sorted(round.Questions) {
-		switch answer := a.Ask(Question{Node: node, Checks: round.Questions[node], Limit: limit}); answer.Err {
+		switch answer := a.askApart(node, round.Questions[node], limit); answer.Err {
 		case nil:
 			round.Take(node, answer.Checks)
 		case ErrNotAsked:
@@ -110,6 +113,26 @@ func (a *Answers) Put(round *precheck.Round, limit time.Duration) (silent map[st
 		}
 	}
 	return silent
+}
+
+// askApart sends the checks of files in a request of their own. An unanswered one refuses the change,
+// so it must not wait for a slow agent.
+func (a *Answers) askApart(node string, all []precheck.Question, limit time.Duration) Answer {
+	isFile := func(q precheck.Question) bool { return q.Kind() == precheck.AskFile }
+	files, others := lists.Filter(all, isFile), slices.DeleteFunc(slices.Clone(all), isFile)
+	if len(files) == 0 || len(others) == 0 {
+		return a.Ask(Question{Node: node, Checks: all, Limit: limit})
+	}
+	first, rest := a.Ask(Question{Node: node, Checks: files, Limit: limit}), a.Ask(Question{Node: node, Checks: others, Limit: limit})
+	merged, unread := Answer{Err: first.Err}, map[bool][]precheck.Answer{true: first.Checks, false: rest.Checks}
+	for _, q := range all {
+		next := precheck.Answer{Status: agents.Cancelled}
+		if list := unread[isFile(q)]; len(list) > 0 {
+			next, unread[isFile(q)] = list[0], list[1:]
+		}
+		merged.Checks = append(merged.Checks, next)
+	}
+	return merged
 }
 
 // Counted is a virtual server as its director counts it, or nil if there is none or it gives no answer.
