@@ -10,6 +10,7 @@ type Set uint
 const (
 	Address  Set = 1 << iota // puts the floating address in its parameter ip on a node
 	Mount                    // mounts device on directory, with fstype and options
+	Volume                   // provides a block device from shared storage
 	Balancer                 // spreads the connections to its address over servers
 	Database                 // replicates from one primary, and sets node attributes that begin with its name
 	Process                  // runs the command line in its parameter command
@@ -22,6 +23,7 @@ const (
 
 	ForeignDatabase // replicates too, by an agent of which only the roles and promotion scores are known
 	AllPrimaries    // a ForeignDatabase that runs only where it is promoted, and takes writes on all of those nodes
+	Mirror          // a ForeignDatabase that is the DRBD resource in its parameter drbd_resource
 
 	Light            // its operations take no process and hardly any processor time, so many may run at once
 	ProbeChecksNode  // a probe also finds out whether the node could start the resource
@@ -46,6 +48,10 @@ var byAgent = map[[2]string]Set{
 	{"systemd", ""}:                Unit | Interruptible,
 	{"ocf", "redis"}:               Interruptible | CopiesPrimary | ForeignDatabase,
 	{"ocf", "galera"}:              ForeignDatabase | AllPrimaries,
+	{"ocf", "drbd"}:                ForeignDatabase | Mirror,
+	{"ocf", "LVM-activate"}:        Volume,
+	{"ocf", "LVM"}:                 Volume,
+	{"ocf", "iscsi"}:               Volume,
 	{"service", ""}:                Unit,
 	{"lsb", ""}:                    Unit,
 }

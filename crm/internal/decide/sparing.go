@@ -22,6 +22,7 @@ import (
 //   - if it is new or changed, and has done nothing yet but fail to start;
 //   - if a node was fenced for the same resource before: a mistake in the configuration
 //     fails on one node after the other;
+//   - if its storage has failed, and an earlier fencing has not brought other storage back;
 //   - if the agent refused the stop for its set-up, and the node has had services since that do not
 //     depend on it, or a person has put it in standby.
 //
@@ -119,6 +120,9 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 	}
 	if before := p.s.FencedBefore(cause, n, f.At); before != nil {
 		return fmt.Sprintf("fencing node %s for %s did not help", before.Node, cause), mended + byHand
+	}
+	if fenced, storage := p.storageStillLost(plan, n, f); storage != "" {
+		return fmt.Sprintf("fencing node %s has not brought %s back", fenced, storage), "repair the shared storage" + byHand
 	}
 	if other := p.s.Away(n.Name); other != nil {
 		return fmt.Sprintf("node %s was lost or fenced and is not back", other.Name), "it follows when " + other.Name + " is back; or " + mended + byHand
