@@ -246,6 +246,7 @@ var commands = map[string]command{
 	"crm_standby":         {crmStandby, false, "Show or set whether a node is in standby."},
 	"crm_ticket":          {crmTicket, false, "List tickets. This version has none."},
 	"crm_verify":          {crmVerify, false, "Check the configuration of this cluster, or a CIB."},
+	"crmadmin":            {crmadmin, true, "Show whether the daemon of a node is running."},
 	"pacemakerd":          {pacemakerd, true, "Print the version of Pacemaker whose commands these are."},
 	"pcs":                 {pcs, false, "Look at and operate resources, fence devices, nodes and properties."},
 	"stonith_admin":       {stonithAdmin, true, "Fence nodes, and look at devices and fencings."},

@@ -23,6 +23,9 @@ var scopes = []string{
 func cibadmin(ctx context.Context, c *call) error {
 	f := c.flags
 	query := f.BoolP("query", "Q", false, "print the CIB")
+	create := f.BoolP("create", "C", false, "add the constraint of DRBD's fence-peer handler")
+	remove := f.BoolP("delete", "D", false, "remove that constraint")
+	text := f.StringP("xml-text", "X", "", "the constraint")
 	var s selection
 	f.StringVarP(&s.scope, "scope", "o", "", "print one section alone")
 	f.StringVarP(&s.path, "xpath", "A", "", "print the elements that an XPath selects")
@@ -31,15 +34,31 @@ func cibadmin(ctx context.Context, c *call) error {
 	seconds := f.IntP("timeout", "t", int(answerLimit.Seconds()), "how many seconds the answer may take")
 	c.needless("every node has the whole CIB, and nothing is asked", "local l", "sync-call s", "force f")
 	c.replaced("'crm configure load replace FILE' takes a whole CIB, and 'crm configure load update FILE' single objects", "replace R")
-	c.replaced("'crm configure load update FILE' takes a CIB, and 'load replace' also removes what that lacks", "create C", "modify M", "patch P", "allow-create c", "xml-text X=", "xml-file x=", "xml-pipe p")
-	c.replaced("'crm configure delete NAME' deletes objects", "delete D", "delete-all d", "erase E")
+	c.replaced("'crm configure load update FILE' takes a CIB, and 'load replace' also removes what that lacks", "modify M", "patch P", "allow-create c", "xml-file x=", "xml-pipe p")
+	c.replaced("'crm configure delete NAME' deletes objects", "delete-all d", "erase E")
 	c.replaced("'crm history' and 'crm rollback' know the versions of the configuration", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
 	c.replaced("every node has the same CIB, and root reads all of it", "node N=", "user U=", "show-access S")
 	if err := c.parse(); err != nil {
 		return err
 	}
+	if _, err := c.oneOf("query", "create", "delete"); err != nil {
+		return err
+	}
+	if *create || *remove {
+		if !f.Changed("timeout") {
+			*seconds = int(handlerLimit.Seconds())
+		}
+		ctx, cancel := withSeconds(ctx, *seconds)
+		defer cancel()
+		return c.changeDRBDFence(ctx, *text, *create)
+	}
 	if !*query {
 		return usage("only --query is answered here: 'crm configure' changes the configuration")
+	}
+	if c.byDRBD() && !f.Changed("timeout") {
+		ctx, cancel := context.WithTimeout(ctx, handlerLimit)
+		defer cancel()
+		return untilAnswered(ctx, func() error { return c.printCIB(ctx, s) })
 	}
 	ctx, cancel := withSeconds(ctx, *seconds)
 	defer cancel()
@@ -73,7 +92,7 @@ func (c *call) printCIB(ctx context.Context, s selection) error {
 	if err != nil {
 		return err
 	}
-	root, err := v.document(!c.byAgent())
+	root, err := v.document(!c.byAgent() && !c.byDRBD())
 	if err != nil {
 		return err
 	}

@@ -69,6 +69,37 @@ func (c *call) whose(nodes []api.Member, meant func(api.Member) bool, what func(
 	return nil
 }
 
+// crmadmin is crmadmin(8) --status.
+func crmadmin(ctx context.Context, c *call) error {
+	node := c.flags.StringP("status", "S", "", "print the state of the daemon on this node")
+	c.needless("the local daemon answers", "timeout t=")
+	c.replaced("'crm status' lists the nodes and the DC", "dc_lookup D", "nodes N")
+	if err := c.parse(); err != nil {
+		return err
+	} else if *node == "" {
+		return usage("only --status NODE is supported: 'crm status' lists the nodes and the DC")
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	st, err := c.daemon.Status(ctx)
+	if err != nil {
+		return err
+	}
+	n, err := nodeOf(st, *node)
+	if err != nil {
+		return err
+	}
+	if !n.Online || !slices.ContainsFunc(st.Cluster.Members, func(m api.Member) bool { return m.Name == n.Name && m.State == "up" }) {
+		return &api.Error{Kind: api.NotConnected, Message: "the daemon on " + n.Name + " does not respond"}
+	}
+	phase := "S_NOT_DC"
+	if n.Name == st.Cluster.Leader {
+		phase = map[bool]string{true: "S_IDLE", false: "S_TRANSITION_ENGINE"}[len(st.Pending)+len(st.Next) == 0]
+	}
+	c.line("Controller on %s in state %s: ok", n.Name, phase)
+	return nil
+}
+
 // pacemakerd is pacemakerd(8), as far as its version is asked for.
 func pacemakerd(_ context.Context, c *call) error {
 	if err := c.parse(); err != nil {

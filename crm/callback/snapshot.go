@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -123,7 +124,7 @@ func (v snapshot) properties() map[string]string {
 		}
 	}
 	for name, value := range v.state.Attributes {
-		if all[name] == "" || !optionName().MatchString(name) { // an option counts as it is configured
+		if !drbd.IsFence(name) && (all[name] == "" || !optionName().MatchString(name)) { // an option counts as it is configured
 			all[name] = value
 		}
 	}
@@ -150,7 +151,7 @@ func (v snapshot) config() *policy.Config {
 		n.ID, n.Attributes, n.Utilization = nodeID(v.Status, n.Name), folded(n.Name, n.Attributes), folded(n.Name, n.Utilization)
 	}
 	cfg.Resources = resourcesFolded(cfg.Resources)
-	cfg.Constraints = slices.Concat(v.state.InForce().Constraints, v.manualRules(true))
+	cfg.Constraints = slices.Concat(v.state.InForce().Constraints, v.manualRules(true), drbd.Constraints(&cfg, v.state.Attributes))
 	return &cfg
 }
 

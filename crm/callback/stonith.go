@@ -43,6 +43,9 @@ func stonithAdmin(ctx context.Context, c *call) error {
 	if object == "" && verb != "history" {
 		return usage("--" + verb + " needs a name")
 	}
+	if c.byDRBD() && !c.flags.Changed("timeout") {
+		s.timeout = int(handlerLimit.Seconds())
+	}
 	ctx, cancel := withSeconds(ctx, s.timeout)
 	defer cancel()
 	switch verb {
@@ -95,7 +98,16 @@ func (s *stonithCall) request(ctx context.Context, node string, off bool) error 
 	case enough > 0 && s.fencedSince(ctx, node, time.Now().Add(-enough)):
 		return nil
 	}
-	return s.fence(ctx, node, api.NodeRequest{Off: off})
+	fence := func() error {
+		if s.drbdStoppedOn(ctx, node) {
+			return nil
+		}
+		return s.fence(ctx, node, api.NodeRequest{Off: off})
+	}
+	if s.byDRBD() {
+		return untilAnswered(ctx, fence)
+	}
+	return fence()
 }
 
 func (s *stonithCall) past(ctx context.Context, verb, node string) error {
@@ -236,8 +248,14 @@ func (c *call) fencedSince(ctx context.Context, node string, since time.Time) bo
 // continues as if the node were off.
 func (c *call) fence(ctx context.Context, node string, req api.NodeRequest) error {
 	req.Reason = "stonith_admin"
-	change, err := c.daemon.Node(ctx, node, "fence", req, false)
+	before, err := c.daemon.Status(ctx)
 	if err != nil {
+		return err
+	}
+	change, err := c.daemon.Node(ctx, node, "fence", req, false)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists { // the fencing in progress will do
+		change = &api.Change{Index: before.Index}
+	} else if err != nil || !change.Changed {
 		return err
 	}
 	confirmed := errors.New("confirmed")

@@ -344,7 +344,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 	start(
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests, d.runSettings, d.runAlerts, d.runKeys,
 		d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
+		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, databaseCluster{d}.reportDRBD, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
 		d.runLags, d.runFigures, d.runFenceMetadata, d.runReserve,
 	)
 }

@@ -15,6 +15,9 @@ func (t *transition) setAttribute(c *SetAttribute) *Refusal {
 	if c.Utilization {
 		return t.setUtilization(c)
 	}
+	if c.Claim {
+		return t.claim(c)
+	}
 	if c.Node == "" {
 		t.s.Attributes = withAttribute(t.s.Attributes, c)
 		return nil
@@ -37,6 +40,19 @@ func (t *transition) setAttribute(c *SetAttribute) *Refusal {
 		n.Attributes = withAttribute(n.Attributes, c)
 	}
 	t.touch("nodes")
+	return nil
+}
+
+// claim sets or removes a cluster attribute on which placement depends.
+//
+// Invariant: of two nodes that each claim to have the only current data, only the first succeeds.
+func (t *transition) claim(c *SetAttribute) *Refusal {
+	if old, taken := t.s.Attributes[c.Name]; taken && !c.Delete && old != c.Value {
+		return refuse(Conflict, "%s is already set to %s", c.Name, old)
+	}
+	t.s.Attributes = withAttribute(t.s.Attributes, c)
+	t.touch("config")
+	t.audit(AuditRecord{}, "%s%s", c.Name, onOff(!c.Delete))
 	return nil
 }
 
@@ -86,6 +102,9 @@ type SetAttribute struct {
 	// Resource instead of Node, how much that resource needs of it.
 	Utilization bool   `json:"utilization,omitempty"`
 	Resource    string `json:"resource,omitempty"`
+
+	// Claim marks a cluster attribute that must be removed before it can get another value.
+	Claim bool `json:"claim,omitempty"`
 }
 
 // setUtilization keeps what an agent has measured. It lies over the configuration, and lasts

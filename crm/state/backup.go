@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -57,12 +58,18 @@ func NewRestoreBackup(s *State, config SetConfig, source string) *RestoreBackup 
 	return r
 }
 
-// withLiveRecords copies a backup's attributes, with the present records of the built-in databases in some configurations.
+// withLiveRecords copies a backup's attributes, with the present records of DRBD and of the configurations' built-in databases.
 // These may have changed since [RestoreBackup.KeepReplication] read them.
 //
 // Invariant: a restore does not turn back who is primary and who has all commits, since it does not turn back the data.
 func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Config) map[string]string {
 	out := maps.Clone(saved)
+	maps.DeleteFunc(out, func(name, _ string) bool { return drbd.IsFence(name) })
+	for name, fence := range s.Attributes {
+		if drbd.IsFence(name) {
+			out = withAttribute(out, &SetAttribute{Name: name, Value: fence})
+		}
+	}
 	for _, c := range configs {
 		if c == nil {
 			continue
@@ -134,7 +141,7 @@ func recordsOf(configs ...*policy.Config) func(name string) bool {
 		}
 	}
 	return func(name string) bool {
-		return slices.Contains(scores, name) || slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+		return drbd.IsFence(name) || slices.Contains(scores, name) || slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 	}
 }
 

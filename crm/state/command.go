@@ -176,6 +176,7 @@ var commands = []kind{
 	row[SetAttribute]{apply: (*transition).setAttribute, unchanged: sameSettings[SetAttribute], added: []addition[SetAttribute]{
 		required(2, func(c *SetAttribute) bool { return c.Lasting || c.Node == "" }),
 		required(8, func(c *SetAttribute) bool { return c.Utilization || c.Resource != "" }),
+		required(10, func(c *SetAttribute) bool { return c.Claim }),
 	}},
 	row[RenameAttribute]{since: 9, apply: (*transition).renameAttribute},
 	row[SetResource]{apply: (*transition).setResource, unchanged: sameSettings[SetResource]},

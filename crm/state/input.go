@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -38,7 +39,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	if len(s.Removed) > 0 { // what waits for something to stop is not there yet
 		rules = slices.DeleteFunc(rules, func(r policy.Constraint) bool { return tree.FindResource(&c, r.Location.Resource) == nil })
 	}
-	c.Constraints = slices.Concat(withoutCircles(&c), rules, placeDevices(&c))
+	c.Constraints = slices.Concat(withoutCircles(&c), rules, placeDevices(&c), drbd.Constraints(&c, s.Attributes))
 	return &c
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -103,6 +104,7 @@ func (r *Request) setNow(a apitypes.Attribute) (*apitypes.Change, error) {
 func attributeCommand(a apitypes.Attribute) (state.Command, string) {
 	c := &state.SetAttribute{
 		Node: a.Node, Name: a.Name, Lasting: a.Lasting, Delete: a.Value == nil, Utilization: a.Utilization, Resource: a.Resource,
+		Claim: a.Node == "" && drbd.IsFence(a.Name),
 	}
 	text := "attribute " + plain.OneLine(a.Name) + " is removed"
 	if a.Value != nil {

@@ -20,6 +20,11 @@ import (
 
 // fence asks for the fencing of a node. The controller picks the executor.
 func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change, error) {
+	if n := r.backend.State().Nodes[name]; n != nil && n.Fenced { // it may have rejoined without this node's knowledge
+		if err := r.catchUp(r.Ctx); err != nil {
+			return nil, err
+		}
+	}
 	n, err := r.node(name)
 	if err != nil {
 		return nil, err
@@ -31,6 +36,12 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 	left := n.Phase == state.PhaseDown
 	if left && n.Fenced && slices.ContainsFunc(r.backend.Cluster().Members, func(m apitypes.Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
+	}
+	if left && n.Fenced {
+		return &apitypes.Change{
+			Index: st.Index, Object: name, DryRun: r.DryRun, Text: "node " + name + " was fenced and has not rejoined" + nothingChanges,
+			Notes: []string{"the machine may have been switched on since: check its power before you work on it"},
+		}, nil
 	}
 	if left && len(n.Kept) == 0 {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)

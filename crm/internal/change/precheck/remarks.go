@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -27,7 +28,7 @@ func remarkOn(q Question, params map[string]string) string {
 	case q.Agent.Class == "systemd" && strings.TrimSuffix(q.Agent.Type, ".service") == "nfs-ganesha":
 		return remarkOnGanesha("/etc/ganesha/ganesha.conf")
 	case q.Agent == drbd && params["drbdconf"] == "":
-		return remarkOnDRBD("/etc")
+		return cmp.Or(remarkOnDRBD("/etc"), remarkOnDRBDHandler("/etc", "/usr/sbin/cibadmin"))
 	}
 	return ""
 }
@@ -71,14 +72,27 @@ var drbdIsSafe = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?m)^[^#\n]*\b(fencing\s+resource-(and-stonith|only)|quorum\s+(majority|all|\d+))\s*;`)
 })
 
-// remarkOnDRBD looks through the folder in which DRBD's configuration is, which may be in any of
-// its files.
-func remarkOnDRBD(etc string) string {
+// drbdSays reports whether any file of DRBD's configuration matches a pattern.
+func drbdSays(etc string, pattern *regexp.Regexp) bool {
 	files, _ := filepath.Glob(filepath.Join(etc, "drbd.d", "*")) // the pattern is right
-	for _, path := range append(files, filepath.Join(etc, "drbd.conf")) {
-		if text, err := os.ReadFile(path); err == nil && drbdIsSafe().Match(text) {
-			return ""
-		}
+	return slices.ContainsFunc(append(files, filepath.Join(etc, "drbd.conf")), func(path string) bool {
+		text, err := os.ReadFile(path)
+		return err == nil && pattern.Match(text)
+	})
+}
+
+// remarkOnDRBDHandler finds a stock handler without a PATH of its own. The kernel's PATH has only the system's directories,
+// so tool has to be a link to this program.
+func remarkOnDRBDHandler(etc, tool string) string {
+	if target, _ := filepath.EvalSymlinks(tool); filepath.Base(target) == "crm" || !drbdSays(etc, regexp.MustCompile(`(?m)^[^#\n]*\bfence-peer\s+"?/\S*/(crm|stonith_admin)-fence-peer`)) {
+		return ""
+	}
+	return "DRBD's fence-peer handler cannot reach the cluster, so writes would hang: install holdfast-tools, or put PATH=/run/holdfast/bin:$PATH before it"
+}
+
+func remarkOnDRBD(etc string) string {
+	if drbdSays(etc, drbdIsSafe()) {
+		return ""
 	}
 	return filepath.Join(etc, "drbd.d") + " has neither 'fencing resource-and-stonith' nor 'quorum': after a lost connection, older data may be promoted"
 }

@@ -84,3 +84,24 @@ func TestADRBDThatMayPromoteOlderData(t *testing.T) {
 		}
 	}
 }
+
+func TestADRBDHandlerThatCannotReachTheCluster(t *testing.T) {
+	for _, c := range []struct {
+		handler, tool string
+		warns         bool
+	}{
+		{"/usr/lib/drbd/crm-fence-peer.sh", "cibadmin", true},
+		{"/usr/lib/drbd/crm-fence-peer.sh", "crm", false},
+		{"PATH=/run/holdfast/bin:$PATH /usr/lib/drbd/crm-fence-peer.sh", "cibadmin", false},
+	} {
+		etc := t.TempDir()
+		for _, name := range []string{"drbd.conf", c.tool} {
+			if err := os.WriteFile(filepath.Join(etc, name), []byte(`handlers { fence-peer "`+c.handler+`"; }`), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := remarkOnDRBDHandler(etc, filepath.Join(etc, c.tool)); (got != "") != c.warns {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -104,7 +105,7 @@ func showOptions(ctx context.Context, a *console.App, names []string, asBoolean 
 // agentsProperty is whether a name has the form of what agents keep among the cluster options,
 // such as db_REPL_INFO. Names of options have only small letters and hyphens.
 func agentsProperty(name string) bool {
-	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz-") != ""
+	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz-") != "" && !drbd.IsFence(name)
 }
 
 // withAgentsProperties gives those of the options that agents keep their present values.

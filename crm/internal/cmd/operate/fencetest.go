@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 func newFenceTest(app *console.App) *cobra.Command {
@@ -74,6 +75,9 @@ func fenceForProof(ctx context.Context, a *console.App, node, typed string) erro
 	}
 	if typed != node {
 		return exit.Refuse(exit.Unsafe, hazard.FencesNode, "%q is not the name of node %s: nothing was fenced", typed, node)
+	}
+	if all, err := a.API().StateAsAllowed(ctx); err == nil && all.Nodes[node] != nil && all.Nodes[node].Fenced && all.Nodes[node].Phase == state.PhaseDown {
+		return &api.Error{Kind: api.NotApplicable, Message: "node " + node + " counts as fenced, so no device would be tested: reboot it by hand, and try again when it is online"}
 	}
 	end := tellFencing(ctx, a, node)
 	err := submit.Node(ctx, a, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)

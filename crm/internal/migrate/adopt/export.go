@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
@@ -154,6 +155,7 @@ func exportSettings(c *policy.Config, st *state.State, now time.Time) {
 		update(&r.Meta, map[string]string{"target-role": set.TargetRole, "maintenance": set.Maintenance, "is-managed": set.Managed})
 		update(&r.Utilization, st.Needs[r.ID])
 	}
+	c.Constraints = append(c.Constraints, drbd.Constraints(c, st.Attributes)...)
 	for _, r := range st.Settings.Rules {
 		if !r.InForce(now) {
 			continue
@@ -181,7 +183,7 @@ func exportOptions(c *policy.Config, st *state.State, m *marker, old *snapshot) 
 		values[older], values[name] = cmp.Or(values[name], values[older]), ""
 	}
 	for name, value := range st.Attributes {
-		if !strings.HasPrefix(name, markerName) {
+		if !strings.HasPrefix(name, markerName) && !drbd.IsFence(name) {
 			values[name] = value
 		}
 	}

@@ -18,6 +18,8 @@ var checks = []func(*builder){
 	(*builder).quorum,
 	(*builder).nodeStates,
 	(*builder).fencingUnderWay,
+	(*builder).lostStorage,
+	(*builder).mirrors,
 	(*builder).failingPromotions,
 	(*builder).crashLoops,
 	(*builder).unservedAddresses,

@@ -84,7 +84,7 @@ const (
 )
 
 // Codes explains the codes of the health.
-var Codes = slices.Concat(databaseCodes, balancerCodes, storeCodes, jobCodes, rollCodes, []finding.Explanation{
+var Codes = slices.Concat(databaseCodes, storageCodes, balancerCodes, storeCodes, jobCodes, rollCodes, []finding.Explanation{
 	{Code: NoQuorum, Meaning: "This node knows no leader with a majority. It starts, moves and recovers nothing.", Remedy: "Start the nodes that are off, or mend the network between them. If most nodes are lost for good, read 'crm cluster recover --help'."},
 	{Code: VotersMissing, Meaning: "This node waits for other voters. A node that was fenced or has just joined gets its vote only after a while.", Remedy: "Start the nodes that the message names, or mend the network."},
 	{Code: StatusStale, Meaning: "Without quorum, the status of other nodes and their resources is the last one that this node has heard.", Remedy: "Ask a node that has quorum."},

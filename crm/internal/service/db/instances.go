@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -75,6 +76,8 @@ func (d describer) state(n policy.NodeView, p policy.Placement) apitypes.Instanc
 		return apitypes.InstanceFailed
 	case p.Pending != "" && p.Pending != policy.TaskMonitor && p.Pending != policy.TaskNotify:
 		return apitypes.InstanceChanging
+	case trait.Mirror.Of(d.c):
+		return mirrorState(ReplicaOn(d.State, drbd.NameOf(d.c.Params), n.Name), promoted)
 	case builtIn && promoted && (serves == "" || d.attribute(n.Name, d.c.ID+"-stalled") != ""):
 		return apitypes.InstanceStalled
 	case builtIn && serves == "", trait.AllPrimaries.Of(d.c) && (!promoted || serves == "no"):
@@ -123,6 +126,11 @@ func (d describer) banned(node string) bool {
 
 // unfit says why the agent would not have a replica promoted, or is "".
 func (d describer) unfit(i apitypes.Instance) string {
+	if trait.Mirror.Of(d.c) {
+		if why := MirrorUnfit(d.State, drbd.NameOf(d.c.Params), i.Node); why != "" {
+			return why
+		}
+	}
 	r, score := d.record, d.attribute(i.Node, "master-"+d.c.ID)
 	recorded := r.Primary == "" || r.Primary == i.Node || slices.Contains(r.Replicas, i.Node)
 	switch {

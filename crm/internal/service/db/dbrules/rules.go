@@ -29,6 +29,7 @@ var NoPrimaryLeft = guard.Rule{
 			}
 			return
 		}
+		lastGoodMirror(c)
 		for r, m := range ofPrimaries(c) {
 			if len(m.To) == 0 || c.Verb == guard.Promote { // what stops or is demoted everywhere needs no primary
 				continue

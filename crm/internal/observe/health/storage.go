@@ -1,0 +1,63 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/trait"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// The codes of storage.
+const (
+	StorageLost    finding.Code = "storage-lost"
+	MirrorOutdated finding.Code = "mirror-outdated"
+	MirrorDegraded finding.Code = "mirror-degraded"
+)
+
+var storageCodes = []finding.Explanation{
+	{Code: StorageLost, Meaning: "A volume group or file system has failed to start on every node that may run it. The cause is probably in the shared storage.", Remedy: "Check the disk array, its network and the kernel log. The cluster retries after 1 to 16 minutes, or immediately after 'crm resource cleanup'."},
+	{Code: MirrorOutdated, Meaning: "A DRBD volume has no primary, because the nodes that run it may lack acknowledged writes.", Remedy: "Bring back the node that has the current data, or end its standby. If its disk is lost, see \"Promoting old data\" on the manual's page about volumes."},
+	{Code: MirrorDegraded, Meaning: "One copy of a DRBD volume is not current, so the volume would not survive the loss of the other copy.", Remedy: "An Inconsistent or Outdated disk catches up automatically while it is connected. Otherwise repair the replication link or the disk, and run 'drbdadm adjust all' on both nodes."},
+}
+
+// lostStorage finds storage that several nodes have failed to start, with no node left to try.
+func (b *builder) lostStorage() {
+	failed := decide.AwaitingRetry(b.decision.Plan, b.state)
+	for _, name := range mapkeys.Sorted(failed) {
+		if len(failed[name]) > 1 && (trait.Mount | trait.Volume).Of(state.FindResource(b.config, name)) {
+			nodes := lists.Map(failed[name], func(f decide.FailedStart) string { return f.Node })
+			b.critical(StorageLost, "no node can use the storage of %s: its start failed on %s", name, plain.Few(nodes, 5)).about(name, "")
+		}
+	}
+}
+
+// mirrors finds the copies of DRBD volumes that are not current.
+func (b *builder) mirrors() {
+	if !b.cluster.Quorum {
+		return
+	}
+	for _, v := range drbd.Volumes(b.config) {
+		running := lists.Filter(b.placed[v.Primitive], lookup.Running)
+		served := slices.ContainsFunc(running, func(p policy.Placement) bool {
+			return p.Role == policy.RolePromoted || db.MirrorUnfit(b.state, v.Name, p.Node) == ""
+		})
+		for _, p := range running {
+			switch why, disk := db.MirrorUnfit(b.state, v.Name, p.Node), db.ReplicaOn(b.state, v.Name, p.Node).Disk; {
+			case why == "" || disk == "" || disk == drbd.UpToDate && p.Role == policy.RolePromoted:
+			case served || p.Unmanaged || b.awaitsPromotion(v.Primitive):
+				b.warn(MirrorDegraded, "%s is not redundant: %s", v.Primitive, why).about(v.Primitive, p.Node)
+			default:
+				b.critical(MirrorOutdated, "%s is not promoted, because %s: bring its peer back, or see 'crm explain %s'", v.Primitive, why, MirrorOutdated).about(v.Primitive, p.Node)
+			}
+		}
+	}
+}

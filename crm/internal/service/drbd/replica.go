@@ -1,0 +1,51 @@
+package drbd
+
+import "strings"
+
+// ReplicaPrefix, followed by the name of a volume, is the node attribute that holds that node's [Replica].
+const ReplicaPrefix = "holdfast-drbd-"
+
+// DRBD's names for the healthy states.
+const (
+	UpToDate  = "UpToDate"
+	Connected = "Connected"
+)
+
+// Replica is the state of a volume on one node. Of several disks or connections, an unhealthy one counts.
+// The zero value means that the state is unknown.
+type Replica struct{ Disk, Connection string }
+
+// String is the value of the node attribute.
+func (r Replica) String() string { return strings.TrimSpace(r.Disk + " " + r.Connection) }
+
+// ReplicaOf reads a volume's state from the attributes of a node.
+func ReplicaOf(attributes map[string]string, volume string) (r Replica) {
+	r.Disk, r.Connection, _ = strings.Cut(attributes[ReplicaPrefix+volume], " ")
+	return r
+}
+
+// ParseEvents reads the state of a volume from the output of 'drbdsetup events2 --now all'.
+func ParseEvents(output, volume string) (r Replica) {
+	for line := range strings.Lines(output) {
+		fields := map[string]string{}
+		for word := range strings.FieldsSeq(line) {
+			key, value, _ := strings.Cut(word, ":")
+			fields[key] = value
+		}
+		if fields["name"] != volume {
+			continue
+		}
+		if disk := fields["disk"]; disk != "" && (r.Disk == "" || r.Disk == UpToDate) {
+			r.Disk = disk
+		}
+		if link := fields["connection"]; link != "" && (r.Connection == "" || r.Connection == Connected) {
+			r.Connection = link
+		}
+	}
+	if r.Disk == "" {
+		return Replica{}
+	} else if r.Connection == "" {
+		r.Connection = "StandAlone"
+	}
+	return r
+}

@@ -1,0 +1,22 @@
+package drbd
+
+import "testing"
+
+func TestParseEvents(t *testing.T) {
+	const output = `exists resource name:good role:Primary suspended:no
+exists connection name:good conn-name:peer connection:Connected role:Secondary
+exists device name:good volume:0 minor:0 disk:UpToDate
+exists peer-device name:good conn-name:peer volume:0 replication:SyncSource peer-disk:Inconsistent resync-suspended:no
+exists connection name:two conn-name:peer connection:Connecting role:Unknown
+exists device name:two volume:0 minor:1 disk:Diskless
+exists device name:two volume:1 minor:2 disk:UpToDate
+exists device name:alone volume:0 minor:3 disk:Outdated
+exists -
+`
+	for volume, want := range map[string]Replica{"good": {UpToDate, Connected}, "two": {"Diskless", "Connecting"}, "alone": {"Outdated", "StandAlone"}, "down": {}} {
+		got := ParseEvents(output, volume)
+		if stored := ReplicaOf(map[string]string{ReplicaPrefix + volume: got.String()}, volume); got != want || stored != want {
+			t.Errorf("%s: parsed %q, stored %q, want %q", volume, got, stored, want)
+		}
+	}
+}
