@@ -80,9 +80,13 @@ e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as 
 	@$(call run,e2e,$(call except,./...,$(HOSTS))) -p 3
 	@$(call run,e2e,$(HOSTS)) -p 1
 
+# The tests have no network, so their images are built first.
+STORAGE_IMAGE = bin/crm lab image $(addprefix --package=,lvm2 drbd-utils resource-agents nfs-kernel-server open-iscsi multipath-tools)
+
 vm: build ## guests with real kernels; as root it installs packages and builds the guests' image
 	@$(INSTALL) vm
 	bin/crm lab image
+	$(STORAGE_IMAGE)
 	@$(call run,vm,./...) -p 1
 
 # One package at a time, because the time limits are strict. The importer's tests download packages, so they
@@ -95,6 +99,7 @@ soak: RUNFLAGS = -stall 3h
 soak: packages dist seeds fuzz ## every tier with all rounds, strict time limits and new seeds; takes hours on an idle machine
 	./packaging/build-releases
 	bin/crm lab image
+	$(STORAGE_IMAGE)
 	@$(call run,,$(call except,./...,$(ONLINE))) -p 1
 	$(TESTRUN) -isolate=false -packages $(ONLINE) -- -vet=off $(TESTFLAGS)
 	$(GO) test ./crm/hosts -vet=off -run '^$$' -bench Idle

@@ -1,7 +1,6 @@
 package hosts_test
 
 import (
-	"bytes"
 	"os"
 	"slices"
 	"strings"
@@ -28,7 +27,7 @@ ExecStartPre=/bin/sh -c '[ -e /run/role ] || { n=$(uname -n); dd if=/dev/zero of
 // over from a dead host, and are never mounted twice. Hosts have this machine's kernel, which may have
 // neither device-mapper nor DRBD. So LVM and its agent are the real ones, but activation is played,
 // and DRBD's agent is played by what it was recorded to answer: see testdata/volumes. Disks of the
-// lab stand for the volumes.
+// lab stand for the volumes. 'make vm' runs both templates on real kernels; this test adds a third node.
 func TestVolumes(t *testing.T) {
 	alongside(t)
 	if _, err := os.Stat("/usr/sbin/vgs"); err != nil {
@@ -69,9 +68,6 @@ func volumesFail(t *testing.T, count int) {
 		text, err := os.ReadFile("../../examples/volumes/" + name + ".hcl")
 		if err != nil {
 			t.Fatal(err)
-		}
-		if count == 2 {
-			text = bytes.Replace(text, []byte("avoids "), []byte("# avoids "), 1)
 		}
 		parts = append(parts, strings.Replace(string(text), `"xfs"`, `"ext4"`, 1))
 	}

@@ -1,8 +1,57 @@
-# An NFS server on shared storage: volume group, file system, server, exports,
-# and the address that clients mount from.
+# The kernel's NFS server on shared storage. Version 4 clients keep their open files and
+# locks when the server moves or fails over.
 #
-# Stands beside a cluster.hcl such as the one in ../web: nodes n1, n2 and n3 with
-# fencing. It needs the package resource-agents on every node.
+# Apply this file together with the description of the nodes and their fencing.
+#
+# On every node:
+#
+#   1. install lvm2, resource-agents and nfs-kernel-server; mkdir /srv/nfs
+#   2. systemctl disable --now nfs-server; systemctl stop nfsdcld
+#   3. /etc/lvm/lvm.conf: in the section global, system_id_source = "uname"
+#
+# Once, on one node:
+#
+#   vgcreate --setautoactivation n vg_nfs /dev/disk/by-id/DISK
+#   lvcreate --name export --extents 100%FREE vg_nfs
+#   mkfs.xfs /dev/vg_nfs/export
+#   vgchange --activate n vg_nfs
+#
+# Clients mount IP:/ and see the directory /srv/nfs/export.
+
+variable "ip" { default = "192.0.2.101/24" }    # where clients connect
+variable "clients" { default = "192.0.2.0/24" } # the network that may mount
+variable "volume_group" { default = "vg_nfs" }
+
+# With fsid=0, the file handle of the root does not depend on a node's own disks.
+file "/etc/exports.d/holdfast.exports" {
+  on      = [nfs]
+  content = "/srv/nfs/export ${var.clients}(rw,sync,fsid=0,no_root_squash,no_subtree_check)\n"
+  then    = "if systemctl -q is-active nfs-server; then exportfs -r; fi"
+}
+
+# The list of clients that may reclaim their locks moves with the data.
+file "/etc/nfs.conf.d/holdfast.conf" {
+  on      = [nfs]
+  content = <<EOT
+[nfsdcld]
+storagedir=/srv/nfs/state
+[nfsd]
+vers3=n
+EOT
+}
+
+# Clients reclaim only from the same server, which the kernel identifies by its host name.
+file "/etc/systemd/system/nfs-server.service.d/holdfast.conf" {
+  on      = [nfs]
+  content = <<EOT
+[Service]
+ExecStartPre=
+ExecStartPre=mkdir -p /srv/nfs/export
+ExecStartPre=exportfs -r
+ExecStart=
+ExecStart=unshare --uts sh -ec "echo nfs-${var.ip} >/proc/sys/kernel/hostname; exec rpc.nfsd"
+EOT
+}
 
 # What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
 defaults "resource" {
@@ -11,13 +60,10 @@ defaults "resource" {
 }
 
 group "nfs" {
-  prefers = { n1 = 100, n2 = 50 }
-  avoids  = [n3] # no path to the storage: never here
-
   # The volume group belongs to one machine at a time; LVM checks it by the
   # system id (system_id_source in lvm.conf).
   resource "ocf:heartbeat:LVM-activate" "nfs_vg" {
-    vgname         = "vg_nfs"
+    vgname         = var.volume_group
     vg_access_mode = "system_id"
     op "start" { timeout = "90s" }
     op "stop" { timeout = "90s" }
@@ -28,7 +74,7 @@ group "nfs" {
   }
 
   resource "filesystem" "nfs_fs" {
-    device    = "/dev/vg_nfs/export"
+    device    = "/dev/${var.volume_group}/export"
     directory = "/srv/nfs"
     fstype    = "xfs"
     op "start" { timeout = "60s" }
@@ -40,16 +86,15 @@ group "nfs" {
       interval = "20s"
       timeout  = "40s"
     }
-    op "monitor" { # now and then, write a file and read it back
-      interval = "120s"
-      timeout  = "40s"
-      params { OCF_CHECK_LEVEL = 20 }
-    }
   }
 
-  # Locks and client state must move with the data: nfs-server keeps them in
-  # /var/lib/nfs. Mount that directory from the shared disk as well, or let it
-  # be a link to /srv/nfs/state.
+  resource "systemd" "nfs_clients" {
+    unit = "nfsdcld.service"
+    op "start" { timeout = "100s" }
+    op "stop" { timeout = "100s" }
+    op "monitor" { interval = "15s" }
+  }
+
   resource "systemd" "nfs_server" {
     unit = "nfs-server.service"
     op "start" { timeout = "100s" }
@@ -59,20 +104,9 @@ group "nfs" {
     check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }
   }
 
-  resource "ocf:heartbeat:exportfs" "nfs_export" {
-    clientspec = "192.0.2.0/24"
-    directory  = "/srv/nfs"
-    fsid       = 1 # the same on every node, so that clients do not notice a move
-    options    = "rw,no_root_squash"
-    op "start" { timeout = "40s" }
-    op "stop" { timeout = "120s" }
-    op "monitor" { interval = "10s" }
-  }
-
   # The address comes last: clients find everything ready behind it.
   resource "vip" "nfs_ip" {
-    ip     = "192.0.2.101"
-    prefix = 24
+    ip = var.ip
     op "monitor" { interval = "10s" }
   }
 }

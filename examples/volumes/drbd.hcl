@@ -1,27 +1,55 @@
 # A DRBD volume on two nodes, with a file system where it is promoted.
 #
-# Stands beside the description of the nodes and their fencing.
+# Apply this file together with the description of the nodes and their fencing. It is written
+# for DRBD 8.4, which is part of Debian's kernel.
 #
-# To be prepared on both nodes:
+# On both nodes, install drbd-utils and leave drbd.service disabled. Then create the volume
+# from one of them. These commands overwrite both disks:
 #
-#   1. the package drbd-utils; systemctl disable --now drbd; mkdir /srv/mirror
-#   2. /etc/drbd.d/mirror.res, with the nodes' own names, addresses and disks. This is for
-#      DRBD 8.4, as in Debian's kernel; see the manual for DRBD 9.
-#        resource mirror {
-#          protocol C;
-#          disk { fencing resource-and-stonith; }
-#          handlers {
-#            fence-peer "PATH=/run/holdfast/bin:$PATH /usr/lib/drbd/stonith_admin-fence-peer.sh";
-#          }
-#          device /dev/drbd0; meta-disk internal;
-#          on n1 { disk /dev/vg_local/mirror; address 192.0.2.11:7789; }
-#          on n2 { disk /dev/vg_local/mirror; address 192.0.2.12:7789; }
-#        }
-#   3. drbdadm create-md mirror; drbdadm up mirror
-#   4. on the one whose data counts: drbdadm primary --force mirror
-#        mkfs.ext4 /dev/drbd0; drbdadm secondary mirror
+#   crm maintenance on
+#   crm apply THIS_FILE
+#   crm run --on n1,n2 'drbdadm create-md mirror && drbdadm up mirror'
+#   drbdadm primary --force mirror && mkfs.ext4 /dev/drbd0
+#   crm maintenance off
 
-variable "volume" { default = "mirror" }
+variable "volume" { default = "mirror" }             # its name in DRBD
+variable "disk" { default = "/dev/vg_local/mirror" } # a local disk on each of the two nodes
+variable "first" { default = "n1" }                  # one node; the name must be its host name
+variable "second" { default = "n2" }                 # the other node
+variable "minor" { default = 0 }                     # the device is /dev/drbdMINOR
+variable "port" { default = 7789 }                   # for replication, on the nodes' first IPv4 addresses
+
+# When the peer is lost, DRBD suspends writes until the handler has barred that peer from promotion.
+file "mirror_res" {
+  path    = "/etc/drbd.d/${var.volume}.res"
+  on      = [mirror]
+  content = <<EOT
+resource ${var.volume} {
+  device /dev/drbd${var.minor};
+  disk ${var.disk};
+  meta-disk internal;
+  net { protocol C; ping-timeout 30; }
+  disk { fencing resource-and-stonith; on-io-error detach; c-min-rate 10M; c-fill-target 1M; }
+  handlers {
+    fence-peer "PATH=/run/holdfast/bin:$PATH /usr/lib/drbd/crm-fence-peer.sh";
+    unfence-peer "PATH=/run/holdfast/bin:$PATH /usr/lib/drbd/crm-unfence-peer.sh";
+  }
+%{for n in nodes~}
+%{if n.name == var.first || n.name == var.second~}
+  on ${n.name} { address ${n.address}:${var.port}; }
+%{endif~}
+%{endfor~}
+}
+EOT
+}
+
+location "mirror_has_a_disk" {
+  resource = mirror
+  rule {
+    when  = node.name != var.first && node.name != var.second
+    score = "-INFINITY"
+  }
+}
 
 # What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
 defaults "resource" {
@@ -30,12 +58,12 @@ defaults "resource" {
 }
 
 resource "ocf:linbit:drbd" "mirror" {
-  drbd_resource = var.volume
-  avoids        = [n3] # it has no disk for it
+  drbd_resource           = var.volume
+  unfence_if_all_uptodate = true # in case the kernel's call of unfence-peer has failed
 
   promotable {
     clone-max = 2
-    notify    = true # the agent tells by that who could be promoted
+    notify    = true # the agent updates its promotion score when it is notified
   }
   op "start" { timeout = "240s" }
   op "stop" { timeout = "100s" }
@@ -43,12 +71,12 @@ resource "ocf:linbit:drbd" "mirror" {
   op "demote" { timeout = "90s" }
   op "notify" { timeout = "90s" }
   op "monitor" {
-    interval = "20s"
-    timeout  = "20s"
+    interval = "31s"
+    timeout  = "60s"
   }
   op "monitor" {
-    interval = "10s"
-    timeout  = "20s"
+    interval = "29s"
+    timeout  = "60s"
     role     = "Promoted"
   }
 }
@@ -58,9 +86,10 @@ group "mirrored" {
   after = [mirror.promote]
 
   resource "filesystem" "mirror_fs" {
-    device    = "/dev/drbd0"
-    directory = "/srv/mirror"
-    fstype    = "ext4"
+    device           = "/dev/drbd${var.minor}"
+    directory        = "/srv/mirror"
+    fstype           = "ext4"
+    create-directory = true
     op "start" { timeout = "60s" }
     op "stop" {
       timeout = "60s"
@@ -68,7 +97,7 @@ group "mirrored" {
     }
     op "monitor" {
       interval = "20s"
-      timeout  = "40s"
+      timeout  = "180s" # DRBD suspends I/O until a lost peer is fenced
     }
   }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/cli"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
@@ -27,6 +28,9 @@ import (
 // TestMain makes the test binary act as crm, here and in the guests.
 func TestMain(m *testing.M) {
 	run := func() { os.Exit(cli.Main(os.Args, os.Stdin, os.Stdout, os.Stderr)) }
+	if callback.Knows(os.Args[0]) {
+		run()
+	}
 	testscript.Main(m, map[string]func(){"crm": run, "fence_hosts": run, "lab-agent": run})
 }
 
@@ -38,6 +42,8 @@ type testLab struct {
 	*testing.T
 	name string
 	env  []string
+
+	statusRate <-chan time.Time
 }
 
 // newLab chooses a name for a lab. When the test ends, it removes the lab and checks that nothing remains.
@@ -55,7 +61,7 @@ func newLab(t *testing.T) testLab {
 	if i, err := image.Find(nil); err != nil || !i.Cached {
 		testenv.Missing(t, "needs the guest image (run 'crm lab image')")
 	}
-	l := testLab{T: t, name: fmt.Sprintf("test-%08x", rand.Uint32())}
+	l := testLab{T: t, name: fmt.Sprintf("test-%08x", rand.Uint32()), statusRate: time.Tick(time.Second)}
 	leftovers := l.watchLeftovers()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -75,7 +81,7 @@ func (l testLab) logDiagnostics() {
 		text, _ := os.ReadFile(path)
 		l.Logf("%s:\n%s", path, text[max(0, len(text)-2000):])
 		if host, ok := strings.CutSuffix(filepath.Base(path), ".console"); ok {
-			out, _ := l.try("exec "+host+" timeout 60 sh -c", "crm status; journalctl -n 40 -u holdfast -u lab-agent")
+			out, _ := l.try("exec "+host+" timeout 60 sh -c", "crm status; journalctl -n 80; dmesg | tail -30")
 			l.Log(out)
 		}
 	}
@@ -83,7 +89,7 @@ func (l testLab) logDiagnostics() {
 
 // step runs a subtest on the same lab. A failure stops the test, because later steps need an intact lab.
 func (l testLab) step(name string, f func(testLab)) {
-	if !l.Run(name, func(t *testing.T) { f(testLab{t, l.name, l.env}) }) {
+	if !l.Run(name, func(t *testing.T) { f(testLab{t, l.name, l.env, l.statusRate}) }) {
 		l.FailNow()
 	}
 }

@@ -13,6 +13,17 @@ func TestPairSurvivesDisksAndClocks(t *testing.T) {
 	l := newLab(t)
 	l.must("up --vm --nodes 2", stackFile(t))
 	l.awaitService(0)
+	l.step("ext4 aborts its journal", func(l testLab) { storageLab{testLab: l, mount: "data"}.recoversDeadFileSystem("/srv/data") })
+	l.step("the shared disk hangs for a while", func(l testLab) {
+		writers := len(l.records().Writers)
+		l.must("disk hangs n1")
+		l.awaitStatus("n2", "/dev/shared does not respond")
+		l.must("disk works")
+		l.await("the warning is gone", func() bool { return len(l.status("n2").Failures) == 0 })
+		if len(l.records().Writers) != writers {
+			l.Error("the service was restarted")
+		}
+	})
 	l.step("one clock is a day ahead", func(l testLab) {
 		l.must("clock n1 --offset 24h")
 		l.shell("n1", "crm -y node standby n2")
@@ -84,12 +95,7 @@ func TestPairSurvivesDisksAndClocks(t *testing.T) {
 // awaitStatus waits for a finding in a node's status.
 func (l testLab) awaitStatus(node, text string) {
 	l.Helper()
-	daemon := api.NewClient(l.machine(node).DaemonSocket)
-	defer daemon.Close()
-	l.await(node+" reports: "+text, func() bool {
-		s, err := daemon.Status(l.Context())
-		return err == nil && strings.Contains(strings.Join(s.Reasons, "\n"), text)
-	})
+	l.await(node+" reports: "+text, func() bool { return strings.Contains(strings.Join(l.status(node).Reasons, "\n"), text) })
 }
 
 // revert restores the disks of a member. The other nodes miss it, and may fence it before that boot is over.

@@ -1,0 +1,52 @@
+package vmtest
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestStorageDRBD(t *testing.T) {
+	l := newStorageLab(t, "--local-disk 32")
+	l.mount, l.disk, l.repair = "mirror_fs", "/dev/local", "drbdadm adjust mirror"
+	text := withWriter(l.template("drbd", "disk=/dev/local"), "mirror")
+	l.shell("n1", "crm -y maintenance on")
+	l.Log(l.must("apply -y", l.file("mirror.hcl", text)))
+	l.shell("n1", `crm -y run --on n1,n2 'drbdadm create-md mirror && drbdadm up mirror'
+		drbdadm primary --force mirror; mkfs.ext4 /dev/drbd0; crm -y maintenance off`)
+	l.survivesFaults(nil)
+
+	l.step("the replication link is cut, then the primary dies", func(l storageLab) {
+		primary, stale := l.settle()
+		l.shell(primary, `nft 'table ip cut { chain in { type filter hook input priority 0; tcp sport 7789 drop; tcp dport 7789 drop; }; }'`)
+		l.awaitStatus(stale, "mirror is not redundant: "+stale+" may lack writes")
+		l.awaitWrites(primary)
+		if out, code := l.try("exec "+stale+" crm -y node standby", primary); code == 0 || !strings.Contains(out, "no-primary-left") {
+			l.Fatalf("standby of the only current copy: exit code %d, %s", code, out)
+		}
+		writers := len(l.records().Writers)
+		l.must("fencing stays-off", primary)
+		l.must("kill", primary)
+		l.awaitStatus(stale, "mirror is not promoted, because "+stale+" may lack writes that "+primary+" made alone")
+		l.Log(l.try("exec " + stale + " crm status"))
+		l.shell(stale, "/run/holdfast/bin/stonith_admin --fence "+primary)
+		l.expect(0, "^Secondary", "exec "+stale+" drbdadm role mirror")
+		l.must("fencing works")
+		l.must("boot", primary)
+		if host := l.awaitWriter(writers); host != primary {
+			l.Errorf("%s was promoted", host)
+		}
+	})
+	l.step("the stonith_admin handler", func(l storageLab) {
+		active, passive := l.settle()
+		l.must("apply -y", l.file("mirror.hcl", strings.Replace(text, "crm-fence-peer.sh", "stonith_admin-fence-peer.sh", 1)))
+		fencings := len(l.status(passive).FenceLog)
+		l.shell(active, "crm -y --no-wait node standby "+active)
+		l.awaitWrites(passive)
+		if len(l.status(passive).FenceLog) != fencings {
+			l.Fatal("the standby has fenced a node")
+		}
+		active, passive = l.settle()
+		l.crash("kill", passive, active)
+		l.settle()
+	})
+}
