@@ -156,10 +156,15 @@ func demoted(n *state.Node, a policy.Action) bool {
 type inFlightSet struct {
 	here     map[string]bool     // node + resource: an executor does one thing at a time with it
 	changing map[string][]string // resource -> nodes where it is being changed
+
+	// The option migration-limit is the controller's own rule.
+	migrations     map[string]int // node -> migrate_to operations from or to it
+	migrationLimit int            // below 1: no limit
 }
 
 func (t *turn) inFlight() inFlightSet {
-	f := inFlightSet{here: map[string]bool{}, changing: map[string][]string{}}
+	f := inFlightSet{here: map[string]bool{}, changing: map[string][]string{}, migrations: map[string]int{}}
+	f.migrationLimit, _ = strconv.Atoi(state.Option(t.c.state.Config.Policy, "migration-limit")) // 0 if it is not set
 	for _, op := range t.c.state.Pending {
 		f.add(op.Action)
 	}
@@ -171,11 +176,18 @@ func (f inFlightSet) add(a policy.Action) {
 	if changesOnOneNode(a.Task) || migrates(a.Task) {
 		f.changing[a.Resource] = append(f.changing[a.Resource], a.Node)
 	}
+	if a.Task == policy.TaskMigrateTo {
+		f.migrations[a.Node]++
+		f.migrations[a.MigrateTarget]++
+	}
 }
 
 func (f inFlightSet) conflicts(a policy.Action) bool {
 	if f.here[a.Node+" "+decide.HistoryName(a)] {
 		return true
+	}
+	if a.Task == policy.TaskMigrateTo && f.migrationLimit > 0 {
+		return max(f.migrations[a.Node], f.migrations[a.MigrateTarget]) >= f.migrationLimit
 	}
 	return changesOnOneNode(a.Task) && slices.ContainsFunc(f.changing[a.Resource], func(node string) bool { return node != a.Node })
 }

@@ -117,6 +117,7 @@ var options = map[string]string{
 	"cluster-recheck-interval": "how often time rules are looked at", "concurrent-fencing": "fence several nodes at once",
 	"node-health-strategy": "what node health attributes do", "stop-orphan-resources": "stop what is no longer configured",
 	"node-action-limit": "operations at once on a node", "enable-startup-probes": "look at resources before they are used",
+	"migration-limit": "live migrations at once on a node",
 }
 
 func optionWords(args []string, prefix string) []string {

@@ -63,7 +63,7 @@ var idleOptions = []struct {
 	instead string
 	names   []string
 }{
-	{"node-action-limit bounds what runs at the same time on each node", []string{"batch-limit", "migration-limit", "load-threshold"}},
+	{"node-action-limit bounds what runs at the same time on each node", []string{"batch-limit", "load-threshold"}},
 	{"an operation's own timeout is all that counts", []string{"cluster-delay"}},
 	{"there is no such limit", []string{"cluster-ipc-limit"}},
 	{"the cluster looks again when a rule or a time limit needs it", []string{"cluster-recheck-interval"}},
