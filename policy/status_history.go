@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -218,6 +219,8 @@ func newer(a, b *OpRecord) int {
 			return -1
 		case lb >= 0 && la > lb:
 			return 1
+		case a.Decider == "holdfast" && b.Decider == "holdfast": // its call ids are log indexes, which order all nodes
+			return cmp.Compare(ca, cb)
 		}
 		return 0
 	}
