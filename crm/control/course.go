@@ -208,6 +208,10 @@ func (co *course) countedOn(s *state.State) map[string]bool {
 		}
 	}
 	for _, op := range s.Pending {
+		if migrates(op.Action.Task) { // the id of a migrate_to does not name its target
+			out[op.Key] = slices.ContainsFunc(co.plan.Actions, func(a policy.Action) bool { return a.ID == op.Key && a.MigrateTarget == op.Action.MigrateTarget })
+			continue
+		}
 		out[op.Key] = !changesOnOneNode(op.Action.Task) || ids[op.Key] ||
 			slices.ContainsFunc(co.changes[target{op.Node, op.Action.HistoryID}], func(a *policy.Action) bool { return a.Task == op.Action.Task })
 	}
