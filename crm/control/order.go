@@ -110,7 +110,7 @@ func (t *turn) operation(a policy.Action) state.Operation {
 	a.After = nil // predecessors are done; the log need not carry their names
 	return state.Operation{
 		Key: a.ID, Node: a.Node, Action: a, Class: class, Provider: provider, Type: typ, Remember: true,
-		Deadline: t.now.Add(timeout + t.c.cfg.AnswerGrace).UnixMilli(),
+		Deadline: t.now.Add(timeout + t.c.cfg.AnswerGrace).UnixMilli(), Incoming: a.Task == policy.TaskMigrateTo,
 	}
 }
 
@@ -234,10 +234,11 @@ func (t *turn) unsettled(d *decide.Decision) func(instance string) bool {
 	}
 }
 
+// inFlightOn counts the operations on a node, and the migrations to it.
 func (t *turn) inFlightOn(node string) int {
 	n := 0
 	for _, op := range t.c.state.Pending {
-		if op.Node == node {
+		if op.Node == node || op.Action.MigrateTarget == node {
 			n++
 		}
 	}

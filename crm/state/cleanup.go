@@ -56,6 +56,9 @@ func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 	if c.Regained {
 		t.countFlap(n, rsc, c.Operation)
 	}
+	if c.Forget || anyFailed(n.History[rsc]) {
+		t.reprobeTargets(node, rsc)
+	}
 	// A lost node cannot be probed again. Without the record of a stop there, no start elsewhere is safe.
 	keeps := c.Look && n.Phase == PhaseLost && n.History[rsc].stoppedForCertain(rsc)
 	if c.Forget && !keeps && !(c.Look && n.History[rsc].Last != nil) {

@@ -123,6 +123,7 @@ var commands = []kind{
 		// Without these, a stop forgets what a monitor has found, and only the plan under way knows where a resource ran.
 		optional(8, anyOp(func(op *Operation) bool { return op.Remember || op.Returns }), eachOp(func(op *Operation) { op.Remember, op.Returns = false, false })),
 		optional(9, anyOp((*Operation).hasCases), eachOp((*Operation).dropCases)),
+		optional(10, anyOp(func(op *Operation) bool { return op.Incoming }), eachOp(func(op *Operation) { op.Incoming = false })),
 	}},
 	row[Result]{apply: (*transition).result, added: []addition[Result]{
 		optional(8, func(r *Result) bool { return r.Void }, (*Result).failInstead),

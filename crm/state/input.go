@@ -207,7 +207,7 @@ func (s *State) status(dc string, quorum, histories bool) *policy.Status {
 	for _, name := range names {
 		ns := s.nodeState(name, forNode(devices, name))
 		if n := s.Nodes[name]; n != nil && histories {
-			ns.History = n.history(inFlight[name])
+			ns.History = s.history(n, inFlight[name])
 		}
 		st.Nodes = append(st.Nodes, ns)
 	}
@@ -289,7 +289,7 @@ func (n *Node) transientAttributes(devices string, shutsDown bool) []policy.NVSe
 
 // history is the node's operation history with what is in flight added, so that
 // a decision sees a start under way as already active.
-func (n *Node) history(inFlight []*Operation) []policy.ResourceHistory {
+func (s *State) history(n *Node, inFlight []*Operation) []policy.ResourceHistory {
 	// A large cluster has 200,000 histories, and this runs before each decision: no map is read twice.
 	type entry struct {
 		name string
@@ -314,7 +314,7 @@ func (n *Node) history(inFlight []*Operation) []policy.ResourceHistory {
 		r, first := policy.ResourceHistory{ID: name}, len(ops)
 		if h := e.past; h != nil {
 			r.Class, r.Provider, r.Type = h.Class, h.Provider, h.Type
-			ops = h.appendRecords(ops)
+			ops = s.appendRecords(ops, name, h)
 		}
 		for ; len(inFlight) > 0 && inFlight[0].Action.HistoryID == name; inFlight = inFlight[1:] {
 			op := inFlight[0]
@@ -332,14 +332,16 @@ func (n *Node) history(inFlight []*Operation) []policy.ResourceHistory {
 }
 
 // appendRecords appends them in the order of their ids. Most histories have only a probe.
-func (h *ResourceHistory) appendRecords(ops []policy.OpRecord) []policy.OpRecord {
+func (s *State) appendRecords(ops []policy.OpRecord, name string, h *ResourceHistory) []policy.OpRecord {
 	if len(h.Records) == 1 {
 		for _, rec := range h.Records {
 			return append(ops, rec)
 		}
 	}
 	for _, id := range mapkeys.Sorted(h.Records) {
-		ops = append(ops, h.Records[id])
+		if rec := h.Records[id]; !s.superseded(name, h, rec) {
+			ops = append(ops, rec)
+		}
 	}
 	return ops
 }

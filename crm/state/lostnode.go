@@ -26,7 +26,7 @@ func (s *State) Without(node string) []string {
 		}
 	}
 	for _, name := range mapkeys.Sorted(n.History) {
-		if tree.BaseName(name) != name || ordered[name] || !n.History[name].stoppedForCertain(name) {
+		if tree.BaseName(name) != name || ordered[name] || n.Incoming[name] != "" || !n.History[name].stoppedForCertain(name) {
 			continue
 		}
 		if _, reported := strays[name]; !reported && !s.Unwatched[name] {
@@ -46,7 +46,7 @@ func (s *State) shutsDown(n *Node) bool {
 	}
 	stopped := map[string]bool{}
 	for name, h := range n.History {
-		if !h.stoppedForCertain(name) {
+		if !h.stoppedForCertain(name) || n.Incoming[name] != "" {
 			return false
 		}
 		stopped[tree.BaseName(name)] = true

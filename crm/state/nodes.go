@@ -282,6 +282,7 @@ func (t *transition) forgetUncertain(n *Node) {
 		op := t.s.Pending[id]
 		if op.Node == n.Name && Changes(op.Action.Task) {
 			delete(n.History, op.Action.HistoryID)
+			t.reprobeTargets(n.Name, op.Action.HistoryID)
 			t.touch("rsc:" + op.Action.HistoryID)
 		}
 	}
@@ -294,7 +295,8 @@ func (t *transition) forgetBoot(n *Node) {
 	}
 	n.History, n.Attributes, n.Failures = map[string]*ResourceHistory{}, map[string]string{}, map[string]Failure{}
 	n.Fenced, n.Kept, n.Unseen, n.Flaps, n.Report, n.Watchdog.TimeoutMS = false, nil, nil, nil, FaultReport{}, 0
-	n.ColdStart = 0
+	n.ColdStart, n.Incoming = 0, nil
+	t.reprobeTargets(n.Name, "")
 	t.dropPending(n.Name)
 }
 

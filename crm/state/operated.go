@@ -19,7 +19,7 @@ func (s *State) withoutOperations() *State {
 	rest.Nodes = make(map[string]*Node, len(s.Nodes))
 	for name, n := range s.Nodes {
 		own := *n
-		own.History, own.Awaited, own.Unseen = nil, nil, nil
+		own.History, own.Awaited, own.Unseen, own.Incoming = nil, nil, nil, nil
 		rest.Nodes[name] = &own
 	}
 	return &rest

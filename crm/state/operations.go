@@ -40,6 +40,9 @@ func (t *transition) begin(b *Begin) *Refusal {
 		t.pending()[op.ID] = &op
 		flying.add(&op)
 		t.out.Ops = append(t.out.Ops, op.ID)
+		if op.Incoming {
+			t.noteIncoming(&op)
+		}
 		if op.Returns && op.Action.Task == policy.TaskDemote {
 			t.keepPromotedRole(map[string]bool{tree.BaseName(op.Action.Resource): true})
 		}
@@ -173,6 +176,9 @@ type Operation struct {
 	// Returns says of a stop that the resource is to start on this node again, and of a demotion that the
 	// instance restarts and is to be promoted again.
 	Returns bool `json:"returns,omitempty"`
+
+	// Incoming says of a migrate_to that it is noted on its target. Orders before log format 10 lack it.
+	Incoming bool `json:"incoming,omitempty"`
 
 	Refresh *Refresh `json:"refresh,omitempty"`
 }

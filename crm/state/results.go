@@ -191,6 +191,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	}
 	t.remember(n, name, op, rec)
 	n.History[name].Dead = dead && op.Action.Task == policy.TaskDemote // remember has made a copy
+	n.endIncoming(name, op.Action.Task)
 	t.noteAnswer(op, rec)
 	t.noteDirector(op, rec)
 	t.endInterruption(name, op.Action.Task)

@@ -234,6 +234,10 @@ type Node struct {
 	Flaps      map[string]Flap             `json:"flaps,omitempty"`      // by primitive; until the next boot
 	Report     FaultReport                 `json:"report,omitzero"`      // until the next boot; read it with [Node.Faults]
 	Receipt    Receipt                     `json:"receipt,omitzero"`     // for files and secrets
+
+	// Incoming maps each resource that a live migration may have brought here to its source node,
+	// until this node's history accounts for it.
+	Incoming map[string]string `json:"incoming,omitempty"`
 }
 
 // Watchdog is a node's current watchdog promise; see [Watched].
