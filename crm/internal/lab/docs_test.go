@@ -33,6 +33,9 @@ func TestTheDocumentedSession(t *testing.T) {
 	if !found {
 		t.Fatal("the page has no session")
 	}
+	if !strings.Contains(session, "examples/lab/web.hcl") || !strings.Contains(session, "crm lab kill") {
+		t.Error("the session no longer fails the lab's template over")
+	}
 	name := fmt.Sprintf("test-%d-page", os.Getpid())
 	t.Cleanup(func() { endLab(name) })
 	dir := t.TempDir() // what the session writes goes there
