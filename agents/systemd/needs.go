@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
-	"os/user"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
 // needs says whether a unit has its program, and whether the units can be loaded that it requires or triggers.
@@ -53,18 +52,14 @@ func (a *Agent) account(ctx context.Context, u unit) agents.Result {
 	err := a.do(ctx, func(l *link) error {
 		return l.getAll(ctx, u.path, []property{{service, "User", &name}, {service, "DynamicUser", &dynamic}})
 	})
-	if err != nil || dynamic || strings.Trim(name, "0123456789") == "" || !unknownUser(ctx, name) {
+	if err != nil || dynamic || strings.Trim(name, "0123456789") == "" || !unknownUser(name) {
 		return outcome.OK() // after an error, a start will tell
 	}
 	return refused(fmt.Errorf("unit %s runs as the user %s, who does not exist on this node", u.name, name))
 }
 
-// unknownUser is true only if that is certain. A static program reads /etc/passwd alone, so getent(1) asks the other sources.
-func unknownUser(ctx context.Context, name string) bool {
-	if _, err := user.Lookup(name); err == nil {
-		return false
-	}
-	const notFound = 2
-	exit, ended := errors.AsType[*exec.ExitError](exec.CommandContext(ctx, "getent", "passwd", "--", name).Run())
-	return ended && exit.ExitCode() == notFound
+// unknownUser is false if the lookup fails, because the user may exist.
+func unknownUser(name string) bool {
+	_, err := nss.User(name)
+	return errors.Is(err, nss.ErrNotFound)
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
 // Account looks a user up, "USER" or "USER:GROUP"; "" is ourselves.
@@ -16,9 +18,9 @@ func Account(text string) (*user.User, *syscall.Credential, error) {
 		return me, nil, err
 	}
 	name, group, hasGroup := strings.Cut(text, ":")
-	who, err := user.Lookup(name)
+	who, err := nss.User(name)
 	if err != nil {
-		return nil, nil, fmt.Errorf("user %q does not exist on this node", name)
+		return nil, nil, err
 	}
 	if who.Uid == me.Uid && !hasGroup {
 		return who, nil, nil
@@ -28,23 +30,19 @@ func Account(text string) (*user.User, *syscall.Credential, error) {
 	}
 	gid := who.Gid
 	if hasGroup {
-		g, err := user.LookupGroup(group)
+		g, err := nss.Group(group)
 		if err != nil {
-			return nil, nil, fmt.Errorf("group %q does not exist on this node", group)
+			return nil, nil, err
 		}
 		gid = g.Gid
 	}
-	more, err := who.GroupIds()
-	if err != nil {
-		return nil, nil, fmt.Errorf("list the groups of user %q: %w", name, err)
-	}
-	numbers := make([]uint32, 0, len(more)+2)
-	for _, id := range append([]string{who.Uid, gid}, more...) {
+	var numbers []uint32
+	for _, id := range []string{who.Uid, gid} {
 		n, err := strconv.ParseUint(id, 10, 32)
 		if err != nil {
 			return nil, nil, fmt.Errorf("user %q: id %q is no number", name, id)
 		}
 		numbers = append(numbers, uint32(n))
 	}
-	return who, &syscall.Credential{Uid: numbers[0], Gid: numbers[1], Groups: numbers[2:]}, nil
+	return who, &syscall.Credential{Uid: numbers[0], Gid: numbers[1], Groups: nss.GroupIDs(who)}, nil
 }

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/nss"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -32,9 +32,11 @@ type Owner struct {
 
 // OwnerOf finds a user by name.
 func OwnerOf(name string) (Owner, error) {
-	u, err := user.Lookup(name)
-	if err != nil {
+	u, err := nss.User(name)
+	if errors.Is(err, nss.ErrNotFound) {
 		return Owner{}, fmt.Errorf("there is no user %q on this node", name)
+	} else if err != nil {
+		return Owner{}, err
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)
@@ -42,12 +44,7 @@ func OwnerOf(name string) (Owner, error) {
 		return Owner{}, fmt.Errorf("user %q has no number", name)
 	}
 	o := Owner{Name: name, UID: uint32(uid), GID: uint32(gid), home: u.HomeDir}
-	ids, _ := u.GroupIds() // such as ssl-cert, whose key the server reads
-	for _, id := range ids {
-		if n, err := strconv.ParseUint(id, 10, 32); err == nil {
-			o.groups = append(o.groups, uint32(n))
-		}
-	}
+	o.groups = nss.GroupIDs(u) // such as ssl-cert, whose key the server reads
 	return o, nil
 }
 

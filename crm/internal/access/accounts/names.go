@@ -3,18 +3,18 @@ package accounts
 import (
 	"context"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
 // The bounds of lookups. That a number has no name is remembered too, so that a caller cannot
 // have the daemon start one program after the other.
 const (
 	rememberFor = time.Minute
-	getentLimit = 5 * time.Second
 	mostNames   = 8192 // remembered
 	mostGroups  = 1024 // of one caller
 )
@@ -123,16 +123,12 @@ func (n *Names) stale(database string, ids []uint32) (out []uint32) {
 // getent prints the entries that it finds, and fails if one is missing: so its output counts,
 // and its exit code does not.
 func getent(database string, ids []uint32) map[uint32]string {
-	ctx, cancel := context.WithTimeout(context.Background(), getentLimit)
-	defer cancel()
-	args := []string{database}
+	var keys []string
 	for _, id := range ids {
-		args = append(args, strconv.FormatUint(uint64(id), 10))
+		keys = append(keys, strconv.FormatUint(uint64(id), 10))
 	}
-	cmd := exec.CommandContext(ctx, "getent", args...)
-	cmd.WaitDelay = time.Second
-	out, _ := cmd.Output()
-	return parse(string(out))
+	out, _ := nss.Getent(context.Background(), database, keys...)
+	return parse(out)
 }
 
 // parse reads lines such as "name:x:1234:…". The first name of a number counts, as in libc.

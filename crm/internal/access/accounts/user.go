@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
 // ErrNoUser says that the machine has no account of a name.
@@ -16,7 +18,7 @@ var ErrNoUser = errors.New("there is no such account")
 // GroupsOf are the groups that a user would have at a login now. Any error but [ErrNoUser] says
 // nothing about the account.
 func (n *Names) GroupsOf(ctx context.Context, user string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, getentLimit)
+	ctx, cancel := context.WithTimeout(ctx, nss.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "id", "-G", "--", user) // numbers, since names may have spaces
 	cmd.WaitDelay = time.Second
@@ -37,8 +39,6 @@ func (n *Names) GroupsOf(ctx context.Context, user string) ([]string, error) {
 
 // Missing says whether the database, passwd or group, certainly has no entry of a name.
 func Missing(ctx context.Context, database, name string) bool {
-	cmd := exec.CommandContext(ctx, "getent", "--", database, name)
-	cmd.WaitDelay = time.Second
-	exit, ok := errors.AsType[*exec.ExitError](cmd.Run())
-	return ok && exit.ExitCode() == 2
+	_, err := nss.Getent(ctx, database, name)
+	return errors.Is(err, nss.ErrNotFound)
 }

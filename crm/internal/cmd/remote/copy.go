@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/user"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
 // copying is "crm cp" with its flags.
@@ -80,10 +80,10 @@ func (c *copying) copy(ctx context.Context, app *console.App, file, path string)
 // ownerOf prefers names, because the numbers of one account may differ between nodes.
 func ownerOf(st *syscall.Stat_t) string {
 	name, group := fmt.Sprint(st.Uid), fmt.Sprint(st.Gid)
-	if u, err := user.LookupId(name); err == nil {
+	if u, err := nss.User(name); err == nil {
 		name = u.Username
 	}
-	if g, err := user.LookupGroupId(group); err == nil {
+	if g, err := nss.Group(group); err == nil {
 		group = g.Name
 	}
 	return name + ":" + group

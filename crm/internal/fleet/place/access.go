@@ -1,13 +1,15 @@
 package place
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
-	"os/user"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
 // Access is the mode and the owner of a file.
@@ -43,18 +45,29 @@ func (a Access) With(mode fs.FileMode, owner string) (Access, error) {
 	name, group, _ := strings.Cut(owner, ":")
 	if id, err := strconv.ParseUint(name, 10, 31); err == nil {
 		a.UID = int(id)
-	} else if u, err := user.Lookup(name); err == nil {
+	} else if name != "" {
+		u, err := nss.User(name)
+		if err != nil {
+			return a, lookupError("user", name, err)
+		}
 		a.UID, _ = strconv.Atoi(u.Uid) // they are numbers on Linux
 		a.GID, _ = strconv.Atoi(u.Gid)
-	} else if name != "" {
-		return a, fmt.Errorf("there is no user %q", name)
 	}
 	if id, err := strconv.ParseUint(group, 10, 31); err == nil {
 		a.GID = int(id)
-	} else if g, err := user.LookupGroup(group); err == nil {
-		a.GID, _ = strconv.Atoi(g.Gid)
 	} else if group != "" {
-		return a, fmt.Errorf("there is no group %q", group)
+		g, err := nss.Group(group)
+		if err != nil {
+			return a, lookupError("group", group, err)
+		}
+		a.GID, _ = strconv.Atoi(g.Gid)
 	}
 	return a, nil
+}
+
+func lookupError(kind, name string, err error) error {
+	if errors.Is(err, nss.ErrNotFound) {
+		return fmt.Errorf("there is no %s %q", kind, name)
+	}
+	return err
 }
