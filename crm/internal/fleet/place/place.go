@@ -1,7 +1,3 @@
-// Package place puts a file in place as root, whole or not at all.
-//
-// A file is first staged beside its place, with its mode and owner, and then renamed. After a power cut the
-// path has the old file or the new one. No symbolic link is followed that another user could have laid.
 package place
 
 import (
@@ -60,15 +56,18 @@ func Stage(path string, r io.Reader, mode fs.FileMode, owner string) (_ *Staged,
 	}
 	s.name = name
 	f := os.NewFile(uintptr(fd), path)
-	return s, cmp.Or(fill(f, r, like), f.Close())
+	return s, cmp.Or(s.fill(f, r, like), f.Close())
 }
 
 // fill sets the owner before the mode, because a new owner clears the set-user-ID bit.
-func fill(f *os.File, r io.Reader, like Access) error {
+func (s *Staged) fill(f *os.File, r io.Reader, like Access) error {
 	if _, err := io.Copy(f, r); err != nil {
 		return err
 	}
 	if err := f.Chown(like.UID, like.GID); err != nil {
+		return err
+	}
+	if err := s.copyAttributes(int(f.Fd())); err != nil {
 		return err
 	}
 	return cmp.Or(f.Chmod(like.Mode), f.Sync())
