@@ -18,6 +18,7 @@
 //   - an address that somebody else removes (a restarted network manager, an
 //     "ip addr flush") is back within milliseconds while it is watched; after
 //     three times in a minute the cluster decides instead;
+//   - when the node's own address is added after it, that becomes the source address again;
 //   - a stop is never undone by such a repair: both hold the address's lock, and
 //     a repair looks first whether the address is still wanted;
 //   - no announcement leaves this node after the stop began;

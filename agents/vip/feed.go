@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -32,6 +33,8 @@ type listener struct {
 	dirty   chan struct{} // holds a token when something may have changed
 	retuned chan struct{} // the same, for the settings of an interface
 	words   chan string   // the process that removed the address last: "" when the kernel did not say
+
+	secondary atomic.Bool // the address is known not to be the primary one of its subnet
 }
 
 func newFeed(log hclog.Logger, more ...uint) *feed {
@@ -164,6 +167,8 @@ func (f *feed) run(sock *nl.NetlinkSocket, done <-chan struct{}) {
 				}
 			case unix.RTM_NEWNETCONF:
 				f.retuned()
+			case unix.RTM_NEWADDR:
+				f.added(m.Data)
 			case unix.RTM_DELADDR:
 				f.removed(m.Data, m.Header.Pid)
 			}
@@ -194,7 +199,7 @@ func (f *feed) retuned() {
 // kernel passes on the port of the asking netlink socket, which is the process's id for the
 // first socket of each process.
 func (f *feed) removed(data []byte, port uint32) {
-	ip, ok := deletedAddress(data)
+	ip, ok := addressIn(data)
 	if !ok {
 		return
 	}
@@ -209,8 +214,8 @@ func (f *feed) removed(data []byte, port uint32) {
 	}
 }
 
-// deletedAddress reads the address out of an RTM_DELADDR message.
-func deletedAddress(data []byte) (netip.Addr, bool) {
+// addressIn reads the address out of an RTM_NEWADDR or RTM_DELADDR message.
+func addressIn(data []byte) (netip.Addr, bool) {
 	if len(data) < unix.SizeofIfAddrmsg {
 		return netip.Addr{}, false
 	}

@@ -105,7 +105,7 @@ func FuzzDeletedAddress(f *testing.F) {
 	f.Add([]byte{2, 24, 0, 0, 1, 0, 0, 0, 8, 0, 1, 0, 10, 0, 0, 1})
 	f.Add([]byte{2})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if ip, ok := deletedAddress(data); ok && !ip.IsValid() {
+		if ip, ok := addressIn(data); ok && !ip.IsValid() {
 			t.Errorf("%x: %v", data, ip)
 		}
 	})

@@ -142,6 +142,7 @@ func (w *watch) look(ctx context.Context) {
 	}
 	defer c.release()
 	seen := time.Now()
+	w.news.secondary.Store(false)
 	who, known := w.news.blame() // before the table is read: it shows every removal told of so far
 	table, err := w.agent.table(w.cfg)
 	if err != nil {
@@ -169,6 +170,9 @@ func (w *watch) look(ctx context.Context) {
 		w.tell("%s", cmp.Or(trouble, "the tracked interfaces are back"))
 	}
 	if c.wanted && here[0].iface.up() {
+		if err := w.yieldPrimary(here[0]); err != nil {
+			w.agent.log.Warn("could not make the node's own address the source address", "address", w.cfg.ip, "error", err)
+		}
 		w.restore(seen)
 	}
 }
