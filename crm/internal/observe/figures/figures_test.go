@@ -139,3 +139,23 @@ func TestStrainsDoNotFlap(t *testing.T) {
 		t.Error("a limit of 100% is never")
 	}
 }
+
+func TestIOPressureNeedsACause(t *testing.T) {
+	for name, c := range map[string]struct {
+		load, busy float64
+		strains    int
+	}{"idle io_uring server": {2.1, 0.01, 0}, "busy disk": {2.1, 0.9, 1}, "slow NFS server": {3, 0.01, 1}} {
+		f := frameOf(0, Node, "", IOPressure, 0.95)
+		f.Subjects[0].Set(CPU, 2)
+		f.Subjects[0].Set(Load1, c.load)
+		f.Subjects = append(f.Subjects, frameOf(0, Disk, "/", DiskBusy, c.busy).Subjects...)
+		var w Strains
+		var got []Strain
+		for range 100 {
+			got = w.Step(f, Limits{Disk: 0.9, Pressure: 0.5})
+		}
+		if len(got) != c.strains {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}

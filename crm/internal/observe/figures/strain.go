@@ -62,7 +62,9 @@ func (w *Strains) Step(f Frame, limits Limits) []Strain {
 		switch s := &f.Subjects[i]; s.Kind {
 		case Node:
 			for _, m := range []Metric{CPUPressure, MemoryPressure, IOPressure} {
-				weigh(Strain{Metric: m}, s.Get(m), limits.Pressure, 0.5)
+				if m != IOPressure || !idleIOWait(s, f) {
+					weigh(Strain{Metric: m}, s.Get(m), limits.Pressure, 0.5)
+				}
 			}
 		case Disk:
 			weigh(Strain{DiskFull, s.Name}, s.Get(DiskFull), limits.Disk, 0.97)
@@ -86,4 +88,13 @@ func (w *Strains) Step(f Frame, limits Limits) []Strain {
 	maps.DeleteFunc(w.scores, func(_ Strain, s score) bool { return s.points == 0 })
 	slices.SortFunc(lasting, func(a, b Strain) int { return cmp.Or(cmp.Compare(a.Metric, b.Metric), cmp.Compare(a.Of, b.Of)) })
 	return lasting
+}
+
+// idleIOWait reports whether a node's I/O pressure is not caused by storage. The kernel also counts an idle
+// server that waits in io_uring. A real wait keeps a disk busy or, as on NFS, adds to the load average
+// without using a processor.
+func idleIOWait(node *Subject, f Frame) bool {
+	expected := node.Get(IOPressure) / 2
+	busy := func(s Subject) bool { return s.Kind == Disk && s.Get(DiskBusy) >= expected }
+	return node.Get(Load1)-node.Get(CPU) < expected && !slices.ContainsFunc(f.Subjects, busy)
 }
