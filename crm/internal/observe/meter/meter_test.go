@@ -169,6 +169,15 @@ func TestAResourceIsItsUnitOrItsProcesses(t *testing.T) {
 	}
 }
 
+func TestAUnitIncludesItsContainer(t *testing.T) {
+	unit := "sys/fs/cgroup/system.slice/app.service/"
+	m := newMachine(t, "sys/fs/cgroup/cgroup.controllers", "", unit+"runtime/cgroup.procs", "20\n", unit+"payload/cgroup.procs", "21\n")
+	m.runs = []Resource{{Name: "app", Unit: "app.service"}}
+	m.process(20, 1, 20, 0, 0)
+	m.process(21, 20, 21, 0, 0)
+	m.measure(fmt.Sprintf("app:resource-memory=%d", 120*os.Getpagesize()))
+}
+
 func TestManyProcessesAreReadLessOften(t *testing.T) {
 	m := newMachine(t)
 	m.runs = []Resource{{Name: "db", Main: func() int { return 10 }}}

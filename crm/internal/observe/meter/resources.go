@@ -82,16 +82,26 @@ func (m *Meter) findUnits(running []Resource) {
 // unit takes from the processes what the cgroup does not count. That always includes I/O, which a cgroup counts once
 // for each layer of a device.
 func (m *Meter) unit(s *figures.Subject, cgroup string) {
-	var pids []int
+	m.setUsage(s, cgroup, m.usageOf(m.processesIn(cgroup), usage{cpu: m.cpuTime(cgroup), memory: m.workingSet(cgroup)}))
+	for _, p := range pressures {
+		s.Set(p.resource, m.resources.rates.of(p.resource, cgroup, m.waited(cgroup+"/"+p.name+".pressure")))
+	}
+}
+
+// processesIn lists the processes of a cgroup and of the cgroups below it, such as those of a container.
+func (m *Meter) processesIn(cgroup string) (pids []int) {
 	for word := range bytes.FieldsSeq(m.files.read(cgroup + "/cgroup.procs")) {
 		if pid, err := strconv.Atoi(string(word)); err == nil {
 			pids = append(pids, pid)
 		}
 	}
-	m.setUsage(s, cgroup, m.usageOf(pids, usage{cpu: m.cpuTime(cgroup), memory: m.workingSet(cgroup)}))
-	for _, p := range pressures {
-		s.Set(p.resource, m.resources.rates.of(p.resource, cgroup, m.waited(cgroup+"/"+p.name+".pressure")))
+	entries, _ := os.ReadDir(cgroup) // the unit may have stopped
+	for _, e := range entries {
+		if e.IsDir() {
+			pids = append(pids, m.processesIn(cgroup+"/"+e.Name())...)
+		}
 	}
+	return pids
 }
 
 // usage has seconds and bytes.
