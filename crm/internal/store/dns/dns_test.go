@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -23,6 +24,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
+	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -92,6 +94,8 @@ func shown(m dnsmessage.Message) string {
 				text = fmt.Sprint(b.Target, ":", b.Port, "/", r.Header.TTL)
 			case *dnsmessage.SOAResource:
 				text = fmt.Sprint("SOA/", r.Header.TTL, "/", b.MinTTL)
+			case *dnsmessage.NSResource:
+				text = b.NS.String()
 			case *dnsmessage.OPTResource:
 				text = fmt.Sprint("OPT", r.Header.TTL>>24)
 			}
@@ -147,6 +151,36 @@ func TestAnswers(t *testing.T) {
 	}
 	if s.answer(packed(t, shop(func(m *dnsmessage.Message) { m.Response = true })), false) != nil {
 		t.Error("a reply is answered")
+	}
+}
+
+func TestTheZoneNamesItsServers(t *testing.T) {
+	c := sample()
+	c.State.Nodes = map[string]*state.Node{"n1": {}}
+	c.View.Members = make([]core.MemberView, 2)
+	c.View.Members[0].Name, c.View.Members[0].Addresses = "n1", []string{"192.0.2.1:7413"}
+	c.View.Members[1].Name, c.View.Members[1].Addresses = "witness", []string{"192.0.2.2:7414"}
+	for listen, want := range map[string]string{
+		"127.0.0.1:53": "127.0.0.1/1",
+		"0.0.0.0:53":   "192.0.2.1/1",
+		"127.0.0.1:53 [::]:53 192.0.2.53:53 192.0.2.54:5353": "192.0.2.53/1",
+	} {
+		c.State.Config.Cluster.Coordination.DNS = strings.Fields(listen)
+		ns, _ := ask(t, c.server(), query("prod.internal.", dnsmessage.TypeNS), false)
+		a, _ := ask(t, c.server(), query("prod.internal.", dnsmessage.TypeA), false)
+		if shown(ns) != "Success aa prod.internal. +"+want || shown(a) != "Success aa "+want {
+			t.Errorf("%s: got %q and %q, want the address %s", listen, shown(ns), shown(a), want)
+		}
+	}
+}
+
+func TestTheDOBitIsCopied(t *testing.T) {
+	for _, flags := range []uint32{0, 1 << 15} {
+		q := withEDNS(query("shop.prod.internal.", dnsmessage.TypeA), 4096, 0)
+		q.Additionals[0].Header.TTL = flags
+		if reply, _ := ask(t, sample().server(), q, false); reply.Additionals[0].Header.TTL != flags {
+			t.Errorf("flags %#x: got %v", flags, reply.Additionals)
+		}
 	}
 }
 
@@ -237,6 +271,14 @@ func TestAReplyComesFromTheAddressThatWasAsked(t *testing.T) {
 	var work sync.WaitGroup
 	t.Cleanup(work.Wait)
 	s := sample().server()
+	s.resolvConf = t.TempDir() + "/resolv.conf"
+	if err := os.WriteFile(s.resolvConf, []byte("nameserver 127.0.0.53\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Listen("0.0.0.0:53"); !errors.Is(err, errStubResolver) {
+		t.Fatalf("the server takes the port of systemd-resolved: %v", err)
+	}
+	s.resolvConf = os.DevNull
 	for _, address := range []string{"0.0.0.0:53", "[::]:53", "192.0.2.53:5353"} { // the last one is on another node
 		serve, err := s.Listen(address)
 		if err != nil {

@@ -7,6 +7,9 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
+	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -22,12 +25,31 @@ const (
 	queryTime      = 5 * time.Second // for the next query of a connection, and its reply
 )
 
+const standardPort = 53
+
+var errStubResolver = errors.New("systemd-resolved needs 127.0.0.53:53")
+
+// usesStubResolver reports whether this machine resolves names through systemd-resolved's listener.
+func (s *Server) usesStubResolver() bool {
+	conf, _ := os.ReadFile(s.resolvConf) // without the file it does not
+	for line := range strings.Lines(string(conf)) {
+		if slices.Equal(strings.Fields(line), []string{"nameserver", "127.0.0.53"}) {
+			return true
+		}
+	}
+	return false
+}
+
 // Listen opens an address for UDP and TCP. serve answers there until its context ends, and closes both.
 // The machine need not have the address, so it may be a floating one, or that of one node.
 func (s *Server) Listen(address string) (serve func(context.Context), err error) {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return nil, err
+	}
+	// The port is free while systemd-resolved restarts. Taking it would break name resolution on this machine.
+	if at == netip.AddrPortFrom(netip.IPv4Unspecified(), standardPort) && s.usesStubResolver() {
+		return nil, errStubResolver
 	}
 	family, level, option := "6", unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO
 	if at.Addr().Is4() {

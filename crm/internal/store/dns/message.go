@@ -42,7 +42,7 @@ func (z zone) answer(query []byte, overTCP bool) []byte {
 	size, options := plainUDP, []dnsmessage.Resource(nil)
 	if edns != nil {
 		size, options = min(max(int(edns.Class), plainUDP), maxUDP), []dnsmessage.Resource{{Body: &dnsmessage.OPTResource{}}}
-		_ = options[0].Header.SetEDNS0(maxUDP, extended, false) // it never fails
+		_ = options[0].Header.SetEDNS0(maxUDP, extended, edns.DNSSECAllowed()) // it never fails
 	}
 	if overTCP {
 		size = maxTCP

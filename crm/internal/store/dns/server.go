@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,9 +30,35 @@ type Copy struct {
 	CutOff time.Time // since when it has no leader; zero if it has one
 }
 
+// servers returns the addresses at which the cluster answers on port 53, because an NS record cannot name
+// another port. Loopback addresses are included only if there are no others.
+func (c Copy) servers() (s names.Service) {
+	for _, text := range (lane.Cluster{State: c.State}).Settings().DNS {
+		switch at, _ := netip.ParseAddrPort(text); {
+		case at.Port() != standardPort:
+		case !at.Addr().IsUnspecified():
+			s.Endpoints = append(s.Endpoints, names.Endpoint{Address: at.Addr()})
+		default:
+			for _, m := range c.View.Members {
+				if _, isNode := c.State.Nodes[m.Name]; !isNode || len(m.Addresses) == 0 {
+					continue
+				}
+				if link, err := netip.ParseAddrPort(m.Addresses[0]); err == nil && link.Addr().Is4() == at.Addr().Is4() {
+					s.Endpoints = append(s.Endpoints, names.Endpoint{Address: link.Addr()})
+				}
+			}
+		}
+	}
+	if public := slices.DeleteFunc(slices.Clone(s.Endpoints), func(e names.Endpoint) bool { return e.Address.IsLoopback() }); len(public) > 0 {
+		s.Endpoints = public
+	}
+	return s
+}
+
 // Server answers for one node.
 type Server struct {
-	copy func() Copy
+	copy       func() Copy
+	resolvConf string // the path of the resolver's configuration
 
 	mu     sync.Mutex
 	table  *names.Table // made at the first query after a change of these two
@@ -41,7 +69,7 @@ type Server struct {
 }
 
 // NewServer listens nowhere yet.
-func NewServer(copy func() Copy) *Server { return &Server{copy: copy} }
+func NewServer(copy func() Copy) *Server { return &Server{copy: copy, resolvConf: "/etc/resolv.conf"} }
 
 var (
 	errStale  = errors.New("this node has no contact with a leader, so its names may be out of date; ask another node")
@@ -51,7 +79,7 @@ var (
 // zone is the names at this moment. The caller holds mu for as long as it uses them.
 func (s *Server) zone() zone {
 	c := s.copy()
-	return zone{domain: lane.Cluster{State: c.State}.Settings().Zone(), serial: uint32(c.State.Index), lookup: func(name string) (names.Service, bool, error) {
+	return zone{domain: lane.Cluster{State: c.State}.Settings().Zone(), serial: uint32(c.State.Index), servers: c.servers, lookup: func(name string) (names.Service, bool, error) {
 		if !c.Joined || !c.CutOff.IsZero() && time.Since(c.CutOff) >= maxStale {
 			return names.Service{}, false, errStale
 		}

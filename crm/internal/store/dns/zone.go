@@ -19,6 +19,8 @@ type zone struct {
 	domain string // in lower case, with the final dot
 	serial uint32
 	lookup func(name string) (s names.Service, exists bool, err error)
+
+	servers func() names.Service // the addresses of the zone's name server, whose name is the domain itself
 }
 
 // resolve fills in the reply to a question.
@@ -40,7 +42,11 @@ func (z zone) resolve(q dnsmessage.Question, reply *dnsmessage.Message) {
 		return
 	case apex && q.Type == dnsmessage.TypeSOA:
 		reply.Answers = z.soa()
+	case apex && q.Type == dnsmessage.TypeNS:
+		reply.Answers = []dnsmessage.Resource{record(q.Name, &dnsmessage.NSResource{NS: q.Name})}
+		reply.Additionals = addresses(dnsmessage.Question{Name: q.Name, Type: dnsmessage.TypeALL}, z.servers())
 	case apex:
+		reply.Answers = addresses(q, z.servers())
 	case !exists:
 		reply.RCode = dnsmessage.RCodeNameError
 	case q.Type == dnsmessage.TypeSRV:
