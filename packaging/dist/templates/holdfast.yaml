@@ -16,6 +16,9 @@ contents:
   - {src: packaging/hooks, dst: /usr/lib/holdfast/hooks, file_info: {mode: 0o755}}
   - {src: {{.Stage}}/holdfast.service, dst: /usr/lib/systemd/system/holdfast.service}
   - {src: {{.Stage}}/holdfast-witness.service, dst: /usr/lib/systemd/system/holdfast-witness.service}
+  - {src: packaging/firewalld/holdfast.xml, dst: /usr/lib/firewalld/services/holdfast.xml}
+  - {src: packaging/firewalld/holdfast-witness.xml, dst: /usr/lib/firewalld/services/holdfast-witness.xml}
+  - {src: packaging/needrestart/holdfast.conf, dst: /etc/needrestart/conf.d/holdfast.conf, type: config|noreplace}
   - {src: {{.Stage}}/crm.8.gz, dst: /usr/share/man/man8/crm.8holdfast.gz}
   - {src: crm.8holdfast.gz, dst: /usr/share/man/man8/holdfast.8.gz, type: symlink}
   - {src: {{.Stage}}/crm.bash, dst: /usr/share/bash-completion/completions/crm.bash}
