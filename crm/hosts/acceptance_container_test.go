@@ -2,6 +2,7 @@ package hosts_test
 
 import (
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,13 +11,19 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
-// importImage makes an image of a web server that tells its host's name, without a registry.
+// importImage makes an image of a web server that tells its host's name, without a registry. Its stop signal is
+// SIGUSR1. It then keeps serving for longer than podman's default timeout, and logs whether its worker has survived.
 const importImage = `set -e
 mkdir -p /tmp/image/www; cd /tmp/image
+cat >main <<'END'
+trap '/busybox sleep 11; /busybox wget -qO- 127.0.0.1 && echo clean shutdown; exit' USR1
+/busybox httpd -f -h /www &
+wait
+END
 cp /usr/bin/busybox .; hostname >www/index.html; tar cf ../image.tar .
-podman import -q --change 'CMD ["/busybox", "httpd", "-f", "-h", "/www"]' ../image.tar localhost/web`
+podman import -q --change 'CMD ["/busybox", "sh", "/main"]' --change 'STOPSIGNAL SIGUSR1' ../image.tar localhost/web`
 
-// TestContainer: the template's container serves, comes back when it is killed, and leaves nothing where it stops.
+// TestContainer: the template's container serves, comes back when it is killed, shuts down cleanly, and leaves nothing where it stops.
 func TestContainer(t *testing.T) {
 	alongside(t)
 	for tool, from := range map[string]string{"podman": "podman", "busybox": "busybox-static", "catatonit": "catatonit"} {
@@ -26,12 +33,12 @@ func TestContainer(t *testing.T) {
 	}
 	c := newCluster(t, 2, // the hosts are containers themselves
 		hosts.File{Path: "/etc/containers/storage.conf", Data: []byte("[storage]\ndriver = \"vfs\"\nrunroot = \"/run/containers\"\ngraphroot = \"/var/lib/containers\"\n")},
-		hosts.File{Path: "/etc/containers/containers.conf", Data: []byte("[containers]\ncgroups = \"disabled\"\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n")},
+		hosts.File{Path: "/etc/containers/containers.conf", Data: []byte("[containers]\nlog_driver = \"journald\"\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n")},
 	)
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "sh", "-c", importImage)
 	}
-	c.configure("", mustExec(t, c.lab, "n1", "crm", "new", "container", "--var", "image=localhost/web", "--var", "address=10.77.0.100/24"))
+	c.configure("", mustExec(t, c.lab, "n1", "crm", "new", "container", "--var", "image=localhost/web", "--var", "address=10.77.0.100/24", "--var", "cgroups=disabled"))
 	serving := func() string {
 		at := holder(c.await("the container runs", time.Minute, func(s *api.Status) bool { return c.settled(s) && holder(s, "app_ip") != "" }), "app_ip")
 		answer, err := c.asked.AwaitAnswer(t.Context(), time.Now())
@@ -45,10 +52,15 @@ func TestContainer(t *testing.T) {
 	c.await("the end is noticed", time.Minute, func(s *api.Status) bool { return len(s.Failures) > 0 })
 	first = serving()
 	t.Logf("a killed container: no answer for %s", ms(c.outage(began)))
+	// 'crm top' measures the unit's control group.
+	mustExec(t, c.lab, first, "sh", "-c", "grep /app-container.service /proc/$(pgrep -ox busybox)/cgroup")
 	began = time.Now()
 	mustExec(t, c.lab, first, "crm", "-y", "resource", "move", "app")
 	if left := mustExec(t, c.lab, first, "sh", "-c", "podman ps -q; pgrep -x busybox || true"); left != "" || serving() == first {
 		t.Errorf("left on %s: %q", first, left)
+	}
+	if log := mustExec(t, c.lab, first, "sh", "-c", "journalctl --sync; journalctl -o cat CONTAINER_NAME=app"); !strings.Contains(log, "clean shutdown") {
+		t.Errorf("the container did not shut down cleanly: %q", log)
 	}
 	t.Logf("a move: no answer for %s", ms(c.outage(began)))
 }

@@ -10,6 +10,8 @@
 variable "image" { default = "docker.io/library/nginx:stable" } # it has to be on every node
 variable "address" { default = "192.0.2.120/24" }               # where clients connect
 variable "port" { default = 80 }                                # on which the container listens
+variable "stop_timeout" { default = 60 }                        # seconds between its stop signal and SIGKILL
+variable "cgroups" { default = "split" }                        # "disabled" if the nodes are containers themselves
 
 # What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
 defaults "resource" {
@@ -17,14 +19,32 @@ defaults "resource" {
   resource-stickiness = 100
 }
 
+# 'podman stop' sends the image's stop signal to the container's first process only.
+# After a change to this unit, run: crm resource restart app_container
+file "/etc/systemd/system/app-container.service" {
+  on      = [app_container]
+  content = <<-EOT
+    [Unit]
+    Description=Container app
+
+    [Service]
+    Type=notify
+    NotifyAccess=all
+    Delegate=yes
+    KillMode=mixed
+    TimeoutStartSec=90
+    TimeoutStopSec=${var.stop_timeout + 15}
+    ExecStart=podman run --name app --detach --sdnotify=conmon --cgroups=${var.cgroups} --rm --replace --pull=never --init --network=host --stop-timeout=${var.stop_timeout} ${var.image}
+    ExecStop=podman stop --ignore app
+  EOT
+}
+
 group "app" {
-  # podman stays in the foreground, so the cluster learns at once when the container ends.
-  # --replace removes what a crash has left behind, and --init passes the signal of a stop on.
-  resource "process" "app_container" {
-    command = "podman run --rm --replace --pull=never --init --name app --network=host ${var.image}"
-    ready   = "tcp:127.0.0.1:${var.port}"
-    op "start" { timeout = "60s" }
-    op "stop" { timeout = "60s" }
+  resource "systemd" "app_container" {
+    unit = "app-container.service"
+    check "tcp" { port = var.port }
+    op "start" { timeout = "100s" }
+    op "stop" { timeout = "${2 * var.stop_timeout + 40}s" } # TimeoutStopSec applies to ExecStop, and again afterwards
     op "monitor" { interval = "10s" }
   }
 
