@@ -8,6 +8,7 @@ import (
 	"go/parser"
 	"go/token"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"reflect"
@@ -91,10 +92,10 @@ func (s *schemas) structure(t reflect.Type, inbound bool) object {
 	if pkg := path.Base(t.PkgPath()); pkg != "apitypes" && pkg != "lookup" && (pkg == "finding" || !strings.EqualFold(pkg, name)) {
 		name = strings.ToUpper(pkg[:1]) + pkg[1:] + name
 	}
-	if known, ok := s.named[name].(object); ok && known["x-go-type"] != t.String() {
-		s.t.Fatalf("%v and %v would both be the schema %s", t, known["x-go-type"], name)
+	if known, ok := s.named[name].(object); ok && known["x-holdfast-type"] != t.String() {
+		s.t.Fatalf("%v and %v would both be the schema %s", t, known["x-holdfast-type"], name)
 	} else if !ok || inbound && !s.inbound[name] {
-		own["x-go-type"] = t.String()
+		own["x-holdfast-type"] = t.String()
 		s.named[name], s.inbound[name] = describe(own, s.comment(t, t.Name())), inbound
 		s.fields(own, t, inbound)
 	}
@@ -296,4 +297,11 @@ func dig(o object, keys ...string) object {
 		o, _ = o[key].(object)
 	}
 	return o
+}
+
+// Code generators act on the extensions that they know. For example, oapi-codegen replaces a schema by its x-go-type.
+func TestTheDescriptionHasNoGeneratorDirectives(t *testing.T) {
+	if text, err := os.ReadFile("openapi.json"); err != nil || strings.Contains(string(text), `"x-go-`) {
+		t.Errorf("openapi.json must not contain x-go- extensions (%v)", err)
+	}
 }
