@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 
@@ -153,10 +154,28 @@ func install(files []hosts.File) error {
 	if err := hosts.WriteFiles("/", files); err != nil {
 		return err
 	}
+	if err := restoreLabels(files); err != nil {
+		return err
+	}
 	for _, f := range files {
 		if err := syncFileSystem(filepath.Dir(f.Path)); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// restoreLabels gives new files the labels that the SELinux policy defines for their paths.
+func restoreLabels(files []hosts.File) error {
+	if len(files) == 0 || unix.Access("/sys/fs/selinux/enforce", unix.F_OK) != nil {
+		return nil
+	}
+	cmd := exec.Command("restorecon", "-F")
+	for _, f := range files {
+		cmd.Args = append(cmd.Args, f.Path)
+	}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("restorecon: %w: %s", err, out)
 	}
 	return nil
 }

@@ -106,6 +106,9 @@ func (b *builder) remove(patterns ...string) error {
 // writeFileSystems makes /var a separate file system. Otherwise the frequent syncs of the cluster's log
 // would commit all other changes too, and hide a missing sync.
 func (b *builder) writeFileSystems(ctx context.Context) error {
+	if err := b.enableSELinux(ctx); err != nil {
+		return err
+	}
 	if _, err := b.run(ctx, MakeFileSystem(b.root("var"), b.output(Var), "2G")...); err != nil {
 		return err
 	}

@@ -92,6 +92,11 @@ func (g *Group) createUsrLocal(ctx context.Context) (disk, error) {
 	if err := os.Link(root+Program, root+agentProgram); err != nil {
 		return d, err
 	}
+	if image.HasSELinux(g.cfg.Image) {
+		if err := prepareSELinux(root); err != nil {
+			return d, err
+		}
+	}
 	return d, format(ctx, file, image.MakeFileSystem(root+usrLocal, formatTarget, fmt.Sprint(usrLocalSize, "M"))...)
 }
 

@@ -19,8 +19,8 @@ const kernelParameters = "console=ttyS0 quiet net.ifnames=0 unknown_nmi_panic sc
 
 // emulationParameters skip self-tests and hardening that are slow under emulation. Fixed addresses let
 // QEMU reuse translated code, and timers of low resolution cause fewer interrupts.
-const emulationParameters = "nokaslr norandmaps mitigations=off no_timer_check nowatchdog cryptomgr.notests audit=0 noreplace-smp init_on_alloc=0 " +
-	"acpi=noirq rodata=off highres=off lsm=capability i8042.nokbd i8042.noaux " +
+const emulationParameters = "nokaslr norandmaps mitigations=off no_timer_check nowatchdog cryptomgr.notests noreplace-smp init_on_alloc=0 " +
+	"acpi=noirq rodata=off highres=off i8042.nokbd i8042.noaux " +
 	"initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,slab_sysfs_init tsc=reliable"
 
 // arguments returns the part of QEMU's command line that needs no file descriptors. The caller holds m.mu.
@@ -29,6 +29,11 @@ func (m *Machine) arguments() []string {
 	cpu, parameters := "host", fmt.Sprintf("%s systemd.hostname=%s systemd.machine_id=%x", kernelParameters, m.name, m.id)
 	if cfg.Accel == TCG {
 		cpu, parameters = "qemu64", fmt.Sprintf("%s %s tsc_early_khz=%d", parameters, emulationParameters, m.group.tscKHz)
+	}
+	if image.HasSELinux(cfg.Image) {
+		parameters += " " + selinuxParameters
+	} else if cfg.Accel == TCG {
+		parameters += " lsm=capability audit=0" // security modules are slow under emulation
 	}
 	return []string{
 		"-name", m.name, "-accel", cfg.Accel, "-cpu", cpu, "-m", fmt.Sprint(cfg.Memory),
