@@ -100,6 +100,7 @@ soak: packages dist seeds fuzz ## every tier with all rounds, strict time limits
 	./packaging/build-releases
 	bin/crm lab image
 	$(STORAGE_IMAGE)
+	bin/crm lab image --package apt --package firewalld --package nginx-light --package selinux-policy-default
 	@$(call run,,$(call except,./...,$(ONLINE))) -p 1
 	$(TESTRUN) -isolate=false -packages $(ONLINE) -- -vet=off $(TESTFLAGS)
 	$(GO) test ./crm/hosts -vet=off -run '^$$' -bench Idle
