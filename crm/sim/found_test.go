@@ -96,3 +96,13 @@ func TestNoFalseAlarms(t *testing.T) {
 		}
 	}
 }
+
+// A node is reverted to a lower boot number, and its network is late. Its peer must still be able to fence it by SBD.
+func TestARevertedNodeKeepsTheSlotOfItsLaterBoot(t *testing.T) {
+	for _, mutated := range []bool{false, true} {
+		r, err := Run(t.Context(), Options{Seed: 59213303, Nodes: 2, SBD: true, Duration: 20 * time.Second, mutant: mutant{overwritesNewerSlot: mutated}})
+		if err != nil || (r.Violation != nil) != mutated {
+			t.Errorf("mutant %v: %v, %v", mutated, err, r.Violation)
+		}
+	}
+}

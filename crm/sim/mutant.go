@@ -19,7 +19,8 @@ type mutant struct {
 	// alwaysFeeds feeds a watchdog although no majority confirms the node's membership.
 	alwaysFeeds bool
 	// feedsWithoutDisks takes an SBD disk that cannot be read for one without a message.
-	feedsWithoutDisks bool
+	feedsWithoutDisks   bool
+	overwritesNewerSlot bool // a reverted node erases the SBD slot of its later boot
 	// skipsWatchdogWait does not wait for the target's watchdog to expire.
 	skipsWatchdogWait bool
 	// lateUnfence reports an unfencing as ended while part of it is still running.

@@ -84,8 +84,9 @@ func (d *daemon) pollSlots() {
 }
 
 func (h *host) writeSlots(s sbd.State) {
+	overwrites := h.daemon != nil && h.daemon.joined() && h.daemon.view.Quorum || h.w.opts.mutant.overwritesNewerSlot
 	for i := range h.sbd {
-		if disk := &h.sbd[i]; h.up && disk.brokenPaths == 0 {
+		if disk := &h.sbd[i]; h.up && disk.brokenPaths == 0 && (overwrites || disk.slot.Beat.Boot <= h.boot) {
 			disk.slot.Beat = sbd.Beat{State: s, Watchdog: watchdogTimeout, Boot: h.boot, Count: disk.slot.Beat.Count + 1}
 		}
 	}

@@ -39,6 +39,8 @@ type Sight struct {
 	// read. A sender that writes a message and then still reads "watched" may rely on it;
 	// after "unwatched" a node has to look once more before it stops watching.
 	Said State
+	// Newer reports that a later boot than the present one has written the slot.
+	Newer bool
 }
 
 // Look reads the message for this boot, and takes a slot first if the node has none. Only
@@ -66,8 +68,9 @@ func (s *OwnSlot) Look(ctx context.Context) (Sight, error) {
 	if m.Boot != 0 && m.Boot != s.boot {
 		m = Message{} // sent to an earlier boot, and written late
 	}
-	sight := Sight{Header: s.header, Message: m}
-	if beat := beatIn(b[:size]); beat.Boot == s.boot {
+	beat := beatIn(b[:size])
+	sight := Sight{Header: s.header, Message: m, Newer: beat.Boot > s.boot}
+	if beat.Boot == s.boot {
 		sight.Said = beat.State
 	}
 	return sight, nil

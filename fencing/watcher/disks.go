@@ -29,13 +29,14 @@ func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
 		case <-ctx.Done():
 			return
 		}
-		if !lost {
+		writes := !lost && (!l.Sight.Newer || r.isMember(ctx))
+		if writes {
 			r.write(own)
 		}
 		select {
 		case <-tick.C:
 		case <-r.last:
-			if !lost {
+			if writes {
 				r.write(own)
 			}
 			return
@@ -43,6 +44,14 @@ func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
 			return
 		}
 	}
+}
+
+// isMember decides whether the slot of a later boot may be overwritten. A node that was reinstalled must do so.
+// A node that was reverted to a snapshot must not: it runs nothing, and the others need that slot to fence the boot that they know.
+func (r *run) isMember(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, loop/2)
+	defer cancel()
+	return r.cfg.Vouch(ctx) == nil
 }
 
 // write writes the node's state into the slot. A failure is only logged, because a readable

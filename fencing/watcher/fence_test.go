@@ -156,3 +156,26 @@ func TestANewDaemonDoesNotProlongTheEnd(t *testing.T) {
 		}
 	})
 }
+
+// A machine in boot 7 comes back as boot 3. While it is cut off, boot 7 can be fenced; as a member, boot 3 can.
+func TestARevertedNodeCanBeFenced(t *testing.T) {
+	for _, target := range []uint64{7, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			disks := format(t, 1, watchdogTimeout)
+			before := boot("n3", 7, disks)
+			defer before.off()
+			time.Sleep(work)
+			cut(before)
+			m := &machine{leave: make(chan bool, 1), left: make(chan error, 2)}
+			if target == 7 {
+				m.isolate()
+			}
+			m.start("n3", 3, disks)
+			defer m.off()
+			time.Sleep(work)
+			if res, _ := ask(t, fencing.Reboot, target, disks); res.Outcome != fencing.Succeeded {
+				t.Errorf("boot %d: %+v", target, res)
+			}
+		})
+	}
+}
