@@ -27,11 +27,8 @@ func TestALostArrayCostsOneMachine(t *testing.T) {
 	for _, h := range w.hosts {
 		w.nature(h.agent)
 	}
-	for _, name := range []string{"c", "d"} {
-		a := w.hosts[w.on(name)].agent
-		a.Always(name, agents.Monitor, failure)
-		a.Always(name, agents.Stop, failure)
-	}
+	w.cannotStop("c")
+	w.cannotStop("d")
 	w.run(10 * time.Minute)
 	if fenced, text := w.fencedNodes(), w.blockedText(); len(fenced) != 1 || !strings.Contains(text, "repair the shared storage") {
 		w.fail("fenced %v:\n%s", fenced, text)

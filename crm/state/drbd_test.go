@@ -32,6 +32,10 @@ func TestADRBDFenceFollowsTheData(t *testing.T) {
 	h.must(claim("n1"))
 	h.must(claim("n1"))
 	h.refused(Conflict, "already set", claim("n2"))
+	h.join("n1", 1, 1)
+	if plan, err := policy.Decide(h.s.Input(time.Now(), "n1", true)); err != nil || slices.ContainsFunc(plan.Problems, func(p policy.Problem) bool { return p.Object == "fence-old" }) {
+		t.Fatalf("the engine rejects the constraint: %+v, %v", plan, err)
+	}
 	with := h.s.Saved()
 	h.must(Command{ClearRules: &ClearRules{Resource: "old"}})
 	expect("after a clear", "old", true)

@@ -27,7 +27,10 @@ func TestStorageDRBD(t *testing.T) {
 		l.must("fencing stays-off", primary)
 		l.must("kill", primary)
 		l.awaitStatus(stale, "mirror is not promoted, because "+stale+" may lack writes that "+primary+" made alone")
-		l.Log(l.try("exec " + stale + " crm status"))
+		if s := l.status(stale); len(s.Failures)+len(s.Problems) > 0 { // DRBD would refuse a promotion too, but none may be tried
+			l.Errorf("failures %+v, problems %+v", s.Failures, s.Problems)
+		}
+		l.Log(l.must("exec "+stale+" sh -c", "crm status; true"))
 		l.shell(stale, "/run/holdfast/bin/stonith_admin --fence "+primary)
 		l.expect(0, "^Secondary", "exec "+stale+" drbdadm role mirror")
 		l.must("fencing works")

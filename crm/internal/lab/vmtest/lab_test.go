@@ -61,7 +61,7 @@ func newLab(t *testing.T) testLab {
 	if i, err := image.Find(nil); err != nil || !i.Cached {
 		testenv.Missing(t, "needs the guest image (run 'crm lab image')")
 	}
-	l := testLab{T: t, name: fmt.Sprintf("test-%08x", rand.Uint32()), statusRate: time.Tick(time.Second)}
+	l := testLab{T: t, name: fmt.Sprintf("test-%08x", rand.Uint32()), statusRate: time.Tick(2 * time.Second)}
 	leftovers := l.watchLeftovers()
 	t.Cleanup(func() {
 		if t.Failed() {

@@ -180,10 +180,8 @@ func (l storageLab) survivesFaults(after func(l storageLab, active string)) {
 			fault.inject(l, active, passive)
 			active, passive = l.settle()
 			l.Logf("outage: %v", outage())
-			for _, f := range l.status(active).FenceLog {
-				if fault.planned && f.Index > before {
-					l.Errorf("%s was fenced: %s", f.Target, f.Reason)
-				}
+			if fenced := lists.Filter(l.status(active).FenceLog, func(f api.FenceRecord) bool { return f.OK && f.Index > before }); len(fenced) > 1 || fault.planned && len(fenced) > 0 {
+				l.Errorf("needless fencing: %+v", fenced)
 			}
 			if after != nil {
 				after(l, active)

@@ -46,10 +46,10 @@ func (f Fence) Owner() string {
 
 // Location is the fence as a constraint on a clone.
 func (f Fence) Location(clone string) *policy.Location {
-	others := &policy.AttributeTest{Attribute: f.Attribute, Operation: "ne", Value: f.Value, HasValue: true}
+	others := &policy.AttributeTest{ID: f.Prefix + "expr-" + clone, Attribute: f.Attribute, Operation: "ne", Value: f.Value, HasValue: true}
 	return &policy.Location{
 		ID: f.Prefix + clone, Resource: clone,
-		Rules: []policy.Rule{{Role: f.Role, Score: "-INFINITY", Conditions: []policy.Condition{{Attribute: others}}}},
+		Rules: []policy.Rule{{ID: f.Prefix + "rule-" + clone, Role: f.Role, Score: "-INFINITY", Conditions: []policy.Condition{{Attribute: others}}}},
 	}
 }
 
