@@ -30,7 +30,8 @@ func (p *sparing) storageStillLost(plan *policy.Plan, n *state.Node, f policy.Fe
 func (p *sparing) brokenStorage(plan *policy.Plan, resource string) string {
 	for _, name := range mapkeys.Sorted(Related(p.s, resource)) {
 		if (trait.Mount | trait.Volume).Of(state.FindResource(p.c, name)) && !slices.ContainsFunc(plan.Current, func(x policy.Placement) bool {
-			return state.BaseName(x.Resource) == name && (x.Disabled || x.Role != policy.RoleStopped && !x.Failed && x.Pending != policy.TaskStart)
+			n := p.s.Nodes[x.Node] // the plan shows neither failures nor pending starts on a node that it would fence
+			return state.BaseName(x.Resource) == name && (x.Disabled || n != nil && !x.Failed && n.RunsWell(name))
 		}) {
 			return name
 		}

@@ -117,7 +117,8 @@ func (l storageLab) settle() (active, passive string) {
 		}
 		active = l.active(s)
 		return active != "" && s.Cluster.Quorum && len(s.Fencing)+len(s.Pending)+len(s.Next) == 0 &&
-			!slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return !n.Online || !n.Voter || n.Standby })
+			!slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return !n.Online || !n.Voter || n.Standby }) &&
+			l.status("n2").Index == s.Index // a node that has just booted reports an old state
 	})
 	l.awaitWrites(active)
 	return active, pair[1-slices.Index(pair, active)]
