@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
@@ -13,10 +14,32 @@ import (
 // no resource that needs unfencing runs or changes on the node; see state.Unfence for why.
 func (t *turn) unfence(d *decide.Decision) {
 	for _, a := range d.Ready {
-		if a.Kind == policy.FenceAction && a.Task == policy.TaskOn {
+		if a.Kind == policy.FenceAction && a.Task == policy.TaskOn && !t.stopsForNewDevice(d, a.Node) {
 			t.unfenceOne(a)
 		}
 	}
+}
+
+// stopsForNewDevice reports whether another member is still stopping its resources in order to register with a new device.
+// The first node that registers reserves the disk, which would fail the last writes of those resources.
+func (t *turn) stopsForNewDevice(d *decide.Decision, except string) bool {
+	s := t.c.state
+	return slices.ContainsFunc(d.Plan.Actions, func(on policy.Action) bool {
+		n := s.Nodes[on.Node]
+		if on.Kind != policy.FenceAction || on.Task != policy.TaskOn || on.Node == except || n == nil || n.Phase != state.PhaseMember {
+			return false
+		}
+		if n.Unfencing.Done == 0 && n.Unfencing.Attempt > 0 { // it has lost its access already
+			return false
+		}
+		stops := func(a policy.Action) bool { return a.Node == on.Node && decide.Ends(a.Task) }
+		for _, op := range s.Pending {
+			if stops(op.Action) {
+				return true
+			}
+		}
+		return slices.ContainsFunc(d.Ready, stops)
+	})
 }
 
 func (t *turn) unfenceOne(a policy.Action) {
