@@ -42,9 +42,9 @@ func (l storageLab) recoversDeadFileSystem(dir string) {
 	boots, writers := l.machine(active).Boots, len(l.records().Writers)
 	l.shell(active, fmt.Sprintf(`systemd-run sh -c 'cd %[1]s; exec sleep infinity'
 		state=/sys/block/$(basename $(readlink /dev/shared))/device/state
-		echo offline >$state; while touch %[1]s/x; do sync %[1]s/x || :; done; echo running >$state`, dir))
+		echo offline >$state; while chmod 644 %[1]s/records; do sync %[1]s/records || :; done; echo running >$state`, dir))
 	began := time.Now()
-	l.awaitStatus(active, "monitor of "+l.mount+" failed")
+	l.awaitStatus(active, " of "+l.mount+" failed") // the monitor, or a restart while the disk was still offline
 	testenv.Within(l, "noticing the dead file system", time.Since(began), 40*time.Second)
 	l.awaitWriter(writers)
 	if l.settle(); l.machine(active).Boots != boots {

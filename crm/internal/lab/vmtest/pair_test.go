@@ -16,10 +16,13 @@ func TestPairSurvivesDisksAndClocks(t *testing.T) {
 	l.step("ext4 aborts its journal", func(l testLab) { storageLab{testLab: l, mount: "data"}.recoversDeadFileSystem("/srv/data") })
 	l.step("the shared disk hangs for a while", func(l testLab) {
 		writers := len(l.records().Writers)
-		l.must("disk hangs n1")
+		l.must("disk hangs", l.awaitWriter(0))
 		l.awaitStatus("n2", "/dev/shared does not respond")
 		l.must("disk works")
-		l.await("the warning is gone", func() bool { return len(l.status("n2").Failures) == 0 })
+		l.await("the warning is gone", func() bool {
+			s := l.status("n2")
+			return s.Cluster.Quorum && !strings.Contains(strings.Join(s.Reasons, "\n"), "does not respond")
+		})
 		if len(l.records().Writers) != writers {
 			l.Error("the service was restarted")
 		}
