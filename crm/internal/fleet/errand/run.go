@@ -2,7 +2,6 @@ package errand
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -138,7 +137,10 @@ func unstartable(err error) Outcome {
 	if out, is := errors.AsType[Outcome](err); is {
 		return out
 	}
-	return Outcome{Result: Failed, Code: 126, Why: fmt.Sprintf("it cannot be started: %v", cmp.Or(errors.Unwrap(err), err))}
+	if onPath, is := err.(*os.PathError); is {
+		err = onPath.Err
+	}
+	return Outcome{Result: Failed, Code: 126, Why: fmt.Sprintf("it cannot be started: %v", err)}
 }
 
 func exited(status syscall.WaitStatus) Outcome {

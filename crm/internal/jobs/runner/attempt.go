@@ -170,7 +170,7 @@ func (r *Runner) launch(file *os.File, d Task) (exited chan struct{}, err error)
 		return nil, err
 	}
 	cmd := &exec.Cmd{
-		Path: "/proc/self/exe", Args: []string{SupervisorName, d.Title}, Env: []string{}, Dir: "/",
+		Path: "/proc/self/exe", Args: []string{SupervisorName, d.Title}, Env: []string{defaultPath}, Dir: "/",
 		ExtraFiles: []*os.File{file}, SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
 	in, err := cmd.StdinPipe()

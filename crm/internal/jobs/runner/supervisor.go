@@ -23,6 +23,9 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
+// defaultPath is for jobs, and for the supervisor, which runs getent to look up their users.
+const defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
 // SupervisorName is the name under which this program is the supervisor of an attempt.
 const SupervisorName = "holdfast-run"
 
@@ -104,7 +107,7 @@ func (o Order) start(out *output) (pid int, err error) {
 		return 0, err
 	}
 	env := slices.Concat([]string{
-		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8", "SHELL=/bin/sh",
+		defaultPath, "LANG=C.UTF-8", "SHELL=/bin/sh",
 		"HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 	}, o.Environment, os.Environ())
 	for _, v := range env {
