@@ -122,6 +122,9 @@ func TestANodeIsFencedByItsWatchdogAlone(t *testing.T) {
 
 // A restarted daemon takes the watchdog over at the start of a long replay, and keeps feeding it.
 func TestTheWatchdogIsFedDuringALongReplay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills a long log (-short)")
+	}
 	nodes := form(t)
 	n1, n3 := nodes[0], nodes[2]
 	// The cost of applying an attribute grows with the number of attributes.
