@@ -132,13 +132,14 @@ layers: ## list every test with its tier and area
 race = CGO_ENABLED=1 $(call run,,$(1)) -race -short -p 3
 # Of crm/internal, the packages that import sync.
 LOCKING = $(shell $(GO) list -e -f '{{range .Imports}}{{if eq . "sync"}}{{$$.ImportPath}}{{end}}{{end}}' ./crm/internal/...)
+# Packages that run many timers in virtual time. On several threads that crashes the detector (go.dev/issue/78156).
+VIRTUAL_TIME = ./crm/executor/... ./membership ./membership/memnet ./membership/wire ./fencing/...
 race: ## the race detector on everything that has goroutines; as root it installs packages
 	@$(INSTALL) integration
-	@$(call race,$(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./fencing/... ./membership/... $(LOCKING),$(DATABASES) ./membership ./membership/core ./crm/internal/lab))
+	@$(call race,$(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./membership/... $(LOCKING),$(DATABASES) $(VIRTUAL_TIME) ./membership/core ./crm/internal/lab))
 # These tests watch, promote and connect, which is where the goroutines are. 'make soak' runs the others too.
 	@$(call race,$(DATABASES)) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$'
-# With many synctest timers on several threads the detector itself crashes now and then (go.dev/issue/78156).
-	@$(call race,./crm/executor/... ./membership) -cpu 1
+	@$(call race,$(VIRTUAL_TIME)) -cpu 1
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(GO) vet ./...

@@ -196,7 +196,12 @@ var mutants = map[string]struct {
 		m.watch = func(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 			once, cancel := context.WithCancel(ctx)
 			defer cancel()
-			return m.Agent.Watch(once, req, func(e agents.Event) { emit(e); cancel() })
+			return m.Agent.Watch(once, req, func(e agents.Event) {
+				if once.Err() == nil { // a cancelled watch may still deliver a queued event
+					cancel()
+					emit(e)
+				}
+			})
 		}
 		return m
 	}},

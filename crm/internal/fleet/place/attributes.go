@@ -45,7 +45,7 @@ func (s *Staged) copyAttributes(fd int) error {
 	return nil
 }
 
-// attribute returns an extended attribute of a file in the folder, or nil if the file does not have it.
+// attribute returns an extended attribute of a file in the directory, or nil if the file does not have it.
 func (f *folder) attribute(file, name string) ([]byte, error) {
 	value := make([]byte, 64<<10) // the kernel's limit
 	n, err := unix.Lgetxattr(fmt.Sprintf("/proc/self/fd/%d/%s", f.fd, file), name, value)
