@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/sha1"
 	"fmt"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
 
 // replicaRights are those for following a primary, and for copying its data.
@@ -15,10 +17,10 @@ func (c session) makeAccount(ctx context.Context, s settings) error {
 	if !s.makesUser || s.replPass == "" {
 		return nil
 	}
-	row, err := c.row(ctx, "SELECT COUNT(*) AS n FROM mysql.global_priv WHERE User = "+literal(s.replUser))
+	row, err := c.row(ctx, "SELECT COUNT(*) AS n FROM mysql.global_priv WHERE User = "+mysqlconn.Literal(s.replUser))
 	if err != nil || row["n"] != "0" {
 		return err
 	}
 	once := sha1.Sum([]byte(s.replPass))
-	return c.exec(ctx, fmt.Sprintf("GRANT %s ON *.* TO %s@'%%' IDENTIFIED BY PASSWORD '*%X'", replicaRights, literal(s.replUser), sha1.Sum(once[:])))
+	return c.exec(ctx, fmt.Sprintf("GRANT %s ON *.* TO %s@'%%' IDENTIFIED BY PASSWORD '*%X'", replicaRights, mysqlconn.Literal(s.replUser), sha1.Sum(once[:])))
 }

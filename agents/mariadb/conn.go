@@ -7,9 +7,10 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
 
 // session is a connection to a server.
@@ -31,13 +32,10 @@ type pinned struct {
 
 func (p pinned) Close() error { return errors.Join(p.Conn.Close(), p.pool.Close()) }
 
-// maxPacket is the largest max_allowed_packet.
-const maxPacket = 1 << 30
-
 func (c session) close() { _ = c.db.Close() } // the server notices either way
 
 func connect(ctx context.Context, user, password, network, address string) (session, error) {
-	db, err := open(ctx, user, password, network, address)
+	db, err := mysqlconn.Open(ctx, user, password, network, address)
 	if err != nil {
 		return session{}, err
 	}
@@ -46,7 +44,7 @@ func connect(ctx context.Context, user, password, network, address string) (sess
 
 // pin makes a connection that is never replaced, and sets its variables.
 func pin(ctx context.Context, user, password, network, address, variables string) (session, error) {
-	db, err := open(ctx, user, password, network, address)
+	db, err := mysqlconn.Open(ctx, user, password, network, address)
 	if err != nil {
 		return session{}, err
 	}
@@ -60,44 +58,6 @@ func pin(ctx context.Context, user, password, network, address, variables string
 		return session{}, err
 	}
 	return c, nil
-}
-
-// open uses TLS where a server on the network offers it, since the server or the account may demand it. Nodes are dialled
-// by address, and most certificates are generated, so none is verified.
-func open(ctx context.Context, user, password, network, address string) (*sql.DB, error) {
-	if network == "tcp" {
-		db, err := openWith(ctx, user, password, network, address, "preferred")
-		if !handshakeFailed(err) || ctx.Err() != nil {
-			return db, err
-		}
-	}
-	return openWith(ctx, user, password, network, address, "false")
-}
-
-// handshakeFailed says whether a server was reached, and neither took the login nor refused it. Its certificate or
-// ciphers may be ones that Go does not accept.
-func handshakeFailed(err error) bool {
-	_, answered := errors.AsType[*mysql.MySQLError](err)
-	failure, onNetwork := errors.AsType[*net.OpError](err)
-	return err != nil && !answered && !(onNetwork && failure.Op == "dial")
-}
-
-func openWith(ctx context.Context, user, password, network, address, tls string) (*sql.DB, error) {
-	cfg := mysql.NewConfig()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.TLSConfig = user, password, network, address, tls
-	cfg.Params = map[string]string{"sql_mode": "''", "autocommit": "1"} // whatever the server's configuration says
-	cfg.Timeout, cfg.Logger, cfg.MaxAllowedPacket = 3*time.Second, &mysql.NopLogger{}, maxPacket
-	connector, err := mysql.NewConnector(cfg)
-	if err != nil {
-		return nil, err
-	}
-	db := sql.OpenDB(connector)
-	db.SetMaxOpenConns(1)
-	if err := db.PingContext(ctx); err != nil {
-		_ = db.Close()
-		return nil, err
-	}
-	return db, nil
 }
 
 // remote connects to another node's server.
@@ -117,31 +77,7 @@ func (c session) exec(ctx context.Context, statements ...string) error {
 
 // rows is an answer, by the names of its columns.
 func (c session) rows(ctx context.Context, question string) ([]map[string]string, error) {
-	rows, err := c.db.QueryContext(ctx, question)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range values {
-		into[i] = &values[i]
-	}
-	var all []map[string]string
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return nil, err
-		}
-		row := map[string]string{}
-		for i, name := range names {
-			row[name] = values[i].String
-		}
-		all = append(all, row)
-	}
-	return all, rows.Err()
+	return mysqlconn.Rows(c.db.QueryContext(ctx, question))
 }
 
 // row is the first row of an answer; nil is none.
@@ -267,11 +203,6 @@ func (s *settings) ask(ctx context.Context, n Node) (p peer, err error) {
 	}
 	p.at, p.status, err = c.positionAndStatus(ctx)
 	return p, err
-}
-
-// literal is a value in a statement; [connect] has set the mode in which it is read so.
-func literal(text string) string {
-	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\x00", "").Replace(text) + "'"
 }
 
 // enforceSettings restores the settings that keep commits safe, if they were changed with SET GLOBAL.

@@ -21,7 +21,7 @@
 //   - Whole becomes false before commits stop waiting for replicas, and true after they wait again,
 //     and a replica has all that was committed before.
 //
-// [next] holds them; promote refuses where the record is not whole, or a replica of With does not
+// [replicated.Next] holds them; promote refuses where the record is not whole, or a replica of With does not
 // answer, and then only the last primary may be primary again. Where the log has no majority the
 // record can not be changed, and commits wait: a primary that was cut off confirms nothing that the
 // next one lacks.

@@ -26,7 +26,7 @@ func (a *Agent) monitorGutted(ctx context.Context, op operation, c session, why 
 	if err != nil {
 		return err
 	}
-	if rec.Primary != op.Node || a.replaceable(rec, op) {
+	if rec.Primary != op.Node || a.instance(op).Replaceable(replicated.Record(rec)) {
 		return errors.New(why)
 	}
 	why += ", and no replica may take over: save what it can still read, as it " + agents.CannotRestart

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
 
 // read_only does not hold for an account with READ_ONLY ADMIN, which ALL on *.* includes. Its commit on a
@@ -25,7 +27,7 @@ func diverged(status map[string]string) bool {
 
 // endsWithOwn says whether a node has written one of the last transactions of a GTID position.
 func endsWithOwn(position, node string) bool {
-	return strings.Contains(position, "-"+strconv.FormatUint(uint64(serverID(node)), 10)+"-")
+	return strings.Contains(position, "-"+strconv.FormatUint(uint64(mysqlconn.ServerID(node)), 10)+"-")
 }
 
 // firstOwnLog is the binary log in which the transactions begin that this server has written at its end, or "".
@@ -38,7 +40,7 @@ func (c session) firstOwnLog(ctx context.Context, node string) (string, error) {
 	first := ""
 	for _, log := range slices.Backward(logs) {
 		first = log["Log_name"]
-		if at, err = c.value(ctx, "SELECT BINLOG_GTID_POS("+literal(first)+", 4)"); err != nil || !endsWithOwn(at, node) {
+		if at, err = c.value(ctx, "SELECT BINLOG_GTID_POS("+mysqlconn.Literal(first)+", 4)"); err != nil || !endsWithOwn(at, node) {
 			break
 		}
 	}

@@ -38,7 +38,7 @@ type rival struct {
 // originate on that other server do not count as proof.
 func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other) {
 	op.hold.view.gaveWay.Store(&rival{to.run, rec.Primary})
-	own := a.own(op)
+	own := a.instance(op).RunOn(op.Node)
 	if !slices.Contains(rec.With, own) || !slices.Contains(rec.With, to.run) {
 		return
 	}
@@ -60,8 +60,8 @@ func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other)
 // a new primary is recorded.
 func (a *Agent) outdone(rec Record, op operation) string {
 	r := op.hold.view.gaveWay.Load()
-	if r == nil || r.primary != rec.Primary || !slices.Contains(a.runs(op), r.run) {
+	if r == nil || r.primary != rec.Primary || !slices.Contains(a.instance(op).Runs(), r.run) {
 		return ""
 	}
-	return fmt.Sprintf("it is not promoted, as %s has transactions that it could not fetch", nodeOf(r.run))
+	return fmt.Sprintf("it is not promoted, as %s has transactions that it could not fetch", replicated.NodeOf(r.run))
 }

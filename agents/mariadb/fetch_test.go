@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -46,7 +47,7 @@ func TestAFullPrimaryAndAReplicaThatCanNotCatchUp(t *testing.T) {
 		if err != nil || len(logs) == 0 {
 			t.Fatalf("no binary logs: %v", err)
 		}
-		return ahead.answers(t, "SELECT BINLOG_GTID_POS("+literal(logs[0]["Log_name"])+", 4) = @@GLOBAL.gtid_binlog_pos") == "1"
+		return ahead.answers(t, "SELECT BINLOG_GTID_POS("+mysqlconn.Literal(logs[0]["Log_name"])+", 4) = @@GLOBAL.gtid_binlog_pos") == "1"
 	})
 
 	fill()

@@ -2,9 +2,9 @@ package mariadb
 
 import (
 	"context"
-	"strconv"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -36,20 +36,6 @@ func (a *Agent) measureLags(ctx context.Context, op operation, c session, status
 	op.hold.view.lags.Note(lags, time.Now())
 }
 
-// lagOf adds up the files of the log from where a replica has applied it. It is not known of a replica
-// that does not run both of its threads: the seconds are NULL then.
 func lagOf(status map[string]string, logs []map[string]string) (lag Lag, known bool) {
-	applied, err1 := strconv.ParseUint(status["Exec_Master_Log_Pos"], 10, 64)
-	seconds, err2 := strconv.ParseUint(status["Seconds_Behind_Master"], 10, 32)
-	var total uint64
-	for _, file := range logs {
-		if known = known || file["Log_name"] == status["Relay_Master_Log_File"]; known {
-			size, _ := strconv.ParseUint(file["File_size"], 10, 64) // the column is a number
-			total += size
-		}
-	}
-	if !known || err1 != nil || err2 != nil || applied > total {
-		return Lag{}, false
-	}
-	return Lag{Bytes: total - applied, Time: time.Duration(seconds) * time.Second}, true
+	return mysqlconn.Lag(logs, status["Relay_Master_Log_File"], status["Exec_Master_Log_Pos"], status["Seconds_Behind_Master"])
 }

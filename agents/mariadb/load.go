@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -118,7 +119,7 @@ func load(ctx context.Context, s settings, n Node) error {
 	if err := s.feed(ctx, triggers); err != nil {
 		return err
 	}
-	return into.exec(ctx, "SET GLOBAL gtid_slave_pos="+literal(from.position))
+	return into.exec(ctx, "SET GLOBAL gtid_slave_pos="+mysqlconn.Literal(from.position))
 }
 
 // provide gives a new server what the definitions of tables need, and a dump brings too late: engines
@@ -130,7 +131,7 @@ func (c session) provide(ctx context.Context, from session) error {
 	}
 	for _, e := range engines {
 		// An engine that is missing here matters only if a table has it, and sameTables names that.
-		_ = c.exec(ctx, "INSTALL PLUGIN IF NOT EXISTS "+identifier(e["name"])+" SONAME "+literal(e["dl"]))
+		_ = c.exec(ctx, "INSTALL PLUGIN IF NOT EXISTS "+identifier(e["name"])+" SONAME "+mysqlconn.Literal(e["dl"]))
 	}
 	sequences, err := from.rows(ctx, "SELECT table_schema AS s, table_name AS t FROM information_schema.tables WHERE table_type='SEQUENCE' AND "+usersSchemas)
 	if err != nil {
@@ -215,7 +216,7 @@ func (s *settings) feed(ctx context.Context, dump []byte) error {
 }
 
 // largePackets is the option with which a program takes any row.
-var largePackets = fmt.Sprint("--max-allowed-packet=", maxPacket)
+var largePackets = fmt.Sprint("--max-allowed-packet=", mysqlconn.MaxPacket)
 
 // client runs one of MariaDB's client programs, and returns its output.
 func (s *settings) client(ctx context.Context, name string, input []byte, env, options []string) ([]byte, error) {

@@ -204,7 +204,7 @@ func (a *Agent) needed(ctx context.Context, op operation, c session, rec Record,
 // awaited says whether this replica has yet to follow a new primary, to which no replica is connected.
 func (a *Agent) awaited(ctx context.Context, op operation, c session, rec Record) bool {
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
-	if !known || !slices.Contains(rec.With, a.own(op)) {
+	if !known || !slices.Contains(rec.With, a.instance(op).RunOn(op.Node)) {
 		return false
 	}
 	if status, err := c.row(ctx, "SHOW SLAVE STATUS"); err != nil || status["Master_Host"] == n.Address {

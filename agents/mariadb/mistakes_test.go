@@ -301,7 +301,7 @@ func TestUnreplicatedDataIsKept(t *testing.T) {
 	if err := all.SetAttribute(t.Context(), "n2", req.Resource+"-server", "run"); err != nil {
 		t.Fatal(err)
 	}
-	with := []string{run("n1", all.Attribute("n1", req.Resource+"-server")), run("n2", "run")}
+	with := []string{"n1/" + all.Attribute("n1", req.Resource+"-server"), "n2/run"}
 	if err := a.write(t.Context(), settings{name: req.Resource}, Record{Primary: "n3", System: "other", With: with, Whole: true}); err != nil {
 		t.Fatal(err)
 	}

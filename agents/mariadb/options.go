@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -21,7 +22,7 @@ const relayLog = "holdfast-relay"
 func (a *Agent) options(s settings, node string, more ...string) []string {
 	return append(s.ownOptions(
 		a.mark(s), "--datadir="+s.data, "--socket="+s.socket, "--port="+s.port, "--pid-file="+s.pidFile,
-		fmt.Sprintf("--server-id=%d", serverID(node)), "--log-bin=holdfast-bin", "--relay-log="+relayLog, "--log-slave-updates=ON", "--gtid-strict-mode=ON",
+		fmt.Sprintf("--server-id=%d", mysqlconn.ServerID(node)), "--log-bin=holdfast-bin", "--relay-log="+relayLog, "--log-slave-updates=ON", "--gtid-strict-mode=ON",
 		"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", "--read-only=ON", "--skip-slave-start", "--event-scheduler=OFF",
 		"--rpl-semi-sync-master-enabled=OFF", "--rpl-semi-sync-master-timeout="+never, "--rpl-semi-sync-master-wait-point=AFTER_SYNC", "--rpl-semi-sync-master-wait-no-slave=ON",
 		"--rpl-semi-sync-slave-kill-conn-timeout=1", // for as long ends no replication whose primary is off

@@ -135,7 +135,7 @@ const concede = 20 * time.Second
 func (a *Agent) succession(ctx context.Context, op operation, j *job) (Record, error) {
 	for until := time.Now().Add(concede); ; {
 		rec, err := a.record(op.s)
-		if err != nil || rec.Primary != op.Node || !a.replaceable(rec, op) || len(rec.With) == 0 || time.Now().After(until) {
+		if err != nil || rec.Primary != op.Node || !a.instance(op).Replaceable(replicated.Record(rec)) || len(rec.With) == 0 || time.Now().After(until) {
 			return rec, err
 		}
 		j.Now(true, "the server waits for another one to take over")

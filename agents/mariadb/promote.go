@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -51,7 +52,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	defer a.releaseMeanwhile(ctx, op)()
-	fresh := Record{Primary: op.Node, With: a.runs(op), Data: identity(op.s)}
+	fresh := Record{Primary: op.Node, With: a.instance(op).Runs(), Data: identity(op.s)}
 	if fresh.Whole, err = a.qualify(ctx, op, c, rec, fresh.With); err != nil {
 		_ = a.instance(op).Score(ctx, "")
 		return err
@@ -98,7 +99,7 @@ func (c session) identify(ctx context.Context) (string, error) {
 		return "", err
 	}
 	id = hex.EncodeToString(fresh)
-	return id, c.exec(ctx, "CREATE TABLE IF NOT EXISTS "+marker+" (id VARCHAR(64) PRIMARY KEY) ENGINE=InnoDB COMMENT='the identifier of this replicated database'", "INSERT INTO "+marker+" VALUES ("+literal(id)+")")
+	return id, c.exec(ctx, "CREATE TABLE IF NOT EXISTS "+marker+" (id VARCHAR(64) PRIMARY KEY) ENGINE=InnoDB COMMENT='the identifier of this replicated database'", "INSERT INTO "+marker+" VALUES ("+mysqlconn.Literal(id)+")")
 }
 
 // other is another node's server.
@@ -182,7 +183,7 @@ func (s *settings) awaitApplied(ctx context.Context, o other) error {
 	}
 	defer c.close()
 	return c.reachBy(ctx, o.at, func(status map[string]string) error {
-		if _, err := c.value(ctx, gtidWait+literal(status["Gtid_IO_Pos"])+", 1)"); err != nil {
+		if _, err := c.value(ctx, gtidWait+mysqlconn.Literal(status["Gtid_IO_Pos"])+", 1)"); err != nil {
 			return err
 		}
 		return replicated.Pause(ctx, time.Millisecond)
@@ -193,7 +194,7 @@ func (s *settings) awaitApplied(ctx context.Context, o other) error {
 // fences it before a promotion; this check keeps confirmed commits safe if it has not.
 func (a *Agent) stillPrimary(ctx context.Context, op operation, node string) bool {
 	n, known := replicated.Find(a.cfg.Cluster, node)
-	if !known || !slices.ContainsFunc(a.runs(op), func(r string) bool { return nodeOf(r) == node }) {
+	if !known || !slices.ContainsFunc(a.instance(op).Runs(), func(r string) bool { return replicated.NodeOf(r) == node }) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -205,7 +206,7 @@ func (a *Agent) stillPrimary(ctx context.Context, op operation, node string) boo
 // witnesses are the servers that hold the confirmed commits. must reports whether all of them have to answer; the last
 // primary needs none, since it has every commit.
 func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, err error) {
-	own := a.own(op)
+	own := a.instance(op).RunOn(op.Node)
 	if why := a.void(rec, op); why != "" {
 		return nil, false, errors.New(why)
 	}
@@ -213,12 +214,12 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 	case rec.Primary == "" && a.notFirst(op) != "":
 		return nil, false, errors.New(a.notFirst(op))
 	case rec.Primary == "" || rec.Primary == op.Node:
-		return a.runs(op), false, nil
+		return a.instance(op).Runs(), false, nil
 	case !rec.Whole:
 		return nil, false, fmt.Errorf("this replica may lack what was committed on %s: only that node may become primary", rec.Primary)
 	case !slices.Contains(rec.With, own):
 		return nil, false, fmt.Errorf("this replica was not there when %s was the primary, or was restarted, and may lack what was committed", rec.Primary)
-	case !a.replaceable(rec, op):
+	case !a.instance(op).Replaceable(replicated.Record(rec)):
 		return nil, false, fmt.Errorf("a replica that may have the last commits of %s has ended: %s", rec.Primary, strings.Join(rec.With, ", "))
 	}
 	return slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own }), true, nil
@@ -252,9 +253,9 @@ func (a *Agent) askAll(ctx context.Context, op operation, c session, rec Record,
 	answers := make(chan told)
 	for _, r := range runs {
 		go func() {
-			n, known := replicated.Find(a.cfg.Cluster, nodeOf(r))
+			n, known := replicated.Find(a.cfg.Cluster, replicated.NodeOf(r))
 			if !known {
-				answers <- told{err: fmt.Errorf("%s is no member", nodeOf(r))}
+				answers <- told{err: fmt.Errorf("%s is no member", replicated.NodeOf(r))}
 				return
 			}
 			p, err := op.s.ask(short, n)
@@ -326,7 +327,7 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 	}
 }
 
-// following is how a replica connects. As in [open], it uses TLS if the primary has it. Only on request does it
+// following is how a replica connects. As in [mysqlconn.Open], it uses TLS if the primary has it. Only on request does it
 // demand TLS and a certificate for the primary's address, as a server since 11.4 would by itself.
 func (s *settings) following() string {
 	verify := "0"
@@ -343,7 +344,7 @@ func (a *Agent) attach(ctx context.Context, op operation, c session, n Node) err
 	err := c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",
 		"SET SESSION sql_log_off=1, slow_query_log=0", // these logs would have the password
 		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, %s",
-			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass), op.s.following()))
+			mysqlconn.Literal(n.Address), op.s.port, mysqlconn.Literal(op.s.replUser), mysqlconn.Literal(op.s.replPass), op.s.following()))
 	if err == nil {
 		err = c.dropFilters(ctx, op)
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -48,8 +49,8 @@ func (a *Agent) inTheWay(op operation) bool {
 		return false
 	}
 	rec, err := a.record(op.s)
-	return err == nil && rec.Primary != op.Node && slices.ContainsFunc(a.runs(op), func(r string) bool {
-		return nodeOf(r) != rec.Primary && a.instance(op).Flagged(nodeOf(r), "serves")
+	return err == nil && rec.Primary != op.Node && slices.ContainsFunc(a.instance(op).Runs(), func(r string) bool {
+		return replicated.NodeOf(r) != rec.Primary && a.instance(op).Flagged(replicated.NodeOf(r), "serves")
 	})
 }
 
@@ -59,8 +60,8 @@ func (a *Agent) blocked(op operation) string {
 		return ""
 	}
 	rec, _ := a.record(op.s) // without one nobody is unreached
-	for _, r := range a.runs(op) {
-		if why := a.instance(op).Unreached(nodeOf(r)); why != "" && nodeOf(r) != rec.Primary {
+	for _, r := range a.instance(op).Runs() {
+		if why := a.instance(op).Unreached(replicated.NodeOf(r)); why != "" && replicated.NodeOf(r) != rec.Primary {
 			return why
 		}
 	}
@@ -77,17 +78,17 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		n, known := replicated.Find(a.cfg.Cluster, node)
 		rows, _ := c.rows(ctx, "SHOW SLAVE HOSTS")
 		return known && n.Online && slices.ContainsFunc(rows, func(row map[string]string) bool {
-			return row["Server_id"] == strconv.FormatUint(uint64(serverID(node)), 10)
+			return row["Server_id"] == strconv.FormatUint(uint64(mysqlconn.ServerID(node)), 10)
 		})
 	}
 	brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
 	defer cancel()
 	unreached := map[string]string{}
-	runs := a.runs(op)
+	runs := a.instance(op).Runs()
 	failures := make([]error, len(runs))
 	var tries sync.WaitGroup // one that is silent must not use up the time of the next
 	for i, r := range runs {
-		if n, _ := replicated.Find(a.cfg.Cluster, nodeOf(r)); connected(n.Name) {
+		if n, _ := replicated.Find(a.cfg.Cluster, replicated.NodeOf(r)); connected(n.Name) {
 			tries.Go(func() {
 				if op.s.probe(brief, n) != nil {
 					_ = replicated.Pause(brief, beatEvery) // a server that shuts down stops listening first
@@ -98,8 +99,8 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 	}
 	tries.Wait()
 	for i, r := range runs {
-		if failures[i] != nil && connected(nodeOf(r)) {
-			unreached[nodeOf(r)] = replicated.NoConnection(failures[i])
+		if failures[i] != nil && connected(replicated.NodeOf(r)) {
+			unreached[replicated.NodeOf(r)] = replicated.NoConnection(failures[i])
 		}
 	}
 	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {

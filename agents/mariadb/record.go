@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -65,11 +64,6 @@ func (a *Agent) recordEnd(ctx context.Context, op operation, c session) error {
 	return a.write(ctx, op.s, rec)
 }
 
-// run is the name of one run of a server in a record.
-func run(node, id string) string { return node + "/" + id }
-
-func nodeOf(run string) string { return run[:max(0, strings.LastIndexByte(run, '/'))] }
-
 // record is the last one of the database. A resource that was renamed goes by that of its former name
 // until it has a primary again.
 func (a *Agent) record(s settings) (Record, error) {
@@ -98,34 +92,6 @@ func (a *Agent) write(ctx context.Context, s settings, r Record) error {
 		return err
 	}
 	return replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name)
-}
-
-// runs are the other nodes' servers that are alive or not known to have ended. A node's attributes vanish when it is
-// fenced.
-func (a *Agent) runs(op operation) []string {
-	var all []string
-	for _, n := range a.cfg.Cluster.Nodes() {
-		if id := a.cfg.Cluster.Attribute(n.Name, op.s.name+"-server"); id != "" && n.Name != op.Node {
-			all = append(all, run(n.Name, id))
-		}
-	}
-	slices.Sort(all)
-	return all
-}
-
-// own is the run of this node's server, "" where there is none.
-func (a *Agent) own(op operation) string {
-	if id := a.cfg.Cluster.Attribute(op.Node, op.s.name+"-server"); id != "" {
-		return run(op.Node, id)
-	}
-	return ""
-}
-
-// replaceable reports whether another node may become primary: the servers that confirmed commits still run. They may
-// still fail to answer.
-func (a *Agent) replaceable(rec Record, op operation) bool {
-	live := append(a.runs(op), a.own(op))
-	return rec.Whole && !slices.ContainsFunc(rec.With, func(r string) bool { return !slices.Contains(live, r) })
 }
 
 // recordName is the attribute that holds the record.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -36,9 +37,9 @@ func checkRemarks(t *testing.T, primary *instance) {
 	}
 	defer c.close()
 	for option, says := range map[string]string{
-		"ENGINE=MEMORY":                                    "ALTER TABLE `app`.`odd` ENGINE=InnoDB",
-		"DATA DIRECTORY=" + literal(outside):               "app/odd.isl stands for a table with DATA DIRECTORY",
-		"ENGINE=MyISAM DATA DIRECTORY=" + literal(outside): "app/odd.MYD stands for",
+		"ENGINE=MEMORY": "ALTER TABLE `app`.`odd` ENGINE=InnoDB",
+		"DATA DIRECTORY=" + mysqlconn.Literal(outside):               "app/odd.isl stands for a table with DATA DIRECTORY",
+		"ENGINE=MyISAM DATA DIRECTORY=" + mysqlconn.Literal(outside): "app/odd.MYD stands for",
 	} {
 		if err := c.exec(t.Context(), "CREATE TABLE app.odd (a int) "+option); err != nil {
 			t.Fatal(err)

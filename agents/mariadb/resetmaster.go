@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
 
 // RESET MASTER makes a primary count its transactions from 1 again, but leaves gtid_slave_pos, from its
@@ -44,7 +46,7 @@ func (c session) dropStalePosition(ctx context.Context) error {
 	if err != nil || !stale {
 		return err
 	}
-	return c.exec(ctx, "SET GLOBAL gtid_slave_pos="+literal(gtids))
+	return c.exec(ctx, "SET GLOBAL gtid_slave_pos="+mysqlconn.Literal(gtids))
 }
 
 // anyAhead reports whether one of these replicas is ahead of its primary, as after RESET MASTER without a new copy. Such

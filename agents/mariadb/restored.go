@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
@@ -85,8 +86,8 @@ func (a *Agent) notFirst(op operation) string {
 // besideBackup describes servers of which some have restored data and others do not, or is "".
 func (a *Agent) besideBackup(op operation) string {
 	var backups, others []string
-	for _, r := range append(a.runs(op), run(op.Node, "")) {
-		if node := nodeOf(r); a.instance(op).Flagged(node, "restored") {
+	for _, r := range append(a.instance(op).Runs(), op.Node+"/") {
+		if node := replicated.NodeOf(r); a.instance(op).Flagged(node, "restored") {
 			backups = append(backups, node)
 		} else {
 			others = append(others, node)

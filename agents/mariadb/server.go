@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -17,14 +16,6 @@ import (
 
 // never is the longest time for which a commit can wait (rpl_semi_sync_master_timeout, in ms).
 const never = "18446744073709551615"
-
-// serverID is a node's in the replication. Two servers with the same one would drop each
-// other's transactions without a word, so [Agent.validate] looks for such names.
-func serverID(node string) uint32 {
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(node)) // it never fails
-	return max(1, h.Sum32())
-}
 
 // mark is the option by which every release knows a server of this agent. A later one names the real pid file.
 func (a *Agent) mark(s settings) string {

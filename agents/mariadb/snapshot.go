@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
 
 // snapshot is the primary's rows at one position of its binary log.
@@ -94,7 +96,7 @@ func (v *snapshot) begin(ctx context.Context) error {
 	}
 	at := map[string]string{}
 	for _, row := range status {
-		at[strings.ToLower(row["Variable_name"])] = literal(row["Value"])
+		at[strings.ToLower(row["Variable_name"])] = mysqlconn.Literal(row["Value"])
 	}
 	row, err := v.conn.row(ctx, fmt.Sprintf("SELECT at, at IS NULL AS unknown FROM (SELECT BINLOG_GTID_POS(%s, %s) AS at) AS t", at["binlog_snapshot_file"], at["binlog_snapshot_position"]))
 	if err == nil && row["unknown"] != "0" {

@@ -20,7 +20,7 @@ func (a *Agent) observe(ctx context.Context, op operation, c session) (receives 
 	seen := &op.hold.view.halted
 	rec, err := a.record(op.s)
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
-	if err != nil || !known || n.Name == op.Node || a.own(op) == "" || replicated.NoRoom(op.s.data) != "" { // on a full disk it would not answer
+	if err != nil || !known || n.Name == op.Node || a.instance(op).RunOn(op.Node) == "" || replicated.NoRoom(op.s.data) != "" { // on a full disk it would not answer
 		seen.Is("")
 		return false, ""
 	}

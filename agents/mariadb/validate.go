@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -56,7 +57,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 			}
 		}
 		for _, n := range a.cfg.Cluster.Nodes() {
-			if n.Name != op.Node && serverID(n.Name) == serverID(op.Node) {
+			if n.Name != op.Node && mysqlconn.ServerID(n.Name) == mysqlconn.ServerID(op.Node) {
 				return replicated.Says(agents.ErrConfigured, "the names of %s and %s give both servers the same server_id: one of these nodes needs another name", n.Name, op.Node)
 			}
 		}

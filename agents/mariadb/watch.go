@@ -241,8 +241,8 @@ func (a *Agent) survey(op operation) {
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
 		defer cancel()
 		why, by, statuses := "", []string{}, map[string]map[string]string{}
-		for _, r := range a.runs(op) {
-			n, known := replicated.Find(a.cfg.Cluster, nodeOf(r))
+		for _, r := range a.instance(op).Runs() {
+			n, known := replicated.Find(a.cfg.Cluster, replicated.NodeOf(r))
 			p, err := op.s.ask(ctx, n)
 			statuses[n.Name] = p.status
 			if known && objects(err) {
@@ -295,18 +295,18 @@ func (a *Agent) lead(ctx context.Context, op operation, c session) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	do := next(v)
+	do := replicated.Next(v)
 	switch {
-	case do.write != nil:
-		return true, a.write(ctx, op.s, *do.write)
-	case do.wait == nil:
+	case do.Write != nil:
+		return true, a.write(ctx, op.s, Record(*do.Write))
+	case do.Wait == nil:
 		return false, nil
 	}
 	pid, err := a.look(op.s)
 	if err != nil {
 		return false, err
 	}
-	if *do.wait {
+	if *do.Wait {
 		op.log.Info("commits wait for a replica again")
 		return true, c.wait(ctx, pid)
 	}
@@ -314,17 +314,17 @@ func (a *Agent) lead(ctx context.Context, op operation, c session) (bool, error)
 	return true, c.goAlone(ctx, pid)
 }
 
-// scene asks a primary. The order of the questions matters: see [scene].
-func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, error) {
+// scene asks a primary. The order of the questions matters: see [replicated.Scene].
+func (a *Agent) scene(ctx context.Context, op operation, c session) (replicated.Scene, error) {
 	rec, err := a.record(op.s)
 	if err != nil {
-		return scene{}, err
+		return replicated.Scene{}, err
 	}
 	if rec.Primary != "" && rec.Primary != op.Node {
-		return scene{}, fmt.Errorf("this server takes writes, and %s is the primary", rec.Primary)
+		return replicated.Scene{}, fmt.Errorf("this server takes writes, and %s is the primary", rec.Primary)
 	}
-	v := scene{me: op.Node, data: identity(op.s), record: rec, runs: a.runs(op), mode: op.s.replication, syncTimeout: op.s.syncTimeout}
-	if v.system, err = c.system(ctx); err != nil {
+	v := replicated.Scene{Me: op.Node, Data: identity(op.s), Record: replicated.Record(rec), Runs: a.instance(op).Runs(), Mode: op.s.replication, SyncTimeout: op.s.syncTimeout}
+	if v.System, err = c.system(ctx); err != nil {
 		return v, err
 	}
 	patient, err := c.value(ctx, "SELECT @@GLOBAL.rpl_semi_sync_master_enabled AND @@GLOBAL.rpl_semi_sync_master_timeout="+never)
@@ -335,14 +335,14 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 	if err != nil {
 		return v, err
 	}
-	v.waits = patient == "1" && now["status"] == "ON"
-	v.ready = now["status"] == "ON" && now["clients"] != "0"
-	if !v.ready && !v.waits && now["clients"] != "0" { // the status changes with the next commit, which may be hours away
-		v.ready = a.caught(ctx, op, c, rec, false)
+	v.Waits = patient == "1" && now["status"] == "ON"
+	v.Ready = now["status"] == "ON" && now["clients"] != "0"
+	if !v.Ready && !v.Waits && now["clients"] != "0" { // the status changes with the next commit, which may be hours away
+		v.Ready = a.caught(ctx, op, c, rec, false)
 	}
-	v.stuck = op.hold.view.waited(now["clients"] == "0", now["wait_sessions"] != "0", now["get_ack"], time.Now())
-	if v.asks() {
-		v.caught = a.caught(ctx, op, c, rec, false)
+	v.Stuck = op.hold.view.waited(now["clients"] == "0", now["wait_sessions"] != "0", now["get_ack"], time.Now())
+	if v.Asks() {
+		v.Caught = a.caught(ctx, op, c, rec, false)
 	}
 	return v, nil
 }
@@ -354,7 +354,7 @@ func (a *Agent) caught(ctx context.Context, op operation, c session, rec Record,
 	if err != nil {
 		return false
 	}
-	named := slices.DeleteFunc(a.runs(op), func(r string) bool { return !slices.Contains(rec.With, r) })
+	named := slices.DeleteFunc(a.instance(op).Runs(), func(r string) bool { return !slices.Contains(rec.With, r) })
 	all, err := a.askAll(ctx, op, c, rec, named)
 	if c.anyAhead(ctx, all) {
 		return false
@@ -387,7 +387,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		return err
 	}
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
-	if !known || !slices.Contains(rec.With, a.own(op)) {
+	if !known || !slices.Contains(rec.With, a.instance(op).RunOn(op.Node)) {
 		op.hold.view.behind.Is(a.unrecorded(op, rec))
 		return nil
 	}
@@ -544,7 +544,7 @@ func (a *Agent) merit(rec Record, op operation) string {
 		return "900"
 	case rec.Primary != "" && replicated.NoRoom(op.s.data) != "": // its promotion would hang
 		return ""
-	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
+	case slices.Contains(rec.With, a.instance(op).RunOn(op.Node)) && a.instance(op).Replaceable(replicated.Record(rec)):
 		// A promotion has to ask the other replicas. It would fail if they refuse this node's password, and
 		// the restart after that would keep all of them from being promoted.
 		if by := op.hold.view.refusedBy.Load(); by != nil && slices.ContainsFunc(*by, func(r string) bool { return slices.Contains(rec.With, r) }) {

@@ -18,7 +18,7 @@ import (
 
 // withdraw does the next step of that. out says that the replica is not to follow at the moment.
 func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool, err error) {
-	unfit, named := replicated.NoRoom(op.s.data) != "" || a.inTheWay(op) || a.useless(ctx, op, c), a.own(op) != ""
+	unfit, named := replicated.NoRoom(op.s.data) != "" || a.inTheWay(op) || a.useless(ctx, op, c), a.instance(op).RunOn(op.Node) != ""
 	if !unfit && named {
 		return false, nil
 	}

@@ -29,7 +29,7 @@ func SetAside(ctx context.Context, data, sign string, own func(path string) bool
 	}
 	var foreign []string
 	for _, e := range entries {
-		if path := filepath.Join(data, e.Name()); e.Name() != memberFile && !own(path) && !emptyFolder(path) {
+		if path := filepath.Join(data, e.Name()); e.Name() != MemberFile && !own(path) && !emptyFolder(path) {
 			foreign = append(foreign, path)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestForeignFilesAreSetAside(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
-	for _, name := range []string{"sign", "table1", memberFile, ".notes", "dumps/monday.sql"} {
+	for _, name := range []string{"sign", "table1", MemberFile, ".notes", "dumps/monday.sql"} {
 		path := filepath.Join(data, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
@@ -27,7 +27,7 @@ func TestForeignFilesAreSetAside(t *testing.T) {
 	if err != nil || !found {
 		t.Fatalf("%q, %v", said, err)
 	}
-	for name, in := range map[string]string{".notes": aside, "dumps/monday.sql": aside, "sign": data, "table1": data, memberFile: data} {
+	for name, in := range map[string]string{".notes": aside, "dumps/monday.sql": aside, "sign": data, "table1": data, MemberFile: data} {
 		if text, err := os.ReadFile(filepath.Join(in, name)); string(text) != name {
 			t.Errorf("%s in %s: %q, %v", name, in, text, err)
 		}

@@ -27,7 +27,7 @@ func (l *Link) Tell(ctx context.Context, i Instance, primary string, follows boo
 	case follows:
 		*l = Link{}
 		return i.NotDetached(ctx)
-	case !i.promoted(primary) || !i.Flagged(primary, "serves"):
+	case !i.Promoted(primary) || !i.Flagged(primary, "serves"):
 		*l = Link{}
 	case l.primary != primary || l.since.IsZero():
 		*l = Link{primary, now}
@@ -37,8 +37,8 @@ func (l *Link) Tell(ctx context.Context, i Instance, primary string, follows boo
 	return nil
 }
 
-// promoted says whether another node is online and has the promotion score of a primary.
-func (i Instance) promoted(node string) bool {
+// Promoted says whether another node is online and has the promotion score of a primary.
+func (i Instance) Promoted(node string) bool {
 	n, known := Find(i.Cluster, node)
 	return known && n.Online && node != i.Node && i.Cluster.Attribute(node, "master-"+i.Resource) == PrimaryScore
 }

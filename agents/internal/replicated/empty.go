@@ -64,3 +64,8 @@ func RemoveIfThere(path string) error {
 	}
 	return nil
 }
+
+// Complete reports whether a data directory holds a database, and not a part of a copy.
+func Complete(data, sign string) bool {
+	return exists(filepath.Join(data, sign)) && !exists(data+".holdfast-copy") || exists(filepath.Join(data, OldFolder, sign))
+}

@@ -49,7 +49,7 @@ func TestWhoMayBeFirst(t *testing.T) {
 
 func TestARebuiltClusterAsksForTheLastPrimary(t *testing.T) {
 	i := Instance{Cluster: threeNodes{"n2/db-data": withoutData, "n3/db-data": withoutData}, Node: "n1", Name: "db", Data: t.TempDir(), Known: func(system string) string { return system }}
-	if err := os.WriteFile(filepath.Join(i.Data, memberFile), []byte("7\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(i.Data, MemberFile), []byte("7\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if got := i.NotFirst(); !strings.Contains(got, "crm resource param db set first NODE") {

@@ -11,11 +11,13 @@ import (
 // the database's identifier marks the folders that were.
 //
 // Invariant: a database is rewound or replaced by a copy only if its folder has that file.
-const memberFile = "holdfast.replicated"
+
+// MemberFile is the name of that file.
+const MemberFile = "holdfast.replicated"
 
 // MemberOf returns the identifier of the database that a folder was replicated with, or "".
 func MemberOf(data string) string {
-	text, _ := os.ReadFile(filepath.Join(data, memberFile)) // without the file the data is kept
+	text, _ := os.ReadFile(filepath.Join(data, MemberFile)) // without the file the data is kept
 	return strings.TrimSpace(string(text))
 }
 
@@ -24,7 +26,7 @@ func MarkMember(data, system, user string) error {
 	if MemberOf(data) == system {
 		return nil
 	}
-	return WriteNote(filepath.Join(data, memberFile), system+"\n", user)
+	return WriteNote(filepath.Join(data, MemberFile), system+"\n", user)
 }
 
 // WriteNote replaces a small file in a user's data folder, and returns when it is on the disk.

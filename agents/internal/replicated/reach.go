@@ -67,8 +67,8 @@ func (i Instance) Unreached(node string) string {
 func (i Instance) TryPrimary(ctx context.Context, try func(Node) string) error {
 	unreached := map[string]string{}
 	primary, err := i.Primary()
-	if n, _ := Find(i.Cluster, primary); err == nil && i.promoted(primary) {
-		if why := try(n); why != "" && i.promoted(primary) {
+	if n, _ := Find(i.Cluster, primary); err == nil && i.Promoted(primary) {
+		if why := try(n); why != "" && i.Promoted(primary) {
 			unreached[primary] = why
 		}
 	}

@@ -16,10 +16,10 @@ import (
 // The primary can be lost while it is copied, and all replicas can need a copy at the same time. So
 // a database stays in a folder inside its data folder until the copy that replaces it is complete.
 //
-// Invariant: while the note of [Empty] exists, oldFolder has the whole old database, or else movingFolder
+// Invariant: while the note of [Empty] exists, OldFolder has the whole old database, or else movingFolder
 // and the data folder have it between them. Without the note, both are leftovers.
 const (
-	oldFolder    = ".holdfast-old"
+	OldFolder    = ".holdfast-old"
 	movingFolder = ".holdfast-moving"
 )
 
@@ -45,10 +45,10 @@ func Replace(data, sign string, o Owner, fill func() error) error {
 	if err := errors.Join(durable.SyncDir(data), os.Remove(note), durable.SyncDir(filepath.Dir(note))); err != nil {
 		return err
 	}
-	return os.RemoveAll(filepath.Join(data, oldFolder))
+	return os.RemoveAll(filepath.Join(data, OldFolder))
 }
 
-// keep moves all of a data folder into oldFolder.
+// keep moves all of a data folder into OldFolder.
 func keep(data string) error {
 	moving := filepath.Join(data, movingFolder)
 	if err := os.Mkdir(moving, 0o755); err != nil { // a server may list it
@@ -60,12 +60,12 @@ func keep(data string) error {
 	if err := MoveEntries(data, moving); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(moving, filepath.Join(data, oldFolder)), durable.SyncDir(data))
+	return errors.Join(os.Rename(moving, filepath.Join(data, OldFolder)), durable.SyncDir(data))
 }
 
 // PutBack undoes a [Replace] that broke off, as by a loss of power. No server may run on the folder.
 func PutBack(data string) error {
-	note, old, moving := data+".holdfast-copy", filepath.Join(data, oldFolder), filepath.Join(data, movingFolder)
+	note, old, moving := data+".holdfast-copy", filepath.Join(data, OldFolder), filepath.Join(data, movingFolder)
 	if !exists(old) && !exists(moving) {
 		return nil
 	}
@@ -75,7 +75,7 @@ func PutBack(data string) error {
 	if exists(old) {
 		entries, err := os.ReadDir(data)
 		for _, e := range entries {
-			if e.Name() != oldFolder {
+			if e.Name() != OldFolder {
 				err = errors.Join(err, os.RemoveAll(filepath.Join(data, e.Name())))
 			}
 		}

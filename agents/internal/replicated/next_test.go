@@ -1,4 +1,4 @@
-package mariadb
+package replicated
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ type model struct {
 	end       int // the last commit in the primary's log
 	confirmed int // the last one that a client was told of
 	replicas  map[string]*follower
-	doing     step // found, and not done yet
+	doing     Step // found, and not done yet
 	stuck     time.Duration
 	starts    int
 }
@@ -48,24 +48,24 @@ func (m *model) ready() bool {
 
 // look is what the primary finds to be done.
 func (m *model) look() {
-	v := scene{me: "n1", system: "s", record: m.record, runs: m.runs(), waits: m.waits, ready: m.ready(), stuck: m.stuck, syncTimeout: time.Second, mode: m.mode}
-	if v.asks() {
+	v := Scene{Me: "n1", System: "s", Record: m.record, Runs: m.runs(), Waits: m.waits, Ready: m.ready(), Stuck: m.stuck, SyncTimeout: time.Second, Mode: m.mode}
+	if v.Asks() {
 		for _, f := range m.replicas {
-			v.caught = v.caught || f.run != "" && slices.Contains(m.record.With, f.run) && f.received >= m.end
+			v.Caught = v.Caught || f.run != "" && slices.Contains(m.record.With, f.run) && f.received >= m.end
 		}
 	}
-	m.doing = next(v)
+	m.doing = Next(v)
 }
 
 // act does it.
 func (m *model) act() {
-	if m.doing.write != nil {
-		m.record = *m.doing.write
+	if m.doing.Write != nil {
+		m.record = *m.doing.Write
 	}
-	if m.doing.wait != nil {
-		m.waits = *m.doing.wait
+	if m.doing.Wait != nil {
+		m.waits = *m.doing.Wait
 	}
-	m.doing = step{}
+	m.doing = Step{}
 	m.confirm()
 }
 
@@ -97,7 +97,7 @@ func (m *model) settle() {
 
 func (m *model) start(f *follower, node string) {
 	m.starts++
-	*f = follower{run: run(node, fmt.Sprint(m.starts)), received: f.applied, applied: f.applied} // what was not applied is lost
+	*f = follower{run: fmt.Sprint(node, "/", m.starts), received: f.applied, applied: f.applied} // what was not applied is lost
 }
 
 // Where the record lets another node take over, the replicas that it names have, between them, all
@@ -168,32 +168,6 @@ func TestItSettles(t *testing.T) {
 		m.settle()
 		if !m.record.Whole || !m.waits || !slices.Equal(m.record.With, []string{"n3/2"}) {
 			t.Errorf("%s: with n3 again the record is %+v, and commits wait: %t", mode, m.record, m.waits)
-		}
-	}
-}
-
-func TestPosition(t *testing.T) {
-	for _, c := range []struct {
-		a, b   string
-		covers bool
-	}{
-		{"0-1-5", "0-2-5", true},
-		{"0-1-5", "0-1-6", false},
-		{"0-1-5", "", true},
-		{"", "0-1-1", false},
-		{"0-1-5,1-1-3", "0-1-5\n", true},
-		{"0-1-5", "0-1-5,1-1-3", false},
-		{"0-1-5,0-1-7", "0-1-6", true}, // applied, and received
-	} {
-		a, err1 := parsePosition(c.a)
-		b, err2 := parsePosition(c.b)
-		if err1 != nil || err2 != nil || a.Covers(b) != c.covers {
-			t.Errorf("%q covers %q: %t (%v, %v)", c.a, c.b, a.Covers(b), err1, err2)
-		}
-	}
-	for _, bad := range []string{"0-1", "a-1-2", "0-1--2", "0-1-99999999999999999999"} {
-		if p, err := parsePosition(bad); err == nil {
-			t.Errorf("%q is read as %v", bad, p)
 		}
 	}
 }
