@@ -17,6 +17,8 @@ type Set struct {
 	Process       agents.Agent // holdfast:process
 	Postgres      agents.Agent // holdfast:postgres
 	MariaDB       agents.Agent // holdfast:mariadb
+	MySQL         agents.Agent // holdfast:mysql
+	Redis         agents.Agent // holdfast:redis
 	VirtualServer agents.Agent // holdfast:virtual_server
 	Track         agents.Agent // holdfast:track
 	Ping          agents.Agent // holdfast:ping
@@ -50,6 +52,8 @@ func (s Set) shipped() []named {
 		{"process", s.Process},
 		{"postgres", s.Postgres},
 		{"mariadb", s.MariaDB},
+		{"mysql", s.MySQL},
+		{"redis", s.Redis},
 		{"virtual_server", s.VirtualServer},
 		{"track", s.Track},
 		{"ping", s.Ping},

@@ -4,55 +4,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 )
 
-// Where the databases are found.
-const (
-	serviceAddress = "10.77.0.100" // goes with the primary, where the manager has one
-	login          = "user=replicator password=secret dbname=postgres sslmode=disable"
-)
+// serviceAddress follows the primary, if the manager has such an address.
+const serviceAddress = "10.77.0.100"
 
-// bed is three hosts with PostgreSQL, and a client beside them.
+var hostAddresses = []string{"10.77.0.11", "10.77.0.12", "10.77.0.13"}
+
+// bed is three hosts with a database, and a client beside them.
 type bed struct {
-	lab     *hosts.Lab
-	version string // of PostgreSQL
+	lab      *hosts.Lab
+	version  string // of PostgreSQL
+	template string // the arguments of 'crm new'
+	db       database
 }
 
-// prepare is the same for every manager: login rules, a name by which the client knows
-// where it wrote, and data on the first host alone.
-const prepare = `set -e
-v=$1
-cat >>/etc/postgresql/$v/main/pg_hba.conf <<END
-host all         replicator samenet scram-sha-256
-host replication replicator samenet scram-sha-256
-END
-cat >>/etc/postgresql/$v/main/postgresql.conf <<END
-listen_addresses = '*'
-wal_log_hints = on
-wal_keep_size = 512MB
-bench.host = '$(hostname)'
-END
-cd /
-if [ "$(hostname)" = n1 ]; then
-	pg_ctlcluster $v main start
-	su postgres -c "psql -qc \"CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD 'secret'\" -c 'CREATE TABLE written (id int)'"
-	pg_ctlcluster $v main stop
-else
-	rm -rf /var/lib/postgresql/$v/main/*
-fi`
-
-func newBed(ctx context.Context) (*bed, error) {
-	found, err := filepath.Glob("/etc/postgresql/*/main/postgresql.conf")
-	if err != nil || len(found) == 0 {
-		return nil, fmt.Errorf("PostgreSQL has no database main here: pg_createcluster makes one (%v)", err)
-	}
-	b := &bed{version: strings.Split(found[len(found)-1], "/")[3]}
+func newBed(ctx context.Context, db database) (b *bed, err error) {
+	b = &bed{db: db}
 	b.lab, err = hosts.New(ctx, hosts.Config{Count: 3, WithSystemd: true, WithClient: true, Files: []hosts.File{
 		{Path: "/usr/lib/holdfast/fence/fence_hosts", Link: "/usr/local/bin/crm"},
 		{Path: "/usr/sbin/fence_hosts", Link: "/usr/local/bin/crm"},
@@ -61,7 +33,7 @@ func newBed(ctx context.Context) (*bed, error) {
 		return nil, err
 	}
 	if err = b.lab.ServeFencing(hosts.FenceSocket, slowBoot{b.lab.Power()}); err == nil {
-		err = b.everywhere(ctx, prepare, b.version)
+		err = db.prepare(ctx, b)
 	}
 	if err != nil {
 		b.lab.Close()

@@ -3,13 +3,10 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
@@ -22,34 +19,45 @@ const (
 	answerLimit  = 300 * time.Millisecond // for a row
 )
 
-// connect logs in where the words say, from outside of the cluster.
-func (b *bed) connect(ctx context.Context, where string) (*pgconn.PgConn, error) {
-	cfg, err := pgconn.ParseConfig(where + " " + login + " passfile=/dev/null")
-	if err != nil {
-		return nil, err
-	}
-	cfg.ConnectTimeout = connectLimit
-	cfg.DialFunc = func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-		inside := hosts.Inside(b.lab.Init(hosts.Client), func() error {
-			conn, err = (&net.Dialer{Timeout: dialLimit}).DialContext(ctx, network, address)
-			return err
-		})
-		return conn, inside
-	}
-	return pgconn.ConnectConfig(ctx, cfg)
+// database is a product, whichever manager runs it.
+type database interface {
+	// prepare configures all hosts, and gives the first one data.
+	prepare(context.Context, *bed) error
+	// connect finds the primary among some addresses.
+	connect(ctx context.Context, b *bed, where []string) (session, error)
 }
 
-// ask gives the first column of what a query finds.
-func ask(ctx context.Context, conn *pgconn.PgConn, query string) ([]string, error) {
-	results, err := conn.Exec(ctx, query).ReadAll()
-	if err != nil {
-		return nil, err
+// session is a client's connection to a primary.
+type session interface {
+	add(ctx context.Context, id int) (host string, err error)
+	all(context.Context) (ids []string, err error)
+	replicated(context.Context) bool // two replicas follow
+	Close() error
+}
+
+func (b *bed) connect(ctx context.Context, where []string) (session, error) {
+	return b.db.connect(ctx, b, where)
+}
+
+// dial connects from outside the cluster.
+func (b *bed) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	err = hosts.Inside(b.lab.Init(hosts.Client), func() error {
+		conn, err = (&net.Dialer{Timeout: dialLimit}).DialContext(ctx, network, address)
+		return err
+	})
+	return conn, err
+}
+
+// firstSession tries addresses in turn.
+func firstSession(ctx context.Context, where []string, open func(context.Context, string) (session, error)) (s session, err error) {
+	for _, address := range where {
+		limited, cancel := context.WithTimeout(ctx, connectLimit)
+		s, err = open(limited, address)
+		if cancel(); err == nil {
+			break
+		}
 	}
-	var column []string
-	for _, row := range results[0].Rows {
-		column = append(column, string(row[0]))
-	}
-	return column, nil
+	return s, err
 }
 
 // row is one that was confirmed.
@@ -62,7 +70,7 @@ type row struct {
 // writer is a client that writes all the time, and remembers what it was told.
 type writer struct {
 	bed   *bed
-	where string
+	where []string
 	end   context.CancelFunc
 	done  chan struct{}
 
@@ -72,7 +80,7 @@ type writer struct {
 }
 
 // write begins to write rows from an id on.
-func (b *bed) write(ctx context.Context, where string, first int) *writer {
+func (b *bed) write(ctx context.Context, where []string, first int) *writer {
 	ctx, end := context.WithCancel(ctx)
 	w := &writer{bed: b, where: where, end: end, done: make(chan struct{})}
 	go func() {
@@ -85,13 +93,13 @@ func (b *bed) write(ctx context.Context, where string, first int) *writer {
 func (w *writer) work(ctx context.Context, id int) {
 	tick := time.NewTicker(writeEvery)
 	defer tick.Stop()
-	var conn *pgconn.PgConn
+	var conn session
 	for ; ; id++ {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			if conn != nil {
-				_ = conn.Close(context.Background()) // the server notices, whatever comes of it
+				_ = conn.Close() // the server notices, whatever comes of it
 			}
 			return
 		}
@@ -99,21 +107,19 @@ func (w *writer) work(ctx context.Context, id int) {
 		if conn == nil {
 			conn, err = w.bed.connect(ctx, w.where)
 		}
-		var said []string
+		var host string
 		if err == nil {
 			short, cancel := context.WithTimeout(ctx, answerLimit)
-			said, err = ask(short, conn, fmt.Sprintf("INSERT INTO written VALUES (%d) RETURNING current_setting('bench.host')", id))
+			host, err = conn.add(short, id)
 			cancel()
 		}
 		w.mu.Lock()
 		if w.last = err; err == nil {
-			w.rows = append(w.rows, row{id, time.Now(), said[0]})
+			w.rows = append(w.rows, row{id, time.Now(), host})
 		}
 		w.mu.Unlock()
 		if err != nil && conn != nil {
-			now, cancel := context.WithTimeout(ctx, time.Millisecond)
-			_ = conn.Close(now) // the next row has a connection of its own
-			cancel()
+			_ = conn.Close() // the next row has a connection of its own
 			conn = nil
 		}
 	}
@@ -167,8 +173,8 @@ func (w *writer) stop(ctx context.Context) (confirmed, lost int, err error) {
 		if err != nil {
 			return err
 		}
-		defer conn.Close(ctx)
-		found, err = ask(ctx, conn, "SELECT id FROM written")
+		defer conn.Close()
+		found, err = conn.all(ctx)
 		return err
 	}); err != nil {
 		return 0, 0, err

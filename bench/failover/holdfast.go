@@ -39,7 +39,7 @@ func (h holdfast) start(ctx context.Context, b *bed) error {
 		if _, err := b.lab.Exec(ctx, host, append(join, "--name", host, "--address", b.lab.Address(host, 0).String())...); err != nil {
 			return err
 		}
-		if _, err := b.run(ctx, host, `install -d -m 700 /var/lib/holdfast/secrets; umask 077; printf secret >/var/lib/holdfast/secrets/replicator`); err != nil {
+		if _, err := b.run(ctx, host, `install -d -m 700 /var/lib/holdfast/secrets; umask 077; printf secret | tee /var/lib/holdfast/secrets/{replicator,redis}`); err != nil {
 			return err
 		}
 	}
@@ -51,12 +51,12 @@ func (h holdfast) start(ctx context.Context, b *bed) error {
 	}
 	_, err := b.run(ctx, "n1", `set -e
 cd /root
-crm new postgres-replica db.hcl --var address=$1/24 --var read_address=10.77.0.101/24 --var data=/var/lib/postgresql/$2/main
-crm -y apply nodes.hcl db.hcl`, serviceAddress, b.version)
+crm new $2 --var address=$1/24
+crm -y apply nodes.hcl db.hcl`, serviceAddress, b.template)
 	return err
 }
 
-func (holdfast) where() string { return "host=" + serviceAddress }
+func (holdfast) where() []string { return []string{serviceAddress} }
 
 func (holdfast) status(ctx context.Context, b *bed, host string) (*api.Status, error) {
 	client := api.NewClient(b.lab.Path(host, "/run/holdfast/crm.sock"))
@@ -91,19 +91,17 @@ func (h holdfast) ready(ctx context.Context, b *bed) error {
 	if err := h.settled(ctx, b); err != nil {
 		return err
 	}
-	client := api.NewClient(b.lab.Path("n1", "/run/holdfast/crm.sock"))
-	defer client.Close()
-	got, err := client.Attribute(ctx, api.Attribute{Name: "postgres-db"})
-	if err != nil {
-		return err
-	}
-	if got.Value == nil || !strings.Contains(*got.Value, `"may":[`) {
+	s, err := h.status(ctx, b, "n1")
+	if err == nil && (len(s.Replication) == 0 || len(s.Replication[0].Replicas) == 0) {
 		return errors.New("no replica may take over")
 	}
-	return nil
+	return err
 }
 
-func (holdfast) move(ctx context.Context, b *bed, primary string) error {
-	_, err := b.lab.Exec(ctx, primary, "crm", "-y", "resource", "move", "db-clone")
+func (h holdfast) move(ctx context.Context, b *bed, primary string) error {
+	s, err := h.status(ctx, b, primary)
+	if err == nil {
+		_, err = b.lab.Exec(ctx, primary, "crm", "-y", "resource", "move", s.Databases[0].Resource+"-clone")
+	}
 	return err
 }

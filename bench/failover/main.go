@@ -18,12 +18,16 @@ import (
 
 // setups are the managers with their own settings, and with quicker ones.
 var setups = []setup{
-	{"holdfast", "Holdfast", "failure-timeout 2 s (its own)", holdfast{"2s"}},
-	{"holdfast-fast", "Holdfast", "failure-timeout 200 ms", holdfast{"200ms"}},
-	{"pacemaker", "Pacemaker, PAF", "token 3 s (Corosync's own)", pacemaker{3000}},
-	{"pacemaker-fast", "Pacemaker, PAF", "token 1 s", pacemaker{1000}},
-	{"patroni", "Patroni", "ttl 30, loop_wait 10 (its own)", patroni{30, 10, 10}},
-	{"patroni-fast", "Patroni", "ttl 20, loop_wait 1 (the least)", patroni{20, 1, 3}},
+	{"holdfast", "Holdfast", "failure-timeout 2 s (its own)", holdfast{"2s"}, postgres{}},
+	{"holdfast-fast", "Holdfast", "failure-timeout 200 ms", holdfast{"200ms"}, postgres{}},
+	{"pacemaker", "Pacemaker, PAF", "token 3 s (Corosync's own)", pacemaker{3000}, postgres{}},
+	{"pacemaker-fast", "Pacemaker, PAF", "token 1 s", pacemaker{1000}, postgres{}},
+	{"patroni", "Patroni", "ttl 30, loop_wait 10 (its own)", patroni{30, 10, 10}, postgres{}},
+	{"patroni-fast", "Patroni", "ttl 20, loop_wait 1 (the least)", patroni{20, 1, 3}, postgres{}},
+	{"redis", "Holdfast, Redis", "failure-timeout 2 s (its own)", holdfast{"2s"}, redis{}},
+	{"sentinel", "Sentinel", "down-after-milliseconds 2000", sentinel{}, redis{}},
+	{"mysql", "Holdfast, MySQL", "failure-timeout 2 s (its own)", holdfast{"2s"}, mysql{}},
+	{"group-replication", "Group Replication", "its defaults", groupReplication{}, mysql{}},
 }
 
 // packages are what the managers and the databases need, each with a program of it.
@@ -37,6 +41,8 @@ var packages = []diskcopy.Package{
 	{Name: "etcd-server", Program: "/usr/bin/etcd"},
 	{Name: "etcd-client", Program: "/usr/bin/etcdctl"},
 	{Name: "patroni", Program: "/usr/bin/patroni"},
+	{Name: "redis-sentinel", Program: "/usr/bin/redis-sentinel"},
+	{Name: "redis-server", Program: "/usr/bin/redis-server"},
 }
 
 type options struct {

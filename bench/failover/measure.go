@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// manager is a cluster manager with a replicated PostgreSQL.
+// manager is a cluster manager with a replicated database.
 type manager interface {
 	// start makes a cluster of the hosts. The first one has the data.
 	start(context.Context, *bed) error
 	// where is how clients find the primary.
-	where() string
+	where() []string
 	// ready says why the next event may not come yet.
 	ready(context.Context, *bed) error
 	// move is the planned switch, to any replica.
@@ -27,6 +27,7 @@ type manager interface {
 type setup struct {
 	name, title, settings string
 	manager
+	db database
 }
 
 // event is what befalls a primary.
@@ -34,6 +35,7 @@ type event string
 
 const (
 	planned event = "planned switch"
+	killed  event = "the primary's process is killed"
 	crash   event = "the primary's host loses its power"
 )
 
@@ -48,7 +50,7 @@ type measurement struct {
 
 // turn makes a cluster of new hosts, moves its primary, and takes the power from the next one.
 func (s setup) turn(ctx context.Context, tell func(measurement)) (err error) {
-	b, err := newBed(ctx)
+	b, err := newBed(ctx, s.db)
 	if err != nil {
 		return err
 	}
@@ -56,7 +58,11 @@ func (s setup) turn(ctx context.Context, tell func(measurement)) (err error) {
 	if err := s.start(ctx, b); err != nil {
 		return err
 	}
-	for i, e := range []event{planned, crash} {
+	events := []event{planned, crash}
+	if s.db == (redis{}) {
+		events = []event{planned, killed, crash}
+	}
+	for i, e := range events {
 		if err := await(ctx, "a primary with two replicas", 5*time.Minute, func(ctx context.Context) error { return s.whole(ctx, b) }); err != nil {
 			return err
 		}
@@ -76,13 +82,9 @@ func (s setup) whole(ctx context.Context, b *bed) error {
 	if err != nil {
 		return err
 	}
-	defer conn.Close(ctx)
-	found, err := ask(ctx, conn, "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY sync_state = 'async'")
-	if err != nil {
-		return err
-	}
-	if len(found) != 2 || found[0] == "async" {
-		return fmt.Errorf("the replicas are %v", found)
+	defer conn.Close()
+	if !conn.replicated(ctx) {
+		return errors.New("a replica is missing")
 	}
 	return s.ready(ctx, b)
 }
@@ -101,9 +103,13 @@ func (s setup) measure(ctx context.Context, b *bed, e event, first int) (measure
 	}
 	since := time.Now()
 	done := make(chan error, 1)
-	if e == crash {
+	switch e {
+	case crash:
 		done <- b.lab.Kill(primary)
-	} else {
+	case killed:
+		_, err := b.run(ctx, primary, "pkill -9 -x redis-server")
+		done <- err
+	case planned:
 		go func() { done <- s.move(ctx, b, primary) }()
 	}
 	if err := await(ctx, "rows are written elsewhere", 3*time.Minute, func(context.Context) error {
@@ -137,7 +143,7 @@ func report(out io.Writer, chosen []setup, all []measurement, format string) err
 	w := tabwriter.NewWriter(out, 0, 0, 1, ' ', 0)
 	fmt.Fprintln(w, "| manager\t| settings\t| event\t| median\t| worst\t| times\t| rows lost\t|")
 	fmt.Fprintln(w, "|---\t|---\t|---\t|---\t|---\t|---\t|---\t|")
-	for _, e := range []event{crash, planned} {
+	for _, e := range []event{crash, killed, planned} {
 		for _, s := range chosen {
 			var outages []time.Duration
 			confirmed, lost := 0, 0

@@ -170,7 +170,7 @@ func (p pacemaker) start(ctx context.Context, b *bed) error {
 	return nil
 }
 
-func (pacemaker) where() string { return "host=" + serviceAddress }
+func (pacemaker) where() []string { return []string{serviceAddress} }
 
 // promotable are the attributes by which the agent says that a node may have the primary. Its
 // monitors give them to replicas.

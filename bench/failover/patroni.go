@@ -86,7 +86,7 @@ func (p patroni) start(ctx context.Context, b *bed) error {
 	if err := await(ctx, "a leader", time.Minute, func(ctx context.Context) error {
 		conn, err := b.connect(ctx, p.where())
 		if err == nil {
-			err = conn.Close(ctx)
+			err = conn.Close()
 		}
 		return err
 	}); err != nil {
@@ -95,9 +95,7 @@ func (p patroni) start(ctx context.Context, b *bed) error {
 	return b.everywhere(ctx, "systemctl start patroni")
 }
 
-func (patroni) where() string {
-	return "host=10.77.0.11,10.77.0.12,10.77.0.13 target_session_attrs=read-write"
-}
+func (patroni) where() []string { return hostAddresses }
 
 func (patroni) ready(ctx context.Context, b *bed) error {
 	out, err := b.run(ctx, "n1", "patronictl -c /etc/patroni/config.yml list -f tsv")

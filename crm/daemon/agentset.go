@@ -34,6 +34,8 @@ type agentSet struct {
 	process   *process.Agent
 	databases *postgres.Agent
 	mariadb   *mariadb.Agent
+	mysql     *registry.DatabaseAgent
+	redis     *registry.DatabaseAgent
 	balance   *balance.Agent
 	mounts    *filesystem.Agent
 	track     *registry.TrackAgent
@@ -72,6 +74,8 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	s.mariadb = mariadb.New(mariadb.Config{RunDir: filepath.Join(cfg.RunDir, "mariadb"), Logger: cfg.Logger.Named("mariadb")})
 	s.mounts = filesystem.New(mounts)
 	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: s.mounts, Process: proc, Systemd: s.systemd, OCF: programs}
+	s.mysql, s.redis = registry.NewDatabases(cfg.RunDir, cfg.logDir(), cfg.Logger)
+	s.MySQL, s.Redis = s.mysql, s.redis
 	s.balance = balance.New(balance.Config{RunDir: cfg.RunDir, Logger: cfg.Logger.Named("virtual_server")})
 	s.balance.UseSecrets(cfg.secret)
 	s.track = registry.NewTrack(filepath.Join(cfg.RunDir, "track"), cfg.secret, cfg.Logger.Named("track"))

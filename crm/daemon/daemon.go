@@ -211,6 +211,8 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	d.agents.vip.Join(d.others)
 	d.agents.vip.StandsBy(d.isBackup)
 	d.agents.mariadb.Join(databaseCluster{d})
+	d.agents.mysql.Join(databaseCluster{d})
+	d.agents.redis.Join(databaseCluster{d})
 	d.agents.track.Join(databaseCluster{d})
 	d.exec = executor.New(executor.Config{
 		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report, Sensitive: d.sensitive,

@@ -41,8 +41,13 @@ func (d *Daemon) ownLags(resource string) apitypes.Lags {
 		return nil
 	}
 	measured := d.agents.databases.Lags
-	if c.Type == "mariadb" {
+	switch c.Type {
+	case "mariadb":
 		measured = d.agents.mariadb.Lags
+	case "mysql":
+		measured = d.agents.mysql.Lags
+	case "redis":
+		measured = d.agents.redis.Lags
 	}
 	lags := apitypes.Lags{}
 	for node, lag := range measured(resource) {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -23,6 +25,8 @@ import (
 type database struct {
 	resource      string // the promotable one
 	process       string // of its server
+	port, data    string
+	create        string // a script that makes another database in the empty data directory
 	connect       func(context.Context, dialer) (rows, error)
 	ready         func(*api.Status) bool // says that the next failure may come
 	mishaps       []mishap
@@ -49,6 +53,7 @@ const (
 	hostKilled    = "its host is killed"
 	cutOff        = "it is cut off"
 	processKilled = "its process is killed"
+	processFrozen = "its process is frozen"
 	standby       = "its node goes to standby"
 	powerCut      = "all hosts lose power"
 )
@@ -67,6 +72,30 @@ func onHosts(t *testing.T, usual int, test func(t *testing.T, count int)) {
 // mayFail says that all is well, and that the loss of any one host would be survived.
 func (c *cluster) mayFail(s *api.Status) bool {
 	return c.whole(s) && (len(c.lab.Hosts()) > 2 || s.Cluster.Alone == api.AloneReady) && c.agree(s)
+}
+
+// streams reports whether all hosts are healthy, and run a primary or a replica of it.
+func (c *cluster) streams(s *api.Status) bool {
+	return len(s.Databases) == 1 && len(replicas(s)) == len(c.lab.Hosts())-1 && len(successors(s)) > 0 && c.mayFail(s)
+}
+
+func replicas(s *api.Status) []string {
+	return instances(s, func(i apitypes.Instance) bool { return i.State == apitypes.InstanceStreaming })
+}
+
+func successors(s *api.Status) []string {
+	return instances(s, func(i apitypes.Instance) bool { return i.CanTakeOver })
+}
+
+func instances(s *api.Status, match func(apitypes.Instance) bool) []string {
+	return lists.Map(lists.Filter(s.Databases[0].Instances, match), func(i apitypes.Instance) string { return i.Node })
+}
+
+// configureFrom applies a database's template, with the addresses of the test network.
+func (c *cluster) configureFrom(path string, replacements ...string) {
+	text, err := os.ReadFile(path)
+	c.must(err)
+	c.configure("", strings.NewReplacer(append(replacements, "192.0.2.104", "10.77.0.100", "192.0.2.105", "10.77.0.101", "192.0.2.106", "10.77.0.100")...).Replace(string(text)))
 }
 
 // apart takes the network between two hosts away, and none of their clients'.
@@ -104,6 +133,8 @@ func (c *cluster) befall(db *database, what, primary string) (undo func()) {
 		c.onAll(func(name string) error { return c.lab.Boot(c.t.Context(), name) })
 	case processKilled:
 		mustExec(c.t, c.lab, primary, "pkill", "-9", "-x", db.process)
+	case processFrozen:
+		mustExec(c.t, c.lab, primary, "pkill", "-STOP", "-x", db.process)
 	case standby:
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute) // it ends when the node is empty
 		defer cancel()

@@ -157,6 +157,7 @@ func mariadbCluster(t *testing.T, count int) (*cluster, *database) {
 	c.configure("", strings.NewReplacer("192.0.2.104/24", "10.77.0.100/24", "192.0.2.105/24", "10.77.0.101/24").Replace(string(text)))
 	return c, &database{
 		resource: "db", process: "mariadbd", connect: connectMariaDB,
+		port: "3306", data: "/var/lib/mysql", create: "mariadb-install-db --user=mysql",
 		ready:   func(s *api.Status) bool { return c.mayFail(s) && c.takesOver() },
 		mishaps: []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}},
 	}

@@ -141,6 +141,7 @@ func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database)
 	c.configure("health-port = 8008", strings.Replace(postgresUnit(t, version), `"sync"`, strconv.Quote(mode), 1))
 	return c, &database{
 		resource: "db", process: "postgres", connect: connectPostgres, mayLose: mode == "async",
+		port: "5432", data: "/var/lib/postgresql/" + version + "/main", create: "runuser -u postgres /usr/lib/postgresql/" + version + "/bin/initdb .",
 		ready: func(s *api.Status) bool {
 			// A replica gives itself a promotion score a moment after the primary has named it.
 			return saying(s, "db-serves", "yes") == count && c.replicated() && saying(s, "master-db", "") > 1 && c.mayFail(s)

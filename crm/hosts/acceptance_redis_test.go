@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,73 +19,68 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
-// prepareRedis is what the example asks for on each node.
-const prepareRedis = `set -e
-cat >>/etc/redis/redis.conf <<END
-bind * -::*
-requirepass secret
-masterauth secret
-appendonly yes
-appendfsync always
-min-replicas-to-write 1
-min-replicas-max-lag 3
-repl-diskless-sync-delay 0
-repl-ping-replica-period 1
-repl-timeout 10
-END
-echo 255.255.255.255 no-such-master >>/etc/hosts`
+// createRedis leaves a snapshot with one member, as a server with Debian's configuration would.
+const createRedis = `cd /var/lib/redis
+runuser -u redis -- redis-server --daemonize yes --port 0 --unixsocket setup.sock
+until redis-cli -s setup.sock sadd written before 2>/dev/null; do sleep 0.1; done
+redis-cli -s setup.sock shutdown save`
 
-// earlierData is what one node has from before it was in a cluster.
-const earlierData = `set -e
-export REDISCLI_AUTH=secret
-su redis -s /bin/sh -c 'redis-server /etc/redis/redis.conf --daemonize yes --min-replicas-to-write 0'
-until redis-cli ping 2>/dev/null | grep -q PONG; do sleep 0.1; done
-redis-cli sadd written before
-redis-cli shutdown`
-
-// TestRedis: whatever happens to a primary, a replica takes over, nobody has to help, and what
-// all replicas had confirmed stays.
-func TestRedis(t *testing.T) {
-	alongside(t)
+// redisCluster applies the template to new hosts, of which n2 has data. server replaces Debian's program unless it is "".
+func redisCluster(t *testing.T, count int, server string) (*cluster, *database) {
 	if _, err := exec.LookPath("redis-server"); err != nil {
 		testenv.Missing(t, "needs redis-server (package redis-server)")
 	}
-	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/redis"); err != nil {
-		testenv.Missing(t, "needs ocf:heartbeat:redis (package resource-agents)")
+	files := []hosts.File{{Path: "/var/lib/holdfast/secrets/redis", Data: []byte("secret"), Mode: 0o600}}
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
+	if server != "" {
+		files = append(files, hosts.File{Path: "/usr/bin/redis-server", Link: server}, hosts.File{Path: "/etc/redis/redis.conf"})
 	}
-	text, err := os.ReadFile("../../examples/redis/redis.hcl")
-	if err != nil {
-		t.Fatal(err)
+	c.onAll(func(name string) error { return c.lab.Install(name, files...) })
+	t.Log(mustExec(t, c.lab, "n2", "redis-server", "--version"))
+	mustExec(t, c.lab, "n2", "bash", "-ec", createRedis)
+	c.configureFrom("../../examples/redis/redis.hcl")
+	return c, &database{
+		resource: "redis", process: "redis-server", port: "6379", data: "/var/lib/redis", create: createRedis, connect: connectRedis(count, 1), ready: c.streams,
+		mishaps: []mishap{{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, time.Second}, {processFrozen, 13 * time.Second}, {standby, time.Second}},
 	}
-	onHosts(t, 3, func(t *testing.T, count int) { redisFails(t, count, string(text)) })
 }
 
-func redisFails(t *testing.T, count int, text string) {
-	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
-	for _, name := range c.lab.Hosts() {
-		mustExec(t, c.lab, name, "bash", "-c", prepareRedis)
-		if count == 2 { // the one that is left has no replica
-			mustExec(t, c.lab, name, "sed", "-i", "/^min-replicas/d", "/etc/redis/redis.conf")
+func (c *cluster) redis(host, command string) string {
+	c.t.Helper()
+	return mustExec(c.t, c.lab, host, "sh", "-c", "REDISCLI_AUTH=$(cat /var/lib/holdfast/secrets/redis) redis-cli "+command)
+}
+
+func TestRedis(t *testing.T) {
+	alongside(t)
+	onHosts(t, 3, func(t *testing.T, count int) {
+		c, db := redisCluster(t, count, "")
+		c.primaryFails(db)
+		c.awaitLags()
+		if c.redis("n1", "sismember written before") != "1" {
+			t.Error("the earlier data of n2 is lost")
 		}
+	})
+}
+
+func TestRedisAfterManualChanges(t *testing.T) {
+	alongside(t)
+	c, _ := redisCluster(t, 3, "")
+	c.await("a primary with replicas", time.Minute, c.streams)
+	if c.redis("n1", "replicaof no one"); c.redis("n1", "set second primary") == "OK" {
+		t.Error("a replica accepts writes")
 	}
-	const first = "n2"
-	mustExec(t, c.lab, first, "bash", "-c", earlierData)
-	mustExec(t, c.lab, first, "/run/holdfast/bin/crm_attribute", "--type", "crm_config", "--name", "redis_REPL_INFO", "-s", "redis_replication", "-v", first)
-	c.configure("", strings.Replace(text, "192.0.2.104/24", "10.77.0.100/24", 1))
-	// The agent says itself which node it promoted, and its start lasts until the copy is
-	// whole.
-	ready := func(s *api.Status) bool {
-		return c.mayFail(s) && holder(s, "redis") != ""
+
+	// Only n1 may be promoted, and only n3 has the last write.
+	c.redis("n3", "config set replica-priority 0")
+	c.await("n3 cannot take over", time.Minute, func(s *api.Status) bool { return slices.Equal(successors(s), []string{"n1"}) })
+	c.redis("n1", "config set masterauth old")
+	c.redis("n1", "client kill type master")
+	c.redis("n2", "set last write")
+	mustExec(t, c.lab, "n2", "crm", "-y", "-F", "resource", "move", "redis-clone")
+	if primary := c.promoted("redis"); primary != "n1" || c.redis(primary, "get last") != "write" {
+		t.Errorf("%s is the primary, and has %q", primary, c.redis(primary, "keys '*'"))
 	}
-	c.await("a primary with replicas", 90*time.Second, ready)
-	for _, name := range c.lab.Hosts() {
-		if there := mustExec(t, c.lab, name, "redis-cli", "--no-auth-warning", "-a", "secret", "smembers", "written"); there != "before" {
-			t.Errorf("%s has %q: the data of %s does not count", name, there, first)
-		}
-	}
-	c.primaryFails(&database{resource: "redis", process: "redis-server", connect: connectRedis(count), ready: ready, mishaps: []mishap{
-		{hostKilled, 20 * time.Second}, {cutOff, 20 * time.Second}, {processKilled, 25 * time.Second}, {standby, 20 * time.Second},
-	}})
+	c.survivesNewSecret("redis", "redis")
 }
 
 // redisRows is a client's connection. Its rows are the members of one set.
@@ -93,15 +88,16 @@ type redisRows struct {
 	net.Conn
 	in    *bufio.Reader
 	hosts int
+	acks  int // how many replicas must have a row, if that many are connected
 }
 
-func connectRedis(hosts int) func(context.Context, dialer) (rows, error) {
+func connectRedis(hosts, acks int) func(context.Context, dialer) (rows, error) {
 	return func(ctx context.Context, dial dialer) (rows, error) {
 		conn, err := dial(ctx, "tcp", "10.77.0.100:6379")
 		if err != nil {
 			return nil, err
 		}
-		c := redisRows{conn, bufio.NewReader(conn), hosts}
+		c := redisRows{conn, bufio.NewReader(conn), hosts, acks}
 		if _, err := c.ask(ctx, "AUTH secret"); err != nil {
 			_ = conn.Close() // nothing was written
 			return nil, err
@@ -110,7 +106,7 @@ func connectRedis(hosts int) func(context.Context, dialer) (rows, error) {
 	}
 }
 
-// add counts a row as confirmed when all replicas that the primary has say that they have it. Of
+// add counts a row as confirmed when enough replicas say that they have it. Of
 // two hosts one may be left, which has none.
 func (c redisRows) add(ctx context.Context, id int) error {
 	if _, err := c.ask(ctx, fmt.Sprintf("SADD written %d", id)); err != nil {
@@ -120,7 +116,7 @@ func (c redisRows) add(ctx context.Context, id int) error {
 	if err != nil {
 		return err
 	}
-	replicas := strings.Count(info[0], "state=online")
+	replicas := min(c.acks, strings.Count(info[0], "state=online"))
 	got, err := c.ask(ctx, fmt.Sprintf("WAIT %d 400", replicas))
 	if err != nil {
 		return err

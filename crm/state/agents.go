@@ -51,6 +51,8 @@ var agents = []agent{
 	{class: "holdfast", name: "mariadb", format: 9, params: []string{"make-replication-user"}},
 	{class: "holdfast", name: "track", format: 9},
 	{class: "holdfast", name: "ping", format: 9},
+	{class: "holdfast", name: "mysql", format: 10, traits: recordsPrimary},
+	{class: "holdfast", name: "redis", format: 10, traits: recordsPrimary},
 }
 
 // of reports whether an agent has the trait.

@@ -19,6 +19,7 @@ const (
 
 	OneSuccessor    // a Database whose primary chooses the one replica that confirms its commits
 	AsksAllReplicas // a Database whose next primary must reach every replica
+	Asynchronous    // a Database that confirms writes before a replica has them, unless the client waits
 	ServesDemoted   // a Database whose primary goes on answering readers when it is demoted
 
 	ForeignDatabase // replicates too, by an agent of which only the roles and promotion scores are known
@@ -41,6 +42,8 @@ var byAgent = map[[2]string]Set{
 	{"holdfast", "virtual_server"}: Balancer | ProbeChecksNode,
 	{"holdfast", "postgres"}:       Database | OneSuccessor,
 	{"holdfast", "mariadb"}:        Database | AsksAllReplicas | ServesDemoted,
+	{"holdfast", "mysql"}:          Database | AsksAllReplicas | ServesDemoted,
+	{"holdfast", "redis"}:          Database | AsksAllReplicas | ServesDemoted | Asynchronous,
 	{"holdfast", "process"}:        Process | Interruptible | RestartsOnChange,
 	{"holdfast", "track"}:          NodeTest,
 	{"holdfast", "ping"}:           NodeTest,

@@ -138,6 +138,8 @@ var packagedServers = map[string]packaged{
 	"holdfast:postgres":     {"postgresql.service", "data", "/var/lib/postgresql"},
 	"ocf:heartbeat:pgsql":   {"postgresql.service", "pgdata", "/var/lib/postgresql"},
 	"holdfast:mariadb":      {"mariadb.service", "data", "/var/lib/mysql"},
+	"holdfast:mysql":        {"mysql.service", "data", "/var/lib/mysql"},
+	"holdfast:redis":        {"redis-server.service", "data", "/var/lib/redis"},
 	"ocf:heartbeat:mysql":   {"mariadb.service", "datadir", "/var/lib/mysql"},
 	"ocf:heartbeat:mariadb": {"mariadb.service", "datadir", "/var/lib/mysql"},
 	"ocf:heartbeat:galera":  {"mariadb.service", "datadir", "/var/lib/mysql"},

@@ -28,6 +28,8 @@ var failoverTests = map[string]struct{ file, test string }{
 	"lvm":                   {"internal/lab/vmtest/lvm_test.go", "TestStorageLVM"},
 	"mariadb-replica":       {"hosts/acceptance_mariadb_test.go", "TestMariaDB"},
 	"mariadb-two-primaries": {"hosts/acceptance_primaries_test.go", "TestTwoPrimaries"},
+	"mysql-replica":         {"hosts/acceptance_mysql_test.go", "TestMySQL"},
+	"mysql-two-primaries":   {"hosts/acceptance_mysql_test.go", "TestMySQLTakesOverTwoPrimaries"},
 	"nfs":                   {"internal/lab/vmtest/nfs_test.go", "TestStorageNFS"},
 	"nfs-ganesha":           {"hosts/acceptance_nfs_test.go", "TestNFS"},
 	"postgres":              {"internal/lab/templates_test.go", "TestTemplatesFailOver"},

@@ -22,6 +22,7 @@ const (
 // agentServers have the parameter that names the server, with its default on Debian.
 var agentServers = map[string]struct{ prefix, param, value string }{
 	"holdfast:mariadb":      {dataPrefix, "data", "/var/lib/mysql"},
+	"holdfast:mysql":        {dataPrefix, "data", "/var/lib/mysql"},
 	"ocf:heartbeat:nginx":   {serverPrefix, "configfile", "/etc/nginx/nginx.conf"},
 	"ocf:heartbeat:apache":  {serverPrefix, "configfile", "/etc/apache2/apache2.conf"},
 	"ocf:heartbeat:redis":   {serverPrefix, "config", "/etc/redis/redis.conf"},

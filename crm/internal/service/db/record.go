@@ -39,15 +39,17 @@ func AllUnfit(st *state.State, resource string, nodes []string) bool {
 var CatchUpAdvice = map[string]string{
 	"postgres": "if that lasts, see pg_stat_replication on the primary; a primary that was started by hand waits for no replica",
 	"mariadb":  "if that lasts, see SHOW SLAVE STATUS there; an idle primary may need one write",
+	"mysql":    "if that lasts, see SHOW REPLICA STATUS there",
+	"redis":    "if that lasts, see INFO replication there",
 }
 
-// ReadReplication reads the record that the agents postgres and mariadb keep in an attribute of the cluster.
+// ReadReplication reads the record that the built-in agents keep in an attribute of the cluster.
 func ReadReplication(st *state.State, c *policy.Resource) apitypes.Replication {
 	var record struct {
 		Primary string
 		May     []string // PostgreSQL
-		With    []string // MariaDB: NODE/RUN
-		Whole   bool     // MariaDB: those have all confirmed commits between them
+		With    []string // the others: NODE/RUN
+		Whole   bool     // the others: those have all confirmed commits between them
 	}
 	if json.Unmarshal([]byte(st.Attributes[c.Type+"-"+c.ID]), &record) != nil {
 		return apitypes.Replication{}
@@ -56,7 +58,7 @@ func ReadReplication(st *state.State, c *policy.Resource) apitypes.Replication {
 	if record.Whole {
 		r.Replicas = confirming(st, c.ID, record.With)
 	}
-	r.Synchronous = len(r.Replicas) > 0 && !Replicates(c, "async")
+	r.Synchronous = len(r.Replicas) > 0 && !Replicates(c, "async") && !trait.Asynchronous.Of(c)
 	return r
 }
 
@@ -76,7 +78,7 @@ func Replicates(c *policy.Resource, mode string) bool {
 	})
 }
 
-// confirming are the nodes of MariaDB's record whose replicas follow the primary. The record also names
+// confirming are the nodes of a record whose replicas follow the primary. The record also names
 // servers that have ended; while it does, no replica is promoted, as such a one may have had the last commit.
 func confirming(st *state.State, resource string, runs []string) []string {
 	var nodes []string

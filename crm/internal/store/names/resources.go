@@ -165,7 +165,7 @@ func ownPort(r *policy.Resource) uint16 {
 		}
 	}
 	if trait.Database.Of(r) {
-		return map[string]uint16{"postgres": 5432, "mariadb": 3306}[r.Type]
+		return map[string]uint16{"postgres": 5432, "mariadb": 3306, "mysql": 3306, "redis": 6379}[r.Type]
 	}
 	return 0
 }

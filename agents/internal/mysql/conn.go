@@ -1,0 +1,95 @@
+package mysql
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+)
+
+// Error numbers of the server.
+const (
+	errTooManyConnections = 1040
+	errAccessDenied       = 1045
+	errNoSupervisor       = 3707
+)
+
+func code(err error) uint16 {
+	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
+		return e.Number
+	}
+	return 0
+}
+
+// conn is one session. It never reconnects, because a new session would lack the variables of the old one.
+type conn struct {
+	pool    *sql.DB
+	session *sql.Conn
+	s       engine.Settings
+}
+
+// Dial uses the socket for the local server.
+func (Dialect) Dial(ctx context.Context, s engine.Settings, address string) (engine.Conn, error) {
+	user, network, target := localUser, "unix", s.Socket
+	if address != "" {
+		user, network, target = remoteUser, "tcp", net.JoinHostPort(address, s.Port)
+	}
+	pool, err := mysqlconn.Open(ctx, user, accountPassword(s.Password), network, target)
+	switch {
+	case code(err) == errAccessDenied:
+		return nil, engine.ErrPassword
+	case code(err) == errTooManyConnections:
+		return nil, fmt.Errorf("%w: %v", engine.ErrBusy, err)
+	case err != nil:
+		return nil, err
+	}
+	session, err := pool.Conn(ctx)
+	if err != nil {
+		return nil, errors.Join(err, pool.Close())
+	}
+	return &conn{pool, session, s}, nil
+}
+
+func (c *conn) Close() { _, _ = c.session.Close(), c.pool.Close() }
+
+func (c *conn) exec(ctx context.Context, statements ...string) error {
+	for _, text := range statements {
+		if _, err := c.session.ExecContext(ctx, text); err != nil {
+			text, _, _ = strings.Cut(text, "'") // a password may follow
+			return fmt.Errorf("%s: %w", text, err)
+		}
+	}
+	return nil
+}
+
+func (c *conn) rows(ctx context.Context, query string) ([]map[string]string, error) {
+	return mysqlconn.Rows(c.session.QueryContext(ctx, query))
+}
+
+// row returns the first row, or nil.
+func (c *conn) row(ctx context.Context, query string) (map[string]string, error) {
+	rows, err := c.rows(ctx, query)
+	return append(rows, nil)[0], err
+}
+
+const systemSchemas = "('mysql', 'sys', 'information_schema', 'performance_schema')"
+
+// Empty accepts the schemas and accounts that an installation creates.
+func (c *conn) Empty(ctx context.Context) (bool, error) {
+	row, err := c.row(ctx, "SELECT 1 FROM information_schema.schemata WHERE schema_name NOT IN "+systemSchemas+
+		" UNION SELECT 1 FROM mysql.user WHERE user NOT LIKE 'mysql.%' AND user NOT IN ('root', 'debian-sys-maint', '"+localUser+"', '"+remoteUser+"')")
+	return row == nil, err
+}
+
+func (c *conn) SetPassword(ctx context.Context, password string) error {
+	c.s.Password = password
+	err := c.exec(ctx, append([]string{"SET sql_log_bin=0", "SET GLOBAL super_read_only=OFF"}, accounts(password)...)...)
+	return errors.Join(err, c.exec(ctx, "SET GLOBAL super_read_only=@@GLOBAL.read_only"))
+}

@@ -1,0 +1,112 @@
+// Package mysql is the [engine.Dialect] of Oracle MySQL.
+//
+// The servers replicate by GTID and semi-synchronously (AFTER_SYNC), without a timeout. A server starts with
+// super_read_only and offline_mode, so that clients cannot read transactions that its crash recovery has committed.
+// The agent creates its own accounts at every start, outside the binary log, and needs no root password.
+//
+// The assumptions are documented in the MySQL Reference Manual under "Semisynchronous Replication",
+// "GTID Format and Storage", "Cloning Remote Data", CHANGE REPLICATION SOURCE TO, init_file and offline_mode.
+package mysql
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// Dialect implements [engine.Dialect] and [engine.Copier].
+type Dialect struct{}
+
+// Product describes MySQL.
+func (Dialect) Product() engine.Product {
+	return engine.Product{
+		Metadata: agents.Metadata{
+			Name: "mysql", Short: "a MySQL primary with replicas",
+			Long: "Runs Oracle MySQL on each node of a promotable clone, with GTIDs and lossless semi-synchronous replication. New replicas are cloned from the primary.",
+			Parameters: []agents.Parameter{
+				{Name: "listen", Type: "string", Short: "replaces bind-address in the server's configuration; * is all addresses"},
+				{Name: "patience", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues alone"},
+			},
+		},
+		Versions: replicated.Versions{Product: "MySQL", Oldest: "8.0.26", Newest: "9"},
+		Unit:     program.Unit{Names: []string{"mysql.service", "mysqld.service"}, Packaged: "LimitNOFILE=10000 LimitNOFILESoft=10000"},
+		Port:     "3306", Password: "replication-password", Modes: []string{replicated.Sync, replicated.Strict},
+	}
+}
+
+// dictionary is a file that every data directory has.
+const dictionary = "mysql.ibd"
+
+// HasData is false for the remains of an interrupted first copy.
+func (Dialect) HasData(dir string) bool { return replicated.Complete(dir, dictionary) }
+
+// Identity is that of the system schema's directory.
+func (Dialect) Identity(dir string) string { return replicated.Identity(filepath.Join(dir, "mysql")) }
+
+// installation is mysqld with the administrator's configuration.
+type installation struct {
+	command []string
+	options map[string]string // with dashes in the names
+}
+
+func inspect(ctx context.Context, s engine.Settings) (installation, error) {
+	path, err := s.Program("mysqld")
+	in := installation{[]string{path}, map[string]string{}}
+	if err != nil {
+		return in, err
+	}
+	if s.Config != "" {
+		in.command = append(in.command, "--defaults-file="+s.Config)
+	}
+	out, err := in.run(ctx, s, "--print-defaults")
+	for _, word := range strings.Split(strings.ReplaceAll(out, "\n", " "), " --")[1:] {
+		name, value, _ := strings.Cut(strings.TrimSpace(word), "=")
+		in.options[strings.TrimPrefix(strings.ReplaceAll(name, "_", "-"), "loose-")] = value
+	}
+	return in, err
+}
+
+func (in installation) run(ctx context.Context, s engine.Settings, args ...string) (string, error) {
+	return s.Owner.Tell(ctx, in.command[0], slices.Concat(in.command[1:], args)...)
+}
+
+// Inspect checks the program and its configuration.
+func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error) {
+	in, err := inspect(ctx, s)
+	if err != nil {
+		return "", err
+	}
+	out, err := s.Owner.Tell(ctx, in.command[0], "--no-defaults", "--version")
+	_, version, _ := strings.Cut(out, " Ver ")
+	version, _, _ = strings.Cut(version, " ")
+	for _, name := range mapkeys.Sorted(in.options) {
+		if replicated.Named(name, "replicate-*", "binlog-*-db", "skip-log-bin", "disable-log-bin", "skip-networking", "group-replication-group-name") {
+			err = fmt.Errorf("the option %s would keep transactions from the replicas: remove it from MySQL's configuration", name)
+		}
+	}
+	twin := slices.IndexFunc(s.Peers, func(node string) bool { return mysqlconn.ServerID(node) == mysqlconn.ServerID(s.Node) })
+	switch listen, dir := cmp.Or(s.Params["listen"], in.options["bind-address"], "*"), in.options["datadir"]; {
+	case strings.Contains(version, "MariaDB"):
+		return "", fmt.Errorf(`%s is MariaDB: use resource "mariadb", or set bin to the directory of MySQL`, in.command[0])
+	case twin >= 0:
+		err = fmt.Errorf("the node names %s and %s give the same server_id: rename one node", s.Node, s.Peers[twin])
+	case replicated.OnlyLoopback(listen) && !replicated.OnlyLoopback(s.Address):
+		err = fmt.Errorf(`the server would listen on %s only: set listen = "*"`, listen)
+	case dir != "" && d.HasData(dir) && filepath.Clean(dir) != s.Data && s.Params["data"] == "":
+		err = fmt.Errorf("the data is in %s: set the parameter data to that directory", dir)
+	case !d.HasData(s.Data) && replicated.Occupied(s.Data, dictionary) != "":
+		err = errors.New(replicated.Occupied(s.Data, dictionary))
+	}
+	return version, err
+}

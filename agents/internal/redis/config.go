@@ -1,0 +1,51 @@
+package redis
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// ownConfig is the administrator's part of the configuration.
+func ownConfig(s engine.Settings) string {
+	if s.Config == "" {
+		return s.Params["settings"]
+	}
+	return "include " + quote(s.Config) + "\n" + s.Params["settings"]
+}
+
+// readConfig returns the last value of each directive in a text and its includes. The server reports syntax errors.
+func readConfig(text string) map[string]string {
+	values, seen := map[string]string{}, map[string]bool{}
+	var read func(text string)
+	read = func(text string) {
+		for line := range strings.Lines(text) {
+			words := strings.Fields(line)
+			if len(words) > 1 && strings.ContainsAny(words[1][:1], `"'`) {
+				words, _ = program.Words(strings.TrimSpace(line))
+			}
+			if len(words) < 2 {
+				continue
+			}
+			name := strings.ToLower(words[0])
+			if values[name] = strings.Join(words[1:], " "); name == "include" && !seen[words[1]] {
+				seen[words[1]] = true
+				files, _ := filepath.Glob(words[1])
+				for _, file := range files {
+					included, _ := os.ReadFile(file)
+					read(string(included))
+				}
+			}
+		}
+	}
+	read(text)
+	return values
+}
+
+// quote makes any text one value of a configuration file.
+func quote(text string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "\x00", `\x00`).Replace(text) + `"`
+}

@@ -1,0 +1,187 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+
+	redigo "github.com/gomodule/redigo/redis"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+)
+
+// readOnly is the value of min-replicas-to-write on every server but the primary.
+const readOnly = "1000000"
+
+type conn struct {
+	server redigo.Conn
+	s      engine.Settings
+}
+
+// Dial logs in as the default user.
+func (Dialect) Dial(ctx context.Context, s engine.Settings, address string) (engine.Conn, error) {
+	server, err := redigo.DialContext(ctx, "tcp", net.JoinHostPort(cmp.Or(address, s.Address), s.Port))
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{server, s}
+	if _, err := c.do(ctx, "AUTH", s.Password); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *conn) Close() { _ = c.server.Close() }
+
+// do runs the words of a command, followed by args. The first word of an error reply is its code.
+func (c *conn) do(ctx context.Context, command string, args ...any) (any, error) {
+	words := strings.Fields(command)
+	reply, err := redigo.DoContext(c.server, ctx, words[0], redigo.Args{}.AddFlat(words[1:]).Add(args...)...)
+	if refusal, ok := errors.AsType[redigo.Error](err); ok {
+		switch code, _, _ := strings.Cut(string(refusal), " "); {
+		case code == "WRONGPASS":
+			err = engine.ErrPassword
+		case code == "LOADING" || code == "BUSY" || command == "AUTH": // maxclients has no code
+			err = fmt.Errorf("%w: %v", engine.ErrBusy, refusal)
+		}
+	}
+	return reply, err
+}
+
+func (c *conn) run(ctx context.Context, commands ...string) error {
+	for _, command := range commands {
+		if _, err := c.do(ctx, command); err != nil {
+			return fmt.Errorf("%s: %w", command, err)
+		}
+	}
+	return nil
+}
+
+func (c *conn) info(ctx context.Context) (map[string]string, error) {
+	text, err := redigo.String(c.do(ctx, "INFO"))
+	fields := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
+	}
+	if fields["loading"] == "1" {
+		err = fmt.Errorf("%w loading its data", engine.ErrBusy)
+	}
+	return fields, err
+}
+
+// number reads a field of INFO. A missing field is 0.
+func number(text string) int {
+	n, _ := strconv.Atoi(text)
+	return n
+}
+
+func (c *conn) State(ctx context.Context) (engine.State, error) {
+	config, err := redigo.StringMap(c.do(ctx, "CONFIG GET *replica*"))
+	if err != nil {
+		return engine.State{}, err
+	}
+	f, err := c.info(ctx)
+	at := strings.Join([]string{f["master_replid"], f["master_repl_offset"], f["master_replid2"], f["second_repl_offset"]}, " ")
+	s := engine.State{
+		ID: "run_id " + f["run_id"], Writable: f["role"] == "master" && config["min-replicas-to-write"] != readOnly,
+		Received: at, Applied: at, Priority: number(config["replica-priority"]), Status: f,
+		Linked: f["master_link_status"] == "up" && number(f["master_last_io_seconds_ago"]) <= 3,
+	}
+	if f["master_port"] != "0" {
+		s.Source, s.LinkError = f["master_host"], "the link is down; see the server's log"
+	}
+	if f["master_sync_in_progress"] == "1" {
+		s.LinkError = "a full copy is in progress"
+	}
+	for n := range number(f["connected_slaves"]) {
+		replica, _ := url.ParseQuery(strings.ReplaceAll(f[fmt.Sprint("slave", n)], ",", "&"))
+		if replica.Get("state") == "online" && number(replica.Get("lag")) <= 3 {
+			s.Replicas++
+		}
+	}
+	s.Waits = s.Replicas > 0 // it is the clients that wait, with WAIT
+	return s, err
+}
+
+func (c *conn) Enforce(ctx context.Context, own engine.State) error {
+	if !own.Writable {
+		return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly, "CONFIG SET replica-read-only yes")
+	}
+	return c.run(ctx, "CONFIG SET appendonly yes", "CONFIG SET min-replicas-to-write "+c.minReplicas())
+}
+
+func (c *conn) minReplicas() string {
+	if c.s.Replication == replicated.Strict {
+		return "1"
+	}
+	return "0"
+}
+
+func (c *conn) Empty(ctx context.Context) (bool, error) {
+	text, err := redigo.String(c.do(ctx, "INFO keyspace"))
+	return !strings.Contains(text, "keys="), err
+}
+
+// Prepare returns when the append-only file is complete. After a full copy, the file has the old data until then.
+func (c *conn) Prepare(ctx context.Context) error {
+	if _, err := c.info(ctx); err != nil {
+		return err
+	}
+	if err := c.run(ctx, "CONFIG SET appendonly yes"); err != nil {
+		return err
+	}
+	return engine.Await(ctx, c, func(s engine.State) bool {
+		return s.Status["aof_rewrite_in_progress"] == "0" && s.Status["aof_rewrite_scheduled"] == "0"
+	})
+}
+
+func (c *conn) Follow(ctx context.Context, address string) error {
+	if _, err := c.do(ctx, "CONFIG SET masterauth", c.s.Password); err != nil {
+		return err
+	}
+	return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly, "REPLICAOF "+address+" "+c.s.Port)
+}
+
+func (c *conn) Detach(ctx context.Context) error { return c.run(ctx, "REPLICAOF 127.0.0.1 0") }
+
+func (c *conn) Offer(ctx context.Context) error {
+	return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly, "REPLICAOF NO ONE")
+}
+
+func (c *conn) Promote(ctx context.Context) error {
+	return c.run(ctx, "REPLICAOF NO ONE", "CONFIG SET min-replicas-to-write "+c.minReplicas())
+}
+
+// Demote pauses writes, which also stops expiry and eviction. The pause outlasts any demotion.
+func (c *conn) Demote(ctx context.Context, drain func()) error {
+	if err := c.run(ctx, "CLIENT PAUSE 60000 WRITE", "CONFIG SET min-replicas-to-write "+readOnly); err != nil {
+		return err
+	}
+	drain()
+	return c.run(ctx, "REPLICAOF 127.0.0.1 0", "CLIENT KILL TYPE normal", "CLIENT KILL TYPE pubsub", "CLIENT UNPAUSE")
+}
+
+// Wait has nothing to set: each client decides whether it waits.
+func (*conn) Wait(context.Context, bool) error { return nil }
+
+// Lag has no time, because Redis does not measure one.
+func (c *conn) Lag(ctx context.Context, replica engine.State) (replicated.Lag, bool) {
+	f, err := c.info(ctx)
+	behind := number(f["master_repl_offset"]) - number(replica.Status["master_repl_offset"])
+	return replicated.Lag{Bytes: uint64(max(0, behind))}, err == nil
+}
+
+func (c *conn) SetPassword(ctx context.Context, password string) error {
+	_, err1 := c.do(ctx, "CONFIG SET masterauth", password)
+	_, err2 := c.do(ctx, "CONFIG SET requirepass", password)
+	c.s.Password = password
+	return errors.Join(err1, err2)
+}

@@ -1,0 +1,139 @@
+// Package redis is the [engine.Dialect] of Redis and Valkey.
+//
+// Redis has no read-only switch, so every server but the primary demands an impossible number of replicas for a write.
+// A detached server is a replica of port 0: it keeps its position, expires no keys and feeds no other replica.
+//
+// The assumptions are documented at redis.io under "Redis replication", "Redis persistence", INFO and CLIENT PAUSE.
+package redis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// Dialect implements [engine.Dialect].
+type Dialect struct{}
+
+// Product describes Redis.
+func (Dialect) Product() engine.Product {
+	return engine.Product{
+		Metadata: agents.Metadata{
+			Name: "redis", Short: "a Redis or Valkey primary with replicas",
+			Long: "Runs Redis or Valkey on each node of a promotable clone. A write that WAIT 1 has confirmed survives the loss of any one node. Clients log in with the parameter password.",
+			Parameters: []agents.Parameter{
+				{Name: "settings", Type: "string", Short: "lines of configuration that follow those of the file in config"},
+				{Name: "appendfsync", Type: "select", Options: []string{"always", "everysec"}, Default: "always", Short: "everysec is faster, but a primary that returns from a power cut may lack its last second of writes"},
+			},
+		},
+		Versions: replicated.Versions{Product: "Redis or Valkey", Oldest: "6.2", Newest: "9"},
+		Unit:     program.Unit{Names: []string{"redis-server.service", "redis.service", "valkey-server.service", "valkey.service"}, Packaged: "LimitNOFILE=65535 LimitNOFILESoft=65535 UMask=0007"},
+		Port:     "6379", Password: "password", Modes: []string{"async", replicated.Strict}, Volatile: true,
+	}
+}
+
+// find returns the first path in dir that matches one of the patterns, or "".
+func find(dir string, patterns ...string) string {
+	for _, pattern := range patterns {
+		if found, _ := fs.Glob(os.DirFS(dir), pattern); len(found) > 0 {
+			return filepath.Join(dir, found[0])
+		}
+	}
+	return ""
+}
+
+const manifest = "*/*.manifest" // of the append-only files, since Redis 7
+
+func hasAOF(dir string) bool { return find(dir, manifest, "*.aof") != "" }
+
+func isMember(dir string) bool { return replicated.MemberOf(dir) != "" }
+
+// HasData ignores the snapshots of a member, which are older than its append-only file was.
+func (Dialect) HasData(dir string) bool {
+	return hasAOF(dir) || !isMember(dir) && find(dir, "*.rdb") != ""
+}
+
+// Identity is that of the append-only directory. Redis 6 has no file that it never replaces.
+func (Dialect) Identity(dir string) string {
+	if path := find(dir, manifest); path != "" {
+		return replicated.Identity(filepath.Dir(path))
+	}
+	return replicated.Identity(filepath.Join(dir, replicated.MemberFile))
+}
+
+// Covers compares positions of the form "ID OFFSET PREVIOUS-ID SWITCH". A promotion begins a new replication ID,
+// whose history equals that of the previous ID below the offset SWITCH.
+func (Dialect) Covers(a, b string) bool {
+	var id, previous, otherID string
+	var offset, switched, otherOffset int64
+	_, err1 := fmt.Sscan(a, &id, &offset, &previous, &switched)
+	_, err2 := fmt.Sscan(b, &otherID, &otherOffset)
+	return err1 == nil && err2 == nil && (id == otherID && offset >= otherOffset || previous == otherID && switched > otherOffset)
+}
+
+func server(s engine.Settings) (string, error) {
+	if s.Owner.Name == "valkey" {
+		return s.Program("valkey-server")
+	}
+	return s.Program("redis-server", "valkey-server")
+}
+
+// Inspect checks the program and the configuration file.
+func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error) {
+	path, err := server(s)
+	if err != nil {
+		return "", err
+	}
+	out, err := s.Owner.Tell(ctx, path, "--version")
+	_, version, _ := strings.Cut(out, " v=")
+	version, _, _ = strings.Cut(version, " ")
+	switch c := readConfig(ownConfig(s)); {
+	case err != nil:
+	case c["cluster-enabled"] == "yes":
+		err = errors.New("the agent does not support Redis Cluster: remove cluster-enabled from the configuration")
+	case c["requirepass"] != "" && c["requirepass"] != s.Password:
+		err = errors.New("requirepass in the configuration differs from the parameter password: store it with 'crm secret set', or remove that line")
+	case filepath.IsAbs(c["dir"]) && d.HasData(c["dir"]) && !d.HasData(s.Data) && s.Params["data"] == "":
+		err = fmt.Errorf("the data is in %s: set the parameter data to that directory", c["dir"])
+	case !listens(c["bind"], s.Address):
+		err = fmt.Errorf("the server would not listen on %s: add 'bind * -::*' to the parameter settings", s.Address)
+	}
+	return version, err
+}
+
+func listens(bind, address string) bool {
+	bind = strings.NewReplacer("-", "", "::*", "::").Replace(bind)
+	return bind == "" || replicated.Everywhere(bind) || slices.Contains(strings.Fields(bind), address)
+}
+
+// Command writes the agent's settings into a file, because a command line would show the password.
+func (Dialect) Command(_ context.Context, s engine.Settings) (engine.Command, error) {
+	path, err := server(s)
+	if err := errors.Join(err, os.MkdirAll(s.Data, 0o750), s.Owner.Own(s.Data)); err != nil {
+		return engine.Command{}, err
+	}
+	lines := []string{"# Holdfast rewrites this file at every start.", ownConfig(s)}
+	lines = append(lines, "daemonize no", "supervised no", `pidfile ""`, "dir "+quote(s.Data), "port "+s.Port,
+		"requirepass "+quote(s.Password), "masterauth "+quote(s.Password), "appendfsync "+cmp.Or(s.Params["appendfsync"], "always"),
+		"no-appendfsync-on-rewrite no", "replicaof 127.0.0.1 0", "replica-read-only yes", "replica-serve-stale-data yes",
+		"min-replicas-to-write "+readOnly, "min-replicas-max-lag 3", "repl-ping-replica-period 1", "repl-diskless-sync-delay 0")
+	// With appendonly the server ignores a snapshot. If new data has both files, its configuration knows the newer one.
+	if !hasAOF(s.Data) {
+		lines = append(lines, "appendonly no")
+	} else if isMember(s.Data) || s.Config == "" || find(s.Data, "*.rdb") == "" {
+		lines = append(lines, "appendonly yes")
+	}
+	file := filepath.Join(s.Data, "holdfast.conf")
+	return engine.Command{Args: []string{path, file}, Log: readConfig(ownConfig(s))["logfile"]}, replicated.WriteNote(file, strings.Join(lines, "\n")+"\n", s.Owner.Name)
+}

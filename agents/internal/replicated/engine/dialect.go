@@ -1,0 +1,107 @@
+package engine
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// Dialect is one database product.
+type Dialect interface {
+	Product() Product
+	// HasData reports whether a directory holds the product's files.
+	HasData(dir string) bool
+	// Identity changes when the files in a directory are replaced. See [replicated.Identity].
+	Identity(dir string) string
+	// Covers reports whether position a includes every write of position b. Neither is "".
+	Covers(a, b string) bool
+	// Inspect returns the installed version, or an error if the installation or configuration is unusable.
+	Inspect(context.Context, Settings) (version string, err error)
+	// Command prepares the launch of a read-only server without a source. An empty directory gets an empty database.
+	Command(context.Context, Settings) (Command, error)
+	// Dial connects to the server at a node's address, or with "" to the local one.
+	Dial(ctx context.Context, s Settings, address string) (Conn, error)
+}
+
+// Copier is a [Dialect] whose replicas do not fetch a full copy by themselves.
+type Copier interface {
+	// Copy replaces the data of a stopped server with that of another server. After an error the old data is intact.
+	Copy(ctx context.Context, s Settings, address string) error
+}
+
+// Product holds the constants of a [Dialect].
+type Product struct {
+	// Metadata has the parameters beyond the common ones. Its name is also the default user.
+	agents.Metadata
+	Versions replicated.Versions
+	Unit     program.Unit
+	Port     string
+	Password string   // the name of that parameter
+	Modes    []string // the values of the parameter replication; the first is the default
+	// Volatile means that a server forgets its position when it restarts.
+	Volatile bool
+}
+
+// Command launches a server.
+type Command struct {
+	Args   []string
+	Log    string // the file to which the server logs, if that is not its output
+	Socket string // becomes [Settings.Socket]
+}
+
+// Conn is a connection to a server. Only State, Empty, Detach and Offer are used on other nodes' servers.
+type Conn interface {
+	Close()
+	// Prepare makes the data of a detached server durable, and forgets its source. It runs after a launch, and before a promotion.
+	Prepare(context.Context) error
+	// Enforce restores the settings on which the agent relies.
+	Enforce(ctx context.Context, own State) error
+	State(context.Context) (State, error)
+	// Empty reports whether the server holds no user data.
+	Empty(context.Context) (bool, error)
+	// Follow replicates from an address, and admits readers. Writes that were received earlier are kept.
+	Follow(ctx context.Context, address string) error
+	// Detach stops receiving. The server keeps applying the writes that it has received.
+	Detach(context.Context) error
+	// Offer lets other servers follow a detached replica, until the next Detach.
+	Offer(context.Context) error
+	// Promote makes a detached replica writable. If the product can, its commits wait for a replica.
+	Promote(context.Context) error
+	// Demote stops all writes and disconnects the clients. It calls drain while the replicas are still connected.
+	Demote(ctx context.Context, drain func()) error
+	// Wait sets whether commits wait for a replica.
+	Wait(ctx context.Context, yes bool) error
+	// Lag measures, on a primary, how far a replica is behind.
+	Lag(ctx context.Context, replica State) (lag replicated.Lag, known bool)
+	SetPassword(ctx context.Context, password string) error
+}
+
+// State is a server's report of itself.
+type State struct {
+	ID       string // must differ between servers
+	Writable bool
+	// Positions; "" is none. The server cannot send the writes up to Purged.
+	Received, Applied, Purged string
+
+	Source    string // the address from which a replica receives, or tries to
+	Linked    bool   // the replica receives and applies
+	LinkError string
+	Fault     string // why the replica would not apply all writes
+	Priority  int    // lower values are promoted first, and 0 never
+
+	Replicas int    // how many are connected to a primary
+	Waits    bool   // the primary confirms no write that only it has
+	Waiting  bool   // a commit is waiting now
+	Acks     string // changes with every acknowledgement
+
+	Status map[string]string // for the dialect
+}
+
+// A [Conn] wraps these errors. Both show that the server is alive.
+var (
+	ErrPassword = errors.New("the password is rejected")
+	ErrBusy     = errors.New("the server is busy")
+)

@@ -1,0 +1,152 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// takeoverTime is how long a crashed primary leaves the promotion to its replicas. They may all be banned.
+const takeoverTime = 10 * time.Second
+
+func (i *instance) validate(ctx context.Context) (err error) {
+	s := i.s
+	if i.cluster != nil && i.req.Action == agents.ValidateAll {
+		if err := replicated.CheckFirst(i.cluster, s.first); err != nil {
+			return err
+		}
+	}
+	if s.Owner, err = replicated.OwnerOf(s.user); err == nil && s.Config != "" {
+		_, err = os.Stat(s.Config)
+	}
+	if err != nil {
+		return replicated.Says(agents.ErrInstalled, "%v", err)
+	}
+	version, err := i.dialect.Inspect(ctx, s)
+	switch why := i.product.Versions.Refuses(version, s.untested); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case why != "" && (version != "" || err == nil):
+		return replicated.Unstartable(why)
+	case err != nil:
+		return replicated.Unstartable(err.Error())
+	case s.Password == "":
+		return replicated.Says(agents.ErrInstalled, `parameter %[1]s is missing: write %[1]s = secret("NAME")`, i.product.Password)
+	}
+	return nil
+}
+
+// start launches a read-only server. It returns early if the launch has to wait, so that no promotion waits for it.
+func (i *instance) start(ctx context.Context) error {
+	if i.process().Lives() {
+		return nil
+	}
+	j := i.jobs.Begin(i.Log, func(ctx context.Context, j *replicated.Job) error {
+		i.hung.Store(false)
+		i.trouble.Is("")
+		if err := errors.Join(i.family.Kill(ctx), i.unregister(ctx)); err != nil {
+			return err
+		}
+		if err := replicated.PutBack(i.Data); err != nil {
+			return err
+		}
+		if err := i.awaitTakeover(ctx, j); err != nil {
+			return err
+		}
+		if err := i.validate(ctx); err != nil {
+			return err
+		}
+		return i.launch(ctx)
+	})
+	select {
+	case <-j.Done():
+		i.jobs.Drop() // later monitors report the process
+		return j.Err()
+	case <-j.Long():
+		return replicated.Remarks(j.Doing())
+	case <-ctx.Done():
+		return fmt.Errorf("the server does not answer yet: see %s", i.logFile())
+	}
+}
+
+// awaitTakeover delays the launch of the last primary while a replica takes over, or while its data is missing.
+func (i *instance) awaitTakeover(ctx context.Context, j *replicated.Job) error {
+	for began := time.Now(); ; {
+		switch rec, err := i.record(); {
+		case err != nil || rec.Primary != i.Node:
+			return err
+		case i.Replaceable(rec) && time.Since(began) < takeoverTime:
+			j.Now(true, "the former primary waits until a replica has taken over")
+		case !i.HasData(i.Data):
+			j.Now(true, "%v", i.lostData())
+		default:
+			return nil
+		}
+		if err := replicated.Pause(ctx, 100*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+func (i *instance) stop(ctx context.Context) error {
+	defer i.lock()()
+	i.jobs.Drop()
+	if err := i.terminate(ctx, i.req.Timeout*3/4); err != nil {
+		return err
+	}
+	i.copyError.Store(nil)
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_ = i.unregister(ctx) // fails without quorum; the next start repeats it
+	return nil
+}
+
+func (i *instance) monitor(ctx context.Context) error {
+	i.TellData(ctx)
+	if j := i.jobs.Current(); j != nil && !j.Ended() {
+		return replicated.Says(agents.Degraded, "%s", j.Doing())
+	} else if j != nil && j.Err() != nil {
+		return j.Err()
+	}
+	if !i.process().Lives() {
+		return replicated.NoServer(i.req, i.family)
+	}
+	limit := min(i.s.responseTimeout, i.req.Timeout*9/10)
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	began := time.Now()
+	c, own, err := i.local(limited)
+	if err == nil || time.Since(began) > limit*9/10 { // a cancelled monitor shows nothing
+		i.hung.Store(err != nil)
+	}
+	trouble := i.trouble.Lasts()
+	switch j := i.jobs.Current(); {
+	case err == nil:
+		c.Close()
+	case j != nil && !j.Ended(): // the watch has just stopped the server for a copy
+		return replicated.Says(agents.Degraded, "%s", j.Doing())
+	case i.hung.Load():
+		return fmt.Errorf("the server has not answered for %v (parameter response-timeout)", limit)
+	case errors.Is(err, ErrBusy) || errors.Is(err, ErrPassword):
+		own.Writable, trouble = i.cluster.Attribute(i.Node, "master-"+i.Resource) == replicated.PrimaryScore, "the agent cannot query the server: "+err.Error()
+	default:
+		return err
+	}
+	healthy, degraded := agents.OK, agents.Degraded
+	if own.Writable {
+		if err := i.Stalled(ctx, cmp.Or(replicated.NoRoom(i.Data), i.alone.Lasts())); err != nil {
+			return err
+		}
+		healthy, degraded = agents.RunningMaster, agents.DegradedMaster
+	}
+	if trouble != "" {
+		return replicated.Says(degraded, "%s", trouble)
+	}
+	return replicated.Says(healthy, "")
+}

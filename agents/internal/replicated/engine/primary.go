@@ -1,0 +1,87 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
+
+// lead keeps the record and the primary's waiting for replicas consistent. remote limits queries to other nodes.
+func (i *instance) lead(ctx, remote context.Context, c Conn, rec record, own State) error {
+	if !own.Waits || own.Replicas > 0 && (!own.Waiting || own.Acks != i.acks) || i.progressed.IsZero() {
+		i.progressed = time.Now()
+	}
+	i.acks = own.Acks
+	i.alone.Note(i.s.Replication == replicated.Strict && own.Replicas == 0)
+	scene := replicated.Scene{
+		Me: i.Node, System: rec.System, Data: rec.Data, Record: rec, Runs: i.Runs(),
+		Waits: own.Waits, Stuck: time.Since(i.progressed), SyncTimeout: i.s.patience, Mode: i.s.Replication,
+	}
+	if own.Replicas > 0 && (scene.Asks() || !own.Waits) {
+		scene.Caught = i.caughtUp(remote, rec, own.Applied)
+		scene.Ready = scene.Caught
+	}
+	switch step := replicated.Next(scene); {
+	case step.Write != nil:
+		if scene.Caught {
+			step.Write.End = own.Applied
+		}
+		return i.write(ctx, *step.Write)
+	case step.Wait != nil:
+		return c.Wait(ctx, *step.Wait)
+	}
+	return nil
+}
+
+// demote makes the server read-only. If that fails, it kills the server: a shutdown could confirm waiting commits.
+func (i *instance) demote(ctx context.Context) error {
+	if i.hung.Load() || !i.process().Lives() {
+		return i.terminate(ctx, 0)
+	}
+	defer i.lock()()
+	defer i.Resign(ctx)
+	limited, cancel := context.WithTimeout(ctx, min(i.s.responseTimeout+drainTime, i.req.Timeout/2))
+	defer cancel()
+	c, own, err := i.local(limited)
+	if err == nil {
+		defer c.Close()
+		if own.Writable {
+			err = c.Demote(limited, func() { i.drain(limited, c) })
+		}
+	}
+	if err != nil {
+		return cmp.Or(i.terminate(ctx, 0), replicated.Remarks("the server did not become read-only, and was killed: "+err.Error()))
+	}
+	return nil
+}
+
+// drainTime limits the wait of a demotion for the replicas.
+const drainTime = 5 * time.Second
+
+// drain waits until a replica has all writes. If none has, the record allows only this node to be promoted.
+func (i *instance) drain(ctx context.Context, c Conn) {
+	rec, err := i.record()
+	if err != nil || rec.Primary != i.Node {
+		return
+	}
+	own, err := c.State(ctx)
+	limited, cancel := context.WithTimeout(ctx, drainTime)
+	defer cancel()
+	rec.Whole, rec.End = false, cmp.Or(own.Applied, rec.End)
+	for err == nil && len(i.recorded(rec)) > 0 {
+		if rec.Whole = i.caughtUp(limited, rec, rec.End); rec.Whole {
+			rec.With = lists.Filter(i.Runs(), func(run string) bool { return slices.Contains(rec.With, run) })
+			break
+		}
+		err = replicated.Pause(limited, 20*time.Millisecond)
+	}
+	ctx, cancel = context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if err := i.write(ctx, rec); err != nil { // without quorum this is a failover, for which the old record holds
+		i.Log.Warn("cannot record the final position", "error", err)
+	}
+}

@@ -1,0 +1,164 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/proc"
+)
+
+// process describes the last server that was launched. It is stored in the run directory, for a restarted daemon.
+type process struct {
+	proc.Stat
+	Port, Socket string
+	Password     string // may be older than the parameter
+	Log          replicated.ServerLog
+}
+
+func (i *instance) runFile() string { return filepath.Join(i.cfg.RunDir, i.Name+".json") }
+
+// process returns the zero value without a readable file. Any server then counts as a leftover process.
+func (i *instance) process() (p process) {
+	text, _ := os.ReadFile(i.runFile())
+	_ = json.Unmarshal(text, &p)
+	return p
+}
+
+func (i *instance) save(p process) error {
+	text, _ := json.Marshal(p) // all fields can be encoded
+	return durable.WriteFile(i.runFile(), text, 0o600)
+}
+
+func (i *instance) logFile() string { return filepath.Join(i.cfg.LogDir, i.Name+".log") }
+
+// withOwner returns the settings for running the product's programs.
+func (i *instance) withOwner() (s Settings, err error) {
+	s = i.s
+	s.Owner, err = replicated.OwnerOf(s.user)
+	s.Owner.Mark, s.Owner.Unit = i.family.Mark, i.product.Unit
+	s.Output = logfile.Choose(i.logFile(), filepath.Join(i.cfg.RunDir, i.Name+".log"))
+	return s, errors.Join(err, os.MkdirAll(i.cfg.RunDir, 0o700))
+}
+
+// Launch starts a server, and returns a connection once the server answers.
+func Launch(ctx context.Context, d Dialect, s Settings, cmd Command) (Conn, error) {
+	log := replicated.LogFromNow(cmp.Or(cmd.Log, s.Output))
+	output := replicated.LogFromNow(s.Output)
+	exited, err := s.Owner.Launch(s.Output, cmd.Args[0], cmd.Args[1:]...)
+	if err != nil {
+		return nil, err
+	}
+	s.Socket = cmd.Socket
+	for {
+		c, err := d.Dial(ctx, s, "")
+		if err == nil {
+			if err = c.Prepare(ctx); err == nil {
+				return c, nil
+			}
+			if c.Close(); !errors.Is(err, ErrBusy) {
+				return nil, err
+			}
+		}
+		if errors.Is(err, ErrPassword) {
+			return nil, fmt.Errorf("cannot log in to the new server: %w; %s", err, lastWords(log))
+		}
+		select {
+		case how := <-exited:
+			if len(log.Lines()) == 0 {
+				log = output
+			}
+			return nil, replicated.EndedAtOnce(how, lastWords(log))
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+}
+
+func lastWords(log replicated.ServerLog) string {
+	lines := log.Lines()
+	if failures := lists.Filter(lines, func(line string) bool { return strings.Contains(line, "[ERROR]") }); len(failures) > 0 {
+		lines = failures
+	}
+	return log.Quote(lines[max(0, len(lines)-3):]...)
+}
+
+func (i *instance) launch(ctx context.Context) error {
+	s, err := i.withOwner()
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp", net.JoinHostPort(s.Address, s.Port))
+	if err != nil {
+		return fmt.Errorf("%w: if %s runs, stop and disable it", err, i.product.Unit.Names[0])
+	}
+	listener.Close()
+	cmd, err := i.dialect.Command(ctx, s)
+	if err != nil {
+		return err
+	}
+	p := process{Port: s.Port, Socket: cmd.Socket, Password: s.Password, Log: replicated.LogFromNow(cmp.Or(cmd.Log, s.Output))}
+	c, err := Launch(ctx, i.dialect, s, cmd)
+	if err != nil {
+		return err
+	}
+	c.Close()
+	members, err := i.family.Members()
+	for _, p.Stat = range members {
+		if p.Parent == os.Getpid() {
+			return i.save(p)
+		}
+	}
+	return cmp.Or(err, errors.New("the server has exited: "+lastWords(p.Log)))
+}
+
+// terminate stops the server and its children. It kills them after grace, or immediately if the server hangs.
+func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
+	p := i.process()
+	for until := time.Now().Add(grace); p.Lives() && !i.hung.Load() && ctx.Err() == nil && time.Now().Before(until); {
+		proc.Signal([]proc.Stat{p.Stat}, syscall.SIGTERM) // repeated, because Redis ignores it while it writes its first AOF
+		replicated.AwaitEnd(ctx, p.PID, time.Second)
+	}
+	if p.Lives() {
+		i.Log.Warn("killing the server")
+	}
+	return i.family.Kill(ctx)
+}
+
+// local connects to this node's server, and reads its state.
+func (i *instance) local(ctx context.Context) (Conn, State, error) {
+	p, s := i.process(), i.s
+	s.Port, s.Socket, s.Password = p.Port, p.Socket, p.Password
+	c, own, err := i.dial(ctx, s, "")
+	if errors.Is(err, ErrPassword) && i.s.Password != p.Password { // the password is just being changed
+		s.Password = i.s.Password
+		return i.dial(ctx, s, "")
+	}
+	return c, own, err
+}
+
+func (i *instance) dial(ctx context.Context, s Settings, address string) (Conn, State, error) {
+	c, err := i.dialect.Dial(ctx, s, address)
+	if err != nil {
+		return nil, State{}, err
+	}
+	state, err := c.State(ctx)
+	if err != nil {
+		c.Close()
+		return nil, state, err
+	}
+	return c, state, nil
+}

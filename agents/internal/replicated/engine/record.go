@@ -1,0 +1,93 @@
+package engine
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/durable"
+)
+
+type record = replicated.Record
+
+// Files in the data directory. Each holds the System of the record for which it applies.
+const (
+	primaryFile  = "holdfast.primary"  // the data may contain writes that no replica acknowledged
+	divergedFile = "holdfast.diverged" // the data has writes that the primary lacks
+)
+
+func (i *instance) noted(file string, rec record) bool {
+	text, err := os.ReadFile(filepath.Join(i.Data, file))
+	return err == nil && strings.TrimSpace(string(text)) == rec.System
+}
+
+func (i *instance) note(file string, rec record) error {
+	if i.noted(file, rec) {
+		return nil
+	}
+	return errors.Join(replicated.WriteNote(filepath.Join(i.Data, file), rec.System+"\n", i.s.user), durable.SyncDir(i.Data))
+}
+
+func (i *instance) attribute(suffix string) string { return i.product.Name + "-" + suffix }
+
+// record returns the database's record. A renamed resource uses that of its former name until its next promotion.
+func (i *instance) record() (record, error) {
+	owner := i.Instance
+	if i.cluster.Attribute("", i.attribute(i.Name)) == "" {
+		owner.Name = i.cluster.Attribute("", i.attribute("system-"+replicated.MemberOf(i.Data)))
+		if owner.Name == "" || len(owner.Runs()) > 0 || owner.RunOn(i.Node) != "" { // a copy for a second resource
+			return record{}, nil
+		}
+	}
+	return replicated.Recall(i.cluster, i.attribute(owner.Name), func(r record) string { return r.Primary })
+}
+
+func (i *instance) write(ctx context.Context, rec record) error {
+	if err := replicated.Write(ctx, i.cluster, i.attribute(i.Name), rec); err != nil {
+		return err
+	}
+	return replicated.Mention(ctx, i.cluster, "", i.attribute("system-"+rec.System), i.Name)
+}
+
+// register announces this server's run. The primary then adds the run to the record.
+func (i *instance) register(ctx context.Context) error {
+	if i.RunOn(i.Node) != "" {
+		return nil
+	}
+	return i.cluster.SetAttribute(ctx, i.Node, i.Name+"-server", rand.Text()[:12])
+}
+
+// unregister announces that this server no longer acknowledges writes, serves readers or wants a promotion.
+func (i *instance) unregister(ctx context.Context) error {
+	return errors.Join(i.Score(ctx, ""), i.Serves(ctx, false), i.NotDetached(ctx), i.Flag(ctx, "stalled", false), i.Flag(ctx, "server", false))
+}
+
+// covers reports whether position p is known to include position q.
+func (a *Agent) covers(p, q string) bool { return p != "" && q != "" && a.dialect.Covers(p, q) }
+
+// reached is covers for a position that need not exist.
+func (a *Agent) reached(p, q string) bool { return q == "" || a.covers(p, q) }
+
+type position struct {
+	agent *Agent
+	text  string
+}
+
+func (p position) Covers(q position) bool { return p.agent.reached(p.text, q.text) }
+
+// replaced returns an error if the last primary no longer has the data that the record describes.
+func (i *instance) replaced(rec record, own State) error {
+	if rec.Data == i.dialect.Identity(i.Data) && i.noted(primaryFile, rec) && (i.product.Volatile || i.reached(own.Applied, rec.End)) {
+		return nil
+	}
+	return i.lostData()
+}
+
+func (i *instance) lostData() error {
+	return fmt.Errorf(`%s lacks the data that %s had as the primary: put that data back, or see "Choosing the primary manually" in the manual`, i.Data, i.Node)
+}

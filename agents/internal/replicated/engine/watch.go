@@ -1,0 +1,222 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
+
+const (
+	roundEvery  = 250 * time.Millisecond // queries this node's server
+	surveyEvery = 2 * time.Second        // queries the other servers
+)
+
+// watch maintains one process of a server.
+type watch struct {
+	*instance
+	emit func(agents.Event)
+	conn Conn
+
+	surveying   bool
+	surveyed    time.Time
+	current     bool  // the server has caught up with a primary
+	rejected    error // the last result of admit
+	unreachable error // from the last survey
+	reported    string
+}
+
+// Watch reports the exit of a server immediately, and maintains its replication.
+func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
+	s, problems := a.read(req.Params)
+	if err := replicated.Watchable(a.cluster, problems); err != nil {
+		return err
+	}
+	i := a.instance(req, s)
+	i.latest.CompareAndSwap(nil, &i.s)
+	for reported := -1; ctx.Err() == nil; {
+		switch j, p := i.jobs.Current(), i.process(); {
+		case j != nil && !j.Ended():
+			select {
+			case <-j.Done():
+				emit(agents.NewEvent(req.Resource, "%v", cmp.Or[any](j.Err(), "the server has started")))
+			case <-ctx.Done():
+			}
+		case p.Lives():
+			(&watch{instance: a.instance(req, s), emit: emit, current: i.Flagged(i.Node, "serves")}).run(ctx, p)
+		case p.PID != reported:
+			reported = p.PID
+			emit(agents.NewEvent(req.Resource, "the server has exited; see %s", cmp.Or(p.Log.Path, i.logFile())))
+			limited, cancel := context.WithTimeout(ctx, time.Second)
+			_ = i.unregister(limited) // a stop repeats this, but none follows in maintenance
+			cancel()
+		default:
+			_ = replicated.Pause(ctx, 50*time.Millisecond)
+		}
+	}
+	return nil
+}
+
+// run returns when the process exits.
+func (w *watch) run(ctx context.Context, p process) {
+	ctx, cancel := context.WithCancel(ctx)
+	var group sync.WaitGroup
+	defer group.Wait()
+	defer w.disconnect()
+	group.Go(func() {
+		defer cancel()
+		for ctx.Err() == nil && p.Lives() {
+			replicated.AwaitEnd(ctx, p.PID, time.Second)
+		}
+	})
+	wake := make(chan struct{}, 1)
+	group.Go(func() { w.wakeOnChange(ctx, wake) })
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-wake:
+		case <-time.After(roundEvery):
+		}
+		w.round(ctx)
+		if now := cmp.Or(w.alone.Lasts(), w.trouble.Lasts()); now != w.reported { // asks for a monitor
+			w.reported = now
+			w.emit(agents.NewEvent(w.Resource, "%s", cmp.Or(now, "the replication works again")))
+		}
+	}
+}
+
+// wakeOnChange begins a new round when the record, the primary or the set of servers changes.
+func (w *watch) wakeOnChange(ctx context.Context, wake chan<- struct{}) {
+	for last := ""; ctx.Err() == nil; {
+		changed := w.cluster.Changed()
+		rec, _ := w.record() // the round reports an error
+		if now := fmt.Sprint(rec, w.Promoted(rec.Primary), w.Runs()); now != last {
+			last = now
+			w.interruptWatch()
+			select {
+			case wake <- struct{}{}:
+			default:
+			}
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (w *watch) disconnect() {
+	if w.conn != nil {
+		w.conn.Close()
+		w.conn = nil
+	}
+}
+
+func (w *watch) round(ctx context.Context) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if j := w.jobs.Current(); j != nil && !j.Ended() {
+		w.disconnect() // MySQL's shutdown waits for idle clients
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	remote, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	w.interrupt.Store(&interrupt)
+	if latest := *w.latest.Load(); latest.Replication != w.s.Replication || latest.Password != w.s.Password {
+		w.disconnect()
+	}
+	w.s, w.surveying = *w.latest.Load(), time.Since(w.surveyed) >= surveyEvery
+	err := w.maintain(ctx, remote)
+	if errors.Is(remote.Err(), context.Canceled) { // the next round repeats the work
+		return
+	}
+	if err == nil {
+		w.trouble.Is("")
+	} else {
+		w.trouble.Is(err.Error())
+	}
+}
+
+func (w *watch) maintain(ctx, remote context.Context) error {
+	rec, err := w.record()
+	if err != nil {
+		return err
+	}
+	own, err := w.state(ctx)
+	if err != nil {
+		if w.trouble.Now() == "" && ctx.Err() == nil {
+			w.emit(agents.NewEvent(w.Resource, "the server does not answer"))
+		}
+		if w.disconnect(); rec.Primary != w.Node || !errors.Is(err, ErrBusy) && !errors.Is(err, ErrPassword) {
+			_ = w.Serves(ctx, false) // replicas do not count as detached from a hung primary
+		}
+		return err
+	}
+	switch {
+	case !own.Writable:
+		err = w.follow(ctx, remote, rec, own)
+	case rec.Primary == w.Node:
+		w.current, w.rejected = true, nil
+		err = errors.Join(w.lead(ctx, remote, w.conn, rec, own), w.Score(ctx, replicated.PrimaryScore), w.Serves(ctx, true), w.NotDetached(ctx))
+	default: // the monitor reports the role, and the cluster demotes the server
+		err = errors.Join(errors.New("this server accepts writes, but is not the recorded primary"), w.Score(ctx, ""))
+	}
+	if w.surveying {
+		w.survey(ctx, remote, own)
+		err = cmp.Or(err, w.conn.Enforce(ctx, own))
+	}
+	return cmp.Or(err, w.unreachable)
+}
+
+// state queries the server, and applies a changed password.
+func (w *watch) state(ctx context.Context) (own State, err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if w.conn != nil {
+		if own, err = w.conn.State(ctx); err == nil {
+			return own, nil
+		}
+		w.disconnect() // a demotion disconnects all clients
+	}
+	if w.conn, own, err = w.local(ctx); err != nil {
+		return own, err
+	}
+	if p := w.process(); p.Password != w.s.Password && w.s.Password != "" {
+		if p.Password, err = w.s.Password, w.conn.SetPassword(ctx, w.s.Password); err == nil {
+			err = w.save(p)
+		}
+	}
+	return own, err
+}
+
+// survey checks that the other servers would answer in a failover. A primary also measures their lag.
+func (w *watch) survey(ctx, remote context.Context, own State) {
+	peers, err := w.askAll(remote, lists.Map(w.Runs(), replicated.NodeOf), nil)
+	if remote.Err() != nil {
+		return
+	}
+	w.surveyed, w.unreachable = time.Now(), err
+	lags := map[string]replicated.Lag{}
+	for _, p := range peers {
+		if p.ID == own.ID {
+			w.unreachable = w.duplicate(p)
+		}
+		if own.Writable && p.Linked && p.Source == w.s.Address {
+			if lag, known := w.conn.Lag(ctx, p.State); known {
+				lags[p.node] = lag
+			}
+		}
+	}
+	w.lags.Note(lags, time.Now())
+	_ = logfile.Trim(w.logFile()) // the next survey tries again
+}
