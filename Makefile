@@ -81,12 +81,14 @@ e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as 
 	@$(call run,e2e,$(HOSTS)) -p 1
 
 # The tests have no network, so their images are built first.
+DATABASE_IMAGE = bin/crm lab image --package postgresql,mariadb-server,redis-server
 STORAGE_IMAGE = bin/crm lab image $(addprefix --package=,lvm2 drbd-utils resource-agents nfs-kernel-server open-iscsi multipath-tools)
 
 vm: build ## guests with real kernels; as root it installs packages and builds the guests' image
 	@$(INSTALL) vm
 	bin/crm lab image
 	$(STORAGE_IMAGE)
+	$(DATABASE_IMAGE)
 	@$(call run,vm,./...) -p 1
 
 # One package at a time, because the time limits are strict. The importer's tests download packages, so they
@@ -100,6 +102,7 @@ soak: packages dist seeds fuzz ## every tier with all rounds, strict time limits
 	./packaging/build-releases
 	bin/crm lab image
 	$(STORAGE_IMAGE)
+	$(DATABASE_IMAGE)
 	bin/crm lab image --package apt --package firewalld --package nginx-light --package selinux-policy-default
 	@$(call run,,$(call except,./...,$(ONLINE))) -p 1
 	$(TESTRUN) -isolate=false -packages $(ONLINE) -- -vet=off $(TESTFLAGS)
@@ -138,7 +141,7 @@ race: ## the race detector on everything that has goroutines; as root it install
 	@$(INSTALL) integration
 	@$(call race,$(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./membership/... $(LOCKING),$(DATABASES) $(VIRTUAL_TIME) ./membership/core ./crm/internal/lab))
 # These tests watch, promote and connect, which is where the goroutines are. 'make soak' runs the others too.
-	@$(call race,$(DATABASES)) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$'
+	@$(call race,$(DATABASES)) -run '^Test(Contract|Failover|LocksOnReplicas|AFrozenServerIsKilled)$$'
 	@$(call race,$(VIRTUAL_TIME)) -cpu 1
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent
@@ -157,7 +160,8 @@ bench: static ## decisions beside Pacemaker's, where it is installed, and benchm
 sizes: build ## what a cluster costs by its number of resources, as the table in docs/measurements.md; needs root
 	./bench/sizes bin/crm
 
-failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/measurements.md; needs root on Debian
+failover: static ## the databases' outages beside other managers, as the tables in docs/measurements.md; needs root on Debian
+	@$(INSTALL) e2e
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
 store: static ## the applications' store beside etcd and ZooKeeper, as the tables in docs/measurements.md

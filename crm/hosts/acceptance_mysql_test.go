@@ -55,7 +55,7 @@ func TestMySQL(t *testing.T) {
 // startPrimary starts server number $0 as one of two primaries, with the plugin names of MySQL 5.7.
 const startPrimary = `mysqld --initialize-insecure
 printf '%s\n' server-id=$0 gtid-mode=ON enforce-gtid-consistency=ON bind-address=0.0.0.0 >>/etc/mysql/my.cnf
-mysqld --daemonize
+systemd-run -u old -p Type=forking mysqld --daemonize
 mysql -e "SET sql_log_bin=0; CREATE USER old IDENTIFIED BY 'old'; GRANT REPLICATION SLAVE ON *.* TO old;
 INSTALL PLUGIN rpl_semi_sync_master SONAME 'semisync_master.so'; INSTALL PLUGIN rpl_semi_sync_slave SONAME 'semisync_slave.so';
 SET PERSIST read_only=OFF, PERSIST super_read_only=OFF, PERSIST sync_binlog=0;
@@ -72,7 +72,7 @@ func TestMySQLTakesOverTwoPrimaries(t *testing.T) {
 	c.mysql("n1", "STOP REPLICA")
 	c.mysql("n2", "INSERT INTO shop.written VALUES (-1)")
 	for _, name := range c.lab.Hosts() {
-		mustExec(t, c.lab, name, "sh", "-c", "pkill -x mysqld; pidwait -x mysqld; true")
+		mustExec(t, c.lab, name, "systemctl", "stop", "old")
 	}
 	c.configureFrom("../../examples/mysql-two-primaries/mysql.hcl", `= "sync"`, `= "strict"`)
 	c.await("a primary with a replica", time.Minute, c.streams)

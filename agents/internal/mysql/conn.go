@@ -18,6 +18,7 @@ import (
 const (
 	errTooManyConnections = 1040
 	errAccessDenied       = 1045
+	errUnknownVariable    = 1193
 	errNoSupervisor       = 3707
 )
 
@@ -90,6 +91,11 @@ func (c *conn) Empty(ctx context.Context) (bool, error) {
 
 func (c *conn) SetPassword(ctx context.Context, password string) error {
 	c.s.Password = password
-	err := c.exec(ctx, append([]string{"SET sql_log_bin=0", "SET GLOBAL super_read_only=OFF"}, accounts(password)...)...)
+	return c.unlogged(ctx, accounts(password)...)
+}
+
+// unlogged changes this server only, even if it is read-only.
+func (c *conn) unlogged(ctx context.Context, statements ...string) error {
+	err := c.exec(ctx, append([]string{"SET sql_log_bin=0", "SET GLOBAL super_read_only=OFF"}, statements...)...)
 	return errors.Join(err, c.exec(ctx, "SET GLOBAL super_read_only=@@GLOBAL.read_only"))
 }

@@ -65,7 +65,11 @@ func (in installation) initialize(ctx context.Context, s engine.Settings) error 
 	if err := errors.Join(in.makeRunDirs(s), replicated.WriteNote(file, text, s.Owner.Name)); err != nil {
 		return err
 	}
-	_, err := in.run(ctx, s, "--initialize-insecure", "--datadir="+s.Data, "--init-file="+file, "--gtid-mode=OFF", "--skip-log-bin", "--skip-log-error")
+	out, err := in.run(ctx, s, "--initialize-insecure", "--datadir="+s.Data, "--init-file="+file, "--gtid-mode=OFF", "--skip-log-bin", "--skip-log-error")
+	if _, cause, found := strings.Cut(out, "[ERROR] "); found && err != nil {
+		cause, _, _ = strings.Cut(cause, "\n")
+		return errors.New("mysqld --initialize failed: " + cause)
+	}
 	return err
 }
 
@@ -89,7 +93,7 @@ func (in installation) server(s engine.Settings) (engine.Command, error) {
 		"GRANT ALL ON *.* TO " + local,
 		"GRANT REPLICATION SLAVE, REPLICATION CLIENT, REPLICATION_SLAVE_ADMIN, BACKUP_ADMIN, CONNECTION_ADMIN, SHOW DATABASES ON *.* TO " + remote,
 		"GRANT SELECT (user) ON mysql.user TO " + remote,
-		"SET GLOBAL super_read_only=ON, GLOBAL offline_mode=ON, GLOBAL rpl_semi_sync_source_enabled=OFF", durability,
+		"SET GLOBAL super_read_only=ON, GLOBAL offline_mode=ON",
 	})
 	if path := in.options["init-file"]; path != "" {
 		text, err := os.ReadFile(path)

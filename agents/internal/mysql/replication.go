@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -54,8 +55,18 @@ func fault(status map[string]string) string {
 	return ""
 }
 
+// Prepare loads the semi-synchronous plugins again if necessary. If their deprecated twins are installed too, a starting
+// server unloads all four. Uninstalling the twins would make their options in the configuration an error.
 func (c *conn) Prepare(ctx context.Context) error {
-	return errors.Join(replicated.RemoveIfThere(filepath.Join(c.s.Data, initFile)), c.exec(ctx, "STOP REPLICA"+channel, "RESET REPLICA ALL"+channel, durability))
+	err := c.exec(ctx, "STOP REPLICA"+channel, "RESET REPLICA ALL"+channel, durability)
+	if code(err) == errUnknownVariable {
+		for _, role := range []string{"source", "replica"} {
+			forget := "DELETE FROM mysql.plugin WHERE name='rpl_semi_sync_" + role + "'"
+			_ = c.unlogged(ctx, forget, "INSTALL PLUGIN rpl_semi_sync_"+role+" SONAME 'semisync_"+role+".so'", forget) // one may be loaded
+		}
+		err = c.exec(ctx, durability)
+	}
+	return errors.Join(err, replicated.RemoveIfThere(filepath.Join(c.s.Data, initFile)))
 }
 
 func (c *conn) Enforce(ctx context.Context, own engine.State) error {
@@ -111,17 +122,24 @@ func (c *conn) Demote(ctx context.Context, drain func()) error {
 	if err := c.exec(ctx, "SET GLOBAL offline_mode=ON"); err != nil {
 		return err
 	}
-	threads, err := c.rows(ctx, "SHOW PROCESSLIST")
-	for _, t := range threads { // offline_mode spares administrators
-		if !slices.Contains([]string{localUser, remoteUser, "system user", "event_scheduler"}, t["User"]) {
-			_ = c.exec(ctx, "KILL "+t["Id"]) // the client may have left
-		}
-	}
+	err := c.kill(ctx, func(t map[string]string) bool { // offline_mode spares administrators
+		return !slices.Contains([]string{localUser, remoteUser, "system user", "event_scheduler"}, t["User"])
+	})
 	if err := errors.Join(err, c.exec(ctx, "SET GLOBAL super_read_only=ON")); err != nil {
 		return err
 	}
 	drain()
-	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_source_enabled=OFF, GLOBAL offline_mode=OFF")
+	// A shutdown would wait 8 s for the threads that feed replicas.
+	err = c.kill(ctx, func(t map[string]string) bool { return strings.HasPrefix(t["Command"], "Binlog Dump") })
+	return errors.Join(err, c.exec(ctx, "SET GLOBAL offline_mode=OFF"))
+}
+
+func (c *conn) kill(ctx context.Context, match func(thread map[string]string) bool) error {
+	threads, err := c.rows(ctx, "SHOW PROCESSLIST")
+	for _, t := range lists.Filter(threads, match) {
+		_ = c.exec(ctx, "KILL "+t["Id"]) // the thread may have finished
+	}
+	return err
 }
 
 // Wait turns the plugin off first, which also resets a status that a timeout has left off.

@@ -32,7 +32,9 @@ func (i *instance) validate(ctx context.Context) (err error) {
 	switch why := i.product.Versions.Refuses(version, s.untested); {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case why != "" && (version != "" || err == nil):
+	case err != nil && version == "": // a mount may bring the program
+		return replicated.Says(agents.ErrInstalled, "%v", err)
+	case why != "":
 		return replicated.Unstartable(why)
 	case err != nil:
 		return replicated.Unstartable(err.Error())

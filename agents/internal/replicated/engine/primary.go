@@ -84,4 +84,7 @@ func (i *instance) drain(ctx context.Context, c Conn) {
 	if err := i.write(ctx, rec); err != nil { // without quorum this is a failover, for which the old record holds
 		i.Log.Warn("cannot record the final position", "error", err)
 	}
+	ctx, cancel = context.WithTimeout(ctx, 200*time.Millisecond)
+	defer cancel()
+	_, _ = i.askAll(ctx, i.recorded(rec), Conn.Detach) // only speeds up a shutdown
 }

@@ -91,7 +91,7 @@ func Launch(ctx context.Context, d Dialect, s Settings, cmd Command) (Conn, erro
 func lastWords(log replicated.ServerLog) string {
 	lines := log.Lines()
 	if failures := lists.Filter(lines, func(line string) bool { return strings.Contains(line, "[ERROR]") }); len(failures) > 0 {
-		lines = failures
+		lines = failures[:min(len(failures), 3)] // the cause comes first
 	}
 	return log.Quote(lines[max(0, len(lines)-3):]...)
 }

@@ -120,8 +120,8 @@ func (i *instance) collect(ctx context.Context, c Conn, rec record) error {
 	if best.node != i.Node {
 		i.Log.Info("fetching writes from a replica that is ahead", "node", best.node)
 		defer i.ask(ctx, best.node, Conn.Detach)
-		if err := i.ask(ctx, best.node, Conn.Offer).err; err != nil {
-			return err
+		if best = i.ask(ctx, best.node, Conn.Offer); best.err != nil { // an offer may rename the position
+			return best.err
 		}
 		if err := c.Follow(ctx, i.address(best.node)); err != nil {
 			return err

@@ -180,7 +180,7 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 
 // state queries the server, and applies a changed password.
 func (w *watch) state(ctx context.Context) (own State, err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin)
 	defer cancel()
 	if w.conn != nil {
 		if own, err = w.conn.State(ctx); err == nil {
