@@ -133,11 +133,17 @@ func (r *replication) whileStopped(do func()) {
 
 // withOtherData restarts all servers, one of them with the data that a script makes, and then restores the old data.
 func (r *replication) withOtherData(host, script string) {
-	r.whileStopped(func() { r.inData(host, "mkdir -p ../own; mv * ../own\n"+script) })
-	s := r.await("the status names the data directory of "+host, 90*time.Second, func(s *api.Status) bool {
+	r.whileStopped(func() { r.inData(host, "rm -rf ../own; mkdir ../own; mv * ../own\n"+script) })
+	replaced := func(s *api.Status) bool {
+		return host == r.primary && slices.Contains(r.replicas, holder(s, r.db.resource))
+	}
+	s := r.await("a replica takes over, or the status names the data directory", 90*time.Second, func(s *api.Status) bool {
 		text, _ := json.Marshal([]any{s.Findings, s.Failures})
-		return r.settled(s) && strings.Contains(string(text), r.db.data)
+		return replaced(s) || r.settled(s) && strings.Contains(string(text), r.db.data)
 	})
+	if replaced(s) { // the host now gets the new primary's data
+		return
+	}
 	if holder(s, r.db.resource) == host || slices.Contains(successors(s), host) || slices.Contains(replicas(s), host) {
 		r.t.Fatalf("the data on %s was accepted or replaced: %+v", host, s.Databases)
 	}

@@ -29,6 +29,8 @@ func (d Dialect) Copy(ctx context.Context, s engine.Settings, address string) er
 	if why := replicated.NoRoomForTwo(s.Data, logFiles); why != "" {
 		return errors.New(why)
 	}
+	in.command = in.lenient
+	delete(in.options, "init-file") // its statements expect the old data
 	return replicated.Replace(s.Data, dictionary, s.Owner, func() error {
 		family := proc.Family{Mark: s.Owner.Mark}
 		defer func() { _ = family.Kill(context.WithoutCancel(ctx)) }() // fails only when its context expires
@@ -74,8 +76,11 @@ func keepLocalFiles(data string) error {
 }
 
 func (c *conn) clone(ctx context.Context, address string) error {
-	err := c.exec(ctx, "SET GLOBAL super_read_only=OFF", "SET GLOBAL clone_valid_donor_list="+mysqlconn.Literal(address+":"+c.s.Port),
-		fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%s IDENTIFIED BY '%s'", remoteUser, mysqlconn.Literal(address), c.s.Port, accountPassword(c.s.Password)))
+	statement := fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%s IDENTIFIED BY '%s'", remoteUser, mysqlconn.Literal(address), c.s.Port, accountPassword(c.s.Password))
+	err := c.exec(ctx, "SET GLOBAL super_read_only=OFF", "SET GLOBAL clone_valid_donor_list="+mysqlconn.Literal(address+":"+c.s.Port), statement)
+	for n := 0; n < 30 && code(err) == errDonor && replicated.Pause(ctx, time.Second) == nil; n++ { // a donor serves one clone at a time
+		err = c.exec(ctx, statement)
+	}
 	if code(err) == errNoSupervisor { // the clone is complete, and the server cannot restart itself
 		return nil
 	}

@@ -20,6 +20,7 @@ const (
 	errAccessDenied       = 1045
 	errUnknownVariable    = 1193
 	errNoSupervisor       = 3707
+	errDonor              = 3862
 )
 
 func code(err error) uint16 {

@@ -65,6 +65,7 @@ func (in installation) initialize(ctx context.Context, s engine.Settings) error 
 	if err := errors.Join(in.makeRunDirs(s), replicated.WriteNote(file, text, s.Owner.Name)); err != nil {
 		return err
 	}
+	in.command = in.lenient
 	out, err := in.run(ctx, s, "--initialize-insecure", "--datadir="+s.Data, "--init-file="+file, "--gtid-mode=OFF", "--skip-log-bin", "--skip-log-error")
 	if _, cause, found := strings.Cut(out, "[ERROR] "); found && err != nil {
 		cause, _, _ = strings.Cut(cause, "\n")

@@ -58,11 +58,13 @@ func (Dialect) Identity(dir string) string { return replicated.Identity(filepath
 type installation struct {
 	command []string
 	options map[string]string // with dashes in the names
+	// lenient runs a new database, which lacks the plugins that some of the options belong to.
+	lenient []string
 }
 
 func inspect(ctx context.Context, s engine.Settings) (installation, error) {
 	path, err := s.Program("mysqld")
-	in := installation{[]string{path}, map[string]string{}}
+	in := installation{[]string{path}, map[string]string{}, []string{path, "--no-defaults"}}
 	if err != nil {
 		return in, err
 	}
@@ -71,8 +73,9 @@ func inspect(ctx context.Context, s engine.Settings) (installation, error) {
 	}
 	out, err := in.run(ctx, s, "--print-defaults")
 	for _, word := range strings.Split(strings.ReplaceAll(out, "\n", " "), " --")[1:] {
-		name, value, _ := strings.Cut(strings.TrimSpace(word), "=")
-		in.options[strings.TrimPrefix(strings.ReplaceAll(name, "_", "-"), "loose-")] = value
+		word = strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(word), "loose-"), "loose_")
+		name, value, _ := strings.Cut(word, "=")
+		in.options[strings.ReplaceAll(name, "_", "-")], in.lenient = value, append(in.lenient, "--loose-"+word)
 	}
 	return in, err
 }
