@@ -53,6 +53,9 @@ func (t *transition) anyHistory(rsc string) bool {
 
 func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 	n := t.node(node)
+	if c.Look && (c.Operation == "" || c.Operation == policy.TaskNotify+"_0") { // an operator's cleanup, not an expiry
+		n.resolveNotifications(rsc, "")
+	}
 	if c.Regained {
 		t.countFlap(n, rsc, c.Operation)
 	}

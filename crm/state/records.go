@@ -29,7 +29,7 @@ func (t *transition) writeUncounted(n *Node, name, class, provider, typ string, 
 func (t *transition) store(n *Node, name, class, provider, typ string, rec policy.OpRecord) policy.OpRecord {
 	h := &ResourceHistory{Class: class, Provider: provider, Type: typ, Records: map[string]policy.OpRecord{}}
 	if old := n.History[name]; old != nil {
-		h.Records, h.Last = clone(old.Records), old.Last
+		h.Records, h.Last, h.Notifications = clone(old.Records), old.Last, old.Notifications
 	}
 	rec.OnNode = n.Name
 	rec.Key = fmt.Sprintf("%s_%s_%d", name, rec.Operation, rec.IntervalMS)

@@ -151,7 +151,8 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	rec.MigrateSource, rec.MigrateTarget = op.Action.MigrateSource, op.Action.MigrateTarget
 	switch op.Action.Task {
 	case policy.TaskNotify:
-		return // it leaves no trace in the history
+		t.noteNotification(n, name, op.Action.Detail, rec)
+		return
 	case policy.TaskStop, policy.TaskStart, policy.TaskDemote, policy.TaskPromote, policy.TaskMigrateTo, policy.TaskMigrateFrom:
 		t.drop(n, name, func(r policy.OpRecord) bool {
 			if op.Remember && r.ID == lastFailureID(name) {
@@ -191,6 +192,9 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	}
 	t.remember(n, name, op, rec)
 	n.History[name].Dead = dead && op.Action.Task == policy.TaskDemote // remember has made a copy
+	if op.Action.Task == policy.TaskStart {
+		n.resolveNotifications(name, "")
+	}
 	n.endIncoming(name, op.Action.Task)
 	t.noteAnswer(op, rec)
 	t.noteDirector(op, rec)

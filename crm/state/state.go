@@ -275,6 +275,9 @@ type ResourceHistory struct {
 
 	// Dead says that the last operation has demoted an instance that was found not running before.
 	Dead bool `json:"dead,omitempty"`
+
+	// Notifications holds the last failed notification of each kind, such as "post-promote". Ended marks a resolved one.
+	Notifications map[string]policy.OpRecord `json:"notifications,omitempty"`
 }
 
 // Failure counts the failures of one operation of one resource on a node.

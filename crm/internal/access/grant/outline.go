@@ -46,7 +46,7 @@ func bareAction(a policy.Action) policy.Action {
 }
 
 func bareHistory(h state.ResourceHistory) *state.ResourceHistory {
-	h.Last, h.Records = nil, maps.Clone(h.Records)
+	h.Last, h.Notifications, h.Records = nil, nil, maps.Clone(h.Records)
 	for id, r := range h.Records {
 		r.Digest, r.RestartDigest, r.SecureDigest = "", "", ""
 		h.Records[id] = r

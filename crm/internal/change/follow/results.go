@@ -25,6 +25,7 @@ func (f *Follower) ended(s *state.State) []apitypes.Event {
 	for _, node := range mapkeys.Sorted(s.Nodes) {
 		for _, name := range f.changed(s, node) {
 			h := s.Nodes[node].History[name]
+			out = append(out, f.failedNotifications(node, name, h, order)...)
 			for _, id := range mapkeys.Sorted(h.Records) {
 				rec := h.Records[id]
 				key := fmt.Sprintf("done %s %s %d", node, name, rec.CallID)
@@ -57,6 +58,22 @@ func (f *Follower) ended(s *state.State) []apitypes.Event {
 	out = append(out, f.gone(s)...)
 	// What waits for another one is ordered after its end. What has left no record came first.
 	slices.SortStableFunc(out, func(a, b apitypes.Event) int { return cmp.Compare(order[a.Ended], order[b.Ended]) })
+	return out
+}
+
+// failedNotifications reports an instance's new notification failures, and adds them to order.
+// They do not fail the command, because the cluster completes the change regardless.
+func (f *Follower) failedNotifications(node, name string, h *state.ResourceHistory, order map[*apitypes.Ended]int64) (out []apitypes.Event) {
+	for kind, rec := range h.Notifications {
+		if key := fmt.Sprintf("notified %s %s %d", node, name, rec.CallID); rec.CallID > int64(f.index) && !f.seen[key] {
+			e := &apitypes.Ended{
+				Task: policy.TaskNotify, Resource: name, Node: node, ExecMS: rec.ExecMS,
+				Result: lookup.NotificationResult(rec), Reason: strings.TrimSuffix(kind+": "+rec.ExitReason, ": "),
+			}
+			f.seen[key], order[e] = true, rec.CallID
+			out = append(out, apitypes.Event{Ended: e})
+		}
+	}
 	return out
 }
 

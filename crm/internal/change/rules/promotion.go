@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -22,6 +23,28 @@ var PromotionDegraded = guard.Rule{
 			for _, node := range lookup.PromotedNodes(m.To) {
 				if why := lookup.DegradedOn(c.From, m.Resource, node); why != "" && (len(before) > 0 || c.Verb == guard.Move) && !slices.Contains(before, node) {
 					c.Report(m.Resource, node, "%s was degraded on %s at its last monitor, so its promotion may fail: %s", m.Resource, node, why)
+				}
+			}
+		}
+	},
+}
+
+// PromotionUnnotified finds a promotion of an instance whose notification has failed.
+var PromotionUnnotified = guard.Rule{
+	Code: "promotion-after-failed-notification", Level: finding.NeedsForce, Lists: guard.Doubts,
+	Meaning: "The change would promote an instance whose notification failed. Many agents set up replication in a notification, so the instance may lack data.",
+	Remedy:  "Fix the cause and restart the instance. If it has all data, run 'crm resource cleanup' or use -F.",
+	Judge: func(c *guard.Case) {
+		for _, m := range c.Moves {
+			for _, node := range lookup.PromotedNodes(m.To) {
+				n := c.To.Nodes[node]
+				if n == nil || slices.Contains(lookup.PromotedNodes(m.From), node) {
+					continue
+				}
+				for _, name := range mapkeys.Sorted(n.History) {
+					if kind, _ := n.History[name].FailedNotification(); kind != "" && state.BaseName(name) == state.BaseName(m.Resource) {
+						c.Report(m.Resource, node, "%s would be promoted on %s, where its %s notification failed, so it may lack data", m.Resource, node, kind)
+					}
 				}
 			}
 		}

@@ -28,6 +28,7 @@ var All = []guard.Rule{
 	lbrules.ServerFails,
 	lbrules.LastAnsweringServer,
 	PromotionDegraded,
+	PromotionUnnotified,
 	FollowerUnmanaged,
 	dbrules.NoPrimaryLeft,
 	dbrules.WritesStall,

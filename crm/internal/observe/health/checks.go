@@ -38,6 +38,7 @@ var checks = []func(*builder){
 	(*builder).slowDisk,
 	(*builder).missingVoters,
 	(*builder).slowOperations,
+	(*builder).failedNotifications,
 	(*builder).lostAndLeaving,
 	(*builder).noSpareVote,
 	(*builder).behindFailedFencing,

@@ -57,6 +57,7 @@ const (
 const (
 	Blocked         finding.Code = "action-blocked"
 	OperationFailed finding.Code = "operation-failed"
+	NotifyFailed    finding.Code = "notification-failed"
 	OperationSlow   finding.Code = "operation-slow"
 	Down            finding.Code = "resource-down"
 	StoppedByHand   finding.Code = "stopped-by-hand"
@@ -125,6 +126,7 @@ var Codes = slices.Concat(databaseCodes, storageCodes, balancerCodes, storeCodes
 
 	{Code: Blocked, Meaning: "A start, stop, promotion or fencing should happen and cannot.", Remedy: "Remove the cause that the message names. 'crm explain RESOURCE' lists all causes."},
 	{Code: OperationFailed, Meaning: "An operation has failed. The failure counts against its node until it is cleaned up or expires.", Remedy: "Mend the cause, then clean up to try it at once. A start that failed on every node is also tried again by itself."},
+	{Code: NotifyFailed, Meaning: "A notification of a clone instance failed or timed out. The instance keeps running, but a replica may not be following its primary.", Remedy: "Fix the cause, then restart the instance. If the instance is healthy, run 'crm resource cleanup'."},
 	{Code: OperationSlow, Meaning: "An operation takes long and may time out. A stop that times out can get its node fenced.", Remedy: "See what it waits for with 'journalctl -u holdfast' on that node."},
 	{Code: Down, Meaning: "A resource has failed, and its recovery is not over.", Remedy: "Wait. If it lasts, mend the cause that the agent names."},
 	{Code: StoppedByHand, Meaning: "A resource is stopped or demoted by a command, or all are by stop-all-resources. Its clients get no answer.", Remedy: "Start it again. If it is to stay stopped, write target-role = \"Stopped\" into its meta block, which ends the warning."},

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -78,6 +79,19 @@ func (b *builder) slowOperations() {
 		b.warn(OperationSlow, "the %s of %s on %s is under way since %s, and fails at %s%s: 'journalctl -u holdfast' there may tell what it waits for",
 			what, state.BaseName(op.Action.Resource), op.Node, began.Format(lookup.TimeFormat), began.Add(limit).Format("15:04:05"), risk).
 			about(state.BaseName(op.Action.Resource), op.Node).since(began)
+	}
+}
+
+// failedNotifications warns once for each instance that has missed a notification.
+func (b *builder) failedNotifications() {
+	for _, node := range mapkeys.Sorted(b.state.Nodes) {
+		n := b.state.Nodes[node]
+		for _, name := range mapkeys.Sorted(n.History) {
+			if kind, rec := n.History[name].FailedNotification(); kind != "" && n.Phase == state.PhaseMember {
+				b.warn(NotifyFailed, "the %s notification of %s failed on %s: %s", kind, name, node, cmp.Or(rec.ExitReason, lookup.NotificationResult(rec))).
+					about(state.BaseName(name), node)
+			}
+		}
 	}
 }
 
