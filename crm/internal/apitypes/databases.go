@@ -8,7 +8,7 @@ import (
 // Database is a replicated database with all its instances, also while it has no primary.
 type Database struct {
 	Resource  string     `json:"resource"` // the primitive
-	Kind      string     `json:"kind"`     // "postgres", "mariadb", "galera" or "redis"
+	Kind      string     `json:"kind"`     // the agent's type, such as "postgres" or "redis"
 	Instances []Instance `json:"instances"`
 }
 
@@ -20,6 +20,8 @@ type Instance struct {
 
 	// CanTakeOver says that this replica could be promoted if the primary were lost now.
 	CanTakeOver bool `json:"can-take-over"`
+	// DataUnknown qualifies CanTakeOver: the replica could be promoted, but its agent does not report whether it has the data.
+	DataUnknown bool `json:"data-unknown,omitempty"`
 	// Why says what keeps a replica from taking over: "n2 is not the synchronous replica".
 	Why string `json:"why,omitempty"`
 

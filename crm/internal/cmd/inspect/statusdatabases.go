@@ -54,6 +54,8 @@ func instanceTable(instances []apitypes.Instance) string {
 			stopped = append(stopped, i.Node)
 		case i.Role == apitypes.Primary || i.Role == "":
 			fmt.Fprintf(w, "%s\t%s\t%s\t\t\n", i.Node, cmp.Or(i.Role, "-"), i.State)
+		case i.DataUnknown:
+			fmt.Fprintf(w, "%s\t%s\t%s\t?\tunknown\n", i.Node, i.Role, i.State)
 		case i.CanTakeOver:
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\tyes\n", i.Node, i.Role, i.State, cmp.Or(i.Lag.String(), "?"))
 		default:

@@ -23,7 +23,7 @@ func TestTheStatusShowsInstancesAndAddresses(t *testing.T) {
 				{Node: "n4", State: apitypes.InstanceStopped},
 			}},
 			{Resource: "off", Instances: []apitypes.Instance{{Node: "n1", State: apitypes.InstanceStopped}}},
-			{Resource: "cache", Instances: []apitypes.Instance{{Node: "n1", Role: apitypes.Replica, State: apitypes.InstanceRunning, CanTakeOver: true}}},
+			{Resource: "cache", Instances: []apitypes.Instance{{Node: "n1", Role: apitypes.Replica, State: apitypes.InstanceRunning, CanTakeOver: true, DataUnknown: true}}},
 		},
 	}
 	const want = `  * ip (holdfast:vip): Started n1 [192.0.2.1]
@@ -37,7 +37,7 @@ Replication:
     stopped on n4
   * cache: no primary
     NODE  ROLE     STATE    LAG  CAN TAKE OVER
-    n1    replica  running  ?    yes
+    n1    replica  running  ?    unknown
 `
 	if got, err := statusText(st, &statusView{}, false); err != nil || !strings.HasSuffix(got, want) {
 		t.Errorf("%s\n%v", got, err)

@@ -62,6 +62,7 @@ func (d describer) instance(n policy.NodeView, p policy.Placement) apitypes.Inst
 		}
 		i.Why = cmp.Or(d.keptOut(n, p), d.unfit(i))
 		i.CanTakeOver = i.Why == ""
+		i.DataUnknown = i.CanTakeOver && !(trait.Database | trait.Mirror).Of(d.c)
 	}
 	return i
 }

@@ -22,7 +22,8 @@ func TestWhoCanTakeOver(t *testing.T) {
 		{"a ban", "holdfast", "postgres", func(s *Scene) { s.Config.Constraints = []policy.Constraint{ban} }, "primary running; synchronous replica streaming, db is banned from being promoted on n2"},
 		{"a failure", "holdfast", "postgres", func(s *Scene) { s.Placed[1].Failed = true }, "primary running; synchronous replica failed, the replica on n2 has failed"},
 		{"a server that the record does not name", "holdfast", "mariadb", func(*Scene) {}, "primary running; replica streaming, the replica on n2 may lack what was committed on n1"},
-		{"Redis", "ocf", "redis", func(*Scene) {}, "primary running; replica running, can take over"},
+		{"Redis", "ocf", "redis", func(*Scene) {}, "primary running; replica running, data unknown, can take over"},
+		{"MySQL", "ocf", "mysql", func(*Scene) {}, "primary running; replica running, data unknown, can take over"},
 		{"Redis without a score", "ocf", "redis", func(s *Scene) { s.State.Nodes["n2"].Attributes = nil }, "primary running; replica running, the replica on n2 is not ready"},
 		{"Galera", "ocf", "galera", func(*Scene) {}, "primary running; not ready"},
 		{"a clone with room for one", "ocf", "galera", func(s *Scene) { s.Placed = s.Placed[:1] }, "primary running"},
@@ -43,6 +44,9 @@ func TestWhoCanTakeOver(t *testing.T) {
 		x.change(&s)
 		var got []string
 		for _, i := range s.Describe(&c).Instances {
+			if i.DataUnknown {
+				i.Why += "data unknown, "
+			}
 			if i.CanTakeOver {
 				i.Why += "can take over"
 			}

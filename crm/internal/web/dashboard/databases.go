@@ -17,10 +17,11 @@ type database struct {
 
 type instanceRow struct {
 	badge
-	Node, Role string
-	Lag        string
-	TakesOver  bool
-	Why        string
+	Node, Role  string
+	Lag         string
+	TakesOver   bool
+	DataUnknown bool
+	Why         string
 }
 
 var instanceTones = map[apitypes.InstanceState]tone{
@@ -38,7 +39,7 @@ func databasesOf(st *api.Status, silent []string) (out []database) {
 			if slices.Contains(silent, i.Node) && i.Role != "" {
 				i.State, i.CanTakeOver, i.Lag = apitypes.InstanceUnknown, false, nil
 			}
-			row := instanceRow{badge{worse(idle, instanceTones[i.State]), string(i.State)}, i.Node, string(i.Role), lagText(i), i.CanTakeOver, i.Why}
+			row := instanceRow{badge{worse(idle, instanceTones[i.State]), string(i.State)}, i.Node, string(i.Role), lagText(i), i.CanTakeOver, i.DataUnknown, i.Why}
 			if i.Role == apitypes.Primary {
 				primaries = append(primaries, i.Node)
 			} else if i.CanTakeOver {
@@ -46,7 +47,7 @@ func databasesOf(st *api.Status, silent []string) (out []database) {
 			}
 			d.Instances = append(d.Instances, row)
 		}
-		d.Outlook = outlook(st, silent, primaries, heirs)
+		d.Outlook = outlook(st, silent, primaries, heirs, slices.ContainsFunc(db.Instances, func(i apitypes.Instance) bool { return i.DataUnknown }))
 		out = append(out, d)
 	}
 	return out
@@ -65,7 +66,7 @@ func lagText(i apitypes.Instance) string {
 }
 
 // outlook is empty where several primaries need no successor.
-func outlook(st *api.Status, silent, primaries, heirs []string) badge {
+func outlook(st *api.Status, silent, primaries, heirs []string, dataUnknown bool) badge {
 	if len(primaries) > 1 {
 		return badge{}
 	} else if len(primaries) == 0 {
@@ -75,6 +76,10 @@ func outlook(st *api.Status, silent, primaries, heirs []string) badge {
 	switch against := hindrance(st, silent, primary); {
 	case heir == "":
 		return badge{warning, "No replica may take over from " + primary + "."}
+	case dataUnknown && against != "":
+		return badge{warning, heir + " could be promoted, but " + against + "."}
+	case dataUnknown:
+		return badge{warning, "It is unknown whether " + heir + " has the data to take over from " + primary + "."}
 	case against != "":
 		return badge{warning, heir + " has the data to take over from " + primary + ", but " + against + "."}
 	}
