@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/crmsh"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -96,7 +97,11 @@ func completePrimitive(a *console.App, cmd *cobra.Command, args []string, prefix
 		words := []string{"target-role=", "resource-stickiness=", "migration-threshold=", "failure-timeout=", "is-managed=", "maintenance=", "priority=", "requires=", "op"}
 		return console.Matching(words, args, prefix), console.WordsOnly | cobra.ShellCompDirectiveNoSpace
 	}
-	words := parameterWords(a, cmd, agentOfLine(args[1]), args, prefix)
+	agent := agentOfLine(args[1])
+	if model.MeansOCF(agent) {
+		agent = model.Spec(model.Primitive("", agent)).String()
+	}
+	words := parameterWords(a, cmd, agent, args, prefix)
 	return append(words, console.Matching([]string{"op", "meta"}, nil, prefix)...), console.WordsOnly | cobra.ShellCompDirectiveNoSpace
 }
 

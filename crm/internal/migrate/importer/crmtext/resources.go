@@ -23,7 +23,7 @@ func (p *parser) primitive() error {
 	switch {
 	case agent == "systemd":
 		r.Class, r.Provider, r.Type = agent, "", ""
-	case config.IsAgentWord(agent) && agent != "exportfs" && agent != "ping": // crmsh shortens two OCF agents to these names
+	case config.IsAgentWord(agent) && !model.MeansOCF(agent):
 		r.Class, r.Provider = agents.BuiltIn, ""
 	}
 	if p.Keyword == "rsc_template" {

@@ -22,6 +22,11 @@ var providers = map[string]string{
 
 var classes = []string{"systemd", "lsb", "service", "upstart", "nagios", agents.BuiltIn, FenceClass}
 
+// MeansOCF reports whether a name that HCL reserves for a built-in agent means the OCF agent in crmsh text.
+func MeansOCF(name string) bool {
+	return slices.Contains([]string{"exportfs", "mysql", "ping", "redis"}, name)
+}
+
 // Primitive makes a primitive from [[CLASS:]PROVIDER:]TYPE or @TEMPLATE.
 func Primitive(id, agent string) policy.Resource {
 	r := policy.Resource{ID: id, Kind: policy.Primitive}
