@@ -75,6 +75,18 @@ func primaries(c *config) (out finding.List) {
 	return out
 }
 
+// promotableOCF returns a lint for promotable clones of an OCF agent that a built-in agent replaces.
+func promotableOCF(agent, hazard string, code finding.Code) func(*config) finding.List {
+	return func(c *config) (out finding.List) {
+		for _, p := range c.primitives {
+			if p.Type == agent && p.Provider == "heartbeat" && static.True(p.top.Meta, "promotable") {
+				out = append(out, p.warn("%s uses %s, which %s; to switch agents, see 'crm explain %s'", p.ID, p.spec(), hazard, code))
+			}
+		}
+		return out
+	}
+}
+
 // writeAddresses finds a promotable clone that has addresses, but none that follows its promoted instance.
 func writeAddresses(c *config) (out finding.List) {
 	var follows [][2]*policy.Resource // a resource, and the one that it follows

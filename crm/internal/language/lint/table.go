@@ -42,6 +42,8 @@ const (
 	LateMount              finding.Code = "service-before-mount"
 	MayRunTwice            finding.Code = "may-run-twice"
 	NotOnePrimary          finding.Code = "not-one-primary"
+	OCFRedis               finding.Code = "ocf-redis-replication"
+	OCFMySQL               finding.Code = "ocf-mysql-replication"
 	NoStickiness           finding.Code = "no-stickiness"
 	NoMonitor              finding.Code = "no-monitor"
 	BusyMonitor            finding.Code = "busy-monitor"
@@ -254,6 +256,15 @@ var table = []lint{
 		"Add promotable {}, and leave promoted-max at 1.",
 	},
 	{
+		OCFRedis, "Replication by the OCF agent", advice, promotableOCF("redis", "can promote a disconnected replica and lose writes", OCFRedis),
+		ocfRedis.Meaning, ocfRedis.Remedy,
+	},
+	{
+		OCFMySQL, "Replication by the OCF agent", advice, promotableOCF("mysql", "cannot replicate MySQL 8.4 or later", OCFMySQL),
+		"The agent ocf:heartbeat:mysql uses statements that MySQL 8.4 has removed. The replicas then run without receiving any data.",
+		"Use the built-in agent: 'crm new mysql-replica', or 'crm new mariadb-replica' for MariaDB.",
+	},
+	{
 		NoStickiness, "No stickiness", advice, groupStickiness,
 		"A group without a positive stickiness moves when a node returns, and is down meanwhile.",
 		`Write defaults "resource" { resource-stickiness = 100 }. If the group is to go back, give it 0 itself.`,
@@ -283,6 +294,14 @@ var table = []lint{
 		"A file system for one machine may be mounted elsewhere before its lost node is off. That destroys it.",
 		"Add a fence device, and remove requires from the resource.",
 	},
+}
+
+// ocfRedis explains OCFRedis, with the steps to switch agents.
+var ocfRedis = finding.Explanation{
+	Meaning: "The agent ocf:heartbeat:redis does not compare the replicas' data, so a stale replica can be promoted and overwrite the others.",
+	Remedy: "Switch to the built-in agent: note the primary, stop the resource, run 'crm secret set redis' with the existing password, " +
+		"move the replicas' files out of their data directories, replace the document with that of 'crm new redis', and apply it. " +
+		`See "Switching from the OCF agent" in docs/redis.md.`,
 }
 
 // Codes explains the codes of this package.
