@@ -49,10 +49,15 @@ file "db_hba" {
   then    = "pkill -HUP -u postgres -f 'postgres .*-D ${var.data}( |$)' || true"
   content = <<-EOT
     # The cluster keeps this file. The first rule is for its own login.
-    local all         postgres           peer
-    local all         all                peer
-    host  all         all        samenet scram-sha-256
-    host  replication replicator samenet scram-sha-256
+    local all         postgres                peer
+    local all         all                     peer
+    local replication all                     peer
+    host  all         all        127.0.0.1/32 scram-sha-256
+    host  all         all        ::1/128      scram-sha-256
+    host  replication all        127.0.0.1/32 scram-sha-256
+    host  replication all        ::1/128      scram-sha-256
+    host  all         all        samenet      scram-sha-256
+    host  replication replicator samenet      scram-sha-256
   EOT
 }
 

@@ -139,7 +139,11 @@ func (m Machine) tryFile(ctx context.Context, q Question) Answer {
 	case err != nil:
 		return Answer{Reason: err.Error()}
 	case foreign:
-		return Answer{Finding: FileReplaced, Reason: fmt.Sprintf("it replaces a file that the cluster has not written; a copy stays below %s", here.ReplacedPath(""))}
+		reason := fmt.Sprintf("it replaces a file that the cluster has not written; a copy stays below %s", here.ReplacedPath(""))
+		if removed := here.Removed(ctx, t.Spec, t.Facts); removed != "" {
+			reason += "; it removes " + removed
+		}
+		return Answer{Finding: FileReplaced, Reason: reason}
 	}
 	return Answer{}
 }
