@@ -74,6 +74,7 @@ type Daemon struct {
 	patrolled      foundFaults
 	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
 	failedLogins   foundFaults                             // at fence devices
+	lostDisks      sync.Map                                // whether each SBD disk is lost, by path
 	unopened       foundFaults                             // ports of the cluster block
 	unserved       foundFaults                             // addresses of the store that can not be opened
 	strained       foundFaults                             // disks that fill, and lasting pressure

@@ -60,10 +60,21 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	if c.ClockOffset.Abs() > time.Minute {
 		add(fault.ClockWrong, "its clock differs from the cluster's time by more than a minute: check the time synchronization")
 	}
-	out = slices.Concat(out, c.StoreFaults, d.unopened.list(), d.strains(s))
+	out = slices.Concat(out, c.StoreFaults, d.unopened.list(), d.strains(s), d.sbdFaults(d.member.View().Format))
 	for _, member := range c.BrokenPaths(s, time.Now()) {
 		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})
 	}
+	return out
+}
+
+// sbdFaults are the SBD disks that this node has lost. Their code needs log format 10.
+func (d *Daemon) sbdFaults(format uint64) (out fault.List) {
+	for key, lost := range d.lostDisks.Range {
+		if path := key.(string); lost.(bool) && format >= 10 {
+			out = append(out, fault.Fault{Code: fault.SBDDiskLost, Object: path, Text: "it cannot read its slot on the SBD disk " + path + ": restore access to the disk"})
+		}
+	}
+	slices.SortFunc(out, func(a, b fault.Fault) int { return cmp.Compare(a.Object, b.Object) })
 	return out
 }
 

@@ -176,7 +176,9 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 		err := watcher.Run(ctx, watcher.Config{
 			Node: w.slot, Boot: d.member.View().Boot, Disks: strings.Fields(w.disks), Timeout: timeout,
 			Machine: machine, Device: w.watchdog, Virtual: w.virtual, Vouch: confirmMembership, Now: watcher.Now, Log: d.log.Named("watcher"),
+			DiskLost: func(path string, lost bool) { d.lostDisks.Store(path, lost) },
 		}, leave)
+		d.lostDisks.Clear()
 		if err == nil {
 			stopped()
 		}

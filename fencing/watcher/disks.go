@@ -22,6 +22,9 @@ func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
 		} else if l.err == nil && lost {
 			r.cfg.Log.Warn("a disk with slots is back", "disk", own.Path())
 		}
+		if lost != (l.err != nil) && r.cfg.DiskLost != nil && ctx.Err() == nil {
+			r.cfg.DiskLost(r.cfg.Disks[disk], !lost)
+		}
 		lost = l.err != nil
 		select {
 		case r.looks <- l:

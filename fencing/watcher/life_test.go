@@ -100,6 +100,9 @@ func TestADaemonIsReplacedWhileTheDisksAreLost(t *testing.T) {
 		m.counts = watchdogTimeout
 		m.start("n3", 7, disks)
 		time.Sleep(time.Minute)
+		if lost, _ := m.lost.Load(disks[0]); lost != true {
+			t.Error("the lost disk was not reported")
+		}
 		if how, _ := m.ended(); how != "" {
 			t.Errorf("ended by %q", how)
 		}

@@ -30,6 +30,7 @@ type machine struct {
 	stuck   func() bool          // the machine does not end by itself; nil: it does
 	counts  time.Duration        // the timeout that the next daemon knows of
 	daemons int                  // started so far
+	lost    sync.Map             // by disk, as last reported
 }
 
 // boot starts a node that watches its slots.
@@ -51,6 +52,7 @@ func (m *machine) start(name string, number uint64, disks []string) {
 	go func() {
 		m.left <- watcher.Run(ctx, watcher.Config{
 			Node: name, Boot: number, Disks: disks, Timeout: m.counts, Machine: m, Vouch: m.vouch, Now: time.Now, Log: hclog.NewNullLogger(),
+			DiskLost: func(path string, lost bool) { m.lost.Store(path, lost) },
 		}, m.leave)
 	}()
 }

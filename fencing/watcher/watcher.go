@@ -22,7 +22,7 @@ type Watchdog interface {
 	Abandon() error
 }
 
-// Config is what a watcher works with. Every field is needed.
+// Config is what a watcher works with. Every field but DiskLost is needed.
 type Config struct {
 	Node  string
 	Boot  uint64
@@ -40,6 +40,8 @@ type Config struct {
 	Vouch func(context.Context) error
 	Now   func() time.Time
 	Log   hclog.Logger
+	// DiskLost is called when a disk is lost or returns. Calls may be concurrent, and must not block.
+	DiskLost func(path string, lost bool)
 }
 
 // The times of a watcher.

@@ -44,6 +44,7 @@ const (
 	StartsAtBoot finding.Code = "starts-at-boot"
 	StateGone    finding.Code = "state-folder-gone"
 	NoWatchdog   finding.Code = "watchdog-unusable"
+	SBDDiskLost  finding.Code = "sbd-disk-lost" // Object is its path
 	TableDamaged finding.Code = "table-damaged"
 	PortClosed   finding.Code = "cluster-port-closed"
 	PortUnopened finding.Code = "port-not-opened" // Object is the argument of the cluster block
@@ -93,7 +94,7 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -110,6 +111,7 @@ var Codes = []finding.Explanation{
 	{Code: StartsAtBoot, Meaning: "A unit, a line in fstab or keepalived would start a resource when the node boots, beside the cluster's copy.", Remedy: "Disable the unit, or remove the line."},
 	{Code: StateGone, Meaning: "The keys or the log of a node are gone from its disk. Its daemon could not start again.", Remedy: "Run 'crm cluster leave' there, then join it again."},
 	{Code: NoWatchdog, Meaning: "A node cannot use the watchdog that the configuration asks for.", Remedy: "Load the watchdog's driver, or end the program that holds the device."},
+	{Code: SBDDiskLost, Meaning: "A node cannot read its slot on an SBD disk. Without a majority of the disks, it resets itself if it also loses quorum.", Remedy: "Restore that node's access to the disk. 'journalctl -u holdfast' there has the error."},
 	{Code: TableDamaged, Meaning: "The kernel's table of a virtual server was changed during maintenance, when nothing repairs it.", Remedy: "End the maintenance."},
 	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
 	{Code: PortUnopened, Meaning: "A node cannot open the health-port or the metrics-port, mostly because a program has it. The daemon takes the port as soon as it is free, and that program could not start again.", Remedy: "Configure another port, or end that program."},
