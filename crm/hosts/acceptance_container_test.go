@@ -23,7 +23,8 @@ END
 cp /usr/bin/busybox .; hostname >www/index.html; tar cf ../image.tar .
 podman import -q --change 'CMD ["/busybox", "sh", "/main"]' --change 'STOPSIGNAL SIGUSR1' ../image.tar localhost/web`
 
-// TestContainer: the template's container serves, comes back when it is killed, shuts down cleanly, and leaves nothing where it stops.
+// TestContainer: the template's container serves, comes back when it is killed, shuts down cleanly, leaves nothing where it stops,
+// and fails over when its host is killed.
 func TestContainer(t *testing.T) {
 	alongside(t)
 	for tool, from := range map[string]string{"podman": "podman", "busybox": "busybox-static", "catatonit": "catatonit"} {
@@ -63,4 +64,15 @@ func TestContainer(t *testing.T) {
 		t.Errorf("the container did not shut down cleanly: %q", log)
 	}
 	t.Logf("a move: no answer for %s", ms(c.outage(began)))
+
+	lost := holder(c.await("either node can take over", time.Minute, c.readyToTakeOver), "app_ip")
+	began = time.Now()
+	c.kill(lost)
+	c.await("the container fails over", time.Minute, func(s *api.Status) bool { return holder(s, "app_ip") == c.another(lost) })
+	c.fencedFirst(lost, began)
+	answer, err := c.asked.AwaitAnswer(t.Context(), time.Now())
+	if c.must(err); answer.Text != c.another(lost) {
+		t.Errorf("%q answers after %s was killed", answer.Text, lost)
+	}
+	t.Logf("a killed host: no answer for %s", ms(c.outage(began)))
 }
