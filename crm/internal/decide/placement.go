@@ -33,6 +33,7 @@ var precedence = []struct {
 	{[]finding.Code{fault.DropsClients, fault.ServesNobody}, "firewall"},
 	{[]finding.Code{Flaps}, ruleFailedTooOften},
 	{[]finding.Code{reachUnproven}, "reaches"},
+	{[]finding.Code{instanceFailed}, "recovering"},
 }
 
 // cost is the most that a ban may do to the plan.
@@ -81,7 +82,7 @@ type placer struct {
 // placeAround changes the plan so that it avoids unfit nodes.
 func (d *Decision) placeAround(s *state.State, unfit []Unfit) error {
 	needs := doubtfulNeeds(s)
-	if len(unfit)+len(needs) == 0 && len(s.FailingApart()) == 0 {
+	if len(unfit)+len(needs) == 0 && len(s.FailingApart()) == 0 && !slices.ContainsFunc(d.Plan.Current, failedInstance) {
 		return nil
 	}
 	p := &placer{Decision: d, s: s, unfit: unfit, needs: needs, tops: TopsOf(d.Input.Config), tried: map[string]bool{}}
@@ -127,6 +128,8 @@ func (p *placer) bans(why []finding.Code, rule string) (out []ban) {
 		unfit = p.cutOff()
 	case reachUnproven:
 		unfit = p.unproven()
+	case instanceFailed:
+		unfit = p.recovering()
 	}
 	var weigh func(ban) (cost, bool)
 	listed := map[string]bool{}
@@ -163,7 +166,7 @@ func (p *placer) scale() func(ban) (cost, bool) {
 			return costsAMove, true
 		case sent[set], b.top.Class == "stonith":
 			return costsNothing, false
-		case b.Why == reachUnproven:
+		case b.Why == reachUnproven, b.Why == instanceFailed:
 			return costsNothing, true
 		case useless[set] && running[TopOn{b.top, b.Node}] && slices.Contains(fault.Objections, b.Why):
 			return costsAMove, true
@@ -261,7 +264,7 @@ func (p *placer) harmed(bans []ban, plan *policy.Plan) map[*policy.Resource]bool
 		most, bySet[set], banned[b.top] = max(most, b.cost), max(bySet[set], b.cost), true
 	}
 	harmed, placed := map[*policy.Resource]bool{}, p.tops.worth(plan.Placement, nil)
-	for top, worth := range p.tops.worth(p.Plan.Placement, nil) {
+	for top, worth := range p.tops.worth(p.required(bans), nil) {
 		if top != nil && placed[top] < worth && (most < costsOthers || most == costsOthers && banned[top]) {
 			harmed[top] = true
 		}
@@ -275,6 +278,9 @@ func (p *placer) harmed(bans []ban, plan *policy.Plan) map[*policy.Resource]bool
 		if top := p.tops[c.primitive]; top != nil && Ends(c.task) && !planned[c] && allowed == costsNothing {
 			harmed[top] = true
 		}
+	}
+	for _, name := range p.needingRestart(bans, plan) {
+		harmed[p.tops[name]] = true
 	}
 	return harmed
 }
