@@ -10,7 +10,7 @@ import (
 // TestExamples: all that the folder examples shows decodes without errors and
 // is laid out as "crm fmt" does it. The services stand beside the nodes of web.
 func TestExamples(t *testing.T) {
-	for folder, beside := range map[string]string{"demo": "", "lab": "", "web": "", "disks": "", "nfs": "web/cluster.hcl", "postgres": "web/cluster.hcl", "postgres-replica": "web/cluster.hcl", "mariadb-replica": "web/cluster.hcl", "mariadb-two-primaries": "web/cluster.hcl", "galera": "web/cluster.hcl", "redis": "web/cluster.hcl", "vm": "web/cluster.hcl", "volumes": "web/cluster.hcl"} {
+	for folder, beside := range map[string]string{"demo": "", "lab": "", "web": "", "disks": "", "nfs": "web/cluster.hcl", "postgres": "web/cluster.hcl", "postgres-replica": "web/cluster.hcl", "mariadb-replica": "web/cluster.hcl", "mariadb-two-primaries": "web/cluster.hcl", "mysql-replica": "web/cluster.hcl", "mysql-two-primaries": "web/cluster.hcl", "site": "web/cluster.hcl", "galera": "web/cluster.hcl", "redis": "web/cluster.hcl", "vm": "web/cluster.hcl", "volumes": "web/cluster.hcl"} {
 		t.Run(folder, func(t *testing.T) {
 			files, err := filepath.Glob(filepath.Join("..", "..", "examples", folder, "*.hcl"))
 			if err != nil || len(files) == 0 {

@@ -1,11 +1,3 @@
-// Package mysql is the [engine.Dialect] of Oracle MySQL.
-//
-// The servers replicate by GTID and semi-synchronously (AFTER_SYNC), without a timeout. A server starts with
-// super_read_only and offline_mode, so that clients cannot read transactions that its crash recovery has committed.
-// The agent creates its own accounts at every start, outside the binary log, and needs no root password.
-//
-// The assumptions are documented in the MySQL Reference Manual under "Semisynchronous Replication",
-// "GTID Format and Storage", "Cloning Remote Data", CHANGE REPLICATION SOURCE TO, init_file and offline_mode.
 package mysql
 
 import (
@@ -36,7 +28,7 @@ func (Dialect) Product() engine.Product {
 			Long: "Runs Oracle MySQL on each node of a promotable clone, with GTIDs and lossless semi-synchronous replication. New replicas are cloned from the primary.",
 			Parameters: []agents.Parameter{
 				{Name: "listen", Type: "string", Short: "replaces bind-address in the server's configuration; * is all addresses"},
-				{Name: "patience", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues alone"},
+				{Name: "sync-timeout", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues alone"},
 			},
 		},
 		Versions: replicated.Versions{Product: "MySQL", Oldest: "8.0.26", Newest: "9"},

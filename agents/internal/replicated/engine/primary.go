@@ -19,7 +19,7 @@ func (i *instance) lead(ctx, remote context.Context, c Conn, rec record, own Sta
 	i.alone.Note(i.s.Replication == replicated.Strict && own.Replicas == 0)
 	scene := replicated.Scene{
 		Me: i.Node, System: rec.System, Data: rec.Data, Record: rec, Runs: i.Runs(),
-		Waits: own.Waits, Stuck: time.Since(i.progressed), SyncTimeout: i.s.patience, Mode: i.s.Replication,
+		Waits: own.Waits, Stuck: time.Since(i.progressed), SyncTimeout: i.s.syncTimeout, Mode: i.s.Replication,
 	}
 	if own.Replicas > 0 && (scene.Asks() || !own.Waits) {
 		scene.Caught = i.caughtUp(remote, rec, own.Applied)
@@ -84,7 +84,7 @@ func (i *instance) drain(ctx context.Context, c Conn) {
 	if err := i.write(ctx, rec); err != nil { // without quorum this is a failover, for which the old record holds
 		i.Log.Warn("cannot record the final position", "error", err)
 	}
-	ctx, cancel = context.WithTimeout(ctx, 200*time.Millisecond)
+	ctx, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, _ = i.askAll(ctx, i.recorded(rec), Conn.Detach) // only speeds up a shutdown
 }

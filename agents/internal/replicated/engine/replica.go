@@ -19,12 +19,13 @@ func (w *watch) follow(ctx, remote context.Context, rec record, own State) error
 	if err := w.unfit(rec, own); err != nil {
 		return w.withdraw(ctx, own, err)
 	}
-	source, primary := w.address(rec.Primary), w.Promoted(rec.Primary)
+	node, _ := replicated.Find(w.cluster, rec.Primary)
+	source, primary := node.Address, w.Promoted(rec.Primary)
 	recorded := slices.Contains(rec.With, w.RunOn(w.Node))
 	follows := recorded && own.Linked && own.Source == source
 	var trouble error
 	switch {
-	case own.Source != "" && (!recorded || w.RunOn(rec.Primary) == ""): // a restarted primary must not feed this replica
+	case own.Source != "" && (!recorded || w.RunOn(rec.Primary) == "" || node.Online && !primary): // only the promoted process may feed a replica
 		trouble = w.conn.Detach(ctx)
 	case primary && (w.surveying || w.rejected == nil && own.Source != source):
 		p := w.ask(remote, rec.Primary, nil)

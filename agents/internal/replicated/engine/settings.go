@@ -26,9 +26,9 @@ type Settings struct {
 	Output            string            // the file for a server's output; is set with Owner
 	Socket            string            // of the running server
 
-	user, first               string
-	patience, responseTimeout time.Duration
-	untested                  bool
+	user, first                  string
+	syncTimeout, responseTimeout time.Duration
+	untested                     bool
 }
 
 // Program returns the path of the first installed program among names, or an error.
@@ -57,7 +57,7 @@ func (a *Agent) read(values map[string]string) (Settings, []agents.Problem) {
 		Data: replicated.DataFolder(&r, "/var/lib/"+p.Name), Config: r.Path("config", ""), Bin: r.Path("bin", ""),
 		Port: r.PortNumber("port", p.Port), Password: values[p.Password], Replication: r.Word("replication", p.Modes...), Params: values,
 		user: user, first: values["first"], untested: r.Bool(replicated.AllowUntested, false),
-		patience: r.Duration("patience", 3*time.Second), responseTimeout: r.Duration("response-timeout", 10*time.Second),
+		syncTimeout: r.Duration("sync-timeout", 3*time.Second), responseTimeout: r.Duration("response-timeout", 10*time.Second),
 	}
 	if s.responseTimeout < time.Second {
 		r.Wrong("response-timeout", "%v is less than 1s", s.responseTimeout)

@@ -37,6 +37,7 @@ var failoverTests = map[string]struct{ file, test string }{
 	"postgres":              {"internal/lab/templates_test.go", "TestTemplatesFailOver"},
 	"postgres-replica":      {"hosts/acceptance_postgres_test.go", "TestPostgres"},
 	"redis":                 {"hosts/acceptance_redis_test.go", "TestRedis"},
+	"site":                  {"internal/lab/tutorial_test.go", "TestTheSiteTutorial"},
 	"vm":                    {"hosts/acceptance_vm_test.go", "TestVirtualMachine"},
 	"web":                   {"internal/lab/templates_test.go", "TestTemplatesFailOver"},
 }

@@ -57,9 +57,8 @@ func TestDatabases(t *testing.T) {
 			l.awaitReplicas(databases)
 			for n, db := range databases {
 				l.shell(l.primary(db), db.schema)
-				l.must("exec client systemd-run -p WorkingDirectory=/root sh -c", fmt.Sprintf(
-					`export ip=10.77.0.10%d id; for id in $$(seq 100000); do timeout 10 sh -c "$$0" && echo $$id >>%s || sleep 1; done`, n, db.resource),
-					strings.ReplaceAll(db.insert, "$", "$$"))
+				l.must("exec client sh -c", fmt.Sprintf(`export ip=10.77.0.10%d id
+					for id in $(seq 100000); do timeout 10 sh -c "$0" && echo $id >>%s || sleep 1; done >/dev/null 2>&1 &`, n, db.resource), db.insert)
 			}
 			l.checkRows(databases)
 			for left := slices.Clone(databases); len(left) > 0; l.checkRows(databases) {
