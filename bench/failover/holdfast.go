@@ -39,9 +39,6 @@ func (h holdfast) start(ctx context.Context, b *bed) error {
 		if _, err := b.lab.Exec(ctx, host, append(join, "--name", host, "--address", b.lab.Address(host, 0).String())...); err != nil {
 			return err
 		}
-		if _, err := b.run(ctx, host, `install -d -m 700 /var/lib/holdfast/secrets; umask 077; printf secret | tee /var/lib/holdfast/secrets/{replicator,redis}`); err != nil {
-			return err
-		}
 	}
 	if err := await(ctx, "three members", time.Minute, func(ctx context.Context) error { return h.settled(ctx, b) }); err != nil {
 		return err
@@ -51,6 +48,7 @@ func (h holdfast) start(ctx context.Context, b *bed) error {
 	}
 	_, err := b.run(ctx, "n1", `set -e
 cd /root
+for name in replicator redis; do printf secret | crm -y secret set $name; done
 crm new $2 --var address=$1/24
 crm -y apply nodes.hcl db.hcl`, serviceAddress, b.template)
 	return err

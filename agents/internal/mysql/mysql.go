@@ -46,6 +46,9 @@ func (Dialect) HasData(dir string) bool { return replicated.Complete(dir, dictio
 // Identity is that of the system schema's directory.
 func (Dialect) Identity(dir string) string { return replicated.Identity(filepath.Join(dir, "mysql")) }
 
+// Intact leaves rollbacks to the comparison of GTID sets.
+func (d Dialect) Intact(dir, identity string) bool { return d.Identity(dir) == identity }
+
 // installation is mysqld with the administrator's configuration.
 type installation struct {
 	command []string

@@ -58,12 +58,30 @@ func (Dialect) HasData(dir string) bool {
 	return hasAOF(dir) || !isMember(dir) && find(dir, "*.rdb") != ""
 }
 
-// Identity is that of the append-only directory. Redis 6 has no file that it never replaces.
+// Identity is that of the append-only directory, followed by the number and size of its newest file.
+// Redis 6 has no such directory, and no file that it never replaces.
 func (Dialect) Identity(dir string) string {
-	if path := find(dir, manifest); path != "" {
-		return replicated.Identity(filepath.Dir(path))
+	path := find(dir, manifest)
+	if path == "" {
+		return replicated.Identity(filepath.Join(dir, replicated.MemberFile))
 	}
-	return replicated.Identity(filepath.Join(dir, replicated.MemberFile))
+	text, _ := os.ReadFile(path) // without it the progress is zero
+	var name string
+	var number, size int64
+	for line := range strings.Lines(string(text)) { // the newest file is last
+		_, _ = fmt.Sscanf(line, "file %s seq %d", &name, &number)
+	}
+	if info, err := os.Stat(filepath.Join(filepath.Dir(path), name)); err == nil {
+		size = info.Size()
+	}
+	return fmt.Sprintf("%s %019d-%019d", replicated.Identity(filepath.Dir(path)), number, size)
+}
+
+// Intact also accepts the files of Redis 6 after a later version has converted them.
+func (d Dialect) Intact(dir, identity string) bool {
+	files, progress, _ := strings.Cut(identity, " ")
+	filesNow, progressNow, _ := strings.Cut(d.Identity(dir), " ")
+	return filesNow == files && progressNow >= progress || identity == replicated.Identity(filepath.Join(dir, replicated.MemberFile))
 }
 
 // Covers compares positions of the form "ID OFFSET PREVIOUS-ID SWITCH". A promotion begins a new replication ID,
@@ -96,7 +114,7 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 	case err != nil:
 	case c["cluster-enabled"] == "yes":
 		err = errors.New("the agent does not support Redis Cluster: remove cluster-enabled from the configuration")
-	case c["requirepass"] != "" && c["requirepass"] != s.Password:
+	case c["requirepass"] != "" && c["requirepass"] != s.Password && !isMember(s.Data):
 		err = errors.New("requirepass in the configuration differs from the parameter password: store it with 'crm secret set', or remove that line")
 	case filepath.IsAbs(c["dir"]) && d.HasData(c["dir"]) && !d.HasData(s.Data) && s.Params["data"] == "":
 		err = fmt.Errorf("the data is in %s: set the parameter data to that directory", c["dir"])

@@ -14,8 +14,9 @@ type Dialect interface {
 	Product() Product
 	// HasData reports whether a directory holds the product's files.
 	HasData(dir string) bool
-	// Identity changes when the files in a directory are replaced. See [replicated.Identity].
+	// Identity describes the files in a directory. Intact reports whether they have since been neither replaced nor rolled back.
 	Identity(dir string) string
+	Intact(dir, identity string) bool
 	// Covers reports whether position a includes every write of position b. Neither is "".
 	Covers(a, b string) bool
 	// Inspect returns the installed version, or an error if the installation or configuration is unusable.

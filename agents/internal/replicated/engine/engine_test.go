@@ -94,7 +94,7 @@ func (s *site) request(t *testing.T, node, config string) agents.Request {
 	must(t, os.WriteFile(data+".conf", []byte(text+config), 0o644))
 	return agents.Request{
 		Resource: name, Agent: agents.Spec{Class: agents.BuiltIn, Type: p.Name}, Node: node, Timeout: testenv.Hang,
-		Params: map[string]string{"data": data, "config": data + ".conf", "bin": s.bin, "port": testenv.Port(t), p.Password: "secret"},
+		Params: map[string]string{"data": data, "config": data + ".conf", "bin": s.bin, "port": testenv.Port(t), p.Password: "secret", "replication": "strict"},
 	}
 }
 
@@ -209,6 +209,25 @@ func TestOnlyARecordedReplicaIsPromoted(t *testing.T) {
 	n1.do(agents.Demote)
 	n2.do(agents.Stop, agents.Start)
 	if result := n2.try(agents.Promote); !strings.Contains(result.Reason, "may lack writes") {
+		t.Fatal(result)
+	}
+}
+
+func TestRedisIsNotPromotedAfterARollbackInPlace(t *testing.T) {
+	s := newSite(t, redis.Dialect{})
+	n1, n2 := s.pair(t)
+	shell := func(script string) {
+		must(t, exec.Command("sh", "-ec", script, n1.req.Params["data"], n1.req.Params["port"]).Run())
+	}
+	n1.do(agents.Start, agents.Promote)
+	n2.do(agents.Start)
+	s.awaitScore(n2)
+	shell(`cp -a $0 $0.old; redis-cli -a secret -p $1 set key value`)
+	n1.do(agents.Demote, agents.Stop)
+	n2.do(agents.Stop)
+	shell("cp -a $0.old/. $0")
+	n1.do(agents.Start)
+	if result := n1.try(agents.Promote); !strings.Contains(result.Reason, "lacks the data") {
 		t.Fatal(result)
 	}
 }

@@ -49,6 +49,7 @@ func (i *instance) start(ctx context.Context) error {
 	if i.process().Lives() {
 		return nil
 	}
+	i.TellData(ctx)
 	j := i.jobs.Begin(i.Log, func(ctx context.Context, j *replicated.Job) error {
 		i.hung.Store(false)
 		i.trouble.Is("")

@@ -19,7 +19,10 @@ func (i *instance) lead(ctx, remote context.Context, c Conn, rec record, own Sta
 	i.alone.Note(i.s.Replication == replicated.Strict && own.Replicas == 0)
 	scene := replicated.Scene{
 		Me: i.Node, System: rec.System, Data: rec.Data, Record: rec, Runs: i.Runs(),
-		Waits: own.Waits, Stuck: time.Since(i.progressed), SyncTimeout: i.s.syncTimeout, Mode: i.s.Replication,
+		Waits: own.Waits, Stuck: time.Since(i.progressed), SyncTimeout: i.s.syncTimeout,
+	}
+	if slices.Contains(i.product.Modes, replicated.Sync) { // otherwise commits cannot be told to wait
+		scene.Mode = i.s.Replication
 	}
 	if own.Replicas > 0 && (scene.Asks() || !own.Waits) {
 		scene.Caught = i.caughtUp(remote, rec, own.Applied)
@@ -71,6 +74,9 @@ func (i *instance) drain(ctx context.Context, c Conn) {
 	own, err := c.State(ctx)
 	limited, cancel := context.WithTimeout(ctx, drainTime)
 	defer cancel()
+	if i.dialect.Intact(i.Data, rec.Data) {
+		rec.Data = i.dialect.Identity(i.Data)
+	}
 	rec.Whole, rec.End = false, cmp.Or(own.Applied, rec.End)
 	for err == nil && len(i.recorded(rec)) > 0 {
 		if rec.Whole = i.caughtUp(limited, rec, rec.End); rec.Whole {

@@ -59,7 +59,8 @@ func (i *instance) register(ctx context.Context) error {
 	if i.RunOn(i.Node) != "" {
 		return nil
 	}
-	return i.cluster.SetAttribute(ctx, i.Node, i.Name+"-server", rand.Text()[:12])
+	// The answer of TellData is not maintained while there is a record.
+	return errors.Join(i.Flag(ctx, "data", false), i.cluster.SetAttribute(ctx, i.Node, i.Name+"-server", rand.Text()[:12]))
 }
 
 // unregister announces that this server no longer acknowledges writes, serves readers or wants a promotion.
@@ -82,7 +83,7 @@ func (p position) Covers(q position) bool { return p.agent.reached(p.text, q.tex
 
 // replaced returns an error if the last primary no longer has the data that the record describes.
 func (i *instance) replaced(rec record, own State) error {
-	if rec.Data == i.dialect.Identity(i.Data) && i.noted(primaryFile, rec) && (i.product.Volatile || i.reached(own.Applied, rec.End)) {
+	if i.dialect.Intact(i.Data, rec.Data) && i.noted(primaryFile, rec) && (i.product.Volatile || i.reached(own.Applied, rec.End)) {
 		return nil
 	}
 	return i.lostData()

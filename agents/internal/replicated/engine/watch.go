@@ -167,7 +167,7 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 		err = w.follow(ctx, remote, rec, own)
 	case rec.Primary == w.Node:
 		w.current, w.rejected = true, nil
-		err = errors.Join(w.lead(ctx, remote, w.conn, rec, own), w.Score(ctx, replicated.PrimaryScore), w.Serves(ctx, true), w.NotDetached(ctx))
+		err = errors.Join(w.lead(ctx, remote, w.conn, rec, own), w.register(ctx), w.Score(ctx, replicated.PrimaryScore), w.Serves(ctx, true), w.NotDetached(ctx))
 	default: // the monitor reports the role, and the cluster demotes the server
 		err = errors.Join(errors.New("this server accepts writes, but is not the recorded primary"), w.Score(ctx, ""))
 	}
