@@ -33,6 +33,7 @@ resource "redis" "redis" {
   settings = <<-EOT
     bind * -::*
     repl-backlog-size 64mb
+    repl-timeout 10
   EOT
 
   promotable {}
