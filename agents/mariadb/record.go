@@ -1,11 +1,9 @@
 package mariadb
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -64,34 +62,17 @@ func (a *Agent) recordEnd(ctx context.Context, op operation, c session) error {
 	return a.write(ctx, op.s, rec)
 }
 
-// record is the last one of the database. A resource that was renamed goes by that of its former name
-// until it has a primary again.
-func (a *Agent) record(s settings) (Record, error) {
-	if a.cfg.Cluster.Attribute("", s.recordName()) == "" {
-		s.name = cmp.Or(a.formerName(s), s.name)
-	}
-	return replicated.Recall(a.cfg.Cluster, s.recordName(), func(r Record) string { return r.Primary })
+func (a *Agent) records(s settings) replicated.Records {
+	return replicated.Records{Cluster: a.cfg.Cluster, Agent: "mariadb", Name: s.name, Data: s.data}
 }
 
-// formerName is the name under which the data last had a primary, or "". If servers still run under it,
-// the data is a copy for a second resource.
-func (a *Agent) formerName(s settings) string {
-	system := replicated.MemberOf(s.data)
-	if system == "" {
-		return ""
-	}
-	name := a.cfg.Cluster.Attribute("", knownDatabase(system))
-	if slices.ContainsFunc(a.cfg.Cluster.Nodes(), func(n Node) bool { return a.cfg.Cluster.Attribute(n.Name, name+"-server") != "" }) {
-		return ""
-	}
-	return name
+func (a *Agent) record(s settings) (Record, error) {
+	rec, err := a.records(s).Load()
+	return Record(rec), err
 }
 
 func (a *Agent) write(ctx context.Context, s settings, r Record) error {
-	if err := replicated.Write(ctx, a.cfg.Cluster, s.recordName(), r); err != nil {
-		return err
-	}
-	return replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name)
+	return a.records(s).Store(ctx, replicated.Record(r))
 }
 
 // recordName is the attribute that holds the record.

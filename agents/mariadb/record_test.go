@@ -25,4 +25,10 @@ func TestARenamedResourceKeepsItsPrimary(t *testing.T) {
 			t.Errorf("%s: %+v, %v", x.story, rec, err)
 		}
 	}
+
+	// A rename is undone after the primary has moved.
+	err := a.write(t.Context(), settings{name: "market", data: data}, Record{Primary: "n1", System: "s1"})
+	if rec, _ := a.record(settings{name: "shop", data: data}); err != nil || rec.Primary != "n1" {
+		t.Errorf("the old name has an outdated record: %+v, %v", rec, err)
+	}
 }

@@ -169,8 +169,9 @@ func (c *cluster) survivesNewSecret(resource, secret string) {
 	c.await("the wrong password is reported", time.Minute, rejected)
 	mustExec(c.t, c.lab, replica, "sh", "-c", `printf %s "$1" | crm -y secret set $0`, secret, `a "new' \ one`)
 	c.await("the new password works", time.Minute, func(s *api.Status) bool { return !rejected(s) && c.streams(s) })
-	mustExec(c.t, c.lab, replica, "crm", "-y", "-F", "resource", "move", resource+"-clone")
-	c.await("the replicas follow", time.Minute, c.streams)
+	primary := c.promoted(resource)
+	mustExec(c.t, c.lab, replica, "sh", "-ec", "echo third | crm -y secret set $0; crm -y -F resource move $1-clone", secret, resource)
+	c.await("a move directly after a change works", time.Minute, func(s *api.Status) bool { return c.streams(s) && holder(s, resource) != primary })
 }
 
 // TestOtherVersions runs one round of failures on the oldest and the newest servers.

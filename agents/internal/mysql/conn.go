@@ -91,7 +91,6 @@ func (c *conn) Empty(ctx context.Context) (bool, error) {
 }
 
 func (c *conn) SetPassword(ctx context.Context, password string) error {
-	c.s.Password = password
 	return c.unlogged(ctx, accounts(password)...)
 }
 

@@ -66,6 +66,8 @@ func (c *conn) Prepare(ctx context.Context) error {
 		}
 		err = c.exec(ctx, durability)
 	}
+	// A server that is started without the cluster must not accept writes, least of all without GTIDs.
+	err = cmp.Or(err, c.exec(ctx, "SET PERSIST_ONLY super_read_only=ON, PERSIST_ONLY enforce_gtid_consistency=ON, PERSIST_ONLY gtid_mode=ON"))
 	return errors.Join(err, replicated.RemoveIfThere(filepath.Join(c.s.Data, initFile)))
 }
 
@@ -78,9 +80,9 @@ func (c *conn) Enforce(ctx context.Context, own engine.State) error {
 
 // Follow changes the source while the applier runs. With both threads stopped, MySQL would delete the relay log.
 // The replica does not retry for long, because a primary that comes back may have unacknowledged transactions.
-func (c *conn) Follow(ctx context.Context, address string) error {
+func (c *conn) Follow(ctx context.Context, address, password string) error {
 	change := fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_HOST=%s, SOURCE_PORT=%s, SOURCE_USER='%s', SOURCE_PASSWORD='%s', "+
-		"SOURCE_SSL=1, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=1, SOURCE_HEARTBEAT_PERIOD=1", mysqlconn.Literal(address), c.s.Port, remoteUser, accountPassword(c.s.Password))
+		"SOURCE_SSL=1, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=1, SOURCE_HEARTBEAT_PERIOD=1", mysqlconn.Literal(address), c.s.Port, remoteUser, accountPassword(password))
 	status, err := c.row(ctx, "SHOW REPLICA STATUS"+channel)
 	if err := errors.Join(err, c.Detach(ctx)); err != nil {
 		return err

@@ -1,11 +1,15 @@
 package redis
 
 import (
+	"bytes"
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
@@ -48,4 +52,16 @@ func readConfig(text string) map[string]string {
 // quote makes any text one value of a configuration file.
 func quote(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "\x00", `\x00`).Replace(text) + `"`
+}
+
+// checkConfig has the server parse its configuration. Redis has no option for that, but it exits at the first
+// invalid line, and quotes that line. So the last line is an invalid one.
+func checkConfig(ctx context.Context, s engine.Settings, server string) error {
+	const last = "port end-of-configuration"
+	cmd := s.Owner.Command(ctx, server, "-")
+	cmd.Stdin = strings.NewReader(ownConfig(s) + "\n" + last + "\n")
+	if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte(last)) {
+		return errors.New("the configuration is invalid: " + plain.LastLines(strings.TrimSpace(string(out)), 2))
+	}
+	return nil
 }

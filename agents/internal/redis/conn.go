@@ -143,8 +143,8 @@ func (c *conn) Prepare(ctx context.Context) error {
 	})
 }
 
-func (c *conn) Follow(ctx context.Context, address string) error {
-	if _, err := c.do(ctx, "CONFIG SET masterauth", c.s.Password); err != nil {
+func (c *conn) Follow(ctx context.Context, address, password string) error {
+	if _, err := c.do(ctx, "CONFIG SET masterauth", password); err != nil {
 		return err
 	}
 	return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly, "REPLICAOF "+address+" "+c.s.Port)
@@ -182,6 +182,5 @@ func (c *conn) Lag(ctx context.Context, replica engine.State) (replicated.Lag, b
 func (c *conn) SetPassword(ctx context.Context, password string) error {
 	_, err1 := c.do(ctx, "CONFIG SET masterauth", password)
 	_, err2 := c.do(ctx, "CONFIG SET requirepass", password)
-	c.s.Password = password
 	return errors.Join(err1, err2)
 }

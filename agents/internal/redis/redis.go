@@ -120,6 +120,8 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 		err = fmt.Errorf("the data is in %s: set the parameter data to that directory", c["dir"])
 	case !listens(c["bind"], s.Address):
 		err = fmt.Errorf("the server would not listen on %s: add 'bind * -::*' to the parameter settings", s.Address)
+	default:
+		err = checkConfig(ctx, s, path)
 	}
 	return version, err
 }

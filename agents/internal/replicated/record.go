@@ -71,3 +71,39 @@ func (i Instance) Runs() (all []string) {
 func (i Instance) Replaceable(r Record) bool {
 	return r.Whole && !slices.ContainsFunc(r.With, func(run string) bool { return i.RunOn(NodeOf(run)) != run })
 }
+
+// Records is the place of one resource's [Record] in the cluster's attributes.
+type Records struct {
+	Cluster           Cluster
+	Agent, Name, Data string
+}
+
+// owner is the resource whose record applies. A renamed resource uses the record of its former name until it has
+// a primary again. If servers still run under that name, the data is a copy for a second resource.
+func (r Records) owner() string {
+	if r.Cluster.Attribute("", r.Agent+"-"+r.Name) != "" || MemberOf(r.Data) == "" {
+		return r.Name
+	}
+	former := Instance{Cluster: r.Cluster, Name: r.Cluster.Attribute("", r.Agent+"-system-"+MemberOf(r.Data))}
+	if former.Name == "" || len(former.Runs()) > 0 {
+		return r.Name
+	}
+	return former.Name
+}
+
+// Load returns the zero record if the database has never had a primary.
+func (r Records) Load() (Record, error) {
+	return Recall(r.Cluster, r.Agent+"-"+r.owner(), func(rec Record) string { return rec.Primary })
+}
+
+// Store also deletes the record of a former name, which would name an outdated primary if the rename were undone.
+func (r Records) Store(ctx context.Context, rec Record) error {
+	former := r.owner()
+	if err := Write(ctx, r.Cluster, r.Agent+"-"+r.Name, rec); err != nil {
+		return err
+	}
+	if err := Mention(ctx, r.Cluster, "", r.Agent+"-system-"+rec.System, r.Name); err != nil || former == r.Name {
+		return err
+	}
+	return r.Cluster.SetAttribute(ctx, "", r.Agent+"-"+former, "")
+}

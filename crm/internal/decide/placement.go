@@ -33,7 +33,7 @@ var precedence = []struct {
 	{[]finding.Code{fault.DropsClients, fault.ServesNobody}, "firewall"},
 	{[]finding.Code{Flaps}, ruleFailedTooOften},
 	{[]finding.Code{reachUnproven}, "reaches"},
-	{[]finding.Code{instanceFailed}, "recovering"},
+	{[]finding.Code{InstanceFailed}, "recovering"},
 }
 
 // cost is the most that a ban may do to the plan.
@@ -128,7 +128,7 @@ func (p *placer) bans(why []finding.Code, rule string) (out []ban) {
 		unfit = p.cutOff()
 	case reachUnproven:
 		unfit = p.unproven()
-	case instanceFailed:
+	case InstanceFailed:
 		unfit = p.recovering()
 	}
 	var weigh func(ban) (cost, bool)
@@ -166,7 +166,7 @@ func (p *placer) scale() func(ban) (cost, bool) {
 			return costsAMove, true
 		case sent[set], b.top.Class == "stonith":
 			return costsNothing, false
-		case b.Why == reachUnproven, b.Why == instanceFailed:
+		case b.Why == reachUnproven, b.Why == InstanceFailed:
 			return costsNothing, true
 		case useless[set] && running[TopOn{b.top, b.Node}] && slices.Contains(fault.Objections, b.Why):
 			return costsAMove, true

@@ -18,8 +18,8 @@ import (
 //   - No constraint is weakened: the engine orders all actions.
 //   - No additional resource stops, and only instances of clones that are not promotable start later.
 
-// instanceFailed is the cause of these bans.
-const instanceFailed finding.Code = "instance-failed"
+// InstanceFailed is the cause of these bans.
+const InstanceFailed finding.Code = "instance-failed"
 
 func plainClone(r *policy.Resource) bool { return r != nil && r.Kind == policy.Clone && !promotable(r) }
 
@@ -45,7 +45,7 @@ func (p *placer) recovering() (out []Unfit) {
 	}
 	for _, x := range p.Plan.Current {
 		if name := state.BaseName(x.Resource); x.Failed && awaited[p.tops[name]] && planned[change{policy.TaskStart, name, x.Node}] {
-			out = append(out, Unfit{x.Node, name, instanceFailed, name + " has failed on " + x.Node + ", and restarts after its dependent resources have moved"})
+			out = append(out, Unfit{x.Node, name, InstanceFailed, name + " has failed on " + x.Node + ", and restarts after its dependent resources have moved"})
 		}
 	}
 	return out
@@ -53,7 +53,7 @@ func (p *placer) recovering() (out []Unfit) {
 
 // postpones reports whether a ban postpones the restart of an instance that is related to a resource.
 func (p *placer) postpones(b ban, resource string) bool {
-	return b.Why == instanceFailed && p.related.Of(p.s, b.Resource) == p.related.Of(p.s, resource)
+	return b.Why == InstanceFailed && p.related.Of(p.s, b.Resource) == p.related.Of(p.s, resource)
 }
 
 // required returns the placements that a plan with some bans must match: all but the postponed instances.
@@ -66,7 +66,7 @@ func (p *placer) required(bans []ban) []policy.Placement {
 // needingRestart returns the primitives for which a plan must not postpone a restart: those that would have
 // restarted with the instance but remain on its node, and clones that would start or promote an instance elsewhere.
 func (p *placer) needingRestart(bans []ban, plan *policy.Plan) (out []string) {
-	if bans[0].Why != instanceFailed {
+	if bans[0].Why != InstanceFailed {
 		return nil
 	}
 	before, after := changesOf(p.Plan), changesOf(plan)

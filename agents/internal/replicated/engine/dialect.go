@@ -64,7 +64,7 @@ type Conn interface {
 	// Empty reports whether the server holds no user data.
 	Empty(context.Context) (bool, error)
 	// Follow replicates from an address, and admits readers. Writes that were received earlier are kept.
-	Follow(ctx context.Context, address string) error
+	Follow(ctx context.Context, address, password string) error
 	// Detach stops receiving. The server keeps applying the writes that it has received.
 	Detach(context.Context) error
 	// Offer lets other servers follow a detached replica, until the next Detach.

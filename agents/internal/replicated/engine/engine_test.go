@@ -130,6 +130,7 @@ func TestARefusedStartTouchesNoData(t *testing.T) {
 		"6.0.16 is too old":         {redis.Dialect{}, "", "Redis server v=6.0.16 sha=0"},
 		"is newer than":             {mysql.Dialect{}, "", "mysqld  Ver 10.0.1 for Linux"},
 		`use resource "mariadb"`:    {mysql.Dialect{}, "", "mysqld  Ver 10.11.6-MariaDB-0+deb12u1 for"},
+		"maxmemroy":                 {redis.Dialect{}, "maxmemroy 1gb", ""},
 		"requirepass":               {redis.Dialect{}, "requirepass other", ""},
 		"option replicate-do-table": {mysql.Dialect{}, "replicate_do_table = a.b\n", ""},
 	} {
@@ -252,5 +253,14 @@ func TestMySQLKeepsACopiedOrDivergedReplica(t *testing.T) {
 	n2.awaitReason("has writes that the primary lacks")
 	if !sql("USE errant") || s.Attribute("n2", "master-db") != "" {
 		t.Error("the replica was overwritten, or could be promoted")
+	}
+
+	n2.do(agents.Stop)
+	manual := exec.CommandContext(t.Context(), s.bin+"/mysqld", "--defaults-file="+data+".conf", "--user=mysql", "--skip-networking", "--datadir="+data)
+	must(t, manual.Start())
+	t.Cleanup(func() { _ = manual.Wait() })
+	testenv.Await(t, "a manually started server answers", func() bool { return sql("USE errant") })
+	if sql("DROP DATABASE errant") {
+		t.Error("that server accepts writes")
 	}
 }

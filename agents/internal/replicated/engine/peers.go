@@ -18,8 +18,8 @@ import (
 // peer is the answer of another node's server.
 type peer struct {
 	State
-	node string
-	err  error
+	node, password string
+	err            error
 }
 
 func (i *instance) address(node string) string {
@@ -48,8 +48,8 @@ func (i *instance) ask(ctx context.Context, node string, first func(Conn, contex
 	if address == "" {
 		return peer{node: node, err: fmt.Errorf("%s is not a member of the cluster", node)}
 	}
-	c, err := i.dialect.Dial(ctx, i.s, address)
-	if err == nil {
+	c, password, err := i.dial(ctx, address)
+	if p.password = password; err == nil {
 		defer c.Close()
 		if first != nil {
 			err = first(c, ctx)

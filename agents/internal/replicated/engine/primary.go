@@ -49,27 +49,28 @@ func (i *instance) demote(ctx context.Context) error {
 	defer i.Resign(ctx)
 	limited, cancel := context.WithTimeout(ctx, min(i.s.responseTimeout+drainTime, i.req.Timeout/2))
 	defer cancel()
+	remark := ""
 	c, own, err := i.local(limited)
 	if err == nil {
 		defer c.Close()
 		if own.Writable {
-			err = c.Demote(limited, func() { i.drain(limited, c) })
+			err = c.Demote(limited, func() { remark = i.drain(limited, c) })
 		}
 	}
 	if err != nil {
 		return cmp.Or(i.terminate(ctx, 0), replicated.Remarks("the server did not become read-only, and was killed: "+err.Error()))
 	}
-	return nil
+	return replicated.Remarks(remark)
 }
 
 // drainTime limits the wait of a demotion for the replicas.
 const drainTime = 5 * time.Second
 
 // drain waits until a replica has all writes. If none has, the record allows only this node to be promoted.
-func (i *instance) drain(ctx context.Context, c Conn) {
+func (i *instance) drain(ctx context.Context, c Conn) (remark string) {
 	rec, err := i.record()
 	if err != nil || rec.Primary != i.Node {
-		return
+		return ""
 	}
 	own, err := c.State(ctx)
 	limited, cancel := context.WithTimeout(ctx, drainTime)
@@ -93,4 +94,8 @@ func (i *instance) drain(ctx context.Context, c Conn) {
 	ctx, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, _ = i.askAll(ctx, i.recorded(rec), Conn.Detach) // only speeds up a shutdown
+	if !rec.Whole && len(i.Runs()) > 0 {
+		return "no replica has confirmed that it has all writes, so only " + i.Node + " can be promoted"
+	}
+	return ""
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,6 +26,7 @@ type process struct {
 	proc.Stat
 	Port, Socket string
 	Password     string // may be older than the parameter
+	Previous     string // the password before that
 	Log          replicated.ServerLog
 }
 
@@ -138,20 +140,21 @@ func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
 	return i.family.Kill(ctx)
 }
 
-// local connects to this node's server, and reads its state.
-func (i *instance) local(ctx context.Context) (Conn, State, error) {
+// dial logs in with the first password that works. Each server takes a changed secret at its own next monitor.
+func (i *instance) dial(ctx context.Context, address string) (c Conn, password string, err error) {
 	p, s := i.process(), i.s
-	s.Port, s.Socket, s.Password = p.Port, p.Socket, p.Password
-	c, own, err := i.dial(ctx, s, "")
-	if errors.Is(err, ErrPassword) && i.s.Password != p.Password { // the password is just being changed
-		s.Password = i.s.Password
-		return i.dial(ctx, s, "")
+	s.Port, s.Socket = p.Port, p.Socket
+	for _, s.Password = range slices.Compact([]string{i.s.Password, p.Password, cmp.Or(p.Previous, p.Password)}) {
+		if c, err = i.dialect.Dial(ctx, s, address); !errors.Is(err, ErrPassword) {
+			break
+		}
 	}
-	return c, own, err
+	return c, s.Password, err
 }
 
-func (i *instance) dial(ctx context.Context, s Settings, address string) (Conn, State, error) {
-	c, err := i.dialect.Dial(ctx, s, address)
+// local connects to this node's server, and reads its state.
+func (i *instance) local(ctx context.Context) (Conn, State, error) {
+	c, _, err := i.dial(ctx, "")
 	if err != nil {
 		return nil, State{}, err
 	}

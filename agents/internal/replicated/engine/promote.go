@@ -123,7 +123,7 @@ func (i *instance) collect(ctx context.Context, c Conn, rec record) error {
 		if best = i.ask(ctx, best.node, Conn.Offer); best.err != nil { // an offer may rename the position
 			return best.err
 		}
-		if err := c.Follow(ctx, i.address(best.node)); err != nil {
+		if err := c.Follow(ctx, i.address(best.node), best.password); err != nil {
 			return err
 		}
 	}

@@ -33,26 +33,13 @@ func (i *instance) note(file string, rec record) error {
 	return errors.Join(replicated.WriteNote(filepath.Join(i.Data, file), rec.System+"\n", i.s.user), durable.SyncDir(i.Data))
 }
 
-func (i *instance) attribute(suffix string) string { return i.product.Name + "-" + suffix }
-
-// record returns the database's record. A renamed resource uses that of its former name until its next promotion.
-func (i *instance) record() (record, error) {
-	owner := i.Instance
-	if i.cluster.Attribute("", i.attribute(i.Name)) == "" {
-		owner.Name = i.cluster.Attribute("", i.attribute("system-"+replicated.MemberOf(i.Data)))
-		if owner.Name == "" || len(owner.Runs()) > 0 || owner.RunOn(i.Node) != "" { // a copy for a second resource
-			return record{}, nil
-		}
-	}
-	return replicated.Recall(i.cluster, i.attribute(owner.Name), func(r record) string { return r.Primary })
+func (i *instance) records() replicated.Records {
+	return replicated.Records{Cluster: i.cluster, Agent: i.product.Name, Name: i.Name, Data: i.Data}
 }
 
-func (i *instance) write(ctx context.Context, rec record) error {
-	if err := replicated.Write(ctx, i.cluster, i.attribute(i.Name), rec); err != nil {
-		return err
-	}
-	return replicated.Mention(ctx, i.cluster, "", i.attribute("system-"+rec.System), i.Name)
-}
+func (i *instance) record() (record, error) { return i.records().Load() }
+
+func (i *instance) write(ctx context.Context, rec record) error { return i.records().Store(ctx, rec) }
 
 // register announces this server's run. The primary then adds the run to the record.
 func (i *instance) register(ctx context.Context) error {

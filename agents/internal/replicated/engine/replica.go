@@ -33,7 +33,7 @@ func (w *watch) follow(ctx, remote context.Context, rec record, own State) error
 			break
 		}
 		if w.rejected = w.admit(ctx, w.conn, rec, own, p); w.rejected == nil && recorded && !follows {
-			trouble = w.conn.Follow(ctx, source)
+			trouble = w.conn.Follow(ctx, source, p.password)
 		}
 	}
 	if rec.Primary != "" && w.rejected != nil {
@@ -88,7 +88,7 @@ func (w *watch) score(rec record, own State, eligible bool) string {
 		return "900"
 	case last:
 		return "10"
-	case own.Priority == 0 || rec.Primary != "" && (!w.current && !w.reached(own.Received, rec.End) || w.Detached() || errors.Is(w.unreachable, ErrPassword)):
+	case own.Priority == 0 || rec.Primary != "" && (!w.current && !w.reached(own.Received, rec.End) || w.Detached() || errors.Is(w.unreachable, ErrPassword) && w.trouble.Lasts() != ""):
 		return ""
 	case w.backlog.String() != "":
 		return "300"
@@ -110,7 +110,7 @@ func (i *instance) admit(ctx context.Context, c Conn, rec record, own State, pri
 		case !empty && member: // a primary with old data would soon reuse these positions
 			return cmp.Or(i.note(divergedFile, rec), errors.New("this replica has writes that the primary lacks"))
 		case !empty:
-			return errors.New(i.Irreplaceable(rec.System, rec.Primary))
+			return fmt.Errorf("%s may hold data that the primary on %s lacks, so it is kept. To replace it with a copy, %s", i.Data, rec.Primary, i.HowToCopy())
 		}
 	}
 	// A replica that is receiving needs no purged log, although it may have seemed to when its state was read.

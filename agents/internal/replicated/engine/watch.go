@@ -133,12 +133,16 @@ func (w *watch) round(ctx context.Context) {
 	defer interrupt()
 	w.interrupt.Store(&interrupt)
 	if latest := *w.latest.Load(); latest.Replication != w.s.Replication || latest.Password != w.s.Password {
+		w.surveyed = time.Time{}
 		w.disconnect()
 	}
 	w.s, w.surveying = *w.latest.Load(), time.Since(w.surveyed) >= surveyEvery
 	err := w.maintain(ctx, remote)
 	if errors.Is(remote.Err(), context.Canceled) { // the next round repeats the work
 		return
+	}
+	if errors.Is(err, ErrPassword) && err.Error() != w.trouble.Now() { // a monitor reads the secret again
+		w.emit(agents.NewEvent(w.Resource, "another node uses a different password"))
 	}
 	if err == nil {
 		w.trouble.Is("")
@@ -192,7 +196,7 @@ func (w *watch) state(ctx context.Context) (own State, err error) {
 		return own, err
 	}
 	if p := w.process(); p.Password != w.s.Password && w.s.Password != "" {
-		if p.Password, err = w.s.Password, w.conn.SetPassword(ctx, w.s.Password); err == nil {
+		if p.Previous, p.Password, err = p.Password, w.s.Password, w.conn.SetPassword(ctx, w.s.Password); err == nil {
 			err = w.save(p)
 		}
 	}

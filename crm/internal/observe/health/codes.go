@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
@@ -63,7 +64,7 @@ const (
 	StoppedByHand   finding.Code = "stopped-by-hand"
 	Interrupted     finding.Code = "service-interrupted"
 	Failing         finding.Code = "resource-failing"
-	InstanceFailed  finding.Code = "instance-failed"
+	InstanceFailed               = decide.InstanceFailed
 	CrashLoop       finding.Code = "crash-loop"
 	RestartPaused   finding.Code = "restart-paused"
 	Degraded        finding.Code = "resource-degraded"
