@@ -85,11 +85,16 @@ func (o Owner) Own(path string) error {
 // Launch starts a server and returns at once. The server outlives this program, and its output goes to a file. ended
 // reports its exit, if this program still runs then.
 func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, err error) {
-	flags := os.O_APPEND | os.O_CREATE | os.O_WRONLY
+	flags := os.O_APPEND | os.O_WRONLY
 	if dir := new(syscall.Stat_t); syscall.Stat(filepath.Dir(log), dir) == nil && int(dir.Uid) != os.Getuid() {
 		flags |= syscall.O_NOFOLLOW // the folder's owner could point a link at any file
 	}
-	f, err := os.OpenFile(log, flags, 0o640)
+	// With fs.protected_regular, even root cannot use O_CREAT on another user's file in a sticky directory,
+	// such as Debian's /var/log/postgresql.
+	f, err := os.OpenFile(log, flags, 0)
+	if errors.Is(err, os.ErrNotExist) {
+		f, err = os.OpenFile(log, flags|os.O_CREATE, 0o640)
+	}
 	if err != nil {
 		return nil, err
 	}
