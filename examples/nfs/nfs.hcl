@@ -5,13 +5,15 @@
 #
 # On every node:
 #
-#   1. install lvm2, resource-agents and nfs-kernel-server; mkdir /srv/nfs
+#   1. install lvm2, resource-agents and nfs-kernel-server; mkdir /srv/nfs /srv/nfs-state
 #   2. systemctl disable --now nfs-server; systemctl stop nfsdcld
 #   3. /etc/lvm/lvm.conf: in the section global, system_id_source = "uname"
 #
 # Once, on one node:
 #
 #   vgcreate --setautoactivation n vg_nfs /dev/disk/by-id/DISK
+#   lvcreate --name state --size 32M vg_nfs
+#   mkfs.ext4 /dev/vg_nfs/state
 #   lvcreate --name export --extents 100%FREE vg_nfs
 #   mkfs.xfs /dev/vg_nfs/export
 #   vgchange --activate n vg_nfs
@@ -27,14 +29,16 @@ file "/etc/exports.d/holdfast.exports" {
   on      = [nfs]
   content = "/srv/nfs/export ${var.clients}(rw,sync,fsid=0,no_root_squash,no_subtree_check)\n"
   then    = "if systemctl -q is-active nfs-server; then exportfs -r; fi"
+  # exportfs has no dry run, so it reads the file in namespaces of its own. Syntax errors name a line.
+  check = "unshare -mn sh -ec 'mount --bind $0 /etc/exports; mount -t tmpfs none /var/lib/nfs; touch /var/lib/nfs/etab; ! exportfs -a 2>&1 | grep /etc/exports:[0-9]' ${path}"
 }
 
-# The list of clients that may reclaim their locks moves with the data.
+# The list of clients that may reclaim their locks moves with the data, on a volume that clients cannot fill.
 file "/etc/nfs.conf.d/holdfast.conf" {
   on      = [nfs]
   content = <<EOT
 [nfsdcld]
-storagedir=/srv/nfs/state
+storagedir=/srv/nfs-state
 [nfsd]
 vers3=n
 EOT
@@ -47,7 +51,7 @@ file "/etc/systemd/system/nfs-server.service.d/holdfast.conf" {
 [Service]
 ExecStartPre=
 ExecStartPre=mkdir -p /srv/nfs/export
-ExecStartPre=exportfs -r
+ExecStartPre=-exportfs -r
 ExecStart=
 ExecStart=unshare --uts sh -ec "echo nfs-${var.ip} >/proc/sys/kernel/hostname; exec rpc.nfsd"
 EOT
@@ -77,6 +81,21 @@ group "nfs" {
     device    = "/dev/${var.volume_group}/export"
     directory = "/srv/nfs"
     fstype    = "xfs"
+    op "start" { timeout = "60s" }
+    op "stop" {
+      timeout = "90s"
+      on-fail = "fence"
+    }
+    op "monitor" {
+      interval = "20s"
+      timeout  = "40s"
+    }
+  }
+
+  resource "filesystem" "nfs_state" {
+    device    = "/dev/${var.volume_group}/state"
+    directory = "/srv/nfs-state"
+    fstype    = "ext4"
     op "start" { timeout = "60s" }
     op "stop" {
       timeout = "90s"

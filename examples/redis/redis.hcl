@@ -33,7 +33,7 @@ resource "redis" "redis" {
   settings = <<-EOT
     bind * -::*
     repl-backlog-size 64mb
-    repl-timeout 10
+    repl-timeout 5
   EOT
 
   promotable {}

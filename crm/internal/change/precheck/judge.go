@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -68,6 +69,9 @@ func (c *Case) findings() (out finding.List) {
 			answer.Reason = "" // its agent takes the running resource for somebody else's
 		}
 		ready := c.Settled && c.Active[node] || answer.Code != agents.OK && c.hasAllOn(node)
+		if !ready && c.volumeIsElsewhere(answer) {
+			continue
+		}
 		found := c.judge(answer, c.Alone || ready)
 		switch {
 		case len(found.Refusals()) > 0:
@@ -157,6 +161,15 @@ func (c *Case) weigh(a Answer, alone bool) finding.Level {
 		return finding.NeedsForce // all that it needs is there, so a path that is missing is no excuse
 	}
 	return finding.Warn
+}
+
+// volumeIsElsewhere reports whether a node only lacks the device of a volume, which the active node has.
+func (c *Case) volumeIsElsewhere(a Answer) bool {
+	valid := func(node string) bool {
+		return c.Answers[node].Status == agents.Done && c.Answers[node].Code == agents.OK
+	}
+	return c.needs != nil && anyInside(a.Paths, []string{"/dev"}) && slices.ContainsFunc(slices.Collect(maps.Keys(c.Active)), valid) &&
+		slices.ContainsFunc(c.needs.before(c.Resource), func(r *policy.Resource) bool { return trait.Volume.Of(r) })
 }
 
 // hasAllOn says whether the resource needs others, and all of them run on a node and stay as they are.

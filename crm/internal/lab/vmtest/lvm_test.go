@@ -2,6 +2,7 @@ package vmtest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,10 +10,12 @@ import (
 )
 
 // makeVolume follows the instructions at the top of the templates.
-func (l testLab) makeVolume(disk, group, volume, directory string) {
+func (l testLab) makeVolume(disk, group, volume, directory string, before ...string) {
 	l.onBoth(`sed -i 's/# system_id_source = "none"/system_id_source = "uname"/' /etc/lvm/lvm.conf; mkdir ` + directory + "; sync")
-	l.shell("n1", fmt.Sprintf(`vgcreate --setautoactivation n %[2]s %[1]s; lvcreate --name %[3]s --extents 100%%FREE %[2]s
-		mkfs.xfs /dev/%[2]s/%[3]s; vgchange --activate n %[2]s`, disk, group, volume))
+	l.shell("n1", fmt.Sprintf(`vgcreate --setautoactivation n %[2]s %[1]s
+		%[4]s
+		lvcreate --name %[3]s --extents 100%%FREE %[2]s
+		mkfs.xfs /dev/%[2]s/%[3]s; vgchange --activate n %[2]s`, disk, group, volume, strings.Join(before, "\n")))
 }
 
 func TestStorageLVM(t *testing.T) {
@@ -20,6 +23,9 @@ func TestStorageLVM(t *testing.T) {
 	l.mount = "data_fs"
 	l.makeVolume("/dev/shared", "vg_data", "data", "/srv/data")
 	l.must("apply -y", l.file("data.hcl", withWriter(l.template("lvm"), "data")))
+	if out, _ := l.try("exec n1 crm doctor"); strings.Contains(out, "validation-failed") {
+		t.Errorf("the passive node is expected to lack the device:\n%s", out)
+	}
 	l.step("XFS shuts down", func(l storageLab) { l.recoversDeadFileSystem("/srv/data") })
 	l.survivesFaults(nil)
 	l.step("the storage is gone on both nodes", func(l storageLab) {

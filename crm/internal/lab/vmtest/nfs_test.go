@@ -12,8 +12,10 @@ func TestStorageNFS(t *testing.T) {
 	l.mount = "nfs_fs"
 	l.shell(client, "systemctl disable --now holdfast-witness")
 	l.shell("n1", "crm -y cluster remove "+client)
-	l.makeVolume("/dev/shared", "vg_nfs", "export", "/srv/nfs")
-	l.Log(l.must("apply -y", l.file("nfs.hcl", l.template("nfs", "ip=10.77.0.101/24", "clients=10.77.0.0/24"))))
+	l.makeVolume("/dev/shared", "vg_nfs", "export", "/srv/nfs /srv/nfs-state", "lvcreate --name state --size 32M vg_nfs", "mkfs.ext4 /dev/vg_nfs/state")
+	text := strings.Replace(l.template("nfs", "ip=10.77.0.101/24", "clients=10.77.0.0/24"), `no_subtree_check)\n`, `no_subtree_check)\n/srv/nfs/export/deleted *(ro)\n`, 1)
+	l.Log(l.must("apply -y", l.file("nfs.hcl", text)))
+	l.expect(78, "snyc", "apply -y", l.file("nfs.hcl", strings.Replace(text, "rw,sync", "rw,snyc", 1)))
 	l.shell(client, `mkdir /srv/nfs; mount -t nfs4 10.77.0.101:/ /srv/nfs; touch /srv/nfs/records
 		systemd-run --unit writer flock --no-fork /srv/nfs/records crm lab writer /srv/nfs/records`)
 	refused := 0
@@ -27,6 +29,14 @@ func TestStorageNFS(t *testing.T) {
 		if len(writers) != 1 || writers[0].Errors > refused {
 			l.Errorf("the client has noticed more than a pause: %+v", writers)
 		}
+	})
+	l.step("a move with a full export keeps the lock", func(l storageLab) {
+		active, passive := l.settle()
+		l.shell(active, `cd /srv/nfs; fallocate -n -l 1M export/records; fallocate -l $(($(df --output=avail . | tail -1) - 4096))K large
+			dd if=/dev/zero of=rest bs=4k || sync; cd /; crm -y node standby `+active)
+		l.shell(passive, "rm /srv/nfs/large")
+		l.awaitWrites(passive)
+		l.shell(passive, `grep "WRITE.*:$(stat -c %i /srv/nfs/export/records) " /proc/locks`)
 	})
 	// A new writer reads all records from the server.
 	l.shell(client, "systemctl stop writer; umount /srv/nfs; mount -t nfs4 10.77.0.101:/ /srv/nfs; systemctl start lab-writer@nfs")

@@ -26,7 +26,7 @@ const (
 var storageCodes = []finding.Explanation{
 	{Code: StorageLost, Meaning: "A volume group or file system has failed to start on every node that may run it. The cause is probably in the shared storage.", Remedy: "Check the disk array, its network and the kernel log. The cluster retries after 1 to 16 minutes, or immediately after 'crm resource cleanup'."},
 	{Code: MirrorOutdated, Meaning: "A DRBD volume has no primary, because the nodes that run it may lack acknowledged writes.", Remedy: "Bring back the node that has the current data, or end its standby. If its disk is lost, see \"Promoting old data\" on the manual's page about volumes."},
-	{Code: MirrorDegraded, Meaning: "One copy of a DRBD volume is not current, so the volume would not survive the loss of the other copy.", Remedy: "An Inconsistent or Outdated disk catches up automatically while it is connected. Otherwise repair the replication link or the disk, and run 'drbdadm adjust all' on both nodes."},
+	{Code: MirrorDegraded, Meaning: "One copy of a DRBD volume is not current, so the volume would not survive the loss of the other copy.", Remedy: "An Inconsistent or Outdated disk catches up automatically while it is connected. Otherwise repair the replication link or the disk, and run 'drbdadm adjust all' on both nodes. A connection that stays StandAlone indicates a split brain: see the manual's page on volumes."},
 }
 
 // lostStorage finds storage that several nodes have failed to start, with no node left to try.
