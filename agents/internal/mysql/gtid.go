@@ -11,6 +11,7 @@ import (
 type interval struct{ first, last uint64 }
 
 // parseSet reads a GTID set, such as "UUID:1-5:7:TAG:1,UUID:1-3", into sorted intervals by UUID and tag.
+// It ignores the suffix #THREAD that a number has in gtid_owned.
 func parseSet(text string) map[string][]interval {
 	set := map[string][]interval{}
 	for part := range strings.SplitSeq(text, ",") {

@@ -24,14 +24,15 @@ const channel = " FOR CHANNEL ''"
 func (c *conn) State(ctx context.Context) (engine.State, error) {
 	counters, err1 := c.rows(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source%'")
 	r, err2 := c.row(ctx, "SHOW REPLICA STATUS"+channel)
-	v, err3 := c.row(ctx, "SELECT @@server_uuid AS id, @@read_only AS ro, @@GLOBAL.gtid_executed AS executed, @@gtid_purged AS purged")
+	pending, err3 := c.row(ctx, "SELECT IF(@@read_only, '', @@GLOBAL.gtid_owned) AS gtids")
+	v, err4 := c.row(ctx, "SELECT @@server_uuid AS id, @@read_only AS ro, @@GLOBAL.gtid_executed AS executed, @@gtid_purged AS purged")
 	semi := map[string]string{}
 	for _, row := range counters {
 		semi[strings.TrimPrefix(row["Variable_name"], "Rpl_semi_sync_source_")] = row["Value"]
 	}
 	s := engine.State{
 		ID: "server_uuid " + v["id"] + ": delete auto.cnf in the replica's data directory, and restart that replica", Writable: v["ro"] == "0", Priority: 100, Status: r,
-		Applied: strings.ReplaceAll(v["executed"], "\n", ""), Received: strings.Trim(strings.ReplaceAll(v["executed"]+","+r["Retrieved_Gtid_Set"], "\n", ""), ","), Purged: v["purged"],
+		Applied: strings.ReplaceAll(v["executed"], "\n", ""), Received: strings.Trim(strings.ReplaceAll(v["executed"]+","+cmp.Or(pending["gtids"], r["Retrieved_Gtid_Set"]), "\n", ""), ","), Purged: v["purged"],
 		Linked: r["Replica_IO_Running"] == "Yes" && r["Replica_SQL_Running"] == "Yes", LinkError: r["Last_IO_Error"], Fault: fault(r),
 		Waits: semi["status"] == "ON", Waiting: semi["wait_sessions"] != "0", Acks: semi["yes_tx"],
 	}
@@ -39,7 +40,7 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 	if r["Replica_IO_Running"] != "No" {
 		s.Source = r["Source_Host"]
 	}
-	return s, cmp.Or(err1, err2, err3)
+	return s, cmp.Or(err1, err2, err3, err4)
 }
 
 // fault finds, in SHOW REPLICA STATUS, why a replica would acknowledge transactions without applying them.

@@ -85,6 +85,7 @@ type State struct {
 	ID       string // must differ between servers
 	Writable bool
 	// Positions; "" is none. The server cannot send the writes up to Purged.
+	// On a primary, Received includes the commits that wait for a replica.
 	Received, Applied, Purged string
 
 	Source    string // the address from which a replica receives, or tries to

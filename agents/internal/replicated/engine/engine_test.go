@@ -246,9 +246,20 @@ func TestMySQLKeepsACopiedOrDivergedReplica(t *testing.T) {
 	n2.do(agents.Stop, agents.Start)
 	s.awaitScore(n2)
 
+	// A commit that the replica has, and that still waits on the primary, is not a divergence.
+	onPrimary := func(text string) *exec.Cmd {
+		return exec.Command(s.bin+"/mysql", "--no-defaults", "-S", n1.req.Params["data"]+".sock", "-e", text)
+	}
+	waiting := onPrimary("SET GLOBAL rpl_semi_sync_source_wait_for_replica_count=2; CREATE DATABASE pending")
+	must(t, waiting.Start())
 	sql := func(text string) bool {
 		return exec.Command(s.bin+"/mysql", "--no-defaults", "-S", data+".sock", "-e", text).Run() == nil
 	}
+	testenv.Await(t, "the replica has the commit", func() bool { return sql("USE pending") })
+	n2.do(agents.Stop, agents.Start)
+	s.awaitScore(n2)
+	must(t, errors.Join(onPrimary("SET GLOBAL rpl_semi_sync_source_enabled=OFF, GLOBAL rpl_semi_sync_source_wait_for_replica_count=1").Run(), waiting.Wait()))
+
 	testenv.Await(t, "a write on the replica gets past the watch", func() bool { return sql("SET GLOBAL super_read_only=OFF; CREATE DATABASE errant") })
 	n2.awaitReason("has writes that the primary lacks")
 	if !sql("USE errant") || s.Attribute("n2", "master-db") != "" {

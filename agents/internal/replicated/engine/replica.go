@@ -101,7 +101,7 @@ func (i *instance) admit(ctx context.Context, c Conn, rec record, own State, pri
 	if own.ID == primary.ID {
 		return i.duplicate(primary)
 	}
-	contained, member := i.covers(primary.Applied, own.Received), i.noted(replicated.MemberFile, rec)
+	contained, member := i.covers(primary.Received, own.Received), i.noted(replicated.MemberFile, rec)
 	// Only a former primary has a good reason for additional writes: no client was told that they succeeded.
 	if !contained && !(member && (i.product.Volatile || i.noted(primaryFile, rec))) {
 		switch empty, err := c.Empty(ctx); {
