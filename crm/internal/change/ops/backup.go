@@ -63,7 +63,7 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 	})
 	if err == nil {
 		change.Notes = slices.Concat(change.Notes, attributes, notJoinedYet(saved, now, b.ID != r.backend.Cluster().ID),
-			unknownPrimaries(omitted, waiting, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+			unknownPrimaries(omitted, waiting, dec.Policy, saved, now), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 	}
 	return change, err
 }
@@ -100,7 +100,7 @@ func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
 }
 
 // unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
-func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Config) (notes []string) {
+func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Config, saved, now *state.State) (notes []string) {
 	if len(omitted) == 0 {
 		return nil
 	}
@@ -108,11 +108,21 @@ func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Con
 		if name := waiting[r.ID]; name != "" {
 			notes = append(notes, "this cluster does not know the last primary of "+r.ID+"; name it: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
 		}
-		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) {
+		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) && !renamed(r, saved, now) {
 			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: join all nodes and name it with first = "NODE", or its later commits can be lost`)
 		}
 	})
 	return append(notes, "these records of replication are not restored, since the data may be newer: "+strings.Join(omitted, ", "))
+}
+
+// renamed reports whether the cluster has the record of a backup's database under another name.
+func renamed(r *policy.Resource, saved, now *state.State) bool {
+	for key, name := range saved.Attributes {
+		if name == r.ID && strings.HasPrefix(key, r.Type+"-system-") && now.Attributes[r.Type+"-"+now.Attributes[key]] != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // endedByRestore names the settings that the backup does not have. A rollback of the configuration

@@ -10,7 +10,12 @@ import (
 
 func TestARestoreSaysHowADatabaseGetsItsPrimary(t *testing.T) {
 	c := &policy.Config{Resources: []policy.Resource{{ID: "db", Class: "holdfast", Type: "postgres"}}}
-	if rebuilt, same := unknownPrimaries([]string{"postgres-db"}, nil, c), unknownPrimaries(nil, nil, c); !strings.Contains(rebuilt[0], "first =") || len(same) != 0 {
+	saved := &state.State{Attributes: map[string]string{"postgres-system-1": "db"}}
+	afterRename := &state.State{Attributes: map[string]string{"postgres-system-1": "shop", "postgres-shop": "{}"}}
+	if notes := unknownPrimaries([]string{"postgres-db"}, nil, c, saved, afterRename); strings.Contains(notes[0], "first =") {
+		t.Error(notes)
+	}
+	if rebuilt, same := unknownPrimaries([]string{"postgres-db"}, nil, c, saved, &state.State{}), unknownPrimaries(nil, nil, c, saved, &state.State{}); !strings.Contains(rebuilt[0], "first =") || len(same) != 0 {
 		t.Errorf("in a new cluster: %q; in the same one: %q", rebuilt, same)
 	}
 }
