@@ -18,9 +18,15 @@ defaults "resource" {
 }
 
 file "/etc/nginx/nginx.conf" {
-  on      = [nginx]
-  check   = "nginx -t -q -c ${path}"
-  then    = "systemctl try-reload-or-restart nginx"
+  on    = [nginx]
+  check = "nginx -t -q -c ${path}"
+  # systemd reports a failed reload as a success, so this waits for a new worker.
+  then    = <<-EOT
+    main=$(systemctl show --value -p MainPID nginx); [ $main != 0 ] || exit 0
+    old=$(pgrep -nP $main); systemctl reload nginx
+    for i in $(seq 30); do [ "$(pgrep -nP $main)" = "$old" ] || exit 0; sleep 0.1; done
+    echo "nginx still runs the old configuration, and would not restart: see its log"; exit 1
+  EOT
   content = <<EOT
 user www-data;
 pid /run/nginx.pid;
