@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -55,4 +56,15 @@ func (a *Agent) irreplaceable(op operation) string {
 		return op.s.data + " holds a restored backup, so it is kept: to set it aside for a copy, " + a.instance(op).HowToCopy()
 	}
 	return a.instance(op).Irreplaceable(rec.System, rec.Primary)
+}
+
+// foreign reports whether the server holds another database than the record's, and then takes it out of service.
+func (a *Agent) foreign(ctx context.Context, op operation, c session, rec Record, tell func(string, ...any)) (bool, error) {
+	if id, err := c.system(ctx); err != nil || id == rec.System {
+		return false, err
+	}
+	err := a.tell(ctx, op, false)
+	op.hold.view.stray(fmt.Sprintf("%s holds another database than %s: to set it aside for a copy, %s", op.s.data, rec.Primary, a.instance(op).HowToCopy()), true)
+	tell("%s", op.hold.view.astray())
+	return true, err
 }

@@ -368,6 +368,11 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	if out, err := a.withdraw(ctx, op, c); out {
 		return err
 	}
+	if rec, _ := a.record(op.s); rec.Primary != "" && rec.Primary != op.Node && replicated.MemberOf(op.s.data) != rec.System {
+		if foreign, err := a.foreign(ctx, op, c, rec, tell); foreign || err != nil { // before it gets a promotion score
+			return err
+		}
+	}
 	if err := a.tell(ctx, op, op.hold.view.astray() == ""); err != nil { // nobody is to read another database
 		return err
 	}
@@ -413,14 +418,8 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	if (status == nil || status["Master_Host"] == n.Address) && time.Since(op.hold.retried) < time.Second {
 		return nil // it has just failed
 	}
-	id, err := c.system(ctx)
-	if err != nil {
+	if foreign, err := a.foreign(ctx, op, c, rec, tell); foreign || err != nil {
 		return err
-	}
-	if id != rec.System {
-		op.hold.view.stray(fmt.Sprintf("%s holds another database than %s: to set it aside for a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), true)
-		tell("%s", op.hold.view.astray())
-		return nil
 	}
 	if full := replicated.NoRoom(op.s.data); full != "" { // attach writes to InnoDB, which may not recover from failing at that
 		op.hold.view.behind.Is(full)
