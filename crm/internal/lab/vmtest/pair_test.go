@@ -61,8 +61,9 @@ func TestPairSurvivesDisksAndClocks(t *testing.T) {
 		l.expect(0, "the-snapshot", "exec n1 crm kv get /after")
 	})
 	l.step("it is reverted again, and its network is a minute late", func(l testLab) {
-		writers := len(l.records().Writers)
 		l.shell("n1", "systemctl stop holdfast")
+		l.await("n2 serves", func() bool { return l.awaitWriter(0) == "n2" }) // n1 may have booted before it was missed
+		writers := len(l.records().Writers)
 		l.must("cut n1")
 		l.must("revert n1")
 		l.awaitStatus("n1", "n2 may have continued without this node")
