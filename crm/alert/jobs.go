@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -32,7 +32,7 @@ func jobs(before, after *state.State) (events []Event) {
 			if r.Index != after.Index {
 				break
 			}
-			if known := old.Run(r.ID); r.Result == book.Failed || r.Result == book.Missed && (known == nil || known.Result == "") {
+			if known := old.Run(r.ID); r.Result == jobstate.Failed || r.Result == jobstate.Missed && (known == nil || known.Result == "") {
 				events = append(events, ended(name, r))
 			}
 		}
@@ -49,9 +49,9 @@ func jobs(before, after *state.State) (events []Event) {
 	return events
 }
 
-func ended(job string, r *book.Run) Event {
+func ended(job string, r *jobstate.Run) Event {
 	e := Event{Kind: JobMissed, Job: job, Run: r.ID, Reason: r.Why, RC: 1, Status: policy.OpError}
-	if r.Result == book.Missed {
+	if r.Result == jobstate.Missed {
 		e.Text = fmt.Sprintf("job %s has missed its time, %s: %s", job, time.Unix(r.First, 0).UTC().Format("2006-01-02 15:04 MST"), r.Why)
 		return e
 	}

@@ -14,23 +14,23 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 // Exec runs a command on nodes. tell, which may be nil, gets each line of the answer. After an error nothing was done,
 // unless its kind is Unknown. Otherwise each node has an outcome, also if ctx ends or the connection breaks.
-func (c *Client) Exec(ctx context.Context, run errand.Run, tell func(errand.Progress)) (errand.Outcomes, error) {
+func (c *Client) Exec(ctx context.Context, run remoteexec.Run, tell func(remoteexec.Progress)) (remoteexec.Outcomes, error) {
 	return c.errand(ctx, &run, nil, tell)
 }
 
 // FetchFile is [Client.Exec] for reading a file of the nodes.
-func (c *Client) FetchFile(ctx context.Context, get errand.Get, tell func(errand.Progress)) (errand.Outcomes, error) {
+func (c *Client) FetchFile(ctx context.Context, get remoteexec.Get, tell func(remoteexec.Progress)) (remoteexec.Outcomes, error) {
 	return c.errand(ctx, &get, nil, tell)
 }
 
 // CopyFile is [Client.Exec] for bringing a local file to the nodes. It fills in Size, Sum and NewMode.
 // Without a timeout, each MiB adds a second to the usual one.
-func (c *Client) CopyFile(ctx context.Context, local string, put errand.Put, tell func(errand.Progress)) (errand.Outcomes, error) {
+func (c *Client) CopyFile(ctx context.Context, local string, put remoteexec.Put, tell func(remoteexec.Progress)) (remoteexec.Outcomes, error) {
 	info, err := os.Stat(local)
 	switch {
 	case err != nil:
@@ -39,7 +39,7 @@ func (c *Client) CopyFile(ctx context.Context, local string, put errand.Put, tel
 		return nil, apitypes.Errorf(BadRequest, "%s is no regular file", local)
 	}
 	if put.Size = info.Size(); put.TimeoutMS == 0 {
-		put.TimeoutMS = (errand.DefaultTimeout + time.Duration(put.Size>>20)*time.Second).Milliseconds()
+		put.TimeoutMS = (remoteexec.DefaultTimeout + time.Duration(put.Size>>20)*time.Second).Milliseconds()
 	}
 	if perm := info.Mode().Perm(); perm != 0 {
 		put.NewMode = fmt.Sprintf("%04o", perm)
@@ -58,21 +58,21 @@ func (c *Client) CopyFile(ctx context.Context, local string, put errand.Put, tel
 	return c.errand(ctx, &put, io.NewSectionReader(f, 0, put.Size), tell)
 }
 
-func (c *Client) errand(ctx context.Context, e errand.Errand, content io.Reader, tell func(errand.Progress)) (all errand.Outcomes, _ error) {
-	err := c.sendErrand(ctx, e, content, func(p errand.Progress) {
+func (c *Client) errand(ctx context.Context, e remoteexec.Errand, content io.Reader, tell func(remoteexec.Progress)) (all remoteexec.Outcomes, _ error) {
+	err := c.sendErrand(ctx, e, content, func(p remoteexec.Progress) {
 		for _, node := range p.Nodes {
-			all = append(all, errand.Outcome{Node: node})
+			all = append(all, remoteexec.Outcome{Node: node})
 		}
-		if i := slices.IndexFunc(all, func(o errand.Outcome) bool { return o.Node == p.Node }); i >= 0 && p.Outcome != nil {
+		if i := slices.IndexFunc(all, func(o remoteexec.Outcome) bool { return o.Node == p.Node }); i >= 0 && p.Outcome != nil {
 			all[i] = *p.Outcome
 		}
 		if tell != nil {
 			tell(p)
 		}
 	})
-	missing := errand.Ended(errand.Unknown, "the connection to the daemon broke")
+	missing := remoteexec.Ended(remoteexec.Unknown, "the connection to the daemon broke")
 	if ctx.Err() != nil {
-		missing = errand.BrokenOff(ctx)
+		missing = remoteexec.BrokenOff(ctx)
 	}
 	if refusal, is := errors.AsType[*Error](err); is {
 		return nil, refusal
@@ -89,13 +89,13 @@ func (c *Client) errand(ctx context.Context, e errand.Errand, content io.Reader,
 }
 
 // sendErrand tells the lines of the answer until that ends or breaks.
-func (c *Client) sendErrand(ctx context.Context, e errand.Errand, content io.Reader, tell func(errand.Progress)) error {
+func (c *Client) sendErrand(ctx context.Context, e remoteexec.Errand, content io.Reader, tell func(remoteexec.Progress)) error {
 	line, _ := json.Marshal(e) // strings and numbers alone
 	path, body := "exec", io.Reader(bytes.NewReader(append(line, '\n')))
 	switch e.(type) {
-	case *errand.Get:
+	case *remoteexec.Get:
 		path = "exec/get"
-	case *errand.Put:
+	case *remoteexec.Put:
 		path, body = "exec/put", io.MultiReader(body, content)
 	}
 	resp, err := c.send(ctx, http.MethodPost, path, body)
@@ -104,7 +104,7 @@ func (c *Client) sendErrand(ctx context.Context, e errand.Errand, content io.Rea
 	}
 	defer resp.Body.Close()
 	for d := json.NewDecoder(resp.Body); ; {
-		var p errand.Progress
+		var p remoteexec.Progress
 		if d.Decode(&p) != nil {
 			return nil
 		}
@@ -113,7 +113,7 @@ func (c *Client) sendErrand(ctx context.Context, e errand.Errand, content io.Rea
 }
 
 // askMember implements ops.AskMember.
-func askMember(ctx context.Context, conn net.Conn, e errand.Errand, content io.Reader, tell func(errand.Progress)) error {
+func askMember(ctx context.Context, conn net.Conn, e remoteexec.Errand, content io.Reader, tell func(remoteexec.Progress)) error {
 	c := NewNodeClient("", func(context.Context) (net.Conn, error) { return conn, nil })
 	defer c.Close()
 	return c.sendErrand(ctx, e, content, tell)

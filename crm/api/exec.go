@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 // execNeed lets the fleet block allow single commands to local users who may look.
@@ -20,7 +20,7 @@ func (s *Server) execNeed(r *http.Request) need {
 	if caller.ids == nil || len(s.backend.State().Config.Cluster.Fleet.Allow) == 0 {
 		return n
 	}
-	run, ok := peek[errand.Run](r)
+	run, ok := peek[remoteexec.Run](r)
 	if n.because = "the fleet block does not allow you this command"; run.User != "" || len(run.Input) > 0 {
 		n.because = "the fleet block allows no command with input or as another user"
 	} else if ok {
@@ -43,7 +43,7 @@ func (s *Server) postFile(w http.ResponseWriter, r *http.Request) {
 	}
 	head := r.WithContext(r.Context())
 	head.Body = io.NopCloser(bytes.NewReader(line))
-	s.postErrand(w, head, new(errand.Put), body)
+	s.postErrand(w, head, new(remoteexec.Put), body)
 }
 
 // patientBody may take any time as a whole, but not be silent for long.
@@ -59,13 +59,13 @@ func (b patientBody) Read(p []byte) (int, error) {
 	return b.Reader.Read(p)
 }
 
-func (s *Server) postErrand(w http.ResponseWriter, r *http.Request, e errand.Errand, content io.Reader) {
+func (s *Server) postErrand(w http.ResponseWriter, r *http.Request, e remoteexec.Errand, content io.Reader) {
 	carry := s.errands.Serve
 	if _, isPerson := PersonOf(r.Context()); isPerson {
 		carry = s.errands.Spread
 	}
 	var out *stream
-	tell := func(p errand.Progress) error {
+	tell := func(p remoteexec.Progress) error {
 		if out == nil {
 			out = newStream(w)
 		}
@@ -77,7 +77,7 @@ func (s *Server) postErrand(w http.ResponseWriter, r *http.Request, e errand.Err
 	go func() {
 		select {
 		case <-s.ended:
-			cancel(errand.Ended(errand.Unknown, "the daemon of %s has stopped meanwhile", s.self))
+			cancel(remoteexec.Ended(remoteexec.Unknown, "the daemon of %s has stopped meanwhile", s.self))
 		case <-ctx.Done():
 		}
 	}()

@@ -21,7 +21,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
 )
 
@@ -65,8 +65,8 @@ func (f *fakeDaemon) setFleet(fleet settings.Fleet) {
 	st.Config.Cluster.Fleet, f.state = fleet, &st
 }
 
-func runOn(nodes string, command ...string) errand.Run {
-	return errand.Run{Order: errand.Order{On: nodes}, Command: command}
+func runOn(nodes string, command ...string) remoteexec.Run {
+	return remoteexec.Run{Order: remoteexec.Order{On: nodes}, Command: command}
 }
 
 func TestEachNodeHasItsOwnOutcome(t *testing.T) {
@@ -75,19 +75,19 @@ func TestEachNodeHasItsOwnOutcome(t *testing.T) {
 	var asked atomic.Int32
 	for name, x := range map[string]struct {
 		member http.Handler
-		result errand.Result
+		result remoteexec.Result
 		why    string
 	}{
-		"well":         {newLinked(t, "n2").handler(), errand.OK, ""},
-		"switched off": {off.handler(), errand.Failed, `run = "off"`},
-		"older":        {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { send(w, http.StatusNotFound, &Error{Kind: NoSuch}) }), errand.Unreached, "older version"},
-		"breaking":     {http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1); panic(http.ErrAbortHandler) }), errand.Unknown, "broke"},
+		"well":         {newLinked(t, "n2").handler(), remoteexec.OK, ""},
+		"switched off": {off.handler(), remoteexec.Failed, `run = "off"`},
+		"older":        {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { send(w, http.StatusNotFound, &Error{Kind: NoSuch}) }), remoteexec.Unreached, "older version"},
+		"breaking":     {http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1); panic(http.ErrAbortHandler) }), remoteexec.Unknown, "broke"},
 	} {
 		n1 := newLinked(t, "n1")
 		n1.link(t, "n2", x.member)
 		n1.silent = map[string]bool{"n3": true}
 		all, err := serve(t, n1).Exec(t.Context(), runOn("@all", "true"), nil)
-		if err != nil || all[0].Result != errand.OK || all[1].Result != x.result || !strings.Contains(all[1].Why, x.why) || all[2].Result != errand.Unreached {
+		if err != nil || all[0].Result != remoteexec.OK || all[1].Result != x.result || !strings.Contains(all[1].Why, x.why) || all[2].Result != remoteexec.Unreached {
 			t.Errorf("%s: %#v, %v", name, all, err)
 		}
 	}
@@ -102,7 +102,7 @@ func TestTheAuditComesFirstAndNeedsNoMajority(t *testing.T) {
 		n1.quorum = quorum
 		run := runOn("n1", "true", "-phunter2")
 		run.By = "somebody else"
-		all, err := serve(t, n1).Exec(t.Context(), run, func(p errand.Progress) {
+		all, err := serve(t, n1).Exec(t.Context(), run, func(p remoteexec.Progress) {
 			if audit := n1.State().Audit; p.Nodes != nil {
 				recorded := len(audit) > 0 && audit[len(audit)-1].What == "run true on n1" && audit[len(audit)-1].By != run.By
 				if recorded != quorum || (p.Warning == "") != quorum {
@@ -123,12 +123,12 @@ func TestAnInterruptReachesTheOtherNode(t *testing.T) {
 		n2.Handler().ServeHTTP(w, r)
 	}))
 	ctx, cancel := context.WithCancel(t.Context())
-	all, err := serve(t, n1).Exec(ctx, runOn("n2", errand.Shell("echo begun; exec sleep 1000")...), func(p errand.Progress) {
+	all, err := serve(t, n1).Exec(ctx, runOn("n2", remoteexec.Shell("echo begun; exec sleep 1000")...), func(p remoteexec.Progress) {
 		if p.Stdout != nil {
 			cancel()
 		}
 	})
-	if <-ended; err != nil || all[0].Result != errand.Unknown {
+	if <-ended; err != nil || all[0].Result != remoteexec.Unknown {
 		t.Errorf("%#v, %v", all, err)
 	}
 	n2.errands.Close(t.Context())
@@ -147,12 +147,12 @@ func TestAFileGoesOnWhenANodeFails(t *testing.T) {
 	}
 	path := filepath.Join(t.TempDir(), "new", "package")
 	c := serve(t, n1)
-	all, err := c.CopyFile(t.Context(), local, errand.Put{Order: errand.Order{On: "@all"}, Path: path}, nil)
+	all, err := c.CopyFile(t.Context(), local, remoteexec.Put{Order: remoteexec.Order{On: "@all"}, Path: path}, nil)
 	if err != nil || strings.Join(all.Failed(), ",") != "n3" {
 		t.Fatalf("%#v, %v", all, err)
 	}
 	var back []byte
-	all, err = c.FetchFile(t.Context(), errand.Get{Order: errand.Order{On: "n2"}, Path: path}, func(p errand.Progress) { back = append(back, p.Stdout...) })
+	all, err = c.FetchFile(t.Context(), remoteexec.Get{Order: remoteexec.Order{On: "n2"}, Path: path}, func(p remoteexec.Progress) { back = append(back, p.Stdout...) })
 	if info, _ := os.Stat(path); err != nil || all.Code() != 0 || !bytes.Equal(back, content) || info.Mode() != 0o600 {
 		t.Errorf("%#v, %v, %d bytes, %v", all, err, len(back), info)
 	}
@@ -224,7 +224,7 @@ func TestACommandOpensFewConnectionsAtATime(t *testing.T) {
 		n1 := &slowHandshakes{fakeDaemon: newFakeDaemon(t, names...)}
 		run, done := runOn("n[2-100]", "true"), make(chan error)
 		go func() {
-			done <- NewServer(n1, hclog.NewNullLogger()).errands.Spread(&ops.Request{Ctx: t.Context()}, &run, nil, func(errand.Progress) error { return nil })
+			done <- NewServer(n1, hclog.NewNullLogger()).errands.Spread(&ops.Request{Ctx: t.Context()}, &run, nil, func(remoteexec.Progress) error { return nil })
 		}()
 		synctest.Wait()
 		first := n1.begun.Load()

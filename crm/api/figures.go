@@ -7,21 +7,21 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 )
 
 // Figures are series of what the nodes have measured.
-func (c *Client) Figures(ctx context.Context, q figures.Query) (*figures.Graphs, error) {
-	return call[figures.Graphs](ctx, c, http.MethodGet, "figures?"+q.Encode(), nil)
+func (c *Client) Figures(ctx context.Context, q metrics.Query) (*metrics.Graphs, error) {
+	return call[metrics.Graphs](ctx, c, http.MethodGet, "figures?"+q.Encode(), nil)
 }
 
 // LatestFigures is the newest measurement of some nodes, or of all.
-func (c *Client) LatestFigures(ctx context.Context, nodes ...string) (*figures.Latest, error) {
-	return call[figures.Latest](ctx, c, http.MethodGet, "figures/latest?"+figures.Query{Nodes: nodes}.Encode(), nil)
+func (c *Client) LatestFigures(ctx context.Context, nodes ...string) (*metrics.Latest, error) {
+	return call[metrics.Latest](ctx, c, http.MethodGet, "figures/latest?"+metrics.Query{Nodes: nodes}.Encode(), nil)
 }
 
 func (s *Server) getFigures(r *http.Request) (any, error) {
-	q, err := figures.ParseQuery(r.URL.Query())
+	q, err := metrics.ParseQuery(r.URL.Query())
 	if err != nil {
 		return nil, apitypes.Errorf(BadRequest, "%v", err)
 	}
@@ -31,7 +31,7 @@ func (s *Server) getFigures(r *http.Request) (any, error) {
 	if b, ok := s.backend.(backend.WithFigures); ok {
 		return b.Figures().Series(r.Context(), q), nil
 	}
-	return &figures.Graphs{Series: []figures.Series{}}, nil
+	return &metrics.Graphs{Series: []metrics.Series{}}, nil
 }
 
 func (s *Server) getLatestFigures(r *http.Request) (any, error) {
@@ -42,7 +42,7 @@ func (s *Server) getLatestFigures(r *http.Request) (any, error) {
 	if b, ok := s.backend.(backend.WithFigures); ok {
 		return b.Figures().Latest(r.Context(), nodes), nil
 	}
-	return &figures.Latest{Nodes: []figures.Sample{}}, nil
+	return &metrics.Latest{Nodes: []metrics.Sample{}}, nil
 }
 
 func (s *Server) knowsNodes(names []string) error {

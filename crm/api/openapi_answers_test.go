@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/storetest"
@@ -135,7 +135,7 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	o.try(200, "POST /v1/cluster/restore", o.try(200, "GET /v1/cluster/backup", ""))
 	o.try(200, "POST /v1/access/certificates", certificateRequest(t))
 	o.try(200, "POST /v1/jobs/backup/runs", `{"now":true}`)
-	f.must(t, state.Command{OrderRuns: &book.Orders{Seen: f.State().Index, Steps: []book.Step{{Do: book.Start, Job: "backup", Run: 1, Attempt: 1, Node: "n1", Boot: 1}}}})
+	f.must(t, state.Command{OrderRuns: &jobstate.Orders{Seen: f.State().Index, Steps: []jobstate.Step{{Do: jobstate.Start, Job: "backup", Run: 1, Attempt: 1, Node: "n1", Boot: 1}}}})
 	o.try(200, fmt.Sprint("GET /v1/jobs/backup/output/", f.State().Jobs.Token), "")
 	o.script(changeRequests)
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})

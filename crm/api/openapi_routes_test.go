@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -60,7 +60,7 @@ func changeErrorsAnd(more ...Kind) []Kind { return append(more, changeErrors...)
 
 func metricNames() string {
 	var names []string
-	for _, m := range figures.All {
+	for _, m := range metrics.All {
 		names = append(names, "`"+string(m.Metric)+"`")
 	}
 	return strings.Join(names, ", ")
@@ -230,7 +230,7 @@ var routeTexts = map[string]routeText{
 	"GET /v1/cluster/ailments": {id: "getAllAilments", summary: "List the problems of all nodes", answer: []string{}},
 	"GET /v1/report":           {id: "getReport", summary: "Get this node's log, machine and view of the cluster", answer: NodeReport{}, params: period},
 	"GET /v1/figures": {
-		id: "getFigures", summary: "Get series of what the nodes have measured", answer: figures.Graphs{}, errors: []Kind{NoSuch}, try: "GET /v1/figures?span=24h",
+		id: "getFigures", summary: "Get series of what the nodes have measured", answer: metrics.Graphs{}, errors: []Kind{NoSuch}, try: "GET /v1/figures?span=24h",
 		more: "All series share one time axis, and null is a gap. Of a node that does not answer, other members have the last hour.",
 		params: []param{
 			{name: "span", kind: "string", text: "How far back, from `1m` to `8784h`. The default is `1h`."},
@@ -243,7 +243,7 @@ var routeTexts = map[string]routeText{
 		},
 	},
 	"GET /v1/figures/latest": {
-		id: "getLatestFigures", summary: "Get the newest measurement of each node", answer: figures.Latest{}, errors: []Kind{NoSuch}, try: "GET /v1/figures/latest",
+		id: "getLatestFigures", summary: "Get the newest measurement of each node", answer: metrics.Latest{}, errors: []Kind{NoSuch}, try: "GET /v1/figures/latest",
 		params: []param{{name: "node", kind: "list", text: "Only these nodes."}},
 	},
 	"GET /v1/cluster/report": {
@@ -344,18 +344,18 @@ var routeTexts = map[string]routeText{
 		try:  "POST /v1/cluster/stop?dry-run=1 {}",
 	},
 	"POST /v1/exec": {
-		id: "runCommand", summary: "Run a command on nodes", body: errand.Run{}, answer: errand.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		id: "runCommand", summary: "Run a command on nodes", body: remoteexec.Run{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
 		more: "The first line names the nodes. Their output follows as it comes, and for each node one outcome. Closing the connection ends the command. " +
 			"It needs no quorum. The `fleet` block can allow single commands to local users with the role `look`.",
 		try: `POST /v1/exec {"on":"n1","command":["true"]}`,
 	},
 	"POST /v1/exec/get": {
-		id: "getFile", summary: "Read a file of nodes", body: errand.Get{}, answer: errand.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		id: "getFile", summary: "Read a file of nodes", body: remoteexec.Get{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
 		more: "The answer is that of a command which prints the file. A node's file is whole only if its outcome is `ok`.",
 		try:  `POST /v1/exec/get {"on":"n1","path":"/etc/os-release"}`,
 	},
 	"POST /v1/exec/put": {
-		id: "putFile", summary: "Write a file on nodes", body: errand.Put{}, answer: errand.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		id: "putFile", summary: "Write a file on nodes", body: remoteexec.Put{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
 		more: "The JSON stands on the first line of the body, and the bytes of the file follow it. Each node has the old file or the new one. The answer is that of a command.",
 		try:  `POST /v1/exec/put {"on":"n1","path":"/dev/null/motd","size":0,"sum":"e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"}`,
 	},

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 )
 
 type object = map[string]any
@@ -47,7 +47,7 @@ func (s *schemas) of(t reflect.Type, inbound bool) object {
 		return object{"type": "string", "format": "date-time"}
 	case reflect.TypeFor[time.Duration]():
 		return object{"type": "integer", "format": "int64", "description": "Nanoseconds."}
-	case reflect.TypeFor[figures.Values]():
+	case reflect.TypeFor[metrics.Values]():
 		return object{"type": "array", "items": orNull(object{"type": "number"})}
 	case reflect.TypeFor[json.RawMessage]():
 		return object{}

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 )
 
@@ -82,9 +82,9 @@ func (s *Server) table() []route {
 		{"GET /v1/jobs/{job}/output/{token}", operate.orMember().by(jobNeed), s.answer(s.getRunOutput)},
 		{"POST /v1/jobs/{job}/runs", operate.by(runNeed), s.answer(withBody(s.postRun))},
 		{"POST /v1/jobs/{job}/{verb}", operate.by(jobNeed), s.answer(withBody(s.postJob))},
-		{"POST /v1/exec", errands.by(s.execNeed), func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Run), nil) }},
-		{"POST /v1/exec/get", errands, func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(errand.Get), nil) }},
-		{"POST /v1/exec/put", errands.withContent(errand.MaxFile), s.postFile},
+		{"POST /v1/exec", errands.by(s.execNeed), func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(remoteexec.Run), nil) }},
+		{"POST /v1/exec/get", errands, func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(remoteexec.Get), nil) }},
+		{"POST /v1/exec/put", errands.withContent(remoteexec.MaxFile), s.postFile},
 		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, (*ops.Request).StartRoll))},
 		{"GET /v1/roll", look, s.answer(bare(s, (*ops.Request).Roll))},
 		{"GET /v1/roll/output/{node}", configure.orMember(), s.answer(s.getRollOutput)},

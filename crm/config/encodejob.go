@@ -5,14 +5,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // jobArguments are the names and values of a job's plain arguments, in turn. Those that are not set are "".
-func jobArguments(j book.Spec) []string {
+func jobArguments(j jobstate.Spec) []string {
 	on := ""
 	if j.EveryNode {
 		on = "every-node"
@@ -35,7 +35,7 @@ func spanText(v time.Duration) string {
 func countText(n int) string { return strings.TrimPrefix(strconv.Itoa(n), "0") }
 
 // scoredTies are the ties whose scores have a sign, or with 0 all.
-func scoredTies(ties []book.Tie, sign int, name func(book.Tie) string) (out []scoredName) {
+func scoredTies(ties []jobstate.Tie, sign int, name func(jobstate.Tie) string) (out []scoredName) {
 	for _, t := range ties {
 		score := t.Score
 		if sign != 0 && (score < 0) != (sign < 0) {
@@ -43,12 +43,12 @@ func scoredTies(ties []book.Tie, sign int, name func(book.Tie) string) (out []sc
 		} else if sign < 0 {
 			score = -score
 		}
-		out = append(out, scoredName{text: name(t), score: strings.Replace(strconv.Itoa(score), strconv.Itoa(book.Infinity), static.Infinity, 1)})
+		out = append(out, scoredName{text: name(t), score: strings.Replace(strconv.Itoa(score), strconv.Itoa(jobstate.Infinity), static.Infinity, 1)})
 	}
 	return out
 }
 
-func (w *writer) job(j book.Spec) {
+func (w *writer) job(j jobstate.Spec) {
 	w.open("job", j.Name)
 	args := jobArguments(j)
 	for i := 0; i < len(args); i += 2 {
@@ -61,8 +61,8 @@ func (w *writer) job(j book.Spec) {
 	if len(j.After) > 0 {
 		w.raw("after", listOf(lists.Map(j.After, nameText)))
 	}
-	node := func(t book.Tie) string { return w.nodeRef(t.Name) }
-	w.scored("with", static.Infinity, scoredTies(j.With, 0, func(t book.Tie) string { return refText(t.Name, t.Role) }))
+	node := func(t jobstate.Tie) string { return w.nodeRef(t.Name) }
+	w.scored("with", static.Infinity, scoredTies(j.With, 0, func(t jobstate.Tie) string { return refText(t.Name, t.Role) }))
 	w.scored("prefers", static.Infinity, scoredTies(j.Nodes, 1, node))
 	w.scored("avoids", static.Infinity, scoredTies(j.Nodes, -1, node))
 	if len(j.Environment) > 0 {
@@ -86,10 +86,10 @@ func (l *listing) job(j Job) {
 		o.arg(args[i], args[i+1])
 	}
 	o.arg("after", strings.Join(j.After, ", "))
-	for _, t := range scoredTies(j.With, 0, book.Tie.String) {
+	for _, t := range scoredTies(j.With, 0, jobstate.Tie.String) {
 		o.arg("with."+t.text, t.score)
 	}
-	for _, t := range scoredTies(j.Nodes, 0, book.Tie.String) {
+	for _, t := range scoredTies(j.Nodes, 0, jobstate.Tie.String) {
 		o.arg("node."+t.text, t.score)
 	}
 	for _, name := range mapkeys.Sorted(j.Environment) {

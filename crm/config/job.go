@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
@@ -21,16 +21,16 @@ import (
 
 // Job is a job block.
 type Job struct {
-	book.Spec
+	jobstate.Spec
 	Pos policy.Pos `json:"pos,omitzero"`
 }
 
 // job reads a job.
 func (d *decoder) job(b instance) {
-	if len(d.out.Jobs) == book.MaxJobs {
-		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are possible; one job can take many submitted runs", book.MaxJobs)
+	if len(d.out.Jobs) == jobstate.MaxJobs {
+		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are possible; one job can take many submitted runs", jobstate.MaxJobs)
 	}
-	j := book.Spec{Name: b.name, Description: b.text("description")}
+	j := jobstate.Spec{Name: b.name, Description: b.text("description")}
 	d.jobCommand(b.block, &j)
 	d.jobTimes(b.block, &j)
 	d.jobPlaces(b.block, &j)
@@ -50,7 +50,7 @@ func (b *block) span(name string) time.Duration {
 	return max(v, 0)
 }
 
-func (d *decoder) jobCommand(b *block, j *book.Spec) {
+func (d *decoder) jobCommand(b *block, j *jobstate.Spec) {
 	wrong := func(name, format string, args ...any) {
 		d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong value", format, args...)
 	}
@@ -89,7 +89,7 @@ var (
 func meantForShell(words []string, line string) string {
 	bare := inDoubles().ReplaceAllString(inQuotes().ReplaceAllString(line, "_"), "_")
 	for _, found := range expansion().FindAllString(bare, -1) {
-		if !slices.Contains(book.Variables, strings.TrimLeft(found, "${")) {
+		if !slices.Contains(jobstate.Variables, strings.TrimLeft(found, "${")) {
 			return found
 		}
 	}
@@ -131,7 +131,7 @@ func (d *decoder) environment(b *block, job string) map[string]string {
 	return out
 }
 
-func (d *decoder) jobTimes(b *block, j *book.Spec) {
+func (d *decoder) jobTimes(b *block, j *jobstate.Spec) {
 	j.Schedule, j.Timezone = b.text("schedule"), b.text("timezone")
 	zone, err := schedule.Zone(j.Timezone)
 	if err != nil {
@@ -150,22 +150,22 @@ func (d *decoder) jobTimes(b *block, j *book.Spec) {
 	j.StartWithin, j.Limit = b.span("start-within"), b.integer("limit", 0, 1, 1000)
 }
 
-func (d *decoder) jobPlaces(b *block, j *book.Spec) {
+func (d *decoder) jobPlaces(b *block, j *jobstate.Spec) {
 	for _, word := range []string{"prefers", "avoids"} {
 		for _, item := range b.scoredItems(word) {
 			if node, ok := d.node(item.name, item.ctx); ok && word == "prefers" {
-				j.Nodes = append(j.Nodes, book.Tie{Name: node, Score: item.points()})
+				j.Nodes = append(j.Nodes, jobstate.Tie{Name: node, Score: item.points()})
 			} else if ok {
-				j.Nodes = append(j.Nodes, book.Tie{Name: node, Score: -item.points()})
+				j.Nodes = append(j.Nodes, jobstate.Tie{Name: node, Score: -item.points()})
 			}
 		}
 	}
 	for _, item := range b.scoredItems("with") {
 		if t, ok := d.resolve(item.name, item.ctx, []string{"resource", "group", "clone"}, "resource"); ok && d.noAction(t) {
-			j.With = append(j.With, book.Tie{Name: t.means, Role: t.role, Score: item.points()})
+			j.With = append(j.With, jobstate.Tie{Name: t.means, Role: t.role, Score: item.points()})
 		}
 	}
-	j.EveryNode, j.Shards = b.word("on", "one-node", "every-node") == "every-node", b.integer("shards", 0, 1, book.MaxShards)
+	j.EveryNode, j.Shards = b.word("on", "one-node", "every-node") == "every-node", b.integer("shards", 0, 1, jobstate.MaxShards)
 	if j.EveryNode && j.Shards > 0 {
 		d.errorf(b.rangeOf("shards"), syntax.WrongBlock, "Wrong block", "a job runs on every node, or in shards; not both")
 	}
@@ -179,7 +179,7 @@ func (b *block) scoredItems(name string) []scoredItem {
 }
 
 func (i scoredItem) points() int {
-	return min(max(static.Score(cmp.Or(i.score, static.Infinity)), -book.Infinity), book.Infinity)
+	return min(max(static.Score(cmp.Or(i.score, static.Infinity)), -jobstate.Infinity), jobstate.Infinity)
 }
 
 // checkJobs refuses what only all jobs and resources together show.

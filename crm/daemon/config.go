@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents/ocf"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/collector"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
 )
@@ -41,7 +41,7 @@ type Config struct {
 	// RecentLog holds the last lines that Logger wrote, for reports; it may be nil.
 	RecentLog *nodelog.Tail
 	// Collector is told the size of the cluster; it may be nil.
-	Collector *collector.Pacer
+	Collector *gctune.Pacer
 	// Version of the binary.
 	Version string
 	Logger  hclog.Logger

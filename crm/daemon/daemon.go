@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/gauge"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
@@ -52,37 +52,37 @@ type Daemon struct {
 	etcd    *etcd.Server
 	zk      *zookeeper.Server
 	locks   *lock.Keeper
-	gauge   *gauge.Gauge
+	gauge   *service.Gauge
 	https   *signin.Server // nil if its keys could not be made
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
 	fencesAnother   atomic.Bool
 
-	agents         *agentSet
-	exec           *executor.Executor
-	runs           *runner.Runner
-	fenceExec      *fenceexec.Executor
-	reports        chan reported
-	looks          chan look // at files and secrets
-	lags           sync.Map  // heardLags by lagSource
-	unmanagedCache unmanagedCache
-	strays         strays
-	asides         strays     // by resource, the other directory on which its disk is mounted
-	publishing     sync.Mutex // held while these are brought to the log
-	intruders      intruders
-	unfit          unfitness
-	patrolled      foundFaults
-	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
-	failedLogins   foundFaults                             // at fence devices
-	lostDisks      sync.Map                                // whether each SBD disk is lost, by path
-	unopened       foundFaults                             // ports of the cluster block
-	unserved       foundFaults                             // addresses of the store that can not be opened
-	strained       foundFaults                             // disks that fill, and lasting pressure
-	diskFull       foundFaults
-	firewall       firewallWatch
-	stall          stall
-	lostAlerts     dispatch.Losses
-	fenceLock      *os.File
+	agents          *agentSet
+	exec            *executor.Executor
+	runs            *runner.Runner
+	fenceExec       *fenceexec.Executor
+	reports         chan reported
+	looks           chan look // at files and secrets
+	lags            sync.Map  // heardLags by lagSource
+	unmanagedCache  unmanagedCache
+	strays          strays
+	asides          strays     // by resource, the other directory on which its disk is mounted
+	publishing      sync.Mutex // held while these are brought to the log
+	intruders       intruders
+	unfit           unfitness
+	readinessFaults foundFaults
+	sensitive       func(params map[string]string) []string // finds the values that stay out of the log
+	failedLogins    foundFaults                             // at fence devices
+	lostDisks       sync.Map                                // whether each SBD disk is lost, by path
+	unopened        foundFaults                             // ports of the cluster block
+	unserved        foundFaults                             // addresses of the store that can not be opened
+	strained        foundFaults                             // disks that fill, and lasting pressure
+	diskFull        foundFaults
+	firewall        firewallWatch
+	stall           stall
+	lostAlerts      dispatch.Losses
+	fenceLock       *os.File
 
 	decision         atomic.Pointer[control.Decision]
 	deciding         sync.Mutex                 // held during a step of the controller
@@ -346,7 +346,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 	d.machine.changes.notify() // self-fencing follows the state from now on
 	start(
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests, d.runSettings, d.runAlerts, d.runKeys,
-		d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
+		d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runReadiness, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, databaseCluster{d}.reportDRBD, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
 		d.runLags, d.runFigures, d.runFenceMetadata, d.runReserve,
 	)

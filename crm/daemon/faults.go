@@ -28,8 +28,8 @@ func (f *foundFaults) list() fault.List {
 // lacks are the faults for which resources would not start here.
 func (d *Daemon) lacks() fault.List {
 	out := slices.Concat(d.unfit.list(), d.intruders.writers.list(), d.failedLogins.list())
-	for _, f := range d.patrolled.list().Of(fault.Lacks...) {
-		if !slices.Contains(out, f) { // after a restart the patrol begins with all that was told
+	for _, f := range d.readinessFaults.list().Of(fault.Lacks...) {
+		if !slices.Contains(out, f) { // after a restart the scheduler begins with all that was told
 			out = append(out, f)
 		}
 	}
@@ -38,12 +38,12 @@ func (d *Daemon) lacks() fault.List {
 
 // atBoot are the faults by which this node would start a resource by itself.
 func (d *Daemon) atBoot() fault.List {
-	return slices.Concat(d.patrolled.list().Of(fault.StartsAtBoot), d.intruders.rival.list())
+	return slices.Concat(d.readinessFaults.list().Of(fault.StartsAtBoot), d.intruders.rival.list())
 }
 
 // ownFaults are all that this node finds wrong with itself now, but for single links.
 func (d *Daemon) ownFaults(s *state.State) fault.List {
-	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.patrolled.list().Of(fault.Hazards...), d.balancingFaults(), d.strays.faults(fault.Stray), d.asides.faults(fault.MountedAside))
+	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.readinessFaults.list().Of(fault.Hazards...), d.balancingFaults(), d.strays.faults(fault.Stray), d.asides.faults(fault.MountedAside))
 	add := func(code finding.Code, texts ...string) {
 		for _, text := range texts {
 			if text != "" {
@@ -81,7 +81,7 @@ func (d *Daemon) sbdFaults(format uint64) (out fault.List) {
 // publishFaults brings this node's faults to the log, for placement and for the status on every node.
 func (d *Daemon) publishFaults(ctx context.Context) {
 	d.publish(ctx, func(s *state.State, told fault.List) fault.List {
-		if d.patrolled.Load() == nil || d.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
+		if d.readinessFaults.Load() == nil || d.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
 			own := d.ownFaults(s)
 			kept := told.Of(append([]finding.Code{fault.SecretMissing, fault.CannotStart, fault.StartsAtBoot}, fault.Hazards...)...)
 			return slices.Concat(slices.DeleteFunc(kept, func(f fault.Fault) bool { return slices.Contains(own, f) }), own, told.Of(fault.LinkDown))

@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/gauge"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/meter"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/collect"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -29,25 +29,25 @@ import (
 // Figures are the measurements of all members.
 func (d *Daemon) Figures() backend.Figures { return d.gauge }
 
-func (d *Daemon) newGauge() *gauge.Gauge {
-	return gauge.New(d.name, filepath.Join(d.cfg.StateDir, "figures"), gaugeCluster{d}, d.log.Named("figures"))
+func (d *Daemon) newGauge() *service.Gauge {
+	return service.New(d.name, filepath.Join(d.cfg.StateDir, "figures"), gaugeCluster{d}, d.log.Named("figures"))
 }
 
 // runFigures measures this node.
 func (d *Daemon) runFigures(ctx context.Context) {
-	m, err := meter.New("/")
+	m, err := collect.New("/")
 	if err != nil {
 		d.log.Warn("this node does not measure itself", "error", err)
 		return
 	}
 	defer m.Close()
-	frames := make(chan figures.Frame, 1)
+	frames := make(chan metrics.Frame, 1)
 	var strains sync.WaitGroup
 	defer strains.Wait()
 	strains.Go(func() { d.reportStrains(ctx, frames) })
-	var running []meter.Resource
+	var running []collect.Resource
 	var asOf uint64
-	d.gauge.Run(ctx, d.net.Listener(gauge.Protocol), func(now time.Duration) []figures.Subject {
+	d.gauge.Run(ctx, d.net.Listener(service.Protocol), func(now time.Duration) []metrics.Subject {
 		if st := d.machine.State(); st.Index != asOf {
 			running, asOf = d.measurable(st), st.Index
 		}
@@ -59,7 +59,7 @@ func (d *Daemon) runFigures(ctx context.Context) {
 type withMainProcess interface{ MainProcess(agents.Request) int }
 
 // measurable are the resources on this node whose processes can be told from others.
-func (d *Daemon) measurable(st *state.State) (out []meter.Resource) {
+func (d *Daemon) measurable(st *state.State) (out []collect.Resource) {
 	runs, specs := d.exec.Started(), map[string]agents.Spec{}
 	note := func(r *policy.Resource) {
 		if _, known := specs[r.Template]; known {
@@ -73,7 +73,7 @@ func (d *Daemon) measurable(st *state.State) (out []meter.Resource) {
 	}
 	state.EachResource(st.Config.Policy, note)
 	for _, name := range mapkeys.Sorted(runs) {
-		r, params := meter.Resource{Name: state.BaseName(name)}, runs[name].Params
+		r, params := collect.Resource{Name: state.BaseName(name)}, runs[name].Params
 		spec := specs[r.Name]
 		agent, _ := d.agents.Lookup(spec) // an unknown one has no processes
 		if a, ok := agent.(withMainProcess); ok {
@@ -110,11 +110,11 @@ type gaugeCluster struct{ *Daemon }
 const figuresFormat = 9
 
 // Members implements gauge.Cluster.
-func (c gaugeCluster) Members() (out []gauge.Member) {
+func (c gaugeCluster) Members() (out []service.Member) {
 	v := c.member.View()
 	for _, m := range v.Members {
 		if !m.Witness {
-			out = append(out, gauge.Member{Name: m.Name, Up: m.ID == v.Self || m.State == core.Up, Older: m.Format != 0 && m.Format < figuresFormat})
+			out = append(out, service.Member{Name: m.Name, Up: m.ID == v.Self || m.State == core.Up, Older: m.Format != 0 && m.Format < figuresFormat})
 		}
 	}
 	return out
@@ -122,7 +122,7 @@ func (c gaugeCluster) Members() (out []gauge.Member) {
 
 // Dial implements gauge.Cluster.
 func (c gaugeCluster) Dial(ctx context.Context, node string) (net.Conn, error) {
-	return c.net.Dial(ctx, c.member.View().Named(node).ID, gauge.Protocol)
+	return c.net.Dial(ctx, c.member.View().Named(node).ID, service.Protocol)
 }
 
 // Caller implements gauge.Cluster.

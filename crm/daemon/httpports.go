@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/roles"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/healthport"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -36,7 +36,7 @@ func (d *Daemon) runHTTPPorts(ctx context.Context, server *api.Server) {
 	}
 	listen := func(p httpPort) (func(context.Context), error) {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort("", strconv.Itoa(p.number)))
-		s := &http.Server{Handler: roles.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
+		s := &http.Server{Handler: healthport.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
 		if p.argument == metrics {
 			l, s.Handler, s.WriteTimeout = netutil.LimitListener(l, maxScrapers), server.Scrapes(), 30*time.Second
 		}

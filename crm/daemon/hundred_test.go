@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -93,7 +93,7 @@ func TestHundred(t *testing.T) {
 
 	for range 5 {
 		asked := time.Now()
-		outcomes, err := first.client.Exec(t.Context(), errand.Run{Order: errand.Order{On: "@all"}, Command: []string{"true"}}, func(errand.Progress) {})
+		outcomes, err := first.client.Exec(t.Context(), remoteexec.Run{Order: remoteexec.Order{On: "@all"}, Command: []string{"true"}}, func(remoteexec.Progress) {})
 		if err != nil || len(outcomes.Failed()) > 0 {
 			t.Fatalf("a command on all nodes: %v; it has failed on %v", err, outcomes.Failed())
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -130,14 +130,14 @@ func (d *Daemon) runRunner(ctx context.Context) {
 }
 
 // reportRun returns when the log no longer has an attempt as running, or ctx ends.
-func (d *Daemon) reportRun(ctx context.Context, token uint64, end book.End) {
-	d.reportEnd(ctx, token, end, func(r book.Report) state.Command { return state.Command{RunEnded: &r} })
+func (d *Daemon) reportRun(ctx context.Context, token uint64, end jobstate.End) {
+	d.reportEnd(ctx, token, end, func(r jobstate.Report) state.Command { return state.Command{RunEnded: &r} })
 }
 
 // reportEnd proposes the end of a supervised command, once this daemon is known, if the state still waits for it.
-func (d *Daemon) reportEnd(ctx context.Context, token uint64, end book.End, as func(book.Report) state.Command) {
+func (d *Daemon) reportEnd(ctx context.Context, token uint64, end jobstate.End, as func(jobstate.Report) state.Command) {
 	incarnation := d.member.View().Incarnation
-	cmd := as(book.Report{Node: d.name, Incarnation: incarnation, Token: token, End: end})
+	cmd := as(jobstate.Report{Node: d.name, Incarnation: incarnation, Token: token, End: end})
 	cmd.By = d.name
 	if d.machine.await(ctx, func(s *state.State) bool { return s.Nodes[d.name] != nil && s.Nodes[d.name].Incarnation == incarnation }) != nil ||
 		state.Rehearse(d.State(), cmd) != nil {

@@ -13,23 +13,23 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// The patrol has a goroutine of its own, since a dead disk can hold a question up for minutes.
+// The scheduler has a goroutine of its own, since a dead disk can hold a question up for minutes.
 const (
-	patrolEvery = 2 * time.Second
-	patrolShare = 40 * time.Millisecond // no further question begins in a turn after this time
-	patrolLimit = 20 * time.Second      // for one answer
+	readinessEvery = 2 * time.Second
+	readinessShare = 40 * time.Millisecond // no further question begins in a turn after this time
+	readinessLimit = 20 * time.Second      // for one answer
 
-	// With more operations in flight the patrol rests. Each turn would read all histories anew.
-	patrolYields = 100
+	// With more operations in flight the scheduler rests. Each turn would read all histories anew.
+	readinessYields = 100
 )
 
-// runPatrol asks what this node would lack in a failover, a few questions at a time.
-func (d *Daemon) runPatrol(ctx context.Context) {
-	patrol := &readiness.Patrol{Node: d.name}
+// runReadiness asks what this node would lack in a failover, a few questions at a time.
+func (d *Daemon) runReadiness(ctx context.Context) {
+	scheduler := &readiness.Scheduler{Node: d.name}
 	var known uint64 // the configuration and nodes that the posts are made of
 	var alerts []config.Alert
 	var version int64 // of the alerts
-	tick := time.NewTicker(patrolEvery)
+	tick := time.NewTicker(readinessEvery)
 	defer tick.Stop()
 	for {
 		select {
@@ -42,7 +42,7 @@ func (d *Daemon) runPatrol(ctx context.Context) {
 		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != d.member.View().Incarnation {
 			continue
 		}
-		if len(st.Pending) > patrolYields {
+		if len(st.Pending) > readinessYields {
 			continue
 		}
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, d.name) {
@@ -50,19 +50,19 @@ func (d *Daemon) runPatrol(ctx context.Context) {
 				version, alerts = st.Config.Version, api.Alerts(st)
 			}
 			known = changed
-			patrol.Follow(precheck.Posts(st, time.Now(), d.name, alerts), me.Faults(), time.Now())
-			d.notePatrol(ctx, patrol)
+			scheduler.Follow(precheck.Posts(st, time.Now(), d.name, alerts), me.Faults(), time.Now())
+			d.noteReadiness(ctx, scheduler)
 		}
-		d.patrolOnce(ctx, patrol)
+		d.checkReadinessOnce(ctx, scheduler)
 	}
 }
 
-// patrolOnce is one turn. It has at most one costly question.
-func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
+// checkReadinessOnce is one turn. It has at most one costly question.
+func (d *Daemon) checkReadinessOnce(ctx context.Context, scheduler *readiness.Scheduler) {
 	var mended []state.Cleanup
-	turn, due := time.Now(), patrol.Due(d.machine.State(), time.Now())
+	turn, due := time.Now(), scheduler.Due(d.machine.State(), time.Now())
 	for _, post := range due {
-		if time.Since(turn) > patrolShare || readiness.Busy(d.machine.State(), d.name) {
+		if time.Since(turn) > readinessShare || readiness.Busy(d.machine.State(), d.name) {
 			break
 		}
 		if post.Costly && ordersOf(d.machine.State(), d.name) > 0 {
@@ -70,13 +70,13 @@ func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
 		}
 		began := time.Now()
 		answer := d.askSelf(ctx, post)
-		mended = append(mended, patrol.Take(post, answer, d.machine.State(), time.Now(), time.Since(began))...)
+		mended = append(mended, scheduler.Take(post, answer, d.machine.State(), time.Now(), time.Since(began))...)
 		if post.Costly {
 			break
 		}
 	}
 	if len(due) > 0 {
-		d.notePatrol(ctx, patrol)
+		d.noteReadiness(ctx, scheduler)
 	}
 	for _, c := range mended {
 		d.log.Info("this node has again what was lacking", "resource", c.Resource)
@@ -89,17 +89,17 @@ func (d *Daemon) askSelf(ctx context.Context, post *readiness.Post) precheck.Ans
 	if post.Costly && d.leftAlone(post.Subject) {
 		return precheck.Answer{Status: agents.Cancelled}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patrolLimit)
+	ctx, cancel := context.WithTimeout(ctx, readinessLimit)
 	defer cancel()
 	m := d.cfg.machine(d.name, d.agents.Lookup)
 	m.Routine, m.Sensitive = true, d.sensitive
 	return m.Answer(ctx, []precheck.Question{post.Question})[0]
 }
 
-// notePatrol publishes the patrol's faults if they have changed.
-func (d *Daemon) notePatrol(ctx context.Context, patrol *readiness.Patrol) {
-	found := patrol.Faults()
-	if before := d.patrolled.Swap(&found); before != nil && !slices.Equal(*before, found) {
+// noteReadiness publishes the scheduler's faults if they have changed.
+func (d *Daemon) noteReadiness(ctx context.Context, scheduler *readiness.Scheduler) {
+	found := scheduler.Faults()
+	if before := d.readinessFaults.Swap(&found); before != nil && !slices.Equal(*before, found) {
 		d.publishFaults(ctx)
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -76,8 +76,8 @@ func (d *Daemon) serveRoll(ctx context.Context) {
 	}
 	commands := runner.New(runner.Config{
 		Node: d.name, RunDir: filepath.Join(d.cfg.RunDir, "roll"), OutputDir: d.rollOutputDir(), Log: d.log.Named("roll"),
-		Report: func(ctx context.Context, token uint64, end book.End) {
-			d.reportEnd(ctx, token, end, func(r book.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
+		Report: func(ctx context.Context, token uint64, end jobstate.End) {
+			d.reportEnd(ctx, token, end, func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
 		},
 	})
 	defer commands.Close()
@@ -133,13 +133,13 @@ func (d *Daemon) rollOrder(st *state.State, step roll.Step) (runner.Order, error
 	}
 	switch {
 	case step == roll.Asking:
-		o.Words, o.Timeout = errand.Shell(needsReboot), 5*time.Minute
+		o.Words, o.Timeout = remoteexec.Shell(needsReboot), 5*time.Minute
 	case r.Reboots() && !d.ownsMachine():
 		return o, errors.New("this daemon is not the machine's own, since it has another run-time folder")
 	case r.Reboots():
-		o.Words = errand.Shell(reboot)
+		o.Words = remoteexec.Shell(reboot)
 	case len(r.Command) == 1 && strings.ContainsAny(r.Command[0], " \t\n"):
-		o.Words = errand.Shell(r.Command[0])
+		o.Words = remoteexec.Shell(r.Command[0])
 	default:
 		o.Words = runner.Expand(r.Command, own)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -20,20 +20,20 @@ const (
 
 // strainKinds have the attribute by which placement can read each strain, and what is short.
 var strainKinds = []struct {
-	metric          figures.Metric
+	metric          metrics.Metric
 	attribute, what string
 }{
-	{figures.DiskFull, "holdfast-disk-filling", ""},
-	{figures.CPUPressure, "holdfast-cpu-pressure", "a processor"},
-	{figures.MemoryPressure, "holdfast-memory-pressure", "memory"},
-	{figures.IOPressure, "holdfast-io-pressure", "disks"},
+	{metrics.DiskFull, "holdfast-disk-filling", ""},
+	{metrics.CPUPressure, "holdfast-cpu-pressure", "a processor"},
+	{metrics.MemoryPressure, "holdfast-memory-pressure", "memory"},
+	{metrics.IOPressure, "holdfast-io-pressure", "disks"},
 }
 
 // reportStrains brings disks that fill and lasting pressure to the log, when they begin and when they end.
-func (d *Daemon) reportStrains(ctx context.Context, frames <-chan figures.Frame) {
-	var strains figures.Strains
+func (d *Daemon) reportStrains(ctx context.Context, frames <-chan metrics.Frame) {
+	var strains metrics.Strains
 	for {
-		var f figures.Frame
+		var f metrics.Frame
 		select {
 		case f = <-frames:
 		case <-ctx.Done():
@@ -50,7 +50,7 @@ func (d *Daemon) reportStrains(ctx context.Context, frames <-chan figures.Frame)
 			}
 		}
 		c := st.Config.Cluster
-		limits := figures.Limits{Disk: float64(cmp.Or(c.DiskWarning, diskWarning)) / 100, Pressure: float64(cmp.Or(c.PressureWarning, pressureWarning)) / 100}
+		limits := metrics.Limits{Disk: float64(cmp.Or(c.DiskWarning, diskWarning)) / 100, Pressure: float64(cmp.Or(c.PressureWarning, pressureWarning)) / 100}
 		lasting := strains.Step(f, limits)
 		found := strainFaults(lasting)
 		before := d.strained.list()
@@ -71,10 +71,10 @@ func (d *Daemon) strains(s *state.State) fault.List {
 	return d.strained.list()
 }
 
-func strainFaults(lasting []figures.Strain) (out fault.List) {
+func strainFaults(lasting []metrics.Strain) (out fault.List) {
 	for _, kind := range strainKinds {
 		for _, s := range lasting {
-			if s.Metric == kind.metric && s.Metric == figures.DiskFull {
+			if s.Metric == kind.metric && s.Metric == metrics.DiskFull {
 				out = append(out, fault.Fault{Code: fault.DiskFilling, Object: s.Of, Text: fmt.Sprintf("the file system at %s is filling up: see 'crm top'", plain.OneLine(s.Of))})
 			} else if s.Metric == kind.metric {
 				out = append(out, fault.Fault{Code: fault.Pressure, Object: string(s.Metric), Text: "programs have been waiting for " + kind.what + " for over ten minutes: see 'crm top'"})
@@ -84,16 +84,16 @@ func strainFaults(lasting []figures.Strain) (out fault.List) {
 	return out
 }
 
-func strainOf(f fault.Fault) figures.Strain {
+func strainOf(f fault.Fault) metrics.Strain {
 	if f.Code == fault.DiskFilling {
-		return figures.Strain{Metric: figures.DiskFull, Of: f.Object}
+		return metrics.Strain{Metric: metrics.DiskFull, Of: f.Object}
 	}
-	return figures.Strain{Metric: figures.Metric(f.Object)}
+	return metrics.Strain{Metric: metrics.Metric(f.Object)}
 }
 
-func (d *Daemon) setStrainAttributes(ctx context.Context, me *state.Node, lasting []figures.Strain) {
+func (d *Daemon) setStrainAttributes(ctx context.Context, me *state.Node, lasting []metrics.Strain) {
 	for _, kind := range strainKinds {
-		lasts := slices.ContainsFunc(lasting, func(s figures.Strain) bool { return s.Metric == kind.metric })
+		lasts := slices.ContainsFunc(lasting, func(s metrics.Strain) bool { return s.Metric == kind.metric })
 		if _, isSet := me.Attributes[kind.attribute]; isSet == lasts || !d.member.View().Quorum {
 			continue
 		}

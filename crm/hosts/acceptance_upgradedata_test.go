@@ -8,7 +8,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -30,8 +30,8 @@ job "waiting" { command = "sh -c 'mkfifo /run/upgrade-test && cat /run/upgrade-t
 type upgradeData struct {
 	*cluster
 	rounds  int
-	period  figures.Query             // ends before the first upgrade
-	metrics map[string]figures.Values // of that period, by node
+	period  metrics.Query             // ends before the first upgrade
+	metrics map[string]metrics.Values // of that period, by node
 }
 
 // writeReleasedData writes the first round while all nodes run the release.
@@ -42,7 +42,7 @@ func (c *cluster) writeReleasedData(blocks []string) *upgradeData {
 	d.awaitFiles()
 	d.write("n1")
 	testenv.Await(c.t, "every node has a metrics history", func() bool {
-		d.period = figures.Query{Span: 10 * time.Minute, Until: time.Now().Add(-2 * figures.Interval), Metrics: []figures.Metric{"memory"}}
+		d.period = metrics.Query{Span: 10 * time.Minute, Until: time.Now().Add(-2 * metrics.Interval), Metrics: []metrics.Metric{"memory"}}
 		d.metrics = d.readMetrics("n1")
 		return len(d.metrics) == len(c.lab.Hosts())
 	})
@@ -96,12 +96,12 @@ func (d *upgradeData) check(writer string) {
 	}
 }
 
-func (d *upgradeData) readMetrics(host string) map[string]figures.Values {
+func (d *upgradeData) readMetrics(host string) map[string]metrics.Values {
 	client := d.client(host)
 	defer client.Close()
 	graphs, err := client.Figures(d.t.Context(), d.period)
 	d.must(err)
-	byNode := map[string]figures.Values{}
+	byNode := map[string]metrics.Values{}
 	for _, s := range graphs.Series {
 		byNode[s.Node] = s.Mean
 	}

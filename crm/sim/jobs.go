@@ -6,21 +6,21 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // jobs has one job of each kind, with Options.Jobs.
-func (w *world) jobs() []book.Spec {
+func (w *world) jobs() []jobstate.Spec {
 	if !w.opts.Jobs {
 		return nil
 	}
-	return []book.Spec{
+	return []jobstate.Spec{
 		{Name: "backup", Schedule: "@every 20s", Retries: 1, RetryDelay: 2 * time.Second},
 		{Name: "prune", After: []string{"backup"}, OnLost: "fail"},
-		{Name: "dump", Schedule: "@every 15s", Overlap: "wait", With: []book.Tie{{Name: "web", Score: book.Infinity}}},
+		{Name: "dump", Schedule: "@every 15s", Overlap: "wait", With: []jobstate.Tie{{Name: "web", Score: jobstate.Infinity}}},
 		{Name: "index", Schedule: "@every 30s", Overlap: "replace", Shards: 3, OnDrain: "stop"},
 		{Name: "tidy", Schedule: "@every 40s", EveryNode: true, Missed: "skip", StartWithin: 5 * time.Second},
 		{Name: "report", Schedule: "@every 25s", OnLost: "start"},
@@ -30,8 +30,8 @@ func (w *world) jobs() []book.Spec {
 
 // attempt is the command of a job, with its file. It outlives the daemon, and not the boot.
 type attempt struct {
-	book.Duty
-	end    *book.End // nil while it runs
+	jobstate.Duty
+	end    *jobstate.End // nil while it runs
 	halted bool
 }
 
@@ -101,7 +101,7 @@ func (d *daemon) runJobs() {
 	if d.hasJoined = d.hasJoined || d.joined() || h.w.opts.mutant.runsBeforeJoin; !d.hasJoined || !h.w.opts.Jobs {
 		return
 	}
-	duties := slices.DeleteFunc(d.state.Jobs.On(h.name), func(duty book.Duty) bool { return duty.Boot != h.boot })
+	duties := slices.DeleteFunc(d.state.Jobs.On(h.name), func(duty jobstate.Duty) bool { return duty.Boot != h.boot })
 	for _, duty := range duties {
 		if h.processes[duty.Token] == nil {
 			h.launch(duty)
@@ -111,36 +111,36 @@ func (d *daemon) runJobs() {
 		}
 	}
 	for _, token := range mapkeys.Sorted(h.processes) {
-		switch p, wanted := h.processes[token], slices.ContainsFunc(duties, func(duty book.Duty) bool { return duty.Token == token }); {
+		switch p, wanted := h.processes[token], slices.ContainsFunc(duties, func(duty jobstate.Duty) bool { return duty.Token == token }); {
 		case !wanted && p.end != nil:
 			delete(h.processes, token)
 		case !wanted:
 			h.halt(p, "the cluster has given it up")
 		case p.end != nil && !d.reported[token]:
 			d.reported[token] = true
-			d.insist(state.Command{By: h.name, RunEnded: &book.Report{Node: h.name, Incarnation: d.inc, Token: token, End: *p.end}}, func(reply) {})
+			d.insist(state.Command{By: h.name, RunEnded: &jobstate.Report{Node: h.name, Incarnation: d.inc, Token: token, End: *p.end}}, func(reply) {})
 		}
 	}
 }
 
 // launch starts a command, which takes up to 12 s and may fail.
-func (h *host) launch(duty book.Duty) {
+func (h *host) launch(duty jobstate.Duty) {
 	w, p := h.w, &attempt{Duty: duty}
 	h.processes[duty.Token] = p
 	if duty.Halt != "" {
-		p.end = &book.End{Result: book.Interrupted, Why: duty.Halt}
+		p.end = &jobstate.End{Result: jobstate.Interrupted, Why: duty.Halt}
 		return
 	}
 	w.log(h.name, "starts run %d of %s, part %d, attempt %d", duty.Run.ID, duty.Job.Name, duty.Part, duty.Number)
 	w.launched(h, p)
 	took := w.between(0, 12*time.Second)
-	if duty.Run.Cause == book.Submitted && w.rng.IntN(4) > 0 {
+	if duty.Run.Cause == jobstate.Submitted && w.rng.IntN(4) > 0 {
 		took /= 20
 	}
-	result := []book.Result{book.Failed, book.Unstartable, book.OK}[min(w.rng.IntN(12), 2)]
+	result := []jobstate.Result{jobstate.Failed, jobstate.Unstartable, jobstate.OK}[min(w.rng.IntN(12), 2)]
 	w.after(took, func() {
 		if !p.halted {
-			h.finish(p, book.End{Result: result, TookMS: took.Milliseconds()})
+			h.finish(p, jobstate.End{Result: result, TookMS: took.Milliseconds()})
 		}
 	})
 }
@@ -149,7 +149,7 @@ func (h *host) launch(duty book.Duty) {
 func (h *host) halt(p *attempt, why string) {
 	if !p.halted {
 		p.halted = true
-		h.w.after(h.w.between(0, 2*time.Second), func() { h.finish(p, book.End{Result: book.Interrupted, Why: why}) })
+		h.w.after(h.w.between(0, 2*time.Second), func() { h.finish(p, jobstate.End{Result: jobstate.Interrupted, Why: why}) })
 	}
 }
 
@@ -159,12 +159,12 @@ func (h *host) haltAll(why string) {
 	}
 }
 
-func (h *host) finish(p *attempt, end book.End) {
+func (h *host) finish(p *attempt, end jobstate.End) {
 	if p.end != nil || h.processes[p.Token] != p {
 		return
 	}
 	p.end = &end
-	h.w.jobTruth.succeeded[p.Token] = end.Result == book.OK
+	h.w.jobTruth.succeeded[p.Token] = end.Result == jobstate.OK
 	if d := h.daemon; d != nil {
 		d.run(d.runJobs)
 	}
@@ -177,10 +177,10 @@ func (w *world) askForRuns() {
 	}
 	w.after(w.between(0, 3*time.Second), w.askForRuns)
 	job := w.jobs()[w.rng.IntN(len(w.jobs()))].Name
-	c := state.Command{AskRun: &book.Request{Job: "queue", Queue: true, Key: fmt.Sprint("key-", w.rng.IntN(3)+int(w.elapsed().Seconds()))}}
+	c := state.Command{AskRun: &jobstate.Request{Job: "queue", Queue: true, Key: fmt.Sprint("key-", w.rng.IntN(3)+int(w.elapsed().Seconds()))}}
 	switch w.rng.IntN(20) {
 	case 0:
-		c = state.Command{AskRun: &book.Request{Job: job}}
+		c = state.Command{AskRun: &jobstate.Request{Job: job}}
 	case 1:
 		c = state.Command{StopRuns: &state.StopRuns{Job: job}}
 	case 2:

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -48,7 +48,7 @@ func TestMutantsOfJobs(t *testing.T) {
 		{"missed firings are recorded", "I29", []Fault{{At: 5 * s, For: 35 * s, Kind: "blackout", Node: 1, With: 2}}, mutant{entry: func(s *state.State, c *state.Command) *state.State {
 			if c.OrderRuns != nil {
 				for i := range c.OrderRuns.Steps {
-					c.OrderRuns.Steps[i].Missed = book.Firings{}
+					c.OrderRuns.Steps[i].Missed = jobstate.Firings{}
 				}
 			}
 			return s

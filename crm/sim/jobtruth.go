@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -56,7 +56,7 @@ func (t *jobTruth) applied(w *world, before, after *state.State) {
 		}
 		t.checkFirings(w, j)
 		for _, r := range j.Records {
-			if r.Index == after.Index && r.Result == book.OK && slices.ContainsFunc(r.Parts, func(p book.Part) bool { return !t.succeeded[p.Latest().Token] }) {
+			if r.Index == after.Index && r.Result == jobstate.OK && slices.ContainsFunc(r.Parts, func(p jobstate.Part) bool { return !t.succeeded[p.Latest().Token] }) {
 				w.violate("I31", "run %d of %s is recorded as ok, and a command of it has not succeeded", r.ID, name)
 			}
 		}
@@ -65,7 +65,7 @@ func (t *jobTruth) applied(w *world, before, after *state.State) {
 
 // checkFirings is I29: each nominal time since the job was armed has exactly one run. After a resume for a
 // clock that has gone back, the count begins anew.
-func (t *jobTruth) checkFirings(w *world, j *book.Job) {
+func (t *jobTruth) checkFirings(w *world, j *jobstate.Job) {
 	if j.Fired == 0 {
 		delete(t.armed, j.Name)
 		return
@@ -76,11 +76,11 @@ func (t *jobTruth) checkFirings(w *world, j *book.Job) {
 		t.armed[j.Name], t.armed[j.Name+" runs"] = j.Fired/period*period, int64(j.Runs)
 	}
 	next := t.armed[j.Name] + period
-	for _, r := range slices.SortedFunc(j.All, func(a, b *book.Run) int { return cmp.Compare(a.ID, b.ID) }) {
-		if r.Cause != book.Scheduled || int64(max(r.ID, r.Through)) <= t.armed[j.Name+" runs"] {
+	for _, r := range slices.SortedFunc(j.All, func(a, b *jobstate.Run) int { return cmp.Compare(a.ID, b.ID) }) {
+		if r.Cause != jobstate.Scheduled || int64(max(r.ID, r.Through)) <= t.armed[j.Name+" runs"] {
 			continue
 		}
-		if whole := int64(r.ID) > t.armed[j.Name+" runs"]; whole && (r.First != next || r.Count < book.MaxCount && r.Last != r.First+period*int64(r.Count-1)) {
+		if whole := int64(r.ID) > t.armed[j.Name+" runs"]; whole && (r.First != next || r.Count < jobstate.MaxCount && r.Last != r.First+period*int64(r.Count-1)) {
 			w.violate("I29", "run %d of %s is for %d firings from %d to %d, and the next one without a record was %d", r.ID, j.Name, r.Count, r.First, r.Last, next)
 		}
 		next = r.Last + period
@@ -117,7 +117,7 @@ func (w *world) settleJobs() {
 				w.insist("pause "+name, state.Command{SetJob: &state.SetJob{Job: name}})
 			}
 			j := w.truth.state.Jobs.Jobs[name]
-			if slices.ContainsFunc(slices.Concat(j.Active, j.Waiting), func(r *book.Run) bool { return r.ID <= last[name] }) {
+			if slices.ContainsFunc(slices.Concat(j.Active, j.Waiting), func(r *jobstate.Run) bool { return r.ID <= last[name] }) {
 				open = name
 			}
 		}

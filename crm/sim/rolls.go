@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -18,7 +18,7 @@ import (
 // rollOrder is what a node runs for a roll, with its file. It outlives the daemon, and not the boot.
 type rollOrder struct {
 	token uint64
-	end   *book.End // nil while it runs
+	end   *jobstate.End // nil while it runs
 }
 
 // rollDriver is a daemon's two loops of a roll.
@@ -81,7 +81,7 @@ func (d *daemon) serveRoll() {
 		h.beginOrder(d.state.Roll, t)
 	case h.order.end != nil && d.answered != t.Token:
 		d.answered = t.Token
-		d.insist(state.Command{By: h.name, ReportRoll: &state.ReportRoll{Report: book.Report{Node: h.name, Incarnation: d.inc, Token: t.Token, End: *h.order.end}}}, func(reply) {})
+		d.insist(state.Command{By: h.name, ReportRoll: &state.ReportRoll{Report: jobstate.Report{Node: h.name, Incarnation: d.inc, Token: t.Token, End: *h.order.end}}}, func(reply) {})
 	}
 }
 
@@ -89,13 +89,13 @@ func (d *daemon) serveRoll() {
 func (h *host) beginOrder(r *roll.Roll, t *roll.Turn) {
 	w, o := h.w, &rollOrder{token: t.Token}
 	h.order = o
-	end, took := book.End{Result: book.OK}, w.between(0, 5*time.Second)
+	end, took := jobstate.End{Result: jobstate.OK}, w.between(0, 5*time.Second)
 	switch luck := w.rng.IntN(12); {
 	case t.Step == roll.Asking && luck > 3:
-		end = book.End{Result: book.Failed, Code: 1}
+		end = jobstate.End{Result: jobstate.Failed, Code: 1}
 	case t.Step == roll.Asking:
 	case luck == 0:
-		end = book.End{Result: book.Unstartable, Code: 127}
+		end = jobstate.End{Result: jobstate.Unstartable, Code: 127}
 	case r.Reboots():
 		w.rollBegins(h, r, true)
 		w.empties(h, 25*time.Second)
@@ -104,7 +104,7 @@ func (h *host) beginOrder(r *roll.Roll, t *roll.Turn) {
 		h.rebooting, took = true, 0
 	case luck == 1:
 		w.rollBegins(h, r, false)
-		end = book.End{Result: book.Failed, Code: 100}
+		end = jobstate.End{Result: jobstate.Failed, Code: 100}
 	default:
 		w.rollBegins(h, r, true)
 		if luck < 6 {

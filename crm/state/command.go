@@ -1,6 +1,6 @@
 package state
 
-import "github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+import "github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 
 // Command is one change, as it travels through the log. Exactly one of the
 // pointers is set.
@@ -63,11 +63,11 @@ type Command struct {
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 
-	AskRun    *book.Request `json:"ask-run,omitempty"`
-	OrderRuns *book.Orders  `json:"order-runs,omitempty"`
-	RunEnded  *book.Report  `json:"run-ended,omitempty"`
-	StopRuns  *StopRuns     `json:"stop-runs,omitempty"`
-	SetJob    *SetJob       `json:"set-job,omitempty"`
+	AskRun    *jobstate.Request `json:"ask-run,omitempty"`
+	OrderRuns *jobstate.Orders  `json:"order-runs,omitempty"`
+	RunEnded  *jobstate.Report  `json:"run-ended,omitempty"`
+	StopRuns  *StopRuns         `json:"stop-runs,omitempty"`
+	SetJob    *SetJob           `json:"set-job,omitempty"`
 
 	SetSecret   *SetSecret   `json:"set-secret,omitempty"`
 	Delivered   *Delivered   `json:"delivered,omitempty"`
@@ -198,9 +198,9 @@ var commands = []kind{
 	row[SetServer]{since: 8, apply: (*transition).setServer, unchanged: sameServer},
 
 	// Jobs.
-	row[book.Request]{since: 9, apply: (*transition).askRun},
-	row[book.Orders]{since: 9, apply: (*transition).orderRuns},
-	row[book.Report]{since: 9, apply: (*transition).runEnded},
+	row[jobstate.Request]{since: 9, apply: (*transition).askRun},
+	row[jobstate.Orders]{since: 9, apply: (*transition).orderRuns},
+	row[jobstate.Report]{since: 9, apply: (*transition).runEnded},
 	row[StopRuns]{since: 9, apply: (*transition).stopRuns, unchanged: nothingToStop},
 	row[SetJob]{since: 9, apply: (*transition).setJob, unchanged: sameJobPause},
 

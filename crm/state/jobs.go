@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 )
 
 // JobPause keeps a job's schedule and queue from starting runs.
@@ -55,14 +55,14 @@ func (s *State) OnlyRuns(c *Command) bool {
 // WithoutRuns is the state for those who simulate decisions.
 func (s *State) WithoutRuns() *State {
 	own := *s
-	own.Jobs = book.Book{}
+	own.Jobs = jobstate.Book{}
 	return &own
 }
 
-func (t *transition) jobs() *book.Edit { return t.s.Jobs.Edit(t.s.Index, t.c.At) }
+func (t *transition) jobs() *jobstate.Edit { return t.s.Jobs.Edit(t.s.Index, t.c.At) }
 
 // configureJobs also ends the pauses of jobs that are gone, and keeps those of renamed ones.
-func (t *transition) configureJobs(specs []book.Spec) {
+func (t *transition) configureJobs(specs []jobstate.Spec) {
 	pauses := clone(t.s.Settings.Jobs)
 	for name, former := range t.jobs().Configure(specs) {
 		if p, paused := pauses[former]; paused {
@@ -82,23 +82,23 @@ func (t *transition) pausesOfKnownJobs(pauses map[string]JobPause) map[string]Jo
 }
 
 func sameJobs(c *SetConfig, is *State) bool {
-	return sameJSON(slices.SortedFunc(slices.Values(c.Jobs), func(a, b book.Spec) int { return strings.Compare(a.Name, b.Name) }), is.Jobs.Specs())
+	return sameJSON(slices.SortedFunc(slices.Values(c.Jobs), func(a, b jobstate.Spec) int { return strings.Compare(a.Name, b.Name) }), is.Jobs.Specs())
 }
 
 func jobRefusal(err error) *Refusal {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, book.ErrNoSuch):
+	case errors.Is(err, jobstate.ErrNoSuch):
 		return refuse(NoSuch, "%v", err)
-	case errors.Is(err, book.ErrBusy):
+	case errors.Is(err, jobstate.ErrBusy):
 		return refuse(Conflict, "%v", err)
 	}
 	return refuse(Invalid, "%v", err)
 }
 
 // askRun audits only runs by hand: submitted ones would push all else out.
-func (t *transition) askRun(q *book.Request) *Refusal {
+func (t *transition) askRun(q *jobstate.Request) *Refusal {
 	if q.Node != "" && t.s.Nodes[q.Node] == nil {
 		return refuse(NoSuch, "there is no node %.80s", q.Node)
 	}
@@ -112,13 +112,13 @@ func (t *transition) askRun(q *book.Request) *Refusal {
 // orderRuns takes the scheduler's orders.
 //
 // Invariant: an attempt is ordered only for the present boot of a member, since the end of that boot ends it.
-func (t *transition) orderRuns(o *book.Orders) *Refusal {
+func (t *transition) orderRuns(o *jobstate.Orders) *Refusal {
 	if max(t.s.Changed["config"], t.s.Changed["nodes"]) > o.Seen {
 		return refuse(Stale, "runs were placed at index %d, and the configuration or the nodes have changed since", o.Seen)
 	}
 	edit := t.jobs()
 	for _, step := range o.Steps {
-		if n := t.s.Nodes[step.Node]; step.Do != book.Start || n != nil && n.Phase == PhaseMember && n.Boot == step.Boot {
+		if n := t.s.Nodes[step.Node]; step.Do != jobstate.Start || n != nil && n.Phase == PhaseMember && n.Boot == step.Boot {
 			edit.Take(step)
 		}
 	}
@@ -129,7 +129,7 @@ func (t *transition) orderRuns(o *book.Orders) *Refusal {
 // runEnded takes a node's report.
 //
 // Invariant: only its present daemon is believed. An earlier one may have said "it never started", and the next one have started it.
-func (t *transition) runEnded(r *book.Report) *Refusal {
+func (t *transition) runEnded(r *jobstate.Report) *Refusal {
 	if n := t.s.Nodes[r.Node]; n == nil || n.Incarnation != r.Incarnation || !t.jobs().Report(*r) {
 		return refuse(Stale, "attempt %d is over, or node %s has another daemon", r.Token, r.Node)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 )
 
 // StartRoll begins a roll.
@@ -29,7 +29,7 @@ type StepRoll struct {
 }
 
 // ReportRoll is a node's report on its part of a roll.
-type ReportRoll struct{ book.Report }
+type ReportRoll struct{ jobstate.Report }
 
 // SteerRoll is an operator's request to a roll. Without Abort it lets a stopped roll go on.
 type SteerRoll struct {
@@ -147,7 +147,7 @@ func (t *transition) advance(turn *roll.Turn, to roll.Step) {
 		}
 	case roll.Asking, roll.Running:
 		r.Token = max(r.Token+1, uint64(t.c.At)) // so it also grows in a cluster that was built again
-		turn.Token, turn.Boot, turn.End = r.Token, t.s.Nodes[turn.Node].Boot, book.End{}
+		turn.Token, turn.Boot, turn.End = r.Token, t.s.Nodes[turn.Node].Boot, jobstate.End{}
 		if to == roll.Running {
 			turn.Tried = true
 			t.auditRoll(turn.Node, ": %s begins: %s", turn.Node, r.What())
@@ -206,7 +206,7 @@ func (t *transition) reportRoll(c *ReportRoll) *Refusal {
 		return refuse(Stale, "order %d of a roll is over, or node %s has another daemon", c.Token, c.Node)
 	}
 	turn := t.roll().Turn(c.Node)
-	if turn.End = c.End; turn.Step == roll.Asking && c.Result == book.Failed && c.Code == 1 {
+	if turn.End = c.End; turn.Step == roll.Asking && c.Result == jobstate.Failed && c.Code == 1 {
 		turn.Needs = turn.Boot
 	}
 	return nil
@@ -313,5 +313,5 @@ func (t *transition) resumeRoll(again bool) {
 
 func (t *transition) neverBegan(turn *roll.Turn) bool {
 	n := t.s.Nodes[turn.Node]
-	return turn.End.Result == book.Unstartable || t.s.Roll.Reboots() && turn.End.Result == book.Failed && n != nil && n.Boot == turn.Boot
+	return turn.End.Result == jobstate.Unstartable || t.s.Roll.Reboots() && turn.End.Result == jobstate.Failed && n != nil && n.Boot == turn.Boot
 }

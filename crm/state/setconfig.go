@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -85,13 +85,13 @@ func (t *transition) endSettings(gone []string) {
 
 // SetConfig replaces the configuration, if Base is still the version in force.
 type SetConfig struct {
-	Base      int64          `json:"base"`
-	Documents []Document     `json:"documents"`
-	Policy    *policy.Config `json:"policy"`
-	Cluster   Cluster        `json:"cluster,omitzero"`
-	Jobs      []book.Spec    `json:"jobs,omitempty"`
-	Files     []file.Spec    `json:"files,omitempty"`
-	Comment   string         `json:"comment,omitempty"`
+	Base      int64           `json:"base"`
+	Documents []Document      `json:"documents"`
+	Policy    *policy.Config  `json:"policy"`
+	Cluster   Cluster         `json:"cluster,omitzero"`
+	Jobs      []jobstate.Spec `json:"jobs,omitempty"`
+	Files     []file.Spec     `json:"files,omitempty"`
+	Comment   string          `json:"comment,omitempty"`
 
 	// Parted are all separations that last with this configuration.
 	Parted []Separation `json:"parted,omitempty"`

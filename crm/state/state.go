@@ -3,7 +3,7 @@ package state
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	fleet "github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -50,7 +50,7 @@ type State struct {
 	Attributes map[string]string `json:"attributes,omitempty"`
 
 	// Jobs are the jobs and their runs. No decision on resources looks at them.
-	Jobs book.Book `json:"jobs,omitzero"`
+	Jobs jobstate.Book `json:"jobs,omitzero"`
 
 	// Deliveries are the files and secrets of the nodes.
 	Deliveries Deliveries `json:"deliveries,omitzero"`

@@ -21,7 +21,7 @@ const MetricsType = "text/plain; version=0.0.4; charset=utf-8"
 // gauges. What is stopped or away stands there with 0, so that an alarm can tell
 // it from a metric that is missing.
 func (st *Status) Metrics() []byte {
-	m := &metrics{}
+	m := &exposition{}
 	m.cluster(st)
 	m.nodes(st)
 	m.doubts(st)
@@ -35,10 +35,10 @@ func (st *Status) Metrics() []byte {
 	return m.out.Bytes()
 }
 
-type metrics struct{ out bytes.Buffer }
+type exposition struct{ out bytes.Buffer }
 
 // family begins a metric.
-func (m *metrics) family(name, help string) func(value float64, labels ...string) {
+func (m *exposition) family(name, help string) func(value float64, labels ...string) {
 	fmt.Fprintf(&m.out, "# HELP holdfast_%s %s\n# TYPE holdfast_%s gauge\n", name, help, name)
 	return func(value float64, labels ...string) {
 		m.out.WriteString("holdfast_" + name)
@@ -72,7 +72,7 @@ func truth(b bool) float64 {
 
 func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
 
-func (m *metrics) cluster(st *Status) {
+func (m *exposition) cluster(st *Status) {
 	m.family("info", "The program that answers.")(1, "cluster", st.Cluster.Name, "node", st.Node, "version", st.Version)
 	m.family("health", "0 is OK, 1 WARNING, 2 CRITICAL.")(map[Health]float64{OK: 0, Warning: 1, Failed: 2}[st.Health])
 	m.family("quorum", "Whether a leader with a majority is known here.")(truth(st.Cluster.Quorum))
@@ -85,7 +85,7 @@ func (m *metrics) cluster(st *Status) {
 	m.family("pending_operations", "Operations in flight.")(float64(len(st.Pending)))
 }
 
-func (m *metrics) nodes(st *Status) {
+func (m *exposition) nodes(st *Status) {
 	per := func(name, help string, value func(Node) (float64, bool)) {
 		add := m.family(name, help)
 		for _, n := range st.Nodes {
@@ -124,7 +124,7 @@ func (m *metrics) nodes(st *Status) {
 }
 
 // doubts are fence devices that were wrong.
-func (m *metrics) doubts(st *Status) {
+func (m *exposition) doubts(st *Status) {
 	add := m.family("fence_device_wrong", "The device said that a node is off, and was wrong: see the status.")
 	for _, d := range st.FenceDoubts {
 		add(1, "device", d.Device, "node", d.Target)
@@ -132,14 +132,14 @@ func (m *metrics) doubts(st *Status) {
 }
 
 // spared are failures for which a node would be fenced, and is not.
-func (m *metrics) spared(st *Status) {
+func (m *exposition) spared(st *Status) {
 	add := m.family("fencing_held_back", "A resource failed on a node, which is not fenced for it: see the status.")
 	for _, x := range st.Spared {
 		add(1, "resource", x.Resource, "node", x.Node)
 	}
 }
 
-func (m *metrics) links(st *Status) {
+func (m *exposition) links(st *Status) {
 	up := m.family("link_up", "Whether a member is heard over an address.")
 	for _, n := range st.Cluster.Members {
 		for _, l := range n.Links {
@@ -156,7 +156,7 @@ func (m *metrics) links(st *Status) {
 	}
 }
 
-func (m *metrics) resources(st *Status) {
+func (m *exposition) resources(st *Status) {
 	instances := map[string]int{}
 	at := m.family("resource_instance", "An instance of a resource that runs on a node.")
 	for _, p := range st.Placement {
@@ -196,7 +196,7 @@ func (m *metrics) resources(st *Status) {
 }
 
 // servers are those of virtual servers.
-func (m *metrics) servers(st *Status) {
+func (m *exposition) servers(st *Status) {
 	per := func(name, help string, value func(VirtualServer, balance.ServerStatus) (float64, bool)) {
 		add := m.family(name, help)
 		for _, vs := range st.VirtualServers {

@@ -1,16 +1,16 @@
 package apitypes
 
 import (
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // FigureMetrics are samples in the format of [Status.Metrics]. Stale ones are left out.
-func FigureMetrics(samples []figures.Sample) []byte {
-	m := &metrics{}
-	for _, info := range figures.All {
+func FigureMetrics(samples []metrics.Sample) []byte {
+	m := &exposition{}
+	for _, info := range metrics.All {
 		add := m.family(info.Prometheus, info.Title+".")
-		label := [...]string{figures.Disk: "mountpoint", figures.Interface: "interface", figures.Resource: "resource"}[info.Kind]
+		label := [...]string{metrics.Disk: "mountpoint", metrics.Interface: "interface", metrics.Resource: "resource"}[info.Kind]
 		for _, s := range samples {
 			readings, told := s.Of(info.Kind), map[string]bool{}
 			for _, name := range mapkeys.Sorted(readings) {
@@ -30,7 +30,7 @@ func FigureMetrics(samples []figures.Sample) []byte {
 }
 
 // replication tells of each instance of a replicated database.
-func (m *metrics) replication(databases []Database) {
+func (m *exposition) replication(databases []Database) {
 	per := func(name, help string, value func(Instance) (v float64, label []string, known bool)) {
 		add := m.family(name, help)
 		for _, db := range databases {

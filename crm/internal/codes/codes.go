@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -25,7 +25,7 @@ var tables = [][]finding.Explanation{
 	grant.Codes,
 	ops.Codes,
 	rules.Codes(),
-	hazard.Codes,
+	clicodes.Codes,
 	syntax.Codes,
 	fault.Codes,
 	fault.DeliveryCodes,

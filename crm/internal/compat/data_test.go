@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/rings"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/ringfile"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -110,13 +110,13 @@ func testDeliveries(t *testing.T) {
 // testMetrics expects the series that the released daemon reported, in each of the resolutions that it kept.
 func testMetrics(t *testing.T) {
 	for tier, span := range []string{"1h", "24h", "168h", "720h", "8760h"} {
-		released := readJSON[figures.Graphs](t, "figures-"+span+".json")
-		plot := figures.Plot{Tier: tier, Start: released.Start.Unix(), Step: int64(released.Step), Points: int64(released.Points)}
+		released := readJSON[metrics.Graphs](t, "figures-"+span+".json")
+		plot := metrics.Plot{Tier: tier, Start: released.Start.Unix(), Step: int64(released.Step), Points: int64(released.Points)}
 		for _, s := range released.Series {
 			plot.Metrics = append(plot.Metrics, s.Metric)
 		}
-		series := plot.Draw("n1", func(tell func(figures.Frame)) {
-			rings.Folder("node/figures").Own().Each(tier, plot.Start, plot.End(), tell)
+		series := plot.Draw("n1", func(tell func(metrics.Frame)) {
+			ringfile.Folder("node/figures").Own().Each(tier, plot.Start, plot.End(), tell)
 		})
 		if len(series) == 0 {
 			t.Errorf("no series for %s", span)

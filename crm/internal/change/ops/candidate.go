@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
@@ -117,7 +117,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	}
 	change := &state.SetConfig{
 		Base: c.Base, Documents: c.Documents, Policy: dec.Policy, Comment: dec.Hide(plain.OneLine(c.Comment)), Cluster: cluster,
-		Jobs: lists.Map(dec.Jobs, func(j config.Job) book.Spec { return j.Spec }), Files: config.FileSpecs(dec.Files),
+		Jobs: lists.Map(dec.Jobs, func(j config.Job) jobstate.Spec { return j.Spec }), Files: config.FileSpecs(dec.Files),
 	}
 	change.Part(s.backend.State())
 	change.Parted = health.PartedAfter(&now, dec.Policy)

@@ -11,18 +11,18 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/groups"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/nodeset"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 const (
-	recordLimit = 5 * time.Second               // for the audit; an errand goes on without it
-	dialLimit   = 10 * time.Second              // for a connection to a member
-	answerLimit = errand.Grace + 10*time.Second // after the deadline, for a node to end the errand and say so
+	recordLimit = 5 * time.Second                   // for the audit; an errand goes on without it
+	dialLimit   = 10 * time.Second                  // for a connection to a member
+	answerLimit = remoteexec.Grace + 10*time.Second // after the deadline, for a node to end the errand and say so
 )
 
 // maxDials limits the concurrent TLS handshakes of a daemon's errands, which compete with its heartbeats for the CPU.
@@ -31,12 +31,12 @@ const maxDials = 16
 const switchedOff = `the fleet block has run = "off"`
 
 // AskMember gives an errand to the member at the other end of a connection, and tells the lines of its answer.
-type AskMember func(ctx context.Context, conn net.Conn, e errand.Errand, content io.Reader, tell func(errand.Progress)) error
+type AskMember func(ctx context.Context, conn net.Conn, e remoteexec.Errand, content io.Reader, tell func(remoteexec.Progress)) error
 
 // Errands takes errands to the nodes, and does those for this one.
 type Errands struct {
 	*Service
-	host   *errand.Host
+	host   *remoteexec.Host
 	ask    AskMember
 	dials  chan struct{} // one value for each connection that is being opened
 	failed sync.Map      // by author, the nodes on which their last errand has failed
@@ -44,7 +44,7 @@ type Errands struct {
 
 // NewErrands also ends the commands that an earlier daemon has left.
 func NewErrands(s *Service, ask AskMember) *Errands {
-	x := &Errands{Service: s, ask: ask, dials: make(chan struct{}, maxDials), host: errand.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
+	x := &Errands{Service: s, ask: ask, dials: make(chan struct{}, maxDials), host: remoteexec.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
 	if _, isDaemon := s.backend.(backend.WithMembers); isDaemon {
 		x.host.EndOrphans()
 	}
@@ -55,7 +55,7 @@ func NewErrands(s *Service, ask AskMember) *Errands {
 func (x *Errands) Close(ctx context.Context) { x.host.Close(ctx) }
 
 // Spread takes a person's errand to its nodes. After an error nothing was told, and nothing done.
-func (x *Errands) Spread(r *Request, e errand.Errand, content io.Reader, tell func(errand.Progress) error) error {
+func (x *Errands) Spread(r *Request, e remoteexec.Errand, content io.Reader, tell func(remoteexec.Progress) error) error {
 	if err := e.Check(); err != nil {
 		return apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	}
@@ -71,7 +71,7 @@ func (x *Errands) Spread(r *Request, e errand.Errand, content io.Reader, tell fu
 		return err
 	}
 	e.Head().By = r.By
-	first := errand.Progress{Nodes: nodes}
+	first := remoteexec.Progress{Nodes: nodes}
 	if err := x.note(r.Ctx, e, nodes, from.Cluster.Quorum); err != nil {
 		first.Warning = "this is recorded only in the journals of the nodes: " + err.Error()
 	}
@@ -81,7 +81,7 @@ func (x *Errands) Spread(r *Request, e errand.Errand, content io.Reader, tell fu
 }
 
 // Serve is Spread for an errand that another member has brought. It is done on this node alone.
-func (x *Errands) Serve(r *Request, e errand.Errand, content io.Reader, tell func(errand.Progress) error) error {
+func (x *Errands) Serve(r *Request, e remoteexec.Errand, content io.Reader, tell func(remoteexec.Progress) error) error {
 	if err := e.Check(); err != nil {
 		return apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	}
@@ -89,12 +89,12 @@ func (x *Errands) Serve(r *Request, e errand.Errand, content io.Reader, tell fun
 	defer cancel(nil)
 	go x.awaitLosses(ctx, map[string]context.CancelCauseFunc{r.By: cancel})
 	t := &trip{Errands: x, errand: e, via: r.By, tell: tell}
-	t.run(ctx, errand.Progress{Nodes: []string{x.backend.Self()}}, content)
+	t.run(ctx, remoteexec.Progress{Nodes: []string{x.backend.Self()}}, content)
 	return nil
 }
 
 // note puts an errand into the cluster's audit.
-func (x *Errands) note(ctx context.Context, e errand.Errand, nodes []string, quorum bool) error {
+func (x *Errands) note(ctx context.Context, e remoteexec.Errand, nodes []string, quorum bool) error {
 	if !quorum {
 		return errors.New("there is no majority")
 	}
@@ -127,7 +127,7 @@ func (x *Errands) awaitLosses(ctx context.Context, cancels map[string]context.Ca
 		case <-look.C:
 			for _, m := range x.backend.Cluster().Members {
 				if cancel := cancels[m.Name]; cancel != nil && m.State == "lost" {
-					cancel(errand.Ended(errand.Unknown, "%s was lost meanwhile", m.Name))
+					cancel(remoteexec.Ended(remoteexec.Unknown, "%s was lost meanwhile", m.Name))
 				}
 			}
 		}
@@ -137,18 +137,18 @@ func (x *Errands) awaitLosses(ctx context.Context, cancels map[string]context.Ca
 // trip is one errand on its way.
 type trip struct {
 	*Errands
-	errand  errand.Errand
+	errand  remoteexec.Errand
 	via     string // the member that the person has asked
 	members []apitypes.Member
 
 	mu     sync.Mutex
-	tell   func(errand.Progress) error
+	tell   func(remoteexec.Progress) error
 	cancel context.CancelFunc
-	ended  errand.Outcomes
+	ended  remoteexec.Outcomes
 }
 
 // run visits all nodes at the same time.
-func (t *trip) run(ctx context.Context, first errand.Progress, content io.Reader) errand.Outcomes {
+func (t *trip) run(ctx context.Context, first remoteexec.Progress, content io.Reader) remoteexec.Outcomes {
 	ctx, t.cancel = context.WithCancel(ctx)
 	defer t.cancel()
 	t.pass(first)
@@ -168,7 +168,7 @@ func (t *trip) run(ctx context.Context, first errand.Progress, content io.Reader
 			defer cancel(nil)
 			out := t.visit(ctx, node, share, cancel)
 			out.Node = node
-			t.pass(errand.Progress{Node: node, Outcome: &out})
+			t.pass(remoteexec.Progress{Node: node, Outcome: &out})
 		})
 	}
 	if len(others) > 0 {
@@ -182,10 +182,10 @@ func (t *trip) run(ctx context.Context, first errand.Progress, content io.Reader
 }
 
 // pass tells one line. Nothing of a node follows its outcome, and nothing goes on without a listener.
-func (t *trip) pass(p errand.Progress) {
+func (t *trip) pass(p remoteexec.Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if slices.ContainsFunc(t.ended, func(o errand.Outcome) bool { return o.Node == p.Node }) {
+	if slices.ContainsFunc(t.ended, func(o remoteexec.Outcome) bool { return o.Node == p.Node }) {
 		return
 	}
 	if p.Outcome != nil {
@@ -197,37 +197,39 @@ func (t *trip) pass(p errand.Progress) {
 }
 
 // visit returns soon after the deadline, even if the node's disk or daemon hangs.
-func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel context.CancelCauseFunc) errand.Outcome {
+func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel context.CancelCauseFunc) remoteexec.Outcome {
 	limit := t.errand.Head().Timeout()
-	defer time.AfterFunc(limit+answerLimit, func() { cancel(errand.Ended(errand.TimedOut, "it has not answered within %v", limit)) }).Stop()
-	tell := func(p errand.Progress) { t.pass(errand.Progress{Node: node, Stdout: p.Stdout, Stderr: p.Stderr}) }
+	defer time.AfterFunc(limit+answerLimit, func() { cancel(remoteexec.Ended(remoteexec.TimedOut, "it has not answered within %v", limit)) }).Stop()
+	tell := func(p remoteexec.Progress) {
+		t.pass(remoteexec.Progress{Node: node, Stdout: p.Stdout, Stderr: p.Stderr})
+	}
 	if node != t.backend.Self() {
 		return t.elsewhere(ctx, node, content, tell)
 	}
 	if t.backend.State().Config.Cluster.Fleet.Off {
-		return errand.Ended(errand.Failed, switchedOff)
+		return remoteexec.Ended(remoteexec.Failed, switchedOff)
 	}
-	done := make(chan errand.Outcome, 1)
+	done := make(chan remoteexec.Outcome, 1)
 	go func() { done <- t.host.Do(ctx, t.errand, t.via, content, tell) }()
 	select {
 	case out := <-done:
 		return out
 	case <-ctx.Done():
-		return errand.BrokenOff(ctx)
+		return remoteexec.BrokenOff(ctx)
 	}
 }
 
 // elsewhere asks another member.
 //
 // Invariant: there is one connection and no second try, so the errand is done at most once.
-func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, tell func(errand.Progress)) errand.Outcome {
+func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, tell func(remoteexec.Progress)) remoteexec.Outcome {
 	conn, err := t.dial(ctx, node)
 	if err != nil {
-		return errand.Ended(errand.Unreached, "%v", err)
+		return remoteexec.Ended(remoteexec.Unreached, "%v", err)
 	}
 	defer conn.Close()
-	var out *errand.Outcome
-	err = t.ask(ctx, conn, t.errand, content, func(p errand.Progress) {
+	var out *remoteexec.Outcome
+	err = t.ask(ctx, conn, t.errand, content, func(p remoteexec.Progress) {
 		if p.Outcome != nil {
 			out = p.Outcome
 		} else if p.Node != "" {
@@ -239,13 +241,13 @@ func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, te
 	case out != nil:
 		return *out
 	case ctx.Err() != nil:
-		return errand.BrokenOff(ctx)
+		return remoteexec.BrokenOff(ctx)
 	case refusal != nil && refusal.Kind == apitypes.NoSuch:
-		return errand.Ended(errand.Unreached, "it runs an older version of Holdfast, which cannot do this")
+		return remoteexec.Ended(remoteexec.Unreached, "it runs an older version of Holdfast, which cannot do this")
 	case refusal != nil && (refusal.Kind == apitypes.Privilege || refusal.Kind == apitypes.BadRequest):
-		return errand.Ended(errand.Unreached, "it refuses: %v", refusal)
+		return remoteexec.Ended(remoteexec.Unreached, "it refuses: %v", refusal)
 	}
-	return errand.Ended(errand.Unknown, "the connection to it broke")
+	return remoteexec.Ended(remoteexec.Unknown, "the connection to it broke")
 }
 
 func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {

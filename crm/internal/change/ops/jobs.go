@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -28,7 +28,7 @@ func (r *Request) Jobs() ([]apitypes.Job, error) {
 	return out, nil
 }
 
-func (r *Request) job(name string) (*state.State, *book.Job, error) {
+func (r *Request) job(name string) (*state.State, *jobstate.Job, error) {
 	st, _ := backend.Fresh(r.Ctx, r.backend)
 	if j := st.Jobs.Jobs[name]; j != nil {
 		return st, j, nil
@@ -80,7 +80,7 @@ func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, 
 	case <-ctx.Done():
 		return nil, apitypes.Errorf(apitypes.Unavailable, "too many runs are being asked for through this node, and this one was not made: try again")
 	}
-	cmd := state.Command{By: r.By, AskRun: &book.Request{Job: name, Queue: !body.Now, Key: body.Key, Arguments: body.Arguments, Node: body.Node}}
+	cmd := state.Command{By: r.By, AskRun: &jobstate.Request{Job: name, Queue: !body.Now, Key: body.Key, Arguments: body.Arguments, Node: body.Node}}
 	if state.Rehearse(r.backend.State(), cmd) != nil { // what is refused must not fill the log, but this node may lag
 		st, _, err := r.job(name)
 		if err != nil {

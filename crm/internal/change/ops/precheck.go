@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
@@ -56,7 +56,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	st := s.backend.State()
 	before, jobs, alerts := st.Config.Policy, st.Jobs, func() []config.Alert { return Alerts(st) }
 	if c.All {
-		before, jobs, alerts = &policy.Config{}, book.Book{}, func() []config.Alert { return nil }
+		before, jobs, alerts = &policy.Config{}, jobstate.Book{}, func() []config.Alert { return nil }
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
 	round.TryServers(before, dec.Policy, s.backend.Cluster().Addresses())

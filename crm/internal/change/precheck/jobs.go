@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // jobNeeds are the user, program and secrets of a job. A program that its own PATH, its directory or a
 // resource's disk may bring is left out.
-func jobNeeds(j *book.Spec) map[string]string {
+func jobNeeds(j *jobstate.Spec) map[string]string {
 	needs := map[string]string{"user": secretref.Text(j.User)}
 	for _, value := range j.Environment {
 		if _, name, isRef := secretref.Parse(value); isRef {
@@ -34,14 +34,14 @@ func jobNeeds(j *book.Spec) map[string]string {
 }
 
 // AskForJobs asks the members about the jobs that are new or need something else than before.
-func (r *Round) AskForJobs(before book.Book, after []config.Job) {
+func (r *Round) AskForJobs(before jobstate.Book, after []config.Job) {
 	for _, j := range after {
 		q := AskJob.about(j.Name)
 		if q.Params = jobNeeds(&j.Spec); before.Jobs[j.Name] != nil && maps.Equal(q.Params, jobNeeds(before.Jobs[j.Name].Spec)) {
 			continue
 		}
 		for _, node := range r.members() {
-			if slices.Contains(j.Nodes, book.Tie{Name: node, Score: -book.Infinity}) {
+			if slices.Contains(j.Nodes, jobstate.Tie{Name: node, Score: -jobstate.Infinity}) {
 				continue
 			}
 			r.ask(node, q, func(a Answer) {

@@ -1,7 +1,7 @@
 // Package readiness keeps a node's knowledge of what it would lack in a failover: a unit, a program, a user, a device.
 //
 // The questions and their judgement are those of package precheck, which also serves 'crm doctor' and the plans. A
-// [Patrol] says which question is due, which faults stand, and which failed start deserves another try. It asks nothing
+// [Scheduler] says which question is due, which faults stand, and which failed start deserves another try. It asks nothing
 // itself, and takes the time as an argument.
 //
 // Invariants:

@@ -11,9 +11,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 )
 
@@ -80,7 +80,7 @@ in use. 'crm rollback' brings the configuration back.`,
 			}
 			for _, n := range st.Nodes {
 				if running := console.ServicesOn(st, n.Name); len(running) > 0 && !app.Force && app.DraftInUse() == "" {
-					return exit.Refuse(exit.Unsafe, hazard.ResourcesRunning, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
+					return exit.Refuse(exit.Unsafe, clicodes.ResourcesRunning, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
 				}
 			}
 			return EditConfig(cmd.Context(), app, "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/internal/program"
@@ -88,7 +88,7 @@ func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	if !readable || 2*len(lost) <= len(before) {
 		return nil
 	}
-	return exit.Refuse(exit.Usage, hazard.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a new document, or --as %s to replace that one",
+	return exit.Refuse(exit.Usage, clicodes.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a new document, or --as %s to replace that one",
 		old.Name, strings.Join(lost, ", "), old.Name)
 }
 

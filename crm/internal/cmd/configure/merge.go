@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
@@ -33,7 +33,7 @@ func merge(ctx context.Context, a *console.App, base, mine, theirs config.Set, d
 		}
 		return merged, nil
 	}
-	return merged, exit.Refuse(exit.Stale, hazard.EditConflict, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plain.Count(len(conflicts), "object"), drop)
+	return merged, exit.Refuse(exit.Stale, clicodes.EditConflict, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plain.Count(len(conflicts), "object"), drop)
 }
 
 // showSides shows what each side has made of the objects that both have changed. It shows

@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
@@ -106,7 +106,7 @@ func notEmpty(a *console.App, set config.Set, docs []config.Document) error {
 	for _, d := range docs {
 		old, known := set.Document(d.Name)
 		if blank := len(bytes.TrimSpace(d.Text)) == 0; blank && !a.Force && (!known || len(bytes.TrimSpace(old.Text)) > 0) {
-			return exit.Refuse(exit.Data, hazard.EmptyDocument, "%s is empty, and would remove what the document of that name holds: use 'crm configure delete', or say --force", d.Name)
+			return exit.Refuse(exit.Data, clicodes.EmptyDocument, "%s is empty, and would remove what the document of that name holds: use 'crm configure delete', or say --force", d.Name)
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func unmasked(set config.Set, text []byte) error {
 		return nil
 	}
 	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(text[:at], '\n')+1:at], []byte("="))
-	return exit.Refuse(exit.Data, hazard.MaskedSecret, "the value of %s is the mask %s, as in a report or after 'show obscure:': put the real value back", bytes.TrimSpace(line), mask)
+	return exit.Refuse(exit.Data, clicodes.MaskedSecret, "the value of %s is the mask %s, as in a report or after 'show obscure:': put the real value back", bytes.TrimSpace(line), mask)
 }
 
 // Several documents in one file, as 'configure save' writes and an editor gets them: each

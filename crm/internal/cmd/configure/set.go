@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -154,9 +154,9 @@ bans and preferences are forgotten.`,
 			r := console.FindResource(st.Resources, old)
 			if r != nil && (r.Role != policy.RoleStopped || r.Pending != "") {
 				if r.Kind == policy.Group {
-					return exit.Refuse(exit.Unsafe, hazard.RenameRunning, "%s is running: change its name in the file and apply that, which stops nothing, or stop it first", old)
+					return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running: change its name in the file and apply that, which stops nothing, or stop it first", old)
 				}
-				return exit.Refuse(exit.Unsafe, hazard.RenameRunning, "%s is running, and could run twice under two names: crm resource stop %[1]s", old)
+				return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running, and could run twice under two names: crm resource stop %[1]s", old)
 			}
 			return EditConfig(cmd.Context(), app, "rename "+old+" "+name, func(set config.Set) (config.Set, []string, error) {
 				if _, _, err := config.Source(set, name); err == nil {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -192,7 +192,7 @@ func newConfigureRefresh(app *console.App) *cobra.Command {
 				return errNoDraft("refresh")
 			}
 			if app.Draft.Dirty && !app.InBatch {
-				if err := app.Confirm(hazard.DropsChanges, "Drop the changes that are not committed?"); err != nil {
+				if err := app.Confirm(clicodes.DropsChanges, "Drop the changes that are not committed?"); err != nil {
 					return err
 				}
 			}

@@ -12,8 +12,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
@@ -71,11 +71,11 @@ func (a *App) WriteStream(path string, text func(io.Writer) error, mode fs.FileM
 	case err == nil && info.IsDir():
 		return exit.Errorf(exit.CannotCreate, "%s is a folder: name a file in it", path)
 	case err == nil && info.Mode().Type() == fs.ModeDevice && !a.Force:
-		return exit.Refuse(exit.Exists, hazard.FileExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
+		return exit.Refuse(exit.Exists, clicodes.FileExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
 	case err == nil && !info.Mode().IsRegular():
 		err = writeInto(path, os.O_WRONLY, text, mode)
 	case err == nil && !a.Force:
-		return exit.Refuse(exit.Exists, hazard.FileExists, "%s exists: replace it with -F", path)
+		return exit.Refuse(exit.Exists, clicodes.FileExists, "%s exists: replace it with -F", path)
 	case err == nil:
 		if path, err = filepath.EvalSymlinks(path); err == nil {
 			err = replaceFile(path, text, mode)
@@ -87,7 +87,7 @@ func (a *App) WriteStream(path string, text func(io.Writer) error, mode fs.FileM
 	}
 	switch {
 	case errors.Is(err, fs.ErrExist): // a symbolic link to nowhere, or somebody was faster
-		return exit.Refuse(exit.Exists, hazard.FileExists, "%s exists: replace it with -F", path)
+		return exit.Refuse(exit.Exists, clicodes.FileExists, "%s exists: replace it with -F", path)
 	case err != nil && !errors.As(err, new(*exit.Error)):
 		return exit.Errorf(exit.CannotCreate, "%w", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/screen"
@@ -68,21 +68,21 @@ Into a pipe, with -o json and with --until it prints once.`,
 
 // top is what the command shows.
 type top struct {
-	Latest *figures.Latest `json:"latest"`
-	Graphs *figures.Graphs `json:"graphs"`
+	Latest *metrics.Latest `json:"latest"`
+	Graphs *metrics.Graphs `json:"graphs"`
 
-	query figures.Query
+	query metrics.Query
 }
 
 // graphWidth leaves room for the words around a graph in 80 columns.
 const graphWidth = 24
 
-func topQuery(ctx context.Context, a *console.App, p nodelog.Period, args []string) (figures.Query, error) {
-	q := figures.Query{Span: time.Since(p.Since).Round(time.Second), Until: p.Until}
+func topQuery(ctx context.Context, a *console.App, p nodelog.Period, args []string) (metrics.Query, error) {
+	q := metrics.Query{Span: time.Since(p.Since).Round(time.Second), Until: p.Until}
 	if !p.Until.IsZero() {
 		q.Span = p.Until.Sub(p.Since)
 	}
-	if q.Span < figures.Shortest || q.Span > figures.Longest {
+	if q.Span < metrics.Shortest || q.Span > metrics.Longest {
 		return q, exit.Errorf(exit.Usage, "the period from --since to --until, or to now, must be between a minute and a year")
 	}
 	if a.Output != console.JSON {
@@ -90,7 +90,7 @@ func topQuery(ctx context.Context, a *console.App, p nodelog.Period, args []stri
 	}
 	if len(args) == 0 {
 		if a.Output != console.JSON {
-			q.Metrics = []figures.Metric{figures.CPU, figures.Memory, figures.MemoryPressure, figures.IOPressure}
+			q.Metrics = []metrics.Metric{metrics.CPU, metrics.Memory, metrics.MemoryPressure, metrics.IOPressure}
 		}
 		return q, nil
 	}
@@ -112,7 +112,7 @@ func topQuery(ctx context.Context, a *console.App, p nodelog.Period, args []stri
 	return q, nil
 }
 
-func askTop(ctx context.Context, a *console.App, q figures.Query) (t top, err error) {
+func askTop(ctx context.Context, a *console.App, q metrics.Query) (t top, err error) {
 	t.query = q
 	if t.Latest, err = a.API().LatestFigures(ctx, q.Nodes...); err == nil {
 		t.Graphs, err = a.API().Figures(ctx, q)
@@ -125,7 +125,7 @@ func followTop(ctx context.Context, a *console.App, s *screen.Screen, last top) 
 	for text := last.text(); ; {
 		s.Show(text)
 		select {
-		case <-time.After(time.Until(time.Now().Truncate(figures.Interval).Add(figures.Interval + 2500*time.Millisecond))):
+		case <-time.After(time.Until(time.Now().Truncate(metrics.Interval).Add(metrics.Interval + 2500*time.Millisecond))):
 		case <-s.Done():
 			return
 		case <-ctx.Done():

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/internal/golden"
 )
 
@@ -17,26 +17,26 @@ const oddName = "/a\x1b[2J\"} 1\n\\b"
 // lastNight has a node that ran out of memory and is lost.
 func lastNight() top {
 	at, gap := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC), float32(math.NaN())
-	sample := func(node string, memory float64) figures.Sample {
-		return figures.Sample{
+	sample := func(node string, memory float64) metrics.Sample {
+		return metrics.Sample{
 			Node: node, At: at,
-			Values: figures.Reading{
-				figures.CPU: 1, figures.CPUs: 8, figures.Load1: 1.25, figures.Memory: memory, figures.MemorySize: 16 << 30, figures.CPUPressure: 0.01,
-				figures.MemoryPressure: 0, figures.IOPressure: 0.02, figures.Fullest: 0.5, figures.Read: 1 << 20, figures.Written: 1 << 19, figures.Received: 1000, figures.Sent: 3000,
+			Values: metrics.Reading{
+				metrics.CPU: 1, metrics.CPUs: 8, metrics.Load1: 1.25, metrics.Memory: memory, metrics.MemorySize: 16 << 30, metrics.CPUPressure: 0.01,
+				metrics.MemoryPressure: 0, metrics.IOPressure: 0.02, metrics.Fullest: 0.5, metrics.Read: 1 << 20, metrics.Written: 1 << 19, metrics.Received: 1000, metrics.Sent: 3000,
 			},
-			Disks:      map[string]figures.Reading{oddName: {figures.DiskUsed: 1 << 30, figures.DiskFull: 0.5}},
-			Interfaces: map[string]figures.Reading{"e\a": {figures.InterfaceSent: 1}, "e\b": {figures.InterfaceSent: 2}},
-			Resources:  map[string]figures.Reading{"db": {figures.ResourceCPU: 0.75, figures.ResourceMemory: memory / 2}},
+			Disks:      map[string]metrics.Reading{oddName: {metrics.DiskUsed: 1 << 30, metrics.DiskFull: 0.5}},
+			Interfaces: map[string]metrics.Reading{"e\a": {metrics.InterfaceSent: 1}, "e\b": {metrics.InterfaceSent: 2}},
+			Resources:  map[string]metrics.Reading{"db": {metrics.ResourceCPU: 0.75, metrics.ResourceMemory: memory / 2}},
 		}
 	}
 	lost := sample("n2", 16<<30)
 	lost.Stale = true
 	return top{
-		Latest: &figures.Latest{Nodes: []figures.Sample{sample("n1", 4<<30), lost}},
-		Graphs: &figures.Graphs{Start: at.Add(-40 * time.Minute), Step: 900, Points: 4, Missing: map[string]string{"n3": "its version measures nothing"}, Series: []figures.Series{
-			{Node: "n1", Metric: figures.Memory, Peak: figures.Values{4 << 30, 4 << 30, 5 << 30, 4 << 30}},
-			{Node: "n1", Metric: figures.DiskRead, Of: oddName, Peak: figures.Values{0, 0, 0, 0}},
-			{Node: "n2", Metric: figures.Memory, Peak: figures.Values{4 << 30, 9 << 30, 16 << 30, gap}},
+		Latest: &metrics.Latest{Nodes: []metrics.Sample{sample("n1", 4<<30), lost}},
+		Graphs: &metrics.Graphs{Start: at.Add(-40 * time.Minute), Step: 900, Points: 4, Missing: map[string]string{"n3": "its version measures nothing"}, Series: []metrics.Series{
+			{Node: "n1", Metric: metrics.Memory, Peak: metrics.Values{4 << 30, 4 << 30, 5 << 30, 4 << 30}},
+			{Node: "n1", Metric: metrics.DiskRead, Of: oddName, Peak: metrics.Values{0, 0, 0, 0}},
+			{Node: "n2", Metric: metrics.Memory, Peak: metrics.Values{4 << 30, 9 << 30, 16 << 30, gap}},
 		}},
 	}
 }

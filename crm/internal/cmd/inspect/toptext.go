@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -19,11 +19,11 @@ func (t top) text() string {
 	switch {
 	case !t.query.Until.IsZero(): // the present is not asked for
 	case t.query.Resource != "":
-		parts = []string{t.table(figures.Resource)}
+		parts = []string{t.table(metrics.Resource)}
 	case len(t.query.Nodes) > 0:
-		parts = []string{t.nodes(), t.table(figures.Disk), t.table(figures.Interface), t.table(figures.Resource)}
+		parts = []string{t.nodes(), t.table(metrics.Disk), t.table(metrics.Interface), t.table(metrics.Resource)}
 	default:
-		parts = []string{t.nodes(), t.table(figures.Resource)}
+		parts = []string{t.nodes(), t.table(metrics.Resource)}
 	}
 	parts = append(parts, t.graphs(), t.remarks())
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n")
@@ -31,16 +31,16 @@ func (t top) text() string {
 
 func (t top) nodes() string {
 	rows := [][]string{{"NODE", "CPU", "LOAD", "MEMORY", "PRESSURE C/M/IO", "DISK", "I/O", "NETWORK"}}
-	row := func(name string, r figures.Reading) {
-		rate := func(a, b figures.Metric) string { return figures.BytesPerSecond.Format(r.Get(a) + r.Get(b)) }
+	row := func(name string, r metrics.Reading) {
+		rate := func(a, b metrics.Metric) string { return metrics.BytesPerSecond.Format(r.Get(a) + r.Get(b)) }
 		rows = append(rows, []string{
-			name, share(r, figures.CPU, figures.CPUs, fmt.Sprintf("%.4g", r.Get(figures.CPUs))), r.Text(figures.Load1),
-			share(r, figures.Memory, figures.MemorySize, r.Text(figures.MemorySize)),
-			r.Text(figures.CPUPressure) + " " + r.Text(figures.MemoryPressure) + " " + r.Text(figures.IOPressure),
-			r.Text(figures.Fullest), rate(figures.Read, figures.Written), rate(figures.Received, figures.Sent),
+			name, share(r, metrics.CPU, metrics.CPUs, fmt.Sprintf("%.4g", r.Get(metrics.CPUs))), r.Text(metrics.Load1),
+			share(r, metrics.Memory, metrics.MemorySize, r.Text(metrics.MemorySize)),
+			r.Text(metrics.CPUPressure) + " " + r.Text(metrics.MemoryPressure) + " " + r.Text(metrics.IOPressure),
+			r.Text(metrics.Fullest), rate(metrics.Read, metrics.Written), rate(metrics.Received, metrics.Sent),
 		})
 	}
-	all := figures.Reading{}
+	all := metrics.Reading{}
 	for _, s := range t.Latest.Nodes {
 		if s.Stale {
 			row(s.Node+"*", s.Values)
@@ -48,7 +48,7 @@ func (t top) nodes() string {
 		}
 		row(s.Node, s.Values)
 		for m, v := range s.Values {
-			if m.Info().Unit == figures.Ratio {
+			if m.Info().Unit == metrics.Ratio {
 				all[m] = max(all[m], v)
 			} else {
 				all[m] += v
@@ -62,26 +62,26 @@ func (t top) nodes() string {
 }
 
 // share is "12% of 8".
-func share(r figures.Reading, used, size figures.Metric, whole string) string {
+func share(r metrics.Reading, used, size metrics.Metric, whole string) string {
 	if math.IsNaN(r.Get(size)) {
 		return "-"
 	}
-	return figures.Ratio.Format(r.Get(used)/r.Get(size)) + " of " + whole
+	return metrics.Ratio.Format(r.Get(used)/r.Get(size)) + " of " + whole
 }
 
 // topHeadings name the first metrics of each kind.
-var topHeadings = map[figures.Kind]string{
-	figures.Disk:      "DISK NODE USED SIZE FULL INODES READ WRITTEN BUSY",
-	figures.Interface: "INTERFACE NODE RECEIVED SENT ERRORS",
-	figures.Resource:  "RESOURCE NODE CORES MEMORY READ WRITTEN",
+var topHeadings = map[metrics.Kind]string{
+	metrics.Disk:      "DISK NODE USED SIZE FULL INODES READ WRITTEN BUSY",
+	metrics.Interface: "INTERFACE NODE RECEIVED SENT ERRORS",
+	metrics.Resource:  "RESOURCE NODE CORES MEMORY READ WRITTEN",
 }
 
-func (t top) table(k figures.Kind) string {
+func (t top) table(k metrics.Kind) string {
 	rows := [][]string{strings.Fields(topHeadings[k])}
 	for _, s := range t.Latest.Nodes {
 		readings := s.Of(k)
 		for _, name := range mapkeys.Sorted(readings) {
-			isPart := func(o figures.Series) bool { return o.Of == name }
+			isPart := func(o metrics.Series) bool { return o.Of == name }
 			if s.Stale && len(t.query.Nodes) == 0 || t.query.Resource != "" && !slices.ContainsFunc(t.Graphs.Series, isPart) {
 				continue
 			}
@@ -110,15 +110,15 @@ func (t top) graphs() string {
 	if step*time.Duration(g.Points) > 25*time.Hour {
 		layout = "01-02 15:04"
 	}
-	series := slices.DeleteFunc(slices.Clone(g.Series), func(s figures.Series) bool {
-		return slices.Contains([]figures.Metric{figures.CPUs, figures.MemorySize, figures.DiskSize}, s.Metric)
+	series := slices.DeleteFunc(slices.Clone(g.Series), func(s metrics.Series) bool {
+		return slices.Contains([]metrics.Metric{metrics.CPUs, metrics.MemorySize, metrics.DiskSize}, s.Metric)
 	})
 	if len(series) == 0 {
 		return "Nothing was measured in this period. A resource needs a systemd unit or a main process for that.\n"
 	}
-	slices.SortStableFunc(series, func(a, b figures.Series) int {
+	slices.SortStableFunc(series, func(a, b metrics.Series) int {
 		x, y := a.Metric.Info(), b.Metric.Info()
-		return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(a.Of, b.Of), slices.Index(figures.All, x)-slices.Index(figures.All, y))
+		return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(a.Of, b.Of), slices.Index(metrics.All, x)-slices.Index(metrics.All, y))
 	})
 	rows := [][]string{{"METRIC", "NODE", "SINCE " + g.Start.Format("2006-01-02 15:04"), "PEAK", "AT"}}
 	for _, s := range series {
@@ -135,7 +135,7 @@ func (t top) graphs() string {
 	return console.Table(rows)
 }
 
-func highest(values figures.Values) (peak float64, at int) {
+func highest(values metrics.Values) (peak float64, at int) {
 	for i, v := range values {
 		if float64(v) > peak {
 			peak, at = float64(v), i
@@ -145,11 +145,11 @@ func highest(values figures.Values) (peak float64, at int) {
 }
 
 // scale is the value of a full bar: all that there is, or else the peak.
-func (t top) scale(s figures.Series, peak float64) float64 {
-	if s.Metric.Info().Unit == figures.Ratio {
+func (t top) scale(s metrics.Series, peak float64) float64 {
+	if s.Metric.Info().Unit == metrics.Ratio {
 		return 1
 	}
-	size := map[figures.Metric]figures.Metric{figures.CPU: figures.CPUs, figures.Memory: figures.MemorySize, figures.DiskUsed: figures.DiskSize}[s.Metric]
+	size := map[metrics.Metric]metrics.Metric{metrics.CPU: metrics.CPUs, metrics.Memory: metrics.MemorySize, metrics.DiskUsed: metrics.DiskSize}[s.Metric]
 	for _, sample := range t.Latest.Nodes {
 		if sample.Node == s.Node {
 			return max(peak, sample.Of(size.Info().Kind)[s.Of][size])
@@ -159,7 +159,7 @@ func (t top) scale(s figures.Series, peak float64) float64 {
 }
 
 // bars draws values, with a dot for a gap.
-func bars(values figures.Values, full float64) string {
+func bars(values metrics.Values, full float64) string {
 	levels, out := []rune("▁▂▃▄▅▆▇█"), []rune{}
 	for _, v := range values {
 		switch share := float64(v) / full; {

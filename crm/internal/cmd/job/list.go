@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
@@ -152,7 +152,7 @@ func runsText(j apitypes.Job, runs []apitypes.Run, more int) string {
 	for _, r := range runs {
 		id, due, result := strconv.FormatUint(r.ID, 10), r.Due.In(zone).Format("2006-01-02 15:04:05 MST"), because(r.State, r.Why)
 		if r.Firings > 1 {
-			result += fmt.Sprintf(" (%s%d firings from %s on)", map[bool]string{true: "at least "}[r.Firings >= book.MaxCount], r.Firings, r.FirstDue.In(zone).Format("2006-01-02 15:04:05"))
+			result += fmt.Sprintf(" (%s%d firings from %s on)", map[bool]string{true: "at least "}[r.Firings >= jobstate.MaxCount], r.Firings, r.FirstDue.In(zone).Format("2006-01-02 15:04:05"))
 		}
 		if n := len(r.Attempts); n == 0 || r.Parts > 1 || r.Attempts[n-1].State != r.State {
 			rows = append(rows, []string{id, due, "-", "-", "-", "-", result})
@@ -192,7 +192,7 @@ func Explain(ctx context.Context, app *console.App, name string) error {
 			text += "next firing: " + j.Next.In(zoneOf(j.Job)).Format("Mon 2006-01-02 15:04:05 MST") + "\n"
 		}
 		for _, p := range j.Nodes {
-			text += "  " + p.Node + " " + cmp.Or(p.Closed, "may run it, with the score "+strings.Replace(strconv.Itoa(p.Score), strconv.Itoa(book.Infinity), "INFINITY", 1)) + "\n"
+			text += "  " + p.Node + " " + cmp.Or(p.Closed, "may run it, with the score "+strings.Replace(strconv.Itoa(p.Score), strconv.Itoa(jobstate.Infinity), "INFINITY", 1)) + "\n"
 		}
 		return text
 	})

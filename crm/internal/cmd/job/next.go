@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 )
 
@@ -52,7 +52,7 @@ func next(app *console.App) *cobra.Command {
 }
 
 func firings(text, zoneName string, after time.Time, count int) ([]time.Time, error) {
-	table, err := scheduler.ScheduleOf(&book.Spec{Schedule: text, Timezone: zoneName})
+	table, err := scheduler.ScheduleOf(&jobstate.Spec{Schedule: text, Timezone: zoneName})
 	if err != nil {
 		return nil, err
 	}

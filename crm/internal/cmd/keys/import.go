@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -53,7 +53,7 @@ after a compaction. A key that exists here with another value is overwritten onl
 			}
 			done, err := loadKeys(ctx, app, keys, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
-				return exit.Refuse(exit.Exists, hazard.OverwritesKeys, "%w; nothing was imported, and -F overwrites", e)
+				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported, and -F overwrites", e)
 			} else if err != nil {
 				return err
 			}

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -100,7 +100,7 @@ KEY go in one revision, after a question. The keys of guarded locks stay.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			span, err := spanOf(args[0], prefix)
 			if err == nil && args[0] == "" && !app.Force { // as from a variable that is not set
-				err = exit.Refuse(exit.Unsafe, hazard.DeletesKeys, "the prefix is empty, so all keys would go: say -F if that is meant")
+				err = exit.Refuse(exit.Unsafe, clicodes.DeletesKeys, "the prefix is empty, so all keys would go: say -F if that is meant")
 			}
 			if err != nil {
 				return err
@@ -113,7 +113,7 @@ KEY go in one revision, after a question. The keys of guarded locks stay.`,
 				} else if found.Count == 0 {
 					return showDeletion(app, deletion{Revision: found.Header.Revision})
 				}
-				if err := app.Confirm(hazard.DeletesKeys, fmt.Sprintf("Delete %s under %.40q?", plain.Count(int(found.Count), "key"), args[0])); err != nil {
+				if err := app.Confirm(clicodes.DeletesKeys, fmt.Sprintf("Delete %s under %.40q?", plain.Count(int(found.Count), "key"), args[0])); err != nil {
 					return err
 				}
 			}

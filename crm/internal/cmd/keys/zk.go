@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -158,9 +158,9 @@ func confirmDeletion(ctx context.Context, a *console.App, d apitypes.ZnodeDeleti
 	case err != nil:
 		return err
 	case n.Stat.EphemeralOwner != 0:
-		return a.Confirm(hazard.DeletesKeys, fmt.Sprintf("%.60q belongs to a running program, and may be its lock. Delete it?", d.Path))
+		return a.Confirm(clicodes.DeletesKeys, fmt.Sprintf("%.60q belongs to a running program, and may be its lock. Delete it?", d.Path))
 	case d.Recursive && len(n.Below) > 0:
-		return a.Confirm(hazard.DeletesKeys, fmt.Sprintf("Delete %.60q and %s below it, also those of running programs?", d.Path, plain.Count(len(n.Below), "znode")))
+		return a.Confirm(clicodes.DeletesKeys, fmt.Sprintf("Delete %.60q and %s below it, also those of running programs?", d.Path, plain.Count(len(n.Below), "znode")))
 	}
 	return nil
 }

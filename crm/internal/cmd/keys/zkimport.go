@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
@@ -70,7 +70,7 @@ Zxids go on above those of the source.`,
 			}
 			done, err := load(ctx, app, tree, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
-				return exit.Refuse(exit.Exists, hazard.OverwritesKeys, "%w; nothing was imported, and -F replaces them all", e)
+				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported, and -F replaces them all", e)
 			} else if err != nil {
 				return err
 			}

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -65,16 +65,16 @@ func testFencing(ctx context.Context, a *console.App, node string) error {
 func fenceForProof(ctx context.Context, a *console.App, node, typed string) error {
 	if typed == "" {
 		if !a.Interactive {
-			return exit.Refuse(exit.Usage, hazard.FencesNode, "a real fencing needs the node's name typed again: --typed %s", node)
+			return exit.Refuse(exit.Usage, clicodes.FencesNode, "a real fencing needs the node's name typed again: --typed %s", node)
 		}
-		answer, err := a.Question(hazard.FencesNode, "Node "+node+" will lose its power at once, with all that it runs. Type its name to go on: ")
+		answer, err := a.Question(clicodes.FencesNode, "Node "+node+" will lose its power at once, with all that it runs. Type its name to go on: ")
 		if err != nil {
 			return err
 		}
 		typed = answer
 	}
 	if typed != node {
-		return exit.Refuse(exit.Unsafe, hazard.FencesNode, "%q is not the name of node %s: nothing was fenced", typed, node)
+		return exit.Refuse(exit.Unsafe, clicodes.FencesNode, "%q is not the name of node %s: nothing was fenced", typed, node)
 	}
 	if all, err := a.API().StateAsAllowed(ctx); err == nil && all.Nodes[node] != nil && all.Nodes[node].Fenced && all.Nodes[node].Phase == state.PhaseDown {
 		return &api.Error{Kind: api.NotApplicable, Message: "node " + node + " counts as fenced, so no device would be tested: reboot it by hand, and try again when it is online"}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -126,7 +126,7 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 	if a.Yes {
 		return nil
 	}
-	return exit.Refuse(exit.Failure, hazard.DrainUncertain, "%s may still have connections; -y accepts the count", server)
+	return exit.Refuse(exit.Failure, clicodes.DrainUncertain, "%s may still have connections; -y accepts the count", server)
 }
 
 // awaitDrained counts a server's connections until there are none.

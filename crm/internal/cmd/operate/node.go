@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -184,7 +184,7 @@ func confirmFence(ctx context.Context, a *console.App, node string, off bool) er
 	if off {
 		what = "switched off"
 	}
-	return a.Confirm(hazard.FencesNode, fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
+	return a.Confirm(clicodes.FencesNode, fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
 }
 
 func newNodeConfirmOff(app *console.App) *cobra.Command {
@@ -210,9 +210,9 @@ what it has.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if typed == "" {
 			if !app.Interactive {
-				return exit.Refuse(exit.Usage, hazard.UnprovenOff, "this needs the node's name typed again: --typed %s", args[0])
+				return exit.Refuse(exit.Usage, clicodes.UnprovenOff, "this needs the node's name typed again: --typed %s", args[0])
 			}
-			answer, err := app.Question(hazard.UnprovenOff, "Is "+args[0]+" really without power, seen with your own eyes? Type its name to confirm: ")
+			answer, err := app.Question(clicodes.UnprovenOff, "Is "+args[0]+" really without power, seen with your own eyes? Type its name to confirm: ")
 			if err != nil {
 				return err
 			}

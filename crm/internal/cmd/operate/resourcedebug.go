@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -89,7 +89,7 @@ func debugAgent(a *console.App, cmd *cobra.Command, action, name string, timeout
 		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: name a resource inside of it", name)
 	}
 	if why := unsafeByHand(st, action, name); why != "" && !a.Force {
-		return exit.Refuse(exit.Unsafe, hazard.UnsafeByHand, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
+		return exit.Refuse(exit.Unsafe, clicodes.UnsafeByHand, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
 	}
 	cfg := daemon.DefaultConfig()
 	cfg.StateDir, cfg.RunDir, cfg.Socket = console.StateDir(), console.RunDir(), a.Socket

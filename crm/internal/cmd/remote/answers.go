@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/nodeset"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -19,7 +19,7 @@ import (
 
 // answer is all that came from one node.
 type answer struct {
-	errand.Outcome
+	remoteexec.Outcome
 	Stdout string `json:"stdout,omitempty"`
 	Stderr string `json:"stderr,omitempty"`
 	File   string `json:"file,omitempty"`   // where "crm get" has put it
@@ -30,15 +30,15 @@ type answer struct {
 func (a answer) verdict() string {
 	var parts []string
 	switch a.Result {
-	case errand.Failed:
+	case remoteexec.Failed:
 		if parts = []string{fmt.Sprint("exit ", a.Code)}; a.Code == 1 && a.Why != "" {
 			parts[0] = "failed"
 		}
-	case errand.TimedOut:
+	case remoteexec.TimedOut:
 		parts = []string{"timed out"}
-	case errand.Unreached:
+	case remoteexec.Unreached:
 		parts = []string{"not reached"}
-	case errand.Unknown:
+	case remoteexec.Unknown:
 		parts = []string{"outcome unknown"}
 	}
 	if a.Why != "" {
@@ -166,7 +166,7 @@ func (all answers) show(app *console.App, rows []row) error {
 }
 
 func (all answers) worst() error {
-	outcomes := errand.Outcomes(lists.Map(all, func(a answer) errand.Outcome { return a.Outcome }))
+	outcomes := remoteexec.Outcomes(lists.Map(all, func(a answer) remoteexec.Outcome { return a.Outcome }))
 	failed := outcomes.Failed()
 	if len(failed) == 0 {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
@@ -53,7 +53,7 @@ is a folder, or ends with a slash, gets the file inside. Folders that are missin
 }
 
 func (c *copying) copy(ctx context.Context, app *console.App, file, path string) error {
-	put := errand.Put{Order: c.order(), Path: path, Mode: c.mode, Owner: c.owner}
+	put := remoteexec.Put{Order: c.order(), Path: path, Mode: c.mode, Owner: c.owner}
 	info, err := os.Stat(file)
 	switch {
 	case err != nil:
@@ -70,7 +70,7 @@ func (c *copying) copy(ctx context.Context, app *console.App, file, path string)
 		return console.FileError(err)
 	}
 	s := newSession(app)
-	all, err := s.follow(ctx, func() (errand.Outcomes, error) { return app.API().CopyFile(ctx, file, put, s.tell) })
+	all, err := s.follow(ctx, func() (remoteexec.Outcomes, error) { return app.API().CopyFile(ctx, file, put, s.tell) })
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 // ClusterRun is crmsh's "cluster run".
@@ -14,7 +14,7 @@ func ClusterRun(app *console.App) *cobra.Command {
 		Example: "  crm cluster run 'cat /proc/uptime'\n  crm cluster run uptime n1 n2",
 		Args:    console.Takes(1, -1, "a command, and perhaps nodes"), ValidArgsFunction: thenNodes(app, console.WordsOnly),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return (&running{where: where{on: args[1:]}}).run(cmd.Context(), app, errand.Shell(args[0]))
+			return (&running{where: where{on: args[1:]}}).run(cmd.Context(), app, remoteexec.Shell(args[0]))
 		},
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 // comparing is "crm diff" with its flags.
@@ -51,30 +51,30 @@ func (c *comparing) compare(ctx context.Context, app *console.App, path string) 
 	}
 	s, sums := newSession(app), map[string]hash.Hash{}
 	keep := s.take
-	s.take = func(p errand.Progress) {
+	s.take = func(p remoteexec.Progress) {
 		for _, node := range p.Nodes {
 			sums[node] = sha256.New()
 		}
 		if sum := sums[p.Node]; sum != nil {
 			sum.Write(p.Stdout)
 		}
-		if len(s.stdout[p.Node]) <= errand.MaxOutput {
+		if len(s.stdout[p.Node]) <= remoteexec.MaxOutput {
 			keep(p)
 		}
 	}
-	all, err := s.follow(ctx, func() (errand.Outcomes, error) {
-		return app.API().FetchFile(ctx, errand.Get{Order: c.order(), Path: path}, s.tell)
+	all, err := s.follow(ctx, func() (remoteexec.Outcomes, error) {
+		return app.API().FetchFile(ctx, remoteexec.Get{Order: c.order(), Path: path}, s.tell)
 	})
 	if err != nil {
 		return err
 	}
-	noText := func(a answer) bool { return len(a.Stdout) > errand.MaxOutput || strings.Contains(a.Stdout, "\x00") }
+	noText := func(a answer) bool { return len(a.Stdout) > remoteexec.MaxOutput || strings.Contains(a.Stdout, "\x00") }
 	bySum := c.checksum || slices.ContainsFunc(all, noText)
 	for i, a := range all {
-		if a.Result == errand.OK {
+		if a.Result == remoteexec.OK {
 			all[i].Sum = fmt.Sprintf("%x", sums[a.Node].Sum(nil))
 		}
-		if bySum || a.Result != errand.OK {
+		if bySum || a.Result != remoteexec.OK {
 			all[i].Stdout = ""
 		}
 	}
@@ -94,12 +94,12 @@ func differences(all answers, full bool) []row {
 	output := func(g group) []byte { return []byte(g.Stdout + g.Stderr) }
 	for i, g := range groups {
 		switch {
-		case i == 0 && !full && g.Result == errand.OK:
+		case i == 0 && !full && g.Result == remoteexec.OK:
 			rows[0].lines = []string{"equal"}
 			if len(g.nodes) == 1 && len(groups) > 1 {
 				rows[0].lines = []string{"the measure"}
 			}
-		case i > 0 && (g.Result == errand.OK || len(output(g)) > 0):
+		case i > 0 && (g.Result == remoteexec.OK || len(output(g)) > 0):
 			changes := visibleLines(string(diff.Diff("", output(groups[0]), "", output(g))))
 			const heading = 3 // lines that name the two texts
 			if len(changes) > heading {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/groups"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 const nodesHelp = `
@@ -35,8 +35,8 @@ func (w *where) addFlags(app *console.App, cmd *cobra.Command, otherwise string)
 }
 
 // order is for the nodes that were named, or else for all.
-func (w *where) order() errand.Order {
-	o := errand.Order{On: "@all", TimeoutMS: (time.Duration(w.timeout) + time.Millisecond - 1).Milliseconds()}
+func (w *where) order() remoteexec.Order {
+	o := remoteexec.Order{On: "@all", TimeoutMS: (time.Duration(w.timeout) + time.Millisecond - 1).Milliseconds()}
 	if len(w.on) > 0 {
 		o.On = strings.Join(w.on, ",")
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 // Get is "crm get".
@@ -24,24 +24,24 @@ file needs -F.`,
 		Example: "  crm get /var/log/app.log logs\n  crm get --on @web /etc/nginx/nginx.conf",
 		Args:    console.Takes(1, 2, "the path of a file, and perhaps a folder"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return fetch(cmd.Context(), app, errand.Get{Order: w.order(), Path: args[0]}, append(args, ".")[1])
+			return fetch(cmd.Context(), app, remoteexec.Get{Order: w.order(), Path: args[0]}, append(args, ".")[1])
 		},
 	}
 	w.addFlags(app, cmd, " (default @all)")
 	return cmd
 }
 
-func fetch(ctx context.Context, app *console.App, get errand.Get, folder string) error {
+func fetch(ctx context.Context, app *console.App, get remoteexec.Get, folder string) error {
 	s, files := newSession(app), map[string]*download{}
-	s.take = func(p errand.Progress) {
-		if files[p.Node] == nil && (len(p.Stdout) > 0 || p.Outcome != nil && p.Outcome.Result == errand.OK) {
+	s.take = func(p remoteexec.Progress) {
+		if files[p.Node] == nil && (len(p.Stdout) > 0 || p.Outcome != nil && p.Outcome.Result == remoteexec.OK) {
 			files[p.Node] = startDownload(app, filepath.Join(folder, filepath.Base("/"+p.Node), filepath.Base(get.Path)))
 		}
 		if d := files[p.Node]; d != nil {
 			_, _ = d.pipe.Write(p.Stdout) // end tells
 		}
 	}
-	all, err := s.follow(ctx, func() (errand.Outcomes, error) { return app.API().FetchFile(ctx, get, s.tell) })
+	all, err := s.follow(ctx, func() (remoteexec.Outcomes, error) { return app.API().FetchFile(ctx, get, s.tell) })
 	if err != nil {
 		return err
 	}
@@ -76,14 +76,14 @@ func startDownload(app *console.App, path string) *download {
 
 // end keeps the file only if the node has sent all of it, and completes the node's answer.
 func (d *download) end(a *answer) {
-	if a.Result != errand.OK {
+	if a.Result != remoteexec.OK {
 		d.pipe.CloseWithError(a.Outcome)
 		<-d.written
 		return
 	}
 	d.pipe.Close()
 	if err := <-d.written; err != nil {
-		a.Result, a.Code, a.Why = errand.Failed, int(exit.Failure), err.Error()
+		a.Result, a.Code, a.Why = remoteexec.Failed, int(exit.Failure), err.Error()
 		return
 	}
 	a.File = d.path

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -31,7 +31,7 @@ type liveLine struct {
 	Line   string `json:"line"`
 }
 
-func (l *liveOutput) take(p errand.Progress) {
+func (l *liveOutput) take(p remoteexec.Progress) {
 	if p.Node == "" {
 		l.stdout, l.stderr = map[string][]byte{}, map[string][]byte{}
 		for _, node := range p.Nodes {
@@ -44,7 +44,7 @@ func (l *liveOutput) take(p errand.Progress) {
 }
 
 // print prints the whole lines of a text, and returns the rest.
-func (l *liveOutput) print(out io.Writer, stream string, p errand.Progress, text []byte) []byte {
+func (l *liveOutput) print(out io.Writer, stream string, p remoteexec.Progress, text []byte) []byte {
 	whole := bytes.LastIndexByte(text, '\n') + 1
 	if p.Outcome != nil || len(text)-whole > longestLine {
 		whole = len(text)

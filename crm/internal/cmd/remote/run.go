@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
 // running is "crm run" with its flags.
@@ -44,7 +44,7 @@ too slow, else the highest of the command.`,
 				return err
 			}
 			if len(args) == 1 && strings.ContainsAny(args[0], " \t\n") {
-				args = errand.Shell(args[0])
+				args = remoteexec.Shell(args[0])
 			}
 			return r.run(cmd.Context(), app, args)
 		},
@@ -63,14 +63,14 @@ too slow, else the highest of the command.`,
 }
 
 func (r *running) run(ctx context.Context, app *console.App, command []string) (err error) {
-	run := errand.Run{Order: r.order(), Command: command, User: r.user, Live: r.live}
+	run := remoteexec.Run{Order: r.order(), Command: command, User: r.user, Live: r.live}
 	switch {
 	case r.live && r.diff:
 		return exit.Errorf(exit.Usage, "--diff needs the whole output, so it does not go with --live")
 	case slices.ContainsFunc(command, func(word string) bool { return !utf8.ValidString(word) }): // JSON would change it
 		return exit.Errorf(exit.Usage, "a command is text in UTF-8; nothing was run")
 	case r.stdin:
-		if run.Input, err = io.ReadAll(io.LimitReader(app.In, errand.MaxInput+1)); err != nil {
+		if run.Input, err = io.ReadAll(io.LimitReader(app.In, remoteexec.MaxInput+1)); err != nil {
 			return console.FileError(err)
 		}
 	}
@@ -80,7 +80,7 @@ func (r *running) run(ctx context.Context, app *console.App, command []string) (
 	if r.live {
 		s.take, s.quiet = (&liveOutput{app: app, broken: cancel}).take, true
 	}
-	answers, err := s.follow(ctx, func() (errand.Outcomes, error) { return app.API().Exec(ctx, run, s.tell) })
+	answers, err := s.follow(ctx, func() (remoteexec.Outcomes, error) { return app.API().Exec(ctx, run, s.tell) })
 	switch {
 	case err != nil:
 		return err

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/nodeset"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
@@ -18,8 +18,8 @@ import (
 // session follows one errand.
 type session struct {
 	app   *console.App
-	take  func(errand.Progress) // by default it keeps the output
-	quiet bool                  // the terminal gets no line of progress
+	take  func(remoteexec.Progress) // by default it keeps the output
+	quiet bool                      // the terminal gets no line of progress
 
 	stdout, stderr map[string][]byte
 
@@ -30,13 +30,13 @@ type session struct {
 
 func newSession(app *console.App) *session {
 	s := &session{app: app, stdout: map[string][]byte{}, stderr: map[string][]byte{}}
-	s.take = func(p errand.Progress) {
+	s.take = func(p remoteexec.Progress) {
 		s.stdout[p.Node], s.stderr[p.Node] = append(s.stdout[p.Node], p.Stdout...), append(s.stderr[p.Node], p.Stderr...)
 	}
 	return s
 }
 
-func (s *session) tell(p errand.Progress) {
+func (s *session) tell(p remoteexec.Progress) {
 	s.take(p)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,7 +49,7 @@ func (s *session) tell(p errand.Progress) {
 }
 
 // follow returns the answers to ask, which passes its progress to tell.
-func (s *session) follow(ctx context.Context, ask func() (errand.Outcomes, error)) (answers, error) {
+func (s *session) follow(ctx context.Context, ask func() (remoteexec.Outcomes, error)) (answers, error) {
 	defer s.showProgress(ctx)()
 	outcomes, err := ask()
 	all := make(answers, len(outcomes))

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/screen"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
@@ -25,8 +25,8 @@ func TestATerminalShowsWhoIsAwaited(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := newSession(console.NewApp(strings.NewReader(""), io.Discard, theirs))
-	s.tell(errand.Progress{Nodes: []string{"n1", "n2", "n3"}})
-	s.tell(errand.Progress{Node: "n1", Outcome: &errand.Outcome{}})
+	s.tell(remoteexec.Progress{Nodes: []string{"n1", "n2", "n3"}})
+	s.tell(remoteexec.Progress{Node: "n1", Outcome: &remoteexec.Outcome{}})
 	defer s.showProgress(t.Context())()
 	if line, err := bufio.NewReader(ours).ReadString(']'); !strings.HasSuffix(line, "1 of 3 done, waiting for n[2-3]") {
 		t.Errorf("%q, %v", line, err)
@@ -36,12 +36,12 @@ func TestATerminalShowsWhoIsAwaited(t *testing.T) {
 func TestLiveLinesOfNodesDoNotMix(t *testing.T) {
 	var out strings.Builder
 	l := &liveOutput{app: console.NewApp(strings.NewReader(""), &out, io.Discard)}
-	for _, p := range []errand.Progress{
+	for _, p := range []remoteexec.Progress{
 		{Nodes: []string{"n1", "n10"}},
 		{Node: "n1", Stdout: []byte("gr\xc3")},
 		{Node: "n10", Stdout: []byte("\x1b]0;title\a\u009b\u202e\nrest")},
 		{Node: "n1", Stdout: []byte("\xbcn\n")},
-		{Node: "n10", Outcome: &errand.Outcome{}},
+		{Node: "n10", Outcome: &remoteexec.Outcome{}},
 	} {
 		l.take(p)
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/nodeset"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 )
 
@@ -28,11 +28,11 @@ func placeFor(local string) (string, error) {
 
 // carry brings a file to all nodes of a roll, or takes it away again.
 func carry(ctx context.Context, app *console.App, local, path string, nodes []string) error {
-	on := errand.Order{On: nodeset.Fold(nodes)}
+	on := remoteexec.Order{On: nodeset.Fold(nodes)}
 	app.Note("carrying %s to %s", filepath.Base(path), on.On)
-	outcomes, err := app.API().CopyFile(ctx, local, errand.Put{Order: on, Path: path}, nil)
+	outcomes, err := app.API().CopyFile(ctx, local, remoteexec.Put{Order: on, Path: path}, nil)
 	for _, o := range outcomes {
-		if o.Result != errand.OK {
+		if o.Result != remoteexec.OK {
 			takeAway(ctx, app, path, nodes)
 			return exit.Errorf(exit.Code(outcomes.Code()), "no roll has begun, since the file has not come to %s: %s", o.Node, o.Why)
 		}
@@ -42,6 +42,6 @@ func carry(ctx context.Context, app *console.App, local, path string, nodes []st
 
 // takeAway removes the file of a roll that has not begun. What it misses, the nodes remove after a day.
 func takeAway(ctx context.Context, app *console.App, path string, nodes []string) {
-	order := errand.Order{On: nodeset.Fold(nodes), TimeoutMS: 5000}
-	_, _ = app.API().Exec(context.WithoutCancel(ctx), errand.Run{Order: order, Command: []string{"rm", "-rf", filepath.Dir(path)}}, nil)
+	order := remoteexec.Order{On: nodeset.Fold(nodes), TimeoutMS: 5000}
+	_, _ = app.API().Exec(context.WithoutCancel(ctx), remoteexec.Run{Order: order, Command: []string{"rm", "-rf", filepath.Dir(path)}}, nil)
 }

@@ -19,9 +19,9 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -123,7 +123,7 @@ func (f issueFlags) check(name string, replace bool) error {
 	}
 	for _, path := range []string{f.file, f.browser} {
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !replace {
-			return exit.Refuse(exit.Exists, hazard.FileExists, "%s exists: replace it with -F", path)
+			return exit.Refuse(exit.Exists, clicodes.FileExists, "%s exists: replace it with -F", path)
 		}
 	}
 	return nil

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 )
 
 // addresses are the node's addresses as IP:PORT, one per link: as they were
@@ -124,7 +124,7 @@ func haveAddresses(list []string) error {
 			return exit.Errorf(exit.Usage, "%w", err)
 		}
 		if ip := ap.Addr(); !isOwn(ip) {
-			return exit.Refuse(exit.Usage, hazard.ForeignAddress, "%s is no address of this machine, which has %s; -F takes it all the same, for a machine that is prepared elsewhere or a link that is down", ip, ownAddresses())
+			return exit.Refuse(exit.Usage, clicodes.ForeignAddress, "%s is no address of this machine, which has %s; -F takes it all the same, for a machine that is prepared elsewhere or a link that is down", ip, ownAddresses())
 		}
 	}
 	return nil

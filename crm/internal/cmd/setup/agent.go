@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/collector"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -46,7 +46,7 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			cfg.Collector = collector.Start()
+			cfg.Collector = gctune.Start()
 			defer time.AfterFunc(startUpTime, debug.FreeOSMemory).Stop()
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/remote"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -145,7 +145,7 @@ func newClusterRemove(app *console.App) *cobra.Command {
 			if err := console.KnownNode(cmd.Context(), app, args[0]); err != nil {
 				return err
 			}
-			if err := app.Confirm(hazard.MemberLeaves, "Node "+args[0]+" will be no member any more. Continue?"); err != nil {
+			if err := app.Confirm(clicodes.MemberLeaves, "Node "+args[0]+" will be no member any more. Continue?"); err != nil {
 				return err
 			}
 			change, err := app.API().Remove(cmd.Context(), args[0])

@@ -14,9 +14,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/adopt"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -111,7 +111,7 @@ func confirmAdoption(a *console.App, s *adopt.Survey, question string, hasToken 
 	if s != nil && a.Output == console.Text {
 		a.Note("%s", surveyText(s))
 	}
-	return a.Confirm(hazard.Adoption, question)
+	return a.Confirm(clicodes.Adoption, question)
 }
 
 // adoptionFailed shows the survey that led to a refusal, and says how to go on after other errors.
@@ -126,7 +126,7 @@ func adoptionFailed(ctx context.Context, a *console.App, out *adopt.Result, err 
 				return err
 			}
 		}
-		return exit.Refuse(exit.Unsafe, hazard.Adoption, "%w", err)
+		return exit.Refuse(exit.Unsafe, clicodes.Adoption, "%w", err)
 	case changes:
 		a.Note("Remove the cause of the error and run '%s' here again: it continues where it ended.", command)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -107,7 +107,7 @@ together and with new revisions. Sessions, their keys and locks stay as they are
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)
 			}
-			if err := app.Confirm(hazard.RestoresBackup, "Put it into force?"); err != nil {
+			if err := app.Confirm(clicodes.RestoresBackup, "Put it into force?"); err != nil {
 				return err
 			}
 			if file.keys != nil { // first, since the configuration starts the applications that read them

@@ -14,9 +14,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -77,7 +77,7 @@ func (m *member) vacant() error {
 	case err != nil:
 		return exit.Errorf(exit.Config, "%w", err)
 	}
-	return exit.Refuse(exit.Exists, hazard.AlreadyMember, "this machine is node %s of cluster %s already: 'crm cluster leave' first, or 'crm cluster leave -F' if it never got in", id.Node(), id.ClusterName())
+	return exit.Refuse(exit.Exists, clicodes.AlreadyMember, "this machine is node %s of cluster %s already: 'crm cluster leave' first, or 'crm cluster leave -F' if it never got in", id.Node(), id.ClusterName())
 }
 
 // writable makes the state folder, and says what is wrong when that fails.
@@ -148,7 +148,7 @@ func clusterInit(ctx context.Context, a *console.App, name string, m *member) er
 		return err
 	}
 	if node, at := daemon.StillThere(ctx, m.stateDir, name); node != "" && !a.Force {
-		return exit.Refuse(exit.Unsafe, hazard.ClusterExists, "this machine has left cluster %s, and node %s of it answers at %s: to return, see 'crm cluster token' there (-F makes it all the same)", name, node, at)
+		return exit.Refuse(exit.Unsafe, clicodes.ClusterExists, "this machine has left cluster %s, and node %s of it answers at %s: to return, see 'crm cluster token' there (-F makes it all the same)", name, node, at)
 	}
 	if err := m.writable(); err != nil {
 		return err

@@ -13,9 +13,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -58,7 +58,7 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Name != c.Self && !m.Witness }) {
 		question = fmt.Sprintf("Node %s is the last one: cluster %s ends, and its configuration with it. Continue?", c.Self, c.Name)
 	}
-	if err := a.Confirm(hazard.MemberLeaves, question); err != nil {
+	if err := a.Confirm(clicodes.MemberLeaves, question); err != nil {
 		return err
 	}
 	return awaitLeaving(ctx, a, c.Self, a.API().Leave)
@@ -67,7 +67,7 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 // giveUp ends a membership without a majority, by the daemon.
 func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if !a.Force {
-		return exit.Refuse(exit.NoQuorum, hazard.LeaveUnagreed, "node %s has no contact with a majority of cluster %s, which would have to let it go; if that is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
+		return exit.Refuse(exit.NoQuorum, clicodes.LeaveUnagreed, "node %s has no contact with a majority of cluster %s, which would have to let it go; if that is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
 	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
@@ -85,7 +85,7 @@ func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 // confirmGivingUp says what it means that the other members are not told, and asks.
 func confirmGivingUp(a *console.App, node, cluster string) error {
 	a.Note("If other nodes of %s are running, they still count %s as a member and may fence this machine. Run on one of them: crm cluster remove %s", cluster, node, node)
-	return a.Confirm(hazard.LeaveUnagreed, fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
+	return a.Confirm(clicodes.LeaveUnagreed, fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
 }
 
 // abandon sets the files of a node aside whose daemon does not run. silence is the
@@ -102,7 +102,7 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	case err != nil:
 		return &exit.Error{Code: placeCode(err), Err: err}
 	case !a.Force:
-		return exit.Refuse(exit.NotConnected, hazard.LeaveUnagreed, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'); if the cluster is gone, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.NotConnected, clicodes.LeaveUnagreed, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'); if the cluster is gone, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
 	}
 	left, err := daemon.LeftRunning(runDir)
 	if err != nil {
@@ -116,7 +116,7 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	}
 	if err := daemon.Abandon(stateDir); err != nil {
 		if errors.Is(err, daemon.ErrRuns) {
-			return exit.Refuse(exit.Unsafe, hazard.LeaveUnagreed, "%w, but does not answer at %s: name its socket with --socket, or stop it first", err, a.Socket)
+			return exit.Refuse(exit.Unsafe, clicodes.LeaveUnagreed, "%w, but does not answer at %s: name its socket with --socket, or stop it first", err, a.Socket)
 		}
 		return &exit.Error{Code: placeCode(err), Err: err}
 	}

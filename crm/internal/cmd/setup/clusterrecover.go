@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -64,14 +64,14 @@ func whoIsOff(a *console.App, off []string, r *api.Recovery) ([]string, error) {
 	names := r.Names()
 	if len(off) == 0 && len(names) > 0 {
 		if !a.Interactive {
-			return nil, exit.Refuse(exit.Usage, hazard.MinorityRecovery, "this needs the names of all other nodes, which must be off: --off %s", strings.Join(names, ","))
+			return nil, exit.Refuse(exit.Usage, clicodes.MinorityRecovery, "this needs the names of all other nodes, which must be off: --off %s", strings.Join(names, ","))
 		}
-		answer, err := a.Question(hazard.MinorityRecovery, "Which of them are without power, seen with your own eyes? Type their names: ")
+		answer, err := a.Question(clicodes.MinorityRecovery, "Which of them are without power, seen with your own eyes? Type their names: ")
 		if err != nil {
 			return nil, err
 		}
 		off = strings.FieldsFunc(answer, func(r rune) bool { return r == ' ' || r == ',' || r == '\n' })
-	} else if err := a.Confirm(hazard.MinorityRecovery, fmt.Sprintf("Node %s goes on alone. Continue?", r.Node)); err != nil {
+	} else if err := a.Confirm(clicodes.MinorityRecovery, fmt.Sprintf("Node %s goes on alone. Continue?", r.Node)); err != nil {
 		return nil, err
 	}
 	for _, name := range off {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
@@ -55,7 +55,7 @@ func stopCluster(ctx context.Context, a *console.App) error {
 		return err
 	}
 	a.Tell(dry.Findings...)
-	if err := a.Confirm(hazard.StopsCluster, "All services stop, and the daemons of all nodes end. Continue?"); err != nil {
+	if err := a.Confirm(clicodes.StopsCluster, "All services stop, and the daemons of all nodes end. Continue?"); err != nil {
 		return err
 	}
 	wait := ctx
@@ -122,7 +122,7 @@ func stopNode(ctx context.Context, a *console.App) error {
 	if err != nil {
 		return err
 	}
-	if err := a.Confirm(hazard.StopsCluster, "The services of "+c.Self+" move away or stop, and its daemon ends. Continue?"); err != nil {
+	if err := a.Confirm(clicodes.StopsCluster, "The services of "+c.Self+" move away or stop, and its daemon ends. Continue?"); err != nil {
 		return err
 	}
 	conn, err := systemd.NewSystemConnectionContext(ctx)

@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/agents/registry"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 )
 
@@ -149,7 +149,7 @@ distribution. 'crm sbd list' shows the former. A test leaves a line in the log t
 				return exit.Errorf(exit.Failure, "this machine's name: %w", err)
 			}
 			if kind != sbd.Test && kind != sbd.Clear {
-				if err := app.Confirm(hazard.FencesNode, fmt.Sprintf("Node %s will obey %q at once, and what it runs ends with it. Continue?", args[0], kind)); err != nil {
+				if err := app.Confirm(clicodes.FencesNode, fmt.Sprintf("Node %s will obey %q at once, and what it runs ends with it. Continue?", args[0], kind)); err != nil {
 					return err
 				}
 			}
@@ -199,12 +199,12 @@ refused without -F.`,
 			return err
 		}
 		if len(uses) > 0 && !app.Force {
-			return exit.Refuse(exit.Unsafe, hazard.OverwritesDisk, "%s: slots would destroy what is there, so no disk was written (-F overwrites it all the same)", strings.Join(uses, "; "))
+			return exit.Refuse(exit.Unsafe, clicodes.OverwritesDisk, "%s: slots would destroy what is there, so no disk was written (-F overwrites it all the same)", strings.Join(uses, "; "))
 		}
 		for _, use := range uses {
 			app.Note("warning: %s", use)
 		}
-		if err := app.Confirm(hazard.OverwritesDisk, "The beginning of "+strings.Join(args, ", ")+" will be overwritten. Continue?"); err != nil {
+		if err := app.Confirm(clicodes.OverwritesDisk, "The beginning of "+strings.Join(args, ", ")+" will be overwritten. Continue?"); err != nil {
 			return err
 		}
 		for _, d := range set {

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
@@ -99,7 +99,7 @@ func requireIdle(ctx context.Context, a *console.App) error {
 		running, err = daemon.LeftRunning(console.RunDir())
 	}
 	if err == nil && len(running) > 0 {
-		return exit.Refuse(exit.Unsafe, hazard.ResourcesRunning, "resources run on this node: %s", strings.Join(running, ", "))
+		return exit.Refuse(exit.Unsafe, clicodes.ResourcesRunning, "resources run on this node: %s", strings.Join(running, ", "))
 	}
 	return err
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/collector"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/witness"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/packaging"
@@ -63,7 +63,7 @@ the unit holdfast-witness.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			collector.Start()
+			gctune.Start()
 			if cmd.Flags().Changed("socket") {
 				cfg.Socket = app.Socket
 			}
@@ -107,7 +107,7 @@ func witnessJoin(a *console.App, cmd *cobra.Command, args []string, m *member) e
 		return err
 	}
 	if id, err := identity.Load(m.stateDir); err == nil && token.Admits(id) && !a.Force {
-		return exit.Refuse(exit.Unsafe, hazard.AlreadyMember, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.Unsafe, clicodes.AlreadyMember, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), joinLimit)
 	defer cancel()
@@ -179,7 +179,7 @@ cluster that does not answer any more.`,
 		Args:              console.Takes(1, 1, "a cluster"),
 		ValidArgsFunction: console.CompleteOne(completeVotes(app)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := app.Confirm(hazard.MemberLeaves, "Cluster "+args[0]+" loses its witness. Continue?"); err != nil {
+			if err := app.Confirm(clicodes.MemberLeaves, "Cluster "+args[0]+" loses its witness. Continue?"); err != nil {
 				return err
 			}
 			client := witnessAPI(app, cmd)

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -107,7 +107,7 @@ func reviewOthers(ctx context.Context, a *console.App, names []string, plans []*
 		return len(p.Resets) > 0 || p.ExposedText() != "" || doubts && len(p.Doubts) > 0
 	})
 	if len(others) > 0 {
-		q.summary, q.always, q.why = "This also affects:\n  "+strings.Join(others, "\n  "), true, hazard.AffectsOthers
+		q.summary, q.always, q.why = "This also affects:\n  "+strings.Join(others, "\n  "), true, clicodes.AffectsOthers
 	}
 	return review(a, q)
 }
@@ -123,7 +123,7 @@ func RefuseOthers(ctx context.Context, a *console.App, names []string) error {
 		return err
 	}
 	if len(others) > 0 {
-		return exit.Refuse(exit.Unsafe, hazard.AffectsOthers, "stopping %s is not safe: %s", strings.Join(names, ", "), strings.Join(others, "; "))
+		return exit.Refuse(exit.Unsafe, clicodes.AffectsOthers, "stopping %s is not safe: %s", strings.Join(names, ", "), strings.Join(others, "; "))
 	}
 	return nil
 }

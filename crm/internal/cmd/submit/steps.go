@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // ReviewSteps shows what a command of several changes will do, and asks once.
 func ReviewSteps(a *console.App, lines []string, found finding.List, disturbs bool) error {
-	return review(a, question{summary: strings.Join(lines, "\n"), found: found, always: disturbs || a.Interactive, why: hazard.AffectsOthers})
+	return review(a, question{summary: strings.Join(lines, "\n"), found: found, always: disturbs || a.Interactive, why: clicodes.AffectsOthers})
 }
 
 // AwaitStep follows one of several changes. It prints the operations as text, but neither JSON nor a last line.

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -227,7 +227,7 @@ existing file is replaced only with -F.`,
 					return err
 				}
 				if err := lab.Copy(cmd.Context(), from, to); errors.Is(err, fs.ErrExist) {
-					return exit.Refuse(exit.Exists, hazard.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
+					return exit.Refuse(exit.Exists, clicodes.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
 				} else if err != nil {
 					return exit.Errorf(exit.CannotCreate, "copy %s to %s: %w", arg, args[last], err)
 				}

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/errand"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/atomicfile"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/place"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/internal/linediff"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -71,8 +71,8 @@ func (n Node) ReplacedPath(path string) string {
 
 // Sums cover mode and owner only as far as the block sets them.
 func (d *disk) Sums() (want, have string, err error) {
-	unset := place.Access{UID: -1, GID: -1}
-	wanted, err := unset.With(place.Mode(d.Mode), d.Owner)
+	unset := atomicfile.Access{UID: -1, GID: -1}
+	wanted, err := unset.With(atomicfile.Mode(d.Mode), d.Owner)
 	if err != nil {
 		return "", "", err
 	}
@@ -94,8 +94,8 @@ func (d *disk) Sums() (want, have string, err error) {
 }
 
 // read returns the file in place. One that is too large to be right is cut.
-func (d *disk) read() ([]byte, place.Access, error) {
-	f, access, err := place.Open(d.Path)
+func (d *disk) read() ([]byte, atomicfile.Access, error) {
+	f, access, err := atomicfile.Open(d.Path)
 	if err != nil {
 		return nil, access, err
 	}
@@ -108,7 +108,7 @@ func (d *disk) read() ([]byte, place.Access, error) {
 }
 
 func (d *disk) Stage() (file.Staged, error) {
-	staged, err := place.Stage(d.Path, bytes.NewReader(d.content), place.Mode(d.Mode), d.Owner)
+	staged, err := atomicfile.Stage(d.Path, bytes.NewReader(d.content), atomicfile.Mode(d.Mode), d.Owner)
 	if err != nil || d.Check == "" {
 		return staged, err
 	}
@@ -121,7 +121,7 @@ func (d *disk) Stage() (file.Staged, error) {
 
 // run runs a line of the block on a file. What it prints names the file's place, since a staged name is random.
 func (d *disk) run(line, path string, limit time.Duration) error {
-	output, err := errand.RunLine(d.ctx, d.Name, d.StateDir, line, path, limit)
+	output, err := remoteexec.RunLine(d.ctx, d.Name, d.StateDir, line, path, limit)
 	if output = strings.TrimSpace(strings.ReplaceAll(output, path, d.Path)); err != nil && output != "" {
 		return fmt.Errorf("%w: %s", err, output)
 	}
@@ -129,7 +129,7 @@ func (d *disk) run(line, path string, limit time.Duration) error {
 }
 
 func (d *disk) SetAside() error {
-	f, _, err := place.Open(d.Path)
+	f, _, err := atomicfile.Open(d.Path)
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (d *disk) SetAside() error {
 	if _, err := os.Lstat(aside); err == nil { // the first one, mostly the package's, stays for good
 		aside += ".last"
 	}
-	return place.Write(aside, f, 0o600, "")
+	return atomicfile.Write(aside, f, 0o600, "")
 }
 
 func (d *disk) Record() file.Record { return d.record }
@@ -147,7 +147,7 @@ func (d *disk) Record() file.Record { return d.record }
 func (d *disk) Save(r file.Record) error {
 	text, err := json.Marshal(r)
 	if err = errors.Join(err, d.ctx.Err()); err == nil {
-		err = place.Write(d.recordPath(d.Path), bytes.NewReader(text), 0o600, "")
+		err = atomicfile.Write(d.recordPath(d.Path), bytes.NewReader(text), 0o600, "")
 	}
 	if err == nil {
 		d.record = r
@@ -164,7 +164,7 @@ func (d *disk) discreet(err error) error {
 	if err == nil {
 		return nil
 	}
-	if own, is := errors.AsType[*place.Error](err); is && own.Path == d.Path {
+	if own, is := errors.AsType[*atomicfile.Error](err); is && own.Path == d.Path {
 		err = own.Err
 	}
 	return errors.New(plain.Line(plain.OneLine(d.hide(err.Error())), 600))
@@ -198,7 +198,7 @@ func (n Node) Compare(ctx context.Context, spec file.Spec, facts file.Facts) (di
 	if err != nil {
 		return "", nil, d.discreet(err)
 	}
-	if wanted, _ := is.With(place.Mode(d.Mode), d.Owner); wanted != is { // a missing owner is a fault of its own
+	if wanted, _ := is.With(atomicfile.Mode(d.Mode), d.Owner); wanted != is { // a missing owner is a fault of its own
 		difference = fmt.Sprintf("mode and owner are %v, not %v\n", is, wanted)
 	}
 	switch {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/place"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/atomicfile"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -43,7 +43,7 @@ func (n Node) Offer(id string, value []byte) error {
 	if !valueID().MatchString(id) || len(value) > MaxSecret {
 		return errors.New("that is no value of a secret")
 	}
-	return place.Write(n.carried(id), bytes.NewReader(value), 0o600, "")
+	return atomicfile.Write(n.carried(id), bytes.NewReader(value), 0o600, "")
 }
 
 // Value is one that was offered.
@@ -71,7 +71,7 @@ func (p *Pass) keepSecrets(ctx context.Context) {
 		}
 	}
 	if text, _ := json.Marshal(ids); !maps.Equal(ids, before) { // it has only strings
-		_ = place.Write(p.carried(installedFile), bytes.NewReader(text), 0o600, "") // else the next pass copies them again
+		_ = atomicfile.Write(p.carried(installedFile), bytes.NewReader(text), 0o600, "") // else the next pass copies them again
 	}
 	values, _ := os.ReadDir(p.carried(""))
 	current, former := slices.Collect(maps.Values(ids)), slices.Collect(maps.Values(before))
@@ -104,7 +104,7 @@ func (p *Pass) keepSecret(ctx context.Context, name, installed string) error {
 	if _, missing := os.Stat(p.secretPath(name)); err != nil || installed == id && missing == nil {
 		return err
 	}
-	return place.Write(p.secretPath(name), bytes.NewReader(value), 0o600, "")
+	return atomicfile.Write(p.secretPath(name), bytes.NewReader(value), 0o600, "")
 }
 
 // What a node has of a secret.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -73,9 +73,9 @@ type Turn struct {
 	Tried  bool           `json:"tried,omitempty"`   // the command or reboot was ordered at some time
 
 	// The latest order to the node, for Asking or Running. It holds for one boot.
-	Token uint64   `json:"token,omitempty"`
-	Boot  uint64   `json:"boot,omitempty"`
-	End   book.End `json:"end,omitzero"`
+	Token uint64       `json:"token,omitempty"`
+	Boot  uint64       `json:"boot,omitempty"`
+	End   jobstate.End `json:"end,omitzero"`
 }
 
 // Ordered says whether the node owes the answer to an order, as long as it is in that boot.

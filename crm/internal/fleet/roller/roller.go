@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -165,7 +165,7 @@ func (l *look) unless(why string, to roll.Step, nodes ...string) state.StepRoll 
 
 func asked(t roll.Turn, n *state.Node) state.StepRoll {
 	switch {
-	case t.End.Result == book.OK:
+	case t.End.Result == jobstate.OK:
 		return advance(roll.Unneeded, t.Node)
 	case t.Needs == t.Boot || n.Boot != t.Boot || n.Phase != state.PhaseMember:
 		return advance(roll.Queued, t.Node)
@@ -177,7 +177,7 @@ func asked(t roll.Turn, n *state.Node) state.StepRoll {
 
 func ran(t roll.Turn, n *state.Node) state.StepRoll {
 	switch {
-	case t.End.Result == book.OK:
+	case t.End.Result == jobstate.OK:
 		return advance(roll.Returning, t.Node)
 	case t.End.Result != "":
 		return fail("the command has failed on "+t.Node+": "+t.End.Why, t.Node)
@@ -192,14 +192,14 @@ func (l *look) rebooted(t roll.Turn, n *state.Node) state.StepRoll {
 	switch {
 	case n.Boot != t.Boot:
 		return advance(roll.Returning, t.Node)
-	case t.End.Result == book.Unstartable || t.End.Result == book.Failed && t.End.Code < 128: // not by a signal
+	case t.End.Result == jobstate.Unstartable || t.End.Result == jobstate.Failed && t.End.Code < 128: // not by a signal
 		return fail(t.Node+" does not reboot: "+ending(t.End), t.Node)
 	}
 	return l.unless(t.Node+" has not joined in a new boot", roll.Returning, t.Node)
 }
 
 // ending is for Holdfast's own commands, whose output everybody may read.
-func ending(e book.End) string { return cmp.Or(plain.LastLines(e.Tail, 1), e.Why) }
+func ending(e jobstate.End) string { return cmp.Or(plain.LastLines(e.Tail, 1), e.Why) }
 
 // settle ends a wave that has been well for the settle time. The nodes are asked at its beginning and end;
 // in between, their monitors report.

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -60,9 +60,9 @@ func (b *bench) want(step roll.Step, nodes ...string) {
 	}
 }
 
-func (b *bench) ends(node string, result book.Result) {
+func (b *bench) ends(node string, result jobstate.Result) {
 	b.t.Helper()
-	b.do(state.Command{ReportRoll: &state.ReportRoll{Report: book.Report{Node: node, Incarnation: 1, Token: b.st.Roll.Turn(node).Token, End: book.End{Result: result}}}})
+	b.do(state.Command{ReportRoll: &state.ReportRoll{Report: jobstate.Report{Node: node, Incarnation: 1, Token: b.st.Roll.Turn(node).Token, End: jobstate.End{Result: result}}}})
 }
 
 var upgrade = roll.Spec{Command: []string{"upgrade"}, Drain: true, Settle: 30 * time.Second}
@@ -70,7 +70,7 @@ var upgrade = roll.Spec{Command: []string{"upgrade"}, Drain: true, Settle: 30 * 
 func TestANewLeaderSettlesAnew(t *testing.T) {
 	b := newBench(t, upgrade, "n1", "n2", "n3")
 	b.after(0)
-	b.ends("n2", book.OK)
+	b.ends("n2", jobstate.OK)
 	b.after(29 * time.Second)
 	b.roller, b.Cluster.Leader = Roller{}, "n3"
 	b.after(29 * time.Second)
@@ -110,7 +110,7 @@ func TestARebootHasATimeAndALimit(t *testing.T) {
 	b.after(59 * time.Second)
 	b.want(roll.Running)
 	b.after(time.Second)
-	b.ends("n2", book.OK)
+	b.ends("n2", jobstate.OK)
 	if b.after(Limit); b.st.Roll.Stopped != "" {
 		t.Fatal(b.st.Roll.Stopped)
 	}
@@ -123,7 +123,7 @@ func TestAStoppedRollGivesItsNodeBack(t *testing.T) {
 	b := newBench(t, upgrade, "n1", "n2", "n3")
 	b.after(0)
 	b.do(state.Command{Lost: &state.Lost{Node: "n3", Boot: 1}})
-	b.ends("n2", book.OK)
+	b.ends("n2", jobstate.OK)
 	b.after(time.Hour)
 	if b.want(roll.Queued, "n1", "n3"); b.st.Roll.Stopped == "" || b.st.InStandby("n2") {
 		t.Errorf("it has not stopped, or keeps n2 from the recovery: %+v", b.st.Roll)
@@ -136,7 +136,7 @@ func TestAnOperatorTakesTheStandbyOver(t *testing.T) {
 		t.Error("the roll's standby is missing, or in a backup")
 	}
 	b.do(state.Command{SetNode: &state.SetNode{Node: "n2", Standby: new(true)}})
-	b.ends("n2", book.OK)
+	b.ends("n2", jobstate.OK)
 	b.after(time.Minute)
 	if b.want(roll.Done, "n2"); !b.st.InStandby("n2") {
 		t.Error("the roll has ended an operator's standby")
@@ -144,7 +144,7 @@ func TestAnOperatorTakesTheStandbyOver(t *testing.T) {
 }
 
 func TestOnlyWhatNeverBeganRunsAgain(t *testing.T) {
-	for result, step := range map[book.Result]roll.Step{book.Unstartable: roll.Running, book.Failed: roll.Checking, book.Interrupted: roll.Checking} {
+	for result, step := range map[jobstate.Result]roll.Step{jobstate.Unstartable: roll.Running, jobstate.Failed: roll.Checking, jobstate.Interrupted: roll.Checking} {
 		b := newBench(t, upgrade, "n1", "n2", "n3")
 		b.after(0)
 		b.ends("n2", result)

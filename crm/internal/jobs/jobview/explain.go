@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -18,7 +18,7 @@ import (
 const maxReasons = 10
 
 // Explain adds what each node is to a job, and why its open runs are where they are.
-func Explain(out *apitypes.JobDetails, s *state.State, j *book.Job, plan *policy.Plan, now time.Time) {
+func Explain(out *apitypes.JobDetails, s *state.State, j *jobstate.Job, plan *policy.Plan, now time.Time) {
 	places := scheduler.Places(j.Spec, s, plan)
 	for _, p := range places {
 		out.Nodes = append(out.Nodes, apitypes.JobPlace{Node: p.Node, Score: p.Score, Closed: p.Closed})
@@ -26,7 +26,7 @@ func Explain(out *apitypes.JobDetails, s *state.State, j *book.Job, plan *policy
 	for _, r := range slices.Concat(j.Active, j.Waiting[:min(len(j.Waiting), 1)]) {
 		parts := r.Parts
 		if len(parts) == 0 {
-			parts = []book.Part{{}}
+			parts = []jobstate.Part{{}}
 		}
 		for i, p := range parts {
 			name := fmt.Sprintf("run %d", r.ID)
@@ -44,7 +44,7 @@ func Explain(out *apitypes.JobDetails, s *state.State, j *book.Job, plan *policy
 }
 
 // standing says what an open part does, or waits for.
-func standing(s *state.State, j *book.Job, r *book.Run, p *book.Part, places []scheduler.Place, now time.Time) string {
+func standing(s *state.State, j *jobstate.Job, r *jobstate.Run, p *jobstate.Part, places []scheduler.Place, now time.Time) string {
 	_, paused := s.Paused(j.Name, now)
 	switch a := p.Latest(); {
 	case p.Running() && s.Nodes[a.Node] != nil && s.Nodes[a.Node].Phase == state.PhaseLost:
@@ -53,7 +53,7 @@ func standing(s *state.State, j *book.Job, r *book.Run, p *book.Part, places []s
 		return fmt.Sprintf("is being ended on %s: %s", a.Node, a.Halt)
 	case p.Running():
 		return fmt.Sprintf("runs on %s, in attempt %d", a.Node, a.Number)
-	case paused && r.Cause != book.ByHand:
+	case paused && r.Cause != jobstate.ByHand:
 		return "waits: the job is paused"
 	case p.Due > now.UnixMilli():
 		return fmt.Sprintf("has failed (%s), and is tried again in %v", a.Why, time.UnixMilli(p.Due).Sub(now).Round(time.Second))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -26,7 +26,7 @@ func List(s *state.State, now time.Time) (out []apitypes.Job) {
 }
 
 // Next is a job's next firing, or zero. Reading a schedule takes too long for each status.
-func Next(j *book.Job, now time.Time) time.Time {
+func Next(j *jobstate.Job, now time.Time) time.Time {
 	table, err := scheduler.ScheduleOf(j.Spec)
 	if j.Removed || err != nil {
 		return time.Time{}
@@ -37,7 +37,7 @@ func Next(j *book.Job, now time.Time) time.Time {
 	return table.Next(now.In(table.Zone))
 }
 
-func summary(s *state.State, j *book.Job, now time.Time) apitypes.Job {
+func summary(s *state.State, j *jobstate.Job, now time.Time) apitypes.Job {
 	out := apitypes.Job{
 		Name: j.Name, Description: j.Description, Schedule: j.Schedule, After: j.After, Removed: j.Removed,
 		Waiting: len(j.Waiting), Active: len(j.Active), LastOK: lookup.Time(j.LastOK),
@@ -57,7 +57,7 @@ func summary(s *state.State, j *book.Job, now time.Time) apitypes.Job {
 	}
 	out.Lost = lists.Filter(out.Running, func(node string) bool { return s.Nodes[node] != nil && s.Nodes[node].Phase == state.PhaseLost })
 	for _, r := range slices.Backward(j.Records) {
-		if r.Result != book.Skipped {
+		if r.Result != jobstate.Skipped {
 			out.Last = new(Run(j, r, now, false))
 			out.Last.Attempts = nil
 			break
@@ -67,7 +67,7 @@ func summary(s *state.State, j *book.Job, now time.Time) apitypes.Job {
 }
 
 // Run tells of a run. Its key and arguments are for those who may operate the job.
-func Run(j *book.Job, r *book.Run, now time.Time, operates bool) apitypes.Run {
+func Run(j *jobstate.Job, r *jobstate.Run, now time.Time, operates bool) apitypes.Run {
 	deciding := r.Deciding()
 	out := apitypes.Run{
 		Job: j.Name, ID: r.ID, Cause: string(r.Cause), By: r.By, Due: lookup.Time(max(r.Due, 1000*r.Last)),
@@ -104,13 +104,13 @@ func Run(j *book.Job, r *book.Run, now time.Time, operates bool) apitypes.Run {
 }
 
 // Details has up to limit runs: the active ones, the head of the queue, and the latest records.
-func Details(s *state.State, j *book.Job, now time.Time, limit int, operates bool) *apitypes.JobDetails {
+func Details(s *state.State, j *jobstate.Job, now time.Time, limit int, operates bool) *apitypes.JobDetails {
 	out := &apitypes.JobDetails{Job: summary(s, j, now), Runs: []apitypes.Run{}}
 	out.Next = Next(j, now)
 	records := min(len(j.Records), max(limit-len(j.Active)-len(j.Waiting), limit/2))
 	runs := slices.Concat(j.Records[len(j.Records)-records:], j.Active)
 	runs = append(runs, j.Waiting[:min(len(j.Waiting), max(limit-len(runs), 1))]...)
-	slices.SortFunc(runs, func(a, b *book.Run) int { return cmp.Compare(b.ID, a.ID) })
+	slices.SortFunc(runs, func(a, b *jobstate.Run) int { return cmp.Compare(b.ID, a.ID) })
 	for _, r := range runs {
 		out.Runs = append(out.Runs, Run(j, r, now, operates))
 	}

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -96,18 +96,18 @@ func (r *Runner) see(a *attempt, d *Task) {
 }
 
 // carryOut starts the attempt unless its file says that it was, and returns when it has no process.
-func (r *Runner) carryOut(a *attempt, d *Task) (book.End, error) {
+func (r *Runner) carryOut(a *attempt, d *Task) (jobstate.End, error) {
 	_ = os.MkdirAll(r.RunDir, 0o700) // the next step says what is wrong
 	file, err := openNotes(r.path(a.token))
 	if err != nil {
 		if _, absent := os.Stat(r.path(a.token)); errors.Is(absent, os.ErrNotExist) {
 			return unstartable(err), nil
 		}
-		return book.End{}, err
+		return jobstate.End{}, err
 	}
 	defer file.Close()
 	if err := r.await(a, file, nil); err != nil {
-		return book.End{}, err
+		return jobstate.End{}, err
 	}
 	if readNotes(file).PID == 0 && d != nil && a.halted.Err() == nil {
 		exited, err := r.launch(file, *d)
@@ -115,18 +115,18 @@ func (r *Runner) carryOut(a *attempt, d *Task) (book.End, error) {
 			return unstartable(err), nil
 		}
 		if err := r.await(a, file, exited); err != nil {
-			return book.End{}, err
+			return jobstate.End{}, err
 		}
 	}
 	switch n := readNotes(file); {
 	case n.End != nil:
 		return *n.End, nil
 	case n.PID != 0:
-		return book.End{Result: book.Failed, Code: 137, Why: "its supervisor was killed"}, r.family(a.token).End(r.life, syscall.SIGTERM, Grace)
+		return jobstate.End{Result: jobstate.Failed, Code: 137, Why: "its supervisor was killed"}, r.family(a.token).End(r.life, syscall.SIGTERM, Grace)
 	case a.halted.Err() == nil && d != nil:
 		return unstartable(errors.New("its supervisor has ended before the command began")), nil
 	}
-	return book.End{Result: book.Interrupted, Why: cmp.Or(context.Cause(a.halted), errors.New("it has not begun")).Error()}, nil
+	return jobstate.End{Result: jobstate.Interrupted, Why: cmp.Or(context.Cause(a.halted), errors.New("it has not begun")).Error()}, nil
 }
 
 // await returns when no supervisor has the file. For a child of this daemon exited tells that; for another, the lock.

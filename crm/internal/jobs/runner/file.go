@@ -7,16 +7,16 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // notes are what an attempt's file says. Each line is a JSON object that adds some of the fields.
 type notes struct {
-	PID  int       `json:"pid,omitempty"` // of the supervisor, before it starts the command
-	Born uint64    `json:"born,omitempty"`
-	Halt string    `json:"halt,omitempty"` // from the daemon: why the command has to end
-	End  *book.End `json:"end,omitempty"`
+	PID  int           `json:"pid,omitempty"` // of the supervisor, before it starts the command
+	Born uint64        `json:"born,omitempty"`
+	Halt string        `json:"halt,omitempty"` // from the daemon: why the command has to end
+	End  *jobstate.End `json:"end,omitempty"`
 }
 
 func (n notes) supervisor() proc.Stat { return proc.Stat{PID: n.PID, Born: n.Born} }

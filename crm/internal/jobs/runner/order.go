@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -33,7 +33,7 @@ var ownVariable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompi
 // orderFor makes the command line and environment of an attempt.
 //
 // Invariant: submitted arguments are words of their own, in which nothing is replaced. A shell gets them as $1, $2, …
-func (r *Runner) orderFor(d book.Duty) (Order, error) {
+func (r *Runner) orderFor(d jobstate.Duty) (Order, error) {
 	j := d.Job
 	o := Order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout}
 	for _, name := range mapkeys.Sorted(j.Environment) {
@@ -48,7 +48,7 @@ func (r *Runner) orderFor(d book.Duty) (Order, error) {
 		o.Environment = append(o.Environment, name+"="+value)
 	}
 	own := variablesOf(d)
-	for _, name := range book.Variables {
+	for _, name := range jobstate.Variables {
 		o.Environment = append(o.Environment, name+"="+own[name])
 	}
 	if j.Shell != "" {
@@ -74,7 +74,7 @@ func Expand(words []string, own map[string]string) (out []string) {
 	return out
 }
 
-func variablesOf(d book.Duty) map[string]string {
+func variablesOf(d jobstate.Duty) map[string]string {
 	nominal := time.UnixMilli(d.Run.Due).UTC().Format(time.RFC3339)
 	return map[string]string{
 		"HOLDFAST_JOB": d.Job.Name, "HOLDFAST_RUN": fmt.Sprint(d.Run.ID), "HOLDFAST_ATTEMPT": strconv.Itoa(d.Number), "HOLDFAST_NOMINAL": nominal,

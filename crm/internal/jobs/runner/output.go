@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -59,8 +59,8 @@ func (o *output) open(user *syscall.Credential) (pipe *os.File, err error) {
 
 // Write implements io.Writer.
 func (o *output) Write(b []byte) (int, error) {
-	o.tail = append(o.tail, b[max(len(b)-2*book.MaxTail, 0):]...)
-	o.tail = slices.Delete(o.tail, 0, max(len(o.tail)-2*book.MaxTail, 0))
+	o.tail = append(o.tail, b[max(len(b)-2*jobstate.MaxTail, 0):]...)
+	o.tail = slices.Delete(o.tail, 0, max(len(o.tail)-2*jobstate.MaxTail, 0))
 	for rest := b; len(rest) > 0; {
 		if n := o.bytes / segment; o.bytes%segment == 0 {
 			_ = o.file.Close()
@@ -84,8 +84,8 @@ func (o *output) finish(secrets []string) (bytes int64, tail string) {
 	for _, s := range secrets {
 		tail = strings.ReplaceAll(tail, s, secretive.Hidden)
 	}
-	if len(tail) > book.MaxTail {
-		tail = tail[len(tail)-book.MaxTail:]
+	if len(tail) > jobstate.MaxTail {
+		tail = tail[len(tail)-jobstate.MaxTail:]
 		if _, whole, _ := strings.Cut(tail, "\n"); whole != "" {
 			tail = whole
 		}
@@ -133,7 +133,7 @@ func Read(dir string, token uint64, offset int64) (data []byte, from int64) {
 }
 
 // unrecorded tells the attempts of which a book has no record any more. It reads the book only when it is asked.
-func unrecorded(b book.Book) func(token uint64) bool {
+func unrecorded(b jobstate.Book) func(token uint64) bool {
 	recorded := sync.OnceValue(func() map[uint64]bool {
 		tokens := map[uint64]bool{}
 		for _, j := range b.Jobs {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 )
 
 // Config is what a runner needs of its daemon.
@@ -19,7 +19,7 @@ type Config struct {
 	RunDir    string // for the attempts' files; it is empty after a boot
 	OutputDir string
 	Secret    func(name string) (string, error)
-	Report    func(ctx context.Context, token uint64, end book.End) // returns when the log has answered
+	Report    func(ctx context.Context, token uint64, end jobstate.End) // returns when the log has answered
 	Log       hclog.Logger
 }
 
@@ -65,7 +65,7 @@ type Task struct {
 }
 
 // Sync is Carry for the attempts of a book.
-func (r *Runner) Sync(b book.Book, boot uint64) {
+func (r *Runner) Sync(b jobstate.Book, boot uint64) {
 	var tasks []Task
 	for _, d := range b.On(r.Node) {
 		if d.Boot == boot {
@@ -131,7 +131,7 @@ func (r *Runner) EndAll(ctx context.Context, why string) bool {
 
 // EndEarlier precedes the join of a new boot, which makes the attempts of earlier ones count as over. A lost
 // run-time folder counts as a boot too, and then their commands still run.
-func (r *Runner) EndEarlier(ctx context.Context, b book.Book, boot uint64) error {
+func (r *Runner) EndEarlier(ctx context.Context, b jobstate.Book, boot uint64) error {
 	for _, d := range b.On(r.Node) {
 		if d.Boot == boot {
 			continue

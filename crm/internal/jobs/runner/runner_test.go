@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
@@ -32,12 +32,12 @@ type node struct {
 	*Runner
 	t    *testing.T
 	dir  string
-	book book.Book
-	ends chan book.End
+	book jobstate.Book
+	ends chan jobstate.End
 }
 
-func newNode(t *testing.T, spec book.Spec, arguments ...string) *node {
-	n := &node{t: t, dir: t.TempDir(), ends: make(chan book.End, 1)}
+func newNode(t *testing.T, spec jobstate.Spec, arguments ...string) *node {
+	n := &node{t: t, dir: t.TempDir(), ends: make(chan jobstate.End, 1)}
 	if err := syscall.Mkfifo(n.dir+"/pipe", 0o666); err != nil {
 		t.Fatal(err)
 	}
@@ -45,11 +45,11 @@ func newNode(t *testing.T, spec book.Spec, arguments ...string) *node {
 		spec.Directory = n.dir
 	}
 	edit := n.book.Edit(1, 0)
-	edit.Configure([]book.Spec{spec})
-	if _, _, err := edit.Ask(book.Request{Job: "job", Arguments: arguments}, ""); err != nil {
+	edit.Configure([]jobstate.Spec{spec})
+	if _, _, err := edit.Ask(jobstate.Request{Job: "job", Arguments: arguments}, ""); err != nil {
 		t.Fatal(err)
 	}
-	edit.Take(book.Step{Do: book.Start, Job: "job", Run: 1, Attempt: 1, Node: "n1", Boot: 1})
+	edit.Take(jobstate.Step{Do: jobstate.Start, Job: "job", Run: 1, Attempt: 1, Node: "n1", Boot: 1})
 	n.restart()
 	t.Cleanup(func() { n.Close() })
 	return n
@@ -62,7 +62,7 @@ func (n *node) restart() {
 	}
 	n.Runner = New(Config{
 		Node: "n1", RunDir: n.dir + "/run", OutputDir: n.dir + "/output", Log: hclog.NewNullLogger(),
-		Report: func(_ context.Context, _ uint64, end book.End) { n.ends <- end },
+		Report: func(_ context.Context, _ uint64, end jobstate.End) { n.ends <- end },
 		Secret: func(name string) (string, error) {
 			if name != "known" {
 				return "", errors.New("no such secret")
@@ -80,7 +80,7 @@ func (n *node) meet() {
 	}
 }
 
-func (n *node) expect(want string) book.End {
+func (n *node) expect(want string) jobstate.End {
 	n.t.Helper()
 	end := <-n.ends
 	if got := fmt.Sprintf("%s %d %s: %s", end.Result, end.Code, end.Why, end.Tail); got != want {
@@ -97,30 +97,30 @@ func isOnly(some []proc.Stat, name string) bool {
 	return len(some) == 1 && (len(words) == 0 || words[0] == name)
 }
 
-func shell(command string) book.Spec { return book.Spec{Shell: "/bin/sh", Command: command} }
+func shell(command string) jobstate.Spec { return jobstate.Spec{Shell: "/bin/sh", Command: command} }
 
 func TestHowCommandsEnd(t *testing.T) {
-	secret := func(name string) book.Spec {
-		return book.Spec{Command: "printenv PASS", Environment: map[string]string{"PASS": secretref.Ref(name)}}
+	secret := func(name string) jobstate.Spec {
+		return jobstate.Spec{Command: "printenv PASS", Environment: map[string]string{"PASS": secretref.Ref(name)}}
 	}
 	for name, c := range map[string]struct {
-		spec      book.Spec
+		spec      jobstate.Spec
 		arguments []string
 		want      string
 	}{
-		"well":                 {book.Spec{Command: "echo $HOLDFAST_JOB/${HOLDFAST_RUN} '$HOME' $SHARD $SHARDS"}, nil, "ok 0 : job/1 $HOME 0 1\n"},
-		"arguments stay":       {book.Spec{Command: "printf [%s]"}, []string{"a b", "$SHARD", "$(id);", ""}, "ok 0 : [a b][$SHARD][$(id);][]"},
+		"well":                 {jobstate.Spec{Command: "echo $HOLDFAST_JOB/${HOLDFAST_RUN} '$HOME' $SHARD $SHARDS"}, nil, "ok 0 : job/1 $HOME 0 1\n"},
+		"arguments stay":       {jobstate.Spec{Command: "printf [%s]"}, []string{"a b", "$SHARD", "$(id);", ""}, "ok 0 : [a b][$SHARD][$(id);][]"},
 		"also with a shell":    {shell(`printf '[%s]' "$@"`), []string{"a b", "$(id);"}, "ok 0 : [a b][$(id);]"},
-		"with input":           {book.Spec{Command: "cat", Input: "one\n"}, nil, "ok 0 : one\n"},
+		"with input":           {jobstate.Spec{Command: "cat", Input: "one\n"}, nil, "ok 0 : one\n"},
 		"a code":               {shell("echo no >&2; exit 3"), nil, "failed 3 exit code 3: no\n"},
 		"its own group killed": {shell("kill -KILL 0"), nil, "failed 137 it was ended by SIGKILL: "},
-		"too slow":             {book.Spec{Command: "sleep 600", Timeout: time.Millisecond}, nil, "failed 143 it timed out after 1ms: "},
+		"too slow":             {jobstate.Spec{Command: "sleep 600", Timeout: time.Millisecond}, nil, "failed 143 it timed out after 1ms: "},
 		"forks away":           {shell("env -i setsid sleep 600 &"), nil, "ok 0 what it left in the background was ended (1 program): "},
 		"a secret":             {secret("known"), nil, "ok 0 : (hidden)\n"},
 		"no secret":            {secret("other"), nil, "unstartable 127 no such secret: "},
-		"no program":           {book.Spec{Command: "/no/such"}, nil, "unstartable 127 there is no program /no/such on this node, or not its interpreter: "},
-		"no directory":         {book.Spec{Command: "true", Directory: "/no/such"}, nil, "unstartable 127 there is no directory /no/such on this node: "},
-		"no user":              {book.Spec{Command: "true", User: "no-such"}, nil, `unstartable 127 user "no-such" does not exist on this node: `},
+		"no program":           {jobstate.Spec{Command: "/no/such"}, nil, "unstartable 127 there is no program /no/such on this node, or not its interpreter: "},
+		"no directory":         {jobstate.Spec{Command: "true", Directory: "/no/such"}, nil, "unstartable 127 there is no directory /no/such on this node: "},
+		"no user":              {jobstate.Spec{Command: "true", User: "no-such"}, nil, `unstartable 127 user "no-such" does not exist on this node: `},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -133,7 +133,7 @@ func TestAnotherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		testenv.Missing(t, "needs root")
 	}
-	newNode(t, book.Spec{Shell: "/bin/sh", Command: "id -un >/dev/stdout", User: "nobody"}).expect("ok 0 : nobody\n")
+	newNode(t, jobstate.Spec{Shell: "/bin/sh", Command: "id -un >/dev/stdout", User: "nobody"}).expect("ok 0 : nobody\n")
 }
 
 func TestADaemonsRestartEndsNothingAndStartsNothing(t *testing.T) {
@@ -159,7 +159,7 @@ func TestEndsFromOutside(t *testing.T) {
 			_, _ = n.book.Edit(2, 0).Stop("job", 0, "enough")
 			n.restart()
 		}, "interrupted 0 enough: "},
-		"given up": {func(n *node) { n.Sync(book.Book{}, 1) }, "interrupted 0 the cluster has given it up: "},
+		"given up": {func(n *node) { n.Sync(jobstate.Book{}, 1) }, "interrupted 0 the cluster has given it up: "},
 		"alone":    {func(n *node) { n.EndAll(n.t.Context(), "alone") }, "interrupted 0 alone: "},
 		"its supervisor killed": {func(n *node) {
 			file, _ := openNotes(n.path(1))
@@ -196,7 +196,7 @@ func TestMuchOutputKeepsItsBeginningAndEnd(t *testing.T) {
 	t.Logf("%d bytes in %d ms", end.Output, end.TookMS)
 	sweep(n.OutputDir, unrecorded(n.book))
 	kept, _ := filepath.Glob(n.OutputDir + "/*")
-	sweep(n.OutputDir, unrecorded(book.Book{Token: 1}))
+	sweep(n.OutputDir, unrecorded(jobstate.Book{Token: 1}))
 	if left, _ := filepath.Glob(n.OutputDir + "/*"); len(kept) != 10 || len(left) > 0 {
 		t.Errorf("with a record there are %d files, and without: %s", len(kept), strings.Join(left, " "))
 	}

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
@@ -44,7 +44,7 @@ func Supervise(in io.Reader) int {
 		return 1 // the daemon has died meanwhile, and the next one starts again
 	}
 	_ = os.WriteFile("/proc/self/comm", []byte(SupervisorName), 0)
-	end := book.End{Result: book.Interrupted, Why: readNotes(file).Halt}
+	end := jobstate.End{Result: jobstate.Interrupted, Why: readNotes(file).Halt}
 	if end.Why == "" {
 		end = o.run(asked, func() string { return readNotes(file).Halt })
 	}
@@ -55,7 +55,7 @@ func Supervise(in io.Reader) int {
 }
 
 // run returns when the command and all its descendants have ended.
-func (o Order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
+func (o Order) run(asked <-chan os.Signal, halt func() string) (end jobstate.End) {
 	began, out := time.Now(), &output{path: o.Output}
 	pid, err := o.start(out)
 	if err != nil {
@@ -73,9 +73,9 @@ func (o Order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
 		exited <- status
 		wait = lastMoment
 	case <-timeout:
-		end.Result, end.Why = book.Failed, fmt.Sprintf("it timed out after %v", o.Timeout)
+		end.Result, end.Why = jobstate.Failed, fmt.Sprintf("it timed out after %v", o.Timeout)
 	case s := <-asked:
-		end.Result, end.Why = book.Interrupted, cmp.Or(halt(), "its supervisor got the signal "+unix.SignalName(s.(syscall.Signal)))
+		end.Result, end.Why = jobstate.Interrupted, cmp.Or(halt(), "its supervisor got the signal "+unix.SignalName(s.(syscall.Signal)))
 	}
 	left := endDescendants(reaped, wait)
 	result, code, why := judge(<-exited)
@@ -93,8 +93,8 @@ func (o Order) run(asked <-chan os.Signal, halt func() string) (end book.End) {
 const maxWhy = 200
 
 // unstartable is the end of an attempt whose command has not begun.
-func unstartable(err error) book.End {
-	return book.End{Result: book.Unstartable, Code: 127, Why: plain.Line(err.Error(), maxWhy)}
+func unstartable(err error) jobstate.End {
+	return jobstate.End{Result: jobstate.Unstartable, Code: 127, Why: plain.Line(err.Error(), maxWhy)}
 }
 
 // start starts the command as a child. Orphans among its descendants become children too.
@@ -170,12 +170,12 @@ func endDescendants(reaped <-chan struct{}, wait time.Duration) (asked int) {
 	}
 }
 
-func judge(status syscall.WaitStatus) (result book.Result, code int, why string) {
+func judge(status syscall.WaitStatus) (result jobstate.Result, code int, why string) {
 	switch {
 	case status.Signaled():
-		return book.Failed, 128 + int(status.Signal()), "it was ended by " + unix.SignalName(status.Signal())
+		return jobstate.Failed, 128 + int(status.Signal()), "it was ended by " + unix.SignalName(status.Signal())
 	case status.ExitStatus() != 0:
-		return book.Failed, status.ExitStatus(), fmt.Sprintf("exit code %d", status.ExitStatus())
+		return jobstate.Failed, status.ExitStatus(), fmt.Sprintf("exit code %d", status.ExitStatus())
 	}
-	return book.OK, 0, ""
+	return jobstate.OK, 0, ""
 }

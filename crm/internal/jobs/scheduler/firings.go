@@ -3,12 +3,12 @@ package scheduler
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
 )
 
 // ScheduleOf reads a job's schedule. It fails only on a node that lacks the zone.
-func ScheduleOf(job *book.Spec) (*schedule.Schedule, error) {
+func ScheduleOf(job *jobstate.Spec) (*schedule.Schedule, error) {
 	zone, err := schedule.Zone(job.Timezone)
 	if err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ type timetable struct {
 }
 
 // fire orders the firing that is due, with those before it as missed.
-func (t *turn) fire(j *book.Job) {
+func (t *turn) fire(j *jobstate.Job) {
 	if j.Schedule == "" || j.Removed {
 		return
 	}
@@ -39,7 +39,7 @@ func (t *turn) fire(j *book.Job) {
 	}
 	if j.Fired == 0 {
 		_, offset := t.now.In(table.Zone).Zone()
-		t.order(book.Step{Do: book.Arm, Job: j.Name, Nominal: t.now.Unix(), Offset: offset})
+		t.order(jobstate.Step{Do: jobstate.Arm, Job: j.Name, Nominal: t.now.Unix(), Offset: offset})
 		return
 	}
 	if table.after != j.Fired {
@@ -49,10 +49,10 @@ func (t *turn) fire(j *book.Job) {
 		return
 	}
 	latest := table.Latest(j.LastFired(), t.now)
-	step := book.Step{Do: book.Fire, Job: j.Name, From: j.Fired, Nominal: latest.Unix()}
+	step := jobstate.Step{Do: jobstate.Fire, Job: j.Name, From: j.Fired, Nominal: latest.Unix()}
 	if _, step.Offset = latest.Zone(); latest.After(table.next) {
-		step.Missed = book.Firings{First: table.next.Unix(), Last: table.Latest(j.LastFired(), latest.Add(-time.Second)).Unix()}
-		for at := table.next; at.Before(latest) && step.Missed.Count < book.MaxCount; at = table.Next(at) {
+		step.Missed = jobstate.Firings{First: table.next.Unix(), Last: table.Latest(j.LastFired(), latest.Add(-time.Second)).Unix()}
+		for at := table.next; at.Before(latest) && step.Missed.Count < jobstate.MaxCount; at = table.Next(at) {
 			step.Missed.Count++
 		}
 	}

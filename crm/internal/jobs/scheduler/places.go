@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -34,12 +34,12 @@ type Place struct {
 }
 
 // Places judges each node for a job, by a decision's plan.
-func Places(job *book.Spec, s *state.State, plan *policy.Plan) []Place {
+func Places(job *jobstate.Spec, s *state.State, plan *policy.Plan) []Place {
 	out := make([]Place, 0, len(plan.Nodes))
 	for _, n := range plan.Nodes {
 		p := Place{Node: n.Name}
 		for _, t := range job.Nodes {
-			if t.Name == n.Name && t.Score <= -book.Infinity {
+			if t.Name == n.Name && t.Score <= -jobstate.Infinity {
 				p.Wrong = "is avoided"
 			} else if t.Name == n.Name {
 				p.Score += t.Score
@@ -61,8 +61,8 @@ func Places(job *book.Spec, s *state.State, plan *policy.Plan) []Place {
 }
 
 // tie weighs a resource that is on the node now, and then, when the plan is carried out.
-func (p *Place) tie(t book.Tie, now, then bool) {
-	switch always, never := t.Score >= book.Infinity, t.Score <= -book.Infinity; {
+func (p *Place) tie(t jobstate.Tie, now, then bool) {
+	switch always, never := t.Score >= jobstate.Infinity, t.Score <= -jobstate.Infinity; {
 	case always && !then:
 		p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("is without %v", t))
 	case always && !now:

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -24,9 +24,9 @@ const (
 type Scheduler struct {
 	version  int64 // of the configuration that names and tables are for
 	names    []string
-	tables   map[*book.Spec]*timetable
+	tables   map[*jobstate.Spec]*timetable
 	decision *decide.Decision // that places are for
-	places   map[*book.Spec][]Place
+	places   map[*jobstate.Spec][]Place
 	draining map[string]time.Time // by node, since when
 	paid     time.Time            // the starts so far have used the rate up to this time
 }
@@ -38,7 +38,7 @@ type turn struct {
 	now   time.Time
 	load  map[string]int // attempts by node
 	limit int            // of a node
-	steps []book.Step
+	steps []jobstate.Step
 	wake  time.Time
 }
 
@@ -49,7 +49,7 @@ func (c *Scheduler) Plan(s *state.State, d *decide.Decision, own time.Time, cloc
 		return nil, wake
 	}
 	t := c.begin(s, d, own.Round(0).Add(clock.Offset))
-	var open []*book.Job
+	var open []*jobstate.Job
 	for _, name := range c.names {
 		if j := s.Jobs.Jobs[name]; j != nil {
 			before := len(t.steps)
@@ -69,13 +69,13 @@ func (c *Scheduler) Plan(s *state.State, d *decide.Decision, own time.Time, cloc
 	if len(t.steps) == 0 && slices.Equal(clock.Skewed, s.Jobs.Skewed) {
 		return nil, wake
 	}
-	return &state.Command{At: t.now.UnixMilli(), OrderRuns: &book.Orders{Seen: d.Index, Steps: t.steps, Skewed: clock.Skewed}}, wake
+	return &state.Command{At: t.now.UnixMilli(), OrderRuns: &jobstate.Orders{Seen: d.Index, Steps: t.steps, Skewed: clock.Skewed}}, wake
 }
 
 // inTurn puts the jobs that have only a queue behind the others, and among those the one with fewer runs first.
-func inTurn(a, b *book.Job) int {
-	rank := func(j *book.Job) (class int, due int64) {
-		if len(j.Waiting) == 0 || j.Waiting[0].Cause != book.Submitted {
+func inTurn(a, b *jobstate.Job) int {
+	rank := func(j *jobstate.Job) (class int, due int64) {
+		if len(j.Waiting) == 0 || j.Waiting[0].Cause != jobstate.Submitted {
 			return 0, slices.Concat(j.Active, j.Waiting[:min(len(j.Waiting), 1)])[0].Due
 		}
 		return 1 + len(j.Active), j.Waiting[0].Due
@@ -87,10 +87,10 @@ func inTurn(a, b *book.Job) int {
 
 func (c *Scheduler) begin(s *state.State, d *decide.Decision, now time.Time) *turn {
 	if c.tables == nil || c.version != s.Config.Version {
-		c.version, c.names, c.tables = s.Config.Version, mapkeys.Sorted(s.Jobs.Jobs), map[*book.Spec]*timetable{}
+		c.version, c.names, c.tables = s.Config.Version, mapkeys.Sorted(s.Jobs.Jobs), map[*jobstate.Spec]*timetable{}
 	}
 	if c.decision != d {
-		c.decision, c.places = d, map[*book.Spec][]Place{}
+		c.decision, c.places = d, map[*jobstate.Spec][]Place{}
 	}
 	draining := map[string]time.Time{}
 	for _, n := range d.Plan.Nodes {
@@ -107,7 +107,7 @@ func (c *Scheduler) begin(s *state.State, d *decide.Decision, now time.Time) *tu
 
 func (t *turn) plan() *policy.Plan { return t.decision.Plan }
 
-func (t *turn) placesOf(j *book.Job) []Place {
+func (t *turn) placesOf(j *jobstate.Job) []Place {
 	if t.places[j.Spec] == nil {
 		t.places[j.Spec] = Places(j.Spec, t.state, t.plan())
 	}
@@ -115,7 +115,7 @@ func (t *turn) placesOf(j *book.Job) []Place {
 }
 
 // order adds a step. What does not fit into this entry is found again for the next.
-func (t *turn) order(s book.Step) {
+func (t *turn) order(s jobstate.Step) {
 	if len(t.steps) < maxSteps {
 		t.steps = append(t.steps, s)
 	}
@@ -133,10 +133,10 @@ func (t *turn) reached(at time.Time) bool {
 func (t *turn) watch() {
 	for _, d := range t.state.Jobs.On("") {
 		t.load[d.Node]++
-		step := book.Step{Do: book.Halt, Job: d.Job.Name, Run: d.Run.ID, Part: d.Part, Attempt: d.Number}
+		step := jobstate.Step{Do: jobstate.Halt, Job: d.Job.Name, Run: d.Run.ID, Part: d.Part, Attempt: d.Number}
 		switch p := PlaceAt(t.placesOf(d.Job), d.Node); {
 		case p.Lost && d.Job.OnLost == "start":
-			step.Do, step.Why = book.Abandon, d.Node+" was lost"
+			step.Do, step.Why = jobstate.Abandon, d.Node+" was lost"
 		case d.Halt != "":
 		case p.Drains && (p.Wrong != "" || d.Job.OnDrain == "stop" || t.reached(t.draining[d.Node].Add(DrainWait))):
 			step.Why = d.Node + " " + p.Closed

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -74,14 +74,14 @@ func (c *story) do(words []string, ar *txtar.Archive) {
 	case "jump":
 		c.now, c.plans = c.now.Add(span), scheduler.Scheduler{}
 	case "end": // JOB RESULT [NODE]
-		i := slices.IndexFunc(c.s.Jobs.On(cmp.Or(rest[1:]...)), func(d book.Duty) bool { return d.Job.Name == object })
+		i := slices.IndexFunc(c.s.Jobs.On(cmp.Or(rest[1:]...)), func(d jobstate.Duty) bool { return d.Job.Name == object })
 		d := c.s.Jobs.On(cmp.Or(rest[1:]...))[i]
-		end := book.End{Result: book.Result(rest[0]), Why: cmp.Or(d.Halt, map[string]string{"failed": "exit code 1", "unstartable": "no program"}[rest[0]]), TookMS: c.now.UnixMilli() - d.Began}
-		c.apply(state.Command{RunEnded: &book.Report{Node: d.Node, Incarnation: 1, Token: d.Token, End: end}})
+		end := jobstate.End{Result: jobstate.Result(rest[0]), Why: cmp.Or(d.Halt, map[string]string{"failed": "exit code 1", "unstartable": "no program"}[rest[0]]), TookMS: c.now.UnixMilli() - d.Began}
+		c.apply(state.Command{RunEnded: &jobstate.Report{Node: d.Node, Incarnation: 1, Token: d.Token, End: end}})
 	case "run":
-		c.apply(state.Command{AskRun: &book.Request{Job: object, Node: cmp.Or(rest...)}})
+		c.apply(state.Command{AskRun: &jobstate.Request{Job: object, Node: cmp.Or(rest...)}})
 	case "submit": // JOB KEY ARGUMENT...
-		c.apply(state.Command{AskRun: &book.Request{Job: object, Queue: true, Key: rest[0], Arguments: rest[1:]}})
+		c.apply(state.Command{AskRun: &jobstate.Request{Job: object, Queue: true, Key: rest[0], Arguments: rest[1:]}})
 	case "stop":
 		id, _ := strconv.ParseUint(cmp.Or(rest...), 10, 64)
 		c.apply(state.Command{StopRuns: &state.StopRuns{Job: object, Run: id}})
@@ -117,7 +117,7 @@ func (c *story) configure(text []byte) {
 	if found.HasErrors() {
 		c.t.Fatal(found)
 	}
-	c.apply(state.Command{SetConfig: &state.SetConfig{Base: c.s.Config.Version, Policy: d.Policy, Jobs: lists.Map(d.Jobs, func(j config.Job) book.Spec { return j.Spec })}})
+	c.apply(state.Command{SetConfig: &state.SetConfig{Base: c.s.Config.Version, Policy: d.Policy, Jobs: lists.Map(d.Jobs, func(j config.Job) jobstate.Spec { return j.Spec })}})
 }
 
 // pass lets the scheduler work for some time.
@@ -183,13 +183,13 @@ func (c *story) apply(cmd state.Command) {
 	}
 }
 
-func runText(r *book.Run) string {
+func runText(r *jobstate.Run) string {
 	if r.Count > 1 {
 		return fmt.Sprintf("%s, %d firings: %s", r.Result, r.Count, r.Why)
 	} else if r.Result != "" {
 		return strings.TrimSuffix(string(r.Result)+": "+r.Why, ": ")
 	}
-	return cmp.Or(strings.Join(lists.Map(r.Parts, func(p book.Part) string {
+	return cmp.Or(strings.Join(lists.Map(r.Parts, func(p jobstate.Part) string {
 		if a := p.Latest(); p.Running() {
 			return strings.TrimSuffix(fmt.Sprintf("attempt %d on %s, to end: %s", a.Number, a.Node, a.Halt), ", to end: ")
 		}
@@ -198,13 +198,13 @@ func runText(r *book.Run) string {
 }
 
 func TestAFullQueueRefusesAndOldRecordsGo(t *testing.T) {
-	var b book.Book
-	b.Edit(1, 0).Configure([]book.Spec{{Name: "queue"}, {Name: "rare"}})
+	var b jobstate.Book
+	b.Edit(1, 0).Configure([]jobstate.Spec{{Name: "queue"}, {Name: "rare"}})
 	ask := func(job string) error {
-		_, _, err := b.Edit(2, 0).Ask(book.Request{Job: job, Queue: true}, "")
+		_, _, err := b.Edit(2, 0).Ask(jobstate.Request{Job: job, Queue: true}, "")
 		return err
 	}
-	for i := range book.MaxWaiting {
+	for i := range jobstate.MaxWaiting {
 		if err := ask(map[bool]string{true: "rare", false: "queue"}[i == 0]); err != nil {
 			t.Fatal(err)
 		}
@@ -217,7 +217,7 @@ func TestAFullQueueRefusesAndOldRecordsGo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if queue := b.Jobs["queue"]; len(b.Jobs["rare"].Records) != 1 || len(queue.Records) != book.MaxWaiting-1 || queue.Run(1) != nil {
+	if queue := b.Jobs["queue"]; len(b.Jobs["rare"].Records) != 1 || len(queue.Records) != jobstate.MaxWaiting-1 || queue.Run(1) != nil {
 		t.Errorf("%d and %d records are left", len(b.Jobs["rare"].Records), len(queue.Records))
 	}
 }
@@ -246,9 +246,9 @@ func TestTheMiddleClockCounts(t *testing.T) {
 
 // BenchmarkIdleJobs is the turn that a leader takes every ten seconds, and after each entry.
 func BenchmarkIdleJobs(b *testing.B) {
-	s, specs := state.New(), []book.Spec{}
-	for i := range book.MaxJobs {
-		specs = append(specs, book.Spec{Name: fmt.Sprint("job", i), Schedule: "30 2 * * *", Timezone: "Europe/Berlin"})
+	s, specs := state.New(), []jobstate.Spec{}
+	for i := range jobstate.MaxJobs {
+		specs = append(specs, jobstate.Spec{Name: fmt.Sprint("job", i), Schedule: "30 2 * * *", Timezone: "Europe/Berlin"})
 	}
 	now := time.Now()
 	s.Jobs.Edit(1, 0).Configure(specs)

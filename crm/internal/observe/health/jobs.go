@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -53,15 +53,15 @@ func (b *builder) jobs() {
 			b.add(f.Code, f.Level, "the same holds for %s: see 'crm job list'", plain.Count(len(all.Of(f.Code))-3, "more job"))
 		}
 	}
-	if n := b.state.Jobs.Waiting(); 10*n >= 9*book.MaxWaiting {
-		b.warn(QueueFills, "%d runs wait, and from %d on none is accepted: see 'crm job list'", n, book.MaxWaiting)
+	if n := b.state.Jobs.Waiting(); 10*n >= 9*jobstate.MaxWaiting {
+		b.warn(QueueFills, "%d runs wait, and from %d on none is accepted: see 'crm job list'", n, jobstate.MaxWaiting)
 	}
 	if skewed := b.state.Jobs.Skewed; len(skewed) > 0 && len(b.out.Jobs) > 0 {
 		b.warn(ClockSkewed, "the clock of %s is over %v from that of the others, by which jobs fire: set it", plain.Few(skewed, 4), scheduler.MaxSkew)
 	}
 }
 
-func (b *builder) job(j *book.Job, told apitypes.Job) {
+func (b *builder) job(j *jobstate.Job, told apitypes.Job) {
 	explain := "crm explain job:" + j.Name
 	if len(told.Lost) > 0 {
 		b.warn(JobOnLost, "job %s may still run on %s, and waits until that is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
@@ -70,7 +70,7 @@ func (b *builder) job(j *book.Job, told apitypes.Job) {
 		b.add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).fix("crm job resume " + j.Name)
 		return
 	}
-	if last := told.Last; last != nil && (j.Schedule != "" || len(j.After) > 0) && (last.State == string(book.Failed) || last.State == string(book.Missed)) {
+	if last := told.Last; last != nil && (j.Schedule != "" || len(j.After) > 0) && (last.State == string(jobstate.Failed) || last.State == string(jobstate.Missed)) {
 		b.warn(JobFailed, "job %s: run %d %s: %s", j.Name, last.ID, last.State, plain.Line(last.Why, 100)).since(last.Ended)
 	}
 	for _, r := range slices.Concat(j.Active, j.Waiting[:min(len(j.Waiting), 1)]) {
@@ -79,7 +79,7 @@ func (b *builder) job(j *book.Job, told apitypes.Job) {
 			break
 		}
 	}
-	if n := len(j.Records); n > 0 && len(j.Active) > 0 && j.Records[n-1].Result == book.Skipped && j.Records[n-1].Count >= overrun && j.Records[n-1].ID > j.Active[0].ID {
+	if n := len(j.Records); n > 0 && len(j.Active) > 0 && j.Records[n-1].Result == jobstate.Skipped && j.Records[n-1].Count >= overrun && j.Records[n-1].ID > j.Active[0].ID {
 		b.warn(JobOverruns, "job %s: run %d has lasted through %d firings, which were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
 	}
 	if j.Ahead(b.now.UnixMilli()) && !slices.Contains(b.state.Jobs.Skewed, b.out.Node) {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
 )
@@ -102,11 +102,11 @@ type mark struct {
 }
 
 // measure reads figures for the period. Their lack is told on the page, whose other parts do not need them.
-func (d *Dashboard) measure(r *http.Request, g *graphs, q figures.Query) *measured {
+func (d *Dashboard) measure(r *http.Request, g *graphs, q metrics.Query) *measured {
 	q.Span, q.Until, q.Points = g.Period.length, g.Period.Until, cmp.Or(q.Points, finePoints)
 	found, err := d.client.Figures(r.Context(), q)
 	if err != nil {
-		g.Problem, found = messageOf(err), &figures.Graphs{}
+		g.Problem, found = messageOf(err), &metrics.Graphs{}
 	}
 	g.Missing = found.Missing
 	return newMeasured(found)
@@ -156,9 +156,9 @@ func (d *Dashboard) graphsPage(r *http.Request, now *frame) (*page, error) {
 		points = coarsePoints
 	}
 	g := &graphs{Period: p}
-	sum := d.measure(r, g, figures.Query{Sum: true, Points: points, Metrics: metricsOf(mainPanels...)})
+	sum := d.measure(r, g, metrics.Query{Sum: true, Points: points, Metrics: metricsOf(mainPanels...)})
 	wanted := metricsOf(append([]panel{memoryPanel, fullestPanel}, panels...)...) // for the shortages
-	each := d.measure(r, g, figures.Query{Points: points, Metrics: slices.Compact(slices.Sorted(slices.Values(wanted)))})
+	each := d.measure(r, g, metrics.Query{Points: points, Metrics: slices.Compact(slices.Sorted(slices.Values(wanted)))})
 	happened := d.happenings(r, now.Status, each.axis)
 	sum.mark(happened)
 	each.mark(happened)
@@ -224,35 +224,35 @@ func (m *measured) sideBySide(one panel, nodes []api.Node, p period) (out []*plo
 // nodeGraphs are those of a node, of its resources, and of each disk and interface.
 func (d *Dashboard) nodeGraphs(r *http.Request, st *api.Status, p period, node string) *graphs {
 	g := &graphs{Period: p}
-	used := []figures.Metric{figures.ResourceCPU, figures.ResourceMemory}
-	m := d.measure(r, g, figures.Query{Nodes: []string{node}, Metrics: append(metricsOf(slices.Concat(nodePanels, diskPanels, interfacePanels)...), used...)})
+	used := []metrics.Metric{metrics.ResourceCPU, metrics.ResourceMemory}
+	m := d.measure(r, g, metrics.Query{Nodes: []string{node}, Metrics: append(metricsOf(slices.Concat(nodePanels, diskPanels, interfacePanels)...), used...)})
 	happened := d.happenings(r, st, m.axis)
 	m.mark(happened)
 	g.noteShortages(m, node, happened)
 	g.add("The machine", m.plots(nodePanels, node, ""))
-	g.add("Its resources", m.compared(func(s figures.Series) string { return s.Of }, used...))
-	g.add("Disks", m.parts(diskPanels, node, figures.Disk))
-	g.add("Interfaces", m.parts(interfacePanels, node, figures.Interface))
+	g.add("Its resources", m.compared(func(s metrics.Series) string { return s.Of }, used...))
+	g.add("Disks", m.parts(diskPanels, node, metrics.Disk))
+	g.add("Interfaces", m.parts(interfacePanels, node, metrics.Interface))
 	return g
 }
 
 // resourceGraphs have a curve for each node that ran the resource, or for each member there.
 func (d *Dashboard) resourceGraphs(r *http.Request, st *api.Status, p period, name string) *graphs {
 	g := &graphs{Period: p}
-	m := d.measure(r, g, figures.Query{Resource: name})
+	m := d.measure(r, g, metrics.Query{Resource: name})
 	m.mark(d.happenings(r, st, m.axis))
-	several := slices.ContainsFunc(m.Series, func(s figures.Series) bool { return s.Of != m.Series[0].Of })
-	g.add("What it uses", m.compared(func(s figures.Series) string {
+	several := slices.ContainsFunc(m.Series, func(s metrics.Series) bool { return s.Of != m.Series[0].Of })
+	g.add("What it uses", m.compared(func(s metrics.Series) string {
 		if several {
 			return s.Of + " on " + s.Node
 		}
 		return s.Node
-	}, figures.ResourceCPU, figures.ResourceMemory, figures.ResourceRead, figures.ResourceWritten))
+	}, metrics.ResourceCPU, metrics.ResourceMemory, metrics.ResourceRead, metrics.ResourceWritten))
 	return g
 }
 
 // parts are the graphs of each disk or interface.
-func (m *measured) parts(panels []panel, node string, kind figures.Kind) (out []*plot) {
+func (m *measured) parts(panels []panel, node string, kind metrics.Kind) (out []*plot) {
 	names := map[string]bool{}
 	for _, s := range m.Series {
 		if s.Metric.Info().Kind == kind {
@@ -266,16 +266,16 @@ func (m *measured) parts(panels []panel, node string, kind figures.Kind) (out []
 }
 
 // compared has a graph for each metric, with the series that reach highest.
-func (m *measured) compared(label func(figures.Series) string, metrics ...figures.Metric) (out []*plot) {
-	peak := func(s figures.Series) float64 { v, _ := chart.Highest(s.Peak); return v }
-	for _, metric := range metrics {
-		all := slices.DeleteFunc(slices.Clone(m.Series), func(s figures.Series) bool { return s.Metric != metric })
+func (m *measured) compared(label func(metrics.Series) string, names ...metrics.Metric) (out []*plot) {
+	peak := func(s metrics.Series) float64 { v, _ := chart.Highest(s.Peak); return v }
+	for _, metric := range names {
+		all := slices.DeleteFunc(slices.Clone(m.Series), func(s metrics.Series) bool { return s.Metric != metric })
 		p := m.emptyPlot(metric.Info().Title)
 		if len(all) > maxCurves {
-			slices.SortStableFunc(all, func(a, b figures.Series) int { return cmp.Compare(peak(b), peak(a)) })
+			slices.SortStableFunc(all, func(a, b metrics.Series) int { return cmp.Compare(peak(b), peak(a)) })
 			all, p.Title = all[:maxCurves], p.Title+", the highest six"
 		}
-		slices.SortFunc(all, func(a, b figures.Series) int { return cmp.Compare(label(a), label(b)) })
+		slices.SortFunc(all, func(a, b metrics.Series) int { return cmp.Compare(label(a), label(b)) })
 		for _, s := range all {
 			p.add(label(s), s)
 		}

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/browser"
@@ -38,38 +38,38 @@ func (c *cluster) measure(short string, parts ...string) {
 	}
 }
 
-var sizes = map[figures.Unit]float64{figures.Cores: 4, figures.Number: 4, figures.Ratio: 1, figures.Bytes: 8 << 30, figures.BytesPerSecond: 1 << 20}
+var sizes = map[metrics.Unit]float64{metrics.Cores: 4, metrics.Number: 4, metrics.Ratio: 1, metrics.Bytes: 8 << 30, metrics.BytesPerSecond: 1 << 20}
 
-func (g gauges) value(node string, m figures.Info, point, points int) float32 {
+func (g gauges) value(node string, m metrics.Info, point, points int) float32 {
 	share := 0.3 + 0.2*math.Sin(float64(point+len(m.Title))*0.7)
 	switch {
 	case node == g.short && point == points/2+1:
 		share = math.NaN()
-	case m.Metric == figures.CPUs || m.Metric == figures.MemorySize || m.Metric == figures.DiskSize:
+	case m.Metric == metrics.CPUs || m.Metric == metrics.MemorySize || m.Metric == metrics.DiskSize:
 		share = 1
-	case node == g.short && point == points/2 && m.Metric == figures.Memory:
+	case node == g.short && point == points/2 && m.Metric == metrics.Memory:
 		share = 0.97
 	}
 	return float32(share * sizes[m.Unit])
 }
 
-func (g gauges) Series(_ context.Context, q figures.Query) *figures.Graphs {
-	out := &figures.Graphs{Points: max(q.Points, 60), Start: time.Now().Add(time.Second - q.Span)}
+func (g gauges) Series(_ context.Context, q metrics.Query) *metrics.Graphs {
+	out := &metrics.Graphs{Points: max(q.Points, 60), Start: time.Now().Add(time.Second - q.Span)}
 	out.Step = int(q.Span.Seconds()) / out.Points
 	for _, node := range g.nodes {
 		if len(q.Nodes) > 0 && !slices.Contains(q.Nodes, node) || q.Sum && node != g.nodes[0] {
 			continue
 		}
-		for _, m := range figures.All {
+		for _, m := range metrics.All {
 			names := g.parts
-			if m.Kind == figures.Node {
+			if m.Kind == metrics.Node {
 				names = []string{""}
 			}
-			if len(q.Metrics) > 0 && !slices.Contains(q.Metrics, m.Metric) || q.Resource != "" && m.Kind != figures.Resource {
+			if len(q.Metrics) > 0 && !slices.Contains(q.Metrics, m.Metric) || q.Resource != "" && m.Kind != metrics.Resource {
 				continue
 			}
 			for _, of := range names {
-				s := figures.Series{Node: map[bool]string{false: node}[q.Sum], Metric: m.Metric, Of: of}
+				s := metrics.Series{Node: map[bool]string{false: node}[q.Sum], Metric: m.Metric, Of: of}
 				for i := range out.Points {
 					s.Mean = append(s.Mean, g.value(node, m, i, out.Points))
 				}
@@ -81,10 +81,10 @@ func (g gauges) Series(_ context.Context, q figures.Query) *figures.Graphs {
 	return out
 }
 
-func (g gauges) Latest(context.Context, []string) *figures.Latest {
-	out := &figures.Latest{}
+func (g gauges) Latest(context.Context, []string) *metrics.Latest {
+	out := &metrics.Latest{}
 	for _, node := range g.nodes {
-		out.Nodes = append(out.Nodes, figures.Sample{Node: node, Values: figures.Reading{figures.CPU: 1, figures.CPUs: 4, figures.Memory: 4 << 30, figures.MemorySize: 8 << 30}})
+		out.Nodes = append(out.Nodes, metrics.Sample{Node: node, Values: metrics.Reading{metrics.CPU: 1, metrics.CPUs: 4, metrics.Memory: 4 << 30, metrics.MemorySize: 8 << 30}})
 	}
 	return out
 }

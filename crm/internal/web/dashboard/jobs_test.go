@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -19,9 +19,9 @@ func (*cluster) RunOutput(context.Context, string, string, uint64, int64) (*apit
 func TestAJobsPageHasItsRunsAndForOperatorsItsOutput(t *testing.T) {
 	c := newCluster(t, 2)
 	c.configure("jobs.hcl", unfenced+"job \"backup\" {\n command = \"backup -phunter2\"\n schedule = \"@daily\"\n}", "")
-	c.apply(state.Command{AskRun: &book.Request{Job: "backup"}})
-	c.apply(state.Command{OrderRuns: &book.Orders{Seen: c.State().Index, Steps: []book.Step{{Do: book.Start, Job: "backup", Run: 1, Attempt: 1, Node: "n2", Boot: 1}}}})
-	c.apply(state.Command{RunEnded: &book.Report{Node: "n2", Incarnation: 1, Token: c.State().Jobs.Token, End: book.End{Result: book.Failed, Why: "exit code 3", Tail: printed}}})
+	c.apply(state.Command{AskRun: &jobstate.Request{Job: "backup"}})
+	c.apply(state.Command{OrderRuns: &jobstate.Orders{Seen: c.State().Index, Steps: []jobstate.Step{{Do: jobstate.Start, Job: "backup", Run: 1, Attempt: 1, Node: "n2", Boot: 1}}}})
+	c.apply(state.Command{RunEnded: &jobstate.Report{Node: "n2", Incarnation: 1, Token: c.State().Jobs.Token, End: jobstate.End{Result: jobstate.Failed, Why: "exit code 3", Tail: printed}}})
 	pages := c.crawl(looker)
 	says(t, pages["/"], "job backup: run 1 failed: exit code 3")
 	says(t, pages["/ui/jobs"], "backup failed", "@daily UTC · next at", "run 1: failed on n2")

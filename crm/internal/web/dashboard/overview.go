@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 )
 
@@ -128,7 +128,7 @@ func (o *overview) listen() {
 // asked for them, so no status waits for this.
 func (o *overview) measure() {
 	o.mu.Lock()
-	f, due := o.frame, o.frame != nil && time.Since(o.extrasAt) >= figures.Interval
+	f, due := o.frame, o.frame != nil && time.Since(o.extrasAt) >= metrics.Interval
 	if due {
 		o.extrasAt = time.Now()
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -15,37 +15,37 @@ import (
 type panel struct {
 	Name, Title string
 	lines       []panelLine
-	limit       figures.Metric // what there is of it, if that is measured
+	limit       metrics.Metric // what there is of it, if that is measured
 }
 
 type panelLine struct {
-	metric figures.Metric
+	metric metrics.Metric
 	label  string
 }
 
 var (
-	cpuPanel      = panel{"cpu", "Processors", []panelLine{{figures.CPU, "in use"}}, figures.CPUs}
-	memoryPanel   = panel{"memory", "Memory", []panelLine{{figures.Memory, "in use"}}, figures.MemorySize}
-	ioPanel       = panel{"io", "Disk traffic", []panelLine{{figures.Written, "written"}, {figures.Read, "read"}}, ""}
-	networkPanel  = panel{"network", "Network", []panelLine{{figures.Received, "received"}, {figures.Sent, "sent"}}, ""}
-	loadPanel     = panel{"load", "Load", []panelLine{{figures.Load1, "average"}}, ""}
-	pressurePanel = panel{"pressure", "Time spent waiting", []panelLine{{figures.CPUPressure, "processor"}, {figures.MemoryPressure, "memory"}, {figures.IOPressure, "disks"}}, ""}
-	fullestPanel  = panel{"space", "Fullest disk", []panelLine{{figures.Fullest, "in use"}}, ""}
-	swapPanel     = panel{"swap", "Swap", []panelLine{{figures.Swap, "in use"}}, ""}
+	cpuPanel      = panel{"cpu", "Processors", []panelLine{{metrics.CPU, "in use"}}, metrics.CPUs}
+	memoryPanel   = panel{"memory", "Memory", []panelLine{{metrics.Memory, "in use"}}, metrics.MemorySize}
+	ioPanel       = panel{"io", "Disk traffic", []panelLine{{metrics.Written, "written"}, {metrics.Read, "read"}}, ""}
+	networkPanel  = panel{"network", "Network", []panelLine{{metrics.Received, "received"}, {metrics.Sent, "sent"}}, ""}
+	loadPanel     = panel{"load", "Load", []panelLine{{metrics.Load1, "average"}}, ""}
+	pressurePanel = panel{"pressure", "Time spent waiting", []panelLine{{metrics.CPUPressure, "processor"}, {metrics.MemoryPressure, "memory"}, {metrics.IOPressure, "disks"}}, ""}
+	fullestPanel  = panel{"space", "Fullest disk", []panelLine{{metrics.Fullest, "in use"}}, ""}
+	swapPanel     = panel{"swap", "Swap", []panelLine{{metrics.Swap, "in use"}}, ""}
 
 	// mainPanels are those of a sum, and of a few nodes side by side.
 	mainPanels = []panel{cpuPanel, memoryPanel, ioPanel, networkPanel}
 	nodePanels = []panel{cpuPanel, memoryPanel, ioPanel, networkPanel, loadPanel, pressurePanel, fullestPanel, swapPanel}
 
 	diskPanels = []panel{
-		{"", "Space", []panelLine{{figures.DiskUsed, "in use"}}, figures.DiskSize},
-		{"", "Traffic", []panelLine{{figures.DiskWritten, "written"}, {figures.DiskRead, "read"}}, ""},
-		{"", "Busy", []panelLine{{figures.DiskBusy, "with work"}}, ""},
+		{"", "Space", []panelLine{{metrics.DiskUsed, "in use"}}, metrics.DiskSize},
+		{"", "Traffic", []panelLine{{metrics.DiskWritten, "written"}, {metrics.DiskRead, "read"}}, ""},
+		{"", "Busy", []panelLine{{metrics.DiskBusy, "with work"}}, ""},
 	}
-	interfacePanels = []panel{{"", "Traffic", []panelLine{{figures.InterfaceReceived, "received"}, {figures.InterfaceSent, "sent"}}, ""}}
+	interfacePanels = []panel{{"", "Traffic", []panelLine{{metrics.InterfaceReceived, "received"}, {metrics.InterfaceSent, "sent"}}, ""}}
 )
 
-func metricsOf(panels ...panel) (out []figures.Metric) {
+func metricsOf(panels ...panel) (out []metrics.Metric) {
 	for _, p := range panels {
 		for _, l := range p.lines {
 			out = append(out, l.metric)
@@ -59,21 +59,21 @@ func metricsOf(panels ...panel) (out []figures.Metric) {
 
 // measured are series on one time axis, with what has happened on it.
 type measured struct {
-	*figures.Graphs
+	*metrics.Graphs
 	axis   chart.Axis
 	ticks  []chart.Tick
 	marks  []mark
-	series map[seriesKey]figures.Series
+	series map[seriesKey]metrics.Series
 }
 
 type seriesKey struct {
 	node   string
-	metric figures.Metric
+	metric metrics.Metric
 	of     string
 }
 
-func newMeasured(g *figures.Graphs) *measured {
-	m := &measured{Graphs: g, series: make(map[seriesKey]figures.Series, len(g.Series))}
+func newMeasured(g *metrics.Graphs) *measured {
+	m := &measured{Graphs: g, series: make(map[seriesKey]metrics.Series, len(g.Series))}
 	m.axis = chart.Axis{From: g.Start, To: m.timeOf(g.Points)}
 	m.ticks = m.axis.Ticks(5)
 	for _, s := range g.Series {
@@ -99,8 +99,8 @@ type plot struct {
 	Marks       []mark
 	Short       *shortage
 
-	unit    figures.Unit
-	limit   figures.Values
+	unit    metrics.Unit
+	limit   metrics.Values
 	highest float64
 }
 
@@ -109,7 +109,7 @@ type curve struct {
 	Label, Last, Peak string
 	Line, Area        string
 
-	series figures.Series
+	series metrics.Series
 }
 
 // plot collects the series of a panel. It has no curve if nothing of it was measured. draw completes it.
@@ -126,7 +126,7 @@ func (m *measured) emptyPlot(title string) *plot {
 	return &plot{Title: title, Width: 2 * m.Points, Ticks: m.ticks, Marks: m.marks}
 }
 
-func (p *plot) add(label string, s figures.Series) {
+func (p *plot) add(label string, s metrics.Series) {
 	if peak, at := chart.Highest(s.Peak); at >= 0 {
 		p.unit, p.highest = s.Metric.Info().Unit, max(p.highest, peak)
 		p.Curves = append(p.Curves, curve{Label: label, Last: p.unit.Format(chart.Last(s.Mean)), Peak: p.unit.Format(peak), series: s})
@@ -140,7 +140,7 @@ func (p *plot) top() float64 {
 			return max(float64(size), p.highest)
 		}
 	}
-	return chart.Top(p.highest, p.unit == figures.Bytes || p.unit == figures.BytesPerSecond)
+	return chart.Top(p.highest, p.unit == metrics.Bytes || p.unit == metrics.BytesPerSecond)
 }
 
 // draw gives plots one scale, so that they can be compared.
@@ -166,8 +166,8 @@ func draw(plots ...*plot) []*plot {
 }
 
 // sizeText is "8.0 GiB" or "4 cores".
-func sizeText(u figures.Unit, size float64) string {
-	if u == figures.Cores && size == math.Trunc(size) {
+func sizeText(u metrics.Unit, size float64) string {
+	if u == metrics.Cores && size == math.Trunc(size) {
 		return plain.Count(int(size), "core")
 	}
 	return u.Format(size)
@@ -198,8 +198,8 @@ type shortage struct {
 // reaches their number on any machine that works.
 var scarce = map[string]struct {
 	word       string
-	used, size figures.Metric
-}{"memory": {"memory", figures.Memory, figures.MemorySize}, "space": {"disk space", figures.Fullest, ""}}
+	used, size metrics.Metric
+}{"memory": {"memory", metrics.Memory, metrics.MemorySize}, "space": {"disk space", metrics.Fullest, ""}}
 
 // shortage is nil if the node always had enough. A sum has none, since its peaks may be of different moments.
 func (m *measured) shortage(panel, node string) *shortage {
@@ -211,16 +211,16 @@ func (m *measured) shortage(panel, node string) *shortage {
 	if at < 0 || share < tight {
 		return nil
 	}
-	return &shortage{Node: node, Of: what.word, Share: figures.Ratio.Format(share), At: m.timeOf(at)}
+	return &shortage{Node: node, Of: what.word, Share: metrics.Ratio.Format(share), At: m.timeOf(at)}
 }
 
 // shares divides values by a node's size. Without a size they are shares already.
-func (m *measured) shares(values figures.Values, node string, size figures.Metric) figures.Values {
+func (m *measured) shares(values metrics.Values, node string, size metrics.Metric) metrics.Values {
 	if size == "" {
 		return values
 	}
 	sizes := m.series[seriesKey{node, size, ""}].Peak
-	out := make(figures.Values, min(len(values), len(sizes)))
+	out := make(metrics.Values, min(len(values), len(sizes)))
 	for i := range out {
 		if out[i] = float32(math.NaN()); sizes[i] > 0 {
 			out[i] = values[i] / sizes[i]

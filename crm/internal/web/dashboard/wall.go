@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/figures"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -26,7 +26,7 @@ const (
 
 // extras are what the overview shows beside the status. They change without an entry in the log.
 type extras struct {
-	latest []figures.Sample
+	latest []metrics.Sample
 	recent *measured // nil in a large cluster
 	locks  []apitypes.Lock
 }
@@ -41,7 +41,7 @@ func readExtras(ctx context.Context, client *api.Client, st *api.Status) (x extr
 		x.latest = latest.Nodes
 	}
 	if len(st.Nodes) <= largeCards {
-		if recent, err := client.Figures(ctx, figures.Query{Span: recently, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
+		if recent, err := client.Figures(ctx, metrics.Query{Span: recently, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
 			x.recent = newMeasured(recent)
 		}
 	}
@@ -83,7 +83,7 @@ func wallCards(st *api.Status, nodes []nodeCard, rows []resourceRow, x extras) [
 	for i, n := range nodes {
 		c := wallCard{nodeCard: n, Tenants: on[n.Name], More: max(len(on[n.Name])-maxTenants, 0)}
 		c.Tenants = c.Tenants[:len(c.Tenants)-c.More]
-		if at := slices.IndexFunc(x.latest, func(s figures.Sample) bool { return s.Node == n.Name }); at >= 0 {
+		if at := slices.IndexFunc(x.latest, func(s metrics.Sample) bool { return s.Node == n.Name }); at >= 0 {
 			c.addLoad(x.latest[at], x.recent)
 		}
 		out[i] = c
@@ -92,7 +92,7 @@ func wallCards(st *api.Status, nodes []nodeCard, rows []resourceRow, x extras) [
 }
 
 // addLoad shows no present value of a node that does not answer. Its last minutes stay.
-func (c *wallCard) addLoad(s figures.Sample, recent *measured) {
+func (c *wallCard) addLoad(s metrics.Sample, recent *measured) {
 	now := s.Values
 	if s.Stale || c.Unknown {
 		now = nil
@@ -106,7 +106,7 @@ func (c *wallCard) addLoad(s figures.Sample, recent *measured) {
 		if size != "" {
 			share, amount = share/now.Get(size), "of "+sizeText(size.Info().Unit, s.Values.Get(size))
 		}
-		one := dial{Label: d.label, Share: figures.Ratio.Format(share), Amount: amount, Tight: share >= tight}
+		one := dial{Label: d.label, Share: metrics.Ratio.Format(share), Amount: amount, Tight: share >= tight}
 		if !math.IsNaN(share) {
 			one.Percent = int(100 * min(share, 1))
 		}
@@ -120,7 +120,7 @@ func (c *wallCard) addLoad(s figures.Sample, recent *measured) {
 		c.Dials = append(c.Dials, one)
 	}
 	if now != nil && recent != nil {
-		c.Traffic = "load " + now.Text(figures.Load1) + " · in " + now.Text(figures.Received) + " · out " + now.Text(figures.Sent)
+		c.Traffic = "load " + now.Text(metrics.Load1) + " · in " + now.Text(metrics.Received) + " · out " + now.Text(metrics.Sent)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/book"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/internal/program"
@@ -87,7 +87,7 @@ func (r *Reader) Read(file, text string) error {
 		switch {
 		case line == "" || line[0] == '#':
 		case found != nil:
-			spec := book.Spec{Schedule: strings.Join(strings.Fields(found[1]), " "), User: owner, Command: found[2], Description: description(all[:i])}
+			spec := jobstate.Spec{Schedule: strings.Join(strings.Fields(found[1]), " "), User: owner, Command: found[2], Description: description(all[:i])}
 			if system {
 				spec.User, spec.Command = firstWord(spec.Command)
 			}
@@ -184,7 +184,7 @@ func (r *Reader) set(name, value string) {
 	}
 }
 
-func (r *Reader) add(spec book.Spec) error {
+func (r *Reader) add(spec jobstate.Spec) error {
 	switch {
 	case spec.Command == "":
 		return errors.New("the command is missing")
@@ -216,7 +216,7 @@ func (r *Reader) add(spec book.Spec) error {
 	return nil
 }
 
-func (r *Reader) times(spec *book.Spec) error {
+func (r *Reader) times(spec *jobstate.Spec) error {
 	if _, err := schedule.Zone(r.zone); err != nil {
 		return err
 	}

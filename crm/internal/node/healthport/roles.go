@@ -1,0 +1,132 @@
+// Package healthport answers load balancers: is what they want to reach on this node?
+//
+// The paths are those that Patroni's users know, with the resource's name before
+// them where there is more than one:
+//
+//	/primary  /read-write  /            200 where the resource is promoted
+//	/replica  /replica?lag=16MB         200 where it is not, and follows closely enough
+//	/read-only                          200 on either
+//	/health                             200 where it runs
+//	/db/primary                         the same for the resource db
+//
+// Everything else is 503, with the reason. Nothing can be changed here, and nothing
+// else can be read, so it is plain HTTP.
+package healthport
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
+)
+
+// Node is what this node knows of itself.
+type Node interface {
+	// Names are the resources of the cluster, and which of them have a promoted role.
+	Names() (all, promotable []string)
+	// Role is [agents.OK], [agents.RunningMaster] or [agents.NotRunning].
+	Role(resource string) agents.Code
+	// Behind is how many bytes a replica lacks, as far as its agent can tell.
+	Behind(resource string) (lack uint64, known bool)
+	// Connected says whether this node belongs to a majority.
+	Connected() bool
+}
+
+// Answer is the body of each answer.
+type Answer struct {
+	Resource string `json:"resource,omitempty"`
+	Role     string `json:"role,omitempty"` // "primary", "replica", "started" or "stopped"
+	Lag      uint64 `json:"lag,omitempty"`
+	Error    string `json:"error,omitempty"`
+}
+
+var kinds = []string{"primary", "master", "read-write", "replica", "read-only", "health"}
+
+// Handler answers for a node.
+func Handler(n Node) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		code, a := answer(n, r)
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-store")
+		w.WriteHeader(code)
+		if r.Method != http.MethodHead {
+			_ = json.NewEncoder(w).Encode(a) // the client may have gone
+		}
+	})
+}
+
+func answer(n Node, r *http.Request) (int, Answer) {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions {
+		return http.StatusMethodNotAllowed, Answer{Error: "only GET, HEAD and OPTIONS are answered"}
+	}
+	all, promotable := n.Names()
+	name, kind, named := strings.Cut(strings.Trim(r.URL.Path, "/"), "/")
+	if !named {
+		name, kind = "", name
+		if slices.Contains(all, kind) && !slices.Contains(kinds, kind) {
+			name, kind = kind, "health"
+		}
+	}
+	if kind == "" {
+		kind = "primary"
+	}
+	switch {
+	case !slices.Contains(kinds, kind):
+		return http.StatusNotFound, Answer{Error: "there are /primary, /replica, /read-only and /health, and the same below /RESOURCE"}
+	case name == "" && len(promotable) != 1:
+		return http.StatusNotFound, Answer{Error: "which resource? /RESOURCE/" + kind}
+	case name == "":
+		name = promotable[0]
+	case !slices.Contains(all, name):
+		return http.StatusNotFound, Answer{Error: "there is no resource of that name"}
+	}
+	a := Answer{Resource: name}
+	role := n.Role(name)
+	switch {
+	case !n.Connected():
+		a.Error = "this node belongs to no majority"
+	case role == agents.RunningMaster:
+		a.Role = "primary"
+	case role != agents.OK:
+		a.Role = "stopped"
+	case slices.Contains(promotable, name):
+		a.Role = "replica"
+	default:
+		a.Role = "started"
+	}
+	ok := false
+	switch kind {
+	case "primary", "master", "read-write":
+		ok = a.Role == "primary"
+	case "replica":
+		ok = a.Role == "replica" && near(n, &a, r.URL.Query().Get("lag"))
+	case "read-only":
+		ok = a.Role == "primary" || a.Role == "replica" && near(n, &a, r.URL.Query().Get("lag"))
+	case "health":
+		ok = a.Error == "" && a.Role != "stopped"
+	}
+	if ok {
+		return http.StatusOK, a
+	}
+	return http.StatusServiceUnavailable, a
+}
+
+// near says whether a replica lacks no more than is allowed.
+func near(n Node, a *Answer, limit string) bool {
+	lack, known := n.Behind(a.Resource)
+	a.Lag = lack
+	if limit == "" {
+		return true
+	}
+	most, ok := bytesize.Parse(limit)
+	switch {
+	case !ok:
+		a.Error = "lag is a size such as 16MB"
+	case !known:
+		a.Error = "how far it is behind is not known"
+	}
+	return ok && known && lack <= most
+}

@@ -1,2 +1,0 @@
-// Package house holds the tests of the repository's rules. They read the sources as text, so they take a second.
-package house
