@@ -125,7 +125,7 @@ type Clock struct {
 }
 
 // jobs has no metrics in a cluster without jobs.
-func (m *metrics) jobs(all []Job) {
+func (m *exposition) jobs(all []Job) {
 	if len(all) == 0 {
 		return
 	}

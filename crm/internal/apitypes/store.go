@@ -59,7 +59,7 @@ func StoreError(err error) *Error {
 }
 
 // store has no metrics in a cluster without applications.
-func (m *metrics) store(s *Store) {
+func (m *exposition) store(s *Store) {
 	if s == nil {
 		return
 	}

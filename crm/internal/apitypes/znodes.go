@@ -35,7 +35,7 @@ type ZnodesDeleted struct {
 	Deleted int   `json:"deleted"`
 }
 
-func (m *metrics) tree(t *StoreTree) {
+func (m *exposition) tree(t *StoreTree) {
 	if t == nil {
 		return
 	}
