@@ -28,8 +28,8 @@ func (s *Server) getFigures(r *http.Request) (any, error) {
 	if err := s.knowsNodes(q.Nodes); err != nil {
 		return nil, err
 	}
-	if b, ok := s.backend.(backend.WithFigures); ok {
-		return b.Figures().Series(r.Context(), q), nil
+	if m := backend.ServicesOf(s.backend).Metrics; m != nil {
+		return m.Series(r.Context(), q), nil
 	}
 	return &metrics.Graphs{Series: []metrics.Series{}}, nil
 }
@@ -39,8 +39,8 @@ func (s *Server) getLatestFigures(r *http.Request) (any, error) {
 	if err := s.knowsNodes(nodes); err != nil {
 		return nil, err
 	}
-	if b, ok := s.backend.(backend.WithFigures); ok {
-		return b.Figures().Latest(r.Context(), nodes), nil
+	if m := backend.ServicesOf(s.backend).Metrics; m != nil {
+		return m.Latest(r.Context(), nodes), nil
 	}
 	return &metrics.Latest{Nodes: []metrics.Sample{}}, nil
 }

@@ -26,11 +26,11 @@ func (c *Client) UseLock(ctx context.Context, verb string, claim apitypes.LockCl
 }
 
 func (s *Server) getLocks(r *http.Request) (any, error) {
-	b, ok := s.backend.(backend.WithLocks)
-	if !ok {
+	locks := backend.ServicesOf(s.backend).Locks
+	if locks == nil {
 		return []apitypes.Lock{}, nil
 	}
-	return b.Locks().List(r.Context(), s.RightsOf(s.request(r).Person).Has(RoleAll)), nil
+	return locks.List(r.Context(), s.RightsOf(s.request(r).Person).Has(RoleAll)), nil
 }
 
 func (s *Server) postLock(r *http.Request, body apitypes.LockRequest) (any, error) {
@@ -53,12 +53,12 @@ func (s *Server) postClaim(r *http.Request, known apitypes.LockClaim) (any, erro
 // localLocks admits only a caller whose process and user the kernel has named.
 func (s *Server) localLocks(r *http.Request) (backend.Locks, accounts.IDs, error) {
 	p, _ := r.Context().Value(peerKey{}).(peer)
-	switch b, ok := s.backend.(backend.WithLocks); {
+	switch locks := backend.ServicesOf(s.backend).Locks; {
 	case p.ids == nil:
 		return nil, accounts.IDs{}, apitypes.Errorf(NotApplicable, "a lock guards processes of a node, and is taken only at its control socket: run 'crm lock' there")
-	case !ok:
+	case locks == nil:
 		return nil, accounts.IDs{}, apitypes.Errorf(NotApplicable, "this daemon has no locks")
 	default:
-		return b.Locks(), *p.ids, nil
+		return locks, *p.ids, nil
 	}
 }

@@ -59,8 +59,8 @@ func (s *Server) metrics(ctx context.Context) []byte {
 		}
 	}
 	text := st.Metrics()
-	if b, ok := s.backend.(backend.WithFigures); ok {
-		text = append(text, apitypes.FigureMetrics(b.Figures().Latest(ctx, []string{s.self}).Nodes)...)
+	if m := backend.ServicesOf(s.backend).Metrics; m != nil {
+		text = append(text, apitypes.FigureMetrics(m.Latest(ctx, []string{s.self}).Nodes)...)
 	}
 	return text
 }

@@ -10,24 +10,35 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// runAlerts sends alerts while this node leads.
-func (d *Daemon) runAlerts(ctx context.Context) { d.dispatcher().Run(ctx) }
+// alertService sends alerts to their recipients.
+type alertService struct {
+	localNode
+	version          string
+	secret           secretReader
+	proposeWithRetry proposeFunc
+	newTeller        func() *api.Teller
 
-func (d *Daemon) dispatcher() dispatch.Dispatcher {
+	lostAlerts dispatch.Losses
+}
+
+// run sends alerts while this node leads.
+func (s *alertService) run(ctx context.Context) { s.dispatcher().Run(ctx) }
+
+func (s *alertService) dispatcher() dispatch.Dispatcher {
 	return dispatch.Dispatcher{
-		State: d.State, Changed: d.machine.entries.wait, Leading: func() bool { return d.member.View().Leading },
-		Alerts: api.Alerts, Sender: d.sender, Told: api.NewTeller(d).Told,
+		State: s.machine.State, Changed: s.machine.entries.wait, Leading: func() bool { return s.view().Leading },
+		Alerts: api.Alerts, Sender: s.sender, Told: s.newTeller().Told,
 		Note: func(ctx context.Context, a *state.Alerted) error {
-			return d.proposeWithRetry(ctx, state.Command{By: d.name, Alerted: a})
+			return s.proposeWithRetry(ctx, state.Command{By: s.name, Alerted: a})
 		},
-		News: &d.machine.news, Past: d.machine.past, Log: d.log, Lost: &d.lostAlerts,
+		News: &s.machine.news, Past: s.machine.past, Log: s.log, Lost: &s.lostAlerts,
 	}
 }
 
 // TestAlerts sends a test to each recipient, from this node.
 func (d *Daemon) TestAlerts(ctx context.Context, name string) []api.AlertTest {
 	var out []api.AlertTest
-	for _, t := range d.dispatcher().Test(ctx, name) {
+	for _, t := range d.alerts.dispatcher().Test(ctx, name) {
 		test := api.AlertTest{Alert: t.Alert.Name, Kind: t.Alert.Kind, Recipient: t.Whom, TookMS: t.Took.Milliseconds()}
 		if t.Err != nil {
 			test.Error = t.Err.Error()
@@ -37,9 +48,9 @@ func (d *Daemon) TestAlerts(ctx context.Context, name string) []api.AlertTest {
 	return out
 }
 
-func (d *Daemon) sender() (alert.Sender, trace.Origin) {
-	view := d.member.View()
+func (s *alertService) sender() (alert.Sender, trace.Origin) {
+	view := s.view()
 	number := func(node string) uint64 { return uint64(view.Named(node).ID) }
-	return alert.Sender{Cluster: view.ClusterName, Node: d.name, Version: d.cfg.Version, Number: number, Secret: d.secret},
-		trace.Origin{Cluster: view.ClusterName, ClusterID: view.ClusterID, Node: d.name, Version: d.cfg.Version}
+	return alert.Sender{Cluster: view.ClusterName, Node: s.name, Version: s.version, Number: number, Secret: s.secret},
+		trace.Origin{Cluster: view.ClusterName, ClusterID: view.ClusterID, Node: s.name, Version: s.version}
 }

@@ -7,15 +7,24 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// addressService announces virtual IP addresses when neighbours may have stale entries for them.
+type addressService struct {
+	localNode
+	member *membership.Member
+	vip    *vip.Agent
+}
+
 // announceAfterSplits announces the addresses again when a lost node is heard again, or quorum
 // returns. Meanwhile the neighbours may have learnt another node's MAC for them.
-func (d *Daemon) announceAfterSplits(ctx context.Context) {
-	views, cancel := d.member.Watch()
+func (s *addressService) announceAfterSplits(ctx context.Context) {
+	views, cancel := s.member.Watch()
 	defer cancel()
 	lost, quorum := map[core.ID]bool{}, true
 	for {
@@ -33,7 +42,7 @@ func (d *Daemon) announceAfterSplits(ctx context.Context) {
 				lost[m.ID] = m.State == core.StateLost || lost[m.ID] && m.State != core.Up
 			}
 			if healed && v.Quorum {
-				d.announce(ctx)
+				s.announce(ctx)
 			}
 		}
 	}
@@ -41,18 +50,18 @@ func (d *Daemon) announceAfterSplits(ctx context.Context) {
 
 // announceAfterDoubts announces the addresses again when the cluster knows once more that one of them is
 // only here. Whoever moves an address by hand, or has it on a second node, tells no neighbour of its end there.
-func (d *Daemon) announceAfterDoubts(ctx context.Context) {
-	if d.machine.await(ctx, d.joinedIn) != nil {
+func (s *addressService) announceAfterDoubts(ctx context.Context) {
+	if s.machine.await(ctx, s.joinedIn) != nil {
 		return
 	}
 	var doubted doubtedAddresses
 	for {
-		changed := d.machine.changes.wait()
+		changed := s.machine.changes.wait()
 		began := time.Now()
-		ended := doubted.settle(d.machine.State(), d.name)
+		ended := doubted.settle(s.machine.State(), s.name)
 		took := time.Since(began)
 		if ended {
-			d.announce(ctx)
+			s.announce(ctx)
 		}
 		select { // with thousands of addresses, a look at each entry would cost more than the entries
 		case <-ctx.Done():
@@ -66,9 +75,9 @@ func (d *Daemon) announceAfterDoubts(ctx context.Context) {
 	}
 }
 
-func (d *Daemon) announce(ctx context.Context) {
-	if err := d.agents.vip.Announce(ctx); err != nil {
-		d.log.Warn("addresses could not be announced again", "error", err)
+func (s *addressService) announce(ctx context.Context) {
+	if err := s.vip.Announce(ctx); err != nil {
+		s.log.Warn("addresses could not be announced again", "error", err)
 	}
 }
 

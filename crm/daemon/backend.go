@@ -107,14 +107,14 @@ func (d *Daemon) Cluster() api.Cluster {
 	v := d.member.View()
 	c := api.Cluster{
 		Name: v.ClusterName, ID: v.ClusterID, Self: v.SelfName, Leader: v.LeaderName, Term: v.Term, Quorum: v.Quorum,
-		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
+		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.scans.strays.list(d.machine.State(), d.name),
 	}
 	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), v.FailureTimeout
 	now := time.Now()
 	c.FailureTimeoutMS, c.ClockOffset = v.FailureTimeout.Milliseconds(), v.ClockOffset(now)
-	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
-	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
-	c.ShutOut, c.StoreFaults = d.shutOut(v), d.storeFaults()
+	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.alerts.lostAlerts.Warnings(time.Now())
+	c.Unmended, c.Stalled = d.balancing.unmended(), v.Quorum && d.stall.lasts(time.Now())
+	c.ShutOut, c.StoreFaults = d.firewall.shutOut(v), d.coordination.faults()
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}
@@ -203,7 +203,7 @@ func (d *Daemon) ProbeHost(ctx context.Context, node string) string {
 
 // CreateToken makes a join token.
 func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, time.Time, error) {
-	addresses := d.joinAddresses()
+	addresses := joinAddresses(d.member.View(), d.id.CanAdmit())
 	if len(addresses) == 0 {
 		return "", time.Time{}, &api.Error{Kind: api.NotApplicable, Message: "an observer admits nobody, and no node with the key of the cluster's authority is up"}
 	}
@@ -223,9 +223,8 @@ const maxJoinAddresses = 8
 
 // joinAddresses returns the addresses that go into a join token: this node's, and those of other nodes
 // in case this one is off when the token is used. Only a node with the authority's key admits members.
-func (d *Daemon) joinAddresses() (out []string) {
-	v := d.member.View()
-	if d.id.CanAdmit() {
+func joinAddresses(v core.View, canAdmit bool) (out []string) {
+	if canAdmit {
 		out = slices.Clone(v.Named(v.SelfName).Addresses)
 	}
 	for _, m := range signers(v) {

@@ -14,22 +14,27 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// joinBalancing hands the cluster to the agent of virtual servers once this daemon is a member.
-// Before that the log is being replayed, and old verdicts must not change where packets go.
-func (d *Daemon) joinBalancing(ctx context.Context) {
-	if d.machine.await(ctx, d.joinedIn) == nil {
-		d.agents.balance.Join(balancedCluster{d})
-	}
+// balancingService connects the virtual server agent to the cluster and reports its faults.
+type balancingService struct {
+	localNode
+	balance       *balance.Agent
+	firewall      *firewallService
+	proposeOnce   proposeFunc
+	publishFaults func(context.Context)
 }
 
-func (d *Daemon) joinedIn(s *state.State) bool {
-	return s.Nodes[d.name] != nil && s.Nodes[d.name].Incarnation == d.member.View().Incarnation
+// join hands the cluster to the agent of virtual servers once this daemon is a member.
+// Before that the log is being replayed, and old verdicts must not change where packets go.
+func (s *balancingService) join(ctx context.Context) {
+	if s.machine.await(ctx, s.joinedIn) == nil {
+		s.balance.Join(balancedCluster{s})
+	}
 }
 
 // Directed asks the director of a virtual server, which may be this node, for its servers.
 func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
 	if node == d.name {
-		if err := d.machine.await(ctx, func(s *state.State) bool { return s.Index >= index && d.joinedIn(s) }); err != nil {
+		if err := d.machine.await(ctx, func(s *state.State) bool { return s.Index >= index && d.local().joinedIn(s) }); err != nil {
 			return nil, err
 		}
 		status, err := d.agents.balance.Status(ctx, resource)
@@ -44,8 +49,8 @@ func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint
 }
 
 // unmended tells of the damaged tables here that no monitor reports and nothing repairs, as in maintenance.
-func (d *Daemon) unmended() (lines []string) {
-	damage := d.agents.balance.Damage()
+func (s *balancingService) unmended() (lines []string) {
+	damage := s.balance.Damage()
 	for _, name := range slices.Sorted(maps.Keys(damage)) {
 		lines = append(lines, unmendedText(name, damage[name]))
 	}
@@ -56,10 +61,10 @@ func unmendedText(resource, damage string) string {
 	return damage + ", so " + resource + " does not balance as configured until its maintenance ends"
 }
 
-// balancingFaults are this node's objections to its firewall, the virtual servers that are down here, and their silent servers.
-func (d *Daemon) balancingFaults() (out fault.List) {
-	silent, removed := d.agents.balance.Silent(), d.agents.balance.Removed()
-	for _, o := range d.firewall.list(false) {
+// faults are this node's objections to its firewall, the virtual servers that are down here, and their silent servers.
+func (s *balancingService) faults() (out fault.List) {
+	silent, removed := s.balance.Silent(), s.balance.Removed()
+	for _, o := range s.firewall.watch.list(false) {
 		out = append(out, fault.Objection{Text: o.Text, Resources: o.Resources, Stops: o.Stops, Ends: o.Ends}.Faults()...)
 		for name, endpoints := range o.Unreached {
 			silent[name] = slices.Concat(silent[name], endpoints)
@@ -68,7 +73,7 @@ func (d *Daemon) balancingFaults() (out fault.List) {
 	for _, name := range slices.Sorted(maps.Keys(removed)) {
 		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: unmendedText(name, removed[name])})
 	}
-	for _, name := range d.agents.balance.Unanswered() {
+	for _, name := range s.balance.Unanswered() {
 		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: "no server of " + name + " answers its clients"})
 	}
 	for _, name := range slices.Sorted(maps.Keys(silent)) {
@@ -79,11 +84,11 @@ func (d *Daemon) balancingFaults() (out fault.List) {
 	return out
 }
 
-// publishBalancing brings changes of those faults to the log before the result of a virtual server's monitor. A preferred
+// publish brings changes of those faults to the log before the result of a virtual server's monitor. A preferred
 // node takes its resources back as soon as its probes are in, and people act on what a monitor tells.
-func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
-	st := d.machine.State()
-	me, task := st.Nodes[d.name], r.Record.Operation
+func (s *balancingService) publish(ctx context.Context, r state.Result) {
+	st := s.machine.State()
+	me, task := st.Nodes[s.name], r.Record.Operation
 	if op := st.Pending[r.Op]; op != nil { // the answer to an order, such as a probe, does not name its task
 		if task = op.Action.Task; !trait.Balancer.Has(op.Class, op.Type) {
 			return // which spares a search among all resources
@@ -92,54 +97,48 @@ func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
 	if me == nil || task != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
 		return
 	}
-	if d.lookAtFirewall(); !slices.Equal(me.Faults().Of(append(slices.Clip(fault.Objections), fault.SilentServer)...), d.balancingFaults()) {
-		d.publishFaults(ctx)
+	if s.firewall.check(); !slices.Equal(me.Faults().Of(append(slices.Clip(fault.Objections), fault.SilentServer)...), s.faults()) {
+		s.publishFaults(ctx)
 	}
-}
-
-func (d *Daemon) memberAddresses() map[string][]string {
-	addresses := map[string][]string{}
-	for _, m := range d.member.View().Members {
-		addresses[m.Name] = m.Addresses
-	}
-	return addresses
 }
 
 // balancedCluster is the cluster as the agent of virtual servers sees it.
-type balancedCluster struct{ d *Daemon }
+type balancedCluster struct{ *balancingService }
 
-func (c balancedCluster) view() lb.View { return lb.View{State: c.d.machine.State(), Now: time.Now()} }
+func (c balancedCluster) balancers() lb.View {
+	return lb.View{State: c.machine.State(), Now: time.Now()}
+}
 
 // Instances implements balance.Cluster.
 func (c balancedCluster) Instances(clone string) []balance.Server {
-	v := c.view()
-	v.Addresses = c.d.memberAddresses()
+	v := c.balancers()
+	v.Addresses = c.memberAddresses()
 	return v.Instances(clone)
 }
 
 // Settings implements balance.Cluster.
 func (c balancedCluster) Settings(resource string) map[string]balance.Setting {
-	return c.view().Settings(resource)
+	return c.balancers().Settings(resource)
 }
 
 // Verdicts implements balance.Cluster.
 func (c balancedCluster) Verdicts(resource string) map[string]balance.Verdict {
-	return c.view().Verdicts(resource)
+	return c.balancers().Verdicts(resource)
 }
 
 // RunsElsewhere implements balance.Cluster.
 func (c balancedCluster) RunsElsewhere(resource string) bool {
-	return c.d.machine.State().RunsElsewhere(resource, c.d.name)
+	return c.machine.State().RunsElsewhere(resource, c.name)
 }
 
 // Changed implements balance.Cluster.
-func (c balancedCluster) Changed() <-chan struct{} { return c.d.machine.changes.wait() }
+func (c balancedCluster) Changed() <-chan struct{} { return c.machine.changes.wait() }
 
 // Record implements balance.Cluster.
 func (c balancedCluster) Record(ctx context.Context, resource string, all map[string]balance.Verdict) error {
-	set := &state.SetVerdicts{Resource: resource, Node: c.d.name, Verdicts: map[string]state.Verdict{}}
+	set := &state.SetVerdicts{Resource: resource, Node: c.name, Verdicts: map[string]state.Verdict{}}
 	for name, v := range all {
 		set.Verdicts[name] = state.Verdict(v)
 	}
-	return c.d.proposeOnce(ctx, state.Command{SetVerdicts: set})
+	return c.proposeOnce(ctx, state.Command{SetVerdicts: set})
 }

@@ -14,15 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
-	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
-	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
-	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
-	"github.com/holdfast-ha/holdfast/crm/internal/store/zookeeper"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
@@ -40,6 +34,9 @@ type Daemon struct {
 	name string
 	id   *identity.Identity
 
+	services
+	secret secretReader
+
 	started time.Time
 	folder  stateFolder
 
@@ -47,42 +44,23 @@ type Daemon struct {
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
-	names   *dns.Server
 	store   *replica.Service
-	etcd    *etcd.Server
-	zk      *zookeeper.Server
 	locks   *lock.Keeper
-	gauge   *service.Gauge
 	https   *signin.Server // nil if its keys could not be made
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
 	fencesAnother   atomic.Bool
 
-	agents          *agentSet
-	exec            *executor.Executor
-	runs            *runner.Runner
-	fenceExec       *fenceexec.Executor
-	reports         chan reported
-	looks           chan look // at files and secrets
-	lags            sync.Map  // heardLags by lagSource
-	unmanagedCache  unmanagedCache
-	strays          strays
-	asides          strays     // by resource, the other directory on which its disk is mounted
-	publishing      sync.Mutex // held while these are brought to the log
-	intruders       intruders
-	unfit           unfitness
-	readinessFaults foundFaults
-	sensitive       func(params map[string]string) []string // finds the values that stay out of the log
-	failedLogins    foundFaults                             // at fence devices
-	lostDisks       sync.Map                                // whether each SBD disk is lost, by path
-	unopened        foundFaults                             // ports of the cluster block
-	unserved        foundFaults                             // addresses of the store that can not be opened
-	strained        foundFaults                             // disks that fill, and lasting pressure
-	diskFull        foundFaults
-	firewall        firewallWatch
-	stall           stall
-	lostAlerts      dispatch.Losses
-	fenceLock       *os.File
+	agents         *agentSet
+	exec           *executor.Executor
+	fenceExec      *fenceexec.Executor
+	unmanagedCache unmanagedCache
+	publishing     sync.Mutex                              // held while these are brought to the log
+	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
+	failedLogins   foundFaults                             // at fence devices
+	lostDisks      sync.Map                                // whether each SBD disk is lost, by path
+	stall          stall
+	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]
 	deciding         sync.Mutex                 // held during a step of the controller
@@ -96,7 +74,6 @@ type Daemon struct {
 	keySwitches      int           // restarts with the other pair since then; used only by runKeys while it runs
 	dissolved        chan struct{} // one value: the cluster's last member left
 	work             sync.WaitGroup
-	hadUnits         bool      // used only by runSettings
 	retire           chan bool // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
 	unwatched        atomic.Pointer[selfFencingFault]
 	selfFencingEnded chan struct{} // closed when runSelfFencing has ended
@@ -147,7 +124,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), reports: make(chan reported), looks: make(chan look), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), secret: cfg.secret, dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
 		d.log.Debug("the state folder is not watched", "error", err)
 	}
@@ -203,21 +180,22 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	}
 	d.started = time.Now()
 	d.sensitive = d.sensitiveValues()
+	d.newServices()
+	d.coordination.newServers()
 	d.fenceExec = fenceexec.New(fenceexec.Config{
 		Agents: discreetAgents{d.agents.stonith.run, func() []string { return d.fenceSecrets(d.sensitive) }}, Devices: d.device, Unusable: d.lacksSecret,
 		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
 	})
 	d.agents.databases.Join(databaseCluster{d})
-	d.firewall.wanted = make(chan struct{}, 1)
-	d.agents.vip.Join(d.others)
-	d.agents.vip.StandsBy(d.isBackup)
+	d.agents.vip.Join(d.local().others)
+	d.agents.vip.StandsBy(d.local().isBackup)
 	d.agents.mariadb.Join(databaseCluster{d})
 	d.agents.mysql.Join(databaseCluster{d})
 	d.agents.redis.Join(databaseCluster{d})
 	d.agents.track.Join(databaseCluster{d})
 	d.exec = executor.New(executor.Config{
-		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report, Sensitive: d.sensitive,
-		Regained: d.regained, FoundAside: d.foundAside, Names: d.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.ruledOut,
+		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.results.report, Sensitive: d.sensitive,
+		Regained: d.regained, FoundAside: d.scans.foundAside, Names: cfg.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.local().ruledOut,
 		Secret: d.secret, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
 	})
 	return nil
@@ -280,9 +258,6 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	}
 	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
 	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.departs, d.log.Named("locks"))
-	d.etcd, d.names = etcd.NewServer(d.store), dns.NewServer(d.namesCopy)
-	d.etcd.Names = d.names
-	d.zk = zookeeper.NewServer(d.store, d.name, d.member.View().Boot, d.log.Named("zookeeper"))
 	d.net.HandleJoins(d.admit)
 	return nil
 }
@@ -290,11 +265,11 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 // run starts the loops, waits for a reason to end, and shuts down.
 func (d *Daemon) run(ctx context.Context, ready func()) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	d.runs, d.gauge = d.newRunner(), d.newGauge()
+	d.jobs.runs, d.metrics.gauge = d.jobs.newRunner(), d.metrics.newGauge()
 	servers, err := d.serve(life)
 	if err != nil {
 		end()
-		d.runs.Close()
+		d.jobs.runs.Close()
 		return errors.Join(err, d.close())
 	}
 	defer d.markRunning()()
@@ -318,7 +293,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	if removed {
 		err = nil
 		d.locks.EndAll() // the others have freed them
-		d.endRuns(d.name + " was removed from the cluster")
+		d.jobs.endRuns(d.name + " was removed from the cluster")
 	}
 	d.endSelfFencing(idle || removed)
 	end()
@@ -338,17 +313,17 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 			d.work.Go(func() { loop(ctx) })
 		}
 	}
-	start(d.runNotify, d.runSelfFencing, d.machine.past.Run, d.runStore)
+	start(d.runNotify, d.runSelfFencing, d.machine.past.Run, d.coordination.run)
 	ready()
 	if !d.awaitReplay(ctx) {
 		return
 	}
 	d.machine.changes.notify() // self-fencing follows the state from now on
 	start(
-		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests, d.runSettings, d.runAlerts, d.runKeys,
-		d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runReadiness, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins, d.runReaches, databaseCluster{d}.reportDRBD, d.runScheduler, d.runRunner, d.runRoll, d.runDeliveries,
-		d.runLags, d.runFigures, d.runFenceMetadata, d.runReserve,
+		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
+		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.run, d.balancing.join, d.addresses.announceAfterSplits,
+		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.jobs.runScheduler, d.jobs.runRunner, d.rolls.run, d.files.run,
+		d.replication.run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve,
 	)
 }
 
@@ -383,7 +358,7 @@ func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	}
 	server := api.NewServer(d, d.log.Named("api"))
 	closePages := d.servePeople(ctx, server)
-	d.work.Go(func() { d.runHTTPPorts(ctx, server) })
+	d.work.Go(func() { d.ports.run(ctx, server) })
 	for _, l := range []net.Listener{local, d.remote} {
 		d.work.Go(func() {
 			if err := server.Serve(l); err != nil && ctx.Err() == nil {

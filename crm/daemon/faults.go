@@ -27,8 +27,8 @@ func (f *foundFaults) list() fault.List {
 
 // lacks are the faults for which resources would not start here.
 func (d *Daemon) lacks() fault.List {
-	out := slices.Concat(d.unfit.list(), d.intruders.writers.list(), d.failedLogins.list())
-	for _, f := range d.readinessFaults.list().Of(fault.Lacks...) {
+	out := slices.Concat(d.scans.unfit.list(), d.scans.intruders.writers.list(), d.failedLogins.list())
+	for _, f := range d.readiness.faults.list().Of(fault.Lacks...) {
 		if !slices.Contains(out, f) { // after a restart the scheduler begins with all that was told
 			out = append(out, f)
 		}
@@ -38,12 +38,12 @@ func (d *Daemon) lacks() fault.List {
 
 // atBoot are the faults by which this node would start a resource by itself.
 func (d *Daemon) atBoot() fault.List {
-	return slices.Concat(d.readinessFaults.list().Of(fault.StartsAtBoot), d.intruders.rival.list())
+	return slices.Concat(d.readiness.faults.list().Of(fault.StartsAtBoot), d.scans.intruders.rival.list())
 }
 
 // ownFaults are all that this node finds wrong with itself now, but for single links.
 func (d *Daemon) ownFaults(s *state.State) fault.List {
-	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.readinessFaults.list().Of(fault.Hazards...), d.balancingFaults(), d.strays.faults(fault.Stray), d.asides.faults(fault.MountedAside))
+	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.readiness.faults.list().Of(fault.Hazards...), d.balancing.faults(), d.scans.strays.faults(fault.Stray), d.scans.asides.faults(fault.MountedAside))
 	add := func(code finding.Code, texts ...string) {
 		for _, text := range texts {
 			if text != "" {
@@ -60,7 +60,7 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	if c.ClockOffset.Abs() > time.Minute {
 		add(fault.ClockWrong, "its clock differs from the cluster's time by more than a minute: check the time synchronization")
 	}
-	out = slices.Concat(out, c.StoreFaults, d.unopened.list(), d.strains(s), d.sbdFaults(d.member.View().Format))
+	out = slices.Concat(out, c.StoreFaults, d.ports.unopened.list(), d.metrics.strains(s), d.sbdFaults(d.member.View().Format))
 	for _, member := range c.BrokenPaths(s, time.Now()) {
 		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})
 	}
@@ -81,7 +81,7 @@ func (d *Daemon) sbdFaults(format uint64) (out fault.List) {
 // publishFaults brings this node's faults to the log, for placement and for the status on every node.
 func (d *Daemon) publishFaults(ctx context.Context) {
 	d.publish(ctx, func(s *state.State, told fault.List) fault.List {
-		if d.readinessFaults.Load() == nil || d.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
+		if d.readiness.faults.Load() == nil || d.scans.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
 			own := d.ownFaults(s)
 			kept := told.Of(append([]finding.Code{fault.SecretMissing, fault.CannotStart, fault.StartsAtBoot}, fault.Hazards...)...)
 			return slices.Concat(slices.DeleteFunc(kept, func(f fault.Fault) bool { return slices.Contains(own, f) }), own, told.Of(fault.LinkDown))

@@ -79,7 +79,7 @@ func (d *Daemon) runFenceMetadata(ctx context.Context) {
 func (d *Daemon) learnDevices(ctx context.Context, s *state.State, target string) fenceloop.Devices {
 	out := fenceloop.Devices{LacksSecret: map[string]bool{}}
 	for _, dev := range fencejob.Devices(s.Config.Policy) {
-		dev, err := d.withSecrets(dev)
+		dev, err := d.secret.withSecrets(dev)
 		if err != nil {
 			out.LacksSecret[dev.Name] = true
 		}
@@ -92,7 +92,7 @@ func (d *Daemon) learnDevices(ctx context.Context, s *state.State, target string
 // device is one configured fence device as it is now.
 func (d *Daemon) device(name string) (fencing.Device, bool) {
 	dev, ok := d.configuredDevice(name)
-	dev, _ = d.withSecrets(dev) // lacksSecret tells
+	dev, _ = d.secret.withSecrets(dev) // lacksSecret tells
 	return dev, ok
 }
 
@@ -100,7 +100,7 @@ func (d *Daemon) device(name string) (fencing.Device, bool) {
 // would be answered with "wrong password", and might lock the account.
 func (d *Daemon) lacksSecret(name string) error {
 	dev, _ := d.configuredDevice(name)
-	_, err := d.withSecrets(dev)
+	_, err := d.secret.withSecrets(dev)
 	return err
 }
 

@@ -72,7 +72,7 @@ func (d *Daemon) tryFenceLogins(ctx context.Context, st *state.State, known map[
 	next := map[string]fenceLogin{}
 	var failed fault.List
 	for _, configured := range fencejob.Devices(st.Config.Policy) {
-		dev, missing := d.withSecrets(configured) // a probe tells of a missing one
+		dev, missing := d.secret.withSecrets(configured) // a probe tells of a missing one
 		l := known[dev.Name]
 		if due := l.due(configured.Params, dev.Params, time.Now()) || tested && l.failure != ""; due && missing == nil && !fencesOnly(dev, d.name) {
 			l.tried(d.tryFenceLogin(ctx, dev), time.Now())

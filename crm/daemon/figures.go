@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
+	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/collect"
@@ -23,33 +24,48 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
+	"github.com/holdfast-ha/holdfast/membership/wire"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Figures are the measurements of all members.
-func (d *Daemon) Figures() backend.Figures { return d.gauge }
+func (d *Daemon) Figures() backend.Figures { return d.metrics.gauge }
 
-func (d *Daemon) newGauge() *service.Gauge {
-	return service.New(d.name, filepath.Join(d.cfg.StateDir, "figures"), gaugeCluster{d}, d.log.Named("figures"))
+// metricsService measures this node and reports full disks and sustained pressure.
+type metricsService struct {
+	localNode
+	stateDir      string
+	net           *wire.Net
+	lookup        func(agents.Spec) (agents.Agent, error)
+	proposeOnce   proposeFunc
+	publishFaults func(context.Context)
+	exec          func() *executor.Executor
+
+	gauge    *service.Gauge // set before the API is served
+	strained foundFaults
 }
 
-// runFigures measures this node.
-func (d *Daemon) runFigures(ctx context.Context) {
+func (s *metricsService) newGauge() *service.Gauge {
+	return service.New(s.name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.localNode, s.net}, s.log.Named("figures"))
+}
+
+// run measures this node.
+func (s *metricsService) run(ctx context.Context) {
 	m, err := collect.New("/")
 	if err != nil {
-		d.log.Warn("this node does not measure itself", "error", err)
+		s.log.Warn("this node does not measure itself", "error", err)
 		return
 	}
 	defer m.Close()
 	frames := make(chan metrics.Frame, 1)
 	var strains sync.WaitGroup
 	defer strains.Wait()
-	strains.Go(func() { d.reportStrains(ctx, frames) })
+	strains.Go(func() { s.reportStrains(ctx, frames) })
 	var running []collect.Resource
 	var asOf uint64
-	d.gauge.Run(ctx, d.net.Listener(service.Protocol), func(now time.Duration) []metrics.Subject {
-		if st := d.machine.State(); st.Index != asOf {
-			running, asOf = d.measurable(st), st.Index
+	s.gauge.Run(ctx, s.net.Listener(service.Protocol), func(now time.Duration) []metrics.Subject {
+		if st := s.machine.State(); st.Index != asOf {
+			running, asOf = s.measurable(st), st.Index
 		}
 		return m.Measure(now, running)
 	}, frames)
@@ -59,8 +75,8 @@ func (d *Daemon) runFigures(ctx context.Context) {
 type withMainProcess interface{ MainProcess(agents.Request) int }
 
 // measurable are the resources on this node whose processes can be told from others.
-func (d *Daemon) measurable(st *state.State) (out []collect.Resource) {
-	runs, specs := d.exec.Started(), map[string]agents.Spec{}
+func (s *metricsService) measurable(st *state.State) (out []collect.Resource) {
+	runs, specs := s.exec().Started(), map[string]agents.Spec{}
 	note := func(r *policy.Resource) {
 		if _, known := specs[r.Template]; known {
 			specs[r.ID] = specs[r.Template]
@@ -75,7 +91,7 @@ func (d *Daemon) measurable(st *state.State) (out []collect.Resource) {
 	for _, name := range mapkeys.Sorted(runs) {
 		r, params := collect.Resource{Name: state.BaseName(name)}, runs[name].Params
 		spec := specs[r.Name]
-		agent, _ := d.agents.Lookup(spec) // an unknown one has no processes
+		agent, _ := s.lookup(spec) // an unknown one has no processes
 		if a, ok := agent.(withMainProcess); ok {
 			r.Main = func() int { return a.MainProcess(agents.Request{Resource: name, Params: params}) }
 		} else if spec.Class == "systemd" || spec.Class == "service" {
@@ -104,14 +120,17 @@ func pidIn(file string) int {
 }
 
 // gaugeCluster is the cluster without its witnesses.
-type gaugeCluster struct{ *Daemon }
+type gaugeCluster struct {
+	localNode
+	net *wire.Net
+}
 
 // figuresFormat is the log format of the first version that measures.
 const figuresFormat = 9
 
 // Members implements gauge.Cluster.
 func (c gaugeCluster) Members() (out []service.Member) {
-	v := c.member.View()
+	v := c.view()
 	for _, m := range v.Members {
 		if !m.Witness {
 			out = append(out, service.Member{Name: m.Name, Up: m.ID == v.Self || m.State == core.Up, Older: m.Format != 0 && m.Format < figuresFormat})
@@ -122,14 +141,14 @@ func (c gaugeCluster) Members() (out []service.Member) {
 
 // Dial implements gauge.Cluster.
 func (c gaugeCluster) Dial(ctx context.Context, node string) (net.Conn, error) {
-	return c.net.Dial(ctx, c.member.View().Named(node).ID, service.Protocol)
+	return c.net.Dial(ctx, c.view().Named(node).ID, service.Protocol)
 }
 
 // Caller implements gauge.Cluster.
 func (c gaugeCluster) Caller(conn net.Conn) string {
 	hash, err := identity.CertHashOf(conn.(*tls.Conn).ConnectionState())
 	peer, _ := c.net.PeerByCert(hash)
-	if m := c.member.View().Named(peer.Name); err == nil && m.ID == peer.ID && !m.Witness {
+	if m := c.view().Named(peer.Name); err == nil && m.ID == peer.ID && !m.Witness {
 		return m.Name
 	}
 	return ""

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/membership/wire"
 )
 
 // firewallEvery is how often an unchanged ruleset is judged again: addresses and routes may have changed.
@@ -65,38 +66,49 @@ func linksBetween(here, there []string) (links []balance.Peer) {
 	return links
 }
 
-// lookAtFirewall judges the ruleset if it may have changed.
-func (d *Daemon) lookAtFirewall() {
-	w := &d.firewall
+// firewallService checks whether this node's firewall blocks clients or other members.
+type firewallService struct {
+	localNode
+	net           *wire.Net
+	balance       *balance.Agent
+	spawn         func(func())
+	publishFaults func(context.Context)
+
+	watch firewallWatch
+}
+
+// check judges the ruleset if it may have changed.
+func (s *firewallService) check() {
+	w := &s.watch
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	st := d.machine.State()
+	st := s.machine.State()
 	if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != w.known {
 		w.known = changed
-		w.follow(st, d.name, d.memberAddresses())
+		w.follow(st, s.name, s.memberAddresses())
 	}
-	v := lb.View{State: st, Addresses: d.memberAddresses(), Now: time.Now()}
+	v := lb.View{State: st, Addresses: s.memberAddresses(), Now: time.Now()}
 	for i, site := range w.sites {
 		if idle := v.Idle(site.Resource); !slices.Equal(idle, site.Idle) {
 			w.sites[i].Idle, w.due = idle, time.Time{}
 		}
 	}
 	w.look()
-	d.agents.balance.Heed(w.list(false))
+	s.balance.Heed(w.list(false))
 }
 
-// runFirewall tells the cluster of a reload at once: the operator's next command may bring a virtual server here.
-// Without the kernel's events, runStrays does so within seconds.
-func (d *Daemon) runFirewall(ctx context.Context) {
+// run tells the cluster of a reload at once: the operator's next command may bring a virtual server here.
+// Without the kernel's events, scanService.run does so within seconds.
+func (s *firewallService) run(ctx context.Context) {
 	select {
-	case <-d.firewall.wanted: // the subscription would load nf_tables on any node
+	case <-s.watch.wanted: // the subscription would load nf_tables on any node
 	case <-ctx.Done():
 		return
 	}
 	reloaded := make(chan struct{}, 1)
-	d.work.Go(func() {
+	s.spawn(func() {
 		if err := balance.WatchFirewall(ctx, func() { nudge(reloaded) }); err != nil {
-			d.log.Debug("changes of the firewall are only polled", "error", err)
+			s.log.Debug("changes of the firewall are only polled", "error", err)
 		}
 	})
 	for {
@@ -106,12 +118,12 @@ func (d *Daemon) runFirewall(ctx context.Context) {
 			return
 		}
 		select {
-		case <-time.After(d.firewall.rest()):
+		case <-time.After(s.watch.rest()):
 		case <-ctx.Done():
 			return
 		}
-		d.lookAtFirewall()
-		d.publishFaults(ctx)
+		s.check()
+		s.publishFaults(ctx)
 	}
 }
 
@@ -196,11 +208,11 @@ func (w *firewallWatch) list(ofCluster bool) []balance.Objection {
 
 // shutOut warns of this node's firewall and of those of the peers that have to call back. These warnings do not
 // depend on the log, which may be stuck for this reason.
-func (d *Daemon) shutOut(v core.View) (warnings []string) {
-	for _, o := range d.firewall.list(true) {
+func (s *firewallService) shutOut(v core.View) (warnings []string) {
+	for _, o := range s.watch.list(true) {
 		warnings = append(warnings, o.Text)
 	}
-	shut := d.net.Shut()
+	shut := s.net.Shut()
 	for _, m := range v.Members {
 		if slices.Contains(shut, m.ID) {
 			warnings = append(warnings, m.Name+" can not be reached by new TCP connections to the cluster's port: open the port in the firewall of "+m.Name+", and let the answers into "+v.SelfName)

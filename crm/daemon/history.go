@@ -14,14 +14,20 @@ import (
 // Past is the history that this node keeps.
 func (d *Daemon) Past() *history.Store { return d.machine.past }
 
-// runHistory asks the other members for what happened while this one was off.
-func (d *Daemon) runHistory(ctx context.Context) {
+// historyService fills the gaps in this node's history.
+type historyService struct {
+	localNode
+	peer peerFunc
+}
+
+// run asks the other members for what happened while this one was off.
+func (s *historyService) run(ctx context.Context) {
 	const shortest, longest = 500 * time.Millisecond, 10 * time.Second
 	for pause := shortest; ctx.Err() == nil; {
-		changed := d.machine.past.Changed()
-		gaps := d.machine.past.Gaps()
+		changed := s.machine.past.Changed()
+		gaps := s.machine.past.Gaps()
 		for _, gap := range gaps {
-			d.fillGap(ctx, gap)
+			s.fillGap(ctx, gap)
 		}
 		var again <-chan time.Time
 		if len(gaps) > 0 {
@@ -39,17 +45,17 @@ func (d *Daemon) runHistory(ctx context.Context) {
 
 // fillGap fetches missing history from the first member that has all of it. Others may have been
 // away at the same time. If every member that is up has gaps there, what they have is put together.
-func (d *Daemon) fillGap(ctx context.Context, gap history.Gap) {
-	view := d.member.View()
+func (s *historyService) fillGap(ctx context.Context, gap history.Gap) {
+	view := s.view()
 	var partly []string
 	certain := view.Quorum
 	for _, m := range view.Members {
-		if m.Name == d.name || m.Witness || ctx.Err() != nil {
+		if m.Name == s.name || m.Witness || ctx.Err() != nil {
 			continue
 		}
-		events, err := d.pastOf(ctx, m.Name, gap, true)
+		events, err := s.pastOf(ctx, m.Name, gap, true)
 		if err == nil {
-			d.filled(d.machine.past.Fill(gap, events))
+			s.filled(s.machine.past.Fill(gap, events))
 			return
 		}
 		if e, ok := errors.AsType[*api.Error](err); ok && (e.Kind == api.Gone || e.Kind == api.NoSuch) {
@@ -63,18 +69,18 @@ func (d *Daemon) fillGap(ctx context.Context, gap history.Gap) {
 	}
 	var all []history.Event
 	for _, name := range partly[:min(len(partly), mostAsked)] {
-		events, _ := d.pastOf(ctx, name, gap, false) // the gap stays marked, whatever comes
+		events, _ := s.pastOf(ctx, name, gap, false) // the gap stays marked, whatever comes
 		all = append(all, events...)
 	}
 	slices.SortStableFunc(all, history.Event.Compare)
-	d.filled(d.machine.past.Patch(gap, slices.CompactFunc(all, func(a, b history.Event) bool { return a.Compare(b) == 0 })))
+	s.filled(s.machine.past.Patch(gap, slices.CompactFunc(all, func(a, b history.Event) bool { return a.Compare(b) == 0 })))
 }
 
 // mostAsked is from how many members the pieces of a gap are put together.
 const mostAsked = 4
 
-func (d *Daemon) pastOf(ctx context.Context, node string, gap history.Gap, whole bool) ([]history.Event, error) {
-	client, err := d.peer(node)
+func (s *historyService) pastOf(ctx context.Context, node string, gap history.Gap, whole bool) ([]history.Event, error) {
+	client, err := s.peer(node)
 	if err != nil {
 		return nil, err
 	}
@@ -84,8 +90,8 @@ func (d *Daemon) pastOf(ctx context.Context, node string, gap history.Gap, whole
 	return client.History(wait, api.HistoryQuery{After: gap.After, Until: gap.Until, Versions: true, Whole: whole})
 }
 
-func (d *Daemon) filled(err error) {
+func (s *historyService) filled(err error) {
 	if err != nil {
-		d.log.Warn("what happened while this node was off could not be kept", "error", err)
+		s.log.Warn("what happened while this node was off could not be kept", "error", err)
 	}
 }

@@ -27,35 +27,43 @@ type httpPort struct {
 // maxScrapers bounds the descriptors that Prometheus' port can take from the daemon.
 const maxScrapers = 32
 
-// runHTTPPorts answers load balancers and Prometheus.
-func (d *Daemon) runHTTPPorts(ctx context.Context, server *api.Server) {
+// portService serves the health and metrics ports.
+type portService struct {
+	localNode
+	roles healthport.Node
+
+	unopened foundFaults
+}
+
+// run answers load balancers and Prometheus.
+func (s *portService) run(ctx context.Context, server *api.Server) {
 	const health, metrics = "health-port", "metrics-port"
 	ports := func() []httpPort {
-		c := &d.machine.State().Config.Cluster
+		c := &s.machine.State().Config.Cluster
 		return slices.DeleteFunc([]httpPort{{health, c.HealthPort}, {metrics, c.MetricsPort}}, func(p httpPort) bool { return p.number == 0 })
 	}
 	listen := func(p httpPort) (func(context.Context), error) {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort("", strconv.Itoa(p.number)))
-		s := &http.Server{Handler: healthport.Handler(roleSource{d}), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
+		web := &http.Server{Handler: healthport.Handler(s.roles), ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
 		if p.argument == metrics {
-			l, s.Handler, s.WriteTimeout = netutil.LimitListener(l, maxScrapers), server.Scrapes(), 30*time.Second
+			l, web.Handler, web.WriteTimeout = netutil.LimitListener(l, maxScrapers), server.Scrapes(), 30*time.Second
 		}
 		return func(ctx context.Context) {
-			context.AfterFunc(ctx, func() { _ = s.Close() }) // both kinds of caller try again
-			if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-				d.log.Error("a port gives no answer any more", "which", p.argument, "error", err)
+			context.AfterFunc(ctx, func() { _ = web.Close() }) // both kinds of caller try again
+			if err := web.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+				s.log.Error("a port gives no answer any more", "which", p.argument, "error", err)
 			}
 		}, err
 	}
-	keepListening(ctx, &d.machine.changes, ports, listen, func(failed []unopened[httpPort]) {
-		d.unopened.Store(new(fault.List(lists.Map(failed, d.portNotOpen))))
+	keepListening(ctx, &s.machine.changes, ports, listen, func(failed []unopened[httpPort]) {
+		s.unopened.Store(new(fault.List(lists.Map(failed, s.portNotOpen))))
 	})
 }
 
 // portNotOpen is the fault for a port that can not be opened. It is logged when it is new.
-func (d *Daemon) portNotOpen(u unopened[httpPort]) fault.Fault {
+func (s *portService) portNotOpen(u unopened[httpPort]) fault.Fault {
 	if u.first {
-		d.log.Error("a port can not be opened", "which", u.at.argument, "error", u.err)
+		s.log.Error("a port can not be opened", "which", u.at.argument, "error", u.err)
 	}
 	return fault.Fault{Code: fault.PortUnopened, Object: u.at.argument, Text: fmt.Sprintf("its %s can not be opened (%v): configure another one", u.at.argument, u.err)}
 }

@@ -14,7 +14,7 @@ import (
 
 // intruders are programs on this node that get in a resource's way.
 type intruders struct {
-	rests   time.Time   // no search for writers until then; only runStrays uses it
+	rests   time.Time   // no search for writers until then; only scanService.run uses it
 	writers foundFaults // processes that write below a mount point
 	rival   foundFaults // a keepalived with an address of the cluster
 }

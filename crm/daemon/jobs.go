@@ -29,21 +29,35 @@ const (
 	askLimit   = 400 * time.Millisecond
 )
 
+// jobService schedules jobs on the leader and runs this node's attempts.
+type jobService struct {
+	localNode
+	stateDir         string
+	runDir           string
+	secret           secretReader
+	leadership       func() *leadership
+	order            func(ctx context.Context, term uint64, cmd state.Command) bool
+	peer             peerFunc
+	proposeWithRetry proposeFunc
+
+	runs *runner.Runner // set before the API is served
+}
+
 // runScheduler orders the runs of jobs while this node leads.
-func (d *Daemon) runScheduler(ctx context.Context) {
+func (s *jobService) runScheduler(ctx context.Context) {
 	var plans scheduler.Scheduler
 	var clock scheduler.Clock
 	var compared time.Time
 	for term := uint64(0); ctx.Err() == nil; {
-		changed := d.machine.entries.wait()
+		changed := s.machine.entries.wait()
 		var wake <-chan time.Time
-		if led := d.led.Load(); led != nil && len(d.State().Jobs.Jobs) > 0 {
+		if led := s.leadership(); led != nil && len(s.machine.State().Jobs.Jobs) > 0 {
 			if now := time.Now(); term != led.term || now.Sub(compared) > clockCheck || jumped(compared, now) {
-				term, compared, clock = led.term, now, d.compareClocks(ctx)
+				term, compared, clock = led.term, now, s.compareClocks(ctx)
 				continue
 			}
-			cmd, next := plans.Plan(d.State(), led.decision, time.Now(), clock)
-			if cmd != nil && d.order(ctx, led.term, *cmd) {
+			cmd, next := plans.Plan(s.machine.State(), led.decision, time.Now(), clock)
+			if cmd != nil && s.order(ctx, led.term, *cmd) {
 				continue
 			}
 			pause := clockLook
@@ -82,15 +96,15 @@ func (d *Daemon) order(ctx context.Context, term uint64, cmd state.Command) bool
 }
 
 // compareClocks asks the members for their time. One that does not answer at once does not count.
-func (d *Daemon) compareClocks(ctx context.Context) scheduler.Clock {
+func (s *jobService) compareClocks(ctx context.Context) scheduler.Clock {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	var asking sync.WaitGroup
 	var mu sync.Mutex
-	s, ahead := d.State(), map[string]time.Duration{}
-	for name, n := range s.Nodes {
-		client, err := d.peer(name)
-		if name == d.name || n.Phase != state.PhaseMember || err != nil {
+	st, ahead := s.machine.State(), map[string]time.Duration{}
+	for name, n := range st.Nodes {
+		client, err := s.peer(name)
+		if name == s.name || n.Phase != state.PhaseMember || err != nil {
 			continue
 		}
 		asking.Go(func() {
@@ -103,25 +117,25 @@ func (d *Daemon) compareClocks(ctx context.Context) scheduler.Clock {
 		})
 	}
 	asking.Wait()
-	return scheduler.Agree(d.name, time.Now(), ahead, time.UnixMilli(s.Jobs.Clock))
+	return scheduler.Agree(s.name, time.Now(), ahead, time.UnixMilli(st.Jobs.Clock))
 }
 
-func (d *Daemon) newRunner() *runner.Runner {
+func (s *jobService) newRunner() *runner.Runner {
 	return runner.New(runner.Config{
-		Node: d.name, RunDir: filepath.Join(d.cfg.RunDir, "attempts"), OutputDir: filepath.Join(d.cfg.StateDir, "runs"),
-		Secret: d.secret, Report: d.reportRun, Log: d.log.Named("jobs"),
+		Node: s.name, RunDir: filepath.Join(s.runDir, "attempts"), OutputDir: filepath.Join(s.stateDir, "runs"),
+		Secret: s.secret, Report: s.reportRun, Log: s.log.Named("jobs"),
 	})
 }
 
 // runRunner hands each new book to the runner, from this daemon's join on.
-func (d *Daemon) runRunner(ctx context.Context) {
-	defer d.runs.Close()
-	if d.machine.await(ctx, func(*state.State) bool { return d.joined() }) != nil {
+func (s *jobService) runRunner(ctx context.Context) {
+	defer s.runs.Close()
+	if s.machine.await(ctx, func(*state.State) bool { return s.joined() }) != nil {
 		return
 	}
-	for boot := d.member.View().Boot; ctx.Err() == nil; {
-		changed := d.machine.entries.wait()
-		d.runs.Sync(d.State().Jobs, boot)
+	for boot := s.view().Boot; ctx.Err() == nil; {
+		changed := s.machine.entries.wait()
+		s.runs.Sync(s.machine.State().Jobs, boot)
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -130,44 +144,44 @@ func (d *Daemon) runRunner(ctx context.Context) {
 }
 
 // reportRun returns when the log no longer has an attempt as running, or ctx ends.
-func (d *Daemon) reportRun(ctx context.Context, token uint64, end jobstate.End) {
-	d.reportEnd(ctx, token, end, func(r jobstate.Report) state.Command { return state.Command{RunEnded: &r} })
+func (s *jobService) reportRun(ctx context.Context, token uint64, end jobstate.End) {
+	s.reportEnd(ctx, s.proposeWithRetry, token, end, func(r jobstate.Report) state.Command { return state.Command{RunEnded: &r} })
 }
 
 // reportEnd proposes the end of a supervised command, once this daemon is known, if the state still waits for it.
-func (d *Daemon) reportEnd(ctx context.Context, token uint64, end jobstate.End, as func(jobstate.Report) state.Command) {
-	incarnation := d.member.View().Incarnation
-	cmd := as(jobstate.Report{Node: d.name, Incarnation: incarnation, Token: token, End: end})
-	cmd.By = d.name
-	if d.machine.await(ctx, func(s *state.State) bool { return s.Nodes[d.name] != nil && s.Nodes[d.name].Incarnation == incarnation }) != nil ||
-		state.Rehearse(d.State(), cmd) != nil {
+func (n localNode) reportEnd(ctx context.Context, propose proposeFunc, token uint64, end jobstate.End, as func(jobstate.Report) state.Command) {
+	incarnation := n.view().Incarnation
+	cmd := as(jobstate.Report{Node: n.name, Incarnation: incarnation, Token: token, End: end})
+	cmd.By = n.name
+	if n.machine.await(ctx, func(s *state.State) bool { return s.Nodes[n.name] != nil && s.Nodes[n.name].Incarnation == incarnation }) != nil ||
+		state.Rehearse(n.machine.State(), cmd) != nil {
 		return
 	}
-	if err := d.proposeWithRetry(ctx, cmd); err != nil && !errors.Is(err, context.Canceled) {
-		d.log.Debug("the end of a command came too late", "token", token, "reason", err)
+	if err := propose(ctx, cmd); err != nil && !errors.Is(err, context.Canceled) {
+		n.log.Debug("the end of a command came too late", "token", token, "reason", err)
 	}
 }
 
 // endRuns ends this node's attempts without waiting for them.
-func (d *Daemon) endRuns(why string) {
+func (s *jobService) endRuns(why string) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	d.runs.EndAll(ended, why)
+	s.runs.EndAll(ended, why)
 }
 
 // RunOutput asks a member for an attempt's output.
-func (d *Daemon) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
-	if node == d.name {
-		data, from := runner.Read(d.runs.OutputDir, token, offset)
+func (s *jobService) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+	if node == s.name {
+		data, from := runner.Read(s.runs.OutputDir, token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
-	return d.outputOf(ctx, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
+	return outputOf(ctx, s.peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
 		return c.RunOutput(ctx, job, token, offset)
 	})
 }
 
-func (d *Daemon) outputOf(ctx context.Context, node string, ask func(context.Context, *api.Client) (*apitypes.RunOutput, error)) (*apitypes.RunOutput, error) {
-	client, err := d.peer(node)
+func outputOf(ctx context.Context, peer peerFunc, node string, ask func(context.Context, *api.Client) (*apitypes.RunOutput, error)) (*apitypes.RunOutput, error) {
+	client, err := peer(node)
 	if err != nil {
 		return nil, err
 	}

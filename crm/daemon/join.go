@@ -44,7 +44,7 @@ func (d *Daemon) runJoin(ctx context.Context) {
 
 // joined says whether the state counts this very daemon as a member.
 func (d *Daemon) joined() bool {
-	return fenceloop.Joined(d.machine.State().Nodes[d.name], d.member.View())
+	return d.local().joined()
 }
 
 // wantsIn says whether this node should be a member and is none. A daemon that is
@@ -73,7 +73,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	}
 	if n := d.machine.State().Nodes[d.name]; n != nil && n.Boot < v.Boot {
 		d.locks.EndEarlier(wait)
-		if err := d.runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
+		if err := d.jobs.runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
 			d.log.Warn("a job of an earlier boot still runs", "error", err)
 			return told
 		}

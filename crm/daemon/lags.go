@@ -24,30 +24,39 @@ type heardLags struct {
 	until time.Time
 }
 
+// lagService tracks the lag of database replicas.
+type lagService struct {
+	localNode
+	agents *agentSet
+	peer   peerFunc
+
+	lags sync.Map // heardLags by lagSource
+}
+
 // Lags are those of a database's replicas, as the primary on a node has lately measured them.
-func (d *Daemon) Lags(resource, primary string) apitypes.Lags {
-	if primary == d.name {
-		return d.ownLags(resource)
+func (s *lagService) Lags(resource, primary string) apitypes.Lags {
+	if primary == s.name {
+		return s.ownLags(resource)
 	}
-	if v, ok := d.lags.Load(lagSource{resource, primary}); ok && time.Now().Before(v.(heardLags).until) {
+	if v, ok := s.lags.Load(lagSource{resource, primary}); ok && time.Now().Before(v.(heardLags).until) {
 		return v.(heardLags).lags
 	}
 	return nil
 }
 
-func (d *Daemon) ownLags(resource string) apitypes.Lags {
-	c := state.FindResource(d.machine.State().Config.Policy, resource)
+func (s *lagService) ownLags(resource string) apitypes.Lags {
+	c := state.FindResource(s.machine.State().Config.Policy, resource)
 	if !db.KeepsRecord(c) {
 		return nil
 	}
-	measured := d.agents.databases.Lags
+	measured := s.agents.databases.Lags
 	switch c.Type {
 	case "mariadb":
-		measured = d.agents.mariadb.Lags
+		measured = s.agents.mariadb.Lags
 	case "mysql":
-		measured = d.agents.mysql.Lags
+		measured = s.agents.mysql.Lags
 	case "redis":
-		measured = d.agents.redis.Lags
+		measured = s.agents.redis.Lags
 	}
 	lags := apitypes.Lags{}
 	for node, lag := range measured(resource) {
@@ -56,8 +65,8 @@ func (d *Daemon) ownLags(resource string) apitypes.Lags {
 	return lags
 }
 
-// runLags keeps one asker for each database whose primary is on another member. Without one it sets no timer.
-func (d *Daemon) runLags(ctx context.Context) {
+// run keeps one asker for each database whose primary is on another member. Without one it sets no timer.
+func (s *lagService) run(ctx context.Context) {
 	var (
 		askers    sync.WaitGroup
 		stops     = map[lagSource]context.CancelFunc{}
@@ -66,14 +75,14 @@ func (d *Daemon) runLags(ctx context.Context) {
 	)
 	defer askers.Wait()
 	for {
-		changed, st := d.machine.changes.wait(), d.machine.State()
+		changed, st := s.machine.changes.wait(), s.machine.State()
 		if st.Config.Policy != config {
 			config, databases = st.Config.Policy, db.WithRecords(st.Config.Policy)
 		}
 		wanted := map[lagSource]bool{}
 		for _, c := range databases {
 			node := db.ReadReplication(st, c).Primary
-			if n := st.Nodes[node]; n != nil && n.Phase == state.PhaseMember && node != d.name {
+			if n := st.Nodes[node]; n != nil && n.Phase == state.PhaseMember && node != s.name {
 				wanted[lagSource{c.ID, node}] = true
 			}
 		}
@@ -87,7 +96,7 @@ func (d *Daemon) runLags(ctx context.Context) {
 			if stops[source] == nil {
 				asking, stop := context.WithCancel(ctx)
 				stops[source] = stop
-				askers.Go(func() { d.askLags(asking, source) })
+				askers.Go(func() { s.askLags(asking, source) })
 			}
 		}
 		select {
@@ -100,22 +109,22 @@ func (d *Daemon) runLags(ctx context.Context) {
 
 // askLags asks once a second over one connection. In a large cluster it asks less often, so that a primary's
 // daemon answers ten questions a second at most.
-func (d *Daemon) askLags(ctx context.Context, from lagSource) {
+func (s *lagService) askLags(ctx context.Context, from lagSource) {
 	var client *api.Client
 	defer func() {
-		if d.lags.Delete(from); client != nil {
+		if s.lags.Delete(from); client != nil {
 			client.Close()
 		}
 	}()
 	for {
-		period := max(time.Second, time.Duration(len(d.member.View().Members))*time.Second/10)
+		period := max(time.Second, time.Duration(len(s.view().Members))*time.Second/10)
 		if client == nil {
-			client, _ = d.peer(from.node) // the next round tries again
+			client, _ = s.peer(from.node) // the next round tries again
 		}
 		if client != nil {
 			limited, cancel := context.WithTimeout(ctx, 2*period)
 			if lags, err := client.Lags(limited, from.resource); err == nil {
-				d.lags.Store(from, heardLags{lags, time.Now().Add(3 * period)})
+				s.lags.Store(from, heardLags{lags, time.Now().Add(3 * period)})
 			}
 			cancel()
 		}

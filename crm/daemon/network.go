@@ -10,8 +10,8 @@ import (
 
 // nameServers monitors this machine's name servers for the executor. A cluster on loopback is a
 // demo or a test, and sends no queries.
-func (d *Daemon) nameServers() *nameserver.Watch {
-	self, err := membership.Self(MembershipDir(d.cfg.StateDir))
+func (c Config) nameServers() *nameserver.Watch {
+	self, err := membership.Self(MembershipDir(c.StateDir))
 	if err != nil || !slices.ContainsFunc(self.Addresses, reachable) {
 		return nil
 	}
@@ -25,8 +25,8 @@ func reachable(address string) bool {
 }
 
 // others are the addresses at which the other members are reached, a witness among them.
-func (d *Daemon) others() []netip.Addr {
-	v := d.member.View()
+func (n localNode) others() []netip.Addr {
+	v := n.view()
 	var out []netip.Addr
 	for _, m := range v.Members {
 		if m.Name == v.SelfName {

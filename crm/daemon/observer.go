@@ -41,48 +41,48 @@ func signers(v core.View) (out []core.MemberView) {
 }
 
 // runCertificates signs the observers' certificates for HTTPS, or obtains this node's.
-func (d *Daemon) runCertificates(ctx context.Context) {
-	if d.id.CanAdmit() {
-		d.certifyObservers(ctx)
-	} else if d.awaitReplay(ctx) {
-		d.keepCertified(ctx)
+func (s *httpsService) runCertificates(ctx context.Context) {
+	if s.id.CanAdmit() {
+		s.certifyObservers(ctx)
+	} else if s.awaitReplay(ctx) {
+		s.keepCertified(ctx)
 	}
 }
 
-func (d *Daemon) certifyObservers(ctx context.Context) {
-	l := d.net.Listener(signin.CertifyProtocol)
+func (s *httpsService) certifyObservers(ctx context.Context) {
+	l := s.net.Listener(signin.CertifyProtocol)
 	defer context.AfterFunc(ctx, func() { l.Close() })()
 	for {
 		conn, err := l.Accept()
 		if err != nil {
 			return // it fails only when it is closed
 		}
-		if err := exchange(ctx, conn, d.certify); err != nil && ctx.Err() == nil {
-			d.log.Warn("a member got no certificates for HTTPS", "from", conn.RemoteAddr(), "error", err)
+		if err := exchange(ctx, conn, s.certify); err != nil && ctx.Err() == nil {
+			s.log.Warn("a member got no certificates for HTTPS", "from", conn.RemoteAddr(), "error", err)
 		}
 	}
 }
 
-func (d *Daemon) certify(conn net.Conn) error {
+func (s *httpsService) certify(conn net.Conn) error {
 	hash, err := identity.CertHashOf(conn.(*tls.Conn).ConnectionState())
 	if err != nil {
 		return err
 	}
-	peer, _ := d.net.PeerByCert(hash)
-	if m := d.member.View().Named(peer.Name); m.ID != peer.ID || !m.Observer {
+	peer, _ := s.net.PeerByCert(hash)
+	if m := s.view().Named(peer.Name); m.ID != peer.ID || !m.Observer {
 		return errors.New("this node does not know it as an observer")
 	}
-	return d.https.Certify(conn, peer.Name)
+	return s.https.Certify(conn, peer.Name)
 }
 
 // keepCertified follows remote-names, and renews certificates long before they expire.
-func (d *Daemon) keepCertified(ctx context.Context) {
+func (s *httpsService) keepCertified(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed, again := d.machine.changes.wait(), time.Hour
-		if d.https.NeedsCertificates() {
+		changed, again := s.machine.changes.wait(), time.Hour
+		if s.https.NeedsCertificates() {
 			again = certifyAgain
-			if err := d.obtainCertificates(ctx); err != nil {
-				d.log.Warn("this observer got no certificates for HTTPS", "error", err)
+			if err := s.obtainCertificates(ctx); err != nil {
+				s.log.Warn("this observer got no certificates for HTTPS", "error", err)
 				changed = nil // a busy log must not repeat that
 			}
 		}
@@ -95,11 +95,11 @@ func (d *Daemon) keepCertified(ctx context.Context) {
 }
 
 // obtainCertificates asks one signer after the other. It is no error that none is up.
-func (d *Daemon) obtainCertificates(ctx context.Context) (failed error) {
-	for _, m := range signers(d.member.View()) {
-		conn, err := d.net.Dial(ctx, m.ID, signin.CertifyProtocol)
+func (s *httpsService) obtainCertificates(ctx context.Context) (failed error) {
+	for _, m := range signers(s.view()) {
+		conn, err := s.net.Dial(ctx, m.ID, signin.CertifyProtocol)
 		if err == nil {
-			err = exchange(ctx, conn, func(conn net.Conn) error { return d.https.Obtain(conn) })
+			err = exchange(ctx, conn, func(conn net.Conn) error { return s.https.Obtain(conn) })
 		}
 		if err == nil || ctx.Err() != nil {
 			return nil

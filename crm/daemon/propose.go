@@ -94,19 +94,29 @@ type answered struct {
 // entries would delay the heartbeats that share their stream.
 const maxResults = 256
 
+// resultService writes the executor's results to the log in batches.
+type resultService struct {
+	localNode
+	propose   func(context.Context, state.Command) (state.Outcome, error)
+	scans     *scanService
+	balancing *balancingService
+
+	reports chan reported
+}
+
 // report brings an executor's result to the log. A refusal is an answer: the
 // result is void, and asking again would not change that.
-func (d *Daemon) report(ctx context.Context, r state.Result) (uint64, error) {
-	if err := d.publishAside(ctx, r.Resource); err != nil {
+func (s *resultService) report(ctx context.Context, r state.Result) (uint64, error) {
+	if err := s.scans.publishAside(ctx, r.Resource); err != nil {
 		return 0, err
 	}
-	d.publishBalancing(ctx, r)
-	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(d.member.View().Format) != nil {
-		return d.proposeResults(ctx, state.Command{Result: &r})
+	s.balancing.publish(ctx, r)
+	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(s.view().Format) != nil {
+		return s.proposeResults(ctx, state.Command{Result: &r})
 	}
 	mine := reported{r, make(chan answered, 1)}
 	select {
-	case d.reports <- mine:
+	case s.reports <- mine:
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
@@ -118,18 +128,18 @@ func (d *Daemon) report(ctx context.Context, r state.Result) (uint64, error) {
 	}
 }
 
-// runReports proposes results. Results that arrive during a proposal are batched: with a
+// run proposes results. Results that arrive during a proposal are batched: with a
 // thousand resources, one entry for each would cost more than the starts.
-func (d *Daemon) runReports(ctx context.Context) {
+func (s *resultService) run(ctx context.Context) {
 	for {
 		var all []reported
 		select {
-		case r := <-d.reports:
+		case r := <-s.reports:
 			all = append(all, r)
 		case <-ctx.Done():
 			return
 		}
-		all = gatherResults(all, d.reports, d.machine.State(), d.name)
+		all = gatherResults(all, s.reports, s.machine.State(), s.name)
 		cmd := state.Command{Result: &all[0].result}
 		if len(all) > 1 {
 			results := make(state.Results, len(all))
@@ -138,7 +148,7 @@ func (d *Daemon) runReports(ctx context.Context) {
 			}
 			cmd = state.Command{Results: &results}
 		}
-		index, err := d.proposeResults(ctx, cmd)
+		index, err := s.proposeResults(ctx, cmd)
 		for _, r := range all {
 			r.answer <- answered{index, err}
 		}
@@ -188,16 +198,16 @@ func ordersOf(st *state.State, node string) (n int) {
 }
 
 // proposeResults proposes results once.
-func (d *Daemon) proposeResults(ctx context.Context, cmd state.Command) (uint64, error) {
+func (s *resultService) proposeResults(ctx context.Context, cmd state.Command) (uint64, error) {
 	wait, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
-	cmd.By = d.name
-	out, err := d.Propose(wait, cmd)
+	cmd.By = s.name
+	out, err := s.propose(wait, cmd)
 	if err != nil {
 		return 0, err
 	}
 	if out.Refused != nil {
-		d.log.Debug("results came too late", "reason", out.Refused.Text)
+		s.log.Debug("results came too late", "reason", out.Refused.Text)
 	}
 	return out.Index, nil
 }

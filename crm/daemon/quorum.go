@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -17,10 +18,20 @@ import (
 // shorter.
 const quorumGrace = 3 * time.Second
 
-// runQuorumNews tells of the loss and the return of quorum. The log can not be written without it, so
+// quorumEventService reports the loss and return of quorum.
+type quorumEventService struct {
+	localNode
+	member         *membership.Member
+	alerts         *alertService
+	spawn          func(func())
+	takeoverFailed func(since time.Time) string
+	proposeOnce    proposeFunc
+}
+
+// run tells of the loss and the return of quorum. The log can not be written without it, so
 // the loss is told to this node's watchers and webhooks only. The history gets both on the return.
-func (d *Daemon) runQuorumNews(ctx context.Context) {
-	views, cancel := d.member.Watch()
+func (s *quorumEventService) run(ctx context.Context) {
+	views, cancel := s.member.Watch()
 	defer cancel()
 	since, had, told, why := time.Now(), false, false, ""
 	due := time.After(quorumGrace)
@@ -29,11 +40,11 @@ func (d *Daemon) runQuorumNews(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-due:
-			told, why = true, unheard(d.member.View())
-			d.machine.past.SetCutOff(since)
+			told, why = true, unheard(s.view())
+			s.machine.past.SetCutOff(since)
 			if had { // a node that has just started has lost nothing
-				lost := history.Event{At: since.UTC(), Kind: history.Quorum, By: d.name, Node: d.name, Failed: true, What: "node " + d.name + " has lost quorum", Why: why}
-				d.work.Go(func() { d.dispatcher().Announce(ctx, lost) })
+				lost := history.Event{At: since.UTC(), Kind: history.Quorum, By: s.name, Node: s.name, Failed: true, What: "node " + s.name + " has lost quorum", Why: why}
+				s.spawn(func() { s.alerts.dispatcher().Announce(ctx, lost) })
 			}
 		case v, ok := <-views:
 			switch {
@@ -43,14 +54,14 @@ func (d *Daemon) runQuorumNews(ctx context.Context) {
 				since, due = time.Now(), time.After(quorumGrace)
 			case v.Quorum:
 				if told {
-					d.machine.past.SetCutOff(time.Time{})
+					s.machine.past.SetCutOff(time.Time{})
 				}
 				if told && had {
-					if failed := d.takeoverFailed(since); failed != "" {
+					if failed := s.takeoverFailed(since); failed != "" {
 						why += "; " + failed
 					}
-					back := &state.Regained{Node: d.name, Since: since.UnixMilli(), WithoutMS: time.Since(since).Milliseconds(), Why: why}
-					d.work.Go(func() { d.noteRegained(ctx, back) })
+					back := &state.Regained{Node: s.name, Since: since.UnixMilli(), WithoutMS: time.Since(since).Milliseconds(), Why: why}
+					s.spawn(func() { s.noteRegained(ctx, back) })
 				}
 				since, due, had, told = time.Time{}, nil, true, false
 			}
@@ -58,9 +69,9 @@ func (d *Daemon) runQuorumNews(ctx context.Context) {
 	}
 }
 
-func (d *Daemon) noteRegained(ctx context.Context, r *state.Regained) {
-	if err := d.proposeOnce(ctx, state.Command{Regained: r}); err != nil && ctx.Err() == nil {
-		d.log.Info("the history will not tell that this node was without quorum", "error", err)
+func (s *quorumEventService) noteRegained(ctx context.Context, r *state.Regained) {
+	if err := s.proposeOnce(ctx, state.Command{Regained: r}); err != nil && ctx.Err() == nil {
+		s.log.Info("the history will not tell that this node was without quorum", "error", err)
 	}
 }
 

@@ -18,8 +18,14 @@ const (
 	reachTimeout = 900 * time.Millisecond
 )
 
-// runReaches pings the addresses that resources must reach, and keeps this node's results in its attributes.
-func (d *Daemon) runReaches(ctx context.Context) {
+// pingService checks the addresses that resources must reach.
+type pingService struct {
+	localNode
+	setAttribute func(ctx context.Context, node, name, value string) error
+}
+
+// run pings the addresses that resources must reach, and keeps this node's results in its attributes.
+func (s *pingService) run(ctx context.Context) {
 	tick := time.NewTicker(reachEvery)
 	defer tick.Stop()
 	var config *policy.Config
@@ -31,12 +37,12 @@ func (d *Daemon) runReaches(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		changed := d.machine.changes.wait()
-		if now := d.machine.State().Config.Policy; now != config {
+		changed := s.machine.changes.wait()
+		if now := s.machine.State().Config.Policy; now != config {
 			config, addresses = now, reach.Addresses(reach.Needs(now))
 		}
 		// While the log takes nothing, the other nodes' results are out of date too. So all begin to count anew.
-		if rounds := pingAll(ctx, addresses); ctx.Err() != nil || !d.reportReaches(ctx, rounds, tallies) {
+		if rounds := pingAll(ctx, addresses); ctx.Err() != nil || !s.reportReaches(ctx, rounds, tallies) {
 			clear(tallies)
 		} else if len(addresses) == 0 { // only the log can bring work; an idle daemon sleeps
 			select {
@@ -72,9 +78,9 @@ func pingAll(ctx context.Context, addresses []string) map[string]reach.Result {
 }
 
 // reportReaches counts a round, and reports whether the log has this node's results now.
-func (d *Daemon) reportReaches(ctx context.Context, rounds map[string]reach.Result, tallies map[string]reach.Tally) bool {
-	me := d.machine.State().Nodes[d.name]
-	if !d.member.View().Quorum || me == nil || me.Phase != state.PhaseMember {
+func (s *pingService) reportReaches(ctx context.Context, rounds map[string]reach.Result, tallies map[string]reach.Tally) bool {
+	me := s.machine.State().Nodes[s.name]
+	if !s.view().Quorum || me == nil || me.Phase != state.PhaseMember {
 		return false
 	}
 	told, due := reach.Reported(me.Attributes), map[string]reach.Result{}
@@ -91,8 +97,8 @@ func (d *Daemon) reportReaches(ctx context.Context, rounds map[string]reach.Resu
 		if result == told[address] {
 			continue
 		}
-		d.log.Info("the pings of an address have a new result", "address", address, "reached", result)
-		if err := (databaseCluster{d}).SetAttribute(ctx, d.name, reach.Attribute(address), string(result)); err != nil {
+		s.log.Info("the pings of an address have a new result", "address", address, "reached", result)
+		if err := s.setAttribute(ctx, s.name, reach.Attribute(address), string(result)); err != nil {
 			return false
 		}
 	}

@@ -23,9 +23,21 @@ const (
 	readinessYields = 100
 )
 
-// runReadiness asks what this node would lack in a failover, a few questions at a time.
-func (d *Daemon) runReadiness(ctx context.Context) {
-	scheduler := &readiness.Scheduler{Node: d.name}
+// readinessService checks whether this node could take over resources.
+type readinessService struct {
+	localNode
+	checker       func() precheck.Machine
+	sensitive     func(params map[string]string) []string
+	leftAlone     func(resource string) bool
+	regained      func(ctx context.Context, resource, operation string)
+	publishFaults func(context.Context)
+
+	faults foundFaults
+}
+
+// run asks what this node would lack in a failover, a few questions at a time.
+func (s *readinessService) run(ctx context.Context) {
+	scheduler := &readiness.Scheduler{Node: s.name}
 	var known uint64 // the configuration and nodes that the posts are made of
 	var alerts []config.Alert
 	var version int64 // of the alerts
@@ -37,69 +49,69 @@ func (d *Daemon) runReadiness(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		st := d.machine.State()
-		me := st.Nodes[d.name]
-		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != d.member.View().Incarnation {
+		st := s.machine.State()
+		me := st.Nodes[s.name]
+		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != s.view().Incarnation {
 			continue
 		}
 		if len(st.Pending) > readinessYields {
 			continue
 		}
-		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, d.name) {
+		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, s.name) {
 			if version != st.Config.Version {
 				version, alerts = st.Config.Version, api.Alerts(st)
 			}
 			known = changed
-			scheduler.Follow(precheck.Posts(st, time.Now(), d.name, alerts), me.Faults(), time.Now())
-			d.noteReadiness(ctx, scheduler)
+			scheduler.Follow(precheck.Posts(st, time.Now(), s.name, alerts), me.Faults(), time.Now())
+			s.noteReadiness(ctx, scheduler)
 		}
-		d.checkReadinessOnce(ctx, scheduler)
+		s.checkReadinessOnce(ctx, scheduler)
 	}
 }
 
 // checkReadinessOnce is one turn. It has at most one costly question.
-func (d *Daemon) checkReadinessOnce(ctx context.Context, scheduler *readiness.Scheduler) {
+func (s *readinessService) checkReadinessOnce(ctx context.Context, scheduler *readiness.Scheduler) {
 	var mended []state.Cleanup
-	turn, due := time.Now(), scheduler.Due(d.machine.State(), time.Now())
+	turn, due := time.Now(), scheduler.Due(s.machine.State(), time.Now())
 	for _, post := range due {
-		if time.Since(turn) > readinessShare || readiness.Busy(d.machine.State(), d.name) {
+		if time.Since(turn) > readinessShare || readiness.Busy(s.machine.State(), s.name) {
 			break
 		}
-		if post.Costly && ordersOf(d.machine.State(), d.name) > 0 {
+		if post.Costly && ordersOf(s.machine.State(), s.name) > 0 {
 			continue // it takes a decision, which is large in the middle of a large change
 		}
 		began := time.Now()
-		answer := d.askSelf(ctx, post)
-		mended = append(mended, scheduler.Take(post, answer, d.machine.State(), time.Now(), time.Since(began))...)
+		answer := s.askSelf(ctx, post)
+		mended = append(mended, scheduler.Take(post, answer, s.machine.State(), time.Now(), time.Since(began))...)
 		if post.Costly {
 			break
 		}
 	}
 	if len(due) > 0 {
-		d.noteReadiness(ctx, scheduler)
+		s.noteReadiness(ctx, scheduler)
 	}
 	for _, c := range mended {
-		d.log.Info("this node has again what was lacking", "resource", c.Resource)
-		d.regained(ctx, c.Resource, c.Operation)
+		s.log.Info("this node has again what was lacking", "resource", c.Resource)
+		s.regained(ctx, c.Resource, c.Operation)
 	}
 }
 
 // askSelf answers a post. An agent's program is not run for a resource that a person may be working on.
-func (d *Daemon) askSelf(ctx context.Context, post *readiness.Post) precheck.Answer {
-	if post.Costly && d.leftAlone(post.Subject) {
+func (s *readinessService) askSelf(ctx context.Context, post *readiness.Post) precheck.Answer {
+	if post.Costly && s.leftAlone(post.Subject) {
 		return precheck.Answer{Status: agents.Cancelled}
 	}
 	ctx, cancel := context.WithTimeout(ctx, readinessLimit)
 	defer cancel()
-	m := d.cfg.machine(d.name, d.agents.Lookup)
-	m.Routine, m.Sensitive = true, d.sensitive
+	m := s.checker()
+	m.Routine, m.Sensitive = true, s.sensitive
 	return m.Answer(ctx, []precheck.Question{post.Question})[0]
 }
 
 // noteReadiness publishes the scheduler's faults if they have changed.
-func (d *Daemon) noteReadiness(ctx context.Context, scheduler *readiness.Scheduler) {
+func (s *readinessService) noteReadiness(ctx context.Context, scheduler *readiness.Scheduler) {
 	found := scheduler.Faults()
-	if before := d.readinessFaults.Swap(&found); before != nil && !slices.Equal(*before, found) {
-		d.publishFaults(ctx)
+	if before := s.faults.Swap(&found); before != nil && !slices.Equal(*before, found) {
+		s.publishFaults(ctx)
 	}
 }

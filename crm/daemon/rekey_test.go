@@ -110,6 +110,7 @@ func openMember(ctx context.Context, t *testing.T, p Place) *Daemon {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { d.member.Close() })
+	d.newServices()
 	d.net.HandleJoins(d.admit)
 	views, stop := d.member.Watch()
 	defer stop()

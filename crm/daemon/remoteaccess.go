@@ -11,13 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/dashboard"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
+	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/membership/wire"
 )
 
 // servePeople serves the pages on the control socket, and pages and API by HTTPS.
 func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePages func()) {
 	pages := dashboard.New(dashboard.Config{API: server, Store: d.store, Log: d.log.Named("dashboard")})
-	beside := d.withStore(server, pages)
+	beside := d.coordination.withStore(server, pages)
 	server.Pages(beside)
 	var err error
 	d.https, err = signin.New(signin.Config{
@@ -30,9 +31,11 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		d.log.Warn("this node serves no HTTPS for people", "reason", err)
 		return pages.Close
 	}
+	d.coordination.https = d.https
+	access := &httpsService{localNode: d.local(), https: d.https, id: d.id, net: d.net, awaitReplay: d.awaitReplay}
 	d.work.Go(func() { d.https.Run(ctx) })
-	d.work.Go(func() { d.runRemoteAccess(ctx) })
-	d.work.Go(func() { d.runCertificates(ctx) })
+	d.work.Go(func() { access.runRemoteAccess(ctx) })
+	d.work.Go(func() { access.runCertificates(ctx) })
 	return pages.Close
 }
 
@@ -54,33 +57,42 @@ func (c httpsCluster) IsNode(certHash []byte) bool {
 	return ok && m.ID == peer.ID && !m.Witness
 }
 
+// httpsService accepts remote users and provides the certificates of observers.
+type httpsService struct {
+	localNode
+	https       *signin.Server
+	id          *identity.Identity
+	net         *wire.Net
+	awaitReplay func(context.Context) bool
+}
+
 // runRemoteAccess follows remote-access and remote-names.
-func (d *Daemon) runRemoteAccess(ctx context.Context) {
-	visitors := &wire.Visitors{TLS: d.https.TLS, Serve: d.https.Serve}
-	defer d.net.HandleVisitors(nil)
-	if !d.awaitReplay(ctx) { // an earlier state may lack a revocation
+func (s *httpsService) runRemoteAccess(ctx context.Context) {
+	visitors := &wire.Visitors{TLS: s.https.TLS, Serve: s.https.Serve}
+	defer s.net.HandleVisitors(nil)
+	if !s.awaitReplay(ctx) { // an earlier state may lack a revocation
 		return
 	}
 	follow := func() []netip.AddrPort {
-		cluster := d.machine.State().Config.Cluster
+		cluster := s.machine.State().Config.Cluster
 		if cluster.NoRemoteAccess {
-			d.net.HandleVisitors(nil)
+			s.net.HandleVisitors(nil)
 			return nil
 		}
-		d.net.HandleVisitors(visitors)
-		return d.furtherAddresses(cluster.RemoteNames)
+		s.net.HandleVisitors(visitors)
+		return s.furtherAddresses(cluster.RemoteNames)
 	}
 	listen := func(a netip.AddrPort) (func(context.Context), error) {
-		l, err := d.net.ListenForVisitors(a)
+		l, err := s.net.ListenForVisitors(a)
 		return func(ctx context.Context) {
 			<-ctx.Done()
 			_ = l.Close() // the Net may have closed it
 		}, err
 	}
-	keepListening(ctx, &d.machine.changes, follow, listen, func(failed []unopened[netip.AddrPort]) {
+	keepListening(ctx, &s.machine.changes, follow, listen, func(failed []unopened[netip.AddrPort]) {
 		for _, u := range failed {
 			if u.first {
-				d.log.Error("an address of remote-names is not served", "error", u.err)
+				s.log.Error("an address of remote-names is not served", "error", u.err)
 			}
 		}
 	})
@@ -101,14 +113,14 @@ func (d *Daemon) awaitReplay(ctx context.Context) bool {
 }
 
 // furtherAddresses are the addresses among remote-names that are no member's link, with this node's port.
-func (d *Daemon) furtherAddresses(names []string) (out []netip.AddrPort) {
+func (s *httpsService) furtherAddresses(names []string) (out []netip.AddrPort) {
 	for _, name := range names {
 		if a, err := netip.ParseAddr(name); err == nil {
-			out = append(out, netip.AddrPortFrom(a, netip.MustParseAddrPort(d.net.Addresses()[0]).Port()))
+			out = append(out, netip.AddrPortFrom(a, netip.MustParseAddrPort(s.net.Addresses()[0]).Port()))
 		}
 	}
 	return slices.DeleteFunc(out, func(a netip.AddrPort) bool {
-		for _, m := range d.member.View().Members {
+		for _, m := range s.view().Members {
 			if slices.Contains(m.Addresses, a.String()) {
 				return true
 			}

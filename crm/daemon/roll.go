@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
@@ -25,33 +24,46 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-// runRoll drives a roll while this node leads, and does this node's own part of it.
-func (d *Daemon) runRoll(ctx context.Context) {
+// rollService drives a roll on the leader and runs this node's commands for it.
+type rollService struct {
+	localNode
+	stateDir         string
+	runDir           string
+	cluster          func() api.Cluster
+	leadership       func() *leadership
+	order            func(ctx context.Context, term uint64, cmd state.Command) bool
+	peer             peerFunc
+	proposeWithRetry proposeFunc
+	settle           func(context.Context, func(*inquiry.Answers))
+}
+
+// run drives a roll while this node leads, and does this node's own part of it.
+func (s *rollService) run(ctx context.Context) {
 	var both sync.WaitGroup
-	both.Go(func() { d.driveRoll(ctx) })
-	both.Go(func() { d.serveRoll(ctx) })
+	both.Go(func() { s.driveRoll(ctx) })
+	both.Go(func() { s.serveRoll(ctx) })
 	both.Wait()
 }
 
 // driveRoll takes at most a fifth of a processor, so that the controller keeps its pace.
-func (d *Daemon) driveRoll(ctx context.Context) {
+func (s *rollService) driveRoll(ctx context.Context) {
 	var memory roller.Roller
 	for ctx.Err() == nil {
-		changed, pause := d.machine.entries.wait(), time.Duration(0)
+		changed, pause := s.machine.entries.wait(), time.Duration(0)
 		var look <-chan time.Time
-		if led, st := d.led.Load(), d.State(); led == nil || !st.Roll.Open() {
+		if led, st := s.leadership(), s.machine.State(); led == nil || !st.Roll.Open() {
 			memory = roller.Roller{}
 		} else {
 			var cmd *state.Command
-			was, world := memory, preview.World{Cluster: d.Cluster(), Now: time.Now()}
-			ops.Settle(ctx, d, func(answers *inquiry.Answers) {
+			was, world := memory, preview.World{Cluster: s.cluster(), Now: time.Now()}
+			s.settle(ctx, func(answers *inquiry.Answers) {
 				began := time.Now()
 				memory, cmd = was.Step(st, world, answers)
 				pause += 4 * time.Since(began)
 			})
 			if cmd != nil && ctx.Err() == nil {
 				cmd.At = time.Now().UnixMilli()
-				d.order(ctx, led.term, *cmd) // the next look finds what came of it
+				s.order(ctx, led.term, *cmd) // the next look finds what came of it
 			}
 			look, pause = time.After(roller.LookEvery), max(pause, 20*time.Millisecond)
 		}
@@ -67,44 +79,44 @@ func (d *Daemon) driveRoll(ctx context.Context) {
 	}
 }
 
-func (d *Daemon) rollOutputDir() string { return filepath.Join(d.cfg.StateDir, "roll-output") }
+func (s *rollService) rollOutputDir() string { return filepath.Join(s.stateDir, "roll-output") }
 
 // serveRoll runs what a roll orders from this node, under a supervisor that outlives the daemon.
-func (d *Daemon) serveRoll(ctx context.Context) {
-	if d.machine.await(ctx, func(*state.State) bool { return d.joined() }) != nil {
+func (s *rollService) serveRoll(ctx context.Context) {
+	if s.machine.await(ctx, func(*state.State) bool { return s.joined() }) != nil {
 		return
 	}
 	commands := runner.New(runner.Config{
-		Node: d.name, RunDir: filepath.Join(d.cfg.RunDir, "roll"), OutputDir: d.rollOutputDir(), Log: d.log.Named("roll"),
+		Node: s.name, RunDir: filepath.Join(s.runDir, "roll"), OutputDir: s.rollOutputDir(), Log: s.log.Named("roll"),
 		Report: func(ctx context.Context, token uint64, end jobstate.End) {
-			d.reportEnd(ctx, token, end, func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
+			s.reportEnd(ctx, s.proposeWithRetry, token, end, func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
 		},
 	})
 	defer commands.Close()
 	hourly := time.NewTicker(time.Hour)
 	defer hourly.Stop()
-	for boot, seen := d.member.View().Boot, new(roll.Roll); ctx.Err() == nil; {
-		changed := d.machine.changes.wait()
-		if st := d.State(); st.Roll != seen {
+	for boot, seen := s.view().Boot, new(roll.Roll); ctx.Err() == nil; {
+		changed := s.machine.changes.wait()
+		if st := s.machine.State(); st.Roll != seen {
 			seen = st.Roll
-			d.carryRoll(commands, st, boot)
-			d.sweepRollFiles(seen)
+			s.carryRoll(commands, st, boot)
+			s.sweepRollFiles(seen)
 		}
 		select {
 		case <-changed:
 		case <-hourly.C:
-			d.sweepRollFiles(seen)
+			s.sweepRollFiles(seen)
 		case <-ctx.Done():
 		}
 	}
 }
 
-func (d *Daemon) carryRoll(commands *runner.Runner, st *state.State, boot uint64) {
+func (s *rollService) carryRoll(commands *runner.Runner, st *state.State, boot uint64) {
 	var tasks []runner.Task
-	if t := st.Roll.Order(d.name, boot); t != nil {
-		tasks = append(tasks, runner.Task{Token: t.Token, Title: fmt.Sprint("roll/", st.Roll.ID), Order: func() (runner.Order, error) { return d.rollOrder(st, t.Step) }})
+	if t := st.Roll.Order(s.name, boot); t != nil {
+		tasks = append(tasks, runner.Task{Token: t.Token, Title: fmt.Sprint("roll/", st.Roll.ID), Order: func() (runner.Order, error) { return s.rollOrder(st, t.Step) }})
 	}
-	own := st.Roll.Turn(d.name)
+	own := st.Roll.Turn(s.name)
 	commands.Carry(tasks, func(token uint64) bool { return own != nil && token < own.Token })
 }
 
@@ -116,12 +128,12 @@ if command -v needs-restarting >/dev/null; then exec needs-restarting -r; fi`
 )
 
 // rollOrder makes the command of a step. One word with blanks goes to the shell.
-func (d *Daemon) rollOrder(st *state.State, step roll.Step) (runner.Order, error) {
+func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, error) {
 	r, o := st.Roll, runner.Order{Timeout: st.Roll.Timeout}
 	if why := st.WhyNoRoll(); why != "" {
 		return o, errors.New(why)
 	}
-	own := map[string]string{"HOLDFAST_NODE": d.name, "HOLDFAST_ROLL": fmt.Sprint(r.ID)}
+	own := map[string]string{"HOLDFAST_NODE": s.name, "HOLDFAST_ROLL": fmt.Sprint(r.ID)}
 	if r.File != "" {
 		own["HOLDFAST_FILE"], o.Directory = r.File, filepath.Dir(r.File)
 		if _, err := os.Stat(r.File); err != nil || !isOurs(o.Directory) {
@@ -134,7 +146,7 @@ func (d *Daemon) rollOrder(st *state.State, step roll.Step) (runner.Order, error
 	switch {
 	case step == roll.Asking:
 		o.Words, o.Timeout = remoteexec.Shell(needsReboot), 5*time.Minute
-	case r.Reboots() && !d.ownsMachine():
+	case r.Reboots() && !s.ownsMachine():
 		return o, errors.New("this daemon is not the machine's own, since it has another run-time folder")
 	case r.Reboots():
 		o.Words = remoteexec.Shell(reboot)
@@ -143,7 +155,7 @@ func (d *Daemon) rollOrder(st *state.State, step roll.Step) (runner.Order, error
 	default:
 		o.Words = runner.Expand(r.Command, own)
 	}
-	d.log.Info("a roll has come to this node", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
+	s.log.Info("a roll has come to this node", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
 	return o, nil
 }
 
@@ -154,27 +166,27 @@ func isOurs(dir string) bool {
 }
 
 // ownsMachine is false in a demo or a test, which must not take its machine down.
-func (d *Daemon) ownsMachine() bool { return d.cfg.RunDir == DefaultConfig().RunDir }
+func (s *rollService) ownsMachine() bool { return s.runDir == DefaultConfig().RunDir }
 
 // sweepRollFiles removes the file of a roll that is over. One that no roll names may be for the next, so it gets a day.
-func (d *Daemon) sweepRollFiles(r *roll.Roll) {
+func (s *rollService) sweepRollFiles(r *roll.Roll) {
 	folders, _ := filepath.Glob(roll.Folders + "*") // the pattern is good
 	for _, dir := range folders {
 		info, err := os.Lstat(dir)
 		named, old := r != nil && filepath.Dir(r.File) == dir, err == nil && time.Since(info.ModTime()) > 24*time.Hour
-		if isOurs(dir) && (named && !r.Open() || !named && old && d.ownsMachine()) {
+		if isOurs(dir) && (named && !r.Open() || !named && old && s.ownsMachine()) {
 			_ = os.RemoveAll(dir) // the next sweep tries again
 		}
 	}
 }
 
 // RollOutput asks a member for the output of its latest command of a roll.
-func (d *Daemon) RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error) {
-	if node == d.name {
-		data, from := runner.Read(d.rollOutputDir(), token, offset)
+func (s *rollService) RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+	if node == s.name {
+		data, from := runner.Read(s.rollOutputDir(), token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
-	return d.outputOf(ctx, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
+	return outputOf(ctx, s.peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
 		return c.RollOutput(ctx, node, offset)
 	})
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
-func (d *Daemon) secret(name string) (string, error) { return d.cfg.secret(name) }
+// secretReader returns the value of a secret on this node.
+type secretReader func(name string) (string, error)
 
 // secret reads the value of secret("NAME") on this node: a systemd credential of that name, or
 // the file secrets/NAME in the state folder. The value never enters the replicated state.
@@ -38,12 +39,12 @@ func (c Config) secret(name string) (string, error) {
 
 // reveal resolves a parameter value that may refer to a secret. On error it returns the
 // reference.
-func (d *Daemon) reveal(value string) (string, error) {
+func (read secretReader) reveal(value string) (string, error) {
 	text, name, isRef := secretref.Parse(value)
 	if !isRef {
 		return text, nil
 	}
-	secret, err := d.secret(name)
+	secret, err := read(name)
 	if err != nil {
 		return value, err
 	}
@@ -52,11 +53,11 @@ func (d *Daemon) reveal(value string) (string, error) {
 
 // withSecrets replaces references in a fence device's parameters. One whose secret is missing is
 // left out, and the error names it.
-func (d *Daemon) withSecrets(dev fencing.Device) (fencing.Device, error) {
+func (read secretReader) withSecrets(dev fencing.Device) (fencing.Device, error) {
 	params := make(map[string]string, len(dev.Params))
 	var missing error
 	for name, value := range dev.Params {
-		if text, err := d.reveal(value); err != nil {
+		if text, err := read.reveal(value); err != nil {
 			missing = fmt.Errorf("parameter %s: %w", name, err)
 		} else {
 			params[name] = text

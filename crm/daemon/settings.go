@@ -6,34 +6,48 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/process"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// runSettings applies the daemon's own settings: the failure timeout, the heap's budget, the network priorities,
+// settingsService applies the cluster's settings to this node.
+type settingsService struct {
+	localNode
+	member    *membership.Member
+	collector *gctune.Pacer
+	systemd   *systemd.Agent
+	process   *process.Agent
+
+	hadUnits bool
+}
+
+// run applies the daemon's own settings: the failure timeout, the heap's budget, the network priorities,
 // and the drop-ins of managed units. It runs when the configuration changes, and again when
 // removed resources have stopped, so a commit costs at most two reloads of systemd.
-func (d *Daemon) runSettings(ctx context.Context) {
+func (s *settingsService) run(ctx context.Context) {
 	done, removing := int64(-1), 0
 	for {
-		changed := d.machine.changes.wait()
-		s := d.machine.State()
-		if s.Config.Version == done && len(s.Removed) != removing {
-			d.applyDropIns(ctx, s)
+		changed := s.machine.changes.wait()
+		st := s.machine.State()
+		if st.Config.Version == done && len(st.Removed) != removing {
+			s.applyDropIns(ctx, st)
 		}
-		removing = len(s.Removed)
-		if s.Config.Version != done {
-			done = s.Config.Version
-			d.applyTimeout(s)
-			d.applyBudget(s)
-			d.applyPriorities(s)
-			d.applyDropIns(ctx, s)
-			if s.Config.Version > 0 { // before that nothing is known
-				d.agents.process.Keep(resourceNames(s.Config.Policy.Resources))
+		removing = len(st.Removed)
+		if st.Config.Version != done {
+			done = st.Config.Version
+			s.applyTimeout(st)
+			s.applyBudget(st)
+			s.applyPriorities(st)
+			s.applyDropIns(ctx, st)
+			if st.Config.Version > 0 { // before that nothing is known
+				s.process.Keep(resourceNames(st.Config.Policy.Resources))
 			}
 		}
 		select {
@@ -44,51 +58,51 @@ func (d *Daemon) runSettings(ctx context.Context) {
 	}
 }
 
-func (d *Daemon) applyTimeout(s *state.State) {
-	t := time.Duration(s.Config.Cluster.FailureTimeoutMS) * time.Millisecond
+func (s *settingsService) applyTimeout(st *state.State) {
+	t := time.Duration(st.Config.Cluster.FailureTimeoutMS) * time.Millisecond
 	if t <= 0 {
 		t = config.NewFailureTimeout
 	}
-	if err := d.member.SetFailureTimeout(t); err != nil {
-		d.log.Error("failure-timeout", "error", err)
+	if err := s.member.SetFailureTimeout(t); err != nil {
+		s.log.Error("failure-timeout", "error", err)
 	}
 }
 
-func (d *Daemon) applyBudget(s *state.State) {
-	if d.cfg.Collector != nil {
-		d.cfg.Collector.Expect(limits.Of(s.Config.Policy, 0).Resources, len(s.Nodes))
+func (s *settingsService) applyBudget(st *state.State) {
+	if s.collector != nil {
+		s.collector.Expect(limits.Of(st.Config.Policy, 0).Resources, len(st.Nodes))
 	}
 }
 
 // applyPriorities has messages go over the preferred network. A node's links are in the
 // order of the networks.
-func (d *Daemon) applyPriorities(s *state.State) {
-	if err := d.member.SetPriorities(s.Config.Cluster.Priorities); err != nil {
-		d.log.Error("priority of the networks", "error", err)
+func (s *settingsService) applyPriorities(st *state.State) {
+	if err := s.member.SetPriorities(st.Config.Cluster.Priorities); err != nil {
+		s.log.Error("priority of the networks", "error", err)
 	}
 }
 
 // applyDropIns keeps systemd from restarting managed units or stopping them early. That
 // includes removed resources that still run.
-func (d *Daemon) applyDropIns(ctx context.Context, s *state.State) {
-	units := managedUnits(slices.Concat(s.Config.Policy.Resources, s.InForce().Resources))
-	if len(units) == 0 && !d.hadUnits {
+func (s *settingsService) applyDropIns(ctx context.Context, st *state.State) {
+	units := managedUnits(slices.Concat(st.Config.Policy.Resources, st.InForce().Resources))
+	if len(units) == 0 && !s.hadUnits {
 		return
 	}
-	d.hadUnits = len(units) > 0
-	d.agents.systemd.SetApart(unitsApart(s.Config.Policy))
+	s.hadUnits = len(units) > 0
+	s.systemd.SetApart(unitsApart(st.Config.Policy))
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	if err := d.agents.systemd.Sync(ctx, units); err != nil {
-		d.log.Warn("the managed units' drop-ins could not be written: systemd may restart a unit by itself", "error", err)
+	if err := s.systemd.Sync(ctx, units); err != nil {
+		s.log.Warn("the managed units' drop-ins could not be written: systemd may restart a unit by itself", "error", err)
 		return
 	}
-	warnings, err := d.agents.systemd.Warnings(ctx, units)
+	warnings, err := s.systemd.Warnings(ctx, units)
 	if err != nil {
-		d.log.Debug("nobody can say whether the managed units are started by something else", "error", err)
+		s.log.Debug("nobody can say whether the managed units are started by something else", "error", err)
 	}
 	for _, w := range warnings {
-		d.log.Warn(w)
+		s.log.Warn(w)
 	}
 }
 

@@ -16,68 +16,97 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zookeeper"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/membership/wire"
 )
 
-// runStore serves applications at the addresses of the coordination block.
-func (d *Daemon) runStore(ctx context.Context) {
+// storeService serves the store over the etcd, ZooKeeper and DNS protocols, and maintains the disk reserve.
+type storeService struct {
+	localNode
+	stateDir      string
+	net           *wire.Net
+	store         *replica.Service
+	locks         *lock.Keeper
+	awaitReplay   func(context.Context) bool
+	publishFaults func(context.Context)
+
+	etcd     *etcd.Server
+	zk       *zookeeper.Server
+	names    *dns.Server
+	https    *signin.Server // set before run, and nil if this node does not serve HTTPS
+	unserved foundFaults    // addresses that cannot be opened
+	diskFull foundFaults
+}
+
+// newServers creates the protocol servers, which do not listen until run is called.
+func (s *storeService) newServers() {
+	s.etcd, s.names = etcd.NewServer(s.store), dns.NewServer(s.namesCopy)
+	s.etcd.Names = s.names
+	s.zk = zookeeper.NewServer(s.store, s.name, s.view().Boot, s.log.Named("zookeeper"))
+}
+
+// run serves applications at the addresses of the coordination block.
+func (s *storeService) run(ctx context.Context) {
 	var servers sync.WaitGroup
 	defer servers.Wait()
-	servers.Go(func() { d.store.Run(ctx) })
-	d.awaitReplay(ctx)
-	_ = d.store.CatchUp(ctx) // a broken copy says so to each client
-	servers.Go(func() { d.locks.Run(ctx) })
+	servers.Go(func() { s.store.Run(ctx) })
+	s.awaitReplay(ctx)
+	_ = s.store.CatchUp(ctx) // a broken copy says so to each client
+	servers.Go(func() { s.locks.Run(ctx) })
 	endpoints := func() []settings.Endpoint {
-		return d.store.Settings().Endpoints(lists.Map(d.net.Addresses(), func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
+		return s.store.Settings().Endpoints(lists.Map(s.net.Addresses(), func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
-	keepListening(ctx, &d.machine.changes, endpoints, d.listenAt, func(failed []unopened[settings.Endpoint]) {
-		d.unserved.Store(new(fault.List(lists.Map(failed, d.notListening))))
+	keepListening(ctx, &s.machine.changes, endpoints, s.listenAt, func(failed []unopened[settings.Endpoint]) {
+		s.unserved.Store(new(fault.List(lists.Map(failed, s.notListening))))
 	})
 }
 
 // listenAt opens an address of the coordination block.
-func (d *Daemon) listenAt(e settings.Endpoint) (serve func(context.Context), err error) {
+func (s *storeService) listenAt(e settings.Endpoint) (serve func(context.Context), err error) {
 	port := zookeeper.Port{Local: e.Service == settings.ZooKeeperLocal}
 	switch {
 	case e.Service == settings.DNS:
-		return d.names.Listen(e.Address)
-	case e.Service == settings.ZooKeeperTLS && d.https == nil:
+		return s.names.Listen(e.Address)
+	case e.Service == settings.ZooKeeperTLS && s.https == nil:
 		return nil, errors.New("this node has no certificate for TLS")
 	case e.Service == settings.ZooKeeperTLS:
-		port.TLS = d.https
+		port.TLS = s.https
 	}
 	l, err := net.Listen("tcp", e.Address)
 	if e.Service == settings.Etcd {
-		return func(ctx context.Context) { d.etcd.Serve(ctx, l) }, err
+		return func(ctx context.Context) { s.etcd.Serve(ctx, l) }, err
 	}
-	return func(ctx context.Context) { d.zk.Serve(ctx, l, port) }, err
+	return func(ctx context.Context) { s.zk.Serve(ctx, l, port) }, err
 }
 
 // Locks are the guarded locks of this node, for the API.
 func (d *Daemon) Locks() backend.Locks { return d.locks }
 
 // notListening is the fault for an address that can not be opened. It is logged when it is new.
-func (d *Daemon) notListening(u unopened[settings.Endpoint]) fault.Fault {
+func (s *storeService) notListening(u unopened[settings.Endpoint]) fault.Fault {
 	if u.first {
-		d.log.Error("applications get no answer", "error", u.err)
+		s.log.Error("applications get no answer", "error", u.err)
 	}
 	return fault.Fault{Code: fault.StoreUnserved, Object: u.at.Address, Text: fmt.Sprintf("the store does not answer applications (%v): free that address, or configure another one", u.err)}
 }
 
 // ZooKeeper has the figures of this node's clients, for the API.
-func (d *Daemon) ZooKeeper() zkserve.Stats { return d.zk.Stats() }
+func (s *storeService) ZooKeeper() zkserve.Stats { return s.zk.Stats() }
 
-// storeFaults say why applications get no answer on this node, or cannot write.
-func (d *Daemon) storeFaults() (out fault.List) {
-	if d.machine.store.Err() != nil {
+// faults say why applications get no answer on this node, or cannot write.
+func (s *storeService) faults() (out fault.List) {
+	if s.machine.store.Err() != nil {
 		out = fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and answers no application: the daemon's log says why"}}
 	}
-	return slices.Concat(out, d.unserved.list(), d.diskFull.list())
+	return slices.Concat(out, s.unserved.list(), s.diskFull.list())
 }
 
 // Store is the applications' store, for the API.
@@ -86,7 +115,7 @@ func (d *Daemon) Store() *replica.Service { return d.store }
 // withStore answers etcd's API beside the pages, on the control socket and the cluster's port. Keys
 // may hold secrets, so all of them are open only to the role all. Any other certificate gets the
 // spaces that name it.
-func (d *Daemon) withStore(server *api.Server, pages http.Handler) http.Handler {
+func (s *storeService) withStore(server *api.Server, pages http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !etcd.Wants(r) {
 			pages.ServeHTTP(w, r)
@@ -104,6 +133,6 @@ func (d *Daemon) withStore(server *api.Server, pages http.Handler) http.Handler 
 			etcd.Refuse(w, r, status.Errorf(codes.PermissionDenied, "the store needs the role all, which %s does not have", p.Name))
 			return
 		}
-		d.etcd.Answer(w, r, caller)
+		s.etcd.Answer(w, r, caller)
 	})
 }

@@ -30,7 +30,7 @@ var strainKinds = []struct {
 }
 
 // reportStrains brings disks that fill and lasting pressure to the log, when they begin and when they end.
-func (d *Daemon) reportStrains(ctx context.Context, frames <-chan metrics.Frame) {
+func (s *metricsService) reportStrains(ctx context.Context, frames <-chan metrics.Frame) {
 	var strains metrics.Strains
 	for {
 		var f metrics.Frame
@@ -39,10 +39,10 @@ func (d *Daemon) reportStrains(ctx context.Context, frames <-chan metrics.Frame)
 		case <-ctx.Done():
 			return
 		}
-		st := d.machine.State()
-		me := st.Nodes[d.name]
-		if d.strained.Load() == nil {
-			if me == nil || !d.joined() {
+		st := s.machine.State()
+		me := st.Nodes[s.name]
+		if s.strained.Load() == nil {
+			if me == nil || !s.joined() {
 				continue
 			}
 			for _, told := range me.Faults().Of(fault.Strains...) { // a restart must not draw resources here
@@ -53,22 +53,22 @@ func (d *Daemon) reportStrains(ctx context.Context, frames <-chan metrics.Frame)
 		limits := metrics.Limits{Disk: float64(cmp.Or(c.DiskWarning, diskWarning)) / 100, Pressure: float64(cmp.Or(c.PressureWarning, pressureWarning)) / 100}
 		lasting := strains.Step(f, limits)
 		found := strainFaults(lasting)
-		before := d.strained.list()
-		if d.strained.Store(&found); !slices.Equal(before, found) {
-			d.publishFaults(ctx)
+		before := s.strained.list()
+		if s.strained.Store(&found); !slices.Equal(before, found) {
+			s.publishFaults(ctx)
 		}
 		if me != nil && me.Phase == state.PhaseMember {
-			d.setStrainAttributes(ctx, me, lasting)
+			s.setStrainAttributes(ctx, me, lasting)
 		}
 	}
 }
 
 // strains are those that this daemon has found, or until it has looked those of its predecessor.
-func (d *Daemon) strains(s *state.State) fault.List {
-	if me := s.Nodes[d.name]; me != nil && d.strained.Load() == nil {
+func (s *metricsService) strains(st *state.State) fault.List {
+	if me := st.Nodes[s.name]; me != nil && s.strained.Load() == nil {
 		return me.Faults().Of(fault.Strains...)
 	}
-	return d.strained.list()
+	return s.strained.list()
 }
 
 func strainFaults(lasting []metrics.Strain) (out fault.List) {
@@ -91,15 +91,15 @@ func strainOf(f fault.Fault) metrics.Strain {
 	return metrics.Strain{Metric: metrics.Metric(f.Object)}
 }
 
-func (d *Daemon) setStrainAttributes(ctx context.Context, me *state.Node, lasting []metrics.Strain) {
+func (s *metricsService) setStrainAttributes(ctx context.Context, me *state.Node, lasting []metrics.Strain) {
 	for _, kind := range strainKinds {
-		lasts := slices.ContainsFunc(lasting, func(s metrics.Strain) bool { return s.Metric == kind.metric })
-		if _, isSet := me.Attributes[kind.attribute]; isSet == lasts || !d.member.View().Quorum {
+		lasts := slices.ContainsFunc(lasting, func(strain metrics.Strain) bool { return strain.Metric == kind.metric })
+		if _, isSet := me.Attributes[kind.attribute]; isSet == lasts || !s.view().Quorum {
 			continue
 		}
-		set := &state.SetAttribute{Node: d.name, Name: kind.attribute, Value: "true", Delete: !lasts}
-		if err := d.proposeOnce(ctx, state.Command{SetAttribute: set}); err != nil {
-			d.log.Debug("an attribute did not reach the log", "name", kind.attribute, "error", err)
+		set := &state.SetAttribute{Node: s.name, Name: kind.attribute, Value: "true", Delete: !lasts}
+		if err := s.proposeOnce(ctx, state.Command{SetAttribute: set}); err != nil {
+			s.log.Debug("an attribute did not reach the log", "name", kind.attribute, "error", err)
 		}
 	}
 }

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -86,8 +88,26 @@ func (s *strays) keep(names map[string]bool) {
 	maps.DeleteFunc(s.found, func(name, _ string) bool { return !names[name] })
 }
 
-// runStrays looks for second copies, a few resources at a time.
-func (d *Daemon) runStrays(ctx context.Context) {
+// scanService scans this node for copies started outside the cluster and for missing prerequisites.
+type scanService struct {
+	localNode
+	checker       func() precheck.Machine
+	secret        secretReader
+	mounts        *filesystem.Agent
+	balance       *balance.Agent
+	firewall      *firewallService
+	leftAlone     func(resource string) bool
+	proposeOnce   proposeFunc
+	publishFaults func(context.Context)
+
+	strays    strays
+	asides    strays // by resource, the other directory on which its disk is mounted
+	intruders intruders
+	unfit     unfitness
+}
+
+// run looks for second copies, a few resources at a time.
+func (s *scanService) run(ctx context.Context) {
 	var all []policy.Action
 	var mayRun int            // so many of all, from its beginning, may run here
 	var known uint64          // the configuration and nodes that all is made of
@@ -102,43 +122,43 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-disks.changed:
-			d.lookAtDisks(ctx, disks.resources)
+			s.lookAtDisks(ctx, disks.resources)
 			continue
 		case <-tick.C:
 		}
-		st := d.machine.State()
+		st := s.machine.State()
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known {
 			in := st.Allowed(time.Now())
-			allowed := cheap(in, d.name)
-			all, mayRun, known, next = slices.Concat(allowed, forbidden(in, d.name, allowed)), len(allowed), changed, 0
+			allowed := cheap(in, s.name)
+			all, mayRun, known, next = slices.Concat(allowed, forbidden(in, s.name, allowed)), len(allowed), changed, 0
 			names = map[string]bool{}
 			for _, a := range all {
 				names[a.Resource] = true
 			}
-			d.strays.keep(names)
-			disks.follow(d.agents.mounts, all)
-			d.unfit.follow(st, d.name)
+			s.strays.keep(names)
+			disks.follow(s.mounts, all)
+			s.unfit.follow(st, s.name)
 		}
-		d.asides.keep(names) // a probe may have found one that nobody would look at again
+		s.asides.keep(names) // a probe may have found one that nobody would look at again
 		for i := range all { // a report ends soon after its copy, however many resources there are
-			if len(all) > strayBatch && (d.strays.has(all[i].Resource) || d.asides.has(all[i].Resource)) {
-				d.lookForStray(ctx, &all[i], i < mayRun)
+			if len(all) > strayBatch && (s.strays.has(all[i].Resource) || s.asides.has(all[i].Resource)) {
+				s.lookForStray(ctx, &all[i], i < mayRun)
 			}
 		}
 		for range min(strayBatch, len(all)) {
 			if next >= len(all) {
 				next = 0
 			}
-			d.lookForStray(ctx, &all[next], next < mayRun)
+			s.lookForStray(ctx, &all[next], next < mayRun)
 			next++
 		}
-		d.intruders.lookForKeepalived(all)
-		d.intruders.lookForWriters(all[:mayRun])
-		for _, device := range d.unfit.look(st, d.name, d.lacksFor) {
-			d.probeAgain(ctx, device)
+		s.intruders.lookForKeepalived(all)
+		s.intruders.lookForWriters(all[:mayRun])
+		for _, device := range s.unfit.look(st, s.name, s.lacksFor) {
+			s.probeAgain(ctx, device)
 		}
-		d.lookAtFirewall()
-		d.publishFaults(ctx)
+		s.firewall.check()
+		s.publishFaults(ctx)
 	}
 }
 
@@ -180,34 +200,34 @@ func clonedIn(c *policy.Config) map[string]bool {
 }
 
 // lookForStray asks whether a resource runs here that the cluster takes to be stopped here.
-func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action, allowed bool) {
-	if !countsAsStopped(d.machine.State(), a.Resource, d.name) {
-		d.strays.note(a.Resource, "")
+func (s *scanService) lookForStray(ctx context.Context, a *policy.Action, allowed bool) {
+	if !countsAsStopped(s.machine.State(), a.Resource, s.name) {
+		s.strays.note(a.Resource, "")
 		return
 	}
-	r, err := d.probeAside(ctx, a)
+	r, err := s.probeAside(ctx, a)
 	if err != nil || r.Status != agents.Done { // no answer: what was found before stands
 		return
 	}
-	if d.asides.note(a.Resource, r.Aside) {
-		d.log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
+	if s.asides.note(a.Resource, r.Aside) {
+		s.log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
 	}
 	if allowed && a.Type == "vip" && r.Code == agents.ErrInstalled && r.Lacks {
-		d.probeAgain(ctx, a.Resource)
+		s.probeAgain(ctx, a.Resource)
 	}
 	switch {
-	case r.Code != agents.OK || !countsAsStopped(d.machine.State(), a.Resource, d.name):
-		d.strays.note(a.Resource, "")
-	case d.strays.note(a.Resource, remedyFor(a)):
-		d.log.Warn("a resource runs here that the cluster did not start here", "resource", a.Resource)
+	case r.Code != agents.OK || !countsAsStopped(s.machine.State(), a.Resource, s.name):
+		s.strays.note(a.Resource, "")
+	case s.strays.note(a.Resource, remedyFor(a)):
+		s.log.Warn("a resource runs here that the cluster did not start here", "resource", a.Resource)
 	}
 }
 
 // probeAside probes a resource without an order.
-func (d *Daemon) probeAside(ctx context.Context, a *policy.Action) (agents.Result, error) {
-	return d.cfg.machine(d.name, d.agents.Lookup).Run(ctx, agents.Request{
+func (s *scanService) probeAside(ctx context.Context, a *policy.Action) (agents.Result, error) {
+	return s.checker().Run(ctx, agents.Request{
 		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
-		Action: agents.Monitor, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
+		Action: agents.Monitor, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: s.name,
 	})
 }
 
@@ -264,11 +284,11 @@ func (w *diskWatch) follow(agent *filesystem.Agent, all []policy.Action) {
 	}
 }
 
-func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
+func (s *scanService) lookAtDisks(ctx context.Context, disks []policy.Action) {
 	for i := range disks {
-		d.lookForStray(ctx, &disks[i], true)
+		s.lookForStray(ctx, &disks[i], true)
 	}
-	d.publishFaults(ctx)
+	s.publishFaults(ctx)
 	select {
 	case <-ctx.Done():
 	case <-time.After(diskPause):
@@ -276,20 +296,20 @@ func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
 }
 
 // foundAside notes what a probe or a refused start has found. It is published with that result.
-func (d *Daemon) foundAside(_ context.Context, resource, directory string) {
-	d.asides.note(resource, directory)
+func (s *scanService) foundAside(_ context.Context, resource, directory string) {
+	s.asides.note(resource, directory)
 }
 
 // publishAside fails until the log has this node's note on a resource, if there is one.
 //
 // Invariant: the log has it before that result. A new resource starts as soon as its probes are in, and a
 // refused one goes on to the next node.
-func (d *Daemon) publishAside(ctx context.Context, resource string) error {
-	if !d.asides.has(resource) {
+func (s *scanService) publishAside(ctx context.Context, resource string) error {
+	if !s.asides.has(resource) {
 		return nil
 	}
-	d.publishFaults(ctx)
-	if me := d.machine.State().Nodes[d.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
+	s.publishFaults(ctx)
+	if me := s.machine.State().Nodes[s.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
 		return errors.New("the log does not know yet that its disk is mounted here by hand")
 	}
 	return nil

@@ -50,12 +50,12 @@ func TestNoResultBeforeTheMountByHand(t *testing.T) {
 	if _, err := d.Propose(t.Context(), state.Command{By: "n1", Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}}); err != nil {
 		t.Fatal(err)
 	}
-	d.foundAside(t.Context(), "fs", "/mnt")
+	d.scans.foundAside(t.Context(), "fs", "/mnt")
 	d.member.Close()
-	if err := d.publishAside(t.Context(), "fs"); err == nil {
+	if err := d.scans.publishAside(t.Context(), "fs"); err == nil {
 		t.Error("the result may be reported, though nothing could be published")
 	}
-	if err := d.publishAside(t.Context(), "other"); err != nil {
+	if err := d.scans.publishAside(t.Context(), "other"); err != nil {
 		t.Errorf("the result of another resource waits: %v", err)
 	}
 }

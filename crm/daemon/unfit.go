@@ -22,7 +22,7 @@ import (
 
 // unfitness is what this node lacks for resources.
 type unfitness struct {
-	needy []policy.Action // virtual servers and users of secrets that it may run; only runStrays uses them
+	needy []policy.Action // virtual servers and users of secrets that it may run; only scanService.run uses them
 	foundFaults
 }
 
@@ -56,41 +56,41 @@ func secretsOf(a policy.Action) (names []string) {
 }
 
 // lacksFor says what this node lacks for a resource. The text is empty if it lacks nothing.
-func (d *Daemon) lacksFor(a policy.Action) (finding.Code, string) {
+func (s *scanService) lacksFor(a policy.Action) (finding.Code, string) {
 	for _, name := range secretsOf(a) {
-		if _, err := d.secret(name); err != nil {
+		if _, err := s.secret(name); err != nil {
 			return fault.SecretMissing, err.Error()
 		}
 	}
 	if isVirtualServer(a) {
-		return fault.CannotStart, d.agents.balance.Lacks(a.Params)
+		return fault.CannotStart, s.balance.Lacks(a.Params)
 	}
 	return "", ""
 }
 
 // ruledOut reports whether the configuration keeps a resource off this node.
-func (d *Daemon) ruledOut(resource string) bool {
-	return policy.RuledOut(d.machine.State().Allowed(time.Now()))(resource, d.name)
+func (n localNode) ruledOut(resource string) bool {
+	return policy.RuledOut(n.machine.State().Allowed(time.Now()))(resource, n.name)
 }
 
 // isBackup reports whether this node may have to take an address over from another, with its links as they are.
-func (d *Daemon) isBackup(resource string) bool {
-	st, name := d.machine.State(), state.BaseName(resource)
-	return st.RunsElsewhere(name, d.name) && !d.ruledOut(name) && precheck.FindsItsLinks(st.Config.Policy, name)
+func (n localNode) isBackup(resource string) bool {
+	st, name := n.machine.State(), state.BaseName(resource)
+	return st.RunsElsewhere(name, n.name) && !n.ruledOut(name) && precheck.FindsItsLinks(st.Config.Policy, name)
 }
 
 // probeAgain has a stopped resource probed whose link or secret has gone since its last probe. The failure keeps it
 // off this node until that is back. A history with a failure is not dropped for that.
-func (d *Daemon) probeAgain(ctx context.Context, resource string) {
-	st := d.machine.State()
-	if !d.member.View().Quorum || !countsAsStopped(st, resource, d.name) || st.Nodes[d.name].LastFailed(resource) || d.leftAlone(resource) {
+func (s *scanService) probeAgain(ctx context.Context, resource string) {
+	st := s.machine.State()
+	if !s.view().Quorum || !countsAsStopped(st, resource, s.name) || st.Nodes[s.name].LastFailed(resource) || s.leftAlone(resource) {
 		return
 	}
-	if st.Nodes[d.name].HasFailures(resource) {
+	if st.Nodes[s.name].HasFailures(resource) {
 		return
 	}
-	if err := d.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Forget: true}}); err != nil {
-		d.log.Debug("a resource that lacks something is not probed again", "resource", resource, "error", err)
+	if err := s.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: s.name, Forget: true}}); err != nil {
+		s.log.Debug("a resource that lacks something is not probed again", "resource", resource, "error", err)
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 )
 
 func TestANodeTellsOfASecretThatHasGone(t *testing.T) {
-	d := &Daemon{cfg: Config{StateDir: t.TempDir()}}
+	cfg := Config{StateDir: t.TempDir()}
+	d := &scanService{secret: cfg.secret}
 	stopped := &state.ResourceHistory{Records: map[string]policy.OpRecord{"app_last_0": {Operation: policy.TaskMonitor, RC: 7, ExpectedRC: 7}}}
 	st := &state.State{Nodes: map[string]*state.Node{"n2": {Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"app": stopped}}}}
 	u := &unfitness{needy: []policy.Action{{Resource: "app", Params: map[string]string{"password": "secret:pw"}}}}
@@ -24,10 +25,10 @@ func TestANodeTellsOfASecretThatHasGone(t *testing.T) {
 	if got := device.look(st, "n2", d.lacksFor); len(got) != 1 || len(device.list()) > 0 {
 		t.Errorf("of a fence device: probed are %q, and told is %q", got, device.list())
 	}
-	if err := os.Mkdir(d.cfg.secretsDir(), 0o700); err != nil {
+	if err := os.Mkdir(cfg.secretsDir(), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(d.cfg.secretsDir(), "pw"), []byte("x"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(cfg.secretsDir(), "pw"), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if u.look(st, "n2", d.lacksFor); len(u.list()) > 0 {

@@ -45,7 +45,7 @@ type Errands struct {
 // NewErrands also ends the commands that an earlier daemon has left.
 func NewErrands(s *Service, ask AskMember) *Errands {
 	x := &Errands{Service: s, ask: ask, dials: make(chan struct{}, maxDials), host: remoteexec.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
-	if _, isDaemon := s.backend.(backend.WithMembers); isDaemon {
+	if isDaemon := backend.ServicesOf(s.backend).Members != nil; isDaemon {
 		x.host.EndOrphans()
 	}
 	return x
@@ -251,9 +251,9 @@ func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, te
 }
 
 func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
-	members, can := t.backend.(backend.WithMembers)
+	members := backend.ServicesOf(t.backend).Members
 	switch m := memberNamed(t.members, node); {
-	case !can:
+	case members == nil:
 		return nil, errors.New("this daemon cannot ask other members")
 	case m.State == "lost" && m.LastHeard.IsZero():
 		return nil, errors.New("it is lost")

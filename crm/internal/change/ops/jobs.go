@@ -137,8 +137,8 @@ func (r *Request) RunOutput(name string, token uint64, offset int64) (*apitypes.
 		return nil, err
 	}
 	a, found := j.Attempt(token)
-	nodes, keeps := r.backend.(backend.WithOutput)
-	if !found || !keeps {
+	nodes := backend.ServicesOf(r.backend).Jobs
+	if !found || nodes == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "job %s has no record of an attempt with the token %d", name, token)
 	}
 	out, err := nodes.RunOutput(r.Ctx, a.Node, name, token, offset)

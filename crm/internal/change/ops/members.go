@@ -54,11 +54,6 @@ func (r *Request) AllAilments() ([]string, error) {
 // reportLimit is how long a member has for its report. All are asked at once.
 const reportLimit = 15 * time.Second
 
-// reporter is a backend that can ask a member, which may be this node, for its report.
-type reporter interface {
-	Report(ctx context.Context, node string, p nodelog.Period) (*apitypes.NodeReport, error)
-}
-
 // Report is what only this node knows.
 func (r *Request) Report(q apitypes.ReportQuery) (apitypes.NodeReport, error) {
 	return r.reportOf(r.Ctx, apitypes.Member{Name: r.backend.Self()}, q.Period), nil
@@ -78,16 +73,16 @@ func (r *Request) Reports(q apitypes.ReportQuery) ([]apitypes.NodeReport, error)
 }
 
 func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Period) apitypes.NodeReport {
-	backend, ok := s.backend.(reporter)
+	reports := backend.ServicesOf(s.backend).Reports
 	switch {
-	case !ok:
+	case reports == nil:
 		return apitypes.NodeReport{Node: m.Name, Missing: "this daemon can not collect reports"}
 	case m.Witness:
 		return apitypes.NodeReport{Node: m.Name, Missing: "it is a witness, which serves no reports"}
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportLimit)
 	defer cancel()
-	report, err := backend.Report(ctx, m.Name, p)
+	report, err := reports.Report(ctx, m.Name, p)
 	if err != nil {
 		return apitypes.NodeReport{Node: m.Name, Missing: apitypes.WhySilent(err)}
 	}
@@ -95,15 +90,9 @@ func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Per
 	return *report
 }
 
-// auditor is a backend that keeps refusals on its disk, and can ask another member for its own.
-type auditor interface {
-	RefusalsFile() string
-	Refusals(ctx context.Context, node string) ([]apitypes.Refusal, error)
-}
-
 // OpenAudit opens the record of refused requests, on the disk if the backend has a place for it.
 func OpenAudit(b backend.Backend, log hclog.Logger) *refusals.Book {
-	if a, ok := b.(auditor); ok {
+	if a := backend.ServicesOf(b).Audit; a != nil {
 		return refusals.Open(a.RefusalsFile(), log)
 	}
 	return refusals.Open("", log)
@@ -114,11 +103,11 @@ func (r *Request) AllRefusals() (*apitypes.Refusals, error) {
 	ctx, cancel := context.WithTimeout(r.Ctx, ailmentsLimit)
 	defer cancel()
 	out := &apitypes.Refusals{Refusals: r.audit.All(), Missing: map[string]string{}}
-	others, ok := r.backend.(auditor)
+	others := backend.ServicesOf(r.backend).Audit
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for _, m := range r.backend.Cluster().Members {
-		if !ok || m.Witness || m.Name == r.backend.Self() {
+		if others == nil || m.Witness || m.Name == r.backend.Self() {
 			continue
 		}
 		asked.Go(func() {

@@ -2,7 +2,6 @@ package ops
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -118,11 +117,6 @@ func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.Rol
 	return r.afterRollChange(fmt.Sprintf("roll %d: %s", steer.Roll, verb), state.Command{SteerRoll: steer})
 }
 
-// withRollOutput is a backend whose nodes keep what a roll's commands have printed.
-type withRollOutput interface {
-	RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error)
-}
-
 // RollOutput is what a node's command has printed from an offset on. If the node does not answer, it is the end that the state has.
 func (r *Request) RollOutput(node string, offset int64) (*apitypes.RunOutput, error) {
 	st, err := r.latestRoll()
@@ -130,10 +124,10 @@ func (r *Request) RollOutput(node string, offset int64) (*apitypes.RunOutput, er
 		return nil, err
 	}
 	t := st.Roll.Turn(node)
-	nodes, keeps := r.backend.(withRollOutput)
+	nodes := backend.ServicesOf(r.backend).Rolls
 	if t == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "%.80s is not a node of roll %d", node, st.Roll.ID)
-	} else if t.Token == 0 || !keeps {
+	} else if t.Token == 0 || nodes == nil {
 		return &apitypes.RunOutput{Ended: true}, nil
 	}
 	out, err := nodes.RollOutput(r.Ctx, node, t.Token, offset)

@@ -23,13 +23,11 @@ const (
 )
 
 func (s *Service) issuer() (apitypes.Issuer, error) {
-	b, ok := s.backend.(interface {
-		Issuer() (apitypes.Issuer, error)
-	})
-	if !ok {
+	credentials := backend.ServicesOf(s.backend).Credentials
+	if credentials == nil {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon serves no HTTPS for people")
 	}
-	return b.Issuer()
+	return credentials.Issuer()
 }
 
 // Authority is what a client needs to find and verify the nodes.

@@ -14,7 +14,7 @@ import (
 // can answer every question and take every change: reads come from its own copy
 // of the state, changes go through the log.
 //
-// Other modules may implement Backend, so new methods go into [ExtendedBackend].
+// Other modules may implement Backend, so new features go into [Services].
 type Backend interface {
 	// Self is this node's name.
 	Self() string

@@ -6,11 +6,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 )
 
-// WithFigures is a backend that measures its node.
-type WithFigures interface {
-	Figures() Figures
-}
-
 // Figures are the measurements of all members.
 type Figures interface {
 	// Series asks the members that the query names.

@@ -16,6 +16,3 @@ type Locks interface {
 	// Use is "renew", "await" or "release" for the process that has joined. known is its last answer.
 	Use(ctx context.Context, peer accounts.IDs, verb string, known apitypes.LockClaim) (apitypes.LockClaim, error)
 }
-
-// WithLocks is a [Backend] that has a store.
-type WithLocks interface{ Locks() Locks }

@@ -6,16 +6,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
-	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
 
 // StoreOf returns the applications' store of a backend, or nil if it has none.
-func StoreOf(b Backend) *replica.Service {
-	if with, ok := b.(interface{ Store() *replica.Service }); ok {
-		return with.Store()
-	}
-	return nil
-}
+func StoreOf(b Backend) *replica.Service { return ServicesOf(b).Store }
 
 // DescribeStore has the figures of the copy of a backend that has a store.
 func DescribeStore(b Backend) *apitypes.Store {
@@ -28,7 +22,7 @@ func DescribeStore(b Backend) *apitypes.Store {
 	}
 	if in.ZooKeeper != nil || s.Tree.Len()+s.Tree.SessionCount() > 0 {
 		out.Tree = &apitypes.StoreTree{Zxid: s.Tree.Zxid, Znodes: s.Tree.Len(), Ephemerals: s.Tree.EphemeralCount(), Bytes: s.Tree.Bytes(), Sessions: s.Tree.SessionCount()}
-		if serves, ok := b.(interface{ ZooKeeper() zkserve.Stats }); ok {
+		if serves := ServicesOf(b).ZooKeeper; serves != nil {
 			stats := serves.ZooKeeper()
 			out.Tree.Connections, out.Tree.Watches = stats.Conns, stats.Watches
 		}

@@ -29,7 +29,7 @@ type gauges struct {
 	short        string // the node whose memory was nearly full in the middle of the time, and that then was off
 }
 
-func (c *cluster) Figures() backend.Figures { return c.gauges }
+func (c *cluster) Figures() backend.Figures { return &c.gauges }
 
 func (c *cluster) measure(short string, parts ...string) {
 	c.gauges = gauges{parts: parts, short: short}

@@ -1,0 +1,132 @@
+package daemon
+
+import (
+	"context"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+)
+
+// services are the daemon's features other than membership, fencing and the controller.
+// Each service owns its loops and data, and lists its dependencies as fields.
+type services struct {
+	files        *fileService
+	jobs         *jobService
+	rolls        *rollService
+	metrics      *metricsService
+	coordination *storeService
+	replication  *lagService
+	history      *historyService
+	alerts       *alertService
+	quorumEvents *quorumEventService
+	firewall     *firewallService
+	balancing    *balancingService
+	addresses    *addressService
+	pings        *pingService
+	readiness    *readinessService
+	scans        *scanService
+	results      *resultService
+	settings     *settingsService
+	ports        *portService
+}
+
+// newServices connects the services to their dependencies. startLoops starts them.
+func (d *Daemon) newServices() {
+	node := d.local()
+	checker := func() precheck.Machine { return d.cfg.machine(d.name, d.agents.Lookup) }
+	d.files = &fileService{
+		localNode: node, disk: d.cfg.delivery(d.name), secret: d.secret, cluster: d.Cluster, peer: d.peer,
+		proposeOnce: d.proposeOnce, looks: make(chan look),
+	}
+	d.jobs = &jobService{
+		localNode: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
+		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
+	}
+	d.rolls = &rollService{
+		localNode: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,
+		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
+		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
+	}
+	d.metrics = &metricsService{
+		localNode: node, stateDir: d.cfg.StateDir, net: d.net, lookup: d.agents.Lookup, proposeOnce: d.proposeOnce,
+		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec },
+	}
+	d.coordination = &storeService{
+		localNode: node, stateDir: d.cfg.StateDir, net: d.net, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
+		publishFaults: d.publishFaults,
+	}
+	d.replication = &lagService{localNode: node, agents: d.agents, peer: d.peer}
+	d.history = &historyService{localNode: node, peer: d.peer}
+	d.alerts = &alertService{
+		localNode: node, version: d.cfg.Version, secret: d.secret, proposeWithRetry: d.proposeWithRetry,
+		newTeller: func() *api.Teller { return api.NewTeller(d) },
+	}
+	d.quorumEvents = &quorumEventService{
+		localNode: node, member: d.member, alerts: d.alerts, spawn: d.work.Go, takeoverFailed: d.takeoverFailed,
+		proposeOnce: d.proposeOnce,
+	}
+	d.firewall = &firewallService{
+		localNode: node, net: d.net, balance: d.agents.balance, spawn: d.work.Go, publishFaults: d.publishFaults,
+		watch: firewallWatch{wanted: make(chan struct{}, 1)},
+	}
+	d.balancing = &balancingService{
+		localNode: node, balance: d.agents.balance, firewall: d.firewall, proposeOnce: d.proposeOnce,
+		publishFaults: d.publishFaults,
+	}
+	d.addresses = &addressService{localNode: node, member: d.member, vip: d.agents.vip}
+	d.pings = &pingService{localNode: node, setAttribute: databaseCluster{d}.SetAttribute}
+	d.readiness = &readinessService{
+		localNode: node, checker: checker, sensitive: d.sensitive, leftAlone: d.leftAlone, regained: d.regained,
+		publishFaults: d.publishFaults,
+	}
+	d.scans = &scanService{
+		localNode: node, checker: checker, secret: d.secret, mounts: d.agents.mounts, balance: d.agents.balance,
+		firewall: d.firewall, leftAlone: d.leftAlone, proposeOnce: d.proposeOnce, publishFaults: d.publishFaults,
+	}
+	d.results = &resultService{localNode: node, propose: d.Propose, scans: d.scans, balancing: d.balancing, reports: make(chan reported)}
+	d.settings = &settingsService{localNode: node, member: d.member, collector: d.cfg.Collector, systemd: d.agents.systemd, process: d.agents.process}
+	d.ports = &portService{localNode: node, roles: roleSource{d}}
+}
+
+var _ backend.Provider = (*Daemon)(nil)
+
+// Services returns the services that the API uses.
+func (d *Daemon) Services() backend.Services {
+	return backend.Services{
+		Store: d.store, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
+		Metrics: d.metrics.gauge, Replication: d.replication, Members: d, Reports: d, Audit: d, Credentials: d,
+	}
+}
+
+// The following methods are part of the released Go API.
+
+// Deliver asks a member about its files and secrets.
+func (d *Daemon) Deliver(ctx context.Context, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
+	return d.files.Deliver(ctx, node, req)
+}
+
+// RunOutput asks a member for an attempt's output.
+func (d *Daemon) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+	return d.jobs.RunOutput(ctx, node, job, token, offset)
+}
+
+// Lags are those of a database's replicas, as the primary on a node has lately measured them.
+func (d *Daemon) Lags(resource, primary string) apitypes.Lags {
+	return d.replication.Lags(resource, primary)
+}
+
+// RollOutput asks a member for the output of its latest command of a roll.
+func (d *Daemon) RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+	return d.rolls.RollOutput(ctx, node, token, offset)
+}
+
+// ZooKeeper has the figures of this node's clients, for the API.
+func (d *Daemon) ZooKeeper() zkserve.Stats {
+	return d.coordination.ZooKeeper()
+}

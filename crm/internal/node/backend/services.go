@@ -1,0 +1,89 @@
+package backend
+
+import (
+	"context"
+	"net"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+)
+
+// Services are the features that a daemon offers in addition to [Extended].
+// A field is nil if the backend does not have the feature.
+type Services struct {
+	Store       *replica.Service
+	ZooKeeper   ZooKeeper
+	Locks       Locks
+	Files       Files
+	Jobs        Jobs
+	Rolls       Rolls
+	Metrics     Figures
+	Replication Replication
+	Members     Members
+	Reports     Reports
+	Audit       Audit
+	Credentials Credentials
+}
+
+// Provider is a backend that lists its services, so that the compiler checks their signatures.
+type Provider interface {
+	Services() Services
+}
+
+// ZooKeeper is this node's server for ZooKeeper clients.
+type ZooKeeper interface {
+	// ZooKeeper returns the statistics of the connected clients.
+	ZooKeeper() zkserve.Stats
+}
+
+// Files manages the files and secrets of the members.
+type Files interface {
+	// Deliver sends a request to a member, which may be this node.
+	Deliver(ctx context.Context, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error)
+}
+
+// Jobs reads the output of job attempts.
+type Jobs interface {
+	// RunOutput asks a member, which may be this node, for the output starting at offset.
+	RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error)
+}
+
+// Rolls reads the output of a roll's commands.
+type Rolls interface {
+	// RollOutput asks a member, which may be this node, for the output starting at offset.
+	RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error)
+}
+
+// Replication reports the lag of database replicas.
+type Replication interface {
+	// Lags returns the latest measurement by the primary on a node. It never blocks.
+	Lags(resource, primary string) apitypes.Lags
+}
+
+// Members connects to the API of other members.
+type Members interface {
+	// DialMember opens a new connection to a member.
+	DialMember(ctx context.Context, node string) (net.Conn, error)
+}
+
+// Reports collects support reports.
+type Reports interface {
+	// Report asks a member, which may be this node, for its report.
+	Report(ctx context.Context, node string, p nodelog.Period) (*apitypes.NodeReport, error)
+}
+
+// Audit locates the records of refused requests.
+type Audit interface {
+	// RefusalsFile returns the path of this node's record.
+	RefusalsFile() string
+	// Refusals asks another member for its record.
+	Refusals(ctx context.Context, node string) ([]apitypes.Refusal, error)
+}
+
+// Credentials issues links, tokens and certificates for HTTPS.
+type Credentials interface {
+	// Issuer fails if this node does not serve HTTPS.
+	Issuer() (apitypes.Issuer, error)
+}
