@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -145,17 +145,11 @@ func (n *process) processes() ([]int, error) {
 
 // lineage says whether a process has ended, and returns its parent.
 func lineage(pid int) (dead bool, parent int) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
+	stat, err := proc.Read(pid)
+	if err != nil || stat.Dead() {
 		return true, 0
 	}
-	_, rest, _ := strings.Cut(string(stat[bytes.LastIndexByte(stat, ')'):]), " ")
-	fields := strings.Fields(rest)
-	if len(fields) < 2 || fields[0] == "Z" || fields[0] == "X" {
-		return true, 0
-	}
-	parent, _ = strconv.Atoi(fields[1])
-	return false, parent
+	return false, stat.Parent
 }
 
 // spawner is the thread that starts the daemons: they die with it, even if we

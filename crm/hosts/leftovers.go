@@ -1,7 +1,6 @@
 package hosts
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // Sweep ends and removes what the labs of a process have left that was killed
@@ -65,12 +66,8 @@ func Sweep(pid int) ([]string, error) {
 // alive says whether a process runs. One that has ended counts as such also while
 // nobody has waited for it.
 func alive(pid int) bool {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return false
-	}
-	_, rest, _ := strings.Cut(string(stat[bytes.LastIndexByte(stat, ')'):]), " ")
-	return !strings.HasPrefix(rest, "Z") && !strings.HasPrefix(rest, "X")
+	stat, err := proc.Read(pid)
+	return err == nil && !stat.Dead()
 }
 
 // processesIn are the processes in cgroups and below them.
