@@ -55,7 +55,7 @@ type Daemon struct {
 	exec           *executor.Executor
 	fenceExec      *fenceexec.Executor
 	unmanagedCache unmanagedCache
-	publishing     sync.Mutex                              // held while these are brought to the log
+	publishing     sync.Mutex                              // held while this node's faults are written to the log
 	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
 	failedLogins   foundFaults                             // at fence devices
 	lostDisks      sync.Map                                // whether each SBD disk is lost, by path
