@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -84,6 +85,7 @@ func (s *State) GetsFile(now time.Time) func(f file.Spec, node string) bool {
 // and the permanent ones: the others would change files all the time.
 func (s *State) FileFacts(addresses map[string][]string) map[string]file.Facts {
 	var all []file.Node
+	configured := policy.NodeAttributes(s.Config.Policy)
 	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n := file.Node{Name: name, Attr: map[string]string{}}
 		for _, a := range addresses[name] {
@@ -92,16 +94,8 @@ func (s *State) FileFacts(addresses map[string][]string) map[string]file.Facts {
 			}
 			n.Addresses = append(n.Addresses, a)
 		}
-		for _, block := range lists.Filter(s.Config.Policy.Nodes, func(b policy.Node) bool { return b.Name == name }) {
-			for _, set := range lists.Filter(block.Attributes, func(set policy.NVSet) bool { return len(set.Rules) == 0 }) {
-				for _, p := range set.Pairs {
-					n.Attr[p.Name] = p.Value
-				}
-			}
-		}
-		for key, value := range s.Nodes[name].Lasting {
-			n.Attr[key] = value
-		}
+		maps.Copy(n.Attr, configured[name])
+		maps.Copy(n.Attr, s.Nodes[name].Lasting)
 		all = append(all, n)
 	}
 	out := map[string]file.Facts{}

@@ -116,11 +116,9 @@ func (s Source) having(attribute, value string) ([]string, error) {
 // Sets that depend on a rule do not count.
 func (s Source) attribute(name string) map[string]string {
 	values := map[string]string{}
-	for _, node := range s.State.Effective(lookup.Time(s.State.Clock)).Nodes {
-		for _, set := range slices.Backward(node.Attributes) {
-			if i := slices.IndexFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name }); i >= 0 && len(set.Rules) == 0 {
-				values[node.Name] = set.Pairs[i].Value
-			}
+	for node, attrs := range policy.NodeAttributes(s.State.Effective(lookup.Time(s.State.Clock))) {
+		if value, is := attrs[name]; is {
+			values[node] = value
 		}
 	}
 	for _, node := range s.State.Nodes {

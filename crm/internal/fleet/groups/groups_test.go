@@ -49,3 +49,27 @@ func TestResolve(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupsAndTemplatesAgreeOnAttributes(t *testing.T) {
+	rack := func(score, value string, rules ...policy.Rule) policy.NVSet {
+		return policy.NVSet{Score: score, Rules: rules, Pairs: []policy.Pair{{Name: "rack", Value: value}}}
+	}
+	for name, c := range map[string]struct {
+		sets    []policy.NVSet
+		lasting map[string]string
+	}{
+		"later set":       {sets: []policy.NVSet{rack("", "wrong"), rack("", "right")}},
+		"higher score":    {sets: []policy.NVSet{rack("1", "wrong"), rack("9", "right"), rack("", "wrong")}},
+		"set with a rule": {sets: []policy.NVSet{rack("", "right"), rack("9", "wrong", policy.Rule{})}},
+		"reference":       {sets: []policy.NVSet{{Pairs: []policy.Pair{{ID: "p", Name: "row", Value: "right"}, {IDRef: "p", Name: "rack"}}}}},
+		"permanent":       {[]policy.NVSet{rack("INFINITY", "wrong")}, map[string]string{"rack": "right"}},
+	} {
+		st := state.New()
+		st.Config.Policy = &policy.Config{Nodes: []policy.Node{{ID: "n1", Name: "n1", Attributes: c.sets}}}
+		st.Nodes["n1"] = &state.Node{Name: "n1", Lasting: c.lasting}
+		group, template := Source{State: st}.attribute("rack")["n1"], st.FileFacts(nil)["n1"].Node.Attr["rack"]
+		if group != "right" || template != "right" {
+			t.Errorf("%s: groups see %q and templates see %q", name, group, template)
+		}
+	}
+}
