@@ -13,7 +13,7 @@ var shapes = map[string]string{
 	"group": "groups of five",
 	"chain": "chains of ten, each bound to the one before by colocation and order",
 	"clone": "interleaved clones on all nodes, in chains of five",
-	"util":  "primitives that need cpu and memory, balanced by what nodes have left",
+	"util":  "primitives that need cpu and memory, balanced by the nodes' free capacity",
 }
 
 // The states of clusters.

@@ -31,10 +31,10 @@ func main() {
 	flag.StringVar(&o.crm, "crm", "bin/crm", "the binary to measure")
 	flag.StringVar(&o.reference, "reference", "crm_simulate", "Pacemaker's simulator, \"\" for none")
 	flag.StringVar(&o.shapes, "shapes", "prim,group,chain,clone,util", "shapes of clusters")
-	flag.StringVar(&o.states, "states", "fresh,failed", "states of clusters; there is steady, too")
+	flag.StringVar(&o.states, "states", "fresh,failed", "cluster states to measure; steady is also available")
 	flag.StringVar(&o.sizes, "sizes", "3x100,3x1000,16x1000,16x5000", "nodes x resources")
-	flag.IntVar(&o.runs, "runs", 3, "runs of each command, of which the median counts; a slow command runs once")
-	flag.DurationVar(&o.limit, "limit", 20*time.Second, "stop the reference after so much CPU time")
+	flag.IntVar(&o.runs, "runs", 3, "number of runs of each command; the median is reported, and a slow command runs once")
+	flag.DurationVar(&o.limit, "limit", 20*time.Second, "CPU time limit for the reference simulator")
 	flag.BoolVar(&o.quick, "quick", false, "small clusters only: the same as -sizes 3x100,3x1000 -runs 1")
 	flag.StringVar(&o.output, "o", "text", "text or json")
 	flag.StringVar(&o.decide, "decide", "", "measure only policy.Decide, on this CIB, and print JSON")
@@ -66,7 +66,7 @@ func run(ctx context.Context, o options) error {
 	b := &bench{crm: o.crm, runs: max(1, o.runs), limit: o.limit}
 	if o.reference != "" {
 		if b.reference, err = exec.LookPath(o.reference); err != nil {
-			fmt.Fprintf(os.Stderr, "%s is not here (Debian has it in pacemaker-cli-utils): Holdfast is measured alone\n", o.reference)
+			fmt.Fprintf(os.Stderr, "%s is not installed (Debian package pacemaker-cli-utils): measuring only Holdfast\n", o.reference)
 		}
 	}
 	if b.dir, err = os.MkdirTemp("", "holdfast-bench-"); err != nil {
@@ -92,16 +92,16 @@ func run(ctx context.Context, o options) error {
 // clusters lists what was chosen, by shape, then state, then size.
 func (o options) clusters() ([]cluster, error) {
 	if o.output != "text" && o.output != "json" {
-		return nil, fmt.Errorf("-o %s: say text or json", o.output)
+		return nil, fmt.Errorf("-o %s: specify text or json", o.output)
 	}
 	var all []cluster
 	for shape := range strings.SplitSeq(o.shapes, ",") {
 		if shapes[shape] == "" {
-			return nil, fmt.Errorf("there is no shape %q: there are %s", shape, strings.Join(slices.Sorted(maps.Keys(shapes)), ", "))
+			return nil, fmt.Errorf("unknown shape %q: use one of %s", shape, strings.Join(slices.Sorted(maps.Keys(shapes)), ", "))
 		}
 		for state := range strings.SplitSeq(o.states, ",") {
 			if states[state] == "" {
-				return nil, fmt.Errorf("there is no state %q: there are %s", state, strings.Join(slices.Sorted(maps.Keys(states)), ", "))
+				return nil, fmt.Errorf("unknown state %q: use one of %s", state, strings.Join(slices.Sorted(maps.Keys(states)), ", "))
 			}
 			for size := range strings.SplitSeq(o.sizes, ",") {
 				c := cluster{Shape: shape, State: state}

@@ -18,9 +18,9 @@ import (
 )
 
 var setups = []setup{
-	{"keepalived", "advert_int 1 (its own)", keepalived{"1"}},
+	{"keepalived", "advert_int 1 (default)", keepalived{"1"}},
 	{"keepalived-fast", "advert_int 0.1", keepalived{"0.1"}},
-	{"holdfast", "failure-timeout 2 s (its own), fencing", holdfast{"", true}},
+	{"holdfast", "failure-timeout 2 s (default), fencing", holdfast{"", true}},
 	{"holdfast-fast", "failure-timeout 200 ms, fencing", holdfast{quick, true}},
 	{"holdfast-fast-unfenced", "failure-timeout 200 ms, no fencing", holdfast{quick, false}},
 }
@@ -30,8 +30,8 @@ const quick = `failure-timeout = "200ms"`
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
 	names := flag.String("setups", "", "the setups to measure, separated by commas (default: all)")
-	rounds := flag.Int("rounds", 5, "turns of each setup")
-	planned := flag.Int("planned", 5, "in how many of them a planned move and a stop come before the power cut")
+	rounds := flag.Int("rounds", 5, "number of rounds for each setup")
+	planned := flag.Int("planned", 5, "number of rounds in which a planned move and a stop precede the power cut")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -87,7 +87,7 @@ func choose(names string) (chosen []setup, err error) {
 	}
 	for name := range strings.SplitSeq(names, ",") {
 		if !slices.Contains(known, name) {
-			return nil, fmt.Errorf("-setups: %q is none of %s", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("-setups: %q is not one of %s", name, strings.Join(known, ", "))
 		}
 		chosen = append(chosen, setups[slices.Index(known, name)])
 	}

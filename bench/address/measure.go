@@ -111,7 +111,7 @@ func serve(lab *hosts.Lab, host string) (*http.Server, error) {
 func (s setup) measure(ctx context.Context, lab *hosts.Lab, probe *hosts.Probe, e event) (time.Duration, error) {
 	holder, err := awaitHolder(ctx, probe, func(host string) bool { return s.ready(ctx, lab, host) })
 	if err != nil {
-		return 0, fmt.Errorf("before it: %w", err)
+		return 0, fmt.Errorf("before the event: %w", err)
 	}
 	time.Sleep(rand.N(time.Second)) // the event falls anywhere between two heartbeats
 	since := time.Now()

@@ -30,8 +30,8 @@ var stories = map[string]func(context.Context, *bed) error{
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to test")
-	chosen := flag.String("stories", "plain,interrupted,undone,protected", "what to play, one after the other on the same hosts; or pair, for two nodes")
-	place := flag.String("keep", "", "a folder that keeps the installed packages for the next time (default: memory)")
+	chosen := flag.String("stories", "plain,interrupted,undone,protected", "scenarios to run in sequence on the same hosts; or pair, for two nodes")
+	place := flag.String("keep", "", "directory that caches the installed packages between runs (default: in memory)")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -45,7 +45,7 @@ func main() {
 func run(ctx context.Context, crm, place string, chosen []string) error {
 	for _, name := range chosen {
 		if stories[name] == nil {
-			return fmt.Errorf("there is no story %q: there are plain, interrupted, undone, protected and pair", name)
+			return fmt.Errorf("unknown scenario %q: use plain, interrupted, undone, protected or pair", name)
 		}
 	}
 	if err := diskcopy.Prepare(ctx, place, crm, packages); err != nil {

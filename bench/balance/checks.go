@@ -46,7 +46,7 @@ func measureChecks(agent *balance.Agent) error {
 			}
 			good += st.Good
 		}
-		fmt.Printf("%d %s checks every %s: %.1f %% of a core, %d MiB, %d servers good\n",
+		fmt.Printf("%d %s checks every %s: %.1f %% of a core, %d MiB, %d servers healthy\n",
 			balance.MaxChecks, kind, checkInterval, 100*used.Seconds()/observation.Seconds(), (m.HeapInuse+m.StackInuse)>>20, good)
 		if err := operateAll(agent, agents.Stop, kind); err != nil {
 			return err

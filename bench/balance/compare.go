@@ -70,7 +70,7 @@ func compare(agent *balance.Agent, program string, rounds int) error {
 
 func show(ways []*way) error {
 	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(out, "medians\tprocessor time per connection\tof that the balancer\tconnections per second of it\tconnect and answer\tanswer")
+	fmt.Fprintln(out, "medians\tCPU time per connection\tbalancer's share\tconnections per balancer CPU second\tconnect and response\tresponse")
 	for i, w := range ways {
 		own, rate := median(w.costs)-median(ways[0].costs), "-"
 		if i > 0 && own > 0 {

@@ -44,7 +44,7 @@ var topology = [][2]string{
 
 func main() {
 	haproxy := flag.String("haproxy", "haproxy", "the program to compare with")
-	rounds := flag.Int("rounds", 5, "turns of each balancer")
+	rounds := flag.Int("rounds", 5, "number of rounds for each balancer")
 	checks := flag.Bool("checks", false, "measure 2,000 checks instead of connections")
 	flag.Parse()
 

@@ -80,7 +80,7 @@ func await(ctx context.Context, what string, limit time.Duration, so func(contex
 			if whole.Err() != nil {
 				return errors.New("interrupted")
 			}
-			return fmt.Errorf("not within %v: %s: %w", limit, what, err)
+			return fmt.Errorf("timed out after %v: %s: %w", limit, what, err)
 		}
 	}
 }

@@ -168,7 +168,7 @@ func (w *writer) stop(ctx context.Context) (confirmed, lost int, err error) {
 	w.end()
 	<-w.done
 	var found []string
-	if err := await(ctx, "what is in the table", time.Minute, func(ctx context.Context) error {
+	if err := await(ctx, "reading the table", time.Minute, func(ctx context.Context) error {
 		conn, err := w.bed.connect(ctx, w.where)
 		if err != nil {
 			return err

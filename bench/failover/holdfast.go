@@ -78,7 +78,7 @@ func (h holdfast) settled(ctx context.Context, b *bed) error {
 			}
 		}
 		if members < 3 || s.Cluster.Voters < 3 || len(s.Pending)+len(s.Next)+len(s.Fencing) > 0 {
-			return fmt.Errorf("%s sees %d members, %d voters, and things to do", host, members, s.Cluster.Voters)
+			return fmt.Errorf("%s reports %d members, %d voters, and pending actions", host, members, s.Cluster.Voters)
 		}
 	}
 	return nil

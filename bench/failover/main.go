@@ -18,16 +18,16 @@ import (
 
 // setups are the managers with their own settings, and with quicker ones.
 var setups = []setup{
-	{"holdfast", "Holdfast", "failure-timeout 2 s (its own)", holdfast{"2s"}, postgres{}},
+	{"holdfast", "Holdfast", "failure-timeout 2 s (default)", holdfast{"2s"}, postgres{}},
 	{"holdfast-fast", "Holdfast", "failure-timeout 200 ms", holdfast{"200ms"}, postgres{}},
 	{"pacemaker", "Pacemaker, PAF", "token 3 s (Corosync's own)", pacemaker{3000}, postgres{}},
 	{"pacemaker-fast", "Pacemaker, PAF", "token 1 s", pacemaker{1000}, postgres{}},
-	{"patroni", "Patroni", "ttl 30, loop_wait 10 (its own)", patroni{30, 10, 10}, postgres{}},
-	{"patroni-fast", "Patroni", "ttl 20, loop_wait 1 (the least)", patroni{20, 1, 3}, postgres{}},
-	{"redis", "Holdfast, Redis", "failure-timeout 2 s (its own)", holdfast{"2s"}, redis{}},
+	{"patroni", "Patroni", "ttl 30, loop_wait 10 (default)", patroni{30, 10, 10}, postgres{}},
+	{"patroni-fast", "Patroni", "ttl 20, loop_wait 1 (minimum)", patroni{20, 1, 3}, postgres{}},
+	{"redis", "Holdfast, Redis", "failure-timeout 2 s (default)", holdfast{"2s"}, redis{}},
 	{"sentinel", "Sentinel", "down-after-milliseconds 2000", sentinel{}, redis{}},
-	{"mysql", "Holdfast, MySQL", "failure-timeout 2 s (its own)", holdfast{"2s"}, mysql{}},
-	{"group-replication", "Group Replication", "its defaults", groupReplication{}, mysql{}},
+	{"mysql", "Holdfast, MySQL", "failure-timeout 2 s (default)", holdfast{"2s"}, mysql{}},
+	{"group-replication", "Group Replication", "default settings", groupReplication{}, mysql{}},
 }
 
 // packages are what the managers and the databases need, each with a program of it.
@@ -54,11 +54,11 @@ type options struct {
 func main() {
 	var o options
 	flag.StringVar(&o.crm, "crm", "bin/crm", "the binary to measure")
-	flag.StringVar(&o.setups, "setups", names(), "managers with their settings, in the order of their turns")
-	flag.IntVar(&o.rounds, "rounds", 5, "turns of each manager")
-	flag.DurationVar(&o.limit, "limit", 0, "begin no other turn after so long; 0: no limit")
+	flag.StringVar(&o.setups, "setups", names(), "cluster managers and their settings, in the order in which they are measured")
+	flag.IntVar(&o.rounds, "rounds", 5, "number of rounds for each manager")
+	flag.DurationVar(&o.limit, "limit", 0, "do not start another round after this duration; 0: no limit")
 	flag.StringVar(&o.output, "o", "text", "text or json")
-	flag.StringVar(&o.place, "keep", "", "a folder that keeps the installed packages for the next time (default: memory)")
+	flag.StringVar(&o.place, "keep", "", "directory that caches the installed packages between runs (default: in memory)")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -102,7 +102,7 @@ func run(ctx context.Context, o options) error {
 		}
 	}
 	if len(failed) > 0 {
-		failed = append(failed, fmt.Errorf("%d turns failed: the table lacks what they would have measured", len(failed)))
+		failed = append(failed, fmt.Errorf("%d rounds failed: their measurements are missing from the table", len(failed)))
 	}
 	return errors.Join(append(failed, report(os.Stdout, chosen, all, o.output))...)
 }
@@ -110,12 +110,12 @@ func run(ctx context.Context, o options) error {
 // choose says which setups are wanted.
 func (o options) choose() (chosen []setup, err error) {
 	if o.output != "text" && o.output != "json" {
-		return nil, fmt.Errorf("-o %s: say text or json", o.output)
+		return nil, fmt.Errorf("-o %s: specify text or json", o.output)
 	}
 	for name := range strings.SplitSeq(o.setups, ",") {
 		i := slices.IndexFunc(setups, func(s setup) bool { return s.name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("there is no setup %q: there are %s", name, names())
+			return nil, fmt.Errorf("unknown setup %q: use one of %s", name, names())
 		}
 		chosen = append(chosen, setups[i])
 	}

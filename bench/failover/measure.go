@@ -115,7 +115,7 @@ func (s setup) measure(ctx context.Context, b *bed, e event, first int) (measure
 	if err := await(ctx, "rows are written elsewhere", 3*time.Minute, func(context.Context) error {
 		now, err := w.serving()
 		if err == nil && now == primary {
-			err = errors.New("it is still " + primary)
+			err = errors.New("the primary is still " + primary)
 		}
 		return err
 	}); err != nil {

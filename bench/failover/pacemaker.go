@@ -182,7 +182,7 @@ func (pacemaker) ready(ctx context.Context, b *bed) error {
 		return err
 	}
 	if !strings.Contains(out, "S_IDLE") || len(promotable.FindAllString(out, -1)) < 3 {
-		return fmt.Errorf("crm_mon says:\n%s", out)
+		return fmt.Errorf("crm_mon output:\n%s", out)
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func (patroni) ready(ctx context.Context, b *bed) error {
 		return err
 	}
 	if !strings.Contains(out, "Leader") || !strings.Contains(out, "Sync Standby") || !strings.Contains(out, "\tReplica\t") {
-		return errors.New("patronictl says:\n" + out)
+		return errors.New("patronictl output:\n" + out)
 	}
 	return nil
 }

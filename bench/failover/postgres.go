@@ -40,7 +40,7 @@ fi`
 func (postgres) prepare(ctx context.Context, b *bed) error {
 	found, err := filepath.Glob("/etc/postgresql/*/main/postgresql.conf")
 	if err != nil || len(found) == 0 {
-		return fmt.Errorf("PostgreSQL has no database main here: pg_createcluster makes one (%v)", err)
+		return fmt.Errorf("the PostgreSQL cluster main does not exist on this machine: create it with pg_createcluster (%v)", err)
 	}
 	b.version = strings.Split(found[len(found)-1], "/")[3]
 	b.template = "postgres-replica db.hcl --var read_address=10.77.0.101/24 --var data=/var/lib/postgresql/" + b.version + "/main"

@@ -79,7 +79,7 @@ func (c *cluster) await(ctx context.Context, node int, text string) error {
 			return nil
 		}
 		if pause(ctx, 200*time.Millisecond) != nil {
-			return errors.Join(fmt.Errorf("n%d of %s does not say %q: %s", node+1, c.crm, text, out), err)
+			return errors.Join(fmt.Errorf("n%d of %s does not report %q: %s", node+1, c.crm, text, out), err)
 		}
 	}
 }

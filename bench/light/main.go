@@ -27,9 +27,9 @@ func main() {
 	var o options
 	flag.StringVar(&o.crm, "crm", "bin/crm", "the binary to measure")
 	flag.StringVar(&o.before, "before", "", "the binary of the earlier release")
-	flag.DurationVar(&o.settle, "settle", 30*time.Second, "how long the clusters run before anything counts")
-	flag.DurationVar(&o.idle, "idle", 3*time.Minute, "how long they are measured; Go collects garbage at least every two minutes")
-	flag.IntVar(&o.runs, "runs", 101, "runs of crm status, of which the median counts")
+	flag.DurationVar(&o.settle, "settle", 30*time.Second, "warm-up time of the clusters before the measurement starts")
+	flag.DurationVar(&o.idle, "idle", 3*time.Minute, "duration of the idle measurement; Go collects garbage at least every two minutes")
+	flag.IntVar(&o.runs, "runs", 101, "number of runs of crm status; the median is reported")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -41,7 +41,7 @@ func main() {
 
 func run(ctx context.Context, o options) error {
 	if o.before == "" || o.runs < 1 || o.idle < time.Second {
-		return errors.New("name the earlier release with -before; -runs is at least 1, and -idle at least 1s")
+		return errors.New("specify the earlier release with -before; -runs must be at least 1, and -idle at least 1s")
 	}
 	dir, err := os.MkdirTemp("", "light-")
 	if err != nil {
@@ -117,9 +117,9 @@ func report(before, now figures) error {
 	row := func(what string, before, now float64) {
 		fmt.Fprintf(w, "%s\t%.2f\t%.2f\t%.2f\n", what, before, now, now/before)
 	}
-	row("crm status, ms of processor time", before.statusMS, now.statusMS)
+	row("crm status, ms of CPU time", before.statusMS, now.statusMS)
 	row("idle daemon, % of a core", before.percent, now.percent)
 	row("idle daemon, wake-ups a second", before.wakeUps, now.wakeUps)
-	row("idle daemon, MiB of its own", before.ownMiB, now.ownMiB)
+	row("idle daemon, private MiB", before.ownMiB, now.ownMiB)
 	return w.Flush()
 }

@@ -20,7 +20,7 @@ func (c *cluster) usage() (u usage, err error) {
 		pid := d.Process.Pid
 		var cpu unix.Timespec
 		if err := unix.ClockGettime(int32(^pid<<3|2), &cpu); err != nil { // clock_getcpuclockid(3); /proc has only ticks
-			return u, fmt.Errorf("the processor time of daemon %d: %w", pid, err)
+			return u, fmt.Errorf("cannot read the CPU time of daemon %d: %w", pid, err)
 		}
 		u.cpu += time.Duration(cpu.Nano())
 		threads, err := procfs.AllThreads(pid)
@@ -35,7 +35,7 @@ func (c *cluster) usage() (u usage, err error) {
 			u.wakeUps += status.VoluntaryCtxtSwitches
 		}
 		if status.RssAnon == 0 {
-			return u, fmt.Errorf("a daemon of %s has ended", c.crm)
+			return u, fmt.Errorf("a daemon of %s has exited", c.crm)
 		}
 		u.own += status.RssAnon
 	}

@@ -18,8 +18,8 @@ const mostRatio = 0.3
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
-	dir := flag.String("dir", "/var/tmp", "a folder on the disk to use for three nodes")
-	rounds := flag.Int("rounds", 21, "turns of each program")
+	dir := flag.String("dir", "/var/tmp", "directory on disk for the data of three nodes")
+	rounds := flag.Int("rounds", 21, "number of rounds for each program")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -45,9 +45,9 @@ func besideClush(ctx context.Context, crm, parent string, rounds int) error {
 		return err
 	}
 	ratio := median(times[0]).Seconds() / median(times[1]).Seconds()
-	fmt.Printf("true on 3 nodes: crm run %s, clush %s: %.2f times its time\n", spread(times[0]), spread(times[1]), ratio)
+	fmt.Printf("true on 3 nodes: crm run %s, clush %s: ratio %.2f\n", spread(times[0]), spread(times[1]), ratio)
 	if ratio > mostRatio {
-		return fmt.Errorf("the target is %v times", mostRatio)
+		return fmt.Errorf("the target ratio is %v", mostRatio)
 	}
 	return nil
 }

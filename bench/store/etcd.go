@@ -94,7 +94,7 @@ func (c *cluster) startEtcd(ctx context.Context) (leader string, err error) {
 				return nil
 			}
 		}
-		return errors.New("no member leads")
+		return errors.New("no member is the leader")
 	})
 	return leader, err
 }

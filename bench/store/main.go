@@ -15,10 +15,10 @@ import (
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
 	peers := flag.String("etcd", "etcd", "the servers to compare with, separated by commas; empty: none")
-	jars := flag.String("zookeeper", "/usr/share/java/zookeeper.jar", "the same for ZooKeeper: its class paths")
-	only := flag.String("only", "", "take only the measures whose name has this")
-	dir := flag.String("dir", "/var/tmp", "a folder on the disk to use")
-	rounds := flag.Int("rounds", 3, "turns of each system")
+	jars := flag.String("zookeeper", "/usr/share/java/zookeeper.jar", "class paths of the ZooKeeper servers to compare with, separated by commas; empty: none")
+	only := flag.String("only", "", "run only the measurements whose name contains this text")
+	dir := flag.String("dir", "/var/tmp", "directory on disk for the data")
+	rounds := flag.Int("rounds", 3, "number of rounds for each system")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -28,20 +28,20 @@ func crmAttribute(ctx context.Context, c *call) error {
 	a := &attributeCall{call: c}
 	f := c.flags
 	f.StringVarP(&a.Name, "name", "n", "", "the attribute")
-	f.StringVarP(&a.promotion, "promotion", "p", "", "the promotion score of a resource, or of the one whose agent calls")
+	f.StringVarP(&a.promotion, "promotion", "p", "", "use the promotion score of this resource (default: the calling agent's resource)")
 	f.Lookup("promotion").NoOptDefVal = "-"
 	f.StringVarP(&a.Node, "node", "N", "", "the node")
 	f.StringVarP(&a.lifetime, "lifetime", "l", "", "reboot or forever")
 	f.StringVarP(&a.section, "type", "t", "", "nodes, status, crm_config, rsc_defaults or op_defaults")
-	value := f.StringP("update", "v", "", "set it to this value")
-	f.BoolP("query", "G", false, "print its value, as without any command")
-	remove := f.BoolP("delete", "D", false, "remove it")
-	f.BoolVarP(&a.quiet, "quiet", "q", false, "print the value alone")
-	f.BoolVarP(&a.quiet, "Quiet", "Q", false, "the same")
-	f.StringVarP(&a.other, "default", "d", "", "the value to print where there is none")
-	f.StringVarP(&a.setName, "set-name", "s", "", "with crm_config: it is an attribute of the cluster, and no option")
-	f.BoolVarP(&a.Utilization, "utilization", "z", false, "it is how much the node has of something")
-	c.replaced("name one attribute with --name; crm_mon -A lists them", "pattern P=", "id i=")
+	value := f.StringP("update", "v", "", "set the attribute to this value")
+	f.BoolP("query", "G", false, "print the attribute's value (default action)")
+	remove := f.BoolP("delete", "D", false, "delete the attribute")
+	f.BoolVarP(&a.quiet, "quiet", "q", false, "print only the value")
+	f.BoolVarP(&a.quiet, "Quiet", "Q", false, "the same as --quiet")
+	f.StringVarP(&a.other, "default", "d", "", "the value to print if the attribute is not set")
+	f.StringVarP(&a.setName, "set-name", "s", "", "with crm_config: use a cluster attribute instead of a cluster option")
+	f.BoolVarP(&a.Utilization, "utilization", "z", false, "use a utilization attribute (a capacity of the node)")
+	c.replaced("specify one attribute with --name; crm_mon -A lists them", "pattern P=", "id i=")
 	if err := c.parseFlags(); err != nil {
 		return err
 	}
@@ -65,17 +65,17 @@ func crmAttribute(ctx context.Context, c *call) error {
 func (a *attributeCall) resolve(ctx context.Context) (err error) {
 	switch {
 	case !slices.Contains([]string{"", "nodes", "status", "crm_config", "rsc_defaults", "op_defaults"}, a.section):
-		return usage("no attributes of " + a.section + " are kept")
+		return usage("attributes in the section " + a.section + " are not supported")
 	case a.lifetime != "" && a.lifetime != "reboot" && a.lifetime != "forever":
-		return usage("a lifetime is reboot or forever")
+		return usage("the lifetime must be reboot or forever")
 	case a.promotion == "-" && a.env("OCF_RESOURCE_INSTANCE") == "":
-		return usage("--promotion needs a resource: no agent calls")
+		return usage("--promotion needs a resource name unless it is called by an agent")
 	case a.promotion == "-":
 		a.Name = "master-" + a.env("OCF_RESOURCE_INSTANCE")
 	case a.promotion != "":
 		a.Name = "master-" + a.promotion
 	case a.Name == "":
-		return usage("which attribute? --name; crm_mon -A lists those of the nodes")
+		return usage("specify an attribute with --name; crm_mon -A lists the node attributes")
 	}
 	if a.section == "" && !a.Utilization && a.Node == "" && a.promotion == "" && a.lifetime == "" {
 		a.section = "crm_config"
@@ -118,7 +118,7 @@ func (a *attributeCall) store(ctx context.Context) error {
 	case a.isOption(), a.section == "crm_config" && a.Value == nil && !a.byAgent(): // an imported value would show again
 		return a.setProperties(ctx, []setting{{a.Name, value}})
 	case defaultsPath[a.section] != "" && a.byAgent():
-		return usage("defaults stand in the configuration: 'crm configure edit'")
+		return usage("defaults are part of the configuration: use 'crm configure edit'")
 	case defaultsPath[a.section] != "":
 		return a.setDefaults(ctx, a.section, []setting{{a.Name, value}})
 	}
@@ -193,17 +193,17 @@ func crmMaster(ctx context.Context, c *call) error {
 func attrdUpdater(ctx context.Context, c *call) error {
 	f := c.flags
 	name := f.StringP("name", "n", "", "the attribute; default $HOLDFAST_ATTRIBUTE")
-	node := f.StringP("node", "N", "", "the node; default this one")
-	update := f.StringP("update", "U", "", "set it to this value")
-	old := f.StringP("value", "v", "", "the same")
-	both := f.StringP("update-both", "B", "", "the same")
-	query := f.BoolP("query", "Q", false, "print its value")
+	node := f.StringP("node", "N", "", "the node (default: this node)")
+	update := f.StringP("update", "U", "", "set the attribute to this value")
+	old := f.StringP("value", "v", "", "the same as --update")
+	both := f.StringP("update-both", "B", "", "the same as --update")
+	query := f.BoolP("query", "Q", false, "print the attribute's value")
 	all := f.BoolP("all", "A", false, "on all nodes")
-	remove := f.BoolP("delete", "D", false, "remove it")
+	remove := f.BoolP("delete", "D", false, "delete the attribute")
 	delay := f.StringP("delay", "d", "", "the change takes effect after this time, unless it is undone by then")
-	c.needless("every node has each value", "refresh R")
-	c.needless("each change brings its own --delay", "update-delay Y")
-	c.needless("there is one kind of attribute until the next boot", "set s=", "section S=", "lifetime l=", "private p", "quiet q")
+	c.needless("all values are replicated to every node", "refresh R")
+	c.needless("specify --delay with each change", "update-delay Y")
+	c.needless("there is only one kind of transient attribute", "set s=", "section S=", "lifetime l=", "private p", "quiet q")
 	if err := c.parse(); err != nil {
 		return err
 	}
@@ -220,9 +220,9 @@ func attrdUpdater(ctx context.Context, c *call) error {
 		_, err := c.members(ctx) // there is nothing to repeat
 		return err
 	case *name == "":
-		return usage("which attribute? --name")
+		return usage("specify an attribute with --name")
 	case idle && !c.byAgent():
-		return usage("what about the attribute? --update, --query or --delete; no delay is kept: give --delay with each change")
+		return usage("specify --update, --query or --delete; delays are not stored, so specify --delay with each change")
 	case idle:
 		return nil
 	}

@@ -81,7 +81,7 @@ func Main(ctx context.Context, args []string, socket string, out, errs io.Writer
 // Install puts the commands into a folder, as names of a program.
 func Install(dir, program string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("commands for agents: %w", err)
+		return fmt.Errorf("cannot install the helper commands for agents: %w", err)
 	}
 	for _, name := range Names() {
 		path := filepath.Join(dir, name)
@@ -89,10 +89,10 @@ func Install(dir, program string) error {
 			continue
 		}
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("commands for agents: %w", err)
+			return fmt.Errorf("cannot install the helper commands for agents: %w", err)
 		}
 		if err := os.Symlink(program, path); err != nil {
-			return fmt.Errorf("commands for agents: %w", err)
+			return fmt.Errorf("cannot install the helper commands for agents: %w", err)
 		}
 	}
 	return nil
@@ -106,7 +106,7 @@ var fixed = []string{"/usr/sbin/attrd_updater"} // storage-mon
 func InstallFixed(root, program string) error {
 	for _, path := range fixed {
 		if err := os.Symlink(program, filepath.Join(root, path)); err != nil && !errors.Is(err, os.ErrExist) {
-			return fmt.Errorf("commands for agents: %w", err)
+			return fmt.Errorf("cannot install the helper commands for agents: %w", err)
 		}
 	}
 	return nil
@@ -232,7 +232,7 @@ type command struct {
 }
 
 var commands = map[string]command{
-	"attrd_updater":       {attrdUpdater, true, "Set or show an attribute that a node keeps until it boots."},
+	"attrd_updater":       {attrdUpdater, true, "Set or show a node attribute that lasts until the node reboots."},
 	"cibadmin":            {cibadmin, true, "Print the configuration and the status as a CIB."},
 	"corosync-cfgtool":    {cfgtool, false, "Show the links of this node."},
 	"corosync-quorumtool": {quorumtool, false, "Show the quorum and the members."},
@@ -241,15 +241,15 @@ var commands = map[string]command{
 	"crm_master":          {crmMaster, true, "Set or show a promotion score."},
 	"crm_mon":             {crmMon, true, "Show the status of the cluster."},
 	"crm_node":            {crmNode, true, "Show names, numbers and the quorum of the nodes."},
-	"crm_resource":        {crmResource, true, "Look at resources, move them and change their values."},
+	"crm_resource":        {crmResource, true, "Show resources, move them and change their settings."},
 	"crm_simulate":        {crmSimulate, true, "Show what a cluster would do."},
 	"crm_standby":         {crmStandby, false, "Show or set whether a node is in standby."},
 	"crm_ticket":          {crmTicket, false, "List tickets. This version has none."},
 	"crm_verify":          {crmVerify, false, "Check the configuration of this cluster, or a CIB."},
 	"crmadmin":            {crmadmin, true, "Show whether the daemon of a node is running."},
-	"pacemakerd":          {pacemakerd, true, "Print the version of Pacemaker whose commands these are."},
-	"pcs":                 {pcs, false, "Look at and operate resources, fence devices, nodes and properties."},
-	"stonith_admin":       {stonithAdmin, true, "Fence nodes, and look at devices and fencings."},
+	"pacemakerd":          {pacemakerd, true, "Print the Pacemaker version that these commands emulate."},
+	"pcs":                 {pcs, false, "Show and manage resources, fence devices, nodes and properties."},
+	"stonith_admin":       {stonithAdmin, true, "Fence nodes, and show fence devices and the fencing history."},
 }
 
 // Names lists the commands that the daemon links for agents.

@@ -24,19 +24,19 @@ func cibadmin(ctx context.Context, c *call) error {
 	f := c.flags
 	query := f.BoolP("query", "Q", false, "print the CIB")
 	create := f.BoolP("create", "C", false, "add the constraint of DRBD's fence-peer handler")
-	remove := f.BoolP("delete", "D", false, "remove that constraint")
+	remove := f.BoolP("delete", "D", false, "remove the constraint of DRBD's fence-peer handler")
 	text := f.StringP("xml-text", "X", "", "the constraint")
 	var s selection
-	f.StringVarP(&s.scope, "scope", "o", "", "print one section alone")
+	f.StringVarP(&s.scope, "scope", "o", "", "print only this section")
 	f.StringVarP(&s.path, "xpath", "A", "", "print the elements that an XPath selects")
-	f.BoolVarP(&s.alone, "no-children", "n", false, "without what is inside of them")
-	f.BoolVarP(&s.asPaths, "node-path", "e", false, "print their paths instead")
-	seconds := f.IntP("timeout", "t", int(answerLimit.Seconds()), "how many seconds the answer may take")
-	c.needless("every node has the whole CIB, and nothing is asked", "local l", "sync-call s", "force f")
-	c.replaced("'crm configure load replace FILE' takes a whole CIB, and 'crm configure load update FILE' single objects", "replace R")
-	c.replaced("'crm configure load update FILE' takes a CIB, and 'load replace' also removes what that lacks", "modify M", "patch P", "allow-create c", "xml-file x=", "xml-pipe p")
+	f.BoolVarP(&s.alone, "no-children", "n", false, "omit the children of the selected elements")
+	f.BoolVarP(&s.asPaths, "node-path", "e", false, "print the paths of the selected elements instead")
+	seconds := f.IntP("timeout", "t", int(answerLimit.Seconds()), "timeout in seconds")
+	c.needless("every node has the whole CIB, and there are no confirmation prompts", "local l", "sync-call s", "force f")
+	c.replaced("use 'crm configure load replace FILE' for a whole CIB, or 'crm configure load update FILE' for individual objects", "replace R")
+	c.replaced("'crm configure load update FILE' loads a CIB; 'load replace' also removes objects that are not in the file", "modify M", "patch P", "allow-create c", "xml-file x=", "xml-pipe p")
 	c.replaced("'crm configure delete NAME' deletes objects", "delete-all d", "erase E")
-	c.replaced("'crm history' and 'crm rollback' know the versions of the configuration", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
+	c.replaced("use 'crm history' and 'crm rollback' for configuration versions", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
 	c.replaced("every node has the same CIB, and root reads all of it", "node N=", "user U=", "show-access S")
 	if err := c.parse(); err != nil {
 		return err
@@ -53,7 +53,7 @@ func cibadmin(ctx context.Context, c *call) error {
 		return c.changeDRBDFence(ctx, *text, *create)
 	}
 	if !*query {
-		return usage("only --query is answered here: 'crm configure' changes the configuration")
+		return usage("only --query is supported: use 'crm configure' to change the configuration")
 	}
 	if c.byDRBD() && !f.Changed("timeout") {
 		ctx, cancel := context.WithTimeout(ctx, handlerLimit)
@@ -78,7 +78,7 @@ func (s selection) expression() (*xpath.Expr, error) {
 	case s.scope == "" || s.scope == "all":
 		return parsePath("/cib")
 	case !slices.Contains(scopes, s.scope):
-		return nil, usage(fmt.Sprintf("a CIB has no section %q: there are %s", s.scope, strings.Join(scopes, ", ")))
+		return nil, usage(fmt.Sprintf("a CIB has no section %q: use one of %s", s.scope, strings.Join(scopes, ", ")))
 	}
 	return parsePath("/cib/" + s.scope + " | /cib/configuration/" + s.scope)
 }
@@ -150,7 +150,7 @@ func compilePath(text string) (path *xpath.Expr, err error) {
 		}
 	}
 	if _, ok := path.Evaluate(index(newElement("cib"))).(*xpath.NodeIterator); !ok {
-		return nil, errors.New("it selects no elements")
+		return nil, errors.New("the expression does not select elements")
 	}
 	return path, nil
 }

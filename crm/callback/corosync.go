@@ -20,14 +20,14 @@ type quorumView struct{ parsable, addresses, hex bool }
 func quorumtool(ctx context.Context, c *call) error {
 	f := c.flags
 	var q quorumView
-	f.BoolP("status", "s", false, "show the quorum and the members, as without any option; exit with 2 without quorum")
-	list := f.BoolP("list", "l", false, "show the members alone")
-	f.BoolVarP(&q.parsable, "parsable", "p", false, "always with the column Qdevice")
+	f.BoolP("status", "s", false, "show the quorum and the members (default action); exit with 2 if there is no quorum")
+	list := f.BoolP("list", "l", false, "show only the members")
+	f.BoolVarP(&q.parsable, "parsable", "p", false, "always show the Qdevice column")
 	f.BoolVarP(&q.addresses, "addresses", "i", false, "addresses instead of names")
 	f.BoolVarP(&q.hex, "hex", "H", false, "node ids in hexadecimal")
 	c.replaced("'crm watch' shows each change", "monitor m")
 	c.replaced("'crm cluster status' lists the members with all addresses", "all a", "order o=")
-	c.replaced("votes follow from the members; 'crm cluster recover' goes on without a majority", "votes v=", "node n=", "expected e=", "unregister f")
+	c.replaced("votes are derived from the members; use 'crm cluster recover' to continue without quorum", "votes v=", "node n=", "expected e=", "unregister f")
 	if err := c.parse(); err != nil {
 		return err
 	}
@@ -126,15 +126,15 @@ func hostOf(address string) string {
 // cfgtool is corosync-cfgtool(8) -s: each link of this node, and whom it reaches.
 func cfgtool(ctx context.Context, c *call) error {
 	status := c.flags.BoolP("status", "s", false, "show the links")
-	brief := c.flags.BoolP("brief", "b", false, "with one character for each member: 3 connected, 1 not, n this node")
+	brief := c.flags.BoolP("brief", "b", false, "print one character per member: 3 connected, 1 disconnected, n this node")
 	c.replaced("'crm cluster links' shows each link to each member", "nodes n", "address a=", "link i=")
-	c.replaced("there is no file to load again: 'crm apply' changes the configuration", "reload R", "reopen-logs L")
+	c.replaced("there is no file to reload: use 'crm apply' to change the configuration", "reload R", "reopen-logs L")
 	c.replaced("'crm node fence NODE', or 'systemctl stop holdfast' on that node", "kill k=", "halt H", "force")
 	if err := c.parse(); err != nil {
 		return err
 	}
 	if !*status {
-		return usage("what about the links? -s")
+		return usage("specify -s to show the links")
 	}
 	cluster, err := c.members(ctx)
 	if err != nil {

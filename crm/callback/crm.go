@@ -31,7 +31,7 @@ type crmLine struct {
 func (c *call) run(ctx context.Context, l crmLine) error {
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("this program's own path: %w", err)
+		return fmt.Errorf("cannot determine the path of this program: %w", err)
 	}
 	cmd := exec.CommandContext(ctx, program)
 	cmd.Args = append([]string{"crm"}, l.args...)

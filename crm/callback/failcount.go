@@ -16,18 +16,18 @@ import (
 func crmFailcount(ctx context.Context, c *call) error {
 	f := c.flags
 	resource := f.StringP("resource", "r", "", "the resource")
-	node := f.StringP("node", "N", "", "the node; default this one")
-	task := f.StringP("operation", "n", "", "count this operation alone")
-	interval := f.StringP("interval", "I", "0", "the interval of that operation")
-	quiet := f.BoolP("quiet", "q", false, "print the value alone")
-	f.BoolP("query", "G", false, "print the count, as without any command")
+	node := f.StringP("node", "N", "", "the node (default: this node)")
+	task := f.StringP("operation", "n", "", "count only failures of this operation")
+	interval := f.StringP("interval", "I", "0", "the interval of the operation")
+	quiet := f.BoolP("quiet", "q", false, "print only the value")
+	f.BoolP("query", "G", false, "print the fail count (default action)")
 	remove := f.BoolP("delete", "D", false, "reset the count")
 	c.replaced("--delete resets a count, and 'crm resource ban' keeps a resource off a node", "update v=")
 	if err := c.parse(); err != nil {
 		return err
 	}
 	if *resource == "" {
-		return usage("which resource? --resource")
+		return usage("specify a resource with --resource")
 	}
 	operation, err := operationKey(*task, *interval)
 	if err != nil {
@@ -60,7 +60,7 @@ func operationKey(task, interval string) (string, error) {
 	every, err := fencing.ParseDuration(interval)
 	switch {
 	case err != nil:
-		return "", usage("the interval " + interval + " is no duration such as 10s")
+		return "", usage("the interval " + interval + " is not a duration such as 10s")
 	case task == "" && every != 0:
 		return "", usage("an interval needs an operation")
 	case task == "":

@@ -51,7 +51,7 @@ func (c *call) parse() error {
 
 func (c *call) refuseWords() error {
 	if c.flags.NArg() > 0 && !c.byAgent() {
-		return usage(fmt.Sprintf("%q belongs to no option (see: %s --help)", secretive.Remark(c.flags.Arg(0)), c.name))
+		return usage(fmt.Sprintf("unexpected argument %q (see: %s --help)", secretive.Remark(c.flags.Arg(0)), c.name))
 	}
 	return nil
 }
@@ -59,13 +59,13 @@ func (c *call) refuseWords() error {
 // parseFlags reads the flags; each of Pacemaker's commands has those that are added here.
 func (c *call) parseFlags() error {
 	f := c.flags
-	version := f.BoolP("version", "$", false, "print the version of Pacemaker whose commands these are")
+	version := f.BoolP("version", "$", false, "print the Pacemaker version that these commands emulate")
 	if f.Lookup("verbose") == nil && f.ShorthandLookup("V") == nil {
 		f.CountP("verbose", "V", "not needed: there is no debugging output")
 	}
 	format := "text"
 	if f.Lookup("output-as") == nil {
-		f.StringVar(&format, "output-as", format, "text; crm_mon and cibadmin print XML, and 'crm -o json' JSON")
+		f.StringVar(&format, "output-as", format, "only text is supported; use crm_mon or cibadmin for XML, and 'crm -o json' for JSON")
 	}
 	f.Usage = c.help
 	if err := f.Parse(c.args); errors.Is(err, pflag.ErrHelp) {
@@ -82,7 +82,7 @@ func (c *call) parseFlags() error {
 		return pflag.ErrHelp
 	}
 	if format != "text" {
-		return usage("--output-as=" + format + " is not supported: crm_mon and cibadmin print XML, and 'crm -o json' JSON")
+		return usage("--output-as=" + format + " is not supported: use crm_mon or cibadmin for XML, and 'crm -o json' for JSON")
 	}
 	var refusal error
 	f.Visit(func(flag *pflag.Flag) {
@@ -99,7 +99,7 @@ func (c *call) parseFlags() error {
 func (c *call) refuseOtherCIB() error {
 	for _, name := range []string{"CIB_file", "CIB_shadow", "CIB_server"} {
 		if c.env(name) != "" && !c.byAgent() {
-			return usage(name + " is set, but only the cluster of this machine is answered for: 'crm simulate --cib FILE' and 'crm import FILE' read a CIB")
+			return usage(name + " is set, but only the local cluster is supported: use 'crm simulate --cib FILE' or 'crm import FILE' to read a CIB")
 		}
 	}
 	return nil
@@ -109,11 +109,11 @@ func (c *call) refuseOtherCIB() error {
 func (c *call) oneOf(names ...string) (string, error) {
 	given := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !c.flags.Changed(name) })
 	if len(given) > 1 {
-		return "", usage("--" + given[0] + " and --" + given[1] + " exclude each other")
+		return "", usage("--" + given[0] + " and --" + given[1] + " are mutually exclusive")
 	}
 	return strings.Join(given, ""), nil
 }
 
 func (c *call) help() {
-	fmt.Fprintf(c.out, "Usage: %s [OPTION…]\n\n%s\nHoldfast answers this command.\n\nOptions:\n%s", c.name, c.about, c.flags.FlagUsages())
+	fmt.Fprintf(c.out, "Usage: %s [OPTION…]\n\n%s\nHoldfast provides this command.\n\nOptions:\n%s", c.name, c.about, c.flags.FlagUsages())
 }

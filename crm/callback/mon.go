@@ -43,17 +43,17 @@ func crmMon(ctx context.Context, c *call) error {
 	f := c.flags
 	d := display{asker: c.env("OCF_RESKEY_CRM_meta_on_node"), request: strings.Join(append([]string{c.name}, c.args...), " ")}
 	choose := d.declare(c)
-	once := f.BoolP("one-shot", "1", false, "print it once, as always unless on a terminal or with a file")
-	simple := f.BoolP("simple-status", "s", false, "print one line, and exit with 0, 1 or 2 as Nagios wants it")
-	background := f.BoolP("daemonize", "d", false, "write the file again and again, in the background")
-	pidfile := f.StringP("pid-file", "p", "", "where the number of that process stands")
-	interval := f.StringP("interval", "i", "5s", "how often it is written")
+	once := f.BoolP("one-shot", "1", false, "print the status once (the default, unless the output is a terminal or an output file is given)")
+	simple := f.BoolP("simple-status", "s", false, "print one line, and exit with the Nagios status 0, 1 or 2")
+	background := f.BoolP("daemonize", "d", false, "run in the background and update the output file periodically")
+	pidfile := f.StringP("pid-file", "p", "", "the PID file of the background process")
+	interval := f.StringP("interval", "i", "5s", "the interval between status updates")
 	if err := c.parse(); err != nil {
 		return err
 	}
 	every, err := fencing.ParseDuration(*interval)
 	if err != nil || every <= 0 {
-		return usage("the interval " + *interval + " is no duration above 0")
+		return usage("the interval " + *interval + " is not a positive duration")
 	}
 	if err := choose(); err != nil {
 		return err
@@ -62,7 +62,7 @@ func crmMon(ctx context.Context, c *call) error {
 	case *simple:
 		return c.simpleStatus(ctx)
 	case d.file == "" && *background:
-		return usage("in the background it needs a file to write: --output-to")
+		return usage("running in the background requires an output file: specify --output-to")
 	case len(c.args) == 0 && c.byPerson():
 		return c.showBy(ctx, "watch")
 	case *once || d.file == "":
@@ -78,20 +78,20 @@ func crmMon(ctx context.Context, c *call) error {
 // declare adds the flags that choose format and content. Its result completes d once they are parsed.
 func (d *display) declare(c *call) func() error {
 	f := c.flags
-	f.BoolVarP(&d.options.Inactive, "inactive", "r", false, "stopped resources too")
-	f.BoolVarP(&d.options.ByNode, "group-by-node", "n", false, "resources under their nodes")
+	f.BoolVarP(&d.options.Inactive, "inactive", "r", false, "also show stopped resources")
+	f.BoolVarP(&d.options.ByNode, "group-by-node", "n", false, "group resources by node")
 	f.BoolVarP(&d.options.Brief, "brief", "b", false, "count the resources")
-	f.BoolVarP(&d.options.NoHeaders, "hide-headers", "D", false, "without the summary and the titles")
-	f.BoolVarP(&d.timing, "timing-details", "t", false, "operations with their times")
-	f.StringVar(&d.node, "node", "", "only what concerns this node")
-	f.StringVar(&d.resource, "resource", "", "only what concerns this resource")
+	f.BoolVarP(&d.options.NoHeaders, "hide-headers", "D", false, "omit the summary and the headings")
+	f.BoolVarP(&d.timing, "timing-details", "t", false, "show operations with their timing")
+	f.StringVar(&d.node, "node", "", "show only information about this node")
+	f.StringVar(&d.resource, "resource", "", "show only information about this resource")
 	f.StringVar(&d.format, "output-as", "text", "text, xml or html")
-	f.StringVar(&d.file, "output-to", "", "write it to a file")
+	f.StringVar(&d.file, "output-to", "", "write the status to this file")
 	page := f.StringP("as-html", "h", "", "the same as --output-as=html --output-to=FILE")
-	old := f.BoolP("as-xml", "X", false, "XML as older versions print it")
+	old := f.BoolP("as-xml", "X", false, "print XML in the format of older Pacemaker versions")
 	chosen := declareSections(c)
-	c.needless("there is one kind of text", "disable-ncurses N", "quiet Q", "text-fancy", "show-detail R")
-	c.replaced("events are told by alerts, which call the same programs: an 'alert' block in the configuration",
+	c.needless("there is only one text format", "disable-ncurses N", "quiet Q", "text-fancy", "show-detail R")
+	c.replaced("alerts report events and can call the same programs: add an 'alert' block to the configuration",
 		"external-agent E=", "external-recipient e=", "watch-fencing W")
 	c.replaced("--output-as=html writes a plain page", "web-cgi w", "html-cgi", "html-stylesheet=", "html-title=")
 	return func() error {
@@ -244,7 +244,7 @@ func (c *call) showInBackground(ctx context.Context, d display, pidfile string) 
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("this program's own path: %w", err)
+		return fmt.Errorf("cannot determine the path of this program: %w", err)
 	}
 	cmd := exec.Command(program)
 	cmd.Args = append(append([]string{c.name}, c.args...), "--daemonize=false")

@@ -46,7 +46,7 @@ func (s sections) set(list string, on bool) error {
 			s[name] = on
 		default:
 			known := slices.Concat(slices.Sorted(maps.Keys(sectionGroups)), sectionNames)
-			return usage(fmt.Sprintf("there is no section %q: there are none, %s", name, strings.Join(known, ", ")))
+			return usage(fmt.Sprintf("there is no section %q: valid values are none, %s", name, strings.Join(known, ", ")))
 		}
 	}
 	return nil
@@ -64,7 +64,7 @@ func declareSections(c *call) func(*display) (sections, error) {
 	for spec, name := range shortcuts {
 		f.BoolFuncP(strings.Fields(spec)[0], strings.Fields(spec)[1], "the same as --include="+name, func(string) error { return asked.set(name, true) })
 	}
-	level := f.IntP("fence-history", "m", 1, "0: no fencings; 1: failed and pending ones; 2 and 3: all")
+	level := f.IntP("fence-history", "m", 1, "fencing history to show: 0 none; 1 failed and pending; 2 and 3 all")
 	f.Lookup("fence-history").NoOptDefVal = "2"
 	for i, arg := range c.args { // pflag takes an optional value only behind "="
 		if len(arg) == 3 && strings.HasPrefix(arg, "-m") && strings.Contains("0123", arg[2:]) {
@@ -82,7 +82,7 @@ func declareSections(c *call) func(*display) (sections, error) {
 			_ = s.set("summary", false)
 		}
 		if *level < 0 || *level > 3 {
-			return nil, usage("--fence-history is 0, 1, 2 or 3")
+			return nil, usage("--fence-history must be 0, 1, 2 or 3")
 		}
 		if f.Changed("fence-history") {
 			s["fencing-failed"], s["fencing-pending"], s["fencing-succeeded"] = *level > 0, *level > 0, *level > 1

@@ -21,7 +21,7 @@ func crmNode(ctx context.Context, c *call) error {
 	list := f.BoolP("list", "l", false, "list the members: number, name, state")
 	partition := f.BoolP("partition", "p", false, "list the members that this node reaches")
 	quorum := f.BoolP("quorum", "q", false, "print 1 with quorum, 0 without")
-	c.needless("only the answer is printed", "quiet Q")
+	c.needless("only the result is printed", "quiet Q")
 	c.replaced("'crm cluster remove NODE' takes a node out of the cluster", "remove R=", "force f")
 	if err := c.parse(); err != nil {
 		return err
@@ -54,7 +54,7 @@ func crmNode(ctx context.Context, c *call) error {
 	case f.Changed("name-for-id"):
 		return c.whose(nodes, func(m api.Member) bool { return m.Number == *named }, func(m api.Member) any { return m.Name })
 	default:
-		return usage("what about the nodes? --name, --list, --partition or --quorum")
+		return usage("specify --name, --list, --partition or --quorum")
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (c *call) whose(nodes []api.Member, meant func(api.Member) bool, what func(
 // crmadmin is crmadmin(8) --status.
 func crmadmin(ctx context.Context, c *call) error {
 	node := c.flags.StringP("status", "S", "", "print the state of the daemon on this node")
-	c.needless("the local daemon answers", "timeout t=")
+	c.needless("the local daemon handles the request", "timeout t=")
 	c.replaced("'crm status' lists the nodes and the DC", "dc_lookup D", "nodes N")
 	if err := c.parse(); err != nil {
 		return err
@@ -115,13 +115,13 @@ func memberName(m api.Member) string { return m.Name }
 // crmStandby is crm_standby(8).
 func crmStandby(ctx context.Context, c *call) error {
 	f := c.flags
-	node := f.StringP("node", "N", "", "the node; default this one")
+	node := f.StringP("node", "N", "", "the node (default: this node)")
 	lifetime := f.StringP("lifetime", "l", "forever", "reboot or forever")
 	value := f.StringP("update", "v", "", "on or off")
-	f.BoolP("query", "G", false, "print on or off, as without any command")
+	f.BoolP("query", "G", false, "print on or off (default action)")
 	f.BoolP("delete", "D", false, "the same as --update=off")
-	quiet := f.BoolP("quiet", "q", false, "print the value alone")
-	c.needless("a node has one such value", "id i=")
+	quiet := f.BoolP("quiet", "q", false, "print only the value")
+	c.needless("a node has only one standby attribute", "id i=")
 	if err := c.parse(); err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func crmStandby(ctx context.Context, c *call) error {
 		return err
 	}
 	if *lifetime != "reboot" && *lifetime != "forever" {
-		return usage("a lifetime is reboot or forever")
+		return usage("the lifetime must be reboot or forever")
 	}
 	v, err := c.look(ctx, display{})
 	if err != nil {
@@ -155,7 +155,7 @@ func crmStandby(ctx context.Context, c *call) error {
 // boolean reads a value that must be a yes or a no.
 func boolean(name, value string) (bool, error) {
 	if !policy.IsTrue(value) && !policy.IsFalse(value) {
-		return false, usage(name + " is on or off, not '" + value + "'")
+		return false, usage(name + " must be on or off, not '" + value + "'")
 	}
 	return policy.IsTrue(value), nil
 }

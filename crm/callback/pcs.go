@@ -90,7 +90,7 @@ func (p *pcsCall) split() (words []string, err error) {
 		case args[0] == "-h":
 			p.options["help"] = ""
 		case strings.HasPrefix(args[0], "-f"):
-			return nil, usage("-f is not supported: 'crm configure load update SCRIPT' makes one change of a whole script of pcs commands")
+			return nil, usage("-f is not supported: 'crm configure load update SCRIPT' applies a script of pcs commands as one change")
 		case !strings.HasPrefix(args[0], "-"):
 			words = append(words, args[0])
 		case !joined && len(args) > 1 && slices.Contains([]string{"group", "before", "after", "output-format"}, name):
@@ -123,7 +123,7 @@ func (p *pcsCall) find(words []string) (pcsCommand, error) {
 	if _, ok := all[typed]; ok {
 		typed = strings.Join(words[:min(3, len(words))], " ")
 	}
-	hint := "see 'pcs --help' for what is answered, and 'crm --help' for the rest"
+	hint := "see 'pcs --help' for the supported commands, and 'crm --help' for the rest"
 	if near := nearest.Name(typed, slices.Sorted(maps.Keys(all))); near != "" && nearest.Distance(typed, near) <= 2 {
 		hint = "did you mean 'pcs " + near + "'?"
 	}
@@ -134,7 +134,7 @@ func (p *pcsCall) find(words []string) (pcsCommand, error) {
 func (p *pcsCall) check(command pcsCommand) error {
 	written := strings.TrimSpace("pcs " + p.command + " " + command.syntax)
 	if len(p.words) < command.least || command.most >= 0 && len(p.words) > command.most {
-		return usage("it is written: " + written)
+		return usage("usage: " + written)
 	}
 	if format, ok := p.options["output-format"]; ok && format != "text" && (format != "json" || pcsJSON[p.command] == nil) {
 		return usage("only text is printed: 'crm -o json status' and 'crm export -o json' print JSON")
@@ -142,7 +142,7 @@ func (p *pcsCall) check(command pcsCommand) error {
 	taken := append(strings.FieldsFunc(command.syntax, func(r rune) bool { return strings.ContainsRune(" []|=", r) }), "--force", "--yes", "--output-format")
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		if !slices.Contains(taken, "--"+name) {
-			return usage("--" + name + " is not supported; it is written: " + written)
+			return usage("--" + name + " is not supported; usage: " + written)
 		}
 	}
 	p.yes = p.has("force") || p.has("yes")
@@ -172,7 +172,7 @@ func (p *pcsCall) help(words []string) error {
 			break
 		}
 	}
-	p.line("Usage: pcs COMMAND…\n\n%s\nHoldfast answers this command; 'crm --help' has everything else.\n\nCommands:", p.about)
+	p.line("Usage: pcs COMMAND…\n\n%s\nHoldfast provides this command; see 'crm --help' for everything else.\n\nCommands:", p.about)
 	for _, name := range names {
 		p.line("  %s", strings.TrimSpace("pcs "+name+" "+all[name].syntax))
 	}

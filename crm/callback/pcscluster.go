@@ -47,7 +47,7 @@ func (p *pcsCall) startCluster(ctx context.Context) error {
 			return err
 		}
 		if !time.Now().Before(end) {
-			return usage(missing + " is not online, and is not started from here: 'systemctl start holdfast' on that node")
+			return usage(missing + " is not online, and cannot be started remotely: run 'systemctl start holdfast' on that node")
 		}
 		select {
 		case <-time.After(startPoll):
@@ -84,7 +84,7 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 		return p.systemctl(ctx, "stop") // it may be about to start again
 	}
 	if notConnected(err) { // Ansible looks for the first words
-		return usage("cluster is not currently running on this node, so nothing is known of the others: 'pcs cluster stop' on each node stops the cluster")
+		return usage("cluster is not currently running on this node, so the state of the other nodes is unknown: run 'pcs cluster stop' on each node")
 	}
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 	self := memberOf(&v.Cluster, v.Cluster.Self)
 	for _, n := range nodes {
 		if n.Name != self.Name && (n.Online || n.Unclean) {
-			return usage(n.Name + " is not stopped from here, so nothing was stopped: 'pcs cluster stop' or 'systemctl stop holdfast' on each node")
+			return usage(n.Name + " cannot be stopped from here, so nothing was stopped: run 'pcs cluster stop' or 'systemctl stop holdfast' on each node")
 		}
 	}
 	if !slices.ContainsFunc(nodes, func(n api.Node) bool { return n.Name == self.Name }) {
@@ -107,7 +107,7 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 	}
 	others := slices.ContainsFunc(v.Nodes, func(n api.Node) bool { return n.Name != self.Name && n.Online })
 	if others && v.Cluster.Voters > 2 && self.Needed && !p.yes {
-		return usage("without " + self.Name + " the other nodes lose quorum, and stop their resources: give --force to go on")
+		return usage("without " + self.Name + " the other nodes lose quorum, and stop their resources: use --force to continue")
 	}
 	p.line("%s: Stopping Cluster...", self.Name)
 	return p.systemctl(ctx, "stop")

@@ -108,7 +108,7 @@ func shows(crm ...string) func(*pcsCall, context.Context) error {
 // pcsReplaced says what takes the place of the commands that are not answered.
 var pcsReplaced = map[string]string{
 	"acl":                  "write acl blocks into the configuration: see 'crm access --help'",
-	"alert":                "'crm configure alert' adds one, and 'crm alert test' tries it",
+	"alert":                "'crm configure alert' adds an alert, and 'crm alert test' tests it",
 	"booth":                "this version has no tickets",
 	"client":               "commands need no login: they use the socket of this node",
 	"cluster":              "see 'crm cluster --help'",
@@ -124,10 +124,10 @@ var pcsReplaced = map[string]string{
 	"cluster verify":       "'crm configure verify'",
 	"config":               "'crm configure show', 'crm cluster backup' and 'crm rollback'",
 	"constraint":           "'crm configure location', 'colocation' and 'order' add constraints, and 'crm configure show type:location type:colocation type:order' shows them",
-	"dr":                   "each cluster is looked at by itself: 'crm status'",
+	"dr":                   "check each cluster separately with 'crm status'",
 	"host":                 "nodes join with a token: 'crm cluster token'",
 	"pcsd":                 "there is one daemon: 'systemctl status holdfast'",
-	"qdevice":              "a witness takes its place: 'crm witness --help'",
+	"qdevice":              "a witness replaces qdevice: see 'crm witness --help'",
 	"quorum":               "'crm cluster status' shows the votes; see also 'crm witness' and 'crm cluster recover'",
 	"resource bundle":      "this version has no bundles",
 	"resource op":          "'crm configure monitor' and 'crm configure set NAME.op.…'",
@@ -135,7 +135,7 @@ var pcsReplaced = map[string]string{
 	"resource unclone":     "'crm configure delete CLONE'",
 	"resource utilization": "'crm resource utilization NAME set KEY VALUE'",
 	"status pcsd":          "there is one daemon: 'systemctl status holdfast'",
-	"stonith level":        "'crm fence levels NODE' shows them, and 'crm configure fencing_topology' sets them",
+	"stonith level":        "'crm fence levels NODE' shows fencing levels, and 'crm configure fencing_topology' sets them",
 	"stonith sbd":          "see 'crm sbd --help'",
 	"tag":                  "'crm configure tag ID OBJECT…'",
 }

@@ -62,7 +62,7 @@ func (p *pcsCall) checkParameters(ctx context.Context, line string) error {
 		return nil
 	}
 	_, _ = remarks.WriteTo(p.errs) // there is nowhere else to say it
-	return usage("the parameters do not fit the agent, and nothing was created: give --force to pass them on unchecked")
+	return usage("the parameters are not valid for the agent, so nothing was created: use --force to skip this check")
 }
 
 var literalAgent = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*(resource|fence) "literal:`) })

@@ -126,7 +126,7 @@ func clusterJSON(_ *pcsCall, v snapshot, _ *element) (object, error) {
 
 func propertiesJSON(p *pcsCall, _ snapshot, configuration *element) (object, error) {
 	if len(p.words) > 0 {
-		return nil, usage("JSON has all properties: leave out the names")
+		return nil, usage("JSON output always includes all properties: omit the property names")
 	}
 	return object{"nvsets": each(configuration.child("crm_config"), "cluster_property_set", setJSON)}, nil
 }

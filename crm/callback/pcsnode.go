@@ -17,7 +17,7 @@ func (p *pcsCall) nodes(st *api.Status) (nodes []api.Node, err error) {
 	names := p.words
 	switch {
 	case p.has("all") && len(names) > 0:
-		return nil, usage("name nodes or give --all, not both")
+		return nil, usage("specify either nodes or --all, not both")
 	case p.has("all"):
 		return st.Nodes, nil
 	case len(names) == 0:
@@ -140,7 +140,7 @@ func (p *pcsCall) confirmNode(ctx context.Context) error {
 	if p.yes {
 		args = append(args, "--typed", node)
 	} else if !p.byPerson() {
-		return usage("if " + node + " is not really off, data can be lost: look at the machine, and then give --force")
+		return usage("if " + node + " is not really off, data can be lost: check the machine, then use --force")
 	}
 	if err := p.changeBy(ctx, args...); err != nil {
 		return err

@@ -38,7 +38,7 @@ func (p *pcsCall) keepFencing(ctx context.Context) error {
 			return err
 		}
 		if len(devices) > 0 && !slices.ContainsFunc(devices, func(d string) bool { return !going[d] }) {
-			return usage("no device would be left that can fence " + n.Name + ": give --force to go on")
+			return usage("no device would be left that can fence " + n.Name + ": use --force to continue")
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func (p *pcsCall) place(ctx context.Context) error {
 		return err
 	}
 	if len(p.words) == 0 || len(p.words) > 2 {
-		return usage("name one resource, and at most one node")
+		return usage("specify one resource, and at most one node")
 	}
 	args, promoted := []string{"resource", "ban"}, p.has("promoted") || p.has("master")
 	switch {
@@ -133,14 +133,14 @@ func (p *pcsCall) place(ctx context.Context) error {
 	case promoted && p.command == "resource ban":
 		return p.banPromoted(ctx, p.words[0], strings.Join(p.words[1:], ""), values["lifetime"])
 	case promoted:
-		return usage("the promoted role moves by 'pcs resource move' without a lifetime: no rule is left behind")
+		return usage("to move the promoted role, use 'pcs resource move' without a lifetime; it leaves no constraint behind")
 	case p.command != "resource ban" && len(p.words) == 2:
 		args = []string{"resource", "prefer", "--score=INFINITY"}
 	}
 	if text := values["lifetime"]; text != "" {
 		lifetime, err := fencing.ParseDuration(text)
 		if err != nil || lifetime <= 0 {
-			return usage("the lifetime " + text + " is no duration such as PT5M")
+			return usage("the lifetime " + text + " is not a duration such as PT5M")
 		}
 		args = append(args, fmt.Sprintf("--for=%ds", int64(lifetime.Seconds())))
 	}
@@ -275,7 +275,7 @@ func inWantedState(places []policy.Placement, r *policy.Resource, running bool) 
 		}
 	}
 	if missing != "" {
-		return fmt.Errorf("resource '%s' is not running on any node: 'crm explain %s' says why", missing, missing)
+		return fmt.Errorf("resource '%s' is not running on any node: 'crm explain %s' shows why", missing, missing)
 	}
 	return nil
 }

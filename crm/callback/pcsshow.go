@@ -107,7 +107,7 @@ func (p *pcsCall) cib(ctx context.Context) error {
 		return err
 	}
 	if len(p.words) > 1 {
-		return usage("name at most one file")
+		return usage("specify at most one file")
 	}
 	if p.has("config") {
 		values["scope"] = "configuration"
@@ -145,7 +145,7 @@ func (p *pcsCall) none() string {
 func (p *pcsCall) oneResource(ctx context.Context) (display, *api.Status, error) {
 	values, err := p.values("node")
 	if err == nil && len(p.words) > 1 {
-		err = usage("name one resource, and a node as node=NODE")
+		err = usage("specify one resource, and a node as node=NODE")
 	}
 	if err != nil {
 		return display{}, nil, err

@@ -124,7 +124,7 @@ func operationOf(r *policy.Resource, name string, settings []setting) (path stri
 			ops = kept(ops, withInterval(given["interval"]))
 		}
 		if len(ops) != 1 {
-			return "", nil, usage(fmt.Sprintf("%s has several %s operations: give the role= or the present interval= of one", r.ID, name))
+			return "", nil, usage(fmt.Sprintf("%s has several %s operations: select one by its role= or its current interval=", r.ID, name))
 		}
 		path += ops[0].Interval + "."
 	}

@@ -45,7 +45,7 @@ func crmResource(ctx context.Context, c *call) error {
 	limit := answerLimit
 	if !c.byAgent() && slices.Contains([]string{"wait", "restart", "set-parameter", "delete-parameter", "delete", "clear"}, verb) || strings.HasPrefix(verb, "force-") {
 		if limit, err = fencing.ParseDuration(r.timeout); err != nil || limit <= 0 {
-			return usage("the timeout " + r.timeout + " is no duration such as 90s")
+			return usage("the timeout " + r.timeout + " is not a duration such as 90s")
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -57,22 +57,22 @@ func (r *resourceCall) declareOptions() {
 	f := r.flags
 	f.StringVarP(&r.resource, "resource", "r", "", "the resource")
 	f.StringVarP(&r.node, "node", "N", "", "the node")
-	f.StringVarP(&r.lifetime, "lifetime", "u", "", "how long a ban or a move counts")
+	f.StringVarP(&r.lifetime, "lifetime", "u", "", "how long a ban or a move lasts")
 	f.StringVarP(&r.value, "parameter-value", "v", "", "the value to set")
-	f.StringVarP(&r.operation, "operation", "n", "", "with --cleanup: of this operation alone")
-	f.StringVarP(&r.interval, "interval", "I", "0", "the interval of that operation")
+	f.StringVarP(&r.operation, "operation", "n", "", "with --cleanup: clear only failures of this operation")
+	f.StringVarP(&r.interval, "interval", "I", "0", "the interval of the operation")
 	f.StringVarP(&r.timeout, "timeout", "T", "30m", "how long --wait, --restart and --force-… may take")
-	f.BoolVarP(&r.quiet, "quiet", "Q", false, "print the answer alone")
-	f.BoolVarP(&r.meta, "meta", "m", false, "it is a meta-attribute")
-	f.BoolVarP(&r.utilization, "utilization", "z", false, "it is what the resource needs of a node")
-	f.BoolVarP(&r.expired, "expired", "e", false, "with --clear: leave what still holds; the rest has ended by itself")
-	r.needless("nothing is asked; to override a refusal, use crm with -F", "force f")
+	f.BoolVarP(&r.quiet, "quiet", "Q", false, "print only the result")
+	f.BoolVarP(&r.meta, "meta", "m", false, "use a meta-attribute instead of a parameter")
+	f.BoolVarP(&r.utilization, "utilization", "z", false, "use a utilization attribute instead of a parameter")
+	f.BoolVarP(&r.expired, "expired", "e", false, "with --clear: keep active bans and moves; expired ones are removed automatically")
+	r.needless("there are no confirmation prompts; to override a refusal, use crm with -F", "force f")
 	r.needless("names are unique", "resource-type t=")
-	f.BoolVar(&r.promoted, "promoted", false, "with --move or --ban: the promoted role alone")
+	f.BoolVar(&r.promoted, "promoted", false, "with --move or --ban: apply only to the promoted role")
 	f.BoolVar(&r.promoted, "master", false, "the older name of --promoted")
-	r.replaced("'crm resource restart' restarts a resource, and 'crm plan --if' imagines a failure", "fail F")
+	r.replaced("'crm resource restart' restarts a resource, and 'crm plan --if' simulates a failure", "fail F")
 	r.replaced("'crm plan FILE' shows whether a change restarts a resource", "digests")
-	r.replaced("'crm configure edit' changes single sets, and several resources at once", "set-name s=", "nvpair i=", "recursive")
+	r.replaced("use 'crm configure edit' to change individual attribute sets, or several resources together", "set-name s=", "nvpair i=", "recursive")
 	r.replaced("'crm ra info AGENT' describes an agent", "show-metadata=")
 	r.replaced("'crm validate FILE' and 'crm resource debug validate-all' check parameters", "validate", "class=", "agent=", "provider=", "option=")
 }
@@ -83,22 +83,22 @@ func (r *resourceCall) verb(spec, help string, do func(context.Context) error) {
 }
 
 func (r *resourceCall) declareChanges() {
-	r.verb("ban B", "keep it off a node", func(ctx context.Context) error { return r.rule(ctx, "ban") })
-	r.verb("move M", "move it to a node, or away from where it is", func(ctx context.Context) error { return r.rule(ctx, "move") })
-	r.verb("clear U", "end bans and moves", r.clear)
-	r.verb("cleanup C", "forget its failures", func(ctx context.Context) error { return r.cleanup(ctx, false) })
-	r.verb("refresh R", "forget its history, and look at it again", func(ctx context.Context) error { return r.cleanup(ctx, true) })
+	r.verb("ban B", "ban the resource from a node", func(ctx context.Context) error { return r.rule(ctx, "ban") })
+	r.verb("move M", "move the resource to a node, or away from its current node", func(ctx context.Context) error { return r.rule(ctx, "move") })
+	r.verb("clear U", "remove bans and moves", r.clear)
+	r.verb("cleanup C", "clear the resource's failures", func(ctx context.Context) error { return r.cleanup(ctx, false) })
+	r.verb("refresh R", "clear the resource's history, and probe it again", func(ctx context.Context) error { return r.cleanup(ctx, true) })
 	r.verb("reprobe P", "the older name of --refresh", func(ctx context.Context) error { return r.cleanup(ctx, true) })
-	r.verb("restart", "stop it and start it where it is", r.restart)
-	r.verb("delete D", "remove it from the configuration", func(ctx context.Context) error { return r.configure(ctx, "configure", "delete") })
+	r.verb("restart", "restart the resource on its current node", r.restart)
+	r.verb("delete D", "remove the resource from the configuration", func(ctx context.Context) error { return r.configure(ctx, "configure", "delete") })
 	r.verb("wait", "wait until the cluster has nothing left to do", r.settle)
 	for flag, action := range map[string]string{"start": "start", "stop": "stop", "promote": "promote", "demote": "demote", "check": "monitor"} {
 		r.verb("force-"+flag, "the same as 'crm resource debug "+action+"'", func(ctx context.Context) error {
 			return r.about(ctx, "resource", "debug", action)
 		})
 	}
-	r.verbs[r.declare("set-parameter p=", "set a parameter, or with --meta or --utilization one of those").Name] = r.set
-	r.verbs[r.declare("delete-parameter d=", "remove one").Name] = r.remove
+	r.verbs[r.declare("set-parameter p=", "set a parameter (with --meta or --utilization: an attribute of that kind)").Name] = r.set
+	r.verbs[r.declare("delete-parameter d=", "delete a parameter (with --meta or --utilization: an attribute of that kind)").Name] = r.remove
 }
 
 // about prints what a crm command says of the resource.
@@ -117,7 +117,7 @@ func (r *resourceCall) configure(ctx context.Context, noun, verb string, more ..
 		return err
 	}
 	if r.byAgent() {
-		return usage("that stands in the configuration: 'crm configure edit " + name + "'")
+		return usage("this setting is part of the configuration: use 'crm configure edit " + name + "'")
 	}
 	return r.changeBy(ctx, append([]string{noun, verb, name}, more...)...)
 }
@@ -172,9 +172,9 @@ func (c *call) settle(ctx context.Context) error {
 	case errors.Is(err, idle):
 		return nil
 	case ctx.Err() != nil:
-		return fmt.Errorf("the cluster is still at work (see 'crm status'): %w", ctx.Err())
+		return fmt.Errorf("the cluster still has actions in progress (see 'crm status'): %w", ctx.Err())
 	case err == nil:
-		return &api.Error{Kind: api.NotConnected, Message: "the daemon ended before the cluster had finished"}
+		return &api.Error{Kind: api.NotConnected, Message: "the daemon exited before the cluster had finished"}
 	}
 	return err
 }
@@ -182,7 +182,7 @@ func (c *call) settle(ctx context.Context) error {
 // name is the resource as the configuration has it: an agent may say "db:0".
 func (r *resourceCall) name() (string, error) {
 	if r.resource == "" {
-		return "", usage("which resource? --resource")
+		return "", usage("specify a resource with --resource")
 	}
 	return state.BaseName(r.resource), nil
 }
@@ -209,7 +209,7 @@ func (r *resourceCall) rule(ctx context.Context, verb string) error {
 	if r.lifetime != "" {
 		limit, err := fencing.ParseDuration(r.lifetime)
 		if err != nil || limit <= 0 {
-			return usage("the lifetime " + r.lifetime + " is no duration such as PT5M")
+			return usage("the lifetime " + r.lifetime + " is not a duration such as PT5M")
 		}
 		req.For = int64(limit.Seconds())
 	}
@@ -232,7 +232,7 @@ func (r *resourceCall) rule(ctx context.Context, verb string) error {
 		return err
 	}
 	if !r.quiet && verb != "move" && req.For == 0 {
-		fmt.Fprintf(r.errs, "WARNING: this holds until 'crm resource clear %s'\n", r.resource)
+		fmt.Fprintf(r.errs, "WARNING: this constraint remains until you run 'crm resource clear %s'\n", r.resource)
 	}
 	return nil
 }
@@ -246,7 +246,7 @@ func (r *resourceCall) rulePromoted(ctx context.Context, verb string) error {
 	case verb == "ban":
 		return r.banPromoted(ctx, name, r.node, r.lifetime)
 	case r.lifetime != "":
-		return usage("the promoted role moves without a lifetime: no rule is left behind")
+		return usage("omit the lifetime when moving the promoted role: the move leaves no constraint behind")
 	}
 	return r.change(ctx, "move", api.ResourceRequest{Node: r.node})
 }

@@ -77,7 +77,7 @@ func isPromotable(c *policy.Config, name string) bool {
 // that 'crm resource clear' deletes.
 func (c *call) banPromoted(ctx context.Context, name, node, lifetime string) error {
 	if lifetime != "" || c.byAgent() {
-		return usage("a ban of the promoted role is a constraint in the configuration: it has no lifetime, and an agent cannot make it")
+		return usage("a ban of the promoted role is a constraint in the configuration: it has no lifetime, and an agent cannot create it")
 	}
 	all, err := c.daemon.StateAsAllowed(ctx)
 	if err != nil {
@@ -97,7 +97,7 @@ func (c *call) banPromoted(ctx context.Context, name, node, lifetime string) err
 	if node == "" {
 		nodes := promotedOn(st.Resources, name)
 		if len(nodes) != 1 {
-			return usage(name + " is not promoted on exactly one node: name the node")
+			return usage(name + " is not promoted on exactly one node: specify the node")
 		}
 		node = nodes[0]
 	}

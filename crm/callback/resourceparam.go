@@ -85,7 +85,7 @@ func inheritedMeta(c *policy.Config, name string) []policy.NVSet {
 
 func (r *resourceCall) set(ctx context.Context, what string) error {
 	if !r.flags.Changed("parameter-value") {
-		return usage("which value? --parameter-value")
+		return usage("specify a value with --parameter-value")
 	}
 	return r.store(ctx, what, &r.value)
 }
@@ -144,7 +144,7 @@ func OperatorVerb(name, value string) (verb string, off bool, err error) {
 			"": "start", "started": "start", "stopped": "stop", "promoted": "promote", "master": "promote", "unpromoted": "demote", "slave": "demote",
 		}[strings.ToLower(value)]
 		if verb == "" {
-			err = usage("target-role is Started, Stopped, Promoted or Unpromoted, not '" + value + "'")
+			err = usage("target-role must be Started, Stopped, Promoted or Unpromoted, not '" + value + "'")
 		}
 		return verb, false, err
 	case "is-managed":

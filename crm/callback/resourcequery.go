@@ -15,22 +15,22 @@ import (
 )
 
 func (r *resourceCall) declareQueries() {
-	r.verb("locate W", "print the nodes that run it", r.locate)
-	r.verb("list L", "list the resources and what they are doing, as without any command", r.list)
+	r.verb("locate W", "print the nodes that run the resource", r.locate)
+	r.verb("list L", "list the resources and their states (default action)", r.list)
 	r.verb("list-raw l", "list the names of the instances", r.names)
-	r.verb("list-operations O", "list what was done to resources", r.operations)
-	r.verb("list-all-operations o", "the same", r.operations)
-	r.verb("query-xml q", "print its configuration as XML", r.queryXML)
-	r.verb("query-xml-raw w", "the same", r.queryXML)
-	r.verb("why Y", "say whether it runs, and then what 'crm explain' says", r.why)
-	r.verb("constraints a", "list its locations and colocations", func(ctx context.Context) error { return r.constraints(ctx, false) })
-	r.verb("stack A", "the same, and those of what it is colocated with", func(ctx context.Context) error { return r.constraints(ctx, true) })
+	r.verb("list-operations O", "list the operation history of resources", r.operations)
+	r.verb("list-all-operations o", "the same as --list-operations", r.operations)
+	r.verb("query-xml q", "print the resource's configuration as XML", r.queryXML)
+	r.verb("query-xml-raw w", "the same as --query-xml", r.queryXML)
+	r.verb("why Y", "report whether the resource is running, followed by the output of 'crm explain'", r.why)
+	r.verb("constraints a", "list the resource's locations and colocations", func(ctx context.Context) error { return r.constraints(ctx, false) })
+	r.verb("stack A", "list the locations and colocations of the resource and of those colocated with it", func(ctx context.Context) error { return r.constraints(ctx, true) })
 	r.verb("list-standards", "list the classes of agents", func(ctx context.Context) error { return r.listAgents(ctx, "", 0) })
 	r.verb("list-ocf-providers", "list the providers of OCF agents", func(ctx context.Context) error { return r.listAgents(ctx, "ocf:", 1) })
 	r.verbs[r.declare("list-agents=", "list the agents of CLASS or CLASS:PROVIDER").Name] = func(ctx context.Context, of string) error {
 		return r.listAgents(ctx, of+":", -1)
 	}
-	r.verbs[r.declare("get-parameter g=", "print a parameter, or with --meta or --utilization one of those").Name] = r.get
+	r.verbs[r.declare("get-parameter g=", "print a parameter (with --meta or --utilization: an attribute of that kind)").Name] = r.get
 }
 
 // places are where the resource is active, each node once.

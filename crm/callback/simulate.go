@@ -40,7 +40,7 @@ func crmSimulate(ctx context.Context, c *call) error {
 		return c.transition(ctx)
 	}
 	if s.scores && s.events != nil {
-		return usage("--show-scores cannot be combined with imagined events: 'crm simulate --if EVENT' gives the reason of each action")
+		return usage("--show-scores cannot be combined with simulated events: 'crm simulate --if EVENT' shows the reason for each action")
 	}
 	text, doc, err := s.load(ctx, source)
 	if err != nil {
@@ -62,25 +62,25 @@ func (s *simulation) declareAll() {
 	f := s.flags
 	s.declareSource()
 	f.BoolVarP(&s.run, "simulate", "S", false, "show the actions, and the status after them")
-	s.declare("run R", "show what would change, as always")
+	s.declare("run R", "show what would change (always enabled)")
 	f.BoolVarP(&s.scores, "show-scores", "s", false, "show the score of each resource on each node")
-	f.BoolVarP(&s.silent, "quiet", "Q", false, "without the status before")
+	f.BoolVarP(&s.silent, "quiet", "Q", false, "omit the initial cluster status")
 	f.StringVarP(&s.dotFile, "save-dotfile", "D", "", "write the graph of the actions for Graphviz")
 	for spec, event := range map[string]string{
 		"node-up u": "node-up", "node-fail f": "node-fail", "op-inject i": "op", "quorum q": "quorum", "set-datetime t": "now",
 		"ticket-grant g": "ticket-grant", "ticket-revoke r": "ticket-revoke", "ticket-standby b": "ticket-standby",
 	} {
 		long, short, _ := strings.Cut(spec, " ")
-		f.FuncP(long, short, "imagine that first, as 'crm simulate --if "+event+"=…' does", func(value string) error { return s.imagine(event, value) })
+		f.FuncP(long, short, "simulate this event first, like 'crm simulate --if "+event+"=…'", func(value string) error { return s.imagine(event, value) })
 	}
-	s.replaced("--node-fail imagines a lost node, and 'crm plan --if node-standby=NODE' one that is emptied", "node-down d=")
-	s.replaced("--op-inject imagines a result", "op-fail F=")
-	s.replaced("--ticket-grant ends a ticket's standby", "ticket-activate e=")
+	s.replaced("--node-fail simulates a lost node, and 'crm plan --if node-standby=NODE' simulates draining a node", "node-down d=")
+	s.replaced("use --op-inject to simulate an operation's result", "op-fail F=")
+	s.replaced("--ticket-grant takes a ticket out of standby", "ticket-activate e=")
 	s.replaced("'crm simulate -o json' prints the whole decision", "in-place X", "save-input I=", "save-output O=", "save-graph G=", "all-actions a", "watchdog w=", "profile P=", "repeat N=")
 	if s.byAgent() {
-		s.needless("agents read the transition alone", "show-utilization U", "show-attrs A")
+		s.needless("agents read only the transition", "show-utilization U", "show-attrs A")
 	} else {
-		s.replaced("crm_mon -A -f shows attributes and fail counts, and 'crm explain' what does not fit on a node", "show-utilization U", "show-attrs A", "show-failcounts c")
+		s.replaced("crm_mon -A -f shows attributes and fail counts; 'crm explain' shows which resources exceed a node's capacity", "show-utilization U", "show-attrs A", "show-failcounts c")
 	}
 }
 
@@ -136,7 +136,7 @@ func (s *simulation) decide(ctx context.Context, text []byte, before *policy.Pla
 	}
 	plan := &policy.Plan{}
 	if err := json.Unmarshal(out.Bytes(), plan); err != nil {
-		return nil, fmt.Errorf("the answer of 'crm simulate': %w", err)
+		return nil, fmt.Errorf("cannot parse the output of 'crm simulate': %w", err)
 	}
 	return plan, nil
 }
@@ -237,7 +237,7 @@ func (c *call) transition(ctx context.Context) error {
 	fmt.Fprintln(c.out, "\nTransition Summary:")
 	for _, o := range v.Pending {
 		if o.Interval == 0 {
-			fmt.Fprintf(c.out, "  * %s ( %s ), under way\n", o.Text, o.Node)
+			fmt.Fprintf(c.out, "  * %s ( %s ), in progress\n", o.Text, o.Node)
 		}
 	}
 	for _, a := range v.Next {

@@ -257,7 +257,7 @@ func (v snapshot) document(whole bool) (*element, error) {
 	}
 	root := &element{}
 	if err := xml.Unmarshal(text.Bytes(), root); err != nil {
-		return nil, fmt.Errorf("the configuration as XML: %w", err)
+		return nil, fmt.Errorf("cannot convert the configuration to XML: %w", err)
 	}
 	root.set("epoch", v.Config.Version).set("num_updates", v.Index).set("have-quorum", digit(v.Cluster.Quorum))
 	if !v.Config.At.IsZero() {

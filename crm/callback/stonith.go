@@ -37,7 +37,7 @@ func stonithAdmin(ctx context.Context, c *call) error {
 	if verb == "" && s.cleanup {
 		verb = "history"
 	} else if verb == "" {
-		return usage("what about fencing? --list, --history, --fence, --reboot or --confirm; devices are defined by: crm configure")
+		return usage("specify --list, --history, --fence, --reboot or --confirm; to define devices, use 'crm configure'")
 	}
 	object := c.flags.Lookup(verb).Value.String()
 	if object == "" && verb != "history" {
@@ -65,26 +65,26 @@ func (s *stonithCall) declareAll() (verbs []string) {
 	for spec, help := range map[string]string{
 		"list l=": "list the devices that can fence a node", "list-registered L": "list the devices",
 		"list-installed I": "list the fence agents of this node", "list-targets s=": "list the nodes that a device can fence",
-		"history H=": "how a node was last fenced; * for all", "last h=": "when a node was last fenced",
+		"history H=": "show how a node was last fenced; * for all nodes", "last h=": "show when a node was last fenced",
 		"fence F=": "switch a node off, and wait until that is confirmed", "reboot B=": "reboot a node, and wait until that is confirmed",
-		"confirm C=": "say that a node is off",
+		"confirm C=": "confirm that a node is powered off",
 	} {
 		verbs = append(verbs, s.declare(spec, help).Name)
 	}
 	f := s.flags
-	f.IntVarP(&s.timeout, "timeout", "t", 120, "how many seconds a fencing may take")
-	f.BoolVarP(&s.quiet, "quiet", "q", false, "with --history: print the time alone, in seconds since 1970")
-	f.BoolVarP(&s.verbose, "verbose", "V", false, "with --history: all that is known")
-	f.BoolVarP(&s.cleanup, "cleanup", "c", false, "with --history: forget failed fencings")
-	f.StringVar(&s.tolerance, "tolerance", "0", "with --fence and --reboot: do nothing if the node was fenced no longer ago than this")
-	f.StringVarP(&s.delay, "delay", "y", "0", "only 0: delays are parameters of the devices")
-	s.needless("every node has the same history, and it names who asked", "broadcast b", "tag T=")
-	s.replaced("devices and levels stand in the configuration: 'crm configure edit'",
+	f.IntVarP(&s.timeout, "timeout", "t", 120, "fencing timeout in seconds")
+	f.BoolVarP(&s.quiet, "quiet", "q", false, "with --history: print only the time, in seconds since 1970")
+	f.BoolVarP(&s.verbose, "verbose", "V", false, "with --history: show the full history")
+	f.BoolVarP(&s.cleanup, "cleanup", "c", false, "with --history: clear failed fencing attempts")
+	f.StringVar(&s.tolerance, "tolerance", "0", "with --fence and --reboot: do nothing if the node was fenced within this period")
+	f.StringVarP(&s.delay, "delay", "y", "0", "only 0 is supported: set delays as parameters of the fence devices")
+	s.needless("every node has the same fencing history, which records the requester", "broadcast b", "tag T=")
+	s.replaced("devices and levels are part of the configuration: use 'crm configure edit'",
 		"register R=", "deregister D=", "register-level r=", "deregister-level d=", "device v=", "index i=", "option o=", "env-option e=")
-	s.replaced("'crm fence test NODE' asks the devices", "query Q=", "validate K")
+	s.replaced("use 'crm fence test NODE' to query the devices", "query Q=", "validate K")
 	s.replaced("'crm ra info stonith:AGENT' describes an agent", "metadata M", "agent a=")
 	s.replaced("the cluster unfences a node when it joins", "unfence U=")
-	s.replaced("name the node; crm_node -N ID prints its name", "as-node-id n")
+	s.replaced("specify the node by name; crm_node -N ID prints its name", "as-node-id n")
 	return slices.Sorted(slices.Values(verbs))
 }
 
@@ -273,5 +273,5 @@ func (c *call) fence(ctx context.Context, node string, req api.NodeRequest) erro
 	if ctx.Err() != nil {
 		return fmt.Errorf("node %s is not confirmed off: %w", node, ctx.Err())
 	}
-	return cmp.Or(err, fmt.Errorf("node %s is not confirmed off: the daemon has ended", node))
+	return cmp.Or(err, fmt.Errorf("node %s is not confirmed off: the daemon has exited", node))
 }

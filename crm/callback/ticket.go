@@ -10,8 +10,8 @@ func crmTicket(ctx context.Context, c *call) error {
 	}
 	c.declare("ticket t=", "the ticket")
 	c.declare("get-attr G=", "print an attribute of a ticket")
-	other := c.flags.StringP("default", "d", "", "the value to print where there is none")
-	c.needless("nothing is asked or explained", "quiet Q", "force f")
+	other := c.flags.StringP("default", "d", "", "the value to print if the attribute is not set")
+	c.needless("there are no confirmation prompts or explanatory messages", "quiet Q", "force f")
 	c.replaced("this version has no tickets; 'crm resource start' and 'crm resource stop' switch the resources of a site",
 		"grant g", "revoke r", "standby s", "activate a", "set-attr S=", "delete-attr D=", "cleanup C", "attr-value v=", "set-name n=", "nvpair i=")
 	if err := c.parse(); err != nil {
@@ -22,7 +22,7 @@ func crmTicket(ctx context.Context, c *call) error {
 		return err
 	}
 	if verb == "" {
-		return usage("what about tickets? --info, --details or --get-attr")
+		return usage("specify --info, --details or --get-attr")
 	}
 	if _, err := c.members(ctx); err != nil {
 		return err

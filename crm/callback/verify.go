@@ -19,7 +19,7 @@ const exitInvalid = 78
 // of 'crm import' and 'crm validate'.
 func crmVerify(ctx context.Context, c *call) error {
 	c.declareSource()
-	c.declare("xml-text X=", "read this text")
+	c.declare("xml-text X=", "read the CIB from this text")
 	verbose := c.flags.CountP("verbose", "V", "print warnings too")
 	c.replaced("cibadmin --query prints the CIB", "save-xml S=")
 	if err := c.parse(); err != nil {
@@ -61,7 +61,7 @@ func (c *call) verifyFile(ctx context.Context, source string, findings io.Writer
 
 // declareSource adds the flags that say which CIB is meant.
 func (c *call) declareSource() {
-	c.declare("live-check L", "look at this cluster")
+	c.declare("live-check L", "use the running cluster")
 	c.declare("xml-file x=", "read this CIB")
 	c.declare("xml-pipe p", "read a CIB from standard input")
 }
@@ -70,7 +70,7 @@ func (c *call) declareSource() {
 func (c *call) source() (string, error) {
 	source, err := c.oneOf("live-check", "xml-file", "xml-pipe", "xml-text")
 	if err == nil && source == "" {
-		err = usage("which cluster? --live-check or --xml-file")
+		err = usage("specify --live-check or --xml-file")
 	}
 	return source, err
 }

@@ -107,7 +107,7 @@ func (in *importer) resourceSets(parent *element) []policy.ResourceSet {
 // dropLifetime reports a lifetime where it never had a meaning.
 func (in *importer) dropLifetime(e *element) {
 	if l := e.child("lifetime"); l != nil {
-		in.fail(l, e.attr("id"), "<lifetime> counts in location constraints only: it is left out, and the constraint holds always")
+		in.fail(l, e.attr("id"), "<lifetime> applies only to location constraints: it is left out, and the constraint always applies")
 	}
 }
 

@@ -79,7 +79,7 @@ func (p *parser) token(token xml.Token, line int) error {
 
 func (p *parser) start(t xml.StartElement, line int) error {
 	if len(p.open) == MaxDepth {
-		return fmt.Errorf("more than %d elements inside each other", MaxDepth)
+		return fmt.Errorf("elements are nested more than %d levels deep", MaxDepth)
 	}
 	attrs, err := attributes(t)
 	if err != nil {

@@ -38,7 +38,7 @@ func (in *importer) fencingLevels(parent *element) []policy.FenceLevel {
 	for e := range in.only(parent, "fencing-level") {
 		index, ok := integer(e.attr("index"))
 		if !ok || index < 1 || index > maxFencingLevel {
-			in.fail(e, e.attr("id"), "the index of a fencing level is 1 to %d, not %q: the level is left out", maxFencingLevel, e.attr("index"))
+			in.fail(e, e.attr("id"), "the index of a fencing level must be 1 to %d, not %q: the level is left out", maxFencingLevel, e.attr("index"))
 			continue
 		}
 		out = append(out, policy.FenceLevel{

@@ -35,7 +35,7 @@ func (in *importer) condition(e *element) policy.Condition {
 			ID: e.attr("id"), Name: e.attr("name"), Interval: e.attr("interval"),
 		}}
 	}
-	in.fail(e, e.attr("id"), "a rule knows no <%s>: this condition never holds", e.name)
+	in.fail(e, e.attr("id"), "<%s> is not valid in a rule: this condition is never true", e.name)
 	return policy.Condition{Unknown: e.name}
 }
 

@@ -37,10 +37,10 @@ func (d *decoder) aclRole(b instance) {
 		}
 		perm := Permission{Kind: p.label(0), XPath: p.text("xpath"), Reference: p.text("reference"), ObjectType: p.text("object-type"), Attribute: p.text("attribute")}
 		if !slices.Contains([]string{"read", "write", "deny"}, perm.Kind) {
-			d.errorf(p.LabelRanges[0], syntax.WrongPermission, "Wrong permission", "a permission is \"read\", \"write\" or \"deny\", not %q", perm.Kind)
+			d.errorf(p.LabelRanges[0], syntax.WrongPermission, "Wrong permission", "a permission must be \"read\", \"write\" or \"deny\", not %q", perm.Kind)
 		}
 		if count(perm.XPath != "", perm.Reference != "", perm.ObjectType != "") != 1 {
-			d.errorf(p.head(), syntax.WrongPermission, "Wrong permission", "a permission has exactly one of xpath, reference and object-type")
+			d.errorf(p.head(), syntax.WrongPermission, "Wrong permission", "a permission needs exactly one of xpath, reference and object-type")
 		}
 		perm.Description = p.text("description")
 		p.done()
@@ -133,7 +133,7 @@ func (d *decoder) checkACLs() {
 	table := d.out.Rights()
 	for _, s := range d.out.Users {
 		if len(s.Roles) > 0 && table.Of(rights.Holder{Roles: s.Roles}).Role == "" {
-			d.warnf(d.lineRange(s.Pos), syntax.WithoutEffect, "Permission without effect", "the roles of %s grant nothing to somebody who may not look: write roles = [look, %s]",
+			d.warnf(d.lineRange(s.Pos), syntax.WithoutEffect, "Permission without effect", "the roles of %s have no effect without read access (the role look): write roles = [look, %s]",
 				s.Name, strings.Join(s.Roles, ", "))
 		}
 	}

@@ -48,7 +48,7 @@ func (d *decoder) metadataOf(r policy.Resource, rng hcl.Range) *agents.Metadata 
 		return nil
 	}
 	if err != nil {
-		d.warnf(rng, syntax.AgentNotChecked, "Agent not checked", "%s did not describe itself, so its parameters are not checked: %s", key, err)
+		d.warnf(rng, syntax.AgentNotChecked, "Agent not checked", "%s did not return its metadata, so its parameters are not checked: %s", key, err)
 	}
 	if err != nil || meta == nil {
 		meta, d.silent[key] = nil, true
@@ -219,7 +219,7 @@ func (d *decoder) checkParamValue(rng hcl.Range, p policy.Pair, def *agents.Para
 	switch def.Type {
 	case "integer":
 		if _, err := strconv.ParseInt(strings.TrimSpace(p.Value), 10, 64); err != nil {
-			d.unfit(s, rng, syntax.WrongValue, "Wrong number", "%s = %q is no whole number%s", p.Name, p.Value, widthOfMask(p.Value))
+			d.unfit(s, rng, syntax.WrongValue, "Wrong number", "%s = %q is not a whole number%s", p.Name, p.Value, widthOfMask(p.Value))
 		}
 	case "boolean":
 		d.checkKind(s, p.Name, isBoolean)

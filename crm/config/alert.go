@@ -75,7 +75,7 @@ func (d *decoder) alert(b instance) {
 		}
 		to := Recipient{Value: r.label(0), Description: r.text("description")}
 		if a.Kind == "mail" && !onOneLine(to.Value) {
-			d.errorf(r.LabelRanges[0], syntax.WrongValue, "Wrong address", "a mail address is one line")
+			d.errorf(r.LabelRanges[0], syntax.WrongValue, "Wrong address", "a mail address must be a single line")
 		}
 		to.Params, to.Meta = d.alertSets(r, a.Name)
 		r.text("id")
@@ -100,7 +100,7 @@ func (d *decoder) alertSecret(b instance, name string) string {
 	}
 	d.masked[maskKey(b.name, name)] = true
 	if name == "url" && !s.ref && !webAddress(s.text) {
-		d.warnf(s.rng, syntax.WrongValue, "Wrong address", "nothing can be sent there: url is an address such as \"https://pager.example.com/hook\"")
+		d.warnf(s.rng, syntax.WrongValue, "Wrong address", "url must be an address such as \"https://pager.example.com/hook\"")
 	}
 	return s.param()
 }
@@ -113,7 +113,7 @@ func webAddress(text string) bool {
 // mailAddress refuses an address that would add lines to the head of a mail.
 func (d *decoder) mailAddress(b *block, name, text string) {
 	if !onOneLine(text) {
-		d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong address", "%s is a mail address, and that is one line", name)
+		d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong address", "%s must be a mail address on a single line", name)
 	}
 }
 

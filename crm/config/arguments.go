@@ -33,7 +33,7 @@ func (b *block) scalarOf(name string) (scalar, bool) {
 		return scalar{}, false
 	}
 	if s.masked {
-		b.d.errorf(a.Expr.Range(), syntax.SecretInTheOpen, "Secret in the open", "%q is no place for a secret: it is shown in plans and in the history", name)
+		b.d.errorf(a.Expr.Range(), syntax.SecretInTheOpen, "Exposed secret", "%q cannot contain a secret: it is shown in plans and in the history", name)
 		return scalar{}, false
 	}
 	return s, true
@@ -66,9 +66,9 @@ func (d *decoder) checkDuration(s scalar, name string, iso bool) time.Duration {
 	v, err := static.Duration(s.text)
 	switch {
 	case err != nil:
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s = %q is no length of time; write for example \"30s\", \"500ms\", \"5min\" or \"1h\"", name, s.text)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s = %q is not a duration; write for example \"30s\", \"500ms\", \"5min\" or \"1h\"", name, s.text)
 	case !iso && len(s.text) > 0 && s.text[0] == 'P':
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s takes no ISO 8601 form; write %q", name, strconv.FormatInt(int64(v/time.Second), 10)+"s")
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s does not accept the ISO 8601 form; write %q", name, strconv.FormatInt(int64(v/time.Second), 10)+"s")
 	}
 	return v
 }
@@ -87,7 +87,7 @@ func (b *block) checked(name string, check func(*decoder, scalar)) string {
 
 func (d *decoder) checkScore(s scalar, name string) {
 	if !static.IsScore(s.text) {
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong score", "%s = %q is no score; write a whole number, INFINITY or -INFINITY", name, s.text)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong score", "%s = %q is not a score; write a whole number, INFINITY or -INFINITY", name, s.text)
 	}
 }
 
@@ -108,7 +108,7 @@ func (b *block) integer(name string, def, low, high int) int {
 	n, err := strconv.Atoi(s.text)
 	switch {
 	case err != nil:
-		b.d.errorf(s.rng, syntax.WrongValue, "Wrong number", "%s = %q is no whole number", name, s.text)
+		b.d.errorf(s.rng, syntax.WrongValue, "Wrong number", "%s = %q is not a whole number", name, s.text)
 		return def
 	case n < low || n > high:
 		limit := "at most " + strconv.Itoa(high)

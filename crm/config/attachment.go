@@ -62,7 +62,7 @@ func WithContent(set Set, path string, content []byte) (_ Set, source string, er
 			}
 			template, inline := b.Body.Attributes["template"], b.Body.Attributes["content"]
 			if template != nil && constant(template.Expr) != "false" || inline != nil && constant(inline.Expr) == "" {
-				return set, "", fmt.Errorf("%s is made from a template: change that, in %s", label, doc.Name)
+				return set, "", fmt.Errorf("%s is generated from a template: change the template in %s", label, doc.Name)
 			}
 			if inline == nil {
 				source = constant(b.Body.Attributes["source"].Expr)
@@ -70,7 +70,7 @@ func WithContent(set Set, path string, content []byte) (_ Set, source string, er
 			}
 			text, ok := textExpression(content)
 			if !ok {
-				return set, "", fmt.Errorf("the new content is long or no text: fetch it with 'crm get', and name it as source in %s", doc.Name)
+				return set, "", fmt.Errorf("the new content is too long or is not text: fetch it with 'crm get', and specify it as source in %s", doc.Name)
 			}
 			return set.With(replaceRange(doc, inline.Expr.Range(), text)), "", nil
 		}
@@ -146,9 +146,9 @@ func (d *decoder) attached(source hcl.Expression) ([]byte, bool) {
 	})
 	switch {
 	case name == "":
-		d.errorf(at, syntax.WrongValue, "Wrong value", "source is the plain name of a file beside this document, without variables")
+		d.errorf(at, syntax.WrongValue, "Wrong value", "source must be the name of a file in this document's directory, without variables")
 	case i < 0:
-		d.errorf(at, syntax.WrongReference, "No such file", "there is no file %q beside this document", name)
+		d.errorf(at, syntax.WrongReference, "No such file", "there is no file %q in this document's directory", name)
 	default:
 		return d.attachment(d.block(d.instances[i].Block, d.base))
 	}
@@ -168,6 +168,6 @@ func (d *decoder) attachment(b *block) ([]byte, bool) {
 			}
 		}
 	}
-	d.errorf(b.head(), syntax.WrongValue, "Wrong attachment", "an attachment has either text, with $${ for ${, or base64; apply the document beside its sources again")
+	d.errorf(b.head(), syntax.WrongValue, "Wrong attachment", "an attachment needs either text (with ${ escaped as $${) or base64; apply the document again from the directory of its source files")
 	return nil, false
 }

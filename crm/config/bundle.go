@@ -31,7 +31,7 @@ func (d *decoder) bundle(b *block) (policy.Resource, bool) {
 	r.Description = b.text("description")
 	runtimes := b.blocks("docker", "podman")
 	if len(runtimes) != 1 {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong bundle", "a bundle has one podman {} or docker {} block")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong bundle", "a bundle needs exactly one podman {} or docker {} block")
 	}
 	for _, c := range runtimes {
 		spec.Runtime = c.Type
@@ -50,7 +50,7 @@ func (d *decoder) bundle(b *block) (policy.Resource, bool) {
 	for i, c := range b.blocks("resource") {
 		d.innerOnly(c)
 		if i > 0 {
-			d.errorf(c.head(), syntax.WrongBlock, "Wrong bundle", "a bundle holds one resource")
+			d.errorf(c.head(), syntax.WrongBlock, "Wrong bundle", "a bundle can contain only one resource")
 		}
 		if child, ok := d.resource(c, ""); ok {
 			r.Children = append(r.Children, child)
@@ -88,7 +88,7 @@ func (d *decoder) bundleNetwork(b *block, spec *policy.BundleSpec) {
 	for _, p := range b.blocks("port-mapping") {
 		port := policy.BundlePort{ID: p.text("id"), Port: p.text("port"), InternalPort: p.text("internal-port"), Range: p.text("range")}
 		if (port.Port == "") == (port.Range == "") {
-			d.errorf(p.head(), syntax.WrongBlock, "Wrong port mapping", "a port-mapping has either port or range")
+			d.errorf(p.head(), syntax.WrongBlock, "Wrong port mapping", "a port-mapping needs either port or range")
 		}
 		p.done()
 		spec.PortMappings = append(spec.PortMappings, port)
@@ -103,7 +103,7 @@ func (d *decoder) bundleStorage(b *block, spec *policy.BundleSpec) {
 			TargetDir: s.required("target-dir", `"/data"`), Options: s.text("options"),
 		}
 		if (m.SourceDir == "") == (m.SourceDirRoot == "") {
-			d.errorf(s.head(), syntax.WrongBlock, "Wrong storage mapping", "a storage-mapping has either source-dir or source-dir-root")
+			d.errorf(s.head(), syntax.WrongBlock, "Wrong storage mapping", "a storage-mapping needs either source-dir or source-dir-root")
 		}
 		s.done()
 		spec.Storage = append(spec.Storage, m)

@@ -24,7 +24,7 @@ const maxChecks = 16
 func (d *decoder) checkBlocks(b *block) []*block {
 	all := b.blocks("check")
 	if len(all) > maxChecks {
-		d.errorf(all[maxChecks].head(), syntax.TooLarge, "Too many checks", "a resource has at most %d checks", maxChecks)
+		d.errorf(all[maxChecks].head(), syntax.TooLarge, "Too many checks", "a resource can have at most %d checks", maxChecks)
 		return nil
 	}
 	return all
@@ -114,7 +114,7 @@ func (b *block) rangeOf(name string) hcl.Range {
 func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 	for i, inner := range d.checkBlocks(b) {
 		if r.Kind == policy.Template || r.Class == static.FenceClass {
-			d.errorf(inner.head(), syntax.WrongBlock, "Wrong block", "a check belongs into the resource whose service it asks, not into a template or fence device")
+			d.errorf(inner.head(), syntax.WrongBlock, "Wrong block", "a check belongs in the resource whose service it tests, not in a template or fence device")
 			continue
 		}
 		c, ok := d.healthCheck(inner)
@@ -127,11 +127,11 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 		case (c.Kind == check.TCP || c.Kind == check.UDP) && c.Port == 0:
 			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", "a check %q needs a port, for example port = 5432", c.Kind)
 		case c.Kind == check.Ping && c.Host == "":
-			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", `a check "ping" needs an address; to leave a node that is cut off, write reaches = ["10.0.0.1"] instead`)
+			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", `a check "ping" needs an address; to move the resource off a node that is cut off, write reaches = ["10.0.0.1"] instead`)
 		case !d.promotable && (role != "" || onFail == "demote"):
-			d.errorf(inner.head(), syntax.WrongBlock, "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is none", r.ID)
+			d.errorf(inner.head(), syntax.WrongBlock, "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is not promotable", r.ID)
 		case role == "Unpromoted" && onFail == "demote":
-			d.errorf(inner.rangeOf("on-fail"), syntax.WrongValue, "Wrong value", "an unpromoted instance can not be demoted")
+			d.errorf(inner.rangeOf("on-fail"), syntax.WrongValue, "Wrong value", "an unpromoted instance cannot be demoted")
 		}
 		every := c.Interval + time.Duration(2*i+1)*time.Millisecond
 		if role != "Promoted" {
@@ -146,7 +146,7 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 func (d *decoder) addCheck(b *block, r *policy.Resource, c check.Check, every time.Duration, role, onFail string) {
 	op := policy.Op{Name: policy.TaskMonitor, Interval: strconv.FormatInt(every.Milliseconds(), 10) + "ms", Pos: posOf(b.head())}
 	if repeats(r.Operations.List, op) {
-		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate operation", "this check and another monitor of %q both count as the one every %s; change one interval", r.ID, op.Interval)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate operation", "this check and another monitor of %q have the same effective interval of %s; change one interval", r.ID, op.Interval)
 	}
 	op.ID = opID(r.ID, op)
 	for _, p := range []policy.Pair{{Name: "role", Value: role, Pos: op.Pos}, {Name: "on-fail", Value: onFail, Pos: op.Pos}} {

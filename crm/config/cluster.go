@@ -19,7 +19,7 @@ import (
 // cluster reads the cluster block.
 func (d *decoder) cluster(b instance) {
 	if d.clusterAt.Filename != "" {
-		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "there is one cluster block; the first is at %s:%d", d.clusterAt.Filename, d.clusterAt.Start.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one cluster block is allowed; the first is at %s:%d", d.clusterAt.Filename, d.clusterAt.Start.Line)
 		return
 	}
 	d.clusterAt = b.head()
@@ -67,12 +67,12 @@ func (d *decoder) failureTimeout(b *block) {
 		}
 		if v < ShortestFailureTimeout {
 			d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong duration",
-				"%s = %q is too short: below %s a busy node would be taken for a dead one", name, text, ShortestFailureTimeout)
+				"%s = %q is too short: below %s a busy node would be mistaken for a dead one", name, text, ShortestFailureTimeout)
 			continue
 		}
 		if v > usualFailureTimeout {
 			d.warnf(b.Body.Attributes[name].Expr.Range(), syntax.DoubtfulValue, "Long outage",
-				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, static.Spell(NewFailureTimeout))
+				"%s = %q: detecting a lost node takes this long, and its resources are down for at least as long; the default is %s", name, text, static.Spell(NewFailureTimeout))
 		}
 		d.out.Cluster.FailureTimeout, d.out.Cluster.NamesTimeout = v, true
 	}
@@ -125,7 +125,7 @@ func (d *decoder) watchdog(b *block) *Watchdog {
 	if text, v := b.duration("timeout", true); text != "" {
 		w.Timeout = v
 		if v < time.Second || v%time.Second != 0 {
-			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), syntax.WrongValue, "Wrong duration", "a watchdog counts whole seconds, at least 1s")
+			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), syntax.WrongValue, "Wrong duration", "the watchdog timeout must be whole seconds, at least 1s")
 		}
 	}
 	b.done()
@@ -141,7 +141,7 @@ func (d *decoder) member(b instance) {
 	}
 	n.Score = b.score("score")
 	if votes := b.integer("votes", 1, 0, math.MaxInt16); votes != 1 {
-		d.absent(b.Body.Attributes["votes"].NameRange, "weighing of votes", "every node has one")
+		d.absent(b.Body.Attributes["votes"].NameRange, "weighting of votes", "every node has one vote")
 	}
 	m.Addresses = d.addresses(b.block)
 	n.Attributes = d.nvsets(b.block, "attributes", b.name+"-attributes", setAny)
@@ -174,7 +174,7 @@ func (d *decoder) addresses(b *block) []string {
 			continue
 		}
 		if _, err := netip.ParseAddr(s); err != nil {
-			d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong address", "%q is no IP address; write for example \"10.0.0.11\" or \"[2001:db8::11]:7413\" (names are not looked up)", s)
+			d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong address", "%q is not an IP address; write for example \"10.0.0.11\" or \"[2001:db8::11]:7413\" (names are not looked up)", s)
 		}
 	}
 	if have, most := len(list), len(d.out.Cluster.Networks); have > most && d.clusterAt.Filename != "" {

@@ -21,7 +21,7 @@ func (d *decoder) location(b instance) {
 	}
 	l.Sets = d.sets(b.block, b.name)
 	if n := count(b.Body.Attributes["resource"] != nil, l.Pattern != "", len(l.Sets) > 0); n != 1 {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong location", "a location says which resource by exactly one of resource, rsc-pattern and set")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong location", "a location must select its resources with exactly one of resource, rsc-pattern and set")
 	}
 	if a := b.attr("node"); a != nil {
 		l.Node, _ = d.node(a.Expr, b.ctx)
@@ -32,10 +32,10 @@ func (d *decoder) location(b instance) {
 	l.Score = b.score("score")
 	l.Rules = d.rules(b.block, b.name, inLocation)
 	if hasNode := b.Body.Attributes["node"] != nil; hasNode == (len(b.blocks("rule")) > 0) {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong location", "a location says which nodes either by node and score, or by rule {}")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong location", "a location must select its nodes either with node and score, or with rule {}")
 	}
 	if rules := b.blocks("rule"); len(rules) > 1 {
-		d.warnf(rules[1].DefRange(), syntax.WithoutEffect, "Rule without effect", "only the first rule of a location counts: give this one a location of its own")
+		d.warnf(rules[1].DefRange(), syntax.WithoutEffect, "Rule without effect", "only the first rule of a location is used: move this rule to a separate location")
 	}
 	l.Role = cmp.Or(b.role("role"), l.Role)
 	l.Discovery = b.word("resource-discovery", "always", "never", "exclusive")
@@ -60,7 +60,7 @@ func (d *decoder) checkPattern(b *block, name, invert string) {
 		return
 	}
 	if _, err := regexp.CompilePOSIX(strings.TrimPrefix(s.text, invert)); err != nil {
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong pattern", "%s is no regular expression: %s", name, err)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong pattern", "%s is not a valid regular expression: %s", name, err)
 	}
 }
 
@@ -106,7 +106,7 @@ func (d *decoder) pairOrSets(b *block, one, two string, sets int) {
 	if sets > 0 && has == 0 || sets == 0 && has == 2 && len(b.blocks("set")) == 0 {
 		return
 	}
-	d.errorf(b.head(), syntax.WrongBlock, "Wrong "+b.Type, "%s has either %s and %s, or set {} blocks", article(b.Type), one, two)
+	d.errorf(b.head(), syntax.WrongBlock, "Wrong "+b.Type, "%s needs either %s and %s, or set {} blocks", article(b.Type), one, two)
 }
 
 // order reads an order.
@@ -126,7 +126,7 @@ func (d *decoder) order(b instance) {
 	if okFirst && okThen {
 		d.notSelf(then, first.text, first.means)
 		if o.ThenAction == "" && o.FirstAction != "" && o.FirstAction != "start" {
-			d.warnf(then.rng, syntax.DoubtfulValue, "Action taken over", "%q without an action means %s.%s here, as in the first; write %s.start if that is meant",
+			d.warnf(then.rng, syntax.DoubtfulValue, "Inherited action", "%q without an action means %s.%s here, because it inherits the action of first; write %s.start if you mean that",
 				then.text, then.text, o.FirstAction, then.text)
 		}
 	}
@@ -150,7 +150,7 @@ func (d *decoder) ticket(b instance) {
 	t.ResourceRole = cmp.Or(b.role("resource-role"), t.ResourceRole)
 	t.Sets = d.sets(b.block, b.name)
 	if count(b.Body.Attributes["resource"] != nil, len(b.blocks("set")) > 0) != 1 {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong ticket", "a ticket has either a resource or set {} blocks")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong ticket", "a ticket needs either a resource or set {} blocks")
 	}
 	t.LossPolicy = b.word("loss-policy", "stop", "demote", "fence", "freeze")
 	b.done()
@@ -176,7 +176,7 @@ func (d *decoder) set(b *block, id string) policy.ResourceSet {
 	set.ID = cmp.Or(b.text("id"), id)
 	set.Resources = b.members("resources", placeable, "resource")
 	if b.Body.Attributes["resources"] != nil && len(set.Resources) == 0 && !d.found.HasErrors() {
-		d.errorf(b.head(), syntax.MissingArgument, "Empty set", "a set names at least one resource")
+		d.errorf(b.head(), syntax.MissingArgument, "Empty set", "a set needs at least one resource")
 	}
 	set.Sequential = b.boolean("sequential")
 	set.RequireAll = b.boolean("require-all")
@@ -205,7 +205,7 @@ func (d *decoder) spread(b instance) {
 	}
 	score := cmp.Or(b.score("score"), "-"+static.Infinity)
 	if score[0] != '-' {
-		d.errorf(b.Body.Attributes["score"].Expr.Range(), syntax.WrongValue, "Wrong score", "resources that spread have a negative score; %s would pull them together", score)
+		d.errorf(b.Body.Attributes["score"].Expr.Range(), syntax.WrongValue, "Wrong score", "a spread needs a negative score; %s would pull the resources together", score)
 	}
 	b.done()
 	for j := range all {

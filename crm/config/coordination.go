@@ -14,7 +14,7 @@ import (
 // coordination reads the block that opens the store for applications.
 func (d *decoder) coordination(b instance) {
 	if first := d.out.Cluster.CoordinationPos; d.out.Cluster.Coordination != nil {
-		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "there is one coordination block; the first is at %s:%d", first.File, first.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one coordination block is allowed; the first is at %s:%d", first.File, first.Line)
 		return
 	}
 	c := &settings.Coordination{Listen: d.loopbacks(b.block), Limits: d.storeLimits(b.block)}
@@ -25,7 +25,7 @@ func (d *decoder) coordination(b instance) {
 	d.out.Cluster.Coordination, d.out.Cluster.CoordinationPos = c, posOf(b.head())
 	for _, inner := range b.blocks("space") {
 		if len(c.Spaces) == settings.MaxSpaces {
-			d.errorf(inner.head(), syntax.TooLarge, "Too many spaces", "at most %d spaces are possible", settings.MaxSpaces)
+			d.errorf(inner.head(), syntax.TooLarge, "Too many spaces", "at most %d key spaces are allowed", settings.MaxSpaces)
 			break
 		}
 		if inner.labels("PREFIX") {
@@ -40,9 +40,9 @@ func (d *decoder) loopbacks(b *block) (out []string) {
 	for _, text := range b.texts("listen") {
 		switch a, err := netip.ParseAddrPort(text); {
 		case err != nil || a.Port() == 0:
-			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is no address with a port; write for example \"127.0.0.1:2379\"", text)
+			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:2379\"", text)
 		case !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is no loopback address; clients on other machines use the cluster's port with a certificate", text)
+			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not a loopback address; clients on other machines use the cluster's port with a certificate", text)
 		case !slices.Contains(out, a.String()):
 			out = append(out, a.String())
 		}
@@ -58,10 +58,10 @@ func (d *decoder) nameServers(b *block, listen []string) (out []string) {
 		taken := slices.Concat(listen, out)
 		switch i := slices.IndexFunc(taken, func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }); {
 		case err != nil || a.Port() == 0 || a.Addr().IsMulticast():
-			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "%q is no address with a port; write for example \"127.0.0.1:53\"", text)
+			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:53\"", text)
 		case slices.Contains(out, a.String()):
 		case i >= 0:
-			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "%q and %q can not both be opened; drop one, or give it another port", text, taken[i])
+			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "cannot listen on both %q and %q; remove one, or give it another port", text, taken[i])
 		default:
 			out = append(out, a.String())
 		}
@@ -78,7 +78,7 @@ func (d *decoder) domain(b *block) string {
 	written := b.text("domain")
 	name := strings.ToLower(strings.TrimSuffix(written, "."))
 	if written != "" && (len(name) > settings.MaxDomain || !remoteHost().MatchString(name)) {
-		d.errorf(b.rangeOf("domain"), syntax.WrongName, "Wrong name", "%q is no domain of at most %d characters; write for example \"prod.internal\"", written, settings.MaxDomain)
+		d.errorf(b.rangeOf("domain"), syntax.WrongName, "Wrong name", "%q is not a domain of at most %d characters; write for example \"prod.internal\"", written, settings.MaxDomain)
 		return ""
 	}
 	return name
@@ -89,7 +89,7 @@ func (d *decoder) space(b *block, earlier []settings.Space) settings.Space {
 	if s.Prefix == "" {
 		d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "a space needs a prefix, such as \"/service/\"")
 	} else if i := slices.IndexFunc(earlier, s.Overlaps); i >= 0 {
-		d.errorf(b.LabelRanges[0], syntax.DuplicateName, "Overlapping spaces", "a key could be in %q and in %q; no space may lie inside another one", s.Prefix, earlier[i].Prefix)
+		d.errorf(b.LabelRanges[0], syntax.DuplicateName, "Overlapping spaces", "a key could be in %q and in %q; key spaces must not overlap", s.Prefix, earlier[i].Prefix)
 	}
 	b.done()
 	return s

@@ -29,7 +29,7 @@ func (d *decoder) declareAll(blocks []*hclsyntax.Block) {
 // unknownBlock reports a block that is unknown or not supported.
 func (d *decoder) unknownBlock(raw *hclsyntax.Block) {
 	if raw.Type == "check" || raw.Type == "server" {
-		d.errorf(raw.DefRange(), syntax.WrongBlock, "Wrong block", "a %s stands inside the resource that it belongs to", raw.Type)
+		d.errorf(raw.DefRange(), syntax.WrongBlock, "Wrong block", "a %s block must be inside the resource that it belongs to", raw.Type)
 		return
 	}
 	if instead, ok := absentBlocks[raw.Type]; ok {
@@ -200,7 +200,7 @@ func (d *decoder) declareRemote(raw *hclsyntax.Block, name string) {
 
 // absentBlocks are whole blocks, with what to do instead.
 var absentBlocks = map[string]string{
-	"witness":     "a witness joins as a node does: 'crm witness join' on its machine",
+	"witness":     "a witness joins like a node: run 'crm witness join' on its machine",
 	"site":        "each site is a cluster of its own",
 	"fence_level": "write a fence_topology with level blocks",
 }
@@ -209,8 +209,8 @@ var absentBlocks = map[string]string{
 // without them.
 var absentQuorum = []struct{ name, instead string }{
 	{"tie-breaker", "a majority of the nodes decides"},
-	{"wait-for-all", "a node that starts waits by itself where it has to"},
-	{"two-node", "the last of two nodes goes on by itself, once the other one is fenced"},
+	{"wait-for-all", "a starting node waits automatically when necessary"},
+	{"two-node", "the surviving node of two continues automatically once the other is fenced"},
 }
 
 // absentAgents are reserved names of built-in agents, each with the agent to use instead.

@@ -115,7 +115,7 @@ func (d *decoder) parse(set Set) []*hclsyntax.Block {
 		}
 		top := &block{Block: &hclsyntax.Block{Type: "document", Body: body}, d: d}
 		for _, a := range top.rest() {
-			d.errorf(a.NameRange, syntax.UnknownArgument, "Unknown argument", "%q stands outside of any block; put it into one, for example locals { %s = … }", a.Name, a.Name)
+			d.errorf(a.NameRange, syntax.UnknownArgument, "Unknown argument", "%q is outside of any block; put it into one, for example locals { %s = … }", a.Name, a.Name)
 		}
 		blocks = append(blocks, body.Blocks...)
 	}

@@ -60,7 +60,7 @@ func Diagnose(title string, f finding.Finding) Diagnostic {
 		d.Severity = Error
 	}
 	if f.Level == finding.NeedsForce {
-		d.Text += " (-F takes it all the same)"
+		d.Text += " (-F overrides this)"
 	}
 	return d
 }

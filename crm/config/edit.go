@@ -169,7 +169,7 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 		}
 		return locate(s.putInside(at.doc, at.block, kind+" {\n}"), id, path, true)
 	}
-	return nil, place{}, "", fmt.Errorf("%q leads nowhere: write NAME, meta.NAME, params.NAME, utilization.NAME, attributes.NAME or op.OPERATION.NAME", path)
+	return nil, place{}, "", fmt.Errorf("%q is not a valid path: write NAME, meta.NAME, params.NAME, utilization.NAME, attributes.NAME or op.OPERATION.NAME", path)
 }
 
 func checkArgument(name string) error {
@@ -221,7 +221,7 @@ func (s *source) locateOp(at place, id, path string, create bool) (*source, plac
 	case len(fits) == 1:
 		return s, at.into(fits[0]), arg, nil
 	case len(fits) > 1:
-		return nil, place{}, "", fmt.Errorf("%q has %d %s operations: say which by its interval, op.%s.INTERVAL.%s", id, len(fits), parts[0], parts[0], arg)
+		return nil, place{}, "", fmt.Errorf("%q has %d %s operations: select one by its interval, op.%s.INTERVAL.%s", id, len(fits), parts[0], parts[0], arg)
 	case !create:
 		return s, at.into(nil), arg, nil
 	case interval != "":

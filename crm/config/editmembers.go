@@ -33,9 +33,9 @@ func AddMember(set Set, group, member, where, beside string) (Set, error) {
 	case from == group && where == "":
 		return set, fmt.Errorf("%q is in %q already", member, group)
 	case member == beside:
-		return set, fmt.Errorf("%q can not stand beside itself", member)
+		return set, fmt.Errorf("%q cannot be placed before or after itself", member)
 	case from != "" && from != group && countResources(at.outer[len(at.outer)-1]) == 1:
-		return set, fmt.Errorf("%q is all there is in %q: dissolve that first, with 'ungroup %s'", member, from, from)
+		return set, fmt.Errorf("%q is the only member of %q: dissolve that group first, with 'ungroup %s'", member, from, from)
 	}
 	start, end := wholeLines(at.doc.text, at.block.Range())
 	text := string(at.doc.text[start:end])
@@ -104,10 +104,10 @@ func Ungroup(set Set, group string) (Set, []string, error) {
 		return set, nil, err
 	}
 	if w := wrapperOf(at.block); w != nil {
-		return set, nil, fmt.Errorf("%q is cloned as %q: delete that first", group, wrapperName(at.block, w))
+		return set, nil, fmt.Errorf("%q is cloned as %q: delete the clone first", group, wrapperName(at.block, w))
 	}
 	if at.block.Body.Attributes["for_each"] != nil || slices.ContainsFunc(innerOfType(at.block, "meta"), hasRule) {
-		return set, nil, fmt.Errorf("%q has a for_each or rules that its members can not have by themselves: 'edit' it", group)
+		return set, nil, fmt.Errorf("%q has a for_each or rules that cannot be transferred to its members: use 'edit' instead", group)
 	}
 	var texts, members []string
 	for _, b := range innerOfType(at.block, "resource") {
@@ -157,7 +157,7 @@ func inherit(set Set, group place, member string) (Set, error) {
 func (s *source) findGroup(id string) (place, error) {
 	at, err := s.find(id)
 	if err == nil && (at.block.Type != "group" || at.wrapper != nil) {
-		return at, fmt.Errorf("%q is no group", id)
+		return at, fmt.Errorf("%q is not a group", id)
 	}
 	return at, err
 }

@@ -145,7 +145,7 @@ func (s *source) dropIn(p place, gone map[string]bool) (Set, string, bool) {
 	if len(p.outer) == 0 && slices.Contains(rules, p.block.Type) {
 		for _, name := range vital {
 			if a := p.block.Body.Attributes[name]; a != nil && refers(literal(a.Expr), goneFor(name, gone)) {
-				return s.dropBlock(p, gone), title + " is deleted: it is about " + literal(a.Expr), true
+				return s.dropBlock(p, gone), title + " is deleted: it refers to " + literal(a.Expr), true
 			}
 		}
 	}

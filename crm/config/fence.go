@@ -19,13 +19,13 @@ func (d *decoder) fence(b instance) {
 	r := policy.Resource{ID: b.name, Kind: policy.Primitive, Class: static.FenceClass, Type: agent, Pos: posOf(b.head())}
 	d.ranges[b.name] = b.head()
 	if literal {
-		d.warnf(b.LabelRanges[0], syntax.AgentNotChecked, "Agent not checked", "the fence agent %q is taken as it stands: try the device before relying on it", agent)
+		d.warnf(b.LabelRanges[0], syntax.AgentNotChecked, "Agent not checked", "the fence agent %q is not validated: test the device before relying on it", agent)
 	} else if !validName(agent) {
-		d.errorf(b.LabelRanges[0], syntax.UnknownAgent, "Unknown agent", "%q is no name of a fence agent; write for example \"fence_ipmilan\"", agent)
+		d.errorf(b.LabelRanges[0], syntax.UnknownAgent, "Unknown agent", "%q is not the name of a fence agent; write for example \"fence_ipmilan\"", agent)
 		return
 	}
 	for _, inner := range b.blocks("clone", "promotable") {
-		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a fence device is not cloned: any node can use it as it is")
+		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a fence device cannot be cloned: every node can already use it")
 	}
 	targets := b.nodes("targets")
 	d.primitiveBody(b.block, &r)
@@ -53,7 +53,7 @@ func (d *decoder) twoWatchdogs() {
 func (d *decoder) hostList(b instance, r *policy.Resource, targets []string) {
 	a := b.Body.Attributes["targets"]
 	if _, ok := static.Value(r.Params, "pcmk_host_list"); ok {
-		d.errorf(a.NameRange, syntax.WrittenTwice, "Said twice", "targets and pcmk_host_list mean the same; keep targets")
+		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate setting", "targets and pcmk_host_list mean the same; keep targets")
 		return
 	}
 	pair := policy.Pair{ID: r.ID + "-params-pcmk_host_list", Name: "pcmk_host_list", Value: strings.Join(targets, " "), Pos: posOf(a.NameRange)}
@@ -94,7 +94,7 @@ func (d *decoder) fenceTopology(b instance) {
 	base.TargetValue = b.text("target-value")
 	by := count(b.Body.Attributes["target"] != nil, base.TargetPattern != "", base.TargetAttribute != "")
 	if by != 1 || (base.TargetAttribute == "") != (base.TargetValue == "") {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong target", "a fence_topology has exactly one of target, target-pattern, and target-attribute with target-value")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong target", "a fence_topology needs exactly one of target, target-pattern, and target-attribute with target-value")
 	}
 	seen := map[int]hcl.Range{}
 	for _, l := range b.blocks("level") {

@@ -50,7 +50,7 @@ func (d *decoder) file(b instance) {
 	if text := b.text("mode"); text != "" {
 		mode, err := strconv.ParseUint(text, 8, 12)
 		if f.Mode = uint32(mode); err != nil || mode == 0 || len(text) < 3 {
-			d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is no mode; write it as chmod takes it, such as \"0640\"", text)
+			d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is not a file mode; use octal notation, such as \"0640\"", text)
 		}
 	}
 	if f.Owner = b.text("owner"); !fileOwner().MatchString(f.Owner) {
@@ -76,9 +76,9 @@ func (d *decoder) filePath(b *block, path string) {
 		d.errorf(b.head(), syntax.WrongValue, "Wrong path", "%v", err)
 	case i >= 0:
 		first := d.out.Files[i]
-		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate file", "%s is a file already, at %s:%d", first.Path, first.Pos.File, first.Pos.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate file", "the file %s is already defined at %s:%d", first.Path, first.Pos.File, first.Pos.Line)
 	case len(d.out.Files) == nodefile.MaxFiles:
-		d.errorf(b.head(), syntax.TooLarge, "Too many files", "at most %d files are possible; 'crm roll' carries archives", nodefile.MaxFiles)
+		d.errorf(b.head(), syntax.TooLarge, "Too many files", "at most %d files are allowed; use 'crm roll' to distribute archives", nodefile.MaxFiles)
 	}
 }
 
@@ -105,10 +105,10 @@ func (d *decoder) fileContent(b *block, f *File) {
 		total += len(o.Content)
 	}
 	if len(f.Content) > nodefile.MaxSize || total > nodefile.MaxTotal && total-len(f.Content) <= nodefile.MaxTotal {
-		d.errorf(b.head(), syntax.TooLarge, "File too large", "a file has at most %s, and all together %s; use 'crm cp' for larger ones", bytesize.Text(nodefile.MaxSize), bytesize.Text(nodefile.MaxTotal))
+		d.errorf(b.head(), syntax.TooLarge, "File too large", "the size limit is %s per file and %s in total; use 'crm cp' for larger files", bytesize.Text(nodefile.MaxSize), bytesize.Text(nodefile.MaxTotal))
 	}
 	if first, _, _ := bytes.Cut(text, []byte("\n")); bytes.HasSuffix(first, []byte("\r")) || bytes.HasPrefix(first, []byte("\ufeff")) {
-		d.warnf(source.Expr.Range(), syntax.WrongValue, "Saved on Windows", "this file has CRLF line ends or a byte order mark, and the nodes get it so; most programs need it converted, as by dos2unix")
+		d.warnf(source.Expr.Range(), syntax.WrongValue, "Saved on Windows", "this file has CRLF line endings or a byte order mark, and is copied to the nodes unchanged; most programs need it converted, e.g. with dos2unix")
 	}
 	if bytes.Contains(f.Content, []byte("PRIVATE KEY-----")) {
 		f.Masked = true
@@ -131,7 +131,7 @@ func (d *decoder) checkFiles() {
 					report = d.errorf
 				}
 				if name := d.singleUserOf(strings.Trim(unit, `"'`)); name != "" {
-					report(d.lineRange(f.Pos), lint.MayRunTwice, "Runs twice", "then runs on every node of this file, and would start a second copy of %s: use try-restart or try-reload-or-restart", name)
+					report(d.lineRange(f.Pos), lint.MayRunTwice, "Runs twice", "the \"then\" command runs on every node that gets this file, and would start a second copy of %s: use try-restart or try-reload-or-restart", name)
 				}
 			}
 		}
@@ -170,7 +170,7 @@ func (d *decoder) secretBlock(b instance) {
 func (d *decoder) fleet(b instance) {
 	c := &d.out.Cluster
 	if first := c.FleetPos; first.File != "" {
-		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "there is one fleet block; the first is at %s:%d", first.File, first.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one fleet block is allowed; the first is at %s:%d", first.File, first.Line)
 		return
 	}
 	c.FleetPos, c.Fleet.Off = posOf(b.head()), b.word("run", "root", "off") == "off"
@@ -195,7 +195,7 @@ func (d *decoder) allowed(p hcl.KeyValuePair, ctx *hcl.EvalContext) {
 			continue
 		}
 		if strings.TrimSpace(pattern.text) == "" {
-			d.errorf(e.Range(), syntax.WrongValue, "Wrong value", "a pattern begins with a program, as in \"journalctl *\"")
+			d.errorf(e.Range(), syntax.WrongValue, "Wrong value", "a pattern must begin with a program, as in \"journalctl *\"")
 		}
 		if f.Allow == nil {
 			f.Allow = map[string][]string{}

@@ -28,7 +28,7 @@ import (
 func (d *decoder) attachedTemplate(f *File, source hcl.Expression, ctx *hcl.EvalContext) {
 	at := source.Range()
 	if !utf8.Valid(f.Content) || len(f.Content) > maxHeredoc {
-		d.errorf(at, syntax.WrongValue, "Wrong template", "a template is text in UTF-8 of at most %d KiB, and this file is not", maxHeredoc>>10)
+		d.errorf(at, syntax.WrongValue, "Wrong template", "a template must be UTF-8 text of at most %d KiB", maxHeredoc>>10)
 		return
 	}
 	text := []byte(heredoc(string(f.Content)))
@@ -117,7 +117,7 @@ func withValues(f *File, e hclsyntax.Expression, text []byte, ctx *hcl.EvalConte
 		literal := string(hclwrite.TokensForValue(v).Bytes())
 		switch f.Masked = f.Masked || marks.Has(sensitiveMark); {
 		case marks.Has(secretMark) && (v.Type() != cty.String || !isSecretRef(v.AsString())):
-			return nil, fmt.Errorf("%s has a secret inside: write secret(\"NAME\") into the template itself", traversalText(use))
+			return nil, fmt.Errorf("%s contains a secret: write secret(\"NAME\") into the template itself", traversalText(use))
 		case marks.Has(secretMark):
 			literal = valueText(v.AsString())
 		case v.Type().IsSetType():
@@ -165,7 +165,7 @@ func compute(e hcl.Expression, node, nodes cty.Value, secret func(name string) (
 	if text, err := convert.Convert(v, cty.String); err == nil && !text.IsNull() {
 		return text, nil
 	}
-	return v, errors.New("the content of a file is text; join a list with join(\"\\n\", […])")
+	return v, errors.New("the content of a file must be text; join a list with join(\"\\n\", […])")
 }
 
 // RenderFile is the content of a file on one node. secrets has the values of those that the file names.
@@ -182,7 +182,7 @@ func RenderFile(f nodefile.Spec, facts nodefile.Facts, secrets map[string]string
 		return nil, err
 	}
 	if len(v.AsString()) > nodefile.MaxSize {
-		return nil, fmt.Errorf("the template gives %d bytes; a file has at most %d", len(v.AsString()), nodefile.MaxSize)
+		return nil, fmt.Errorf("the template produces %d bytes; the limit for a file is %d", len(v.AsString()), nodefile.MaxSize)
 	}
 	return []byte(v.AsString()), nil
 }

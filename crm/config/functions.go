@@ -50,7 +50,7 @@ var secretFunc = function.New(&function.Spec{
 	Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
 		name := args[0].AsString()
 		if !validName(name) {
-			return cty.NilVal, function.NewArgErrorf(0, "that is no name of a secret: give the name of its file, of letters, digits, _ - and ., and not its value")
+			return cty.NilVal, function.NewArgErrorf(0, "invalid secret name: specify the name of the secret's file (letters, digits, _ - and .), not its value")
 		}
 		return cty.StringVal(secretref.Ref(name)).Mark(secretMark), nil
 	},

@@ -28,10 +28,10 @@ func (d *decoder) group(b *block, suffix string) (policy.Resource, bool) {
 	}
 	d.addressVirtualServers(r.Children)
 	if len(b.blocks("resource")) == 0 {
-		d.errorf(b.head(), syntax.MissingArgument, "Empty group", "a group has at least one resource")
+		d.errorf(b.head(), syntax.MissingArgument, "Empty group", "a group needs at least one resource")
 	}
 	for _, g := range b.blocks("group") {
-		d.errorf(g.head(), syntax.WrongBlock, "Group inside a group", "a group holds resources only; let this one follow with \"with\" and \"after\"")
+		d.errorf(g.head(), syntax.WrongBlock, "Group inside a group", "a group can contain only resources; link the two groups with \"with\" and \"after\" instead")
 	}
 	b.wanted = append(b.wanted, "clone", "promotable")
 	b.done()
@@ -41,7 +41,7 @@ func (d *decoder) group(b *block, suffix string) (policy.Resource, bool) {
 // innerOnly refuses what only a resource of its own can have.
 func (d *decoder) innerOnly(b *block) {
 	for _, inner := range innerOfType(b.Block, "clone", "promotable") {
-		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a member of a group is not cloned by itself; put %s {} into the group", inner.Type)
+		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a member of a group cannot be cloned individually; put %s {} into the group", inner.Type)
 	}
 	if a := b.Body.Attributes["for_each"]; a != nil {
 		d.errorf(a.NameRange, syntax.WrongExpression, "Wrong for_each", "for_each belongs to the outermost block")
@@ -57,7 +57,7 @@ func (d *decoder) wrapped(b *block, r policy.Resource, suffix string) policy.Res
 		return r
 	}
 	for _, extra := range all[1:] {
-		d.errorf(extra.head(), syntax.WrittenTwice, "Duplicate block", "a %s is cloned once; the first is in line %d", b.Type, all[0].TypeRange.Start.Line)
+		d.errorf(extra.head(), syntax.WrittenTwice, "Duplicate block", "a %s can be cloned only once; the first clone block is in line %d", b.Type, all[0].TypeRange.Start.Line)
 	}
 	c := all[0]
 	c.labels()
@@ -115,7 +115,7 @@ func (d *decoder) cloneBlock(b *block) (policy.Resource, bool) {
 		}
 	}
 	if n := len(b.blocks("resource", "group")); n != 1 {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong clone", "a clone has one resource or one group inside; this one has %d", n)
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong clone", "a clone must contain exactly one resource or group; this one has %d", n)
 	}
 	r.Params = d.nvsets(b, "params", r.ID+"-params", setParams.of(r.ID))
 	r.Meta = d.cloneMeta(b, r.ID)
@@ -131,7 +131,7 @@ func (d *decoder) checkPromotable(b *block, clone policy.Resource) {
 	}
 	for _, p := range static.Primitives(clone.Children[0]) {
 		if class, typ := d.classOf(p); class != "" && !policy.Promotable(class, typ) && !slices.Contains(d.literalAgents, p.ID) {
-			d.errorf(b.head(), syntax.WrongBlock, "Not promotable", "%q is of class %s, and only ocf agents and the built-in agent postgres know the promoted role", p.ID, class)
+			d.errorf(b.head(), syntax.WrongBlock, "Not promotable", "%q is of class %s, and only ocf agents and the built-in agent postgres support the promoted role", p.ID, class)
 		}
 	}
 }

@@ -66,10 +66,10 @@ func (d *decoder) jobCommand(b *block, j *jobstate.Spec) {
 	case line != "" && (len(words) == 0 || words[0] == ""):
 		wrong(name, "%s names no program", name)
 	case j.Shell == "" && meantForShell(words, line) != "":
-		wrong(name, "no shell reads the command, so %.20s would be an argument: add shell = \"/bin/sh\", or put it into single quotes", meantForShell(words, line))
+		wrong(name, "the command is not run by a shell, so %.20s would be an argument: add shell = \"/bin/sh\", or put it into single quotes", meantForShell(words, line))
 	}
 	if j.Directory != "" && !strings.HasPrefix(j.Directory, "/") {
-		wrong("directory", "directory begins with a slash")
+		wrong("directory", "directory must be an absolute path")
 	}
 	if strings.ContainsAny(j.User, " \t\n") {
 		wrong("user", "%q is neither USER nor USER:GROUP", j.User)
@@ -192,7 +192,7 @@ func (d *decoder) checkJobs() {
 	visit = func(path []string) {
 		name := path[len(path)-1]
 		if first := slices.Index(path, name); first < len(path)-1 {
-			d.errorf(d.ranges[name], syntax.WrongReference, "Jobs in a circle", "%.100s: take one of these out of after", strings.Join(path[first:], " after "))
+			d.errorf(d.ranges[name], syntax.WrongReference, "Job dependency cycle", "%.100s: remove one of these jobs from \"after\"", strings.Join(path[first:], " after "))
 			return
 		}
 		for _, earlier := range after[name] {

@@ -45,7 +45,7 @@ type depths struct {
 func checkLimits(text []byte, file string) (hcl.Range, string) {
 	if len(text) > maxDocument {
 		return hcl.Range{Filename: file, Start: hcl.InitialPos, End: hcl.InitialPos},
-			fmt.Sprintf("the document has %d bytes; at most %d are read: split it", len(text), maxDocument)
+			fmt.Sprintf("the document has %d bytes, and the limit is %d: split it", len(text), maxDocument)
 	}
 	tokens, _ := hclsyntax.LexConfig(text, file, hcl.InitialPos)
 	d := depths{stack: []frame{{}}}
@@ -96,7 +96,7 @@ func (d *depths) step(top *frame, t hclsyntax.TokenType) {
 func (d *depths) excess(top *frame) string {
 	switch {
 	case len(d.stack) > maxNesting:
-		return fmt.Sprintf("more than %d brackets, blocks or strings inside each other", maxNesting)
+		return fmt.Sprintf("more than %d nested brackets, blocks or strings", maxNesting)
 	case top.operators > maxOperators:
 		return fmt.Sprintf("more than %d operators in one expression: put parts of it into locals", maxOperators)
 	case top.commas > maxElements:
@@ -104,7 +104,7 @@ func (d *depths) excess(top *frame) string {
 	case d.templates > maxTemplates:
 		return fmt.Sprintf("more than %d ${…} in one block", maxTemplates)
 	case d.fors > maxFor:
-		return fmt.Sprintf("more than %d \"for\" inside each other: put the inner one into locals", maxFor)
+		return fmt.Sprintf("more than %d nested \"for\" expressions: put the inner one into locals", maxFor)
 	}
 	return ""
 }

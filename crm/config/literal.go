@@ -30,7 +30,7 @@ const literalPrefix = "literal:"
 
 // literalFunc marks a text as one that is taken as it stands.
 var literalFunc = function.New(&function.Spec{
-	Description: "A value or name that is kept as it stands, although it would be refused.",
+	Description: "A value or name that is kept unchanged, although validation would reject it.",
 	Params:      []function.Parameter{{Name: "text", Type: cty.String}},
 	Type:        function.StaticReturnType(cty.String),
 	Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
@@ -72,8 +72,8 @@ var runnable = []string{"ocf", "systemd", "lsb", "service", "holdfast", static.F
 // warnLiteralAgent says what comes of an agent that is taken as it stands.
 func (d *decoder) warnLiteralAgent(spec agents.Spec, rng hcl.Range) {
 	if !slices.Contains(runnable, spec.Class) {
-		d.warnf(rng, syntax.NotInThisVersion, "Agent not in this version", "nothing here can run an agent of class %q: every action of the resource will fail", spec.Class)
+		d.warnf(rng, syntax.NotInThisVersion, "Agent not in this version", "this version cannot run agents of class %q: every action of the resource will fail", spec.Class)
 		return
 	}
-	d.warnf(rng, syntax.AgentNotChecked, "Agent not checked", "the agent is taken as it stands: neither it nor its parameters are checked")
+	d.warnf(rng, syntax.AgentNotChecked, "Agent not checked", "the agent is accepted as written: neither it nor its parameters are checked")
 }

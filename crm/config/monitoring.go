@@ -28,7 +28,7 @@ func (d *decoder) monitoring(b *block) {
 		*a.value = b.integer(a.name, 0, 1, a.most)
 	}
 	if c.MetricsPort != 0 && c.MetricsPort == c.HealthPort {
-		d.errorf(b.Body.Attributes["metrics-port"].Expr.Range(), syntax.WrongValue, "Wrong port", "metrics-port = %d is the health-port too: give each its own", c.MetricsPort)
+		d.errorf(b.Body.Attributes["metrics-port"].Expr.Range(), syntax.WrongValue, "Wrong port", "metrics-port = %d is the same as health-port: use different ports", c.MetricsPort)
 	}
 }
 

@@ -64,7 +64,7 @@ func (d *decoder) declare(name, kind, means string, rng hcl.Range) bool {
 		return false
 	}
 	if len(d.names.entries) >= maxObjects {
-		d.errorf(rng, syntax.TooLarge, "Too many objects", "a configuration has at most %d names", maxObjects)
+		d.errorf(rng, syntax.TooLarge, "Too many objects", "a configuration can have at most %d names", maxObjects)
 		return false
 	}
 	d.names.entries[name] = entry{name: name, kind: kind, means: means, rng: rng}
@@ -143,7 +143,7 @@ func (d *decoder) resolve(e hcl.Expression, ctx *hcl.EvalContext, kinds []string
 // literalTarget is the very object of a name, inside a clone or not, or none.
 func (d *decoder) literalTarget(ref scalar, what string) target {
 	if _, ok := d.names.entries[ref.text]; !ok && !d.partial {
-		d.warnf(ref.rng, syntax.UnknownName, "Unknown "+what, "there is no %s named %q; what refers to it has no effect as long as that is so", what, ref.text)
+		d.warnf(ref.rng, syntax.UnknownName, "Unknown "+what, "there is no %s named %q; references to it have no effect until it is defined", what, ref.text)
 	}
 	return target{entry: entry{name: ref.text, kind: "literal", means: ref.text}, text: ref.text, rng: ref.rng, literal: true}
 }
@@ -160,7 +160,7 @@ func (d *decoder) fitting(t target, kinds []string, what string) (target, bool) 
 // unknownName reports a name that nothing has, with the nearest that fits.
 func (d *decoder) unknownName(rng hcl.Range, name string, kinds []string, what string) {
 	if many := d.names.repeats[name]; len(many) > 0 {
-		d.errorf(rng, syntax.WrongReference, "Several objects", "%q has for_each and makes %s; name the one that is meant", name, listed(many))
+		d.errorf(rng, syntax.WrongReference, "Several objects", "%q has for_each and generates %s; specify one of them", name, listed(many))
 		return
 	}
 	if d.partial {
@@ -182,7 +182,7 @@ func (d *decoder) reference(e hcl.Expression, ctx *hcl.EvalContext) (scalar, boo
 		return scalar{text: traversalText(t), rng: rng}, true
 	}
 	if bin, ok := e.(*hclsyntax.BinaryOpExpr); ok {
-		d.errorf(bin.Range(), syntax.WrongName, "Wrong name", "a name that is no plain word stands in quotes")
+		d.errorf(bin.Range(), syntax.WrongName, "Wrong name", "a name with special characters must be in quotes")
 		return scalar{}, false
 	}
 	s, ok := d.scalar(e, ctx)
@@ -222,7 +222,7 @@ func (d *decoder) checkNode(ref scalar) bool {
 		return true
 	}
 	if ref.literal || d.opt.Former != nil && d.opt.Former(d.reading, name) {
-		d.warnf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q; a rule for that node has no effect, and one for all others holds on every node", name)
+		d.warnf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q; a rule for that node has no effect, and a rule for all other nodes applies to every node", name)
 		return true
 	}
 	d.errorf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q.%s", name, orKnown(name, mapkeys.Sorted(d.names.nodes)))

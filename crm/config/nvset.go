@@ -29,9 +29,9 @@ var (
 
 	setOptions          = setKind{what: "cluster option", known: optionKinds, scope: inOptions}
 	setResourceDefaults = setKind{what: "meta-attribute", known: metaKinds, scope: inResourceDefaults}
-	setOpDefaults       = setKind{what: "attribute of operations", known: opKinds, scope: inOpDefaults}
+	setOpDefaults       = setKind{what: "operation attribute", known: opKinds, scope: inOpDefaults}
 	setOpParams         = setKind{what: "parameter", secrets: true, scope: inOpSet}
-	setOpMeta           = setKind{what: "attribute of operations", known: opKinds, scope: inOpSet}
+	setOpMeta           = setKind{what: "operation attribute", known: opKinds, scope: inOpSet}
 )
 
 // of is the kind for the sets of one object, whose secrets it masks.
@@ -149,7 +149,7 @@ func (d *decoder) nvpair(b *block, setID string, kind setKind) policy.Pair {
 func (d *decoder) checkPair(s scalar, name string, kind setKind) {
 	switch {
 	case s.masked && !kind.secrets:
-		d.errorf(s.rng, syntax.SecretInTheOpen, "Secret in the open", "only parameters may be secret; a %s is shown in plans and in the history", kind.what)
+		d.errorf(s.rng, syntax.SecretInTheOpen, "Exposed secret", "only parameters may be secret; this %s is shown in plans and in the history", kind.what)
 		return
 	case s.masked:
 		d.masked[maskKey(kind.owner, "params."+name)] = true

@@ -33,15 +33,15 @@ func (d *decoder) operations(b *block, owner string) policy.Operations {
 		k := key{op.Name, interval}
 		if first, ok := seen[k]; ok {
 			if o.Body.Attributes["id"] != nil { // an explicit id is deliberate
-				d.warnf(o.head(), syntax.WrittenTwice, "Duplicate operation", "%q with this interval is already there in line %d; one of the two is ignored", op.Name, first.Start.Line)
+				d.warnf(o.head(), syntax.WrittenTwice, "Duplicate operation", "%q with this interval is already defined in line %d; one of the two is ignored", op.Name, first.Start.Line)
 				out.List = append(out.List, op)
 				continue
 			}
 			hint := "give them different intervals, for example 10s and 11s"
 			if interval == 0 {
-				hint = "join them into one"
+				hint = "merge the two blocks"
 			}
-			d.errorf(o.head(), syntax.WrittenTwice, "Duplicate operation", "%q with this interval is already there in line %d; %s", op.Name, first.Start.Line, hint)
+			d.errorf(o.head(), syntax.WrittenTwice, "Duplicate operation", "%q with this interval is already defined in line %d; %s", op.Name, first.Start.Line, hint)
 			continue
 		}
 		seen[k] = o.head()
@@ -96,7 +96,7 @@ func (d *decoder) checkInterval(b *block, op policy.Op, every scalar) {
 	case op.Name == "monitor" && op.Interval == "" && op.IDRef == "" && b.Body.Attributes["interval"] == nil:
 		d.errorf(b.head(), syntax.MissingArgument, "Missing interval", "a monitor needs an interval, for example interval = \"10s\"")
 	case op.Name != "monitor" && interval > 0:
-		d.unfit(every, b.Body.Attributes["interval"].NameRange, syntax.WrongValue, "Wrong interval", "only a monitor repeats; a %s runs when it is due", op.Name)
+		d.unfit(every, b.Body.Attributes["interval"].NameRange, syntax.WrongValue, "Wrong interval", "only a monitor can have an interval; a %s runs when needed", op.Name)
 	}
 }
 
@@ -147,7 +147,7 @@ func (d *decoder) opAttributes(b *block, op policy.Op) []policy.Pair {
 func (d *decoder) checkOnFail(s scalar, op policy.Op) {
 	switch {
 	case op.Name == "stop" && slices.Contains([]string{"standby", "demote", "stop", "restart"}, s.text):
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "a stop that failed leaves the resource in doubt: on-fail is fence, block or ignore, not %s", s.text)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "a failed stop leaves the resource in an unknown state: on-fail must be fence, block or ignore, not %s", s.text)
 	case s.text == "demote" && op.Name != "promote" && op.Name != "monitor":
 		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "on-fail = \"demote\" is for promote and for the monitor of the promoted role")
 	}

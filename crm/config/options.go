@@ -117,7 +117,7 @@ func (d *decoder) checkKind(s scalar, name string, kind valueKind) {
 		d.checkScore(s, name)
 	case "integer":
 		if _, err := strconv.ParseInt(s.text, 10, 64); err != nil {
-			d.unfit(s, s.rng, syntax.WrongValue, "Wrong number", "%s = %q is no whole number", name, s.text)
+			d.unfit(s, s.rng, syntax.WrongValue, "Wrong number", "%s = %q is not a whole number", name, s.text)
 		}
 	case "duration":
 		d.checkDuration(s, name, true)
@@ -144,7 +144,7 @@ func (k valueKind) has(word string) bool {
 // notOneOf reports a word that is none of those allowed.
 func (d *decoder) notOneOf(s scalar, name string, words []string) {
 	if len(words) == 1 {
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: only %q can stand here", name, s.text, words[0])
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: only %q is allowed here", name, s.text, words[0])
 		return
 	}
 	d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: it must be one of %s.%s", name, s.text, listed(words), didYouMean(s.text, words))

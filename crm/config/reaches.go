@@ -22,7 +22,7 @@ func (d *decoder) withReaches(b *block, id string, meta []policy.NVSet) []policy
 	var words []string
 	for _, e := range d.elements(a.Expr, b.ctx) {
 		if s, ok := d.scalar(e, b.ctx); ok && s.masked {
-			d.errorf(s.rng, syntax.SecretInTheOpen, "Secret in the open", "%q is no place for a secret: it is shown in plans and in the status", reach.Meta)
+			d.errorf(s.rng, syntax.SecretInTheOpen, "Exposed secret", "%q cannot contain a secret: it is shown in plans and in the status", reach.Meta)
 		} else if ok {
 			words = append(words, s.text)
 		}

@@ -136,7 +136,7 @@ func (r *report) finish() Diagnostics {
 		r.found = append(r.found, Diagnose("More warnings", finding.New(syntax.MoreFindings, finding.Warn, "%d more were found and are not shown", n)))
 	}
 	if n := r.moreErrors; n > 0 {
-		r.found = append(r.found, Diagnose("Too many problems", finding.New(syntax.MoreFindings, finding.Refuse, "%d more were found; mend these first", n)))
+		r.found = append(r.found, Diagnose("Too many problems", finding.New(syntax.MoreFindings, finding.Refuse, "%d more were found; fix these first", n)))
 	}
 	return r.found
 }

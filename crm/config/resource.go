@@ -212,14 +212,14 @@ func (d *decoder) template(b instance) {
 	r := policy.Resource{ID: b.name, Kind: policy.Template, Pos: posOf(b.head())}
 	d.ranges[b.name] = b.head()
 	if strings.HasPrefix(b.label(0), "@") {
-		d.errorf(b.LabelRanges[0], syntax.WrongBlock, "Wrong template", "a template is made from an agent, not from another template")
+		d.errorf(b.LabelRanges[0], syntax.WrongBlock, "Wrong template", "a template must be based on an agent, not on another template")
 		return
 	}
 	if !d.agentOf(b.block, &r) {
 		return
 	}
 	for _, inner := range b.blocks("clone", "promotable") {
-		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a template is not cloned; the resources made from it can be")
+		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a template cannot be cloned; clone the resources that use it")
 	}
 	d.primitiveBody(b.block, &r)
 	d.checkAgent(b.block, &r)

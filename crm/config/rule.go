@@ -35,7 +35,7 @@ func (d *decoder) rules(b *block, owner string, scope ruleScope) []policy.Rule {
 	for i, r := range b.blocks("rule") {
 		r.labels()
 		if i > 0 && !scope.location {
-			d.errorf(r.head(), syntax.WrittenTwice, "Duplicate block", "only the first rule of a set counts; join them with && or ||")
+			d.errorf(r.head(), syntax.WrittenTwice, "Duplicate block", "only the first rule of a set is used; join the rules with && or ||")
 		}
 		if rule, ok := d.rule(r, numbered(owner+"-rule", i), scope); ok {
 			out = append(out, rule)
@@ -87,7 +87,7 @@ func (d *decoder) ruleScore(b *block, rule *policy.Rule, scope ruleScope) {
 		}
 		for _, x := range []*hclsyntax.Attribute{a, b.Body.Attributes["role"]} {
 			if x != nil {
-				d.errorf(x.NameRange, syntax.UnknownArgument, "Unknown argument", "only the rule of a location has a %s; the score of a set stands beside the rule", x.Name)
+				d.errorf(x.NameRange, syntax.UnknownArgument, "Unknown argument", "only the rule of a location can have a %s; put the score of a set outside the rule block", x.Name)
 			}
 		}
 	case a == nil:

@@ -140,7 +140,7 @@ func (d *decoder) notSelf(t target, name, self string) bool {
 // noAction refuses pg.promote where only a role makes sense.
 func (d *decoder) noAction(t target) bool {
 	if t.action != "" {
-		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "a role fits here, not the action %q; write %s.Promoted, for example", t.action, t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "expected a role, not the action %q; write %s.Promoted, for example", t.action, t.text)
 		return false
 	}
 	return true
@@ -149,7 +149,7 @@ func (d *decoder) noAction(t target) bool {
 // noRole refuses pg.Promoted where only an action makes sense.
 func (d *decoder) noRole(t target) bool {
 	if t.role != "" {
-		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "an action fits here, not the role %q; write %s.promote, for example", t.role, t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "expected an action, not the role %q; write %s.promote, for example", t.role, t.text)
 		return false
 	}
 	return true

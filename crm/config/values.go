@@ -109,7 +109,7 @@ func (d *decoder) unknownRoot(t hcl.Traversal, ctx *hcl.EvalContext) bool {
 		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q can be used in the \"when\" of a rule only", traversalText(t))
 	default:
 		text := traversalText(t)
-		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q is no value here; text stands in quotes: %q.%s", text, text, didYouMean(text, []string{static.Infinity}))
+		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q is not a value here; put text in quotes: %q.%s", text, text, didYouMean(text, []string{static.Infinity}))
 	}
 	return true
 }

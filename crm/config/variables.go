@@ -60,7 +60,7 @@ func (d *decoder) workOut(name string, locals map[string]*declared, values map[s
 		return
 	}
 	if l.state == 1 || depth > 1000 {
-		d.errorf(l.rng, syntax.WrongExpression, "Circle of locals", "local.%s needs its own value to be computed", name)
+		d.errorf(l.rng, syntax.WrongExpression, "Cycle in locals", "local.%s needs its own value to be computed", name)
 		values[name] = cty.DynamicVal
 		return
 	}
@@ -109,7 +109,7 @@ func (d *decoder) readVariables(blocks []*hclsyntax.Block) {
 		}
 		name := b.label(0)
 		if !hclsyntax.ValidIdentifier(name) {
-			d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "%q is no name for a variable; use letters, digits, _ and -", name)
+			d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "%q is not a valid variable name; use letters, digits, _ and -", name)
 			continue
 		}
 		if first, ok := at[name]; ok {
@@ -155,7 +155,7 @@ func (d *decoder) variable(b *block, name string) cty.Value {
 	if ok && typ != cty.DynamicPseudoType {
 		v, err := convert.Convert(value, typ)
 		if err != nil {
-			d.errorf(b.head(), syntax.WrongValue, "Wrong type", "the value of %q is no %s: %s", name, typ.FriendlyName(), err)
+			d.errorf(b.head(), syntax.WrongValue, "Wrong type", "the value of %q is not of type %s: %s", name, typ.FriendlyName(), err)
 			ok = false
 		}
 		value = v
@@ -270,19 +270,19 @@ func unfitForEach(v cty.Value, marks cty.ValueMarks) string {
 	t := v.Type()
 	switch {
 	case len(marks) > 0:
-		return "a secret cannot say how many objects there are"
+		return "for_each cannot use a secret"
 	case v.IsNull():
 		return "for_each needs a map or a set, not null"
 	case !v.IsKnown():
 		return ""
 	case t.IsMapType() || t.IsObjectType() || (t.IsSetType() && t.ElementType() == cty.String):
 	case t.IsTupleType() || t.IsListType():
-		return "a list has no keys to make names of; write toset([...]), or a map { key = value }"
+		return "a list has no keys to derive names from; write toset([...]), or a map { key = value }"
 	default:
-		return fmt.Sprintf("for_each needs a map or a set of texts, not %s", t.FriendlyName())
+		return fmt.Sprintf("for_each needs a map or a set of strings, not %s", t.FriendlyName())
 	}
 	if n := v.LengthInt(); n > maxInstances {
-		return fmt.Sprintf("%d objects from one block; at most %d are made", n, maxInstances)
+		return fmt.Sprintf("this block generates %d objects; the limit is %d", n, maxInstances)
 	}
 	return ""
 }

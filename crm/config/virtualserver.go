@@ -21,13 +21,13 @@ import (
 // the flat parameters that its agent takes. The agent judges their values.
 func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
 	if d.cloned || b.Type == "template" {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong block", "a virtual server has one director and its own servers, so it is neither cloned nor a template")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong block", "a virtual server has one director and its own servers, so it cannot be cloned or be a template")
 	}
 	var pairs []policy.Pair
 	add := func(name, value string, at hcl.Range) {
 		if b.Body.Attributes[name] != nil && !slices.Contains(b.asked, name) {
 			b.attr(name)
-			d.errorf(b.rangeOf(name), syntax.WrittenTwice, "Duplicate argument", "%s is what the blocks of this resource become; write the blocks or this argument", name)
+			d.errorf(b.rangeOf(name), syntax.WrittenTwice, "Duplicate argument", "%s is generated from the blocks of this resource; write either the blocks or this argument", name)
 		}
 		pairs = append(pairs, policy.Pair{ID: setID + "-" + name, Name: name, Value: value, Pos: posOf(at)})
 	}
@@ -71,7 +71,7 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 		case len(addresses) == 0:
 			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
 		default:
-			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
+			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `the group has the addresses %s; specify the one to balance with address = "…"`, listed(addresses))
 		}
 	}
 }
@@ -92,16 +92,16 @@ func (d *decoder) servers(blocks []*block) string {
 		s.done()
 		switch line, twice := names[name]; {
 		case !validNode(name):
-			d.errorf(s.LabelRanges[0], syntax.WrongName, "Wrong name", "%q can not name a server; use letters, digits, dots, dashes and underscores", name)
+			d.errorf(s.LabelRanges[0], syntax.WrongName, "Wrong name", "%q is not a valid server name; use letters, digits, dots, dashes and underscores", name)
 		case twice:
-			d.errorf(s.head(), syntax.WrittenTwice, "Duplicate server", "the server %q is already there in line %d", name, line)
+			d.errorf(s.head(), syntax.WrittenTwice, "Duplicate server", "the server %q is already defined in line %d", name, line)
 		case address == "":
 		case !static.IP(address).IsValid():
 			d.errorf(s.rangeOf("address"), syntax.WrongValue, "Wrong address", "address = %q: write IP or IP:PORT with a port from 1 to 65535, and IPv6 in brackets", address)
 		case !static.IP(address).IsGlobalUnicast():
 			d.errorf(s.rangeOf("address"), syntax.WrongValue, "Wrong address", "address = %q cannot be routed; give an address that is not loopback, link-local or multicast", address)
 		case addresses[address] != "":
-			d.errorf(s.rangeOf("address"), syntax.WrittenTwice, "Duplicate server", "%s is the address of %q already; a larger share is a weight", address, addresses[address])
+			d.errorf(s.rangeOf("address"), syntax.WrittenTwice, "Duplicate server", "%s is already the address of %q; to give a server more traffic, raise its weight", address, addresses[address])
 		default:
 			words = append(words, serverWord(name, address, weight))
 		}
@@ -111,7 +111,7 @@ func (d *decoder) servers(blocks []*block) string {
 		}
 	}
 	if unweighted != nil && heaviest >= farHeavier && !d.opt.NoLints {
-		d.warnf(unweighted.head(), syntax.DoubtfulValue, "No weight", "%q has the default weight 1 beside a weight of %d, and gets few connections; give it a weight", unweighted.label(0), heaviest)
+		d.warnf(unweighted.head(), syntax.DoubtfulValue, "No weight", "%q has the default weight 1 while another server has %d, so it gets few connections; give it a weight", unweighted.label(0), heaviest)
 	}
 	return strings.Join(words, " ")
 }
@@ -139,7 +139,7 @@ func (d *decoder) serverChecks(blocks []*block) string {
 			checks = append(checks, c)
 			if c.Host != "" && c.Kind != check.Exec && !d.opt.NoLints {
 				d.warnf(inner.rangeOf("address"), syntax.DoubtfulValue, "One address for all servers",
-					"this check asks %s in place of each server, so its answers say nothing about that server; leave address out, and write port if the check needs another", c.Host)
+					"this check tests %s instead of each server, so it cannot detect a failed server; omit address, and set port if the check needs a different one", c.Host)
 			}
 		}
 		inner.done()

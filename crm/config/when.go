@@ -93,7 +93,7 @@ func (w *whenReader) condition(e hcl.Expression) (policy.Condition, bool) {
 		return w.call(x)
 	}
 	return policy.Condition{}, w.errorf(e.Range(), syntax.WrongCondition, "Unknown condition",
-		"a condition compares, as in node.attr.rack == \"r1\", or asks defined(), rsc(), op() or one of the date functions")
+		"a condition must be a comparison, as in node.attr.rack == \"r1\", or a call of defined(), rsc(), op() or a date function")
 }
 
 // chain reads a && b && c.
@@ -132,7 +132,7 @@ func (w *whenReader) not(x *hclsyntax.UnaryOpExpr) (policy.Condition, bool) {
 		return c, ok
 	}
 	return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong negation",
-		"\"!\" stands before defined() only; turn the comparison round instead, and say what an undefined attribute means: not (x < 5) is not x >= 5 when x is undefined")
+		"\"!\" is allowed only before defined(); invert the comparison, and handle undefined attributes: not (x < 5) differs from x >= 5 when x is undefined")
 }
 
 // subject reads the left side of a comparison.
@@ -199,7 +199,7 @@ func (w *whenReader) reference(e hcl.Expression, test *policy.AttributeTest) boo
 			test.Value = strings.TrimPrefix(traversalText(t), root+".")
 			return true
 		case "node", "cluster", "site", "agent":
-			return w.errorf(e.Range(), syntax.WrongCondition, "Wrong comparison", "an attribute is compared with a value, not with another attribute")
+			return w.errorf(e.Range(), syntax.WrongCondition, "Wrong comparison", "an attribute must be compared with a value, not with another attribute")
 		}
 	}
 	s, ok := w.value(e)
@@ -224,9 +224,9 @@ func (w *whenReader) value(e hcl.Expression) (scalar, bool) {
 	case !ok:
 		return s, false
 	case s.masked:
-		return s, w.errorf(e.Range(), syntax.SecretInTheOpen, "Secret in the open", "a condition is no place for a secret")
+		return s, w.errorf(e.Range(), syntax.SecretInTheOpen, "Exposed secret", "a condition cannot contain a secret")
 	case s.null:
-		return s, w.errorf(e.Range(), syntax.WrongValue, "Wrong value", "nothing compares with null; ask !defined(…)")
+		return s, w.errorf(e.Range(), syntax.WrongValue, "Wrong value", "cannot compare with null; use !defined(…)")
 	}
 	return s, true
 }

@@ -45,7 +45,7 @@ func (w *whenReader) defined(x *hclsyntax.FunctionCallExpr) (policy.Condition, b
 // rsc reads rsc({ class = "ocf", provider = "heartbeat", type = "pgsql" }).
 func (w *whenReader) rsc(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) {
 	if !w.scope.agent {
-		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong condition", "rsc() can be asked in defaults and resources, not in %s", w.scope.name)
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong condition", "rsc() can be used in defaults and resources, not in %s", w.scope.name)
 	}
 	fields, ok := w.fields(x, "class", "provider", "type")
 	test := &policy.ResourceTest{ID: w.nextID()}
@@ -65,7 +65,7 @@ func (w *whenReader) rsc(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool)
 // op reads op({ name = "monitor", interval = "10s" }).
 func (w *whenReader) op(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) {
 	if !w.scope.op {
-		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong condition", "op() can be asked in defaults \"op\" and in operations, not in %s", w.scope.name)
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong condition", "op() can be used in defaults \"op\" and in operations, not in %s", w.scope.name)
 	}
 	fields, ok := w.fields(x, "name", "interval")
 	test := &policy.OpTest{ID: w.nextID()}
@@ -190,7 +190,7 @@ var momentForm = sync.OnceValue(func() *regexp.Regexp {
 func (w *whenReader) moment(e hcl.Expression) (string, bool) {
 	s, ok := w.value(e)
 	if ok && !momentForm().MatchString(s.text) {
-		ok = w.errorf(e.Range(), syntax.WrongValue, "Wrong date", "%q is no date; write for example \"2026-07-01\" or \"2026-07-01 20:00:00Z\"", s.text)
+		ok = w.errorf(e.Range(), syntax.WrongValue, "Wrong date", "%q is not a date; write for example \"2026-07-01\" or \"2026-07-01 20:00:00Z\"", s.text)
 	}
 	return s.text, ok
 }
@@ -206,7 +206,7 @@ func (w *whenReader) momentOrOpen(e hcl.Expression) (string, bool) {
 func (w *whenReader) lengths(e hcl.Expression, pairs []policy.Pair) bool {
 	for _, p := range pairs {
 		if _, err := strconv.Atoi(p.Value); err != nil {
-			return w.errorf(e.Range(), syntax.WrongValue, "Wrong number", "%s = %q is no whole number", p.Name, p.Value)
+			return w.errorf(e.Range(), syntax.WrongValue, "Wrong number", "%s = %q is not a whole number", p.Name, p.Value)
 		}
 	}
 	return true

@@ -16,14 +16,14 @@ func (d *decoder) zooKeeper(b *block, c *settings.Coordination) *settings.ZooKee
 	if text := b.text("local"); text != "" {
 		switch a, err := netip.ParseAddrPort(text); {
 		case err != nil || a.Port() == 0 || !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is no loopback address with a port; write for example \"127.0.0.1:2181\", or use port for other machines", text)
+			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is not a loopback address with a port; write for example \"127.0.0.1:2181\", or use port for other machines", text)
 		case slices.ContainsFunc(slices.Concat(c.Listen, c.DNS), func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }):
 			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is taken by listen or dns; give it another port", text)
 		default:
 			z.Local = a.String()
 		}
 	} else if z.Port == 0 && z.TLSPort == 0 {
-		d.errorf(b.head(), syntax.WrongValue, "No address", "say where ZooKeeper's clients connect: local = \"127.0.0.1:2181\", port or tls-port")
+		d.errorf(b.head(), syntax.WrongValue, "No address", "specify where ZooKeeper clients connect: local = \"127.0.0.1:2181\", port or tls-port")
 	}
 	if z.Port != 0 && z.Port == z.TLSPort {
 		d.errorf(b.rangeOf("tls-port"), syntax.WrongValue, "Wrong port", "port and tls-port must differ")
@@ -31,7 +31,7 @@ func (d *decoder) zooKeeper(b *block, c *settings.Coordination) *settings.ZooKee
 	if text, longest := b.duration("max-session-timeout", false); longest >= settings.MinSessionTimeout*time.Millisecond && longest <= settings.LongestSessionTimeout*time.Millisecond {
 		z.MaxSessionTimeout = int32(longest.Milliseconds())
 	} else if text != "" {
-		d.errorf(b.rangeOf("max-session-timeout"), syntax.WrongValue, "Wrong duration", "max-session-timeout is from \"4s\" to \"1h\"")
+		d.errorf(b.rangeOf("max-session-timeout"), syntax.WrongValue, "Wrong duration", "max-session-timeout must be between \"4s\" and \"1h\"")
 	}
 	b.done()
 	return z

@@ -58,7 +58,7 @@ var nodes = []string{"n1", "n2", "n3"}
 func Run(ctx context.Context, cfg Config) (err error) {
 	if cfg.Executable == "" {
 		if cfg.Executable, err = os.Executable(); err != nil {
-			return fmt.Errorf("the demo runs this very program, which can not be found: %w", err)
+			return fmt.Errorf("the demo cannot find its own executable: %w", err)
 		}
 	}
 	if cfg.Logger == nil {
@@ -82,7 +82,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		}
 		err = errors.Join(err, s.close(failed))
 		if err == nil {
-			tale.tell(event{Event: "ended", Text: "all ended and removed"})
+			tale.tell(event{Event: "ended", Text: "all nodes stopped and removed"})
 		}
 	}()
 	tale.tell(event{Event: "began", Text: "three nodes on this machine, in " + s.place()})
@@ -93,7 +93,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		return err
 	}
 	if cfg.Keep {
-		tale.heading("It stays up until you press Ctrl-C. To look around, in another terminal:")
+		tale.heading("The cluster runs until you press Ctrl-C. To explore it, run in another terminal:")
 		for _, h := range s.hints() {
 			tale.line("  " + h)
 		}

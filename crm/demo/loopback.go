@@ -38,7 +38,7 @@ type loopback struct {
 func newLoopback(cfg Config) (*loopback, error) {
 	dir, err := os.MkdirTemp("", "holdfast-demo-")
 	if err != nil {
-		return nil, fmt.Errorf("the demo needs a temporary folder: %w", err)
+		return nil, fmt.Errorf("the demo needs a temporary directory: %w", err)
 	}
 	l := &loopback{cfg: cfg, dir: dir, nodes: map[string]*process{}}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
@@ -52,7 +52,7 @@ func newLoopback(cfg Config) (*loopback, error) {
 func (l *loopback) prepare() error {
 	// A socket's path is at most 107 bytes long.
 	if len(l.fenceSocket()) > 100 {
-		return fmt.Errorf("the folder for temporary files %q has too long a name for sockets: set TMPDIR to a shorter one", filepath.Dir(l.dir))
+		return fmt.Errorf("the path of the temporary directory %q is too long for sockets: set TMPDIR to a shorter one", filepath.Dir(l.dir))
 	}
 	var err error
 	if l.watcher, err = newGuard(l.dir); err != nil {
@@ -133,10 +133,10 @@ func (l *loopback) open(ctx context.Context, tell func(node, text string)) error
 	if err := await(ctx, client, up(first.name)); err != nil {
 		return err
 	}
-	tell(first.name, fmt.Sprintf("made the cluster %q at %v", "demo", l.address(1, port)))
+	tell(first.name, fmt.Sprintf("created the cluster %q at %v", "demo", l.address(1, port)))
 	for i, name := range nodes[1:] {
 		if err := l.join(ctx, client, i+1); err != nil {
-			return fmt.Errorf("%s can not join: %w", name, err)
+			return fmt.Errorf("%s cannot join: %w", name, err)
 		}
 		if err := l.nodes[name].boot(); err != nil {
 			return err

@@ -28,7 +28,7 @@ exec setsid /usr/bin/crm agent </dev/null >>/var/log/holdfast.log 2>&1
 
 func newNamespaces(cfg Config) (*namespaces, error) {
 	if missing := hosts.Missing(false); len(missing) > 0 {
-		return nil, fmt.Errorf("crm demo --hosts %s; without --hosts the demo runs for every user", missing[0])
+		return nil, fmt.Errorf("crm demo --hosts %s; without --hosts, any user can run the demo", missing[0])
 	}
 	return &namespaces{cfg: cfg}, nil
 }

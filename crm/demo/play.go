@@ -106,7 +106,7 @@ func (p *play) failover(ctx context.Context, active string) (string, error) {
 	}
 	gone := time.Now()
 	p.tale.failed = killed.Add(-time.Microsecond)
-	p.tale.tellAt(killed, event{Event: "killed", Node: active, Text: "is killed: its daemon and the service end at once, as by a power cut"})
+	p.tale.tellAt(killed, event{Event: "killed", Node: active, Text: "is killed: its daemon and the service die instantly, as in a power cut"})
 	if err := p.recovery(ctx, active, witness); err != nil {
 		return "", err
 	}
@@ -139,7 +139,7 @@ func (p *play) recovery(ctx context.Context, dead, witness string) error {
 		}},
 		{"lost", func(s *api.Status) string {
 			if n := node(s, dead); n != nil && (n.Phase == "lost" || n.Phase == "down") || len(s.FenceLog) > 0 {
-				return "is lost: nothing that it ran may start elsewhere before it is off for certain"
+				return "is lost: its resources cannot start elsewhere until it is confirmed off"
 			}
 			return ""
 		}},
@@ -185,7 +185,7 @@ func (p *play) comeBack(ctx context.Context, back, active string) error {
 		return err
 	}
 	if answer.Text != page { // it says which node serves, and since when
-		return fmt.Errorf("the service did not stay as it was: %q, and before %s came back %q", answer.Text, back, page)
+		return fmt.Errorf("the service's response changed: it is %q, and before %s came back it was %q", answer.Text, back, page)
 	}
 	if err := p.show(ctx, active); err != nil {
 		return err

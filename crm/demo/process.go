@@ -88,7 +88,7 @@ func (n *process) kill() error {
 			break
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("processes %v of %s do not end", pids, n.name)
+			return fmt.Errorf("processes %v of %s do not exit", pids, n.name)
 		}
 		for _, pid := range pids {
 			if err := unix.Kill(pid, unix.SIGKILL); err != nil && !errors.Is(err, unix.ESRCH) {
@@ -210,7 +210,7 @@ func newGuard(dir string) (*guard, error) {
 		return nil, err
 	}
 	if err := g.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("the demo's guard: %w", err)
+		return nil, fmt.Errorf("the demo's cleanup process: %w", err)
 	}
 	return g, nil
 }
@@ -218,7 +218,7 @@ func newGuard(dir string) (*guard, error) {
 // end tells the guard that all is done in order.
 func (g *guard) end() error {
 	if _, err := io.WriteString(g.stdin, "done\n"); err != nil {
-		return fmt.Errorf("the demo's guard is gone: %w", err)
+		return fmt.Errorf("the demo's cleanup process has exited: %w", err)
 	}
 	return g.cmd.Wait()
 }

@@ -52,7 +52,7 @@ func (h *host) lastWords() string {
 		return ""
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return "; its console says: " + strings.Join(lines[max(0, len(lines)-3):], " / ")
+	return "; its console shows: " + strings.Join(lines[max(0, len(lines)-3):], " / ")
 }
 
 // awaitReady reads what systemd-nspawn tells about the boot.
@@ -76,7 +76,7 @@ func (h *host) awaitReady(ctx context.Context, l *life, notify *net.UnixConn) er
 		if err != nil {
 			select {
 			case <-l.ended:
-				return fmt.Errorf("systemd-nspawn ended: %v", l.cmd.ProcessState)
+				return fmt.Errorf("systemd-nspawn exited: %v", l.cmd.ProcessState)
 			default:
 				return errors.Join(context.Cause(ctx), err)
 			}
@@ -132,7 +132,7 @@ func (h *host) startPlain(ctx context.Context, l *life) error {
 		select {
 		case <-tick.C:
 		case <-l.ended:
-			return fmt.Errorf("its init ended: %v", l.cmd.ProcessState)
+			return fmt.Errorf("the host's init process exited: %v", l.cmd.ProcessState)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -173,7 +173,7 @@ var machineRights = map[uintptr]string{unix.CAP_SYS_TIME: "sys_time", unix.CAP_S
 func giveUpMachineRights() error {
 	for right, name := range machineRights {
 		if err := unix.Prctl(unix.PR_CAPBSET_DROP, right, 0, 0, 0); err != nil {
-			return fmt.Errorf("give up the right %s: %w", name, err)
+			return fmt.Errorf("drop the capability %s: %w", name, err)
 		}
 	}
 	return nil

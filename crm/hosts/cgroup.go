@@ -63,7 +63,7 @@ func makeCgroups(name string) ([]string, error) {
 		return nil, err
 	}
 	if len(all) == 0 {
-		return nil, errors.New("no cgroup file system is mounted with its root in view, so the hosts would share their units")
+		return nil, errors.New("the root of the cgroup file system is not mounted, so the hosts would share their systemd units")
 	}
 	var made []string
 	for _, root := range all {

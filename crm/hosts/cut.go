@@ -94,7 +94,7 @@ func (n *network) setCuts(cuts []Cut) error {
 		}
 	}
 	if err := n.fw.Flush(); err != nil {
-		return fmt.Errorf("the switch's rules: %w", orModule(err, "nf_tables"))
+		return fmt.Errorf("cannot update the virtual switch's filter rules: %w", orModule(err, "nf_tables"))
 	}
 	n.cuts = cuts
 	return nil

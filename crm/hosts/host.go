@@ -103,7 +103,7 @@ func (h *host) follow(l *life) {
 		err = h.boot(h.lab.ctx)
 	}
 	if err != nil && h.lab.ctx.Err() == nil {
-		h.lab.log.Error("after a host has switched itself off", "host", h.name, "error", err)
+		h.lab.log.Error("cleanup or reboot failed after a host shut itself down", "host", h.name, "error", err)
 	}
 }
 
@@ -120,11 +120,11 @@ func wantsReboot(s *os.ProcessState) bool {
 func (h *host) begin(l *life, init int) error {
 	var err error
 	if l.pidfd, err = unix.PidfdOpen(init, 0); err != nil {
-		return fmt.Errorf("its init: %w", err)
+		return fmt.Errorf("the host's init process: %w", err)
 	}
 	l.init = init
 	if err := Inside(init, lockMachineFiles); err != nil {
-		return fmt.Errorf("keep the host from this machine: %w", err)
+		return fmt.Errorf("isolate the host from this machine: %w", err)
 	}
 	if err := h.giveDisks(l); err != nil {
 		return err
@@ -236,7 +236,7 @@ func (h *host) end(l *life) error {
 		case <-l.ended:
 		case <-time.After(killLimit):
 			_ = l.cmd.Process.Kill()
-			errs = append(errs, fmt.Errorf("%s did not end within %v of SIGKILL", h.name, killLimit))
+			errs = append(errs, fmt.Errorf("%s did not exit within %v of SIGKILL", h.name, killLimit))
 		}
 	}
 	h.mu.Lock()

@@ -47,7 +47,7 @@ func Sweep(pid int) ([]string, error) {
 			break
 		}
 		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("processes %v do not end", running)
+			return nil, fmt.Errorf("processes %v do not exit", running)
 		}
 		for _, p := range running {
 			killed[p] = true
@@ -128,7 +128,7 @@ func newGuard(id string) (*guard, error) {
 		return nil, err
 	}
 	if err := g.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("the guard: %w", err)
+		return nil, fmt.Errorf("the cleanup process: %w", err)
 	}
 	return g, nil
 }

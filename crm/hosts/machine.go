@@ -51,7 +51,7 @@ func (c *Config) complete() error {
 	var taken []netip.Addr
 	for _, m := range c.Machines {
 		if m.Name == "" || m.Name == Client || slices.Contains(names, m.Name) {
-			return fmt.Errorf("the host name %q is empty, taken or the client's", m.Name)
+			return fmt.Errorf("the host name %q is empty, already in use, or reserved for the client", m.Name)
 		}
 		names = append(names, m.Name)
 		if len(m.Addresses) != c.Links {

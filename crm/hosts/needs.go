@@ -19,9 +19,9 @@ func Missing(withSystemd bool) []string {
 	if os.Geteuid() != 0 {
 		reasons = append(reasons, "needs root (namespaces, mounts)")
 	} else if !realRoot() {
-		reasons = append(reasons, "needs the rights of this machine's root, which root of a user namespace or of a container does not have")
+		reasons = append(reasons, "needs full root privileges, which root in a user namespace or container does not have")
 	} else if k, err := newKeeper(); err != nil { // a container's root
-		reasons = append(reasons, fmt.Sprintf("needs the rights of a real root: %v", err))
+		reasons = append(reasons, fmt.Sprintf("needs full root privileges: %v", err))
 	} else if err := k.end(); err != nil {
 		reasons = append(reasons, err.Error())
 	}
@@ -91,5 +91,5 @@ func FreeMemory() (int64, error) {
 			return kib << 10, nil
 		}
 	}
-	return 0, errors.New("/proc/meminfo does not tell what is available")
+	return 0, errors.New("/proc/meminfo does not report the available memory")
 }

@@ -61,7 +61,7 @@ func newSpace() (netns.NsHandle, error) {
 	})
 	a := <-ch
 	if a.err != nil {
-		return netns.None(), fmt.Errorf("a network namespace: %w", a.err)
+		return netns.None(), fmt.Errorf("create a network namespace: %w", a.err)
 	}
 	return a.ns, nil
 }

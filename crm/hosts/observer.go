@@ -116,7 +116,7 @@ func (o *Observer) sample(h *host) map[Subject]string {
 		}
 		if err != nil {
 			o.mu.Lock()
-			o.fault = fmt.Errorf("looking at %s: %w", h.name, err)
+			o.fault = fmt.Errorf("observing %s: %w", h.name, err)
 			o.mu.Unlock()
 		}
 	}
@@ -248,7 +248,7 @@ func (o *Observer) Await(ctx context.Context, pleases func([]Span) bool) ([]Span
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return o.Spans(), fmt.Errorf("hosts: not seen: %w; seen was:\n%s", context.Cause(ctx), o)
+			return o.Spans(), fmt.Errorf("hosts: the expected state was not observed: %w; observations:\n%s", context.Cause(ctx), o)
 		}
 	}
 }
@@ -264,7 +264,7 @@ func (o *Observer) Err(limit time.Duration) error {
 	longest := o.longest
 	o.longest = 0
 	if longest > limit {
-		return fmt.Errorf("hosts: the observer did not look for %v", longest)
+		return fmt.Errorf("hosts: the observer took no sample for %v", longest)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (p power) List(context.Context) ([]string, error) { return p.lab.Hosts(), n
 // misbehaves around it (hostagent.Faulty). Each socket is a device of its own.
 func (l *Lab) ServeFencing(socket string, p hostagent.Power) error {
 	if p == nil {
-		return fmt.Errorf("hosts: no power to serve")
+		return fmt.Errorf("hosts: the fence device has no power switch to control")
 	}
 	for _, h := range l.hosts {
 		if err := h.serveFencing(socket, p); err != nil {

@@ -280,7 +280,7 @@ func (p *Probe) AwaitAnswer(ctx context.Context, after time.Time) (Answer, error
 		select {
 		case <-nextAnswer:
 		case <-p.done:
-			return Answer{}, cmp.Or(p.Err(), errors.New("hosts: the probe has ended"))
+			return Answer{}, cmp.Or(p.Err(), errors.New("hosts: the probe has stopped"))
 		case <-ctx.Done():
 			return Answer{}, fmt.Errorf("hosts: %v does not answer: %w", p.target, context.Cause(ctx))
 		}

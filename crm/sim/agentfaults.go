@@ -72,7 +72,7 @@ func (w *world) on(rsc string) *host {
 func stopByHand(w *world, f Fault, _ *host) func() {
 	if h := w.on(f.What); h != nil {
 		w.concern(f.What, f.For)
-		w.log(h.name, "%s is stopped by hand", f.What)
+		w.log(h.name, "%s is stopped manually", f.What)
 		h.agent.Set(f.What, fake.Stopped)
 		h.collapse()
 	}

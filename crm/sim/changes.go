@@ -157,6 +157,6 @@ func (w *world) askToFence(h *host) {
 		return
 	}
 	w.operate(state.Command{FenceBegin: &state.FenceBegin{
-		Target: h.name, Boot: n.Boot, Action: policy.TaskReboot, Reason: "asked for", Requested: "operator", Attempt: 1, Left: n.Phase == state.PhaseDown,
+		Target: h.name, Boot: n.Boot, Action: policy.TaskReboot, Reason: "requested by an operator", Requested: "operator", Attempt: 1, Left: n.Phase == state.PhaseDown,
 	}})
 }

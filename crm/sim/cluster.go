@@ -108,7 +108,7 @@ func (w *world) until(limit time.Duration, what string, find func() *host) *host
 			return h
 		}
 	}
-	w.violate("I6", "there is not %s within %v", what, limit)
+	w.violate("I6", "timed out waiting for %s after %v", what, limit)
 	return nil
 }
 
@@ -129,13 +129,13 @@ func (w *world) settle(limit time.Duration) {
 func (w *world) missing() string {
 	l := w.leader()
 	if l == nil {
-		return "nobody leads"
+		return "there is no leader"
 	}
 	s := l.daemon.state
 	for _, h := range w.hosts {
 		switch n := s.Nodes[h.name]; {
 		case h.gone != nil:
-			return fmt.Sprintf("%s has stopped for good: %v", h.name, h.gone)
+			return fmt.Sprintf("%s has stopped permanently: %v", h.name, h.gone)
 		case h.daemon == nil:
 			return h.name + " is down"
 		case h.witness && h == l:
@@ -149,7 +149,7 @@ func (w *world) missing() string {
 		}
 	}
 	if w.file.inForce != w.file.wanted {
-		return "the configuration is not in force yet"
+		return "the configuration is not active yet"
 	}
 	for _, rsc := range append(slices.Clip(w.truth.single), clone) {
 		wanted, runs := slices.Contains(single, rsc), false
@@ -170,7 +170,7 @@ func (w *world) missing() string {
 		return "an application that is dead still has a session"
 	}
 	if len(s.Pending)+len(s.Fencing) > 0 {
-		return fmt.Sprintf("there is still in flight: %v, fencing of %v", mapkeys.Sorted(s.Pending), mapkeys.Sorted(s.Fencing))
+		return fmt.Sprintf("operations are still in progress: %v, fencing of %v", mapkeys.Sorted(s.Pending), mapkeys.Sorted(s.Fencing))
 	}
 	return ""
 }

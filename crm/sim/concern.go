@@ -50,7 +50,7 @@ func (t *truth) interrupts(w *world, op *state.Operation) {
 		return
 	}
 	if w.now.After(later(t.concerned[rsc], later(h.blamed, h.emptied))) && !forbidden(t.state.Nodes[op.Node], rsc) {
-		w.violate("I10", "%s is well on %s, and is stopped all the same: %v", rsc, h.name, op.Action.Reasons)
+		w.violate("I10", "%s is healthy on %s, but is stopped anyway: %v", rsc, h.name, op.Action.Reasons)
 	}
 }
 
@@ -102,9 +102,9 @@ func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBeg
 	}
 	switch {
 	case !ran && first != bootOf{}:
-		w.violate("I12", "%s is fenced, and %s was already, for the same: %s", f.Target, first.node, f.Reason)
+		w.violate("I12", "%s is fenced, although %s was already fenced for the same reason: %s", f.Target, first.node, f.Reason)
 	case !ran:
-		w.violate("I11", "%s is fenced for what never ran there in boot %d: %s", f.Target, n.Boot, f.Reason)
+		w.violate("I11", "%s is fenced for a resource that never ran there in boot %d: %s", f.Target, n.Boot, f.Reason)
 	}
 }
 
@@ -139,7 +139,7 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 	}
 	// A fenced boot stops everything, even below a failed stop: it can not write any more.
 	if lost := h.collapse(); lost != "" && !h.fenced() && a.Task == policy.TaskStop && is == fake.Stopped && was == fake.Started {
-		h.w.violate("I13", "%s is stopped on %s while %s stands on it", rsc, h.name, lost)
+		h.w.violate("I13", "%s is stopped on %s while %s depends on it", rsc, h.name, lost)
 	}
 }
 

@@ -49,7 +49,7 @@ func (d *daemon) becomeLeader(term uint64) {
 }
 
 func (d *daemon) startControlling(term uint64) {
-	d.h.w.log(d.h.name, "controls in term %d", term)
+	d.h.w.log(d.h.name, "is the controller in term %d", term)
 	d.h.w.truth.controls(d)
 	d.decide(control.Changed{State: d.state})
 	d.decide(control.Lead{Term: term})

@@ -167,7 +167,7 @@ func (d *daemon) perform(e core.Effect) core.Input {
 		}
 	case core.Restore:
 		if err := d.restore(e.Data); err != nil {
-			w.violate("I2", "%s can not read a snapshot: %v", d.h.name, err)
+			w.violate("I2", "%s cannot read a snapshot: %v", d.h.name, err)
 			return nil
 		}
 		d.notifyJobs()
@@ -219,7 +219,7 @@ func (d *daemon) fatal(err error) {
 	}
 	if s := (*core.StartOver)(nil); errors.As(err, &s) {
 		if h.startOver(s); !h.reverted {
-			h.w.violate("I7", "%s is taken for one whose disk forgot: %v", h.name, err)
+			h.w.violate("I7", "%s is wrongly treated as having lost data on its disk: %v", h.name, err)
 		}
 		return
 	}

@@ -69,7 +69,7 @@ var kinds = map[string]kind{
 			l.crashAfter, l.outage = 1+f.With, f.For
 		}
 	}, nothing},
-	"blackout": {"everybody loses power, and NODE has it back first", 1, 10 * time.Second, everybody, blackout, func(w *world, _ Fault, h, _ *host) {
+	"blackout": {"all nodes lose power, and NODE regains it first", 1, 10 * time.Second, everybody, blackout, func(w *world, _ Fault, h, _ *host) {
 		h.start()
 		for _, o := range w.hosts {
 			w.after(w.between(0, 8*time.Second), func() {
@@ -111,8 +111,8 @@ var kinds = map[string]kind{
 	"bridge":     {"only NODE hears both halves of the others", 1, 20 * time.Second, everybody, bridge(1), bridge(-1)},
 	"upgrade":    {"the daemon of NODE restarts with a newer version", 1, 3 * time.Second, theNode, upgrade, nothing},
 	"configure":  {"an operator changes a parameter of web", 1, time.Second, nobody, reconfigure, nothing},
-	"leave":      {"NODE is drained and away", 1, 20 * time.Second, nobody, leave, comeBack},
-	"exchange":   {"NODE leaves for good, and another machine takes its name", 0, 20 * time.Second, nobody, leave, exchange},
+	"leave":      {"NODE is drained and offline", 1, 20 * time.Second, nobody, leave, comeBack},
+	"exchange":   {"NODE leaves permanently, and another machine takes its name", 0, 20 * time.Second, nobody, leave, exchange},
 	"fence-dead": {"the fence device does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.dead = w.now.Add(f.For) }, nothing},
 	"fence-sick": {"the fence device refuses", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.failing = w.now.Add(f.For) }, nothing},
 	"fence-slow": {
@@ -120,22 +120,22 @@ var kinds = map[string]kind{
 		func(w *world, _ Fault, _, _ *host) { w.power.slow, w.power.late = 8*time.Second, 8*time.Second },
 		func(w *world, _ Fault, _, _ *host) { w.power.slow, w.power.late = 0, 0 },
 	},
-	"fence-lies":  {"the fence device says off and does nothing", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
+	"fence-lies":  {"the fence device reports off and does nothing", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
 	"fence-mute":  {"the fence device acts and does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.mute = w.now.Add(f.For) }, nothing},
 	"fence-moody": {"the fence device refuses every other time", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.flaky = w.now.Add(f.For) }, nothing},
 	"fence-dark":  {"the fence device switches nothing on", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.noPowerOn = w.now.Add(f.For) }, nothing},
 	// The next two are never drawn at random. A node that is hit by mistake stays off until an
 	// operator acts.
 	"fence-swapped": {
-		"the fence device takes NODE for WITH, and WITH for NODE", 0, 20 * time.Second, both,
+		"the fence device mistakes NODE for WITH, and WITH for NODE", 0, 20 * time.Second, both,
 		func(w *world, _ Fault, h, with *host) { w.power.swaps = [2]*host{h, with} },
 		func(w *world, _ Fault, _, _ *host) { w.power.swaps = [2]*host{} },
 	},
 	// The lie can not be detected if the target is silent.
-	"fence-blind": {"the fence device says that all is off and does nothing", 0, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.blind = w.now.Add(f.For) }, nothing},
+	"fence-blind": {"the fence device reports all nodes as off and does nothing", 0, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.blind = w.now.Add(f.For) }, nothing},
 	// Not drawn either: a node that can not unfence for long breaks I6.
 	"barred": {
-		"the disks do not let NODE in", 0, 20 * time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.power.bars = h },
+		"the disks refuse to unfence NODE", 0, 20 * time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.power.bars = h },
 		func(w *world, _ Fault, _, _ *host) { w.power.bars = nil },
 	},
 	"slow-stop":  {"stops take long on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Stop, 30*time.Second, agents.OK), behave},
@@ -162,7 +162,7 @@ var kinds = map[string]kind{
 
 	// These are drawn by drawHiccups.
 	"pause": {"the daemon of NODE pauses", 0, longestHiccup, nobody, hiccup((*host).freeze), nothing},
-	"kill":  {"the daemon of NODE is killed, and away", 0, longestHiccup, nobody, hiccup((*host).restartDaemon), nothing},
+	"kill":  {"the daemon of NODE is killed, and stays down", 0, longestHiccup, nobody, hiccup((*host).restartDaemon), nothing},
 
 	// These are drawn by drawLate.
 	"streams":       {"the streams of NODE are cut, and its heartbeats pass", 0, 45 * time.Second, theLinks, blockAll(1, 1), blockAll(-1, -1)},
@@ -398,11 +398,11 @@ func (w *world) mendDeviceByHand() {
 	if slices.ContainsFunc(w.hosts, func(h *host) bool { return !h.witness && len(w.truth.state.DoubtsAbout(h.name)) == 0 }) {
 		return
 	}
-	w.log("", "somebody mends the fence device")
+	w.log("", "an operator repairs the fence device")
 	w.concernDevice(0)
 	w.edit(func(c *policy.Config) {
 		if r := find(c, "power"); r != nil {
-			r.Params = append(r.Params, params("mended", "firmware", "2")...)
+			r.Params = append(r.Params, params("repaired", "firmware", "2")...)
 		}
 	})
 }

@@ -115,7 +115,7 @@ func (d *daemon) runJobs() {
 		case !wanted && p.end != nil:
 			delete(h.processes, token)
 		case !wanted:
-			h.halt(p, "the cluster has given it up")
+			h.halt(p, "the cluster has abandoned the run")
 		case p.end != nil && !d.reported[token]:
 			d.reported[token] = true
 			d.insist(state.Command{By: h.name, RunEnded: &jobstate.Report{Node: h.name, Incarnation: d.inc, Token: token, End: *p.end}}, func(reply) {})

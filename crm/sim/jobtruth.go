@@ -41,7 +41,7 @@ func (w *world) launched(at *host, p *attempt) {
 				continue
 			}
 			if runs[other.Run.ID] = true; other.Run.ID == p.Run.ID && other.Part == p.Part || len(runs) > p.Job.AtOnce() {
-				w.violate("I30", "%s starts run %d of %s while run %d goes on on %s", at.name, p.Run.ID, p.Job.Name, other.Run.ID, h.name)
+				w.violate("I30", "%s starts run %d of %s while run %d is still active on %s", at.name, p.Run.ID, p.Job.Name, other.Run.ID, h.name)
 			}
 		}
 	}
@@ -124,7 +124,7 @@ func (w *world) settleJobs() {
 		if open == "" {
 			break
 		} else if !w.now.Before(end) {
-			w.violate("I31", "a run of %s has not ended %v after all was well", open, 2*Settle)
+			w.violate("I31", "a run of %s has not finished %v after the cluster recovered", open, 2*Settle)
 		}
 	}
 	for _, key := range mapkeys.Sorted(w.jobTruth.keys) {

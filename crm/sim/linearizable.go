@@ -76,7 +76,7 @@ func (w *world) checkHistories() {
 			}
 		}
 		if !porcupine.CheckOperations(registerModel, history) {
-			w.violate("I19", "the %d calls for %s have no order that explains their answers", len(history), key)
+			w.violate("I19", "the %d calls for %s are not linearizable", len(history), key)
 		}
 	}
 }

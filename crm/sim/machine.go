@@ -71,10 +71,10 @@ func (m *machine) restore(data []byte) (*state.State, error) {
 		return s, nil
 	}
 	if same, err := m.snapshot(known.after); err != nil || !bytes.Equal(same, data) {
-		return nil, fmt.Errorf("the snapshot of index %d is another state than the log's (%v)", s.Index, err)
+		return nil, fmt.Errorf("the snapshot of index %d differs from the state built from the log (%v)", s.Index, err)
 	}
 	if again, err := s.Snapshot(); err != nil || !bytes.Equal(again, data) {
-		return nil, fmt.Errorf("the snapshot of index %d reads as another state (%v)", s.Index, err)
+		return nil, fmt.Errorf("the snapshot of index %d decodes to a different state (%v)", s.Index, err)
 	}
 	m.saved = append(m.saved, saved{known.after, data, true})
 	return known.after, nil

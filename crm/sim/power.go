@@ -26,11 +26,11 @@ type power struct {
 func (p *power) refuses(w *world, action fencing.Action) string {
 	switch {
 	case w.mistyped():
-		return "a parameter makes no sense"
+		return "a parameter is invalid"
 	case p.failing.After(w.now), p.flaky.After(w.now) && w.rng.IntN(2) == 0:
-		return "the device says no"
+		return "the device refuses"
 	case p.noPowerOn.After(w.now) && action == fencing.On:
-		return "it has no power to give"
+		return "the device cannot power the node on"
 	}
 	return ""
 }

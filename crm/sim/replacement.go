@@ -24,7 +24,7 @@ func exchange(w *world, f Fault, h, _ *host) {
 		comeBack(w, f, h, nil)
 		return
 	}
-	w.log(h.name, "leaves for good")
+	w.log(h.name, "leaves permanently")
 	w.dismiss(h)
 }
 

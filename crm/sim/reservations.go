@@ -117,7 +117,7 @@ func (w *world) register(h *host, boot uint64, then func(agent.Result)) {
 				return
 			}
 			r := w.reserve(h, boot, fencing.On, h.name, boot)
-			w.log(h.name, "lets itself in: %s %s", r.Outcome, r.Reason)
+			w.log(h.name, "unfences itself: %s %s", r.Outcome, r.Reason)
 			w.truth.look(w)
 			w.after(max(w.power.mute.Sub(w.now), 0)+w.between(0, max(w.power.late, 100*time.Millisecond)), func() {
 				if h.up && h.boot == boot {
@@ -132,7 +132,7 @@ func (w *world) register(h *host, boot uint64, then func(agent.Result)) {
 func (t *truth) mayStart(h *host, rsc string) {
 	n := t.state.Nodes[h.name]
 	if h.w.opts.Disks && h.agent.State(rsc) == fake.Stopped && n != nil && n.Phase == state.PhaseMember && n.Boot == h.boot && !h.w.writes(h) {
-		h.w.violate("I3", "%s starts on %s, which was not let in", rsc, h.name)
+		h.w.violate("I3", "%s starts on %s, which was not unfenced", rsc, h.name)
 	}
 }
 

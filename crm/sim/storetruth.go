@@ -69,7 +69,7 @@ func (a *applications) applied(d *daemon, index uint64, before *kv.Store) {
 	own := digest{s.Revision, s.Stamps, s.Tree.Zxid, s.Bytes(), int64(s.SessionCount() + s.Tree.SessionCount())}
 	if index <= a.index {
 		if own != a.digests[index] {
-			w.violate("I4", "%s has another store after entry %d: %v, not %v", d.h.name, index, own, a.digests[index])
+			w.violate("I4", "the store of %s differs after entry %d: %v, not %v", d.h.name, index, own, a.digests[index])
 		}
 		return
 	}
@@ -118,9 +118,9 @@ func (w *world) checkLease(id int64) {
 	switch l := w.apps.leases[id]; {
 	case l.ended.IsZero() || l.revoked:
 	case l.ended.Before(l.trusted):
-		w.violate("I21", "session %d ends %v before its client can know", id, l.trusted.Sub(l.ended))
+		w.violate("I21", "session %d expires %v before its client can know", id, l.trusted.Sub(l.ended))
 	case len(w.opts.Faults) == 0 && l.ended.Sub(l.stamped) > l.ttl+2*time.Second:
-		w.violate("I21", "session %d with a TTL of %v ends %v after its last keepalive", id, l.ttl, l.ended.Sub(l.stamped))
+		w.violate("I21", "session %d with a TTL of %v expires %v after its last keepalive", id, l.ttl, l.ended.Sub(l.stamped))
 	}
 }
 
@@ -134,7 +134,7 @@ func (w *world) checkNews(news kv.News, next int) int {
 	all := w.apps.changes
 	for _, e := range news.Events {
 		if next == len(all) || e.Kv.ModRevision != all[next].ModRevision || string(e.Kv.Key) != string(all[next].Key) {
-			w.violate("I20", "a watch gets %q of revision %d out of turn", e.Kv.Key, e.Kv.ModRevision)
+			w.violate("I20", "a watch gets %q of revision %d out of order", e.Kv.Key, e.Kv.ModRevision)
 			return next
 		}
 		next++
@@ -190,7 +190,7 @@ func (w *world) checkTree(t *znode.Tree) {
 	}
 	for n := range t.All() {
 		if w.apps.wrote(n.Data); n.Stat().NumChildren != children[n.Path] {
-			w.violate("I28", "%s has %d children, and says %d", n.Path, children[n.Path], n.Stat().NumChildren)
+			w.violate("I28", "%s has %d children, but reports %d", n.Path, children[n.Path], n.Stat().NumChildren)
 		}
 	}
 }

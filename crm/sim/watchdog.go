@@ -21,7 +21,7 @@ func (h *host) feed() {
 	feed, boot := h.feeds, h.boot
 	h.w.after(watchdogTimeout, func() {
 		if h.up && h.boot == boot && h.feeds == feed {
-			h.reset("its watchdog bites")
+			h.reset("its watchdog expires")
 		}
 	})
 }
@@ -75,7 +75,7 @@ func (d *daemon) confirmMembership() {
 	d.barrier(proposalLimit, func(err error) {
 		d.asking = false
 		if err == nil && d.h.w.opts.Watchdogs && fencejob.WantsReboot(d.state.Fencing[d.h.name], d.h.boot) && !d.h.w.opts.mutant.alwaysFeeds {
-			d.h.reset("it does what the majority wants")
+			d.h.reset("it resets itself at the request of the majority")
 			return
 		}
 		if !d.h.w.opts.mutant.alwaysFeeds && (err != nil || !d.state.MayFeedWatchdog(d.h.name)) {

@@ -143,7 +143,7 @@ func ask[Answer any](ctx context.Context, c *Client, method, path string, questi
 	}
 	out := new(Answer)
 	if err := read.Decode(out); err != nil {
-		return nil, fmt.Errorf("the answer of lab %s: %w", c.place.name(), err)
+		return nil, fmt.Errorf("cannot read the response of lab %s: %w", c.place.name(), err)
 	}
 	return out, nil
 }
@@ -163,11 +163,11 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		return fail(api.NotConnected, "lab %s is still starting: wait until 'crm lab up' has finished", name)
 	case !c.place.exists():
 		if others, err := Names(); err == nil && len(others) > 0 {
-			return fail(api.NotConnected, "there is no lab %s, but %s: choose with --name, or make one with 'crm lab up'", name, list(others))
+			return fail(api.NotConnected, "there is no lab %s (existing labs: %s): choose one with --name, or create one with 'crm lab up'", name, list(others))
 		}
-		return fail(api.NotConnected, "there is no lab %s: make one with 'crm lab up%s'", name, named(name))
+		return fail(api.NotConnected, "there is no lab %s: create one with 'crm lab up%s'", name, named(name))
 	}
-	return fail(api.NotConnected, "lab %s has crashed (%v): 'crm lab down%s' removes what it has left; its log is %s", name, err, named(name), c.place.log())
+	return fail(api.NotConnected, "lab %s has crashed (%v): 'crm lab down%s' removes its leftovers; its log is %s", name, err, named(name), c.place.log())
 }
 
 // fail makes an error that says how it differs from others.
@@ -183,7 +183,7 @@ func asError(err error) *api.Error {
 	return fail(api.Internal, "%v", err)
 }
 
-func notRoot() error { return fail(api.Privilege, "labs are for root: use sudo") }
+func notRoot() error { return fail(api.Privilege, "labs require root: use sudo") }
 
 // named is the flag that a command needs to mean a lab.
 func named(lab string) string {

@@ -92,8 +92,8 @@ func Faults() []string {
 		string(Works) + "\tswitches hosts off and on, as usual",
 		string(Refuses) + "\tanswers with an error and does nothing",
 		string(Hangs) + "\tnever answers",
-		string(Slow) + "\tneeds ten seconds",
-		string(Lies) + "\tsays that it is done and does nothing",
+		string(Slow) + "\ttakes ten seconds",
+		string(Lies) + "\treports success but does nothing",
 		string(StaysOff) + "\tswitches hosts off, and they stay off",
 	}
 }
@@ -150,7 +150,7 @@ func describeFaults(faults map[string]Fault) []string {
 			lines = append(lines, list(names)+" will stay off after fencing")
 		} else if len(names) > 0 {
 			verb := map[bool]string{true: "is slow", false: string(m)}[m == Slow]
-			lines = append(lines, "the fence device "+verb+" when it is about "+list(names))
+			lines = append(lines, "the fence device "+verb+" when asked to fence "+list(names))
 		}
 	}
 	return lines

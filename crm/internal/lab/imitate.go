@@ -183,7 +183,7 @@ func (o *Options) nameInterface(link int, name string) string {
 		o.Interfaces = append(o.Interfaces, "")
 	}
 	if has := o.Interfaces[link]; has != "" && has != name {
-		return fmt.Sprintf("the hosts have no interface %s beside %s in the same network", name, has)
+		return fmt.Sprintf("the hosts cannot have the interface %s in the same network as %s", name, has)
 	}
 	o.Interfaces[link] = name
 	return ""

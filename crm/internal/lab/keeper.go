@@ -101,7 +101,7 @@ func Keep(ctx context.Context, in io.Reader, errs io.Writer) error {
 func (k *keeper) start(ctx context.Context, in io.Reader) (err error) {
 	read := json.NewDecoder(in)
 	if err := read.Decode(&k.options); err != nil {
-		return fail(api.BadRequest, "this is a part of 'crm lab up': %v", err)
+		return fail(api.BadRequest, "this command is internal to 'crm lab up': %v", err)
 	}
 	if k.place, err = placeOf(k.options.Name); err != nil {
 		return err
@@ -134,7 +134,7 @@ func (k *keeper) open(ctx context.Context) error {
 	}
 	var err error
 	if k.back, err = hosts.LeaveSession(); err != nil {
-		return fmt.Errorf("leave the session: %w", err)
+		return fmt.Errorf("detach from the terminal session: %w", err)
 	}
 	if err := k.startMachines(ctx); err != nil {
 		return err
@@ -168,7 +168,7 @@ func (o *Options) files() []hosts.File {
 		{Path: "/usr/local/bin/crm", Mode: 0o755, From: "/proc/self/exe"},
 		{Path: "/usr/lib/holdfast/fence/fence_hosts", Link: "/usr/local/bin/crm"},
 		{Path: unitDir + "lab-writer@.service", Data: []byte(writerUnit)},
-		{Path: "/var/log/journal/README", Data: []byte("With this folder the journal of earlier boots is kept.\n")},
+		{Path: "/var/log/journal/README", Data: []byte("This directory makes journald keep the logs of earlier boots.\n")},
 		{Path: "/etc/systemd/journald.conf.d/lab.conf", Data: []byte("[Journal]\nSystemMaxUse=64M\nSystemMaxFileSize=8M\n")},
 	}
 	for _, dir := range o.Folders {
@@ -208,7 +208,7 @@ func (k *keeper) close() (*Removed, error) {
 		k.err = errors.Join(k.err, os.RemoveAll(string(k.place)))
 	}
 	if k.err != nil {
-		k.log.Error("the end of the lab", "error", k.err)
+		k.log.Error("could not shut down the lab", "error", k.err)
 	}
 	return k.closed, k.err
 }
@@ -238,7 +238,7 @@ fence "fence_hosts" "lab-power" {
 // form makes the hosts a cluster, with the commands that an administrator uses.
 func (k *keeper) form(ctx context.Context) error {
 	limit := k.options.formLimit()
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the hosts are no cluster after %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the hosts have not formed a cluster after %v", limit))
 	defer cancel()
 	first := k.nodes()[0]
 	if err := k.joinAll(ctx, first); err != nil {
@@ -319,7 +319,7 @@ func (k *keeper) awaitMembers(ctx context.Context) error {
 	names := k.nodes()
 	client := api.NewClient(k.host(names[0]).daemonSocket())
 	defer client.Close()
-	enough := errors.New("all nodes take part")
+	enough := errors.New("all nodes have joined")
 	err := client.Watch(ctx, 0, func(s *api.Status) error {
 		online := 0
 		for _, n := range s.Nodes {

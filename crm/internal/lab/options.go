@@ -79,7 +79,7 @@ func numbered(n int) []Node {
 func ParseNodes(text string) ([]Node, error) {
 	if n, err := strconv.Atoi(text); err == nil {
 		if n < 1 || n > maxNodes {
-			return nil, fmt.Errorf("%d nodes: a lab has 1 to %d", n, maxNodes)
+			return nil, fmt.Errorf("%d nodes: a lab can have 1 to %d", n, maxNodes)
 		}
 		return numbered(n), nil
 	}
@@ -99,7 +99,7 @@ func ParseDisk(text string) (Disk, error) {
 		size, kind, typed := strings.Cut(size, ":")
 		n, err := strconv.Atoi(strings.TrimSuffix(size, "M"))
 		if err != nil {
-			return d, fmt.Errorf("%q is no size in MiB", size)
+			return d, fmt.Errorf("%q is not a size in MiB", size)
 		}
 		d.Size = n
 		if typed {
@@ -115,10 +115,10 @@ func (o *Options) check() error {
 		return err
 	}
 	if len(o.Nodes) < 1 || len(o.Nodes) > maxNodes {
-		return fail(api.BadRequest, "%d nodes: a lab has 1 to %d", len(o.Nodes), maxNodes)
+		return fail(api.BadRequest, "%d nodes: a lab can have 1 to %d", len(o.Nodes), maxNodes)
 	}
 	if o.Links < 1 || o.Links > 8 {
-		return fail(api.BadRequest, "%d networks: a lab has 1 to 8", o.Links)
+		return fail(api.BadRequest, "%d networks: a lab can have 1 to 8", o.Links)
 	}
 	var names []string
 	for _, n := range o.Nodes {
@@ -126,18 +126,18 @@ func (o *Options) check() error {
 			return fail(api.BadRequest, "%v", err)
 		}
 		if slices.Contains(append(names, hosts.Client, Witness), n.Name) {
-			return fail(api.BadRequest, "the name %s is taken: each host needs one of its own, and %s and %s are the lab's", n.Name, hosts.Client, Witness)
+			return fail(api.BadRequest, "the name %s is taken: host names must be unique, and %s and %s are reserved by the lab", n.Name, hosts.Client, Witness)
 		}
 		names = append(names, n.Name)
 	}
 	for i, d := range o.Disks {
 		switch {
 		case !strings.HasPrefix(d.Path, "/dev/") || path.Clean(d.Path) != d.Path:
-			return fail(api.BadRequest, "a shared disk is a path below /dev, such as /dev/shared, not %q", d.Path)
+			return fail(api.BadRequest, "a shared disk must be a path below /dev, such as /dev/shared, not %q", d.Path)
 		case d.Size < 1 || d.Size > maxDisk:
 			return fail(api.BadRequest, "the disk %s can have 1 to %d MiB, not %d", d.Path, maxDisk, d.Size)
 		case slices.ContainsFunc(o.Disks[:i], func(e Disk) bool { return e.Path == d.Path }):
-			return fail(api.BadRequest, "the disk %s is there twice", d.Path)
+			return fail(api.BadRequest, "the disk %s is specified twice", d.Path)
 		}
 	}
 	if o.VM != nil {

@@ -26,7 +26,7 @@ var goodName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 // CheckName says what is wrong with the name of a lab.
 func CheckName(name string) error {
 	if !goodName().MatchString(name) {
-		return fail(api.BadRequest, "%q can not be the name of a lab: take up to 31 small letters, digits and dashes", name)
+		return fail(api.BadRequest, "%q is not a valid lab name: use up to 31 lowercase letters, digits and dashes", name)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func (p place) lock() (*os.File, error) {
 	path := filepath.Join(string(p), "lock")
 	for {
 		if err := os.MkdirAll(string(p), 0o755); err != nil {
-			return nil, fmt.Errorf("the lab's folder: %w", err)
+			return nil, fmt.Errorf("the lab's directory: %w", err)
 		}
 		f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -99,7 +99,7 @@ func Names() ([]string, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
-		return nil, fmt.Errorf("the labs of this machine: %w", err)
+		return nil, fmt.Errorf("cannot list the labs on this machine: %w", err)
 	}
 	var names []string
 	for _, e := range entries {

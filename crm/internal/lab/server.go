@@ -31,7 +31,7 @@ func (k *keeper) serve() error {
 	}
 	go func() {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
-			k.log.Error("nobody can reach this lab any more", "error", err)
+			k.log.Error("this lab is no longer reachable", "error", err)
 		}
 	}()
 	return nil
@@ -137,7 +137,7 @@ func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 	case Panic, Pause, Resume, DiskFault, Clock, Snapshot, Revert:
 		err = k.changeVMs(ctx, c)
 	default:
-		err = fail(api.BadRequest, "this lab's keeper does not know %q: it is of another version", c.Verb)
+		err = fail(api.BadRequest, "the lab does not support the request %q: it was created by another version", c.Verb)
 	}
 	if err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func (k *keeper) checkChange(c Change) error {
 		}
 	}
 	if slices.Contains(c.Hosts, hosts.Client) && c.Verb != Cut && c.Verb != Heal {
-		return fail(api.NotApplicable, "the client has no power switch: it is outside of the cluster, and sees what the others do")
+		return fail(api.NotApplicable, "the client host has no power switch: it is outside the cluster and only observes the nodes")
 	}
 	for _, link := range c.Links {
 		if link < 0 || link >= k.options.Links {
@@ -160,7 +160,7 @@ func (k *keeper) checkChange(c Change) error {
 		}
 	}
 	if c.Loss < 0 || c.Loss > 100 {
-		return fail(api.BadRequest, "%d of a hundred packets can not get lost", c.Loss)
+		return fail(api.BadRequest, "%d is not a valid packet loss percentage", c.Loss)
 	}
 	return nil
 }

@@ -145,7 +145,7 @@ func startKeeper(p place, lock *os.File) (*starting, error) {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("the lab's keeper: %w", err), events.Close())
+		return nil, errors.Join(fmt.Errorf("the lab's supervisor process: %w", err), events.Close())
 	}
 	return &starting{cmd, wanted, events}, nil
 }
@@ -155,7 +155,7 @@ func (s *starting) follow(ctx context.Context, p place, o Options, tell func(str
 	defer s.events.Close()
 	defer s.wanted.Close()
 	if err := json.NewEncoder(s.wanted).Encode(o); err != nil {
-		return fmt.Errorf("the lab's keeper: %w", err)
+		return fmt.Errorf("the lab's supervisor process: %w", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = s.wanted.Close() })()
 	for read := json.NewDecoder(s.events); ; {
@@ -175,6 +175,6 @@ func (s *starting) follow(ctx context.Context, p place, o Options, tell func(str
 		case e.Error != nil:
 			return e.Error
 		}
-		return fail(api.Unavailable, "the lab's keeper has ended (%v): see %s, and remove what is left with 'crm lab down%s'", werr, p.log(), named(o.Name))
+		return fail(api.Unavailable, "the lab's supervisor process has exited (%v): see %s, and clean up with 'crm lab down%s'", werr, p.log(), named(o.Name))
 	}
 }

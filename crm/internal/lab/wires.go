@@ -144,9 +144,9 @@ func (t trouble) text(host string, others, links int) string {
 	case t.in == t.out:
 		text = fmt.Sprintf("%s loses %d %% of the packets from and to %s", host, t.in, who)
 	case t.in == 0 && t.out == 100:
-		text = host + " is not heard by " + who
+		text = host + " cannot send to " + who
 	case t.in == 100 && t.out == 0:
-		text = host + " does not hear " + who
+		text = host + " cannot receive from " + who
 	default:
 		text = fmt.Sprintf("%s loses %d %% of the packets from %s and %d %% of those to them", host, t.in, who, t.out)
 	}

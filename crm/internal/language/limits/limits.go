@@ -53,13 +53,13 @@ func (s Size) Excess(inForce Size) (out finding.List) {
 		has, had, most int
 		what, remedy   string
 	}{
-		{s.Documents, inForce.Documents, maxDocuments, "documents", "put some together"},
+		{s.Documents, inForce.Documents, maxDocuments, "documents", "merge some of the documents"},
 		{s.Bytes, inForce.Bytes, MaxRequest, "bytes in a request", "shorten it with for_each or templates"},
 		{s.Nodes, inForce.Nodes, core.MaxMembers, "nodes", "divide them among several clusters"},
 		{s.Resources, inForce.Resources, maxResources, "resources", "divide them among several clusters"},
 	} {
 		if l.has > max(l.most, l.had) {
-			out = append(out, finding.New(syntax.TooLarge, finding.Refuse, "the configuration has %d %s; at most %d are taken: %s", l.has, l.what, l.most, l.remedy))
+			out = append(out, finding.New(syntax.TooLarge, finding.Refuse, "the configuration has %d %s; at most %d are allowed: %s", l.has, l.what, l.most, l.remedy))
 		}
 	}
 	return out

@@ -44,7 +44,7 @@ func strayBalancers(c *config) (out finding.List) {
 	for _, d := range c.directors() {
 		address, given := d.params["address"]
 		if addresses, _ := static.Addresses(d.members); given && !slices.Contains(addresses, address) {
-			out = append(out, d.warn("no vip in a group with %q has the address %s, so no client may reach it; if a vip elsewhere has it, add with = [THAT_VIP]", d.ID, address))
+			out = append(out, d.warn("no vip in a group with %q has the address %s, so clients may be unable to reach it; if a vip elsewhere has it, add with = [THAT_VIP]", d.ID, address))
 		}
 	}
 	return out
@@ -77,7 +77,7 @@ func noWayBack(c *config) (out finding.List) {
 		if clone, ok := d.params["servers"]; ok {
 			out = append(out, d.warn(rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone))
 		} else if len(addresses) == 1 {
-			out = append(out, d.warn(rule+`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0]))
+			out = append(out, d.warn(rule+`and the group's only address is %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0]))
 		}
 	}
 	return out
@@ -106,7 +106,7 @@ func clientNetwork(c *config) finding.List {
 			network, ok := vip.network()
 			if ok && network.Addr().String() == lb.params["address"] && c.heardOutside(network) && !c.mustReach(vip.top, lb.top) &&
 				!slices.ContainsFunc(slices.Concat(c.attributeLocations(vip.top), c.attributeLocations(lb.top)), testsNetwork) {
-				return finding.List{lb.warn("the cluster has a network other than that of %s, so a director that is cut off from the clients only keeps the address; add reaches = [ROUTER]", network.Addr())}
+				return finding.List{lb.warn("the cluster has a network other than that of %s, so a director that loses only the client network keeps the address; add reaches = [ROUTER]", network.Addr())}
 			}
 		}
 	}

@@ -61,11 +61,11 @@ func primaries(c *config) (out finding.List) {
 		}
 		why := ""
 		if !static.True(p.top.Meta, "promotable") {
-			why = fmt.Sprintf("%q is never promoted, so nobody can write to it: add promotable {}", p.ID)
+			why = fmt.Sprintf("%q is never promoted, so clients cannot write to it: add promotable {}", p.ID)
 		}
 		for _, name := range []string{"promoted-max", "master-max"} {
 			if most, set := static.Value(p.top.Meta, name); set && most != "1" {
-				why = fmt.Sprintf("%s = %s: the database %q has one primary", name, most, p.ID)
+				why = fmt.Sprintf("%s = %s: the database %q must have exactly one primary", name, most, p.ID)
 			}
 		}
 		if why != "" {

@@ -51,7 +51,7 @@ func fencingDisabled(c *config) (out finding.List) {
 		return nil
 	}
 	for _, p := range pairs(c.Config.Options, fencingOptions...) {
-		out = append(out, warn(p.Pos, "nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; for a laboratory only"))
+		out = append(out, warn(p.Pos, "a lost node is not fenced: its resources start elsewhere while they may still run there, and both copies write the same data; use only for testing"))
 	}
 	return out
 }
@@ -60,7 +60,7 @@ func noFencing(c *config) finding.List {
 	if FencingOff(c.Config) || len(c.Config.Resources) == 0 || len(c.fences()) > 0 {
 		return nil
 	}
-	return finding.List{warnOf(&c.Config.Resources[0], "there is no fence device: when a node is lost, nothing that it ran can start elsewhere until someone confirms that it is off")}
+	return finding.List{warnOf(&c.Config.Resources[0], "there is no fence device: when a node is lost, its resources cannot start elsewhere until an operator confirms that it is off")}
 }
 
 func twoNodesUnfenced(c *config) finding.List {
@@ -68,17 +68,17 @@ func twoNodesUnfenced(c *config) finding.List {
 		return nil
 	}
 	last := c.Members[1]
-	return finding.List{warn(last.Pos, "the last of two nodes goes on only after a fence device has switched the other one off, and there is none: add a fence block, or a third node").About("", last.Name)}
+	return finding.List{warn(last.Pos, "the surviving node of two continues only after it has fenced the other, and there is no fence device: add a fence block, or a third node").About("", last.Name)}
 }
 
 func majorityIgnored(c *config) (out finding.List) {
-	harm := "; only fencing keeps that from running twice"
+	harm := "; only fencing prevents them from running twice"
 	if FencingOff(c.Config) {
-		harm = ", and without fencing the others start it as well: both write the same data"
+		harm = ", and without fencing the other nodes start them as well: both copies write the same data"
 	}
 	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
 		if strings.EqualFold(p.Value, "ignore") {
-			out = append(out, warn(p.Pos, "a node that is cut off from the majority goes on with what it runs%s", harm))
+			out = append(out, warn(p.Pos, "a node that loses quorum keeps running its resources%s", harm))
 		}
 	}
 	return out
@@ -88,7 +88,7 @@ func fenceActionParams(c *config) (out finding.List) {
 	for _, r := range c.fences() {
 		for _, name := range mapkeys.Sorted(static.Flat(r.Params)) {
 			if fencing.SaysAction(name) {
-				out = append(out, warnOf(&r, "%s changes nothing: the cluster itself tells the agent what to do; write fencing-action in the options block, or pcmk_reboot_action here", name))
+				out = append(out, warnOf(&r, "%s has no effect: the cluster chooses the agent's action; write fencing-action in the options block, or pcmk_reboot_action here", name))
 			}
 		}
 	}
@@ -112,9 +112,9 @@ func dataAtRisk(c *config) (out finding.List) {
 			continue
 		}
 		if !fenced {
-			why = fmt.Sprintf("%q writes to a disk that two nodes can reach, and nothing fences", p.ID)
+			why = fmt.Sprintf("%q writes to a disk that two nodes can reach, and there is no fencing", p.ID)
 		}
-		out = append(out, raiseIf(fenced, p.warn("%s: mounted twice, the file system is destroyed", why), strconv.FormatBool(starts)))
+		out = append(out, raiseIf(fenced, p.warn("%s: mounting the file system twice destroys it", why), strconv.FormatBool(starts)))
 	}
 	return out
 }

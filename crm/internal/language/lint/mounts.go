@@ -75,7 +75,7 @@ func nestedMounts(c *config) (out finding.List) {
 				how = "shows " + m.source
 			}
 			out = append(out, raise(finding.NeedsForce, m.warnAt("directory",
-				"%q %s, which lies in %s of %q (%s), and is not tied to it: group them, %[4]q first",
+				"%q %s, which is under %s of %q (%s), and is not tied to it: group them, %[4]q first",
 				m.ID, how, lower.directory, lower.ID, lower.at("directory")), lower.ID))
 		}
 	}
@@ -92,7 +92,7 @@ func pathsOnMounts(c *config) (out finding.List) {
 		for _, name := range mapkeys.Sorted(p.params) {
 			file, _, _ := strings.Cut(p.params[name], " ") // of a command, the program
 			if m, ok := around(path.Clean(file)); ok && !p.is(trait.Mount) && !m.cloned && !c.ties().place.same(p.ID, m.ID) {
-				f := p.warnAt(name, "%s of %q lies in %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first",
+				f := p.warnAt(name, "%s of %q is under %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first",
 					name, p.ID, m.directory, m.ID, m.at("directory"))
 				f.Object = m.ID
 				out = append(out, f)

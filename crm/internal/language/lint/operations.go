@@ -31,7 +31,7 @@ func (c *config) monitorOf(p *primitive) (op policy.Op, found bool) {
 func noMonitor(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		if _, found := c.monitorOf(p); !found {
-			out = append(out, p.warn(`nobody notices when %q fails; add op "monitor" { interval = "10s" }`, p.ID))
+			out = append(out, p.warn(`a failure of %q would not be detected; add op "monitor" { interval = "10s" }`, p.ID))
 		}
 	}
 	return out
@@ -41,7 +41,7 @@ func busyMonitor(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		op, _ := c.monitorOf(p)
 		if v, err := static.Duration(op.Interval); err == nil && v > 0 && v < time.Second && op.Check() == "" {
-			out = append(out, p.warn("%q is looked at every %s, which keeps a processor busy; 10s is usual, and Holdfast's own agents notice most failures at once all the same", p.ID, static.Spell(v)))
+			out = append(out, p.warn("%q is monitored every %s, which keeps a CPU busy; 10s is typical, and the built-in agents detect most failures immediately anyway", p.ID, static.Spell(v)))
 		}
 	}
 	return out
@@ -89,12 +89,12 @@ func hopelessTimeouts(c *config) (out finding.List) {
 			continue
 		}
 		name, have := names[i], static.Spell(static.Timeout(c.Config, p.Resource, names[i]))
-		f := p.warn("no agent can be sure to %s %s within %s: each one would fail", name, p.ID, have)
+		f := p.warn("no agent can reliably %s %s within %s: every attempt would fail", name, p.ID, have)
 		at, byDefault := c.defaultTimeoutOf(p, name)
 		if byDefault {
-			f.At, f.Text = at, fmt.Sprintf("no agent can be sure to do anything within %s: each stop could fail, and its node be fenced", have)
+			f.At, f.Text = at, fmt.Sprintf("no agent can reliably finish within %s: any stop could fail, and its node would be fenced", have)
 		} else if name == "stop" {
-			f.Text += ", and its node be fenced"
+			f.Text += ", and its node would be fenced"
 		}
 		var had time.Duration
 		if c.old != nil && c.old.byID[p.ID] != nil {
@@ -132,7 +132,7 @@ func (c *config) defaultTimeoutOf(p *primitive, name string) (at policy.Pos, fou
 func hopelessFencing(c *config) (out finding.List) {
 	for _, p := range pairs(c.Config.Options, "stonith-timeout", "fencing-timeout") {
 		if have, err := fencing.ParseDuration(p.Value); err == nil && hopeless(have) {
-			f := warn(p.Pos, "no fence device can be sure to answer within %s: fencing would fail, and no service fail over", static.Spell(have))
+			f := warn(p.Pos, "no fence device can reliably respond within %s: fencing would fail, and no service would fail over", static.Spell(have))
 			out = append(out, raiseIf(c.old != nil, f, p.Name, p.Value))
 		}
 	}
@@ -178,7 +178,7 @@ func checkPorts(c *config) (out finding.List) {
 			continue
 		}
 		if asked := p.defaultPortBesides(own); asked > 0 {
-			out = append(out, p.warn("a check of %q asks port %d, which may belong to another service; write port = %d in it, or port = %[2]d if that is meant", p.ID, asked, own))
+			out = append(out, p.warn("a check of %q tests port %d, which may belong to another service; write port = %d in it, or port = %[2]d if that is intended", p.ID, asked, own))
 		}
 	}
 	return out

@@ -59,7 +59,7 @@ func twoOwners(c *config) (out finding.List) {
 
 // conflictText says who has the thing, and what comes of a second owner.
 func conflictText(first, second owner) string {
-	harm := "the stop of one would take it from the other"
+	harm := "stopping one resource would take it away from the other"
 	switch {
 	case first.node:
 		return fmt.Sprintf("node %q has %s itself: a stop of the resource would cut it off", first.id, second.what)

@@ -64,7 +64,7 @@ func quotedSecrets(c *config) (out finding.List) {
 			params := static.Flat(r.Params)
 			for _, name := range mapkeys.Sorted(params) {
 				if quotedSecret().MatchString(params[name]) {
-					out = append(out, warn(static.ParamPos(r, name), `the agent gets this text as it stands; a secret is written as %s = secret("NAME"), without quotes around it`, name).About(r.ID, ""))
+					out = append(out, warn(static.ParamPos(r, name), `the agent receives this text literally; a secret is written as %s = secret("NAME"), without quotes around it`, name).About(r.ID, ""))
 				}
 			}
 		}

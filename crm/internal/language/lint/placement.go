@@ -29,7 +29,7 @@ func groupStickiness(c *config) (out finding.List) {
 			continue
 		}
 		if v := stickiness(g.Meta, c.Config.ResourceDefaults); v == "" || v == "0" {
-			out = append(out, warnOf(g, `the group %q goes back as soon as its old node returns, and is down meanwhile; write defaults "resource" { resource-stickiness = 100 }`, g.ID))
+			out = append(out, warnOf(g, `the group %q moves back as soon as its old node returns, and is down during the move; write defaults "resource" { resource-stickiness = 100 }`, g.ID))
 		} else if positive, negative := strings.CutPrefix(v, "-"); negative {
 			out = append(out, warnOf(g, "with resource-stickiness = %s the group %q leaves its node whenever it can, and is down meanwhile; write %s", v, g.ID, positive))
 		}
@@ -59,7 +59,7 @@ func opposedColocations(c *config) (out finding.List) {
 		if before := first[pair]; before == nil {
 			first[pair] = k
 		} else if strings.HasPrefix(before.Score, "-") != strings.HasPrefix(k.Score, "-") {
-			out = append(out, warn(k.Pos, "%q and %q say the opposite of %s and %s: only one of them can have an effect", before.ID, k.ID, k.Resource, k.With))
+			out = append(out, warn(k.Pos, "%q and %q contradict each other about %s and %s: only one of them can have an effect", before.ID, k.ID, k.Resource, k.With))
 		}
 	}
 	return out
@@ -114,7 +114,7 @@ func tornApart(c *config) (out finding.List) {
 func loneConstraints(c *config) (out finding.List) {
 	for _, con := range c.Config.Constraints {
 		if set, at := onlySet(con); c.namesOne(set) {
-			out = append(out, raise(finding.Refuse, warn(at, "%q names only %s: say which other resource it is about", con.ID(), set.Resources[0]), con.ID()))
+			out = append(out, raise(finding.Refuse, warn(at, "%q names only %s: specify the other resource", con.ID(), set.Resources[0]), con.ID()))
 		}
 	}
 	return out

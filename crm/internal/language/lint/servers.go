@@ -15,7 +15,7 @@ import (
 
 // The beginnings of such claims. The first is that of the built-in database agents.
 const (
-	dataPrefix   = "data folder "
+	dataPrefix   = "data directory "
 	serverPrefix = "server of "
 )
 

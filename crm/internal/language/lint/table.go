@@ -84,27 +84,27 @@ var table = []lint{
 	},
 	{
 		WrongParameter, "Wrong parameter", objection, wrongParams,
-		"The agent rejects a parameter, so the resource could start nowhere.",
+		"The agent rejects a parameter, so the resource cannot start on any node.",
 		"Correct the parameter.",
 	},
 	{
 		QuotedSecret, "Not a secret", stands, quotedSecrets,
-		"A parameter has secret(…) inside quotes, so the agent gets these letters and not the secret.",
+		"A parameter has secret(…) inside quotes, so the agent receives that literal text instead of the secret.",
 		`Write NAME = secret("NAME") without quotes around the call.`,
 	},
 	{
 		TwoOwners, "Two owners", objection | standsIfCertain, twoOwners,
-		"Two resources, the instances of a clone, or a resource and a node have one address, device, unit or server. The stop of one takes it from the other.",
-		"Give each its own, or remove one.",
+		"Two resources, the instances of a clone, or a resource and a node share an address, device, unit or server. Stopping one takes it from the other.",
+		"Give each resource its own address, device, unit or server, or remove one resource.",
 	},
 	{
 		Contradiction, "Contradiction", objection | standsIfCertain, tornApart,
-		"A colocation keeps apart what a group or another colocation ties together. A group would be torn apart.",
-		"Remove one of the two.",
+		"A colocation separates resources that a group or another colocation keeps together. A group would be split.",
+		"Remove one of the conflicting constraints.",
 	},
 	{
 		RemovedDatabase, "Attribute of a removed database", objection, removedDatabases,
-		"A rule tests an attribute of a database that the change removes or renames. What the rule places would stop.",
+		"A rule tests an attribute of a database that the change removes or renames. The resources placed by that rule would stop.",
 		"Write the database's new name into the rule.",
 	},
 	{
@@ -114,7 +114,7 @@ var table = []lint{
 	},
 	{
 		NestedMounts, "Nested mounts", objection | stands, nestedMounts,
-		"A file system lies in another and is not tied to it. One can hide the other, or keep it from being unmounted, for which the node is fenced.",
+		"A file system is mounted inside another without a constraint between them. One can hide the other or block its unmount, which gets the node fenced.",
 		"Put both into one group, the outer one first, or write an order and a colocation.",
 	},
 	{
@@ -124,8 +124,8 @@ var table = []lint{
 	},
 	{
 		MountRemoved, "Without its file system", objection | grave, removedMounts,
-		"The change takes a file system from a service that stays, or gives it another device. The service would run on other data.",
-		"Keep the file system before the service, or stop the service and move its data first. If they are meant to part, write a colocation with the score 0.",
+		"The change removes a file system from a service that remains, or changes its device. The service would run on different data.",
+		"Keep the file system before the service, or stop the service and move its data first. To separate them on purpose, write a colocation with the score 0.",
 	},
 	{
 		WrongTrackedScript, "Wrong tracked script", objection, wrongLoops,
@@ -134,33 +134,33 @@ var table = []lint{
 	},
 	{
 		WrongMachine, "Wrong machine", objection | stands, all(sharedBoards, mixedPlugs),
-		"Two nodes have one board or plug, or a node has another's. A healthy node would be fenced, and the lost one count as off while it runs.",
+		"Two nodes share a BMC or plug, or a node has that of another. A healthy node would be fenced, and the lost node considered off while it still runs.",
 		"Give each node the address or the plug of its own machine.",
 	},
 	{
 		BalancerWithoutAddress, "Address not in the group", advice, strayBalancers,
-		"No vip that runs with a virtual server has its address, so no client may reach it.",
-		"Put it into the group of the vip, or add with = [THAT_VIP].",
+		"No vip that runs with a virtual server has its address, so clients may be unable to reach it.",
+		"Put the virtual server into the group of the vip, or add with = [THAT_VIP].",
 	},
 	{
 		AddressFirst, "Address first", advice, addressFirst,
-		"The address may start before its virtual server. Until that balances, the node resets the clients' connections.",
+		"The address may start before its virtual server. Until the virtual server runs, the node resets the clients' connections.",
 		"Write the virtual server before the vip in the group, or add an order.",
 	},
 	{
-		NoWayBack, "No way back", advice, noWayBack,
+		NoWayBack, "No return path", advice, noWayBack,
 		`With return = "route", clients hang unless the servers answer through the director.`,
 		`Add a vip as the servers' gateway, or write return = "masquerade".`,
 	},
 	{syntax.WithoutEffect, "Parameter without effect", advice, fenceActionParams, "", ""},
 	{
 		FencingDisabled, "Fencing disabled", advice | grave, fencingDisabled,
-		"Fencing is switched off. What a lost node ran starts elsewhere while it may still run there. Of two nodes without a witness, neither takes over.",
-		"Outside of a laboratory, add a fence device and remove fencing-enabled = false.",
+		"Fencing is disabled. A lost node's resources start elsewhere while they may still run there. With two nodes and no witness, neither takes over.",
+		"Except in a test cluster, add a fence device and remove fencing-enabled = false.",
 	},
 	{
 		NoFencing, "No fencing", advice, noFencing,
-		"There is no fence device. What a lost node ran starts elsewhere only after 'crm node confirm-off'.",
+		"There is no fence device. A lost node's resources start elsewhere only after 'crm node confirm-off'.",
 		"Add a fence block.",
 	},
 	{
@@ -170,34 +170,34 @@ var table = []lint{
 	},
 	{
 		MajorityIgnored, "Majority ignored", advice | grave, majorityIgnored,
-		`With no-quorum-policy = "ignore", a node that is cut off goes on with what it runs. Only fencing keeps that from running twice.`,
+		`With no-quorum-policy = "ignore", a node that is cut off keeps running its resources. Only fencing prevents them from running twice.`,
 		"Remove the option. Two nodes with a fence device do not need it.",
 	},
 	{
 		TwoNodesUnfenced, "Two nodes", advice, twoNodesUnfenced,
-		"The last of two nodes goes on only after it has fenced the other, and there is no fence device.",
+		"The surviving node of two continues only after it has fenced the other, and there is no fence device.",
 		"Add a fence block or a third node.",
 	},
 	{
 		OtherAddress, "Other address", advice, otherAddresses,
-		"A node block names another address than the node joined with. The block does not move the node.",
+		"A node block has a different address from the one that the node joined with. The block does not change the node's address.",
 		"Correct the block, or run 'crm cluster leave' on the node and join again with --address.",
 	},
 	{
 		OtherCluster, "Another cluster", advice, otherCluster,
-		"The documents name another cluster. If they are that one's, their fence devices would switch off its machines.",
+		"The documents name another cluster. If they belong to that cluster, their fence devices would power off its machines.",
 		"Check that the files are meant for this cluster.",
 	},
 	{Contradiction, "Contradiction", advice, opposedColocations, "", ""},
 	{
 		CheckWithoutPort, "Check without a port", advice, checkPorts,
-		"A check asks its protocol's usual port, and the resource names another. It may judge the resource by another service.",
+		"A check uses its protocol's default port, but the resource specifies a different one. The check may be testing another service.",
 		"Write the port into the check.",
 	},
 	{
 		BareCheck, "Check without the protocol", advice | stands, harmfulChecks,
 		"A tcp check passes while a database or mail server refuses all clients. If a busy node or a proxy completes its connections, MySQL and MariaDB block the node.",
-		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server ends a block.`,
+		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server unblocks a node.`,
 	},
 	{BareCheck, "Check without the protocol", advice, shallowChecks, "", ""},
 	{
@@ -208,17 +208,17 @@ var table = []lint{
 	{
 		StickinessAddsUp, "Stickiness adds up", advice, addedStickiness,
 		"A resource inherits the stickiness of one that runs with it, so a weighted rule may no longer move it.",
-		"Give the follower resource-stickiness = 0.",
+		"Set resource-stickiness = 0 on the dependent resource.",
 	},
 	{
 		ScriptOutweighed, "Script outweighed", advice, outweighedScripts,
-		"A preference or stickiness has more points than a tracked script, so the resource stays on a node where the script fails.",
+		"A preference or stickiness has a higher score than a tracked script, so the resource stays on a node where the script fails.",
 		"Raise the score of the script's location, or lower the preference or the stickiness.",
 	},
 	{
 		ClientNetwork, "Clients' network not tested", advice, all(clientNetwork, ownReaches),
-		"The cluster has another network than the clients'. A director that is cut off from the clients only, and has a carrier, keeps the address.",
-		`Write reaches = ["10.0.0.1"] into the group, with the clients' router, and a machine of the servers' network if that is another.`,
+		"The cluster uses a different network from the clients. A director that loses only the client network, but still has a carrier, keeps the address.",
+		`Write reaches = ["10.0.0.1"] into the group, with the clients' router and, if the servers are on a separate network, a machine on that network.`,
 	},
 	{
 		ServiceUnderScript, "Service under a tracked script", advice, trackedServices,
@@ -232,8 +232,8 @@ var table = []lint{
 	},
 	{
 		UntiedAddress, "Without its service", advice, untiedAddresses,
-		"The change parts an address from the services that it ran with.",
-		"Put both into one group, or add with = [THE_SERVICE] to the address. If they are meant to part, write a colocation with the score 0.",
+		"The change separates an address from the services that it ran with.",
+		"Put both into one group, or add with = [THE_SERVICE] to the address. To separate them on purpose, write a colocation with the score 0.",
 	},
 	{
 		NoWriteAddress, "No address for the primary", advice, writeAddresses,
@@ -251,7 +251,7 @@ var table = []lint{
 		"Remove requires, unless two copies do no harm.",
 	},
 	{
-		NotOnePrimary, "Not one primary", advice | objection | stands, primaries,
+		NotOnePrimary, "Not exactly one primary", advice | objection | stands, primaries,
 		"A built-in database would have no primary, or several.",
 		"Add promotable {}, and leave promoted-max at 1.",
 	},
@@ -267,21 +267,21 @@ var table = []lint{
 	{
 		NoStickiness, "No stickiness", advice, groupStickiness,
 		"A group without a positive stickiness moves when a node returns, and is down meanwhile.",
-		`Write defaults "resource" { resource-stickiness = 100 }. If the group is to go back, give it 0 itself.`,
+		`Write defaults "resource" { resource-stickiness = 100 }. If the group should move back, set its own stickiness to 0.`,
 	},
 	{
 		NoMonitor, "No monitor", advice, noMonitor,
-		"A resource has no monitor, so nobody notices when it fails.",
+		"A resource has no monitor, so its failures are not detected.",
 		`Add op "monitor" { interval = "10s" }, or a check.`,
 	},
 	{
 		BusyMonitor, "Busy monitor", advice, busyMonitor,
-		"A monitor runs more than once a second, which keeps a processor busy.",
-		"Use 10s. The built-in agents notice most failures at once anyway.",
+		"A monitor runs more than once a second, which keeps a CPU busy.",
+		"Use 10s. The built-in agents detect most failures immediately anyway.",
 	},
 	{
 		HopelessTimeout, "Hopeless timeout", advice | grave | stands, all(hopelessFencing, hopelessTimeouts),
-		"A timeout is below one second, which no agent or fence device can be sure to keep. A failed stop fences the node.",
+		"A timeout is below one second, which no agent or fence device can reliably meet. A failed stop fences the node.",
 		"Check the unit: ms are milliseconds.",
 	},
 	{
@@ -291,7 +291,7 @@ var table = []lint{
 	},
 	{
 		DataAtRisk, "Data at risk", advice | standsIfCertain, dataAtRisk,
-		"A file system for one machine may be mounted elsewhere before its lost node is off. That destroys it.",
+		"A non-cluster file system may be mounted elsewhere before its lost node is off. Mounting it twice destroys it.",
 		"Add a fence device, and remove requires from the resource.",
 	},
 }

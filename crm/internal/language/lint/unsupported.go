@@ -52,7 +52,7 @@ func unsupported(c *config) (out finding.List) {
 			for _, s := range t.Sets {
 				held = append(held, s.Resources...)
 			}
-			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: nothing can grant %q, and what needs it would be stopped. Leave it out, and use 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
+			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: nothing can grant %q, so resources that need it would be stopped. Remove it, and use 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
 		}
 	}
 	return out
@@ -63,21 +63,21 @@ var idleOptions = []struct {
 	instead string
 	names   []string
 }{
-	{"node-action-limit bounds what runs at the same time on each node", []string{"batch-limit", "load-threshold"}},
-	{"an operation's own timeout is all that counts", []string{"cluster-delay"}},
+	{"node-action-limit limits the concurrent actions on each node", []string{"batch-limit", "load-threshold"}},
+	{"only an operation's own timeout applies", []string{"cluster-delay"}},
 	{"there is no such limit", []string{"cluster-ipc-limit"}},
-	{"the cluster looks again when a rule or a time limit needs it", []string{"cluster-recheck-interval"}},
-	{"failure-timeout in the cluster block says when a node counts as lost", []string{"election-timeout"}},
-	{"a node joins as soon as it has the log", []string{"join-finalization-timeout", "join-integration-timeout", "node-pending-timeout"}},
-	{"a node that was fenced and goes on ends what it runs", []string{"fence-reaction", "fencing-reaction"}},
-	{"a fencing that failed is tried again until the node is off or back", []string{"fencing-max-attempts", "stonith-max-attempts"}},
+	{"the cluster rechecks automatically when a rule or a time limit requires it", []string{"cluster-recheck-interval"}},
+	{"failure-timeout in the cluster block determines when a node is considered lost", []string{"election-timeout"}},
+	{"a node joins as soon as it has received the replicated log", []string{"join-finalization-timeout", "join-integration-timeout", "node-pending-timeout"}},
+	{"a node that is still running after being fenced stops its resources", []string{"fence-reaction", "fencing-reaction"}},
+	{"failed fencing is retried until the node is off or has rejoined", []string{"fencing-max-attempts", "stonith-max-attempts"}},
 	{"there are no remote nodes", []string{"fence-remote-without-quorum"}},
 	{"write a watchdog block into the cluster block, and fence \"watchdog\" or fence \"sbd\"", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
 	{"decisions are not written into files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
-	{"a node that shuts down has five minutes to hand over what it runs", []string{"shutdown-escalation"}},
+	{"a node that shuts down has five minutes to hand over its resources", []string{"shutdown-escalation"}},
 	{"the resources of a node that shuts down move to other nodes", []string{"shutdown-lock", "shutdown-lock-limit"}},
-	{"the cluster remembers whether a node that it does not see was off", []string{"startup-fencing"}},
-	{"what is ready begins at once", []string{"transition-delay"}},
+	{"the cluster remembers whether an unreachable node was powered off", []string{"startup-fencing"}},
+	{"actions start as soon as they are ready", []string{"transition-delay"}},
 }
 
 // IdleOptions says of each option that has no effect here what holds instead.
@@ -96,18 +96,18 @@ func optionsWithoutEffect(c *config) (out finding.List) {
 	on, other := static.ACLSwitches(c.Config)
 	for _, p := range slices.Concat(on, other) {
 		if policy.IsTrue(p.Value) && len(other) > 0 {
-			out = append(out, raise(finding.Refuse, warn(p.Pos, "enable-acl counts as false, because it has a rule or two values; write it once: options { enable-acl = true }")))
+			out = append(out, raise(finding.Refuse, warn(p.Pos, "enable-acl is treated as false, because it has a rule or two values; write it once: options { enable-acl = true }")))
 			break
 		}
 	}
 	for _, idle := range idleOptions {
 		for _, p := range pairs(c.Config.Options, idle.names...) {
-			out = append(out, warn(p.Pos, "%s changes nothing: %s", p.Name, idle.instead))
+			out = append(out, warn(p.Pos, "%s has no effect: %s", p.Name, idle.instead))
 		}
 	}
 	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
 		if strings.EqualFold(p.Value, "fence") || strings.EqualFold(p.Value, "suicide") {
-			out = append(out, warn(p.Pos, `no-quorum-policy = %q does what "stop" does: a node without a majority stops its resources, and the majority fences it`, p.Value))
+			out = append(out, warn(p.Pos, `no-quorum-policy = %q behaves like "stop": a node without quorum stops its resources, and the majority fences it`, p.Value))
 		}
 	}
 	return out

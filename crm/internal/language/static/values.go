@@ -131,11 +131,11 @@ func Duration(s string) (time.Duration, error) {
 	digits := strings.TrimRight(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ ")
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("%q is no duration", s)
+		return 0, fmt.Errorf("%q is not a duration", s)
 	}
 	unit, ok := durationUnits[strings.ToLower(strings.TrimSpace(s[len(digits):]))]
 	if !ok || n > int64(math.MaxInt64/unit) {
-		return 0, fmt.Errorf("%q is no duration", s)
+		return 0, fmt.Errorf("%q is not a duration", s)
 	}
 	return time.Duration(n) * unit, nil
 }
@@ -149,7 +149,7 @@ var durationUnits = map[string]time.Duration{
 // parseISODuration reads P1Y2M3W4DT5H6M7S.
 func parseISODuration(s string) (time.Duration, error) {
 	const day = 24 * time.Hour
-	bad := fmt.Errorf("%q is no duration", s)
+	bad := fmt.Errorf("%q is not a duration", s)
 	date := map[byte]time.Duration{'Y': 365 * day, 'M': 30 * day, 'W': 7 * day, 'D': day}
 	clock := map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}
 	units, total, number, any := date, time.Duration(0), "", false

@@ -46,7 +46,7 @@ func (a *Adoption) Back(ctx context.Context) (*Result, error) {
 		return out, nil
 	}
 	if member || rec.Back {
-		a.step("stopping Holdfast for good; the services keep running")
+		a.step("stopping and disabling Holdfast; the services keep running")
 		if err := a.Daemon.Retire(ctx); err != nil {
 			return out, err
 		}
@@ -170,7 +170,7 @@ func (a *Adoption) restingState(ctx context.Context) (st *state.State, err error
 		}
 		for _, op := range st.Pending {
 			if state.Changes(op.Action.Task) {
-				return fmt.Errorf("the %s of %s on %s is still under way", op.Action.Task, op.Action.Resource, op.Node)
+				return fmt.Errorf("the %s of %s on %s is still in progress", op.Action.Task, op.Action.Resource, op.Node)
 			}
 		}
 		return nil
@@ -266,7 +266,7 @@ func (a *Adoption) rejoin(ctx context.Context, rec *record) (now *snapshot, err 
 	if rec.Node == "" {
 		return a.Pacemaker.query(ctx)
 	}
-	a.step("waiting for Pacemaker; a node that is alone takes 20 s")
+	a.step("waiting for Pacemaker; this takes 20 s on a node without peers")
 	err = await(ctx, func() error {
 		if now, err = a.Pacemaker.query(ctx); err == nil && (slices.Contains(now.absent(), rec.Node) || now.Status.DC == "") {
 			return fmt.Errorf("%s has not joined Pacemaker's cluster: see 'crm_mon -1'", rec.Node)
@@ -322,7 +322,7 @@ func (a *Adoption) manageBack(ctx context.Context, m *marker) (*snapshot, error)
 			return nil, err
 		}
 		if absent := now.absent(); len(absent) > 0 {
-			return nil, refusef("Pacemaker stays in maintenance, because %s has left it: run this there", absent[0])
+			return nil, refusef("Pacemaker stays in maintenance, because %s has left its cluster: run this command on that node", absent[0])
 		}
 		if err := a.accept(ToPacemaker, steps); err != nil {
 			return nil, err

@@ -83,7 +83,7 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 		}
 	}
 	for _, f := range d.Files {
-		s.remark(f.Name, "Pacemaker keeps no files: it stays on the nodes as it is")
+		s.remark(f.Name, "Pacemaker does not manage files: the file stays on the nodes unchanged")
 	}
 	for _, j := range d.Jobs {
 		s.remark(j.Name, "Pacemaker has no jobs: left out")

@@ -73,7 +73,7 @@ func (a *Adoption) finish(ctx context.Context, st *state.State, m *marker, old *
 func (a *Adoption) configure(ctx context.Context, st *state.State, m *marker, old *snapshot) error {
 	for _, node := range m.Nodes {
 		if st.Attributes[markerName+"-"+node] > old.version() {
-			return refusef("%s has a later CIB than this node: run '%s' there", node, a.Command)
+			return refusef("%s has a newer CIB than this node: run '%s' there", node, a.Command)
 		}
 	}
 	t, err := a.translate(old)
@@ -153,7 +153,7 @@ func (a *Adoption) probe(ctx context.Context) ([]string, error) {
 	var st *state.State
 	err := await(ctx, func() (err error) {
 		if st, err = a.API.State(ctx); err == nil && len(st.Pending) > 0 {
-			err = fmt.Errorf("%d probes have not ended: see 'crm status'", len(st.Pending))
+			err = fmt.Errorf("%d probes have not finished: see 'crm status'", len(st.Pending))
 		}
 		return err
 	})

@@ -44,7 +44,7 @@ func (a *Adoption) Forward(ctx context.Context) (*Result, error) {
 }
 
 func (a *Adoption) goingBack() error {
-	return refusef("the cluster is on its way back to Pacemaker: finish that with '%s --back' on each node", a.Command)
+	return refusef("the cluster is being returned to Pacemaker: finish that with '%s --back' on each node", a.Command)
 }
 
 // prepare does all that comes before Pacemaker is blocked on this node, and saves the record.
@@ -101,7 +101,7 @@ func (a *Adoption) survey(ctx context.Context, old *snapshot) (*Survey, error) {
 	if member, err := a.Daemon.Member(); err != nil {
 		return nil, err
 	} else if member {
-		s.refuse("this machine already belongs to a Holdfast cluster: 'crm cluster leave' ends that")
+		s.refuse("this machine already belongs to a Holdfast cluster: run 'crm cluster leave' first")
 	}
 	if s.surveyStatus(old); len(s.Obstacles) > 0 {
 		return s, nil
@@ -142,7 +142,7 @@ func (a *Adoption) pause(ctx context.Context, old *snapshot, m *marker, node str
 		case err != nil:
 			return err
 		case !now.inMaintenance():
-			return errors.New("a second maintenance-mode in the CIB keeps Pacemaker from maintenance: delete it")
+			return errors.New("a second maintenance-mode in the CIB prevents Pacemaker from entering maintenance: delete it")
 		}
 		return now.busy()
 	})
@@ -178,7 +178,7 @@ func (a *Adoption) enter(ctx context.Context, m *marker, cluster, node string) e
 		}
 		return a.setAttribute(ctx, markerName, m.String())
 	case ours == nil || ours.ID != m.ID:
-		return refusef("this machine belongs to another Holdfast cluster than the one that was made on %s: 'crm cluster leave' ends that", m.First)
+		return refusef("this machine belongs to another Holdfast cluster, not the one created on %s: run 'crm cluster leave' first", m.First)
 	case ours.Back:
 		return a.goingBack()
 	}

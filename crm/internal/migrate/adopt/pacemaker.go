@@ -41,7 +41,7 @@ func (p *Pacemaker) path(name string) string { return filepath.Join(p.Root, name
 // Pacemaker's tools at a copy, so that maintenance would never reach the cluster.
 func run(ctx context.Context, program string, args ...string) ([]byte, error) {
 	if isThisProgram(program) {
-		return nil, refusef("%s on this machine is Holdfast's own: this needs Pacemaker's tools", program)
+		return nil, refusef("%s on this machine is Holdfast's replacement: this command needs Pacemaker's tools", program)
 	}
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "CIB_") })
@@ -51,7 +51,7 @@ func run(ctx context.Context, program string, args ...string) ([]byte, error) {
 	out, err := cmd.Output()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return nil, fmt.Errorf("%s is not installed, or not in PATH: this works on a node of a Pacemaker cluster", program)
+		return nil, fmt.Errorf("%s is not installed, or not in PATH: run this command on a node of a Pacemaker cluster", program)
 	case err != nil:
 		return nil, fmt.Errorf("%s %s: %s", program, args[0], cmp.Or(plain.Line(errs.String(), 600), err.Error()))
 	}

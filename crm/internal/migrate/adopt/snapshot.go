@@ -99,7 +99,7 @@ func (s *snapshot) busy() error {
 		for _, h := range n.History {
 			for _, op := range h.Ops {
 				if op.Status == policy.OpPending && op.IntervalMS == 0 && !slices.Contains(absent, n.Name) {
-					return fmt.Errorf("the %s of %s on %s is still under way", op.Operation, h.ID, n.Name)
+					return fmt.Errorf("the %s of %s on %s is still in progress", op.Operation, h.ID, n.Name)
 				}
 			}
 		}

@@ -40,7 +40,7 @@ func (s *Survey) surveyConfig(old *snapshot, t *translation, catalog config.Agen
 		s.surveyResource(r)
 	}
 	if t.Invalid || t.Altered {
-		s.refuse("the configuration does not translate: 'cibadmin --query | crm import -' shows why")
+		s.refuse("the configuration cannot be converted: 'cibadmin --query | crm import -' shows why")
 		return
 	}
 	s.Cluster = t.clusterName()
@@ -155,7 +155,7 @@ func (p *Pacemaker) surveyCorosync(s *Survey, nodes []string) {
 		s.Obstacles = append(s.Obstacles, Obstacle{Text: fmt.Sprintf("%s lists no nodes: %s", corosyncFile, remedy), Forcible: true})
 	case !sameNodes(listed, nodes):
 		for i, name := range listed {
-			listed[i] = cmp.Or(plain.OneLine(name), "one without a name")
+			listed[i] = cmp.Or(plain.OneLine(name), "an unnamed node")
 		}
 		s.refuse("%s has the nodes %s, but the cluster has %s: %s", corosyncFile, strings.Join(listed, ", "), strings.Join(nodes, ", "), remedy)
 	}

@@ -42,7 +42,7 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 		for _, e := range entries {
 			if e.Key == old {
 				if e.Block.Body.Attributes["for_each"] != nil {
-					return set, fmt.Errorf("%q makes several objects by for_each: edit that block", old)
+					return set, fmt.Errorf("%q generates several objects with for_each: edit that block", old)
 				}
 				r.definition(e.Block)
 				found = true

@@ -98,7 +98,7 @@ func liftDevice(c *model.Cluster, device *model.Resource) {
 		r.Detach()
 		names = append(names, r.ID)
 	}
-	c.Remark(strings.Join(names, ", "), fmt.Sprintf("taken out of the %s %s: every node can use a fence device as it is", parent.Kind, parent.ID), "")
+	c.Remark(strings.Join(names, ", "), fmt.Sprintf("taken out of the %s %s: every node can already use a fence device", parent.Kind, parent.ID), "")
 	for parent != nil && len(parent.Members) == 0 {
 		next := parent.Parent
 		dissolve(c, parent, names)
@@ -139,20 +139,20 @@ func nameCluster(c *model.Cluster) {
 func remarkLeftovers(c *model.Cluster) {
 	if value, _ := model.Value(c.Config.Options, "maintenance-mode"); policy.IsTrue(value) {
 		c.At = originOf(c, hclindex.PairKey(hclindex.Options, "maintenance-mode")).Pos
-		c.Remark("", "the cluster was in maintenance, and starts and recovers nothing until:", "crm maintenance off")
+		c.Remark("", "the cluster was in maintenance, and does not start or recover resources until you run:", "crm maintenance off")
 	}
 	for _, n := range c.Config.Nodes {
 		for _, state := range []string{"standby", "maintenance"} {
 			if value, _ := model.Value(n.Attributes, state); policy.IsTrue(value) {
 				c.At = originOf(c, hclindex.NodeKey(n.Name)).Pos
-				c.Remark(n.Name, "the node was in "+state+", and stays so while it has this attribute; to end that, write:", state+" = false")
+				c.Remark(n.Name, "the node was in "+state+", and remains so while it has this attribute; to change that, write:", state+" = false")
 			}
 		}
 	}
 	for _, k := range c.Config.Constraints {
 		if k.Location != nil && strings.HasPrefix(k.ID(), "cli-") {
 			c.At = originOf(c, k.ID()).Pos
-			c.Remark(k.ID(), "a move or ban has left this constraint, and each apply of this file brings it back; unless it is wanted:", "crm configure delete "+k.ID())
+			c.Remark(k.ID(), "a move or ban has left this constraint, and each apply of this file restores it; to remove it, run:", "crm configure delete "+k.ID())
 		}
 	}
 }

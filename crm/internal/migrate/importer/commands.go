@@ -61,7 +61,7 @@ func (in *reader) command(c script.Command) (changed bool, err error) {
 	case program == "crm":
 		return in.crm(words[1:], c)
 	case slices.Contains([]string{"op", "meta", "params"}, program), strings.HasPrefix(words[0], "--"), strings.Contains(words[0], "="):
-		return false, fmt.Errorf("%q is no command: is a backslash missing at the end of the line before?", secretive.Remark(words[0]))
+		return false, fmt.Errorf("%q is not a command: is a backslash missing at the end of the line before?", secretive.Remark(words[0]))
 	case slices.Contains(lowLevel, program):
 		in.cluster.Remark("", program+" is not translated; if it changes the configuration, import the cluster's CIB instead:", "cibadmin --query | crm import -")
 	case program != "echo" && program != "printf" && configures(strings.Join(words, " ")+"\n"+c.Input):
@@ -72,7 +72,7 @@ func (in *reader) command(c script.Command) (changed bool, err error) {
 	case program == "." || program == "source":
 		in.cluster.Remark("", "the file that the script reads here is left out, with its commands and variables; put its lines in the place of this one", "")
 	case program == "?":
-		in.cluster.Remark("", "the script alone does not tell which command this is, so it is left out", "")
+		in.cluster.Remark("", "cannot determine from the script which command this is, so it is left out", "")
 	case runsScript(words, c.InputLine > 0):
 		in.cluster.Remark("", "the script that is run here is left out; if it configures the cluster, import it too:", "crm import "+in.cluster.At.File+" FILE")
 	}

@@ -18,7 +18,7 @@ func importCrontabs(files []File, opt Options) (*Result, error) {
 	in := &crontab.Reader{Options: opt.Crontab, Taken: opt.Existing}
 	for _, f := range files {
 		if !isCrontab(f) && firstStatement(f.Text) != "" {
-			return nil, fmt.Errorf("%s:1: this is no crontab, and other files are: import them separately", f.Name)
+			return nil, fmt.Errorf("%s:1: this is not a crontab, but other files are: import them separately", f.Name)
 		}
 		if err := withinLimit(f); err != nil {
 			return nil, err

@@ -51,7 +51,7 @@ var verbs = map[string]verb{
 	"ready":               {"End maintenance", "End the maintenance of RESOURCE", "resource maintenance RESOURCE off", "maintenance"},
 	"manage":              {"Manage", "Manage RESOURCE again", "resource manage RESOURCE", "manage"},
 	"clear":               {"Remove", "Remove the manual rules of RESOURCE", "resource clear RESOURCE", "clear"},
-	"cleanup":             {"Clean up", "Forget the failures of RESOURCE", "resource cleanup RESOURCE", "cleanup"},
+	"cleanup":             {"Clean up", "Clear the failures of RESOURCE", "resource cleanup RESOURCE", "cleanup"},
 	"apply":               {label: "Apply"},
 	"rollback":            {label: "Roll back"},
 }
@@ -174,7 +174,7 @@ func (a action) commit(ctx context.Context, c *api.Client, dry bool) (*api.Chang
 func version(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return 0, badRequest("%q is no version number", text)
+		return 0, badRequest("%q is not a version number", text)
 	}
 	return n, nil
 }

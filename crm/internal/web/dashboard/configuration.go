@@ -109,7 +109,7 @@ func (a action) candidate(ctx context.Context, c *api.Client) (api.Candidate, er
 		return api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + a.Version}, nil
 	}
 	if strings.TrimSpace(a.Text) == "" {
-		return api.Candidate{}, &api.Error{Kind: api.Unsafe, Message: "the text is empty. Removing a whole document is left to the shell: " +
+		return api.Candidate{}, &api.Error{Kind: api.Unsafe, Message: "the text is empty. To remove a whole document, use the command line: " +
 			program.Line([]string{"crm", "apply", "--force", "--as", a.Document, "/dev/null"})}
 	}
 	present, exists := now.Set().Document(a.Document)

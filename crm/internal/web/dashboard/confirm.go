@@ -39,7 +39,7 @@ func (a action) confirmation(nonce string) (api.Confirmation, error) {
 // These make Confirm look once more for another copy of the confirmation, which may be their cause.
 var (
 	errOutdated  = errors.New("the plan is not the one that was confirmed")
-	errUnchanged = errors.New("it was so already")
+	errUnchanged = errors.New("no change was needed")
 )
 
 // doPage carries an action out. Invariant: the viewer has seen the plan that it has now.
@@ -62,7 +62,7 @@ func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
 	case first != nil:
 		p.Repeated, first.Changed = true, true
 		if a.changesText() { // the log keeps no sentence with the number
-			first.Text = "the configuration has got a new version"
+			first.Text = "the configuration has a new version"
 		} else if again, err := a.run(r.Context(), d.client, true); err == nil { // nor the findings
 			first.Findings = again.Findings.Of(rules.NoEffect.Code)
 		}
@@ -129,12 +129,12 @@ func (d *Dashboard) cutsOff(r *http.Request, p *api.Plan) []string {
 		return nil
 	}
 	if clusterChange(p, "remote-access").New == "false" {
-		return []string{"This turns remote access off, and ends this page. To turn it on again you need a shell on a node."}
+		return []string{"This turns remote access off, and disconnects this page. To turn it on again you need a shell on a node."}
 	}
 	address := local.AddrPort().Addr().Unmap()
-	const then = ", the address that this page uses. The page then goes on at a node's own address, if this browser trusts one."
+	const then = ", the address that this page uses. The page then reconnects to a node's own address, if this browser trusts one."
 	if names := clusterChange(p, "remote-names"); lists(names.Old, address) && !lists(names.New, address) {
-		return []string{"This takes out of remote-names " + address.String() + then}
+		return []string{"This removes from remote-names " + address.String() + then}
 	}
 	holders := d.server.Feed().Holders(address)
 	if slices.ContainsFunc(p.Actions, func(a policy.Action) bool {

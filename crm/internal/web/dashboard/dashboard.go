@@ -125,7 +125,7 @@ func (d *Dashboard) show(build builder) http.HandlerFunc {
 		var p *page
 		err := r.ParseForm()
 		if err != nil {
-			err = &api.Error{Kind: api.BadRequest, Message: "the form can not be read: " + err.Error()}
+			err = &api.Error{Kind: api.BadRequest, Message: "the form cannot be read: " + err.Error()}
 		} else {
 			p, err = build(r, now)
 		}

@@ -101,13 +101,13 @@ func hindrance(st *api.Status, silent []string, primary string) string {
 	}
 	switch {
 	case away > 0 && 2*left <= voters:
-		return "the others may lack a majority without " + primary
+		return "the other nodes may lose quorum without " + primary
 	case st.Options.Maintenance || node(func(n api.Node) bool { return n.Maintenance }):
-		return "a maintenance holds that back"
+		return "maintenance mode prevents the failover"
 	case slices.Contains(silent, primary) || node(func(n api.Node) bool { return n.Unclean }):
 		return primary + " has to be fenced first"
 	case st.Options.Fencing && node(func(n api.Node) bool { return n.Unprotected != "" }):
-		return "nobody could fence " + primary
+		return "no node could fence " + primary
 	}
 	return ""
 }

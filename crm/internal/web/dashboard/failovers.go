@@ -86,9 +86,9 @@ func failoverRow(f timeline.Failover) eventRow {
 	}
 	for _, o := range f.Outages[:min(len(f.Outages), maxOutages)] {
 		if o.Back.IsZero() {
-			s.Outages = append(s.Outages, bar(bad, o.Service+" was not back by the end", o.From, axis.To))
+			s.Outages = append(s.Outages, bar(bad, o.Service+" had not recovered by the end", o.From, axis.To))
 		} else {
-			s.Outages = append(s.Outages, bar(bad, o.Service+" was away", o.From, o.Back))
+			s.Outages = append(s.Outages, bar(bad, o.Service+" was down", o.From, o.Back))
 		}
 	}
 	for _, e := range f.Events[:len(f.Events)-s.More] {

@@ -49,7 +49,7 @@ func readPeriod(r *http.Request, page string) (p period, err error) {
 	name, now := cmp.Or(r.FormValue("span"), "hour"), time.Now()
 	at := slices.IndexFunc(spans, func(s span) bool { return s.Name == name })
 	if at < 0 {
-		return p, badRequest("%q is no span: use 10min, hour, day, week, month or year", name)
+		return p, badRequest("%q is not a time span: use 10min, hour, day, week, month or year", name)
 	}
 	if p.Until, err = readTime(r); p.Until.After(now) {
 		p.Until = time.Time{}
@@ -242,7 +242,7 @@ func (d *Dashboard) resourceGraphs(r *http.Request, st *api.Status, p period, na
 	m := d.measure(r, g, metrics.Query{Resource: name})
 	m.mark(d.happenings(r, st, m.axis))
 	several := slices.ContainsFunc(m.Series, func(s metrics.Series) bool { return s.Of != m.Series[0].Of })
-	g.add("What it uses", m.compared(func(s metrics.Series) string {
+	g.add("Resource usage", m.compared(func(s metrics.Series) string {
 		if several {
 			return s.Of + " on " + s.Node
 		}

@@ -104,7 +104,7 @@ func readTime(r *http.Request) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, badRequest("%q is no time such as 2026-03-01T14:00", text)
+	return time.Time{}, badRequest("%q is not a time such as 2026-03-01T14:00", text)
 }
 
 // decided finds the transition that an event belongs to.

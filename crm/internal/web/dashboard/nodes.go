@@ -116,7 +116,7 @@ func linkBadges(m api.Member, self string) []linkBadge {
 		case m.Name == self:
 			b.badge = badge{idle, "local"}
 		case i >= len(m.Links) || m.State == "unknown" && m.LastHeard.IsZero():
-			b.badge = badge{idle, "not heard"}
+			b.badge = badge{idle, "unreachable"}
 		case !m.Links[i].Up:
 			b.badge = badge{bad, "down"}
 		case m.Links[i].Degraded != "":

@@ -55,7 +55,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 	for _, n := range nodes {
 		if n.Silent && st.Cluster.Quorum {
 			silent := notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Since: unheardSince(st, n.Name)}
-			silent.Detail = st.Node + " does not hear its heartbeats. If no node does, it is fenced."
+			silent.Detail = st.Node + " receives no heartbeats from this node. If no other node does either, it will be fenced."
 			out = append(out, silent.inMaintenance(st))
 		}
 	}
@@ -176,7 +176,7 @@ func (n notice) counted(st *api.Status) notice {
 		}
 	}
 	if count > 1 {
-		n.Detail = fmt.Sprintf("%d times there since the last clean-up. The last time: %s", count, n.Detail)
+		n.Detail = fmt.Sprintf("It has failed %d times on that node since the last cleanup. The last failure: %s", count, n.Detail)
 	}
 	if count > 0 && st.Time.Sub(n.Since) < lately {
 		n.Head = n.Resource + " has just failed"

@@ -57,7 +57,7 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 	next := slices.ContainsFunc(st.Next, func(a policy.Action) bool { return state.BaseName(a.Resource) == row.primitive })
 	switch f := row.condition; {
 	case !st.Cluster.Quorum && row.badge == nodeLost:
-		n.Code, n.Text, n.Detail = health.StatusStale, row.top+" may be down", st.Node+" has no quorum, and does not know what runs on the nodes that it does not hear."
+		n.Code, n.Text, n.Detail = health.StatusStale, row.top+" may be down", st.Node+" has no quorum, and does not know what runs on the nodes that it cannot reach."
 	case !st.Cluster.Quorum:
 		n.Code, n.Detail = health.NoQuorum, "Nothing starts without quorum."
 	case row.badge == nodeLost:
@@ -92,7 +92,7 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 	case next || len(row.Places) > 0:
 		n.Code, n.Detail = f.Code, row.ID+" has not come up yet."
 	default:
-		n.Detail = row.ID + " can run on no node."
+		n.Detail = row.ID + " cannot run on any node."
 	}
 	if others := row.otherReasons(); len(others) > 0 {
 		n.Advice = strings.TrimSpace(n.Advice + " Besides, " + strings.Join(others[:min(len(others), 3)], "; ") + ".")
@@ -122,7 +122,7 @@ func (n notice) bySettings(st *api.Status, row resourceRow) notice {
 		start, ready := action{Do: "start", Resource: m.Object}, action{Do: "ready", Resource: m.Object}
 		switch own := m.Object == row.top || m.Object == row.primitive; {
 		case m.Undo == start.command() && (m.Undo == row.blocked.Fix || own && lookup.Meta(state.FindResource(st.Shape, m.Object), "target-role") == string(policy.RoleUnpromoted)):
-			n = n.remedy("Set by hand: "+m.Text+".", start)
+			n = n.remedy("Set manually: "+m.Text+".", start)
 		case m.Undo == ready.command() && own && !st.Options.Maintenance:
 			n = n.remedy(m.Object+" is in maintenance, so it is not started until that ends.", ready)
 		}

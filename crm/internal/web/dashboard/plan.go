@@ -57,7 +57,7 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 	}
 	v.markDown(p.Down, now)
 	for _, m := range p.Ends {
-		v.Warnings = append(v.Warnings, "this ends with "+m.Object+": "+m.Text)
+		v.Warnings = append(v.Warnings, "this setting is removed with "+m.Object+": "+m.Text)
 	}
 	for _, a := range p.Actions {
 		if a.Task != policy.TaskMonitor && a.Task != policy.TaskCancel && a.Task != policy.TaskNotify {
@@ -143,9 +143,9 @@ func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 		if slices.ContainsFunc(already, func(a policy.Blocked) bool { return a.Resource == b.Resource && a.Task == b.Task && b.Resource != "" }) {
 			still = append(still, b.Resource)
 		} else if b.Resource == "" {
-			add(b.Node, badge{bad, "Blocked"}, "can not be fenced: "+reasonsText(b.Reasons))
+			add(b.Node, badge{bad, "Blocked"}, "cannot be fenced: "+reasonsText(b.Reasons))
 		} else {
-			add(b.Resource, badge{bad, "Blocked"}, endsOf(p.Actions, b.Resource)+"can not "+strings.TrimSpace(b.Task+" "+onNode(b.Node))+": "+reasonsText(b.Reasons))
+			add(b.Resource, badge{bad, "Blocked"}, endsOf(p.Actions, b.Resource)+"cannot "+strings.TrimSpace(b.Task+" "+onNode(b.Node))+": "+reasonsText(b.Reasons))
 		}
 	}
 	for _, at := range p.Placement {
@@ -189,7 +189,7 @@ func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 		add(name, badge{warning, "Restarts"}, "on "+placesText(stopped[name]))
 	}
 	for _, name := range still {
-		add(name, badge{idle, "As before"}, "is blocked already, and stays so")
+		add(name, badge{idle, "As before"}, "is already blocked, and remains blocked")
 	}
 	return out
 }

@@ -24,12 +24,12 @@ type panelLine struct {
 }
 
 var (
-	cpuPanel      = panel{"cpu", "Processors", []panelLine{{metrics.CPU, "in use"}}, metrics.CPUs}
+	cpuPanel      = panel{"cpu", "CPU", []panelLine{{metrics.CPU, "in use"}}, metrics.CPUs}
 	memoryPanel   = panel{"memory", "Memory", []panelLine{{metrics.Memory, "in use"}}, metrics.MemorySize}
 	ioPanel       = panel{"io", "Disk traffic", []panelLine{{metrics.Written, "written"}, {metrics.Read, "read"}}, ""}
 	networkPanel  = panel{"network", "Network", []panelLine{{metrics.Received, "received"}, {metrics.Sent, "sent"}}, ""}
 	loadPanel     = panel{"load", "Load", []panelLine{{metrics.Load1, "average"}}, ""}
-	pressurePanel = panel{"pressure", "Time spent waiting", []panelLine{{metrics.CPUPressure, "processor"}, {metrics.MemoryPressure, "memory"}, {metrics.IOPressure, "disks"}}, ""}
+	pressurePanel = panel{"pressure", "Time spent waiting", []panelLine{{metrics.CPUPressure, "CPU"}, {metrics.MemoryPressure, "memory"}, {metrics.IOPressure, "disks"}}, ""}
 	fullestPanel  = panel{"space", "Fullest disk", []panelLine{{metrics.Fullest, "in use"}}, ""}
 	swapPanel     = panel{"swap", "Swap", []panelLine{{metrics.Swap, "in use"}}, ""}
 
@@ -40,7 +40,7 @@ var (
 	diskPanels = []panel{
 		{"", "Space", []panelLine{{metrics.DiskUsed, "in use"}}, metrics.DiskSize},
 		{"", "Traffic", []panelLine{{metrics.DiskWritten, "written"}, {metrics.DiskRead, "read"}}, ""},
-		{"", "Busy", []panelLine{{metrics.DiskBusy, "with work"}}, ""},
+		{"", "Busy", []panelLine{{metrics.DiskBusy, "busy"}}, ""},
 	}
 	interfacePanels = []panel{{"", "Traffic", []panelLine{{metrics.InterfaceReceived, "received"}, {metrics.InterfaceSent, "sent"}}, ""}}
 )

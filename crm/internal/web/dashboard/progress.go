@@ -48,7 +48,7 @@ func (f followed) link() string {
 func (d *Dashboard) progressPage(r *http.Request, _ *frame) (*page, error) {
 	index, err := strconv.ParseUint(r.FormValue("index"), 10, 64)
 	if err != nil {
-		return nil, badRequest("%q is no index of a change", r.FormValue("index"))
+		return nil, badRequest("%q is not the index of a change", r.FormValue("index"))
 	}
 	f := followed{api.Change{Index: index, Object: r.FormValue("object")}, r.FormValue("held") != "", r.FormValue("target"), map[string]bool{}}
 	for name := range strings.FieldsSeq(r.FormValue("with")) {
@@ -62,7 +62,7 @@ func (d *Dashboard) progress(r *http.Request, f followed) *progress {
 	told, final, err := d.wait(r, f)
 	events, _ := d.server.Feed().Events(eventsRead) // without them, the wait's own steps are shown
 	steps := allSteps(told, events, f)
-	p := &progress{badge: badge{busy, "Under way"}, Link: f.link()}
+	p := &progress{badge: badge{busy, "In progress"}, Link: f.link()}
 	for _, s := range steps {
 		p.Lines = append(p.Lines, outcome{badge: s.badge(), Text: s.text})
 	}
@@ -71,7 +71,7 @@ func (d *Dashboard) progress(r *http.Request, f followed) *progress {
 		return p
 	}
 	for _, text := range final.Waiting {
-		p.Lines = append(p.Lines, outcome{badge: badge{busy, "Under way"}, Text: text})
+		p.Lines = append(p.Lines, outcome{badge: badge{busy, "In progress"}, Text: text})
 	}
 	p.Lines = append(p.Lines, outcomesOf(&api.Plan{Blocked: final.Blocked}, nil)...)
 	p.Lines = p.Lines[max(0, len(p.Lines)-maxLines):]
@@ -215,7 +215,7 @@ func (d *Dashboard) askChecks(ctx context.Context, p *progress, f followed, step
 		r := results[at]
 		p.Lines = append(p.Lines, outcome{badge: checkFails, Text: r.Resource + " on " + r.Node + ": " + r.Asked + ": " + r.Answer})
 		if p.badge = (badge{warning, "Done, but a check fails"}); justStarted(name, events) {
-			p.badge, p.Over = badge{busy, "Under way"}, false
+			p.badge, p.Over = badge{busy, "In progress"}, false
 			return
 		}
 	}

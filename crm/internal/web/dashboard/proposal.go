@@ -45,7 +45,7 @@ func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 	}
 	p.Says, p.Notes = change.Text, append(p.aboutAction(now.Status), notesOf(change)...)
 	if p.changesText() && len(change.Plan.Changes) == 0 {
-		p.Notes = append(p.Notes, "No resource, constraint or option differs from the version in force.")
+		p.Notes = append(p.Notes, "No resource, constraint or option differs from the active version.")
 	}
 	p.Plan = viewPlan(change.Plan, now.Status)
 	p.Plan.Warnings = append(p.Plan.Warnings, d.cutsOff(r, change.Plan)...)
@@ -56,14 +56,14 @@ func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 func (p *proposal) aboutAction(st *api.Status) []string {
 	switch p.Do {
 	case "cluster-maintenance":
-		return []string{"Until the maintenance ends, no resource is watched or recovered, and a lost node is not fenced."}
+		return []string{"Until the maintenance ends, no resource is monitored or recovered, and a lost node is not fenced."}
 	case "node-maintenance":
-		return []string{"Until the maintenance ends, what runs on " + p.Node + " is not watched, and not restarted if it fails."}
+		return []string{"Until the maintenance ends, resources on " + p.Node + " are not monitored, and not restarted if they fail."}
 	case "maintenance":
-		return []string{"Until the maintenance ends, " + p.Resource + " is not watched, and not recovered if it or its node fails."}
+		return []string{"Until the maintenance ends, " + p.Resource + " is not monitored, and not recovered if it or its node fails."}
 	case "cluster-ready", "node-ready", "ready", "manage":
 		if p.Do != "cluster-ready" || p.Lacking != "" { // otherwise the nodes were asked for this plan
-			return []string{"This plan does not know what was started or stopped by hand meanwhile. The nodes are asked after the confirmation, and what runs once stays where it is."}
+			return []string{"This plan ignores resources that were started or stopped manually. The nodes are probed after you confirm, and a resource found on one node stays there."}
 		}
 	case "rollback":
 		if to, err := version(p.Version); err == nil && st.Config.Version-to > 1 {
@@ -78,7 +78,7 @@ func notesOf(c *api.Change) []string {
 	repeated := c.Findings.Texts()
 	notes := slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return slices.Contains(repeated, note) })
 	for _, m := range c.StillStopped {
-		notes = append(notes, m.Text+", and stays so until it is started itself")
+		notes = append(notes, m.Text+", and remains stopped until it is started explicitly")
 	}
 	return notes
 }

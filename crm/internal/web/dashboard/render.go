@@ -72,7 +72,7 @@ func markup(name string, data any) (template.HTML, error) {
 func sendPage(w http.ResponseWriter, r *http.Request, p *page, now *frame, rights api.Rights) error {
 	body, err := markup(p.Template, p.Data)
 	if err != nil {
-		http.Error(w, "This page could not be made. The daemon's log says why.", http.StatusInternalServerError)
+		http.Error(w, "This page could not be rendered. See the daemon's log for the reason.", http.StatusInternalServerError)
 		return err
 	}
 	send(w, r, cmp.Or(p.Status, http.StatusOK), "layout", struct {

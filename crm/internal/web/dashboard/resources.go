@@ -240,7 +240,7 @@ func noteOf(r *api.Resource) string {
 	case r.Orphaned:
 		return "removed from the configuration"
 	case r.Unmanaged:
-		return "not watched or recovered"
+		return "not monitored or recovered"
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 	}
 	s.Counts = fmt.Sprintf("%d of %s online · %d of %s running", online, plain.Count(len(st.Nodes), "node"), running, plain.Count(primitives, "resource"))
 	if len(unwatched) > 0 {
-		s.Counts += fmt.Sprintf(" · %d not watched", len(unwatched))
+		s.Counts += fmt.Sprintf(" · %d not monitored", len(unwatched))
 	}
 	for _, n := range notices {
 		if inHeadline := s.Quorum && n.Tone == bad && slices.Contains(down, n.Resource); !inHeadline && len(s.Notices) < 3 {
@@ -74,7 +74,7 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 }
 
 func (s *summary) judge(down, changing, unwatched, stopped []string, notices []notice) {
-	well, none := "All is well", "No service is down"
+	well, none := "Everything is healthy", "No service is down"
 	if len(stopped) > 0 {
 		well = "Stopped on purpose: " + plain.Few(stopped, 3)
 		none = well
@@ -95,7 +95,7 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 	case doubtful >= 0:
 		s.Tone, s.Word, s.Headline = warning, "Warning", notices[doubtful].Head
 	case len(unwatched) > 0: // whether they run is not known
-		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+plain.Few(unwatched, 3)
+		s.Tone, s.Word, s.Headline = warning, "Warning", "Not monitored: "+plain.Few(unwatched, 3)
 	case len(notices) > 0:
 		s.Tone, s.Word, s.Headline = warning, "Warning", none+" · "+plain.Count(len(notices), "warning")
 	default:

@@ -102,7 +102,7 @@ func (c *wallCard) addLoad(s metrics.Sample, recent *measured) {
 		panel panel
 	}{{"CPU", cpuPanel}, {"Memory", memoryPanel}, {"Disk", fullestPanel}} {
 		used, size := d.panel.lines[0].metric, d.panel.limit
-		share, amount := now.Get(used), "the fullest"
+		share, amount := now.Get(used), "fullest disk"
 		if size != "" {
 			share, amount = share/now.Get(size), "of "+sizeText(size.Info().Unit, s.Values.Get(size))
 		}

@@ -35,7 +35,7 @@ func refusef(who, format string, args ...any) error {
 	return &refusal{who: who, text: fmt.Sprintf(format, args...)}
 }
 
-var errNoCredential = errors.New("sign in first: show a client certificate ('crm access issue') or a bearer token ('crm access token')")
+var errNoCredential = errors.New("sign in first: present a client certificate ('crm access issue') or a bearer token ('crm access token')")
 
 // authenticate looks at the bearer token alone if there is one: such a request may come from
 // any site, so what the browser adds by itself must not count. A cookie precedes a certificate,
@@ -93,14 +93,14 @@ func (s *Server) checkToken(t *token, what string) error {
 	}
 	for _, signer := range t.signers {
 		if !bytes.Equal(signer, s.self) && !s.cfg.Cluster.IsNode(signer) {
-			return refusef("", "this %s was signed by no present node; that node may have been removed or have new keys: %s", what, again)
+			return refusef("", "this %s was not signed by a current node; the signing node may have been removed or have new keys: %s", what, again)
 		}
 	}
 	if expires := time.Unix(t.Expires, 0); !time.Now().Before(expires) {
 		return refusef(t.Name, "this %s expired at %s: %s", what, when(expires), again)
 	}
 	if s.cfg.Cluster.State().SignedOut(t.Who, t.Session, t.Term, t.Index) || s.signOuts.has(t.Session) || s.makers.lapsed(t.claims) {
-		return refusef(t.Name, "this %s was ended by a sign-out: %s", what, again)
+		return refusef(t.Name, "this %s was revoked by a sign-out: %s", what, again)
 	}
 	if t.Certificate != "" {
 		return s.checkCertificate(t.Certificate)

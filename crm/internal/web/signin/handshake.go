@@ -177,7 +177,7 @@ func (s *site) current() *tls.Certificate {
 	if s.seen = now; now == "" {
 		s.cert = nil
 	} else if cert, err := readPair(certFile, keyFile); err != nil {
-		s.log.Error("the site's certificate is not used", "folder", s.dir, "error", err)
+		s.log.Error("the site's certificate is not used", "directory", s.dir, "error", err)
 	} else {
 		s.log.Info("the site's certificate is in use", "names", cert.Leaf.DNSNames, "addresses", cert.Leaf.IPAddresses, "expires", cert.Leaf.NotAfter)
 		s.cert = &cert

@@ -106,10 +106,10 @@ func (b *Loopback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		sendJSON(w, http.StatusOK, sessionInfo{Token: b.session, Expires: b.expires.UTC(), Origins: []string{}})
 	case r.URL.Path == signOutPath && r.Method == http.MethodPost:
 		setCookie(w, r, b.cookieName(), "", time.Time{})
-		refuse(http.StatusOK, "you have signed out, and 'crm dashboard --listen' has ended")
+		refuse(http.StatusOK, "you have signed out, and 'crm dashboard --listen' has exited")
 		b.signOut()
 	case strings.HasPrefix(r.URL.Path, "/v1/access/"):
-		refuse(http.StatusForbidden, "a session can not manage links, tokens or certificates")
+		refuse(http.StatusForbidden, "a session cannot manage links, tokens or certificates")
 	default:
 		clear(w.Header()) // the proxy adds the daemon's headers, and each must appear once
 		b.proxy.ServeHTTP(w, r)

@@ -65,7 +65,7 @@ func openMakers(file string, log hclog.Logger) *makers {
 		err = json.Unmarshal(text, &m.all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Error("earlier sessions of local users will not end with their accounts: run 'crm access sign-out --all'", "error", err)
+		log.Error("earlier sessions of local users will not be revoked when their accounts are removed: run 'crm access sign-out --all'", "error", err)
 	}
 	return m
 }
@@ -145,7 +145,7 @@ func (m *makers) save() {
 		err = durable.WriteFile(m.file, text, 0o600)
 	}
 	if err != nil {
-		m.log.Warn("after a restart, sessions of local users may not end with their accounts", "error", err)
+		m.log.Warn("after a restart, sessions of local users may not be revoked when their accounts are removed", "error", err)
 	}
 }
 

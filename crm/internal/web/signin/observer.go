@@ -134,7 +134,7 @@ func (o *obtainedCertificates) open(cfg Config) (err error) {
 		err = o.use(text)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		cfg.Log.Info("this observer asks for new certificates", "file", cfg.ObtainedFile, "reason", err)
+		cfg.Log.Info("this observer is requesting new certificates", "file", cfg.ObtainedFile, "reason", err)
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ type Server struct {
 var _ api.Issuer = (*Server)(nil)
 
 // ErrNoAuthority refuses what only a node with the key of the cluster's authority can do.
-var ErrNoAuthority = &api.Error{Kind: api.NotApplicable, Message: "this node is an observer, and has no key of the cluster's authority: ask a node that is none"}
+var ErrNoAuthority = &api.Error{Kind: api.NotApplicable, Message: "this node is an observer, and does not have the key of the cluster CA: use a node that is not an observer"}
 
 // New serves nobody yet.
 func New(cfg Config) (_ *Server, err error) {

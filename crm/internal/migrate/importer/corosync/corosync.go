@@ -109,7 +109,7 @@ func asCorosyncReads(c *model.Cluster, file string, section *entry, seen map[str
 			c.Remark(e.name, "is left out: Corosync reads it only in the section "+home, "")
 			e.name = ""
 		case earlier != nil:
-			c.Remark(e.name, fmt.Sprintf("is given twice: as in Corosync, this line counts, and line %d does not", earlier.line), "")
+			c.Remark(e.name, fmt.Sprintf("is given twice: as in Corosync, this line overrides line %d", earlier.line), "")
 			earlier.name, seen[e.name] = "", e
 		default:
 			seen[e.name] = e

@@ -112,7 +112,7 @@ func (r *Reader) modgroup(w model.Words) error {
 	case (len(w) == 2 || len(w) == 4 && (w[2] == "before" || w[2] == "after")) && w.Take("add"):
 		return r.Cluster.Place(group, w.Next(), w.Next(), w.Next())
 	}
-	return errors.New("it is written: modgroup ID add RESOURCE [before|after RESOURCE] | remove RESOURCE")
+	return errors.New("usage: modgroup ID add RESOURCE [before|after RESOURCE] | remove RESOURCE")
 }
 
 // setValue reads "param web set port 80" and its like, for a resource or node.
@@ -133,7 +133,7 @@ func (r *Reader) setValue(level string, w model.Words) error {
 		sets = map[string]*[]policy.NVSet{"param": &found.Params, "meta": &found.Meta, "utilization": &found.Utilization}
 	}
 	if complete := verb == "set" && len(w) == 2 || verb == "delete" && len(w) == 1; !complete || sets[kind] == nil {
-		return fmt.Errorf("it is written: %s %s ID set NAME VALUE | delete NAME", level, kind)
+		return fmt.Errorf("usage: %s %s ID set NAME VALUE | delete NAME", level, kind)
 	}
 	model.Update(sets[kind], policy.Pair{Name: w.Next(), Value: w.Next()})
 	return nil

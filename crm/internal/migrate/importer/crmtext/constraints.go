@@ -64,7 +64,7 @@ func (p *parser) score() (string, error) {
 	case word == "":
 		return "", errIncomplete
 	case !ok:
-		return "", fmt.Errorf("%q is no score: write a whole number, inf or -inf, and a colon", word)
+		return "", fmt.Errorf("%q is not a score: write a whole number, inf or -inf, and a colon", word)
 	}
 	return score, nil
 }
@@ -129,7 +129,7 @@ func (p *parser) order() (err error) {
 		case isScore:
 			o.Score = score
 		default:
-			return fmt.Errorf("%q is no kind of order: write Mandatory, Optional or Serialize", word)
+			return fmt.Errorf("%q is not a kind of order: write Mandatory, Optional or Serialize", word)
 		}
 	}
 	words := p.members(model.Fields{"symmetrical": &o.Symmetrical, "require-all": &o.RequireAll, "kind": &o.Kind})

@@ -104,7 +104,7 @@ func parse(words []string, typed bool) (*Statement, error) {
 	}
 	p.Keyword = keyword
 	k := kinds[keyword]
-	usage := fmt.Errorf("it is written: %s %s", keyword, k.usage)
+	usage := fmt.Errorf("usage: %s %s", keyword, k.usage)
 	if k.named {
 		if p.Peek() == "" || p.AtPair() {
 			return nil, usage
@@ -131,7 +131,7 @@ func unknown(word string) error {
 	if near := nearest.Name(word, slices.Sorted(maps.Keys(kinds))); near != "" {
 		hint = ": did you mean " + near + "?"
 	}
-	return fmt.Errorf("%q begins no line of crmsh that can be imported%s", secretive.Remark(word), hint)
+	return fmt.Errorf("%q is not a crmsh statement that can be imported%s", secretive.Remark(word), hint)
 }
 
 // needs lists the objects that a statement refers to.

@@ -97,11 +97,11 @@ func (r *Reader) Read(file, text string) error {
 		case set != nil:
 			r.set(unquoted(set[1]), unquoted(set[2]))
 		default:
-			return fmt.Errorf("%s:%d: this is neither NAME=VALUE, nor five fields of a schedule with a command; cron joins no lines", file, r.at.Line)
+			return fmt.Errorf("%s:%d: this is neither NAME=VALUE, nor five fields of a schedule with a command; cron does not support continuation lines", file, r.at.Line)
 		}
 	}
 	if r.at.Line = 1; len(r.Jobs) > before {
-		r.remark("each job runs on one node, not beside its last run, and once after missed firings; take its line out of the crontabs of all nodes")
+		r.remark("each job runs on one node, never overlaps its previous run, and runs once to catch up on missed times; remove its line from the crontabs of all nodes")
 	}
 	return nil
 }
@@ -128,9 +128,9 @@ func (r *Reader) form(file string, all []string) (owner string, system bool) {
 	}
 	switch {
 	case may && known:
-		r.remark("the word after each schedule is taken for a user; if this is a user's own crontab, import it with --user NAME")
+		r.remark("the word after each schedule is read as a user; if this is a user's own crontab, import it with --user NAME")
 	case may:
-		r.remark("the word after each schedule is taken for a program, which runs as root; import it with --user NAME, or with --system if that word is a user")
+		r.remark("the word after each schedule is read as a program, which runs as root; import it with --user NAME, or with --system if that word is a user")
 	default:
 		r.remark("the file does not say whose crontab it is, so its jobs run as root; import it with --user NAME to change that")
 	}
@@ -167,7 +167,7 @@ func description(above []string) string {
 func (r *Reader) set(name, value string) {
 	switch {
 	case name == "MAILTO" && value != "":
-		r.remark("MAILTO is not carried over: output is kept for 'crm job log'; to get its end when a run fails, add an alert \"mail\" with select = [\"jobs\"]")
+		r.remark("MAILTO is not carried over: output is kept for 'crm job log'; to receive its last lines when a run fails, add an alert \"mail\" with select = [\"jobs\"]")
 	case name == "MAILTO", name == "MAILFROM", name == "CONTENT_TYPE", name == "CONTENT_TRANSFER_ENCODING":
 	case name == "CRON_TZ":
 		r.zone = value
@@ -192,17 +192,17 @@ func (r *Reader) add(spec jobstate.Spec) error {
 		r.remark("@reboot is not carried over: leave it in the node's crontab, or make a resource of it")
 		return nil
 	case ownUpkeep().MatchString(spec.Command):
-		r.remark("this is the upkeep of one machine, and is not carried over: leave it in each node's crontab")
+		r.remark("this entry is per-machine housekeeping, and is not carried over: leave it in each node's crontab")
 		return nil
 	}
 	if err := r.times(&spec); err != nil {
 		return err
 	}
 	if spec.Command, spec.Input = splitInput(spec.Command); spec.Input != "" {
-		r.remark(`for cron the command ends at the first %%, and the rest is its input; so it is here. If %% was meant literally, cron wanted \%%`)
+		r.remark(`as in cron, the command ends at the first %%, and the rest is its standard input. For a literal %%, cron requires \%%`)
 	}
 	if background().MatchString(spec.Command) {
-		r.remark("a run ends with its command, and so does what & has put into the background: take the & away")
+		r.remark("processes started in the background with & are killed when the job's command exits: remove the &")
 	}
 	if !plainWords().MatchString(spec.Command) {
 		spec.Shell = cmp.Or(r.shell, "/bin/sh")
@@ -229,7 +229,7 @@ func (r *Reader) times(spec *jobstate.Spec) error {
 	}
 	switch _, err := schedule.Parse(spec.Schedule, time.UTC); {
 	case errors.Is(err, schedule.ErrNever):
-		r.remark("%s never comes, so the job has no schedule", spec.Schedule)
+		r.remark("%s never occurs, so the job has no schedule", spec.Schedule)
 		spec.Schedule = ""
 	case err != nil:
 		return fmt.Errorf("%.40q: %w", spec.Schedule, err)

@@ -139,7 +139,7 @@ func (t *translator) question(b *block, c checker, url *statement) {
 		b.setText("name", cmp.Or(t.value(c.last("name")), "."))
 		b.setText("type", cmp.Or(t.value(c.last("type")), "SOA"))
 		if b.values()["name"] == "." {
-			t.remark(c.statement, `name = "example.org"`, "DNS_CHECK: the answer must hold a record now. Ask a server that does not recurse for a name of its own:")
+			t.remark(c.statement, `name = "example.org"`, "DNS_CHECK: the response must now contain a record. For a non-recursive server, query a name in its own zones:")
 		}
 	case "UDP_CHECK":
 		t.udpQuestion(b, c)
@@ -184,7 +184,7 @@ const absentText = `check "exec" { command = "/bin/sh -c 'page=$(curl -sf http:/
 func (t *translator) pattern(b *block, url *statement) {
 	if s := url.last("regex_no_match"); s != nil {
 		url.all("regex", "regex_options")
-		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot forbid a text, so a server that shows it stays in rotation. A program can ask instead:")
+		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot forbid a text, so a server that shows it stays in rotation. Use an exec check instead:")
 		return
 	}
 	plain := !slices.ContainsFunc(url.children, func(s *statement) bool { return s.is("regex_options") })

@@ -70,7 +70,7 @@ func (t *translator) syncGroups() map[*statement]*group {
 			for _, name := range item.words {
 				switch instance := instances[name]; {
 				case instance == nil:
-					t.remark(item, "", "%s: there is no vrrp_instance %s, so it is no member", s, name)
+					t.remark(item, "", "%s: there is no vrrp_instance %s, so it is not a member", s, name)
 				case groupOf[instance] != nil:
 					t.fail(item, "the instance %s is already in %s", name, groupOf[instance].sync)
 				default:
@@ -130,7 +130,7 @@ func (t *translator) notifications(g *group) {
 		b.head = newBlock("resource", "process", name).head
 		b.add(monitor())
 		g.add(b)
-		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only where the addresses come or go, and ignores their results. If they start a service, put that into the group:", name)
+		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on nodes that gain or lose the addresses, and ignores their results. If they start a service, add it to the group:", name)
 	}
 }
 

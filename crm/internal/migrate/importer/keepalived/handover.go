@@ -23,13 +23,13 @@ func endsKeepalived(line string) bool {
 
 // handOver reports a tracked or notify command that gives up the addresses by ending keepalived.
 func (t *translator) handOver(s *statement, command string) {
-	const finding = "%s: this command stops, kills or restarts keepalived. That hands nothing over now: the node keeps the addresses. "
+	const finding = "%s: this command stops, kills or restarts keepalived. That no longer causes a failover: the node keeps the addresses. "
 	switch {
 	case !endsKeepalived(command):
 	case s.is("script"):
 		t.remark(s, "exit 1", finding+"Track the script without a weight, and import again with this in place of that step:", s.keyword())
 	default:
 		t.remark(s, "crm resource ban GROUP NODE", finding+"Remove that step. If it reacts to a service that fails, put the service into the group "+
-			"as a resource, or track it. To hand over by hand, run:", s.keyword())
+			"as a resource, or track it. To hand over manually, run:", s.keyword())
 	}
 }

@@ -67,7 +67,7 @@ func (t *translator) dropIgnored(root *statement) {
 			if kind := map[string]string{"track_script": "vrrp_script", "track_process": "vrrp_track_process"}[list.keyword()]; kind != "" {
 				t.drop(list, func(item *statement) string {
 					if key := kind + " " + item.keyword(); later[key] && !defined[key] {
-						return "keepalived ignores it, because its " + kind + " comes later in the file; to make it count, move that up and import again"
+						return "keepalived ignores it, because its " + kind + " comes later in the file; to use it, move that definition up and import again"
 					}
 					return ""
 				})
@@ -139,7 +139,7 @@ func (t *translator) dropMisplaced(block *statement, place string) {
 		case listed && !among(homes, place):
 			return "keepalived ignores it in this place"
 		case s.is("sh-port", "mh-port") && s.keyword() != scheduler+"-port":
-			return "keepalived ignores it unless its lb_algo stands above it"
+			return "keepalived ignores it unless its lb_algo appears above it"
 		case !s.block && place != "top" && (among(trackLists, s.keyword()) || s.is("virtual_ipaddress", "virtual_ipaddress_excluded", "virtual_routes", "virtual_rules", "group")):
 			return "no { follows it, so keepalived ignores its words, and misreads the next lines"
 		}

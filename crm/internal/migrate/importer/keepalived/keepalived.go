@@ -127,7 +127,7 @@ func (t *translator) aboutTheCluster() {
 	t.remark(none, fmt.Sprintf(`fence "AGENT" "power" { targets = [%s] }`, nodes),
 		"fencing: unlike keepalived, Holdfast takes over from a lost node only when that node is certainly off. Add a fence device ('crm ra list stonith'):")
 	t.remark(none, "options { fencing-enabled = false }",
-		"fencing: or do without. That takes three voters (two nodes need a witness), and a node that hangs may then hold an address twice:")
+		"fencing: alternatively, disable fencing. That requires three voters (two nodes need a witness), and a hung node may then cause a duplicate address:")
 	if slices.ContainsFunc(t.top, func(s *statement) bool { return s.is("vrrp_instance") }) {
 		t.remark(none, `reaches = ["ROUTER"]`, "networks: a node that is cut off from the addresses' network keeps them while it has a carrier, unless you add to each group:")
 	}

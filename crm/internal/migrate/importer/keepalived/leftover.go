@@ -18,23 +18,23 @@ var needless = model.Pattern(`^(virtual_router_id|advert_int|authentication|unic
 
 // advice is what to do about the keywords that are left out and matter.
 var advice = []struct{ keywords, text, write string }{
-	{"static_ipaddress static_routes static_rules", "what never moves belongs into the node's own network configuration", ""},
-	{"notify_fault notify_deleted notify_master_rx_lower_pri", "there is no such state; a script can be told of failures", `alert "script" "NAME" { path = "/PATH" }`},
+	{"static_ipaddress static_routes static_rules", "static settings belong in the node's own network configuration", ""},
+	{"notify_fault notify_deleted notify_master_rx_lower_pri", "Holdfast has no such state; an alert can report failures to a script", `alert "script" "NAME" { path = "/PATH" }`},
 	{
 		"notify_up notify_down quorum_up quorum_down notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script",
 		"an alert can call a script, with CRM_alert_* variables in place of arguments", `alert "script" "NAME" { path = "/PATH" }`,
 	},
-	{"lvs_sync_daemon lvs_sync_daemon_interface", "no other node knows the connections of a virtual server now, so they end at each change of director", ""},
+	{"lvs_sync_daemon lvs_sync_daemon_interface", "the connections of a virtual server are no longer synchronized to other nodes, so they are lost whenever the director changes", ""},
 	{"preempt_delay", "the addresses return to the preferred node as soon as it is ready. To keep them where they are, add to the group", "meta { resource-stickiness = 1000 }"},
 	{"vrrp_strict strict_mode no_accept", "packets to the addresses are always accepted; use the firewall if they must not be", ""},
-	{"digest", "a check compares no digest. Name a text that the page has", `body = "TEXT"`},
-	{"regex regex_options", "a check looks for a plain text", `body = "TEXT"`},
-	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that asks instead, and import again", ""},
-	{"FILE_CHECK BFD_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
-	{"alpha", "a server that has no verdict yet gets no connections while another one is good, but does get them while none is", ""},
+	{"digest", "checks cannot compare digests. Specify a text that the page contains", `body = "TEXT"`},
+	{"regex regex_options", "checks match only plain text", `body = "TEXT"`},
+	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that performs this test instead, and import again", ""},
+	{"FILE_CHECK BFD_CHECK", "an exec check can perform this test instead", `check "exec" { command = "/PATH" }`},
+	{"alpha", "a server that has not been checked yet gets connections only while no other server is healthy", ""},
 	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
 	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
-	{"persistence_granularity persistence_engine", "sticky goes by the whole address of the client", ""},
+	{"persistence_granularity persistence_engine", "sticky uses the client's full address", ""},
 	{"vrrp_script vrrp_track_process virtual_server_group", "nothing refers to it", ""},
 	{"SSL", "checks accept any certificate and present none. To verify the servers, replace insecure by", `ca-file = "/PATH"`},
 	{"enable_snmp_vrrp enable_snmp_checker enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_traps snmp_socket enable_dbus", "Holdfast has metrics, alerts and an API instead", ""},
@@ -85,5 +85,5 @@ func (t *translator) leftOut(same []*statement) {
 			return
 		}
 	}
-	t.remark(same[0], "", "%s is left out: it has no equivalent, or is no keyword in this place", what)
+	t.remark(same[0], "", "%s is left out: it has no equivalent, or is not a keyword in this place", what)
 }

@@ -23,7 +23,7 @@ func (t *translator) mail() {
 		return
 	}
 	if relay == nil || !wanted {
-		t.remark(list, `alert "mail" "admins" { … }`, "notification_email is left out: keepalived sent no mail, which takes both smtp_server and smtp_alert. To get some, add:")
+		t.remark(list, `alert "mail" "admins" { … }`, "notification_email is left out: keepalived sent no mail, because that requires both smtp_server and smtp_alert. To receive mail, add:")
 		return
 	}
 	b := newBlock("alert", "mail", t.name("notification_email", list))

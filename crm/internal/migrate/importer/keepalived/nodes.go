@@ -143,7 +143,7 @@ func (t *translator) gatherGlobals() {
 		}
 		s.used, t.global.children = true, append(t.global.children, s.children...)
 		if len(t.owners[s]) < len(t.nodes) && len(s.children) > 0 {
-			t.remark(s, "", "global_defs: not every node has this block; a cluster has one configuration, so it counts for all")
+			t.remark(s, "", "global_defs: not every node has this block; a cluster has one configuration, so it applies to all nodes")
 		}
 	}
 }

@@ -116,7 +116,7 @@ func split(l line) (tokens []token, comment string, err error) {
 	}
 	code, comment := cutComment(text)
 	if conflict().MatchString(code) {
-		return nil, "", errorAt(l.pos, "this marks a conflict of a merge; resolve it first")
+		return nil, "", errorAt(l.pos, "this is a merge conflict marker; resolve the conflict first")
 	}
 	for rest := []rune(code); len(rest) > 0; {
 		switch c := rest[0]; {

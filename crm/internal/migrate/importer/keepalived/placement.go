@@ -38,7 +38,7 @@ func (t *translator) groupRanks(g *group) []rank {
 			t.remark(g.sync, "", "%s: not every node has all its instances, so the group runs only on %s", g.sync, strings.Join(nodesOf(ranks), ", "))
 		}
 		if highest(own).node != highest(ranks).node {
-			t.remark(instance, "", "%s: its priorities favour %s, but those of %s count for the whole group", instance, highest(own).node, first)
+			t.remark(instance, "", "%s: its priorities favour %s, but those of %s apply to the whole group", instance, highest(own).node, first)
 		}
 	}
 	return ranks
@@ -77,7 +77,7 @@ func (t *translator) preferences(g *group, equal, weighted bool) {
 	instance := g.instances[0]
 	switch {
 	case len(t.nodes) < 2 && g.ranks[0].preempts:
-		t.remark(instance, "prefers = { NODE = 100 }", "%s: one node's file does not tell which node is preferred. Import the files of all nodes together, or add to the group:", instance)
+		t.remark(instance, "prefers = { NODE = 100 }", "%s: one node's file does not show which node is preferred. Import the files of all nodes together, or add to the group:", instance)
 		return
 	case len(t.nodes) < 2:
 		return
@@ -127,9 +127,9 @@ func (t *translator) mixedPreemption(g *group, weighted bool) {
 		switch outranks := weighted || slices.ContainsFunc(g.ranks, func(other rank) bool { return other.priority < r.priority }); {
 		case r.preempts == best.preempts || !outranks:
 		case r.preempts:
-			t.remark(instance, "meta { resource-stickiness = 0 }", "%s: nopreempt of %s counts for all nodes now, so %s no longer takes over from a master of lower priority. To let all nodes preempt, write:", instance, best.node, r.node)
+			t.remark(instance, "meta { resource-stickiness = 0 }", "%s: nopreempt of %s now applies to all nodes, so %s no longer takes over from a master of lower priority. To let all nodes preempt, write:", instance, best.node, r.node)
 		default:
-			t.remark(instance, "meta { resource-stickiness = 1000 }", "%s: all nodes preempt now as %s does, also %s, which had nopreempt. To let none, write:", instance, best.node, r.node)
+			t.remark(instance, "meta { resource-stickiness = 1000 }", "%s: all nodes now preempt as %s does, including %s, which had nopreempt. To disable preemption, write:", instance, best.node, r.node)
 		}
 	}
 }

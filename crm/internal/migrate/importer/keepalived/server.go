@@ -184,7 +184,7 @@ func (t *translator) forwarding(b *block, s service) (method string) {
 	kind := s.last("lb_kind", "lvs_method")
 	method = map[string]string{"": "nat", "NAT": "nat", "DR": "direct", "TUN": "tunnel"}[strings.ToUpper(kind.word(1))]
 	if method == "" {
-		t.fail(kind, "%s %q is none of NAT, DR and TUN", kind.keyword(), kind.word(1))
+		t.fail(kind, "%s %q is not NAT, DR or TUN", kind.keyword(), kind.word(1))
 	}
 	if kind.word(2) != "" && kind.word(3) != "ipip" {
 		t.remark(kind, "", "%s: the tunnel is plain IP in IP now", kind)
@@ -283,12 +283,12 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		}
 		if count > 1 {
 			b.set("quorum", count, quorum)
-			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails and moves; those left keep serving", quorum, count)
+			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer healthy servers the virtual server fails and moves; the rest keep serving", quorum, count)
 			if weights[0] == 0 {
-				t.remark(quorum, "", "%s: a good server with weight 0 added nothing to the sum, but counts now. Remove such servers, or raise the quorum by their number", quorum)
+				t.remark(quorum, "", "%s: a healthy server with weight 0 added nothing to the sum, but counts now. Remove such servers, or raise the quorum by their number", quorum)
 			}
 		} else {
-			t.remark(quorum, "", "%s is left out: it was a sum of weights, and a quorum counts servers now, of which one was enough. A sorry server serves only when none is left", quorum)
+			t.remark(quorum, "", "%s is left out: it was a sum of weights that one server could reach, and quorum now counts servers. A sorry server is used only when all servers fail", quorum)
 		}
 	}
 	t.sorryServer(b, s)

@@ -164,7 +164,7 @@ func (t *translator) inPlaceOf(b *block, originals []ownCheck) *block {
 	for _, c := range originals {
 		b.comments = append(b.comments, c.comments...)
 		if slices.ContainsFunc(timings, func(name string) bool { return c.values()[name] != first.values()[name] }) {
-			t.remark(c.checker.statement, "", "%s of %s: its times and retries are not carried over; those of %s count for all servers", c.checker.keyword(), c.checker.server, first.checker.server)
+			t.remark(c.checker.statement, "", "%s of %s: its times and retries are not carried over; those of %s apply to all servers", c.checker.keyword(), c.checker.server, first.checker.server)
 		}
 	}
 	return b
@@ -217,17 +217,17 @@ func (t *translator) commandByServer(commands []ownCheck, servers []realServer) 
 	b.setText("command", shell+" -c "+shellQuote(script+" esac"))
 	b.setText("user", commands[0].values()["user"])
 	b.comments = []string{" Each server has a command of its own here. One that is not listed fails."}
-	t.remark(s.statement, "", "%s: its servers have different checks, so one command chooses by the server. Add each new server to it, or that fails the check", s)
+	t.remark(s.statement, "", "%s: its servers have different checks, so one command selects the check by server. Add each new server to that command, or its check fails", s)
 	return t.inPlaceOf(b, commands)
 }
 
 // substitute is the check in the place of those that cannot be given to one server alone.
 func (t *translator) substitute(lost []ownCheck) *block {
-	b, instead := newBlock("check", string(check.TCP)), "a tcp check only asks whether each server accepts connections"
+	b, instead := newBlock("check", string(check.TCP)), "a tcp check only tests whether each server accepts connections"
 	if protocol := lost[0].checker.service.last("protocol"); strings.EqualFold(protocol.word(1), "udp") {
-		b, instead = newBlock("check", string(check.Ping)), "a ping only asks whether each server's machine is up"
+		b, instead = newBlock("check", string(check.Ping)), "a ping only tests whether each server's machine is up"
 	} else if kind := databasePorts[lost[0].checker.serverPort()]; kind != "" {
-		b, instead = newBlock("check", string(kind)), "a "+string(kind)+" check only asks whether each server admits clients"
+		b, instead = newBlock("check", string(kind)), "a "+string(kind)+" check only tests whether each server admits clients"
 	}
 	for _, c := range lost {
 		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have it. Instead, %s",

@@ -43,7 +43,7 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 		if one.weight == 0 && len(one.nodes) == len(g.ranks) {
 			g.constraints = append(g.constraints, t.withTracker(g, one.item, definition))
 		} else if len(one.nodes) < len(g.ranks) {
-			t.remark(one.item, "", "%s counts in this way only on %s, as before: the other files differ", one.item.keyword(), strings.Join(one.nodes, ", "))
+			t.remark(one.item, "", "%s is tracked with these settings only on %s, as before: the other nodes' files differ", one.item.keyword(), strings.Join(one.nodes, ", "))
 		}
 		if !slices.Contains(g.tracked, definition) {
 			g.constraints = append(g.constraints, t.afterFirstResults(g.name, one.item, definition))
@@ -74,7 +74,7 @@ func (t *translator) trackedBy(g *group, list, kind string, defined map[string]*
 				how.definition = definition
 				if how.weight != 0 && g.ignoresWeights(s) {
 					if definition.dismiss(); told {
-						t.remark(item, "", "%s is left out: keepalived ignores what an instance in a sync group tracks with a weight. To make it count, track it in %s and import again", item.keyword(), g.sync)
+						t.remark(item, "", "%s is left out: keepalived ignores weighted tracking by an instance in a sync group. To use it, track it in %s and import again", item.keyword(), g.sync)
 					}
 					continue
 				}
@@ -195,7 +195,7 @@ func (t *translator) location(g *group, how *trackingOn) *block {
 		if best := highest(g.ranks); best.priority == ownerPriority && len(t.nodes) > 1 {
 			when += fmt.Sprintf(" || node.name == %q", best.node) // no weight lowers the owner, or lifts another node above it
 		} else if best.priority == ownerPriority {
-			t.remark(item, "", "%s: keepalived ignored its weight on the node with priority 255; now it counts on every node", item.keyword())
+			t.remark(item, "", "%s: keepalived ignored its weight on the node with priority 255; now the weight applies on every node", item.keyword())
 		}
 		rule.set("when", when)
 		rule.set("score", max(how.weight, -how.weight))

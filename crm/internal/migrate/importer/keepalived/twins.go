@@ -44,7 +44,7 @@ func (w *twin) keepOwn(resource, own *block, names ...string) {
 	if len(set.arguments) > 1 {
 		rule.set("when", fmt.Sprintf("node.name == %q", w.node))
 		set.add(rule)
-		set.comments = []string{" " + w.node + " has its own."}
+		set.comments = []string{" Values specific to " + w.node + "."}
 		resource.add(set)
 	}
 }

@@ -38,7 +38,7 @@ func (t *translator) seconds(s *statement, fallback time.Duration) time.Duration
 		t.fail(s, "%s %q is not a number of seconds up to a day", s.keyword(), s.word(1))
 	}
 	if d <= 0 {
-		t.remark(s, "", "%s counts as not given, which means %s", s, duration(fallback))
+		t.remark(s, "", "%s is treated as unset, which means %s", s, duration(fallback))
 		return fallback
 	}
 	return max(d.Round(time.Millisecond), time.Millisecond)

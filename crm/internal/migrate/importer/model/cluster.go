@@ -240,5 +240,5 @@ func (c *Cluster) TooLarge() error {
 	if len(c.Origins) <= MaxObjects {
 		return nil
 	}
-	return ErrorAt(c.overflow, fmt.Errorf("more than %d objects: no configuration can have so many", MaxObjects))
+	return ErrorAt(c.overflow, fmt.Errorf("more than %d objects, which is the limit for a configuration", MaxObjects))
 }

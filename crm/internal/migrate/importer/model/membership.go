@@ -17,7 +17,7 @@ func (c *Cluster) AddMember(name string, addresses []string) {
 	c.Node(name)
 	for _, a := range addresses {
 		if _, err := netip.ParseAddr(a); err != nil {
-			c.Remark(name, fmt.Sprintf("%q is no IP address, and Holdfast looks up no names; give the address when the node joins, or write:", a), `address = ["IP"]`)
+			c.Remark(name, fmt.Sprintf("%q is not an IP address, and Holdfast does not resolve names; specify the address when the node joins, or write:", a), `address = ["IP"]`)
 			return
 		}
 	}
@@ -39,7 +39,7 @@ func (c *Cluster) SetCorosync(name, value string) error {
 	case "token":
 		ms, err := strconv.ParseUint(value, 10, 32)
 		if err != nil {
-			return fmt.Errorf("token is a number of milliseconds, not %q", value)
+			return fmt.Errorf("token must be a number of milliseconds, not %q", value)
 		}
 		c.Settings.FailureTimeout = max(time.Duration(ms)*time.Millisecond, config.MinFailureTimeout)
 		c.Settings.NamesTimeout = true
@@ -48,7 +48,7 @@ func (c *Cluster) SetCorosync(name, value string) error {
 		c.Settings.KeepVotes = !policy.IsTrue(value)
 	case "two_node":
 		if policy.IsTrue(value) {
-			c.Remark(name, "needs no setting: one of two nodes goes on once it has fenced the other, so fencing must work:", "crm fence test NODE")
+			c.Remark(name, "needs no setting: one of two nodes continues once it has fenced the other, so fencing must work:", "crm fence test NODE")
 		}
 	case "auto_tie_breaker":
 		if policy.IsTrue(value) {

@@ -93,7 +93,7 @@ func (w *Words) comparison() (policy.Condition, error) {
 		t.Type = strings.ToLower(w.Next())
 	}
 	if t.Operation = comparisons[op]; t.Operation == "" || !w.More() {
-		return policy.Condition{}, fmt.Errorf("%q is no condition: write ATTRIBUTE eq VALUE (or ne, lt, lte, gt, gte), defined ATTRIBUTE or not_defined ATTRIBUTE", typed)
+		return policy.Condition{}, fmt.Errorf("%q is not a condition: write ATTRIBUTE eq VALUE (or ne, lt, lte, gt, gte), defined ATTRIBUTE or not_defined ATTRIBUTE", typed)
 	}
 	t.Value = w.Next()
 	if source, name, ok := strings.Cut(t.Value, "{"); ok && (source == "param" || source == "meta") {
@@ -123,7 +123,7 @@ func (w *Words) date() (policy.Condition, error) {
 		t.HasDuration = len(t.Duration) > 0
 	}
 	if t.Start+t.End == "" && len(t.Spec) == 0 {
-		return policy.Condition{}, errors.New("a condition of time is date lt END, date gt START, date in start=START end=END, or date spec hours=9-16")
+		return policy.Condition{}, errors.New("a date condition must be date lt END, date gt START, date in start=START end=END, or date spec hours=9-16")
 	}
 	return policy.Condition{Date: t}, nil
 }

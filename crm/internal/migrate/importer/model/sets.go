@@ -70,7 +70,7 @@ func Twice(pairs []policy.Pair) (texts []string) {
 
 // Overruled says which of two values counts. It shows no secret.
 func Overruled(name, winner, loser string) string {
-	return fmt.Sprintf("%s is given twice: %s counts, not %s", name, secretive.Remark(name+"="+winner), secretive.Remark(name+"="+loser))
+	return fmt.Sprintf("%s is given twice: %s is used, not %s", name, secretive.Remark(name+"="+winner), secretive.Remark(name+"="+loser))
 }
 
 // Map turns pairs into a map, which is nil if there are none.

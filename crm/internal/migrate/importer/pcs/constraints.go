@@ -16,7 +16,7 @@ const infinity = "INFINITY"
 func checkScore(score *string) error {
 	value, ok := model.Score(cmp.Or(*score, infinity))
 	if !ok {
-		return fmt.Errorf("%q is no score: write a whole number, INFINITY or -INFINITY", *score)
+		return fmt.Errorf("%q is not a score: write a whole number, INFINITY or -INFINITY", *score)
 	}
 	*score = value
 	return nil

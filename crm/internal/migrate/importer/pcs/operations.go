@@ -44,7 +44,7 @@ func (c *call) defaultOps(r *model.Resource) {
 	actions, known := c.actions(r)
 	if !known && !monitorsOnly && !(hasOp(given, "monitor") && hasOp(given, "start") && hasOp(given, "stop")) {
 		c.Cluster.RemarkOnce(r.ID, "pcs adds the operations that "+model.Spec(r.Resource).String()+
-			" advises, and the agent could not be asked here; import as root on a node, or write them:", `op "start" { timeout = "TIME" }`)
+			" advises, and the agent could not be queried here; import as root on a node, or write them:", `op "start" { timeout = "TIME" }`)
 	}
 	intervals := map[time.Duration]bool{}
 	for _, a := range actions {

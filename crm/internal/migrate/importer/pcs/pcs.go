@@ -200,7 +200,7 @@ func (c *call) skipStray() bool {
 	if !c.More() || c.AtPair() {
 		return false
 	}
-	c.Cluster.Remark("", fmt.Sprintf("the word %q is skipped, as pcs does here: it is no NAME=VALUE", secretive.Remark(c.Next())), "")
+	c.Cluster.Remark("", fmt.Sprintf("the word %q is skipped, as pcs does here: it is not NAME=VALUE", secretive.Remark(c.Next())), "")
 	return true
 }
 
@@ -222,7 +222,7 @@ func unknown(words []string) error {
 			hint = ": did you mean 'pcs " + near + "'?"
 		}
 	}
-	return fmt.Errorf("'pcs %s' is no command that can be imported%s", secretive.Command(words[:min(3, len(words))]), hint)
+	return fmt.Errorf("'pcs %s' is not a command that can be imported%s", secretive.Command(words[:min(3, len(words))]), hint)
 }
 
 var (
@@ -276,7 +276,7 @@ func (c *call) unmanage() error {
 	names := c.Rest()
 	if c.has("monitor") {
 		for _, name := range names {
-			c.Cluster.Remark(name, "it is unmanaged, and its monitors go on in spite of --monitor; to end them too:", "crm resource maintenance "+name+" on")
+			c.Cluster.Remark(name, "the resource is unmanaged, but its monitors keep running despite --monitor; to stop them too:", "crm resource maintenance "+name+" on")
 		}
 	}
 	return c.Cluster.SetMeta(names, "is-managed", "false")

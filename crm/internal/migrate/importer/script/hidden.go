@@ -43,7 +43,7 @@ func (w *walker) substitutions(s *syntax.Stmt) (err error) {
 func (w *walker) eval(c Command) error {
 	text := strings.Join(c.Words[1:], " ")
 	if c.Unknown != nil || openIn(text) != nil {
-		w.cluster.Remark("", "the script alone does not tell what eval runs here: its commands and variables are left out", "")
+		w.cluster.Remark("", "cannot determine from the script what eval runs here: its commands and variables are left out", "")
 		return w.run(c)
 	}
 	if w.bytes += len(text); w.bytes > maxBytes || tooDeep(text) > 0 {
@@ -51,7 +51,7 @@ func (w *walker) eval(c Command) error {
 	}
 	parsed, err := parse(text)
 	if err != nil {
-		return errors.New("the text of this eval is no shell syntax")
+		return errors.New("the text of this eval is not valid shell syntax")
 	}
 	defer func(outer int) { w.evalLine = outer }(w.evalLine)
 	w.evalLine = w.cluster.At.Line

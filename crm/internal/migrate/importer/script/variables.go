@@ -173,7 +173,7 @@ type unknownVariable string
 
 // Error says how to give the value.
 func (name unknownVariable) Error() string {
-	return fmt.Sprintf("the script alone does not tell the value of $%s: give it with --var %[1]s=VALUE", string(name))
+	return fmt.Sprintf("cannot determine the value of $%s from the script: specify it with --var %[1]s=VALUE", string(name))
 }
 
 // use checks one reference to a variable.
@@ -195,7 +195,7 @@ func (w *walker) use(name string, hasDefault bool) error {
 	case !value.Set && syntax.ValidName(string(source)):
 		return source // giving that one serves all that are made of it
 	case !value.Set && changes && assigned:
-		return fmt.Errorf("the script alone does not tell the value of $%s, and that changes as it runs: write the commands out with their values", name)
+		return fmt.Errorf("cannot determine the value of $%s, which changes as the script runs: write the commands out with their values", name)
 	case !value.Set:
 		return unknownVariable(name)
 	}
