@@ -21,7 +21,7 @@ func Absent(target string, devices []Device, levels []Level, problems []Problem)
 		}
 		settings, _ := d.Settings()
 		r := d.reaches(target, settings, false)
-		why := cmp.Or(r.why, "the levels that are configured for "+target+" do not name it")
+		why := cmp.Or(r.why, "the fencing levels configured for "+target+" do not include this device")
 		absent = append(absent, problemf(d.Name, "is not used for %s: %s", target, why))
 	}
 	slices.SortFunc(absent, func(a, b Problem) int { return cmp.Compare(a.Subject, b.Subject) })

@@ -16,13 +16,13 @@ const FreshBeat = 10 * time.Second
 // operator forced it twice.
 func CheckManual(target string, c ManualConfirm, lastBeat, now time.Time) error {
 	if c.Who == "" {
-		return fmt.Errorf("confirm %s off: it is not known who confirms; say who", target)
+		return fmt.Errorf("cannot confirm that %s is off: the name of the confirming operator is missing", target)
 	}
 	if c.Typed != target {
-		return fmt.Errorf("confirm %s off: the typed name is %q; type %s itself", target, c.Typed, target)
+		return fmt.Errorf("cannot confirm that %s is off: the typed name is %q; type %s exactly", target, c.Typed, target)
 	}
 	if age, fresh := beatAge(lastBeat, now); fresh && c.Forced < 2 {
-		return fmt.Errorf("confirm %s off: it sent a heartbeat %v ago, so it may be on; switch it off and wait %v, or insist twice (--insist --insist)", target, age.Round(time.Millisecond), FreshBeat)
+		return fmt.Errorf("cannot confirm that %s is off: it sent a heartbeat %v ago, so it may be on; switch it off and wait %v, or insist twice (--insist --insist)", target, age.Round(time.Millisecond), FreshBeat)
 	}
 	return nil
 }
@@ -56,9 +56,9 @@ func manualReceipt(spec Spec, c ManualConfirm, now time.Time) Receipt {
 func (o *Operation) CheckManual(now time.Time, c ManualConfirm) error {
 	switch {
 	case o.spec.Action == On:
-		return fmt.Errorf("confirm %s off: operation %s switches it on", o.spec.Target, o.spec.ID)
+		return fmt.Errorf("cannot confirm that %s is off: operation %s is switching it on", o.spec.Target, o.spec.ID)
 	case o.receipt != nil:
-		return fmt.Errorf("confirm %s off: it is confirmed already: %s", o.spec.Target, o.receipt)
+		return fmt.Errorf("cannot confirm that %s is off: it is already confirmed: %s", o.spec.Target, o.receipt)
 	}
 	return CheckManual(o.spec.Target, c, o.lastBeat, now)
 }

@@ -34,7 +34,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		letters := len(rest) - len(strings.TrimLeft(rest, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"))
 		unit, known := units[strings.ToLower(rest[:letters])]
 		if err != nil || !known {
-			return 0, fmt.Errorf("%q is not a time: write for example 60s, 500ms or 2min", text)
+			return 0, fmt.Errorf("%q is not a duration: write for example 60s, 500ms or 2min", text)
 		}
 		total += n * float64(unit)
 		if rest = rest[letters:]; rest == "" {

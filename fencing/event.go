@@ -66,7 +66,7 @@ func (e DeviceResult) text() string {
 
 func (e TargetBeat) String() string {
 	if e.Kernel {
-		return "answer of the kernel"
+		return "reply from the target's kernel"
 	}
 	if e.Joined {
 		return fmt.Sprintf("heartbeat of boot %d (joined)", e.Boot)

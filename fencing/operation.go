@@ -205,7 +205,7 @@ func (o *Operation) tick(now time.Time) {
 	case o.stage == fresh && o.spec.Fenced != nil:
 		o.resumeReboot(now)
 	case due(o.deadline(), now):
-		o.fail(fmt.Sprintf("not done within %v", o.spec.Timeout))
+		o.fail(fmt.Sprintf("not completed within %v", o.spec.Timeout))
 	case o.stage == fresh && o.spec.Boot != 0 && o.spec.Action != On && o.spec.SeenBoot > o.spec.Boot:
 		o.rebooted(now, o.spec.SeenBoot)
 	case o.stage == fresh:

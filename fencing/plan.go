@@ -86,7 +86,7 @@ func Plan(target string, devices []Device, topologies []Topology, attrs map[stri
 	var levels []Level
 	switch {
 	case action != Off && action != On && action != Reboot:
-		p.problem(target, "cannot plan %q: it is none of off, on, reboot", action)
+		p.problem(target, "cannot plan %q: it is not one of off, on, reboot", action)
 		return nil, p.problems
 	case action == On:
 		levels = p.unfencing()
@@ -121,11 +121,11 @@ func (p *planner) blame(device, why string) {
 func (p *planner) nothing(topology bool) {
 	switch {
 	case len(p.automatic()) == 0:
-		p.problem(p.target, "no device can fence %s: there is no fence device that acts by itself; %s", p.target, p.another())
+		p.problem(p.target, "no device can fence %s: there is no automatic fence device; %s", p.target, p.another())
 	case topology:
-		p.problem(p.target, "no device can fence %s: every level of its topology is left out; mend the devices named above", p.target)
+		p.problem(p.target, "no device can fence %s: every level of its topology is skipped; fix the devices named above", p.target)
 	case p.blamed:
-		p.problem(p.target, "no device can fence %s: mend the devices named above, or %s", p.target, p.another())
+		p.problem(p.target, "no device can fence %s: fix the devices named above, or %s", p.target, p.another())
 	default:
 		p.problem(p.target, "no device can fence %s: %s", p.target, p.another())
 	}
@@ -158,13 +158,13 @@ func (p *planner) fromTopology(wanted []TopologyLevel) []Level {
 		for _, name := range w.Devices {
 			d, known := p.devices[name]
 			if !known {
-				p.leaveOut(name, "level %d for %s is left out: there is no such device", w.Index, p.target)
+				p.leaveOut(name, "level %d for %s is skipped: there is no such device", w.Index, p.target)
 				whole = false
 				continue
 			}
 			step, why, _ := p.step(d, true, alone)
 			if why != "" {
-				p.leaveOut(name, "level %d for %s is left out: %s", w.Index, p.target, why)
+				p.leaveOut(name, "level %d for %s is skipped: %s", w.Index, p.target, why)
 				whole = false
 			}
 			level.Steps = append(level.Steps, step)
@@ -196,13 +196,13 @@ func (p *planner) sound(level Level) bool {
 		}
 	}
 	if acting == 0 {
-		p.problem(p.target, "level %d is left out: none of its devices fences anything; add one that does", level.Index)
+		p.problem(p.target, "level %d is skipped: none of its devices can actually fence a node; add one that can", level.Index)
 		return false
 	}
 	for _, s := range level.Steps {
 		if acting > 1 && s.Class == Power && s.Do.Action == Reboot {
-			p.leaveOut(s.Device, "level %d for %s is left out: %s can only reboot, and beside other devices that never "+
-				"has all of them off at once", level.Index, p.target, s.Device)
+			p.leaveOut(s.Device, "level %d for %s is skipped: %s can only reboot, so the devices of the level would never "+
+				"all be off at the same time", level.Index, p.target, s.Device)
 			return false
 		}
 	}
@@ -342,7 +342,7 @@ func (p *planner) calls(step *Step, d Device, s Settings, alone bool) string {
 	}
 	if p.action == On {
 		if !d.Abilities.Can(On) {
-			return "it cannot switch on"
+			return "it cannot power a node on"
 		}
 		step.Do, step.Delay = s.Calls[On], DelayRange{}
 		return ""
@@ -358,7 +358,7 @@ func (p *planner) calls(step *Step, d Device, s Settings, alone bool) string {
 		step.Do = s.Calls[Reboot]
 		return ""
 	default:
-		return "it cannot switch off"
+		return "it cannot power a node off"
 	}
 	if d.Abilities.Can(Status) && step.Class != Guard && step.Do.Action == Off {
 		step.Verify = s.Calls[Status]

@@ -98,7 +98,7 @@ func (d Device) Settings() (Settings, []Problem) {
 		s.Calls[a] = r.call(a)
 	}
 	if class := d.Meta["class"]; class != "" && d.class() != Class(class) {
-		r.problem("class = %q is none of power, fabric, guard", class)
+		r.problem("class = %q is not one of power, fabric, guard", class)
 	}
 	r.unknown()
 	return s, r.problems
@@ -132,7 +132,7 @@ func (r *reader) hostCheck(listed bool) HostCheck {
 		return check
 	}
 	if given {
-		r.problem("pcmk_host_check = %q is none of dynamic-list, static-list, status, none", text)
+		r.problem("pcmk_host_check = %q is not one of dynamic-list, static-list, status, none", text)
 	}
 	switch {
 	case listed:
@@ -184,7 +184,7 @@ func (r *reader) call(a Action) Call {
 	switch word := Action(strings.TrimSpace(r.device.Params[prefix+"_action"])); {
 	case word == "":
 	case (a == Off || a == Reboot) && slices.Contains(harmless, word):
-		r.problem("%s_action = %q switches nothing off, so its success would prove nothing", prefix, word)
+		r.problem("%s_action = %q does not power the node off, so it cannot be used for fencing", prefix, word)
 	default:
 		c.Action = word
 	}
@@ -194,7 +194,7 @@ func (r *reader) call(a Action) Call {
 	}
 	c.Timeout = r.duration(prefix+"_timeout", r.device.Params[prefix+"_timeout"], standard)
 	if c.Timeout == 0 {
-		r.problem("%s_timeout = 0 leaves no time: write at least 1s", prefix)
+		r.problem("%s_timeout = 0 is too short: specify at least 1s", prefix)
 		c.Timeout = standard
 	}
 	if text, ok := r.device.Params[prefix+"_retries"]; ok {

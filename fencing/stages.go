@@ -32,9 +32,9 @@ func (o *Operation) currentCall() Call {
 
 func (o *Operation) enterLevel(now time.Time, level int) {
 	if level >= len(o.spec.Levels) {
-		why := "every level failed"
+		why := "every fencing level failed"
 		if len(o.spec.Levels) == 0 {
-			why = "no device can fence it"
+			why = "no device can fence the node"
 		}
 		o.fail(why)
 		return
@@ -67,7 +67,7 @@ func (o *Operation) enterStep(now time.Time) {
 	o.try = 0
 	s := o.current()
 	if s.Class == Manual {
-		o.report("%s waits for a person: when %s is surely off, run: crm node confirm-off %s", s.Device, o.spec.Target, o.spec.Target)
+		o.report("%s is waiting for an operator: when %s is definitely off, run: crm node confirm-off %s", s.Device, o.spec.Target, o.spec.Target)
 		return
 	}
 	if wait := o.delay(s); wait > 0 {
@@ -207,12 +207,12 @@ func (o *Operation) verified(now time.Time, r DeviceResult) {
 	case o.again(now, r):
 		return
 	case o.sawOn:
-		o.emit(Alarm{Text: fmt.Sprintf("%s said that %s is off, but its status is on: the device lies, or its plug is the wrong one",
+		o.emit(Alarm{Text: fmt.Sprintf("%s reported that %s is off, but its status is on: the device is faulty, or the wrong plug is configured",
 			s.Device, o.spec.Target)})
-		o.levelFailed(now, []string{s.Device}, "said off, but status is on")
+		o.levelFailed(now, []string{s.Device}, "reported off, but status is on")
 		return
 	default:
-		o.levelFailed(now, []string{s.Device}, "said off, but its status "+r.text())
+		o.levelFailed(now, []string{s.Device}, "reported off, but the status query "+r.text())
 		return
 	}
 	o.step++
@@ -231,7 +231,7 @@ func (o *Operation) watch(now time.Time) {
 		return
 	}
 	o.resume = until
-	o.report("%s was heard just now: listening until it is surely silent", o.spec.Target)
+	o.report("%s has just sent a heartbeat: waiting to confirm that its heartbeats have stopped", o.spec.Target)
 }
 
 // levelClass is what the success of the current level means: power is gone as
@@ -293,7 +293,7 @@ func (o *Operation) resumeReboot(now time.Time) {
 		}
 	}
 	if len(o.offs) == 0 { // somebody has removed it meanwhile, and may put it back
-		o.stillOff = "no fence device is configured for it"
+		o.stillOff = "no fence device is configured for the node"
 	}
 	o.stage = recording
 	o.recorded(now)
@@ -347,7 +347,7 @@ func (o *Operation) fail(why string) {
 	if o.attempt != "" {
 		o.reasons = append(o.reasons, Reason{
 			Level: o.spec.Levels[o.level].Index, Device: o.current().Device,
-			Text: string(o.currentCall().Action) + " was still under way",
+			Text: string(o.currentCall().Action) + " was still in progress",
 		})
 	}
 	o.halt()
@@ -359,8 +359,8 @@ func (o *Operation) cancel(now time.Time, c Cancel) {
 	switch {
 	case o.Over():
 	case o.receipt != nil:
-		o.report("switching %s on again is given up: %s", o.spec.Target, c.Why)
-		o.stillOff = "given up: " + c.Why
+		o.report("gave up powering %s on again: %s", o.spec.Target, c.Why)
+		o.stillOff = "cancelled: " + c.Why
 		o.finish(*o.receipt)
 	default:
 		o.fail("cancelled: " + c.Why)

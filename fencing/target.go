@@ -35,7 +35,7 @@ func (d Device) reaches(target string, s Settings, named bool) reach {
 	case StatusCheck:
 		known, asked := d.Seen.Status[target]
 		if asked && !known || !asked && !named {
-			return no("it gave no status for " + target + "; name its nodes with targets = [" + target + "]")
+			return no("the device reported no status for " + target + "; list its nodes with targets = [" + target + "]")
 		}
 	case NoCheck:
 	}
@@ -57,7 +57,7 @@ func (d Device) listed(target, plug string, s Settings, named bool) reach {
 		if named {
 			return reach{ok: true, plug: plug}
 		}
-		return no("it has not listed its targets yet (pcmk_host_check = dynamic-list); name them with targets = [" + target + "]")
+		return no("the device has not listed its targets yet (pcmk_host_check = dynamic-list); name them with targets = [" + target + "]")
 	}
 	var byAlias []string
 	for _, port := range d.Seen.Ports {
@@ -72,12 +72,12 @@ func (d Device) listed(target, plug string, s Settings, named bool) reach {
 	case len(byAlias) == 1:
 		return reach{ok: true, plug: byAlias[0]}
 	case len(byAlias) > 1:
-		return no("it lists " + target + " as plugs " + strings.Join(byAlias, ", ") +
-			"; say which with pcmk_host_map = \"" + target + ":" + strings.Join(byAlias, ",") + "\"")
+		return no("the device lists " + target + " as plugs " + strings.Join(byAlias, ", ") +
+			"; specify which with pcmk_host_map = \"" + target + ":" + strings.Join(byAlias, ",") + "\"")
 	case s.HostMap[target] != "":
-		return no("it does not list plug " + plug + ", which pcmk_host_map gives for " + target)
+		return no("the device does not list plug " + plug + ", which pcmk_host_map gives for " + target)
 	default:
-		return reach{why: "it does not list " + target, foreign: !named}
+		return reach{why: "the device does not list " + target, foreign: !named}
 	}
 }
 
@@ -89,7 +89,7 @@ func (d Device) fixed(r reach, s Settings) reach {
 		return r
 	}
 	if !s.forOneNode() {
-		return no("it has " + arg + " = \"" + d.Params[arg] + "\" fixed, but is not limited to one node; " +
+		return no("the device has " + arg + " = \"" + d.Params[arg] + "\" fixed, but is not limited to one node; " +
 			"use pcmk_host_map, or one device for each node")
 	}
 	r.plug, r.arg = d.Params[arg], arg

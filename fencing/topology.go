@@ -31,7 +31,7 @@ func (t Topology) String() string {
 	switch {
 	case t.Target != "":
 	case t.Pattern != "":
-		text = fmt.Sprintf("%s: nodes like %q", t.Name, t.Pattern)
+		text = fmt.Sprintf("%s: nodes matching %q", t.Name, t.Pattern)
 	default:
 		text = fmt.Sprintf("%s: nodes with %s = %q", t.Name, t.Attribute, t.Value)
 	}
@@ -69,7 +69,7 @@ func (t Topology) matches(target string, attrs map[string]string) (bool, *Proble
 		value, ok := attrs[t.Attribute]
 		return ok && value == t.Value, nil
 	default:
-		p := problemf(t.Name, "names no target: add target, target-pattern or target-attribute")
+		p := problemf(t.Name, "specifies no target: add target, target-pattern or target-attribute")
 		return false, &p
 	}
 }
@@ -100,7 +100,7 @@ func selectLevels(target string, topologies []Topology, attrs map[string]string)
 	for _, t := range chosen {
 		for _, l := range t.Levels {
 			if l.Index < 1 || l.Index > 9 {
-				problems = append(problems, problemf(t.Name, "level %d is left out: levels count from 1 to 9", l.Index))
+				problems = append(problems, problemf(t.Name, "level %d is skipped: levels are numbered from 1 to 9", l.Index))
 				continue
 			}
 			byIndex[l.Index] = append(byIndex[l.Index], l.Devices...)

@@ -57,7 +57,9 @@ type Doubted struct{ Doubt Doubt }
 
 func (Doubted) effect() {}
 
-func (e Doubted) String() string { return e.Doubt.Device + " is in doubt from here on" }
+func (e Doubted) String() string {
+	return e.Doubt.Device + " is now suspected of controlling the wrong node"
+}
 
 const (
 	// inFlight is how long after a device's "off" another member's heartbeat must arrive to
@@ -110,7 +112,7 @@ func (o *Operation) settle(now time.Time) {
 		o.confirmUnlessAnswering(now)
 	case now.Before(until):
 		if o.othersDeadline.IsZero() {
-			o.report("listening for %s: did the shot hit another member?", strings.Join(silent, ", "))
+			o.report("waiting for heartbeats from %s to verify that the wrong node was not fenced", strings.Join(silent, ", "))
 		}
 		o.othersDeadline = until
 	default:
@@ -125,11 +127,11 @@ func (o *Operation) hitAnother(now time.Time, silent []string) {
 	for _, name := range names {
 		o.doubt(Doubt{
 			Device: name, Hit: silent[0], HitBoot: o.before[silent[0]].Boot,
-			Text: fmt.Sprintf("%s was asked to switch %s off and said that it did, but %s fell silent at that moment: it seems to be the device of %s",
+			Text: fmt.Sprintf("%s reported that it switched %s off, but %s stopped responding at that moment: the device seems to control %s",
 				name, o.spec.Target, strings.Join(silent, ", "), silent[0]),
 		})
 	}
-	o.levelFailed(now, names, "said off, but "+strings.Join(silent, ", ")+" fell silent")
+	o.levelFailed(now, names, "reported off, but "+strings.Join(silent, ", ")+" stopped responding")
 }
 
 // doubt raises the alarm, and remembers it for the levels that follow.
@@ -173,14 +175,14 @@ const (
 //     not switch it off. If it is "off", that executor must return first.
 func (o *Operation) examine(now time.Time, device string) (q question, why string) {
 	if slices.ContainsFunc(o.doubts, func(d Doubt) bool { return d.Device == device && d.Foreign }) {
-		return notNow, "is not asked, for a test has found another machine on the plug of " + o.spec.Target
+		return notNow, "is skipped, because a test found another machine on the plug of " + o.spec.Target
 	}
 	for _, d := range o.openDoubts(now, device) {
 		switch {
 		case !d.Unsure && !o.there(now, d.Hit):
-			return notNow, fmt.Sprintf("is not asked while %s is away, which it seems to have switched off", d.Hit)
+			return notNow, fmt.Sprintf("is skipped while %s is offline, because it seems to have switched that node off", d.Hit)
 		case o.current().Verify.Action == "":
-			return notNow, fmt.Sprintf("is not asked, for it may switch %s off, and has no status that would tell", d.Hit)
+			return notNow, fmt.Sprintf("is skipped, because it may switch %s off and has no status action to verify its target", d.Hit)
 		}
 		q = askStatus
 	}
@@ -237,11 +239,11 @@ func (o *Operation) identified(now time.Time, r DeviceResult) {
 			innocent = IsOn // while that machine is silent
 		}
 		if r.Outcome != innocent {
-			o.levelFailed(now, []string{name}, fmt.Sprintf("is not asked for off, for it may be the device of %s: its status %s", d.Hit, r.text()))
+			o.levelFailed(now, []string{name}, fmt.Sprintf("is not used to power off, because it may control %s: its status %s", d.Hit, r.text()))
 			return
 		}
 	}
-	o.report("%s is not the device of another member: its status is %s", name, r.text())
+	o.report("%s does not control another member: its status is %s", name, r.text())
 	o.doubts = slices.DeleteFunc(o.doubts, func(d Doubt) bool { return d.Device == name || d.Unsure })
 	o.stage = acting
 	o.call(now)

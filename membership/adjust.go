@@ -15,7 +15,7 @@ import (
 func Self(dir string) (core.Peer, error) {
 	id, err := readIdentity(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return core.Peer{}, fmt.Errorf("membership in %s: this node belongs to no cluster; run `crm cluster init` or `crm cluster join` first", dir)
+		return core.Peer{}, fmt.Errorf("membership in %s: this node does not belong to a cluster; run `crm cluster init` or `crm cluster join` first", dir)
 	}
 	return id.Self, err
 }

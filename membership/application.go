@@ -15,7 +15,7 @@ func (m *Member) apply(e core.Apply) any {
 	}
 	app, ok := m.cfg.App.(DataApplication)
 	if !ok { // its snapshots would lack the data, and others may get them
-		m.fail(errors.New("membership: the log has entries of the data lane, and the application takes none"))
+		m.fail(errors.New("membership: the log contains data entries, but the application does not support them"))
 		return nil
 	}
 	return app.ApplyData(e.Entry, e.Key != 0)
@@ -48,7 +48,7 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 		if d, ok := m.disk.(stager); ok && taken.Err == nil && taken.Whole != nil {
 			taken.Rereadable = len(taken.Whole.GetData()) > m.cfg.timing().SnapshotChunk
 			if taken.Err = d.Stage(taken.Whole); taken.Err != nil {
-				m.logger.Error("a snapshot could not be written; the log grows until one can", "index", e.Index, "error", taken.Err)
+				m.logger.Error("cannot write a snapshot; the Raft log will grow until a snapshot succeeds", "index", e.Index, "error", taken.Err)
 			}
 		}
 		m.written.put(taken)
@@ -59,7 +59,7 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 func (m *Member) readSnapshot(e core.ReadSnapshot) core.SnapshotRead {
 	s, err := m.disk.(stager).Reread(e.Index, e.Term)
 	if err != nil {
-		m.logger.Error("a peer needs the snapshot, and that can not be read; it waits for the next one", "index", e.Index, "error", err)
+		m.logger.Error("cannot read the snapshot that a peer needs; the peer must wait for the next snapshot", "index", e.Index, "error", err)
 	}
 	return core.SnapshotRead{Index: e.Index, Data: s.GetData(), Err: err}
 }
@@ -67,7 +67,7 @@ func (m *Member) readSnapshot(e core.ReadSnapshot) core.SnapshotRead {
 func (m *Member) render(e core.TakeSnapshot, snapshot func() ([]byte, error)) core.SnapshotTaken {
 	data, err := snapshot()
 	if err != nil {
-		m.logger.Error("the application made no snapshot; the log grows until it does", "index", e.Index, "error", err)
+		m.logger.Error("the application did not create a snapshot; the Raft log will grow until it does", "index", e.Index, "error", err)
 	}
 	return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
 }

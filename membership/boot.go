@@ -42,7 +42,7 @@ func nextLife(dir, runDir, bootID string) (Life, error) {
 	mark := filepath.Join(runDir, "boot")
 	marked, err := os.ReadFile(mark)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return l.Life, fmt.Errorf("boot mark: %w", err)
+		return l.Life, fmt.Errorf("boot marker file: %w", err)
 	}
 	if l.Boot == 0 || l.BootID != bootID || strings.TrimSpace(string(marked)) != fmt.Sprint(l.Boot) {
 		l.Boot++
@@ -50,14 +50,14 @@ func nextLife(dir, runDir, bootID string) (Life, error) {
 	}
 	l.Incarnation++
 	if err := writeJSON(file, l); err != nil {
-		return l.Life, fmt.Errorf("count this start: %w", err)
+		return l.Life, fmt.Errorf("cannot update the daemon's start counter: %w", err)
 	}
 	// The mark comes last: a crash in between skips a number that no packet has carried.
 	if err := os.MkdirAll(runDir, 0o755); err != nil {
-		return l.Life, fmt.Errorf("boot mark: %w", err)
+		return l.Life, fmt.Errorf("boot marker file: %w", err)
 	}
 	if err := os.WriteFile(mark, fmt.Appendln(nil, l.Boot), 0o644); err != nil {
-		return l.Life, fmt.Errorf("boot mark: %w", err)
+		return l.Life, fmt.Errorf("boot marker file: %w", err)
 	}
 	return l.Life, nil
 }

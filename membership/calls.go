@@ -16,7 +16,7 @@ type Outcome struct {
 }
 
 // ErrClosed is returned by calls on a member that has stopped.
-var ErrClosed = errors.New("membership has stopped on this node")
+var ErrClosed = errors.New("the membership service has stopped on this node")
 
 // call runs a request in the loop and waits for its end. sent says whether it
 // had any effect when ctx ended.
@@ -157,7 +157,7 @@ func (m *Member) TransferLeadership(ctx context.Context) error {
 				return err
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("nobody took the leadership over: %w", ctx.Err())
+			return fmt.Errorf("no other node took over as leader: %w", ctx.Err())
 		}
 	}
 }

@@ -58,15 +58,15 @@ type identity struct {
 }
 
 // ErrExists is returned for a folder that holds a member's files already.
-var ErrExists = errors.New("this node is a member of a cluster already; `crm cluster leave` first")
+var ErrExists = errors.New("this node is already a member of a cluster; run `crm cluster leave` first")
 
 // ErrTooOld is returned for what some member's version does not understand yet.
-var ErrTooOld = errors.New("a member runs a version that does not know this yet: upgrade all of them first")
+var ErrTooOld = errors.New("a member runs a version that does not support this feature: upgrade all members first")
 
 // Bootstrap makes the files of a new cluster's first member.
 func Bootstrap(dir string, init Init) error {
 	if init.ClusterName == "" {
-		return errors.New("new cluster: it needs a name")
+		return errors.New("new cluster: a name is required")
 	}
 	id := identity{ClusterID: init.ClusterID, ClusterName: init.ClusterName, Self: init.Self.Clone()}
 	id.Self.ID = 1

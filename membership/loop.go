@@ -240,7 +240,7 @@ func (m *Member) carryOut(what any) core.Input {
 		m.resolve(e.Key, reply{Outcome: Outcome{Index: e.Index, Term: e.Term, Value: e.Value}, err: e.Err})
 	case core.Restore:
 		if err := m.cfg.App.Restore(e.Data); err != nil {
-			m.fail(fmt.Errorf("membership: the application refuses the snapshot: %w", err))
+			m.fail(fmt.Errorf("membership: the application rejected the snapshot: %w", err))
 		}
 	case core.TakeSnapshot:
 		return m.takeSnapshot(e)
@@ -286,20 +286,20 @@ func (m *Member) fail(err error) {
 	}
 	m.err = err
 	if errors.Is(err, core.ErrRemoved) {
-		m.logger.Info("membership ends", "reason", err)
+		m.logger.Info("the membership service is stopping", "reason", err)
 		return
 	}
 	if s := (*core.StartOver)(nil); errors.As(err, &s) {
-		m.logger.Warn("membership begins anew", "reason", err)
+		m.logger.Warn("the membership service is restarting", "reason", err)
 		return
 	}
-	m.logger.Error("membership stops", "error", err)
+	m.logger.Error("the membership service has failed", "error", err)
 }
 
 // shutdown closes the transport first, then notifies all waiters.
 func (m *Member) shutdown() {
 	if err := m.transport.Close(); err != nil {
-		m.logger.Warn("close transport", "error", err)
+		m.logger.Warn("cannot close the cluster transport", "error", err)
 	}
 	m.mu.Lock()
 	for ch := range m.watchers {
@@ -315,7 +315,7 @@ func (m *Member) runStorage() {
 	defer close(m.storageD)
 	defer func() {
 		if err := m.disk.Close(); err != nil {
-			m.logger.Error("close log", "error", err)
+			m.logger.Error("cannot close the Raft log", "error", err)
 		}
 		m.startOver()
 	}()

@@ -68,7 +68,7 @@ func Open(ctx context.Context, cfg Config) (*Member, error) {
 	}
 	id, err := readIdentity(cfg.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("membership in %s: this node belongs to no cluster; run `crm cluster init` or `crm cluster join` first", cfg.Dir)
+		return nil, fmt.Errorf("membership in %s: this node does not belong to a cluster; run `crm cluster init` or `crm cluster join` first", cfg.Dir)
 	}
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 	} else if err := m.transport.Start(handler{m}); err != nil {
 		return nil, fmt.Errorf("membership: start transport: %w", err)
 	}
-	m.logger.Info("membership starts", "cluster", id.ClusterName, "node", id.Self.Name, "id", id.Self.ID, "boot", life.Boot, "incarnation", life.Incarnation)
+	m.logger.Info("the membership service is starting", "cluster", id.ClusterName, "node", id.Self.Name, "id", id.Self.ID, "boot", life.Boot, "incarnation", life.Incarnation)
 	m.workers.Add(1)
 	go m.pumpEvents()
 	go m.runStorage()
@@ -176,7 +176,7 @@ func (m *Member) Close() error {
 	case <-m.storageD:
 		return nil
 	case <-timer.C:
-		return fmt.Errorf("membership in %s: the disk has not answered for %v; a write is still under way", m.cfg.Dir, closeWait)
+		return fmt.Errorf("membership in %s: the disk has not answered for %v; a write is still in progress", m.cfg.Dir, closeWait)
 	}
 }
 
@@ -253,7 +253,7 @@ func (m *Member) logEvent(e core.Event) {
 		m.logger.Info(e.Kind.String(), "node", name, "link", e.Link)
 	case core.LinkQuality:
 		if e.Reason == "" {
-			m.logger.Info("a link is well again", "node", name, "link", e.Link)
+			m.logger.Info("a link is healthy again", "node", name, "link", e.Link)
 			return
 		}
 		m.logger.Warn("a link is degraded", "node", name, "link", e.Link, "reason", e.Reason)

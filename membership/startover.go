@@ -22,7 +22,7 @@ func (m *Member) startOver() {
 		return
 	}
 	if err := beginAgain(m.cfg.Dir, s); err != nil {
-		m.logger.Error("this node's old log could not be set aside; it tries again when it starts", "error", err)
+		m.logger.Error("cannot move this node's old Raft log aside; this will be retried at the next start", "error", err)
 	}
 }
 
@@ -61,7 +61,7 @@ func setLogAside(dir string, id identity) error {
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("set the old log aside: %w", err)
+			return fmt.Errorf("cannot move the old log aside: %w", err)
 		}
 	}
 	if err := newLog(dir, nil); err != nil {

@@ -93,7 +93,7 @@ func (v *Voice) run(tick time.Duration) {
 			v.speak()
 		case <-second.C:
 			if err := v.count(); err != nil { // then nothing bounds it over several starts
-				v.logger.Error("this node is silent until it has read its log", "error", err)
+				v.logger.Error("this node cannot send heartbeats until it has read its Raft log", "error", err)
 				return
 			}
 		case in := <-v.heard:
@@ -166,7 +166,7 @@ func (m *Member) keepPeers(peers []core.Peer) {
 	l := lastLife{ClusterID: m.id.ClusterID, Peers: peers}
 	m.writes.put(func() {
 		if err := l.write(lastLifeFile(m.cfg.RunDir)); err != nil {
-			m.logger.Warn("the next daemon of this node will be silent until it has read its log", "error", err)
+			m.logger.Warn("after its next start, the daemon will not send heartbeats until it has read its Raft log", "error", err)
 		}
 	})
 }

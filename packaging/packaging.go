@@ -74,7 +74,7 @@ func systemdVersion() int {
 // what it wrote. program is what the unit shall run; it must be absolute.
 func Install(root, name, program string) ([]string, error) {
 	if !filepath.IsAbs(program) {
-		return nil, fmt.Errorf("unit %s: the program %q is no absolute path", name, program)
+		return nil, fmt.Errorf("unit %s: the program %q is not an absolute path", name, program)
 	}
 	for _, dir := range []string{"etc/systemd/system", "run/systemd/system", "usr/local/lib/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"} {
 		_, err := os.Lstat(filepath.Join(root, dir, name))

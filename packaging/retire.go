@@ -20,7 +20,7 @@ const (
 const firstRelease = "94b3248ed218b239fe5430f337f7f6317a3869030ffc268639ee0bd034e0b0f4"
 
 // ErrChanged is returned by [Retire] for a unit that its administrator has edited.
-var ErrChanged = errors.New("it has changes of its own")
+var ErrChanged = errors.New("it has local changes")
 
 // Retire removes a unit that [Install] wrote below root, because it would hide the package's. An
 // enabled unit stays enabled. It returns the path of the unit, or "" if there was none.

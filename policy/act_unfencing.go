@@ -116,7 +116,7 @@ func (m *model) applyRefusedAccess() {
 func (m *model) retryUnfencing() {
 	for _, n := range m.nodes {
 		if n.refusedAccess() && m.opt.unfencing {
-			m.unfenceAction(n, "its fence devices refused that before", true, nil)
+			m.unfenceAction(n, "its fence devices failed to unfence it earlier", true, nil)
 		}
 	}
 }

@@ -108,7 +108,7 @@ const RestartAsked = "restart"
 
 func (m *model) checkOperation(r *resource, n *node, o *OpRecord) {
 	if o.Digest == RestartAsked {
-		m.create(r, TaskStart, 0, nil, false).setReason(Reason{Rule: "restart", Object: r.name, Text: "a restart was asked for"}, true)
+		m.create(r, TaskStart, 0, nil, false).setReason(Reason{Rule: "restart", Object: r.name, Text: "a restart was requested"}, true)
 		return
 	}
 	if o.IntervalMS > 0 && (r.maintenance || n.maintenance) {

@@ -128,10 +128,10 @@ func (k *checker) children(r *Resource, kinds ...Kind) {
 func (k *checker) primitive(r *Resource) {
 	if r.Template != "" {
 		if t := k.resources[r.Template]; t == nil || t.Kind != Template {
-			k.errorf(r.ID, r.Pos, "resource %q takes from template %q, which does not exist", r.ID, r.Template)
+			k.errorf(r.ID, r.Pos, "resource %q uses template %q, which does not exist", r.ID, r.Template)
 		}
 	} else if r.Class == "" || r.Type == "" {
-		k.errorf(r.ID, r.Pos, "resource %q names no agent (class and type)", r.ID)
+		k.errorf(r.ID, r.Pos, "resource %q specifies no agent (class and type)", r.ID)
 	}
 	for i := range r.Operations.List {
 		op := &r.Operations.List[i]
@@ -142,11 +142,11 @@ func (k *checker) primitive(r *Resource) {
 			k.errorf(r.ID, op.Pos, "an operation of %q has no name", r.ID)
 		}
 		if _, ok := parseInterval(op.Interval); !ok {
-			k.errorf(r.ID, op.Pos, "interval %q of operation %s of %q is no duration", op.Interval, op.Name, r.ID)
+			k.errorf(r.ID, op.Pos, "interval %q of operation %s of %q is not a duration", op.Interval, op.Name, r.ID)
 		}
 		if v, given := attrGiven(op.Attributes, "timeout"); given {
 			if _, ok := parseMS(v); !ok {
-				k.errorf(r.ID, op.Pos, "timeout %q of operation %s of %q is no duration", v, op.Name, r.ID)
+				k.errorf(r.ID, op.Pos, "timeout %q of operation %s of %q is not a duration", v, op.Name, r.ID)
 			}
 		}
 	}
@@ -157,7 +157,7 @@ func (k *checker) tags() {
 		k.id(t.ID, t.Pos, "tag")
 		for _, x := range t.Members {
 			if _, ok := k.seen[x]; !ok && k.resources[x] == nil {
-				k.warnf(t.ID, t.Pos, "tag %q names %q, which does not exist", t.ID, x)
+				k.warnf(t.ID, t.Pos, "tag %q refers to %q, which does not exist", t.ID, x)
 			}
 		}
 	}
@@ -181,7 +181,7 @@ func (k *checker) names(id string) bool {
 
 func (k *checker) reference(constraint, id string, pos Pos) {
 	if id != "" && !k.names(id) {
-		k.errorf(constraint, pos, "constraint %q names resource %q, which does not exist", constraint, id)
+		k.errorf(constraint, pos, "constraint %q refers to resource %q, which does not exist", constraint, id)
 	}
 }
 
@@ -195,7 +195,7 @@ func (k *checker) sets(constraint string, sets []ResourceSet, pos Pos) {
 
 func (k *checker) score(constraint, text string, pos Pos) {
 	if _, ok := (healthColours{}).parseScore(text, 0); !ok && text != "" {
-		k.errorf(constraint, pos, "score %q of constraint %q is no score; use a number or INFINITY", text, constraint)
+		k.errorf(constraint, pos, "score %q of constraint %q is not a score; use a number or INFINITY", text, constraint)
 	}
 }
 
@@ -229,7 +229,7 @@ func (k *checker) constraint(x *Constraint) {
 		k.reference(c.ID, c.Resource, c.Pos)
 		k.sets(c.ID, c.Sets, c.Pos)
 		if c.Ticket == "" {
-			k.errorf(c.ID, c.Pos, "constraint %q names no ticket", c.ID)
+			k.errorf(c.ID, c.Pos, "constraint %q specifies no ticket", c.ID)
 		}
 	}
 }
@@ -242,14 +242,14 @@ func (k *checker) location(c *Location) {
 	k.role(c.ID, c.Role, c.Pos)
 	k.rules(c.ID, c.Pos, c.Rules)
 	if c.Resource == "" && c.Pattern == "" && len(c.Sets) == 0 {
-		k.errorf(c.ID, c.Pos, "location %q names no resource", c.ID)
+		k.errorf(c.ID, c.Pos, "location %q specifies no resource", c.ID)
 	}
 	if c.Node == "" && len(c.Rules) == 0 {
 		k.errorf(c.ID, c.Pos, "location %q names neither a node nor a rule", c.ID)
 	}
 	if c.Pattern != "" {
 		if _, err := regexp.CompilePOSIX(strings.TrimPrefix(c.Pattern, "!")); err != nil {
-			k.errorf(c.ID, c.Pos, "pattern %q of location %q is no regular expression", c.Pattern, c.ID)
+			k.errorf(c.ID, c.Pos, "pattern %q of location %q is not a regular expression", c.Pattern, c.ID)
 		}
 	}
 }
@@ -276,7 +276,7 @@ func (k *checker) levels() {
 		}
 		for _, id := range l.Devices {
 			if r := k.resources[id]; r == nil {
-				k.errorf(l.ID, l.Pos, "fencing level %q names device %q, which does not exist", l.ID, id)
+				k.errorf(l.ID, l.Pos, "fencing level %q refers to device %q, which does not exist", l.ID, id)
 			}
 		}
 	}
@@ -291,7 +291,7 @@ func (k *checker) decide() {
 	m.readResources()
 	for _, x := range k.cfg.Constraints {
 		if c := x.Location; c != nil && c.Node != "" && len(m.nodes) > 0 && m.nodeByName(c.Node) == nil {
-			k.warnf(c.ID, c.Pos, "location %q names node %q, which does not exist", c.ID, c.Node)
+			k.warnf(c.ID, c.Pos, "location %q refers to node %q, which does not exist", c.ID, c.Node)
 		}
 	}
 	m.readConstraints()

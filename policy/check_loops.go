@@ -58,7 +58,7 @@ func (k *checker) loops() {
 	for i := range k.problems[before:] {
 		k.problems[before+i].Grave = true
 	}
-	k.loop(together, "%s lead in a circle: which of them decides on the node depends on their order; remove one of them")
+	k.loop(together, "%s form a loop: the resulting placement depends on their order; remove one of them")
 }
 
 // recoveryLoops warns of a stop that waits for the start of what it depends on. That one cannot restart: its
@@ -86,7 +86,7 @@ func (k *checker) recoveryLoops(orders map[string][]bond) {
 func (k *checker) promotionLoops(orders map[string][]bond, followers []*Colocation) {
 	for _, c := range followers {
 		if order, found := awaitedBy(orders, c.With, nil)[TaskStart+" "+c.Resource]; found {
-			k.warnf(c.ID, c.Pos, "%s, %s wait for each other at a failover: all of %s stops with %s, which runs only beside a promoted instance; turn the order round",
+			k.warnf(c.ID, c.Pos, "%s, %s wait for each other at a failover: all of %s stops with %s, which runs only with a promoted instance; reverse the order",
 				order, c.ID, c.With, c.Resource)
 		}
 	}

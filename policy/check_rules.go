@@ -48,7 +48,7 @@ func (k *checker) attributeTest(owner string, pos Pos, t *AttributeTest) {
 func (k *checker) dateTest(owner string, pos Pos, t *DateTest) {
 	for _, s := range []string{t.Start, t.End} {
 		if _, ok := parseDate(s, time.Unix(0, 0).UTC()); s != "" && !ok {
-			k.warnf(owner, pos, "date %q in %q is no ISO 8601 date: the test is never met", s, owner)
+			k.warnf(owner, pos, "date %q in %q is not an ISO 8601 date: the test is never met", s, owner)
 		}
 	}
 	switch strings.ToLower(t.Operation) {

@@ -41,7 +41,7 @@ func (m *model) decide(watched string) error {
 	m.scheduleFencing()
 	m.applyOrderings()
 	if m.updates < 0 {
-		return errors.New("policy: the orderings contradict each other and do not settle; look for loops among the order constraints")
+		return errors.New("policy: the orderings contradict each other; look for loops among the order constraints")
 	}
 	return nil
 }

@@ -134,7 +134,7 @@ func (m *model) resolveSet(kind setKind, s *NVSet) *NVSet {
 	}
 	target := m.refs().sets[kind][s.IDRef]
 	if target == nil {
-		m.problem(true, s.IDRef, s.Pos, "id-ref %q names no set", s.IDRef)
+		m.problem(true, s.IDRef, s.Pos, "id-ref %q does not refer to an existing set", s.IDRef)
 	}
 	return target
 }

@@ -196,7 +196,7 @@ func (m *model) leftOut(r *resource, n *node) []Reason {
 	case allowed:
 		return nil
 	case m.opt.symmetric:
-		return []Reason{{Rule: "opt-in", Object: r.outermost().name, Text: "resource-discovery leaves the node out, and no location allows " + r.outermost().name + " there"}}
+		return []Reason{{Rule: "opt-in", Object: r.outermost().name, Text: "resource-discovery excludes the node, and no location allows " + r.outermost().name + " there"}}
 	}
 	return []Reason{{Rule: "opt-in", Object: r.outermost().name, Text: "symmetric-cluster is false, and no location allows " + r.outermost().name + " there"}}
 }

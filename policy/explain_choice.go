@@ -69,13 +69,13 @@ func (t *trace) tie(x *traced, winner, other *node) Reason {
 	a, b := x.load[winner.index], x.load[other.index]
 	switch {
 	case x.r.activeOn(winner):
-		return Reason{Rule: "stays", Object: winner.name, Text: "it is there already, and no node scores better"}
+		return Reason{Rule: "stays", Object: winner.name, Text: "it is already running there, and no node scores better"}
 	case t.m.opt.placement == "balanced" && a >= b:
-		return Reason{Rule: "capacity", Object: "placement-strategy", Text: winner.name + " has most capacity left"}
+		return Reason{Rule: "capacity", Object: "placement-strategy", Text: winner.name + " has the most free capacity"}
 	case a != b && t.m.opt.placement != "minimal":
-		return Reason{Rule: "fewest-resources", Object: winner.name, Text: fmt.Sprintf("%s had fewest resources (%d)", winner.name, a)}
+		return Reason{Rule: "fewest-resources", Object: winner.name, Text: fmt.Sprintf("%s had the fewest resources (%d)", winner.name, a)}
 	}
-	return Reason{Rule: "first", Object: winner.name, Text: winner.name + " is the first of equal nodes"}
+	return Reason{Rule: "first", Object: winner.name, Text: winner.name + " is the first of the nodes with equal scores"}
 }
 
 // whyBeaten compares a node with the one that was chosen.
@@ -120,7 +120,7 @@ func (t *trace) equals(x *traced, winner, n *node) []Reason {
 	var list []Reason
 	for _, other := range t.m.nodes {
 		if score, _ := x.total(other); other != winner && other != n && score >= infinity {
-			list = append(list, Reason{Rule: "must-be-there", Object: other.name, Text: other.name + " has INFINITY, too"})
+			list = append(list, Reason{Rule: "must-be-there", Object: other.name, Text: other.name + " also has the score INFINITY"})
 		}
 	}
 	return list
@@ -164,7 +164,7 @@ func (t *trace) whyStopped() []Reason {
 			list = addReason(list, Reason{Rule: "leaving", Object: r.guest.name, Text: "node " + r.guest.name + " is shutting down"})
 		}
 		if r.removed {
-			list = addReason(list, Reason{Rule: "removed", Object: r.id, Text: r.id + " is not configured any more"})
+			list = addReason(list, Reason{Rule: "removed", Object: r.id, Text: r.id + " is no longer configured"})
 		}
 		if !m.quorum && r.needsQuorum && r.assigned == nil {
 			list = addReason(list, Reason{Rule: "no-quorum", Object: "no-quorum-policy", Text: "there is no quorum (no-quorum-policy " + m.opt.quorumPolicy + ")"})
@@ -205,7 +205,7 @@ func (m *model) whyUnmanaged(r *resource) []Reason {
 	case r.managed:
 		return nil
 	case r.blocked:
-		return append([]Reason{{Rule: "blocked", Object: r.id, Text: r.id + " is blocked until somebody looks after it"}}, m.whyBlocked(r)...)
+		return append([]Reason{{Rule: "blocked", Object: r.id, Text: r.id + " is blocked until an operator intervenes"}}, m.whyBlocked(r)...)
 	case m.opt.maintenance:
 		return []Reason{{Rule: "maintenance-mode", Object: "maintenance-mode", Text: "the cluster is in maintenance"}}
 	case slices.ContainsFunc(r.active, func(n *node) bool { return n.maintenance }):
@@ -216,7 +216,7 @@ func (m *model) whyUnmanaged(r *resource) []Reason {
 		}
 		return []Reason{{Rule: "resource-maintenance", Object: r.name, Text: r.name + " is in maintenance", Pos: r.cfg.Pos}}
 	case m.opt.fencing && !m.haveFencer && !m.opt.haveWatchdog:
-		return []Reason{{Rule: "no-fencing", Object: "fencing-enabled", Text: "fencing is wanted and no fence device is configured: nothing is managed"}}
+		return []Reason{{Rule: "no-fencing", Object: "fencing-enabled", Text: "fencing is enabled but no fence device is configured: all resources are unmanaged"}}
 	case r.removed:
 		return nil
 	}

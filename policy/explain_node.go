@@ -18,14 +18,14 @@ func (t *trace) reason(x *traced, s *step) Reason {
 	case "no-access":
 		r.Text = noAccess(s.object)
 	case "stickiness":
-		r.Object, r.Pos, r.Text = x.r.id, x.r.cfg.Pos, "it is there now (resource-stickiness)"
+		r.Object, r.Pos, r.Text = x.r.id, x.r.cfg.Pos, "it is running there (resource-stickiness)"
 		if x.r.kind == Primitive && len(x.r.active) == 0 {
-			r.Text = "it was stopped there to start again (resource-stickiness)"
+			r.Text = "it was stopped there for a restart (resource-stickiness)"
 		}
 	case "colocation":
 		r.Rule, r.Text = t.colocationText(x, s, up)
 	case "spread":
-		r.Text = "others of spread " + s.object + " are elsewhere"
+		r.Text = "the other members of spread " + s.object + " are on other nodes"
 	case "promotion-score":
 		r.Text = "promotion score set by its agent"
 	case "failed-too-often":
@@ -40,38 +40,40 @@ func (t *trace) reason(x *traced, s *step) Reason {
 		r.Text = fmt.Sprintf("clone-max %d of %s is reached", x.cloneOf().cloneMax, s.object)
 	case "instances":
 		clone := x.cloneOf()
-		r.Text = fmt.Sprintf("%s has its instance there (clone-node-max %d)", s.object, clone.nodeMax)
+		r.Text = fmt.Sprintf("%s already has an instance there (clone-node-max %d)", s.object, clone.nodeMax)
 		if e := clone.allowed.at(s.n); e == nil || e.score < 0 {
-			r.Text = s.object + " may not be there"
+			r.Text = s.object + " may not run there"
 		}
 	case "shutdown-lock":
 		r.Object = nodeName(x.r.lockNode)
-		r.Text = "shutdown-lock keeps it for " + r.Object + ", which was shut down on purpose"
+		r.Text = "shutdown-lock pins it to " + r.Object + ", which was shut down on purpose"
 	case "status":
 		return x.whyStatus(s, up)
 	default:
 		r = x.misplaced()
 		if up {
-			r.Text = "it belongs inside of this container"
+			r.Text = "it belongs inside this container"
 		}
 	}
 	return r
 }
 
-func noAccess(node string) string { return "the fence devices of " + node + " do not let it in" }
+func noAccess(node string) string {
+	return "the fence devices of " + node + " have not unfenced the node"
+}
 
 // misplaced says why a resource never runs on nodes of some kind.
 func (x *traced) misplaced() Reason {
-	text := "what starts a guest node does not run on one"
+	text := "a resource that starts a guest node cannot run on a guest node"
 	switch {
 	case x.r.connection:
 		text = "connections to remote nodes run on cluster nodes"
 	case x.r.fenceDevice:
 		text = "fence devices run on cluster nodes"
 	case x.r.inContainer():
-		text = "it runs inside of its own containers"
+		text = "it runs inside its own containers"
 	case x.r.inside() != nil:
-		text = "it runs inside of " + x.r.inside().name + " only (container)"
+		text = "it runs inside " + x.r.inside().name + " only (container)"
 	}
 	return Reason{Rule: "structure", Text: text}
 }
@@ -117,7 +119,7 @@ const (
 func (t *trace) colocationText(x *traced, s *step, up bool) (rule, text string) {
 	by := "colocation " + s.object
 	if strings.HasPrefix(s.object, "#") {
-		by = "parts of one whole"
+		by = "an implicit colocation"
 		if p := x.r.parent; p != nil && p.kind == Group {
 			by = "group " + p.name
 		}
@@ -126,13 +128,13 @@ func (t *trace) colocationText(x *traced, s *step, up bool) (rule, text string) 
 	case s.dependent && t.m.apart(x.r, s):
 		return rulePreference, s.with.id + ", which is kept apart from it, " + map[bool]string{true: "prefers other nodes", false: "prefers to be there"}[up] + ", by " + by
 	case s.dependent && up && s.note != "":
-		return rulePreference, s.note + ", which goes with it through " + s.with.id + ", prefers to be there"
+		return rulePreference, s.note + ", which is colocated with it through " + s.with.id + ", prefers to be there"
 	case s.dependent && up:
-		return rulePreference, s.with.id + ", which goes with it, prefers to be there, by " + by
+		return rulePreference, s.with.id + ", which is colocated with it, prefers to be there, by " + by
 	case s.dependent && s.to <= -infinity:
-		return ruleFollower, s.with.id + ", which must be with it, may not be there, by " + by
+		return ruleFollower, s.with.id + ", which must be with it, may not run there, by " + by
 	case s.dependent:
-		return rulePreference, s.with.id + ", which goes with it, prefers other nodes, by " + by
+		return rulePreference, s.with.id + ", which is colocated with it, prefers other nodes, by " + by
 	}
 	for _, c := range t.m.thisWithOf(x.r) {
 		if c.id == s.object && c.primary == s.with {
@@ -211,9 +213,9 @@ func (x *traced) whyStatus(s *step, up bool) Reason {
 	out := Reason{Rule: "failed", Object: r.id, Pos: r.cfg.Pos}
 	switch why, failed := r.failures[s.n.index]; {
 	case r.removed:
-		out.Rule, out.Text, out.Pos = "removed", r.id+" is not configured any more", Pos{}
+		out.Rule, out.Text, out.Pos = "removed", r.id+" is no longer configured", Pos{}
 	case up && r.bundled():
-		out.Rule, out.Text = "structure", "it belongs inside of this container"
+		out.Rule, out.Text = "structure", "it belongs inside this container"
 	case up:
 		out.Rule, out.Text = "unmanaged", "it is there and is not managed"
 	case failed:
@@ -221,7 +223,7 @@ func (x *traced) whyStatus(s *step, up bool) Reason {
 	case len(r.active) > 1:
 		out.Rule, out.Text = "multiple-active", r.id+" is active on several nodes"
 	default:
-		out.Text = "a failure that its history records forbids it there"
+		out.Text = "a recorded failure bans the resource from that node"
 	}
 	return out
 }
@@ -251,7 +253,7 @@ func (m *model) fatalText(r *resource, n *node) string {
 			}
 		}
 	}
-	return r.name + " failed on " + n.name + " in a way that forbids the node (fail count INFINITY)"
+	return r.name + " failed on " + n.name + " in a way that bans it from the node (fail count INFINITY)"
 }
 
 // whyTooOften says how often it failed, and when that is forgotten.
@@ -271,10 +273,10 @@ func (m *model) whyTooOften(r *resource, n *node) Reason {
 	}
 	switch {
 	case failed.failTimeout > 0 && f.last > 0:
-		text += ", forgotten at " + unixTime(f.last+roundedSeconds(failed.failTimeout)+1).Format("2006-01-02 15:04:05 UTC")
+		text += ", expires at " + unixTime(f.last+roundedSeconds(failed.failTimeout)+1).Format("2006-01-02 15:04:05 UTC")
 	case m.fatal(failed, n) && m.st.Careful: // the controller tries again what runs nowhere
 	default:
-		text += ", not forgotten by itself (no failure-timeout)"
+		text += ", does not expire (no failure-timeout)"
 	}
 	return Reason{Rule: "failed-too-often", Object: failed.name, Text: text, Pos: failed.cfg.Pos}
 }

@@ -186,7 +186,7 @@ func (m *model) needText(r *resource, n *node) string {
 	}
 	slices.Sort(parts)
 	if len(parts) == 0 {
-		return "with all that must run with it, it needs more than " + n.name + " has left"
+		return "together with its colocated resources, it needs more capacity than " + n.name + " has left"
 	}
 	return strings.Join(parts, "; ")
 }

@@ -64,9 +64,9 @@ func (o *OpRecord) WrongRole() string {
 	switch {
 	case o.Status != OpDone && o.Status != OpError || o.Operation != TaskMonitor:
 	case o.ExpectedRC == rcPromoted && (o.RC == rcOK || o.RC == rcDegraded):
-		return "it should be promoted, and is not"
+		return "it should be promoted, but is not"
 	case o.ExpectedRC == rcOK && (o.RC == rcPromoted || o.RC == rcDegradedPromote):
-		return "it is promoted, and should not be"
+		return "it is promoted, but should not be"
 	}
 	return ""
 }

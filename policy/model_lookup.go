@@ -58,7 +58,7 @@ func (m *model) expandSets(sets []ResourceSet, object string, pos Pos) []Resourc
 		if s.IDRef != "" {
 			target := m.refs().rscSets[s.IDRef]
 			if target == nil {
-				m.problem(true, object, pos, "id-ref %q of constraint %q names no set", s.IDRef, object)
+				m.problem(true, object, pos, "id-ref %q of constraint %q does not refer to an existing set", s.IDRef, object)
 				continue
 			}
 			s = *target
@@ -102,7 +102,7 @@ func (m *model) members(s *ResourceSet, object string, pos Pos) (list []*resourc
 }
 
 func (m *model) missing(id, object string, pos Pos) {
-	m.problem(true, object, pos, "constraint %q names resource %q, which does not exist", object, id)
+	m.problem(true, object, pos, "constraint %q refers to resource %q, which does not exist", object, id)
 }
 
 // readConstraints reads the constraints in document order, which decides ties.

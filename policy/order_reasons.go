@@ -27,9 +27,9 @@ func (a *action) because(flag actFlags, other *action) {
 		}
 	}
 	if object == "" {
-		text = "what must come before it cannot happen"
+		text = "an action that must precede it cannot run"
 		if flag == actOptional {
-			text = "something else needs it"
+			text = "another action requires it"
 		}
 	}
 	a.reason = &Reason{Rule: rule, Case: which, Object: object, Text: text}
@@ -73,13 +73,13 @@ func (a *action) deed() string {
 	case TaskNotify:
 		return "be notified"
 	case TaskReload, "reload-agent":
-		return "take over its parameters"
+		return "reload its parameters"
 	case TaskDelete, TaskLRMDelete:
-		return "be forgotten"
+		return "have its history cleared"
 	case TaskClearFailCount:
-		return "have its failures forgotten"
+		return "have its failures cleared"
 	case TaskCancel:
-		return "have a monitor ended"
+		return "have a monitor cancelled"
 	}
 	return a.task
 }

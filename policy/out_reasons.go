@@ -17,7 +17,7 @@ func (m *model) why(a *action) []Reason {
 	if a.reason != nil {
 		list[0] = *a.reason
 	} else {
-		list[0] = Reason{Rule: "probe", Object: a.rsc.id, Text: m.texts.join("nothing is known of ", a.rsc.id, " on ", a.node.name)}
+		list[0] = Reason{Rule: "probe", Object: a.rsc.id, Text: m.texts.join("nothing is known about ", a.rsc.id, " on ", a.node.name)}
 	}
 	return list
 }
@@ -47,7 +47,7 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 	defer func() {
 		if len(list) == 0 && a.node != nil && a.node.remote && a.node.conn != nil && (a.task == TaskStop || a.task == TaskStart) {
 			if start := a.node.conn.newest(start0(), nil); start != nil && start.emitted {
-				list = append(list, Reason{Rule: "connection", Object: a.node.name, Text: "node " + a.node.name + " is connected anew"})
+				list = append(list, Reason{Rule: "connection", Object: a.node.name, Text: "node " + a.node.name + " is being reconnected"})
 			}
 		}
 	}()
@@ -83,7 +83,7 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		if len(list) == 0 && a.task == TaskPromote {
 			list = append(list, Reason{
 				Rule: "promotion", Object: r.id,
-				Text: "the scores for promotion are highest on " + nodeName(a.node) + " (" + scoreText(r.promo) + ")",
+				Text: "the promotion scores are highest on " + nodeName(a.node) + " (" + scoreText(r.promo) + ")",
 			})
 		}
 		if len(list) == 0 && (a.task == TaskStart || a.task == TaskMigrateTo) {
@@ -110,7 +110,7 @@ func untilThen(r *resource, why Reason) Reason {
 	}
 	switch why.Case {
 	case CasePromote:
-		why.Text = "it needs the promoted instance of " + why.Object + ", and that is promoted anew"
+		why.Text = "it needs the promoted instance of " + why.Object + ", which is being promoted again"
 	case CaseStart:
 		why.Text = "it needs " + why.Object + ", which has yet to start"
 	}
@@ -212,7 +212,7 @@ func (m *model) whyLeaving(r *resource, n *node) []Reason {
 		list = append(list, Reason{Rule: "target-role", Object: r.name, Text: "target-role is " + r.meta["target-role"], Pos: r.cfg.Pos})
 	}
 	if r.removed {
-		list = append(list, Reason{Rule: "removed", Object: r.id, Text: r.id + " is not configured any more"})
+		list = append(list, Reason{Rule: "removed", Object: r.id, Text: r.id + " is no longer configured"})
 	}
 	if e := r.allowed.at(n); r.assigned != n && e != nil && e.score <= -infinity && !n.unclean && !n.standby {
 		list = append(list, m.whyBanned(r, n)...)
@@ -376,11 +376,11 @@ func (m *model) whyImpossible(a *action) []Reason {
 		}
 		what := "it cannot be stopped on "
 		if f.task == TaskMonitor {
-			what = "nobody can tell yet whether it runs on "
+			what = "it is not known yet whether it runs on "
 		}
 		return append([]Reason{{Rule: "order", Object: a.rsc.id, Text: what + f.node.name}}, m.whyImpossible(f)...)
 	}
-	return []Reason{{Rule: "order", Object: a.rsc.id, Text: "something that must come before it is not possible"}}
+	return []Reason{{Rule: "order", Object: a.rsc.id, Text: "an action that must precede it cannot run"}}
 }
 
 // whyWaiting lists the impossible actions of others that an action waits for,
@@ -469,7 +469,7 @@ func (m *model) keptStopped(r *resource, on *node) []Reason {
 		if why, failed := r.failures[n.index]; failed && !slices.Contains(r.lackedOn, n.index) {
 			list = append(list, Reason{
 				Rule: "failed", Object: r.name, Pos: r.cfg.Pos,
-				Text: why + ", which keeps it from all nodes: 'crm resource cleanup " + r.name + "' lets it run again",
+				Text: why + ", which bans it from all nodes: 'crm resource cleanup " + r.name + "' lets it run again",
 			})
 		}
 	}

@@ -29,7 +29,7 @@ type replica struct {
 func (m *model) unpackBundle(r *resource) bool {
 	spec := r.cfg.Bundle
 	if spec == nil || spec.Runtime != "docker" && spec.Runtime != "podman" {
-		m.problem(true, r.id, r.cfg.Pos, "bundle %q names no runtime that is known; it is ignored", r.id)
+		m.problem(true, r.id, r.cfg.Pos, "bundle %q does not specify a supported runtime; it is ignored", r.id)
 		return false
 	}
 	t := readBundleText(r.cfg)

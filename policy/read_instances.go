@@ -111,7 +111,7 @@ func (m *model) readCloneOptions(r *resource) {
 
 func (m *model) limitInstances(r *resource, n, most int) int {
 	if n > most {
-		m.problem(true, r.id, r.cfg.Pos, "%q asks for %d instances; %d is the most", r.id, n, most)
+		m.problem(true, r.id, r.cfg.Pos, "%q requests %d instances; the maximum is %d", r.id, n, most)
 		return most
 	}
 	return n

@@ -163,7 +163,7 @@ func (m *model) readTargetRole(r *resource) {
 	}
 	switch want := parseRole(v); {
 	case want == unknown:
-		m.problem(true, r.name, r.cfg.Pos, "target-role %q is no role; it is ignored", v)
+		m.problem(true, r.name, r.cfg.Pos, "target-role %q is not a role; it is ignored", v)
 	case want > started && !r.top.promotable && r.kind == Primitive:
 		m.problem(true, r.name, r.cfg.Pos, "target-role %q needs a promotable clone; it is ignored", v)
 	}

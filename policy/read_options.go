@@ -154,7 +154,7 @@ func (p *propertyReader) score(name string, def int) int {
 }
 
 func (p *propertyReader) invalid(name, value string) {
-	p.m.problem(false, name, Pos{}, "%q is no valid value of option %s; its default is used", value, name)
+	p.m.problem(false, name, Pos{}, "%q is not a valid value for option %s; its default is used", value, name)
 }
 
 // mentionsUnfencing tells whether any resource asks for or provides unfencing,

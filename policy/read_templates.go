@@ -64,7 +64,7 @@ func (m *model) resolveOperations(o Operations) Operations {
 		if target := m.refs().ops[o.IDRef]; target != nil {
 			return *target
 		}
-		m.problem(true, o.IDRef, Pos{}, "id-ref %q names no operations", o.IDRef)
+		m.problem(true, o.IDRef, Pos{}, "id-ref %q does not refer to existing operations", o.IDRef)
 		return Operations{}
 	}
 	return o

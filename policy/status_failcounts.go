@@ -225,7 +225,7 @@ func (rd *reading) expired(x *result) bool {
 			plain := m.failCount(r, n, failCountOptions{entry: x.OpRecord})
 			switch {
 			case plain.count != 0 && effective.count == 0:
-				m.clearFailCount(r, n, "it expired")
+				m.clearFailCount(r, n, "the failure expired")
 			case plain.count != 0:
 				expired = false
 			case lastFailure && r.reconnect > 0:

@@ -185,7 +185,7 @@ func (m *model) readFencibleNode(n *node, s *NodeState, since, online int64, exp
 		n.pending, n.standby = true, true
 	case expectedDown:
 	case !member:
-		m.fenceNode(n, "no other node hears it", true)
+		m.fenceNode(n, "no other node receives its heartbeats", true)
 	case online <= 0:
 		m.fenceNode(n, "peer process is no longer available", false)
 	case join == "member":

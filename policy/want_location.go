@@ -65,7 +65,7 @@ func (m *model) readPattern(c *Location) {
 	pattern, invert := strings.CutPrefix(c.Pattern, "!")
 	re, err := regexp.CompilePOSIX(pattern)
 	if err != nil {
-		m.problem(true, c.ID, c.Pos, "rsc-pattern %q of constraint %q is no regular expression", c.Pattern, c.ID)
+		m.problem(true, c.ID, c.Pos, "rsc-pattern %q of constraint %q is not a regular expression", c.Pattern, c.ID)
 		return
 	}
 	for _, r := range m.resources {
@@ -87,13 +87,13 @@ func (m *model) addLocation(c *Location, r *resource, score, roleText string, ma
 		n := m.nodeByName(c.Node)
 		s, ok := m.colours.parseScore(score, 0)
 		if !ok {
-			m.problem(true, c.ID, c.Pos, "score %q of constraint %q is no score; 0 is used", score, c.ID)
+			m.problem(true, c.ID, c.Pos, "score %q of constraint %q is not a score; 0 is used", score, c.ID)
 		}
 		if n == nil {
 			return
 		}
 		if !l.filter(roleText) {
-			m.problem(true, c.ID, c.Pos, "role %q of constraint %q is no role; it is ignored", roleText, c.ID)
+			m.problem(true, c.ID, c.Pos, "role %q of constraint %q is not a role; it is ignored", roleText, c.ID)
 			return
 		}
 		l.nodes.put(n, entry{score: s})
@@ -150,7 +150,7 @@ func (m *model) evalLocationRule(l *location, rule *Rule, r *resource, matches [
 	if attribute == "" {
 		var ok bool
 		if score, ok = m.colours.parseScore(rule.Score, 0); !ok {
-			m.problem(true, l.id, l.pos, "score %q of constraint %q is no score; the constraint is ignored", rule.Score, l.id)
+			m.problem(true, l.id, l.pos, "score %q of constraint %q is not a score; the constraint is ignored", rule.Score, l.id)
 			return false
 		}
 	}

@@ -195,7 +195,7 @@ func (m *model) symmetry(text string, kind orderKind, id string, pos Pos) bool {
 	v, ok := parseBool(text)
 	if kind == orderSerialize {
 		if ok && v {
-			m.problem(false, id, pos, "symmetrical of %q makes no sense for Serialize; it is ignored", id)
+			m.problem(false, id, pos, "symmetrical of %q does not apply to Serialize; it is ignored", id)
 		}
 		return false
 	}

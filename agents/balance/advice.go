@@ -35,7 +35,7 @@ func Advice(s Service) []string {
 		unreachable = append(unreachable[:3], fmt.Sprintf("and %d more", n-3))
 	}
 	if len(unreachable) > 0 {
-		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route, unless a vip of the group brings one")
+		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route, unless a vip in the group adds it")
 	}
 	if s.Sorry != nil && s.AllFailed == Refuse {
 		advice = append(advice, `sorry is never used while all-failed is "refuse": remove all-failed`)
@@ -59,7 +59,7 @@ func sharesAdvice(s Service) []string {
 		return nil
 	}
 	t.Size = table.MaxSize
-	return []string{fmt.Sprintf("a server is %.0f %% off its share of the connections, and with slots = %d at most %.0f %%: set that before clients depend on their slots",
+	return []string{fmt.Sprintf("a server's share of connections deviates by %.0f %%; with slots = %d it would be at most %.0f %%: set that before clients depend on their slots",
 		now*100, t.Size, t.Skew()*100)}
 }
 
@@ -88,7 +88,7 @@ func settingsAdvice(s Service, remote bool, sysctl fs.FS) []string {
 	needs(!nat, "net.ipv4.vs.expire_nodest_conn", "clients of a failed server will hang instead of getting a reset")
 	const limit = "net.netfilter.nf_conntrack_max"
 	if used, most := number("net.netfilter.nf_conntrack_count"), number(limit); nat && most > 0 && used*5 >= most*4 {
-		advice = append(advice, fmt.Sprintf("the table of tracked connections is %d %% full, and a full one drops new connections: raise %s above %d", used*100/most, limit, most))
+		advice = append(advice, fmt.Sprintf("the conntrack table is %d %% full, and drops new connections when it is full: raise %s above %d", used*100/most, limit, most))
 	}
 	return advice
 }

@@ -136,7 +136,7 @@ func (a *Agent) AwaitHandOvers() {
 	pending := slices.Clone(a.handOvers)
 	a.mu.Unlock()
 	for _, done := range pending {
-		a.log.Info("waiting until the next director has the connections")
+		a.log.Info("waiting for the next director to receive the connection state")
 		<-done
 	}
 }
@@ -188,7 +188,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	return limited.Detached(ctx, fmt.Sprintf("%s of %s", req.Action, req.Resource), 500*time.Millisecond, func() agents.Result {
 		if req.Action != agents.ValidateAll {
 			if r.acquire(ctx) != nil {
-				return outcome.Cancelled("an earlier operation is still at work")
+				return outcome.Cancelled("an earlier operation is still running")
 			}
 			defer r.release()
 		}
@@ -242,7 +242,7 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 		st.Displaced = census.Displaced
 		return st, err
 	}
-	return Status{}, fmt.Errorf("its daemon is not in charge of %s now, as just after a restart", resource)
+	return Status{}, fmt.Errorf("the node's daemon is not managing %s at the moment; it may have just restarted", resource)
 }
 
 func (st *Status) count(t table.Table, connections map[netip.AddrPort]int) {

@@ -201,7 +201,7 @@ func (d *director) update(look bool) error {
 		return err
 	}
 	if found != table.Intact {
-		d.tell(true, "%s; it was put back", d.damage(found))
+		d.tell(true, "%s; it was restored", d.damage(found))
 	}
 	return nil
 }
@@ -225,7 +225,7 @@ func (d *director) apply(st Status, want memo, write bool) error {
 	d.raiseGuard()
 	if cuts := d.cutter.due(d.someoneServes(st)); len(cuts) > 0 {
 		if err := k.Cut(d.applied, cuts); err != nil {
-			d.agent.log.Warn("cannot end the connections of a failed server", "resource", d.name, "error", err)
+			d.agent.log.Warn("cannot close the connections of a failed server", "resource", d.name, "error", err)
 		}
 	}
 	d.writeMemo(want)
@@ -278,7 +278,7 @@ func (d *director) damage(c table.Condition) string {
 		what = "the IPVS service on " + d.applied.Address.String()
 	}
 	if c == table.Absent {
-		return what + " was removed by somebody else"
+		return what + " was removed outside the cluster"
 	}
-	return what + " was changed by somebody else"
+	return what + " was changed outside the cluster"
 }

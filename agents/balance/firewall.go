@@ -35,7 +35,7 @@ func Firewall(sites []Site, peers ...Peer) []Objection {
 		l, err = readLayout()
 	}
 	if err != nil {
-		return []Objection{{Text: "the firewall could not be judged: " + err.Error()}}
+		return []Objection{{Text: "the firewall could not be analyzed: " + err.Error()}}
 	}
 	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), droppedChecks(rules, l, sites), legacyTables(),
 		strictTracking(sites), savedTables("/etc/nftables.conf", "/etc/sysconfig/nftables.conf"))
@@ -59,7 +59,7 @@ func WatchFirewall(ctx context.Context, changed func()) error {
 func legacyTables() []Objection {
 	for _, file := range []string{"/proc/net/ip_tables_names", "/proc/net/ip6_tables_names"} {
 		if names, _ := os.ReadFile(file); slices.Contains(strings.Fields(string(names)), "filter") {
-			return []Objection{{Text: "iptables-legacy is loaded, and its rules could not be judged: try a connection to each virtual server"}}
+			return []Objection{{Text: "iptables-legacy is loaded, and its rules could not be analyzed: try a connection to each virtual server"}}
 		}
 	}
 	return nil
@@ -80,7 +80,7 @@ func strictTracking(sites []Site) []Objection {
 		return nil
 	}
 	return []Objection{{Resources: names, Certain: true, Text: fmt.Sprintf(
-		"running connections of %s hang when this node takes them over: set net.netfilter.nf_conntrack_tcp_loose = 1", plain.Few(names, 4))}}
+		"established connections of %s will hang when this node takes them over: set net.netfilter.nf_conntrack_tcp_loose = 1", plain.Few(names, 4))}}
 }
 
 var savedTable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^table inet (holdfast[-.]\S+) \{`) })
@@ -91,7 +91,7 @@ func savedTables(files ...string) (out []Objection) {
 		text, _ := os.ReadFile(file) // a file that is absent has none
 		if m := savedTable().FindSubmatch(text); m != nil {
 			out = append(out, Objection{Certain: true, Text: fmt.Sprintf(
-				"%s has the table %q, so the next boot may fail to load the firewall: delete all tables from it whose names begin with holdfast", file, m[1])})
+				"%s contains the table %q, so the next boot may fail to load the firewall: delete all tables from it whose names begin with holdfast", file, m[1])})
 		}
 	}
 	return out

@@ -34,7 +34,7 @@ func (d *director) describe() Status {
 // After a reload it has to reach the quorum anew, since no other node would mend a mistyped server or check.
 func (d *director) health() agents.Result {
 	st := d.status
-	count := fmt.Sprintf("%d of %d servers are good", st.Good, len(st.Servers))
+	count := fmt.Sprintf("%d of %d servers are healthy", st.Good, len(st.Servers))
 	notFailed := 0
 	for _, s := range st.Servers {
 		if s.State != Failed {
@@ -65,7 +65,7 @@ func (d *director) health() agents.Result {
 
 // Effect ends a sentence that begins with "new connections".
 func (f Fallback) Effect() string {
-	return map[Fallback]string{Keep: "go to those that failed last", Sorry: "go to the sorry server", Refuse: "are refused"}[f]
+	return map[Fallback]string{Keep: "go to the servers that failed last", Sorry: "go to the sorry server", Refuse: "are refused"}[f]
 }
 
 func (st Status) firstFailure() string {
@@ -78,7 +78,7 @@ func (st Status) firstFailure() string {
 }
 
 // recovered is the reason of a return to health. It has no count: other servers may be about to return too.
-const recovered = "it has servers for new connections"
+const recovered = "servers are available for new connections"
 
 // monitored is health for a monitor. A recovery gives its own reason, since the event that called the
 // monitor may tell of a state that is over.

@@ -98,20 +98,20 @@ func (o *objection) String() string {
 	stopped := slices.Concat(o.passages[early], o.passages[untranslated], o.passages[translated], o.passages[following])
 	switch {
 	case o.Chain == "":
-		return "the firewall has too many rules to be judged for " + names
+		return "the firewall has too many rules to analyze for " + names
 	case o.Outcome == nft.Unclear:
-		return fmt.Sprintf("%s could not be judged, so it is not known whether the connections of %s pass", cause, names)
+		return fmt.Sprintf("%s could not be analyzed, so it is not known whether the connections of %s pass", cause, names)
 	case o.Outcome == nft.Untracked:
-		return fmt.Sprintf("%s keeps the connections of %s from being tracked, so they reach no server: remove it", cause, names)
+		return fmt.Sprintf("%s disables connection tracking for %s, so connections do not reach any server: remove it", cause, names)
 	case o.topic == bypassing:
-		return fmt.Sprintf("%s keeps some clients from %s, but has no effect on those of %s: %s", cause, virtuals(o.passages[o.topic]), names, o.restriction())
+		return fmt.Sprintf("%s blocks some clients from %s, but does not apply to clients of %s: %s", cause, virtuals(o.passages[o.topic]), names, o.restriction())
 	case o.topic == perhapsBypassing:
-		return fmt.Sprintf("%s stops some clients, but has no effect on those of %s: if it should, %s", cause, names, o.restriction())
+		return fmt.Sprintf("%s blocks some clients, but does not apply to clients of %s: if it should, %s", cause, names, o.restriction())
 	case o.topic == forFew:
-		return fmt.Sprintf("%s drops the connections of %s except from some addresses, such as %s: if others are to connect, add %s %s",
+		return fmt.Sprintf("%s drops the connections of %s except from some addresses, such as %s: to allow other clients, add %s %s",
 			cause, names, o.passages[forFew][0].address.Addr(), o.remedies(), where)
 	case len(stopped) == 0:
-		return fmt.Sprintf("%s drops running connections of %s when this node takes them over: add %s %s", cause, names, o.remedies(), where)
+		return fmt.Sprintf("%s drops established connections of %s when this node takes them over: add %s %s", cause, names, o.remedies(), where)
 	}
 	servers := distinct(stopped, func(p passage) string { return p.server.String() })
 	return fmt.Sprintf("%s drops the connections of %s to %s: add %s %s", cause, names, plain.Few(servers, 3), o.remedies(), where)

@@ -231,7 +231,7 @@ func (r *resource) refuse(req agents.Request, problems []agents.Problem) agents.
 	case r.director != nil:
 		return r.monitor(r.director.service)
 	}
-	return outcome.Of(agents.ErrGeneric, "it was started with other parameters than these: %s", agents.Sentence(problems))
+	return outcome.Of(agents.ErrGeneric, "the virtual server was started with different parameters; the current ones are invalid: %s", agents.Sentence(problems))
 }
 
 // adopt resumes the checks and repairs of a table that an earlier daemon left. It changes nothing in
@@ -254,7 +254,7 @@ func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
 	case err != nil:
 		return failure(err), false
 	case !s.continues(m.Table):
-		return outcome.Of(agents.ErrGeneric, "it runs on %s with the method %s, which is not what its parameters say", m.Table.Address, m.Table.Method), false
+		return outcome.Of(agents.ErrGeneric, "the virtual server is running on %s with the method %s, which does not match its parameters", m.Table.Address, m.Table.Method), false
 	}
 	_ = r.agent.admit(r.name, s) // it runs already
 	r.direct(s, *m).condition = condition
@@ -294,9 +294,9 @@ func (a *Agent) admit(name string, s Service) error {
 	}
 	switch {
 	case others >= MaxVirtualServers:
-		return fmt.Errorf("this node runs %d virtual servers already, which is the limit; place some on other nodes", others)
+		return fmt.Errorf("this node already runs %d virtual servers, which is the limit; place some on other nodes", others)
 	case checks > MaxChecks:
-		return fmt.Errorf("this node would run %d checks of servers, more than the limit of %d; place some virtual servers on other nodes", checks, MaxChecks)
+		return fmt.Errorf("this node would run %d server checks, more than the limit of %d; place some virtual servers on other nodes", checks, MaxChecks)
 	}
 	a.checks[name] = own
 	return nil

@@ -52,7 +52,7 @@ func Parse(values map[string]string) (Service, []agents.Problem) {
 func (r *reader) address() {
 	text := r.Values["address"]
 	if text == "" {
-		r.Missing("address", "put the virtual server into a group with one vip, or give the virtual IP address")
+		r.Missing("address", "put the virtual server into a group with one vip, or specify the virtual IP address")
 		return
 	}
 	var err error
@@ -70,17 +70,17 @@ func (r *reader) slots() {
 	if r.Slots, err = parseNumber(text, "number of slots", table.DefaultSize, table.MaxSize); err != nil {
 		r.Wrong("slots", "%v", err)
 	} else if r.Method != table.NAT {
-		r.Wrong("slots", "the method %s uses the table of IPVS, whose size the kernel sets; leave slots out", r.Method)
+		r.Wrong("slots", "the method %s uses the IPVS table, whose size the kernel sets; remove the parameter slots", r.Method)
 	}
 }
 
 func (r *reader) listen() {
 	items := strings.Fields(r.Values["listen"])
 	if len(items) == 0 {
-		r.Missing("listen", `give protocol and port, as in "tcp:443"`)
+		r.Missing("listen", `specify protocol and port, as in "tcp:443"`)
 		return
 	} else if len(items) > MaxRanges {
-		r.Wrong("listen", `%d items are more than the limit of %d; join them into ranges such as "tcp:8000-8010"`, len(items), MaxRanges)
+		r.Wrong("listen", `%d items exceed the limit of %d; join them into ranges such as "tcp:8000-8010"`, len(items), MaxRanges)
 		return
 	}
 	ports := 0
@@ -103,14 +103,14 @@ func (r *reader) listen() {
 		limit = MaxPortsIPVS
 	}
 	if ports > limit {
-		r.Wrong("listen", "%d ports are more than the limit of %d for the method %s", ports, limit, r.Method)
+		r.Wrong("listen", "%d ports exceed the limit of %d for the method %s", ports, limit, r.Method)
 	}
 }
 
 func (r *reader) servers() {
 	items := strings.Fields(r.Values["server"])
 	if len(items) > MaxServers {
-		r.Wrong("server", "%d servers are more than the limit of %d", len(items), MaxServers)
+		r.Wrong("server", "%d servers exceed the limit of %d", len(items), MaxServers)
 		return
 	}
 	for _, item := range items {
@@ -129,7 +129,7 @@ func (r *reader) servers() {
 			continue
 		}
 		if slices.ContainsFunc(r.Servers, func(o Server) bool { return o.Name == name }) {
-			r.Wrong("server", "%s is there twice; remove one, or give it another name", name)
+			r.Wrong("server", "%s is listed twice; remove one, or give it another name", name)
 		} else if twin := r.twin(s); twin != "" {
 			r.Wrong("server", "%s and %s are both %s; list it once, with a higher weight, or give each its own port", twin, name, s.Endpoint())
 		} else {
@@ -154,7 +154,7 @@ func (r *reader) server(name, text string) (Server, error) {
 	case err != nil:
 		return s, err
 	case s.Address == r.Address:
-		return s, fmt.Errorf("%s is the virtual address itself; give the server's own address", s.Address)
+		return s, fmt.Errorf("%s is the virtual address itself; specify the server's own address", s.Address)
 	case r.Address.IsValid() && !r.reaches(s):
 		return s, fmt.Errorf("%s and the virtual address %s must both be IPv4 or both IPv6", s.Address, r.Address)
 	}
@@ -185,7 +185,7 @@ func (r *reader) clone() {
 	listed := strings.TrimSpace(r.Values["server"]) != ""
 	switch {
 	case r.Clone == "" && !listed:
-		r.Missing("server", "list the servers, or name a clone with servers")
+		r.Missing("server", "list the servers, or specify a clone in the parameter servers")
 	case r.Clone != "" && listed:
 		r.Wrong("servers", "servers come either from a clone or from a list; remove one of them")
 	case r.Clone != "" && !validName(r.Clone):
@@ -198,7 +198,7 @@ func (r *reader) clone() {
 	port, err := parseNumber(text, "port", 1, 65535)
 	r.Port = uint16(port)
 	if r.Clone == "" {
-		err = errors.New("it is the port of a clone named with servers; write the port of a listed server into its address")
+		err = errors.New("this port applies only to a clone in the parameter servers; for a listed server, include the port in its address")
 	}
 	if err = cmp.Or(err, r.canTranslate(r.Port)); err != nil {
 		r.Wrong("port", "%v", err)
@@ -210,7 +210,7 @@ func (r *reader) fallback() {
 	r.AllFailed = Fallback(r.Word("all-failed", string(Keep), string(Sorry), string(Refuse)))
 	if text == "" {
 		if r.AllFailed == Sorry {
-			r.Wrong("all-failed", `"sorry" needs a sorry server; give its address with sorry`)
+			r.Wrong("all-failed", `"sorry" needs a sorry server; specify its address with sorry`)
 		}
 		return
 	}
@@ -219,11 +219,11 @@ func (r *reader) fallback() {
 	}
 	s, err := r.server("sorry", text)
 	if err != nil && (s.Address.IsValid() && s.Address == r.Address || strings.HasPrefix(text, "127.") || strings.HasPrefix(text, "[::1]")) {
-		r.Wrong("sorry", "%v; for a server on the director, add a vip to the group and give that", err)
+		r.Wrong("sorry", "%v; for a server on the director, add a vip to the group and use its address", err)
 	} else if err != nil {
 		r.Wrong("sorry", "%v", err)
 	} else if twin := r.twin(s); twin != "" {
-		r.Wrong("sorry", "%s is the server %s already; give another address, or give each its own port, since one without a port stands for all", s.Endpoint(), twin)
+		r.Wrong("sorry", "%s is already used by the server %s; use another address, or give each its own port, since an address without a port covers all ports", s.Endpoint(), twin)
 	}
 	r.Sorry = &s
 }
@@ -248,7 +248,7 @@ func (r *reader) checks() {
 		r.Wrong("checks", "%v", err)
 	}
 	if n := len(r.Checks) * max(len(r.Servers), 1); n > MaxChecks {
-		r.Wrong("checks", "%d checks of %d servers are more than the limit of %d on a node", len(r.Checks), len(r.Servers), MaxChecks)
+		r.Wrong("checks", "%d checks of %d servers exceed the limit of %d on a node", len(r.Checks), len(r.Servers), MaxChecks)
 	}
 }
 
@@ -262,7 +262,7 @@ func parseAddress(text string) (netip.Addr, error) {
 		return netip.Addr{}, fmt.Errorf("%q is not an IP address such as 192.0.2.10 or 2001:db8::10", text)
 	}
 	if !a.IsGlobalUnicast() || a.Zone() != "" {
-		return netip.Addr{}, fmt.Errorf("%q cannot be routed; give an address that is not loopback, link-local or multicast", text)
+		return netip.Addr{}, fmt.Errorf("%q cannot be routed; specify an address that is not loopback, link-local or multicast", text)
 	}
 	return a.Unmap(), nil
 }
@@ -271,7 +271,7 @@ func parseListen(text string) (Listen, error) {
 	protocol, ports, _ := strings.Cut(strings.ToLower(text), ":")
 	l := Listen{Protocol: table.Protocol(protocol)}
 	if l.Protocol != table.TCP && l.Protocol != table.UDP {
-		return l, errors.New(`write protocol and port, as in "tcp:443", "udp:53" or "tcp:8000-8010"`)
+		return l, errors.New(`specify protocol and port, as in "tcp:443", "udp:53" or "tcp:8000-8010"`)
 	}
 	from, to, isRange := strings.Cut(ports, "-")
 	if !isRange {

@@ -40,9 +40,9 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 	}
 	for _, o := range found {
 		cause, where := o.cause()
-		harm := "new connections of other nodes, so the cluster works only while no other node does the same"
+		harm := "new connections from other nodes, so the cluster will break if a second node also drops them"
 		if slices.ContainsFunc(o.passages[untranslated], func(p passage) bool { return p.listen.Protocol == table.UDP }) {
-			harm = "the heartbeats of other nodes, for which this node is fenced if no other link works"
+			harm = "heartbeats from other nodes, so this node will be fenced if no other link works"
 		}
 		text := fmt.Sprintf("%s drops %s: add %s %s", cause, harm, o.remedies(), where)
 		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})

@@ -33,7 +33,7 @@ func (d *director) record(ctx context.Context) {
 		err := cluster.Record(limited, d.name, all)
 		cancel()
 		if err != nil || !maps.EqualFunc(all, cluster.Verdicts(d.name), sameVerdict) {
-			d.agent.log.Debug("verdicts are not in the log yet", "resource", d.name, "error", err)
+			d.agent.log.Debug("server check results are not recorded in the cluster log yet", "resource", d.name, "error", err)
 			pause(ctx, time.Second)
 		}
 	}

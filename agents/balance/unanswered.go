@@ -116,7 +116,7 @@ func (d *director) forgetAttempts(before, t *table.Table, now map[netip.AddrPort
 		return
 	}
 	if err := d.agent.nft.ForgetUnanswered(*t, out); err != nil {
-		d.agent.log.Warn("cannot forget unanswered connections", "resource", d.name, "error", err)
+		d.agent.log.Warn("cannot delete the tracking entries of unanswered connections", "resource", d.name, "error", err)
 	}
 }
 
@@ -146,18 +146,18 @@ func (d *director) unanswered() (text string, all bool) {
 		return "", false
 	}
 	if client := d.unrouted.Load(); client != nil {
-		return fmt.Sprintf("the clients that go to %s get no answer: this node has no route to the client %s; add one, or give the address routes", plain.Few(names, 4), client), all
+		return fmt.Sprintf("clients sent to %s get no answer: this node has no route to the client %s; add one, or set routes on the vip", plain.Few(names, 4), client), all
 	}
-	cause := "see whether the server runs, and what its firewall admits"
+	cause := "check that the server is running and that its firewall allows the traffic"
 	if d.refused.Load() {
-		cause = `the server's port refuses connections, and no check asks that port; add a check "tcp"`
+		cause = `the server's port refuses connections, and no check tests that port; add a check "tcp"`
 	} else if d.service.Return == table.Route {
 		cause = "a server's route to the clients must lead through this group's address, and its firewall must admit them"
 	}
 	if slices.ContainsFunc(d.service.Listen, func(l Listen) bool { return l.Protocol == table.UDP }) && !d.refused.Load() {
-		cause += "; with UDP it must answer from the address and port that were asked"
+		cause += "; with UDP it must answer from the address and port that received the request"
 	}
-	return fmt.Sprintf("the clients that go to %s get no answer: %s ('crm lb drain %s %s' takes it out)", plain.Few(names, 4), cause, d.name, names[0]), all
+	return fmt.Sprintf("clients sent to %s get no answer: %s ('crm lb drain %s %s' drains the server)", plain.Few(names, 4), cause, d.name, names[0]), all
 }
 
 // silentServers is what a director has seen of that.

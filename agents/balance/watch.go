@@ -20,11 +20,11 @@ type watch struct {
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	s, problems := Parse(req.Params)
 	if problems != nil {
-		return fmt.Errorf("watch of %s: %s", req.Resource, agents.Sentence(problems))
+		return fmt.Errorf("watcher for %s: %s", req.Resource, agents.Sentence(problems))
 	}
 	if s.Method == table.NAT {
 		if err := a.listen(); err != nil {
-			return fmt.Errorf("watch of %s: cannot listen to the kernel: %w", req.Resource, err)
+			return fmt.Errorf("watcher for %s: cannot listen to the kernel: %w", req.Resource, err)
 		}
 	}
 	r, w := a.resource(req.Resource), &watch{leftAlone: req.LeftAlone, events: make(chan agents.Event, 16)}
@@ -33,7 +33,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	}
 	r.watch = w
 	if _, runs := r.adopt(s); !runs {
-		r.tell(false, "%s does not run here", r.name)
+		r.tell(false, "%s is not running on this node", r.name)
 	} else if d := r.director; d.condition != table.Intact && !d.mayRepair() {
 		r.tell(false, "%s", d.damage(d.condition))
 	}
@@ -98,7 +98,7 @@ func (a *Agent) listen() error {
 	a.listening = true
 	a.busy.Go(func() {
 		if err := run(); err != nil {
-			a.log.Warn("the events of nftables have ended; monitors still repair the tables", "error", err)
+			a.log.Warn("the nftables event stream has closed; monitor operations still repair the tables", "error", err)
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()

@@ -46,7 +46,7 @@ func monitorTellsTruth(t *testing.T, s Subject) {
 
 func brokenIsSeen(t *testing.T, s Subject) {
 	if s.Break == nil {
-		t.Skip("left out: this subject has no way to break")
+		t.Skip("left out: the test subject cannot simulate a failure")
 	}
 	req := s.fresh(t)
 	s.must(t, req, agents.Start, agents.OK)
@@ -74,7 +74,7 @@ func resourcesAreApart(t *testing.T, s Subject) {
 	wg.Wait()
 	for i, r := range results {
 		if r.Status != agents.Done || r.Code != agents.OK {
-			t.Fatalf("start of %s beside another: %s\n%s", reqs[i].Resource, r, r.Output)
+			t.Fatalf("start of %s alongside another resource: %s\n%s", reqs[i].Resource, r, r.Output)
 		}
 	}
 	s.must(t, reqs[0], agents.Stop, agents.OK)
@@ -98,7 +98,7 @@ func abandonedStart(t *testing.T, s Subject) {
 			r := s.runIn(ctx, t, req, agents.Start)
 			won := r.Status == agents.Done && r.Code == agents.OK
 			if !won && r.Status != agents.Cancelled {
-				t.Errorf("a start that was given up says %q (status %q), want Cancelled\n%s", r, r.Status, r.Output)
+				t.Errorf("a start that was cancelled returned %q (status %q), want Cancelled\n%s", r, r.Status, r.Output)
 			}
 			s.must(t, req, agents.Stop, agents.OK)
 			s.staysStopped(t, req)
@@ -115,10 +115,10 @@ func abandonedHang(t *testing.T, s Subject) {
 	began := time.Now()
 	r := s.runIn(ctx, t, req, agents.Start)
 	if took := time.Since(began); took > Grace+100*time.Millisecond {
-		t.Errorf("the start returned %s after it was begun, 100 ms after which it was given up", took)
+		t.Errorf("the start returned after %s, although it was cancelled after 100 ms", took)
 	}
 	if r.Status != agents.Cancelled {
-		t.Errorf("a hanging start that was given up says %q (status %q), want Cancelled", r, r.Status)
+		t.Errorf("a hanging start that was cancelled returned %q (status %q), want Cancelled", r, r.Status)
 	}
 	s.must(t, req, agents.Stop, agents.OK)
 	s.staysStopped(t, req)
@@ -131,10 +131,10 @@ func timeoutHonoured(t *testing.T, s Subject) {
 	began := time.Now()
 	r := s.run(t, short, agents.Start) // checks the upper limit
 	if took := time.Since(began); took < short.Timeout {
-		t.Errorf("the start came back after %s, before its timeout of %s: %s", took, short.Timeout, r)
+		t.Errorf("the start returned after %s, before its timeout of %s: %s", took, short.Timeout, r)
 	}
 	if r.Status != agents.TimedOut {
-		t.Errorf("a start beyond its timeout says %q (status %q), want Timed Out", r, r.Status)
+		t.Errorf("a start that exceeded its timeout returned %q (status %q), want Timed Out", r, r.Status)
 	}
 	s.must(t, req, agents.Stop, agents.OK)
 	s.staysStopped(t, req)

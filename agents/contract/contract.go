@@ -86,29 +86,29 @@ func Test(t *testing.T, s Subject) {
 	before := goleak.IgnoreCurrent()
 	for _, c := range []clause{
 		{"metadata is present and consistent", metadataIsConsistent},
-		{"a started resource starts again", startTwice},
-		{"a stopped resource stops again", stopTwice},
-		{"what never ran stops", stopNeverStarted},
-		{"monitor tells the truth", monitorTellsTruth},
-		{"a resource broken from outside is seen, stopped and started", brokenIsSeen},
+		{"starting a running resource succeeds", startTwice},
+		{"stopping a stopped resource succeeds", stopTwice},
+		{"stopping a resource that never ran succeeds", stopNeverStarted},
+		{"monitor reports the actual state", monitorTellsTruth},
+		{"an external failure is detected, and the resource can be restarted", brokenIsSeen},
 		{"a stop leaves no process, whichever died first", stopLeavesNoProcess},
-		{"what has left processes is not called stopped, and a start ends them", startEndsLeftovers},
+		{"a resource with leftover processes is not reported as stopped, and a start kills them", startEndsLeftovers},
 		{"resources do not disturb each other", resourcesAreApart},
-		{"a start given up half way can be stopped", abandonedStart},
-		{"a hanging start given up ends at once and can be stopped", abandonedHang},
+		{"a resource can be stopped after a cancelled start", abandonedStart},
+		{"a hanging start returns immediately when cancelled, and a stop succeeds", abandonedHang},
 		{"the timeout is honoured", timeoutHonoured},
 		{"a timeout that is not positive is refused", timeoutMustBePositive},
 		{"an unknown action is unsupported", unknownAction},
-		{"bad parameters are refused by name", badParameters},
-		{"what a node lacks is told from a mistake", whatANodeLacks},
-		{"what can never have been started is not running, and stops", neverStarted},
+		{"errors name the invalid parameter", badParameters},
+		{"a missing prerequisite is distinguished from a configuration error", whatANodeLacks},
+		{"a resource that could never start is reported as stopped, and a stop succeeds", neverStarted},
 		{"a check of the parameters changes nothing", validateChangesNothing},
-		{"parameters are judged without a node", judgedWithoutANode},
+		{"parameters are validated without a node", judgedWithoutANode},
 		{"reasons are one printable line", reasonsAreText},
-		{"two resources do not own the same", ownsItsOwn},
-		{"watch tells of a break in time, each time", watchNotices},
-		{"watch ends when it is told to", watchEnds},
-		{"what a start lacked is awaited until it is there", awaitsWhatIsLacking},
+		{"two resources do not claim the same object", ownsItsOwn},
+		{"watch reports every failure promptly", watchNotices},
+		{"watch returns when cancelled", watchEnds},
+		{"the agent waits until a missing prerequisite appears", awaitsWhatIsLacking},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if why := s.Waive[c.name]; why != "" {
@@ -137,7 +137,7 @@ func (s Subject) fresh(t *testing.T) agents.Request {
 func (s Subject) hanging(t *testing.T) agents.Request {
 	t.Helper()
 	if s.Hang == nil {
-		t.Skip("left out: this subject has no way to hang")
+		t.Skip("left out: the test subject cannot simulate a hang")
 	}
 	return s.tidied(t, s.Hang(t))
 }

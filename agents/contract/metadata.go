@@ -21,7 +21,7 @@ func metadataIsConsistent(t *testing.T, s Subject) {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(m, again); d != "" {
-		t.Errorf("metadata differs when asked twice:\n%s", d)
+		t.Errorf("metadata differs between two calls:\n%s", d)
 	}
 	if m.Name == "" || m.Short == "" {
 		t.Errorf("metadata has no name or no short description: %q, %q", m.Name, m.Short)
@@ -31,7 +31,7 @@ func metadataIsConsistent(t *testing.T, s Subject) {
 		if i < 0 {
 			t.Errorf("the agent does not offer %s", a)
 		} else if m.Actions[i].Timeout <= 0 {
-			t.Errorf("the agent advises no timeout for %s", a)
+			t.Errorf("the agent does not suggest a timeout for %s", a)
 		}
 	}
 	seen := map[string]bool{}

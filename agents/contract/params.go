@@ -21,7 +21,7 @@ func (s Subject) mistakes(t *testing.T, req agents.Request) []Bad {
 		}
 	}
 	if len(cases) == 0 {
-		t.Skip("left out: this agent takes anything")
+		t.Skip("left out: this agent accepts any parameters")
 	}
 	return cases
 }
@@ -73,7 +73,7 @@ func badParameters(t *testing.T, s Subject) {
 // whatANodeLacks has a code of its own: another node may well have it.
 func whatANodeLacks(t *testing.T, s Subject) {
 	if len(s.Lacks) == 0 {
-		t.Skip("left out: this subject needs nothing of its node")
+		t.Skip("left out: the test subject has no prerequisites on the node")
 	}
 	s.refuses(t, s.fresh(t), s.Lacks, agents.ErrInstalled)
 	req := s.fresh(t)
@@ -84,7 +84,7 @@ func whatANodeLacks(t *testing.T, s Subject) {
 		asked := req
 		asked.Params = lack.merged(req.Params)
 		if r := s.run(t, asked, agents.ValidateAll); r.Lasting != lack.Lasting {
-			t.Errorf("%v: another resource could bring it: %v, want %v", lack.Params, !r.Lasting, !lack.Lasting)
+			t.Errorf("%v: another resource could provide the prerequisite: %v, want %v", lack.Params, !r.Lasting, !lack.Lasting)
 		}
 	}
 }
@@ -125,12 +125,12 @@ func validateChangesNothing(t *testing.T, s Subject) {
 func judgedWithoutANode(t *testing.T, s Subject) {
 	checker, ok := s.Agent.(agents.Checker)
 	if !ok {
-		t.Skip("left out: this agent judges parameters on a node only")
+		t.Skip("left out: this agent validates parameters on a node only")
 	}
 	req := s.fresh(t)
 	for _, fine := range append([]Bad{{}}, s.Lacks...) {
 		if p := checker.Check(req.Agent, fine.merged(req.Params)); len(p) > 0 {
-			t.Errorf("%v is refused without a look at a node: %s", fine.Params, agents.Sentence(p))
+			t.Errorf("%v is rejected by the node-independent validation: %s", fine.Params, agents.Sentence(p))
 		}
 	}
 	for _, bad := range s.mistakes(t, req) {
@@ -160,12 +160,12 @@ func reasonsAreText(t *testing.T, s Subject) {
 func ownsItsOwn(t *testing.T, s Subject) {
 	owner, ok := s.Agent.(agents.Owner)
 	if !ok {
-		t.Skip("left out: this agent does not say what its resources own")
+		t.Skip("left out: this agent does not report what its resources own")
 	}
 	first, second := s.fresh(t), s.fresh(t)
 	owned := owner.Owns(first.Agent, first.Params)
 	if again := owner.Owns(first.Agent, first.Params); !slices.Equal(owned, again) {
-		t.Errorf("asked twice, it is %v and %v", owned, again)
+		t.Errorf("two calls returned different results: %v and %v", owned, again)
 	}
 	for _, p := range owner.Owns(second.Agent, second.Params) {
 		if slices.Contains(owned, p) {

@@ -54,7 +54,7 @@ func (s Subject) spawn(t *testing.T) (r spawned) {
 		s.must(t, req, agents.Start, agents.OK)
 	})
 	var pids []string
-	testenv.Await(t, "the brood is there", func() bool {
+	testenv.Await(t, "the test processes have started", func() bool {
 		text, _ := os.ReadFile(program + ".pids") // it may not exist yet
 		pids = strings.Fields(string(text))
 		return len(pids) >= broodSize
@@ -64,7 +64,7 @@ func (s Subject) spawn(t *testing.T) (r spawned) {
 		pid, _ := strconv.Atoi(word)
 		line := lineage(pid)
 		if len(line) == 0 {
-			t.Fatalf("the brood says %q", pids)
+			t.Fatalf("unexpected output from the test processes: %q", pids)
 		}
 		for _, p := range line {
 			same := func(q proc.Stat) bool { return q.PID == p.PID }
@@ -95,7 +95,7 @@ func (r spawned) noneIsLeft(t *testing.T, after agents.Action) {
 	t.Helper()
 	for _, p := range r.all {
 		if p.Lives() {
-			t.Errorf("process %d %q is left after the %s", p.PID, proc.Arguments(p.PID), after)
+			t.Errorf("process %d %q is still running after the %s", p.PID, proc.Arguments(p.PID), after)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func stopLeavesNoProcess(t *testing.T, s Subject) {
 				if err := syscall.Kill(victim.PID, syscall.SIGKILL); err != nil {
 					t.Fatal(err)
 				}
-				testenv.Await(t, "it is dead", func() bool { return !victim.Lives() })
+				testenv.Await(t, "the process has exited", func() bool { return !victim.Lives() })
 			}
 			stopper := s
 			if turn%2 == 0 {
@@ -139,7 +139,7 @@ func stopLeavesNoProcess(t *testing.T, s Subject) {
 // startEndsLeftovers: no stop follows a probe that says "not running", and none comes before a start.
 func startEndsLeftovers(t *testing.T, s Subject) {
 	if s.Spawn == nil || s.Break == nil {
-		t.Skip("left out: this subject has no processes, or no way to break")
+		t.Skip("left out: the test subject has no processes, or cannot simulate a failure")
 	}
 	r := s.spawn(t)
 	s.Break(t, r.req)

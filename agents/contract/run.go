@@ -33,13 +33,13 @@ func (s Subject) runIn(ctx context.Context, t *testing.T, req agents.Request, a 
 		t.Errorf("%s %s: the result has no status: %+v", a, req.Resource, r)
 	}
 	if r.Started.IsZero() || r.Finished.Before(r.Started) {
-		t.Errorf("%s %s: the result's times make no sense: started %s, finished %s", a, req.Resource, r.Started, r.Finished)
+		t.Errorf("%s %s: the result's timestamps are inconsistent: started %s, finished %s", a, req.Resource, r.Started, r.Finished)
 	}
 	if (r.Status != agents.Done || failed(r.Code)) && r.Reason == "" {
 		t.Errorf("%s %s failed without a reason: %s\n%s", a, req.Resource, r, r.Output)
 	}
 	if strings.ContainsFunc(r.Reason, func(c rune) bool { return !unicode.IsPrint(c) }) || !utf8.ValidString(r.Reason) {
-		t.Errorf("%s %s: the reason is no printable line: %q", a, req.Resource, r.Reason)
+		t.Errorf("%s %s: the reason is not a printable line: %q", a, req.Resource, r.Reason)
 	}
 	return r
 }

@@ -44,10 +44,10 @@ func (w *watched) end(t *testing.T) {
 	case err := <-w.ended:
 		w.ended <- nil // so that ending twice is fine
 		if err != nil {
-			t.Errorf("watch ended with: %v", err)
+			t.Errorf("watch failed: %v", err)
 		}
 	case <-time.After(Grace):
-		t.Errorf("watch did not return within %s of being told to", Grace)
+		t.Errorf("watch did not return within %s of being cancelled", Grace)
 	}
 }
 
@@ -77,7 +77,7 @@ func (w *watched) tells(t *testing.T, resource string, began time.Time, within t
 			}
 		case err := <-w.ended:
 			w.ended <- nil
-			t.Fatalf("watch ended by itself: %v", err)
+			t.Fatalf("watch returned unexpectedly: %v", err)
 		case <-limit:
 			return false
 		}
@@ -89,7 +89,7 @@ func (w *watched) tells(t *testing.T, resource string, began time.Time, within t
 // Then again, after a recovery, with the same watch.
 func watchNotices(t *testing.T, s Subject) {
 	if s.Break == nil {
-		t.Skip("left out: this subject has no way to break")
+		t.Skip("left out: the test subject cannot simulate a failure")
 	}
 	req := s.fresh(t)
 	s.must(t, req, agents.Start, agents.OK)
@@ -99,7 +99,7 @@ func watchNotices(t *testing.T, s Subject) {
 		began := time.Now()
 		s.Break(t, req)
 		if !w.tells(t, req.Resource, began, s.EventWithin) {
-			t.Fatalf("break %d of %s was not noticed within %s", round, req.Resource, s.EventWithin)
+			t.Fatalf("failure %d of %s was not detected within %s", round, req.Resource, s.EventWithin)
 		}
 		s.must(t, req, agents.Stop, agents.OK)
 		s.must(t, req, agents.Start, agents.OK)
@@ -113,7 +113,7 @@ func watchEnds(t *testing.T, s Subject) {
 	select {
 	case err := <-w.ended:
 		w.ended <- nil
-		t.Fatalf("watch of a stopped resource ended by itself: %v", err)
+		t.Fatalf("watcher for a stopped resource returned unexpectedly: %v", err)
 	case <-time.After(50 * time.Millisecond):
 	}
 	w.end(t)
@@ -123,7 +123,7 @@ func watchEnds(t *testing.T, s Subject) {
 func awaitsWhatIsLacking(t *testing.T, s Subject) {
 	awaiter, ok := s.Agent.(agents.Awaiter)
 	if !ok || len(s.Lacks) == 0 {
-		t.Skip("left out: this agent awaits nothing")
+		t.Skip("left out: this agent does not wait for prerequisites")
 	}
 	req := s.fresh(t)
 	req.Params = s.Lacks[0].merged(req.Params)
@@ -134,16 +134,16 @@ func awaitsWhatIsLacking(t *testing.T, s Subject) {
 	go func() { told <- awaiter.Await(ctx, req) }()
 	select {
 	case <-told:
-		t.Fatal("the waiting ended, but nothing has changed")
+		t.Fatal("the wait returned although the prerequisite is still missing")
 	case <-time.After(50 * time.Millisecond):
 	}
 	cancel()
 	select {
 	case back := <-told:
 		if back {
-			t.Error("it was told to end, and says that what was lacking is there")
+			t.Error("the cancelled wait reported that the missing prerequisite is available")
 		}
 	case <-time.After(Grace):
-		t.Errorf("it did not return within %s of being told to", Grace)
+		t.Errorf("the wait did not return within %s of being cancelled", Grace)
 	}
 }

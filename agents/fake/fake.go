@@ -138,12 +138,12 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 		Name: spec.Type, Version: "1", Short: "a resource that exists only in memory",
 		Parameters: []agents.Parameter{{
 			Name: "delay", Type: "time", Default: "0s",
-			Short: "how long start, stop, promote and demote take, as 1.5s; \"forever\" makes all but stop hang",
+			Short: "how long start, stop, promote and demote take, such as 1.5s; \"forever\" makes every action except stop hang",
 		}, {
 			Name: "refuse", Type: "string",
-			Short: "the exit code of every action, as an agent answers that does not understand its parameters: 6, or 5@n2 on one node only",
+			Short: "the exit code of every action, to simulate invalid parameters: for example 6, or 5@n2 for one node only",
 		}, {
-			Name: "only-on", Type: "string", Short: "the one node that has what the resource needs; by default all have it",
+			Name: "only-on", Type: "string", Short: "the only node on which the resource can run; default: all nodes",
 		}},
 	}
 	for _, name := range offered {

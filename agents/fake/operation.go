@@ -122,7 +122,7 @@ func (o *Operation) End(now time.Time) agents.Result {
 // Abandon ends the operation before it took effect: it timed out, was
 // cancelled, or its node died.
 func (o *Operation) Abandon(now time.Time, why agents.Status) agents.Result {
-	r := agents.Result{Status: why, Code: agents.ErrGeneric, Reason: fmt.Sprintf("%s of %s was given up after %s", o.req.Action, o.req.Resource, now.Sub(o.began))}
+	r := agents.Result{Status: why, Code: agents.ErrGeneric, Reason: fmt.Sprintf("%s of %s was cancelled after %s", o.req.Action, o.req.Resource, now.Sub(o.began))}
 	return o.record(r, now)
 }
 
@@ -170,7 +170,7 @@ func usual(action agents.Action, state State) (State, agents.Result) {
 		return state, done
 	case agents.Promote, agents.Demote, agents.Reload:
 		if !running {
-			done.Code, done.Reason = agents.NotRunning, "it does not run"
+			done.Code, done.Reason = agents.NotRunning, "the resource is not running"
 			return state, done
 		}
 	}
@@ -191,7 +191,7 @@ func seen(state State) (agents.Code, string) {
 	case Promoted:
 		return agents.RunningMaster, ""
 	case Broken:
-		return agents.ErrGeneric, "it was broken"
+		return agents.ErrGeneric, "a failure was injected"
 	}
 	return agents.NotRunning, ""
 }

@@ -49,7 +49,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	w := a.join(req.Resource)
 	defer a.leave(req.Resource, w)
 	if a.State(req.Resource) == Broken {
-		emit(agents.Event{Resource: req.Resource, At: time.Now(), Reason: "found broken when the watch began"})
+		emit(agents.Event{Resource: req.Resource, At: time.Now(), Reason: "the resource had already failed when the watcher started"})
 	}
 	for {
 		select {

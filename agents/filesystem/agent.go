@@ -136,7 +136,7 @@ func (a *Agent) lock(ctx context.Context, name string) (unlock func(), err error
 	}
 	a.mu.Unlock()
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("given up before it began")
+		return nil, fmt.Errorf("the operation was cancelled before it began")
 	}
 	select {
 	case l <- struct{}{}:

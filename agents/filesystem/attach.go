@@ -15,7 +15,7 @@ import (
 )
 
 // errTooLate says that the deadline came before the mount was attached.
-var errTooLate = errors.New("given up before it was attached")
+var errTooLate = errors.New("cancelled before the mount was attached")
 
 // mount mounts a source on a directory.
 func (a *Agent) mount(ctx context.Context, c config, s source, dir string) error {
@@ -34,7 +34,7 @@ func (a *Agent) mount(ctx context.Context, c config, s source, dir string) error
 		return errTooLate
 	}
 	if err := unix.MoveMount(fd, "", unix.AT_FDCWD, dir, unix.MOVE_MOUNT_F_EMPTY_PATH); err != nil {
-		return fmt.Errorf("cannot attach it to %s: %w", dir, err)
+		return fmt.Errorf("cannot attach the mount to %s: %w", dir, err)
 	}
 	return nil
 }
@@ -46,7 +46,7 @@ func detached(c config, s source) (int, error) {
 	}
 	ctl, err := unix.Fsopen(s.fstype, unix.FSOPEN_CLOEXEC)
 	if errors.Is(err, unix.ENODEV) {
-		return -1, fmt.Errorf("this node's kernel does not know the file system %s", s.fstype)
+		return -1, fmt.Errorf("this node's kernel does not support the file system %s", s.fstype)
 	}
 	if err != nil {
 		return -1, fmt.Errorf("fsopen %s: %w", s.fstype, err)
@@ -125,7 +125,7 @@ func cloned(c config, s source) (int, error) {
 	}
 	fd, err := unix.OpenTree(unix.AT_FDCWD, s.name, flags)
 	if err != nil {
-		return -1, fmt.Errorf("bind of %s: %w", s.name, err)
+		return -1, fmt.Errorf("bind mount of %s: %w", s.name, err)
 	}
 	if c.options.attrs == 0 {
 		return fd, nil
@@ -140,7 +140,7 @@ func cloned(c config, s source) (int, error) {
 	}
 	if err := unix.MountSetattr(fd, "", how, attr); err != nil {
 		unix.Close(fd)
-		return -1, fmt.Errorf("options of the bind of %s: %w", s.name, err)
+		return -1, fmt.Errorf("options of the bind mount of %s: %w", s.name, err)
 	}
 	return fd, nil
 }
@@ -154,14 +154,14 @@ func oldMount(c config, s source, dir string) error {
 			bind |= unix.MS_REC
 		}
 		if err := unix.Mount(s.name, dir, "", bind, ""); err != nil {
-			return fmt.Errorf("bind of %s: %w", s.name, err)
+			return fmt.Errorf("bind mount of %s: %w", s.name, err)
 		}
 		if flags == 0 {
 			return nil
 		}
 		// A bind takes its options in a second step.
 		if err := unix.Mount("", dir, "", unix.MS_BIND|unix.MS_REMOUNT|flags, ""); err != nil {
-			return errors.Join(fmt.Errorf("options of the bind of %s: %w", s.name, err), unix.Unmount(dir, unix.UMOUNT_NOFOLLOW))
+			return errors.Join(fmt.Errorf("options of the bind mount of %s: %w", s.name, err), unix.Unmount(dir, unix.UMOUNT_NOFOLLOW))
 		}
 		return nil
 	}
@@ -186,7 +186,7 @@ func (a *Agent) runHelper(ctx context.Context, c config, s source, dir string) e
 	how.Mark = c.servers().Mark
 	out, err := how.Output(cmd)
 	if ctx.Err() != nil {
-		return fmt.Errorf("%s was ended at the deadline: is the server there?", c.helper)
+		return fmt.Errorf("%s timed out and was killed: check that the server is reachable", c.helper)
 	}
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) { // a server that it has started may keep the output open
 		return fmt.Errorf("%s: %w: %s", c.helper, err, lastLine(string(out)))

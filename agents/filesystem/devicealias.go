@@ -40,7 +40,7 @@ func (a *Agent) taken(c config, s source, t table) error {
 		return nil
 	}
 	first := others[0]
-	return fmt.Errorf("device %s is in use for %s already%s: two resources must not have one device", c.device, first.Directory, alias(first.Device, c.device, s.name))
+	return fmt.Errorf("device %s is already used for %s%s: two resources must not share a device", c.device, first.Directory, alias(first.Device, c.device, s.name))
 }
 
 // alias returns the name under which another user has a device, if that name differs.

@@ -26,7 +26,7 @@ type holder struct {
 func (h holder) String() string {
 	s := fmt.Sprintf("%s (process %d: %s", h.name, h.pid, h.how)
 	if h.spared != "" {
-		s += "; not ended: " + h.spared
+		s += "; not killed: " + h.spared
 	}
 	return s + ")"
 }
@@ -216,7 +216,7 @@ func sparedProcesses() func(pid int) string {
 		}
 		pid = stat.Parent
 	}
-	why[1] = "it is the system's first process"
+	why[1] = "it is the init process"
 	why[os.Getpid()] = "it is this daemon itself"
 	ours := unix.Getpgrp()
 	return func(pid int) string {

@@ -25,7 +25,7 @@ func detect(device string) (string, error) {
 	if t := magic(head[:n]); t != "" {
 		return t, nil
 	}
-	return "", fmt.Errorf("no known file system on device %s; set the parameter fstype", device)
+	return "", fmt.Errorf("no recognized file system on device %s; set the parameter fstype", device)
 }
 
 // magic recognises a file system by the start of its device; "" if it cannot.

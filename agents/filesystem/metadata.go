@@ -22,11 +22,11 @@ func metadata() *agents.Metadata {
 			"Network file systems need their mount helper (mount.nfs and the like) on the node.",
 		Parameters: []agents.Parameter{
 			{
-				Name: "device", Type: "string", Required: true, Short: "what to mount",
+				Name: "device", Type: "string", Required: true, Short: "the device or other source to mount",
 				Long: "A block device (/dev/…, UUID=…, LABEL=…), a directory to bind, server:/path of a network file system, or any name for a tmpfs.",
 			},
 			{
-				Name: "directory", Type: "string", Required: true, Unique: true, Short: "where to mount it",
+				Name: "directory", Type: "string", Required: true, Unique: true, Short: "the mount point",
 				Long: "An absolute path. It must exist, unless create-directory is true.",
 			},
 			{
@@ -36,12 +36,12 @@ func metadata() *agents.Metadata {
 			{Name: "options", Type: "string", Short: "mount options", Long: "Separated by commas, as in fstab."},
 			{
 				Name: "kill", Type: "select", Default: "holders", Options: []string{"holders", "none"},
-				Short: "what to do with processes that keep it busy",
-				Long:  "At stop: holders ends the processes that use this mount, first with SIGTERM, then with SIGKILL; none fails and names them.",
+				Short: "what to do with processes that keep the file system busy",
+				Long:  "During a stop, 'holders' kills the processes that use this mount, first with SIGTERM, then with SIGKILL; 'none' fails the stop and lists them.",
 			},
 			{
-				Name: "create-directory", Type: "boolean", Default: "false", Short: "make the directory at start",
-				Long: "Makes the directory, and those above it, when it is missing.",
+				Name: "create-directory", Type: "boolean", Default: "false", Short: "create the directory at start",
+				Long: "Creates the directory and its parents if they are missing.",
 			},
 		},
 		Actions: []agents.ActionDef{

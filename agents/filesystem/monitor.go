@@ -23,7 +23,7 @@ import (
 func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agents.Result {
 	t, err := readTable()
 	if err != nil {
-		return outcome.Of(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the mount table: %v", err)
 	}
 	s := a.find(c)
 	r, top := c.judge(t, s)
@@ -41,7 +41,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 	}
 	a.traces.see(c, s, top)
 	if c.serverDied(top) {
-		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, but its FUSE server has ended", c.device, top.Mountpoint)
+		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, but its FUSE server has exited", c.device, top.Mountpoint)
 	}
 	if s.kind == block {
 		r = a.disks.check(ctx, c, func() (error, error) { return readDisk(s), shutDown(top) })
@@ -98,7 +98,7 @@ func (c config) judge(t table, s source) (agents.Result, *mountinfo.Info) {
 		return outcome.Of(agents.NotRunning, "%s has %s mounted on it, not %s", dir, top.Source, c.device), nil
 	}
 	if readOnly(top) && !c.options.readOnly {
-		return outcome.Of(agents.ErrGeneric, "%s on %s is read-only; after an error of the disk? see the kernel's log", c.device, dir), nil
+		return outcome.Of(agents.ErrGeneric, "%s on %s is read-only, possibly after a disk error; see the kernel log", c.device, dir), nil
 	}
 	return outcome.OK(), top
 }

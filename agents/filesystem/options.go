@@ -130,7 +130,7 @@ func (o *options) take(opt string) {
 		return
 	}
 	if name, _, _ := strings.Cut(opt, "="); strings.ContainsAny(name, " \t\n") && !strings.Contains(name, `"`) {
-		o.garbled = fmt.Sprintf("%q has a blank in it; options are separated by commas", opt)
+		o.garbled = fmt.Sprintf("%q contains a space; options are separated by commas", opt)
 	}
 	if strings.HasPrefix(opt, "subvol=") || strings.HasPrefix(opt, "subvolid=") {
 		o.subvolume = true

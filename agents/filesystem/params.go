@@ -31,11 +31,11 @@ func parse(values map[string]string) (config, []agents.Problem) {
 		directory: values["directory"], options: parseOptions(values["options"]),
 	}
 	if c.device == "" {
-		r.Missing("device", "name what to mount")
+		r.Missing("device", "specify the device to mount")
 	}
 	switch {
 	case c.directory == "":
-		r.Missing("directory", "name where to mount it")
+		r.Missing("directory", "specify the mount point")
 	case !filepath.IsAbs(c.directory):
 		r.Wrong("directory", "%q is not an absolute path; did you mean %q?", c.directory, "/"+c.directory)
 	case filepath.Clean(c.directory) == "/":
@@ -44,11 +44,11 @@ func parse(values map[string]string) (config, []agents.Problem) {
 		c.directory = filepath.Clean(c.directory)
 	}
 	if strings.ContainsAny(c.fstype, "/ \t\n,") {
-		r.Wrong("fstype", "%q cannot be the type of a file system", c.fstype)
+		r.Wrong("fstype", "%q is not a valid file system type", c.fstype)
 	}
 	for _, name := range []string{"device", "directory", "options"} {
 		if strings.ContainsRune(values[name], 0) {
-			r.Wrong(name, "it contains a zero byte")
+			r.Wrong(name, "the value contains a zero byte")
 		}
 	}
 	if bad := c.options.refused; bad != "" {
@@ -87,7 +87,7 @@ func (c config) oddDevice() string {
 	switch {
 	case c.options.bind || family == "bind":
 		if !filepath.IsAbs(c.device) {
-			return strconv.Quote(c.device) + " is not an absolute path, as a directory to bind must be"
+			return strconv.Quote(c.device) + " is not an absolute path, which a bind mount requires"
 		}
 	case family == "nfs":
 		if !strings.Contains(c.device, ":") {
@@ -101,7 +101,7 @@ func (c config) oddDevice() string {
 	case tagged:
 		return strconv.Quote(c.device) + " is neither a path nor UUID=, LABEL=, PARTUUID=, PARTLABEL= or ID=" + params.Meant(tag, tags)
 	case strings.Contains(c.device, ":/"):
-		return strconv.Quote(c.device) + " looks like a server's; set fstype, such as nfs"
+		return strconv.Quote(c.device) + " looks like a network share; set fstype, such as nfs"
 	default:
 		return strconv.Quote(c.device) + " is not an absolute path, such as /dev/sdb1"
 	}

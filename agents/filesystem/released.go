@@ -43,7 +43,7 @@ func (u *unmounting) released(ctx context.Context) (remark string, err error) {
 			case left.none() && !u.byDevice():
 				return "", nil
 			case !known && !left.ofOurs(u.dir):
-				return fmt.Sprintf("%s is not mounted on %s, but in use%s", u.cfg.device, u.dir, u.others(*left)), nil
+				return fmt.Sprintf("%s is not mounted on %s, but is in use%s", u.cfg.device, u.dir, u.others(*left)), nil
 			}
 			known = true
 			u.tellWait(now, func() error { return u.stillUsed(*left) })
@@ -70,7 +70,7 @@ func (u *unmounting) unmountOthers(ctx context.Context, hard bool) {
 		u.evict(s, s.holders(), hard)
 		return
 	}
-	u.agent.log.Warn("the device was mounted elsewhere too, and is unmounted there", "device", u.cfg.device, "directory", mounts[0].Mountpoint)
+	u.agent.log.Warn("the device was also mounted elsewhere, and has been unmounted there", "device", u.cfg.device, "directory", mounts[0].Mountpoint)
 }
 
 // byDevice says whether the device itself tells if it is free. Others share it
@@ -115,7 +115,7 @@ func (u *unmounting) stillUsed(left remains) error {
 	if u.src.kind == block {
 		what = "the device is"
 	}
-	gone := "is not mounted on %s any more"
+	gone := "is no longer mounted on %s"
 	if u.did {
 		gone = "was unmounted from %s"
 	}

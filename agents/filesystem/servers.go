@@ -55,7 +55,7 @@ func (c config) endServers(ctx context.Context, grace time.Duration) error {
 		err = c.servers().End(ctx, unix.SIGTERM, min(time.Until(deadline)/2, grace))
 	}
 	if err != nil {
-		return fmt.Errorf("%s is not mounted, but what %s has started still runs: %w", c.directory, c.helper, err)
+		return fmt.Errorf("%s is not mounted, but processes started by %s are still running: %w", c.directory, c.helper, err)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 	defer unlockDevice()
 	t, err := readTable()
 	if err != nil {
-		return outcome.Of(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the mount table: %v", err)
 	}
 	dir := t.place(c.directory)
 	if top := t.top(dir); top != nil && s.is(top) {
@@ -44,7 +44,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 		return outcome.Of(agents.ErrGeneric, "%s has %s mounted on it already, not %s", dir, top.Source, c.device)
 	}
 	if hidden := t.under(dir); len(hidden) > 0 {
-		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, which a mount on %s would hide; it has to end first, or to come after this one", hidden[0].Source, hidden[0].Mountpoint, dir)
+		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, which a mount on %s would hide; unmount it first, or order it after this resource", hidden[0].Source, hidden[0].Mountpoint, dir)
 	}
 	if err := a.taken(c, s, t); err != nil {
 		return outcome.Of(agents.ErrConfigured, "%v", err)
@@ -76,7 +76,7 @@ func (a *Agent) attach(ctx context.Context, c config, s source, dir string) erro
 	top := t.top(dir)
 	switch {
 	case err == nil && tableErr == nil && top == nil:
-		err = fmt.Errorf("it seemed to succeed, but nothing is mounted")
+		err = fmt.Errorf("the mount reported success, but nothing is mounted")
 	case err == nil && tableErr == nil:
 		a.traces.see(c, s, top)
 	}
@@ -113,7 +113,7 @@ func (c config) usable(s source, t table) (source, error) {
 		return s, fmt.Errorf("device %s is mounted on %s already%s; unmount it there first", c.device, other[0].Mountpoint, alias(other[0].Source, c.device, s.name))
 	}
 	if tool := toolOn(s.dev, runningTools()); tool != "" {
-		return s, fmt.Errorf("device %s is in use by %s; that must end first", c.device, tool)
+		return s, fmt.Errorf("device %s is in use by %s; release the device first", c.device, tool)
 	}
 	if s.fstype == "" {
 		found, err := detect(s.name)
@@ -130,7 +130,7 @@ func (c config) prepare(s source) error {
 	err := c.place(s)
 	if errors.Is(err, fs.ErrNotExist) && c.create {
 		if err = os.MkdirAll(c.directory, 0o755); err != nil {
-			return fmt.Errorf("directory %s cannot be made: %w", c.directory, err)
+			return fmt.Errorf("directory %s cannot be created: %w", c.directory, err)
 		}
 	}
 	return err
@@ -140,7 +140,7 @@ func (c config) prepare(s source) error {
 type errNoDirectory struct{ path string }
 
 func (e errNoDirectory) Error() string {
-	return fmt.Sprintf("directory %s does not exist; make it, or set create-directory=true", e.path)
+	return fmt.Sprintf("directory %s does not exist; create it, or set create-directory=true", e.path)
 }
 
 func (errNoDirectory) Is(target error) bool { return target == fs.ErrNotExist }

@@ -78,7 +78,7 @@ func (u *unmounting) unmount(ctx context.Context) error {
 	for rounds := 0; ; {
 		t, err := readTable()
 		if err != nil {
-			return fmt.Errorf("cannot read the table of mounts: %w", err)
+			return fmt.Errorf("cannot read the mount table: %w", err)
 		}
 		u.dir = t.place(u.cfg.directory)
 		ours := t.at(u.dir).of(u.src)
@@ -90,7 +90,7 @@ func (u *unmounting) unmount(ctx context.Context) error {
 		err = u.try(ctx, mounts)
 		if err == nil {
 			if u.did, rounds = true, rounds+1; rounds > maxRounds {
-				return fmt.Errorf("%s stays mounted however often it is unmounted; who mounts it again?", u.dir)
+				return fmt.Errorf("%s is still mounted after repeated unmounts; check whether another program remounts it", u.dir)
 			}
 			continue // look again: is it gone?
 		}
@@ -122,7 +122,7 @@ func (u *unmounting) unmount(ctx context.Context) error {
 func (u *unmounting) tellWait(now time.Time, why func() error) {
 	if !u.told && now.Sub(u.began) > longWait {
 		u.told = true
-		u.agent.log.Warn("the stop waits", "directory", u.cfg.directory, "why", why())
+		u.agent.log.Warn("the stop is waiting to unmount the file system", "directory", u.cfg.directory, "why", why())
 	}
 }
 
@@ -198,7 +198,7 @@ func (u *unmounting) evict(s search, all []holder, hard bool) {
 				u.ended = append(u.ended, h)
 			}
 			u.asked[h.pid] = true
-			u.agent.log.Info("ending a process that keeps a file system busy",
+			u.agent.log.Info("killing a process that keeps a file system busy",
 				"directory", u.dir, "process", h.name, "pid", h.pid, "by", h.how, "signal", unix.SignalName(sig))
 		}
 	}

@@ -27,14 +27,14 @@ func hides(directory string) string {
 	for _, n := range needed {
 		switch {
 		case dir == n:
-			return fmt.Sprintf("%s is the system's own: a mount would hide what this machine needs there; take a folder of the service's, such as /srv/data", dir)
+			return fmt.Sprintf("%s is a system directory, and a mount would hide files that this machine needs; use a dedicated directory such as /srv/data", dir)
 		case strings.HasPrefix(n, strings.TrimSuffix(dir, "/")+"/"):
-			return fmt.Sprintf("a mount on %s would hide %s, which this machine needs; take a folder of the service's, such as /srv/data", dir, n)
+			return fmt.Sprintf("a mount on %s would hide %s, which this machine needs; use a dedicated directory such as /srv/data", dir, n)
 		}
 	}
 	for _, w := range within {
 		if strings.HasPrefix(dir, w+"/") {
-			return fmt.Sprintf("%s is within %s, which is the system's own; take a folder of the service's, such as /srv/data", dir, w)
+			return fmt.Sprintf("%s is inside the system directory %s; use a dedicated directory such as /srv/data", dir, w)
 		}
 	}
 	return ""

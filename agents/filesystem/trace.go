@@ -181,7 +181,7 @@ func (ts *traces) keep(c config, t trace) {
 		err = durable.WriteFile(filepath.Join(ts.dir, name), text, 0o600)
 	}
 	if err != nil {
-		ts.log.Warn("the next daemon will not know that this was mounted", "directory", c.directory, "error", err)
+		ts.log.Warn("cannot record the mount; the daemon will not know about it after a restart", "directory", c.directory, "error", err)
 	}
 }
 
@@ -195,6 +195,6 @@ func (ts *traces) end(c config) {
 		return
 	}
 	if err := os.Remove(filepath.Join(ts.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		ts.log.Warn("a file system that was released is still noted as mounted", "directory", c.directory, "error", err)
+		ts.log.Warn("cannot delete the mount record of an unmounted file system", "directory", c.directory, "error", err)
 	}
 }

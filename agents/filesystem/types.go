@@ -79,7 +79,7 @@ func (c config) knownType() error {
 	}
 	// A mistyped ext4 is as close to its predecessors, which are rarely meant.
 	names := slices.DeleteFunc(slices.Collect(maps.Keys(types)), func(name string) bool { return name == "ext2" || name == "ext3" })
-	return fmt.Errorf("fstype %s: this node's kernel does not know it, and there is no program mount.%s%s",
+	return fmt.Errorf("fstype %s: this node's kernel does not support it, and there is no program mount.%s%s",
 		c.fstype, c.fstype, params.Meant(c.fstype, names))
 }
 

@@ -25,7 +25,7 @@ import (
 func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents.Result {
 	t, err := readTable()
 	if err != nil {
-		return outcome.Of(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the mount table: %v", err)
 	}
 	s := a.find(c)
 	own := a.traces.others(c, s.dev)
@@ -109,7 +109,7 @@ func (c config) creatable(s source) error {
 	for {
 		st, err := os.Stat(above)
 		if err == nil && !st.IsDir() {
-			return fmt.Errorf("directory %s cannot be made: %s is not a directory", c.directory, above)
+			return fmt.Errorf("directory %s cannot be created: %s is not a directory", c.directory, above)
 		}
 		if err == nil || above == "/" {
 			return nil
@@ -143,7 +143,7 @@ func (c config) refusedOption(s source) error {
 // doubts are what may start the file system behind the cluster's back.
 func (c config) doubts(s source) []string {
 	if what, line := inFstab(c, s); line != "" {
-		return []string{fmt.Sprintf("%s is mounted at boot, outside the cluster, by /etc/fstab (%s); take the line out, or add noauto", what, line)}
+		return []string{fmt.Sprintf("%s is mounted at boot, outside the cluster, by /etc/fstab (%s); remove the line, or add noauto", what, line)}
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (c config) taken(t table, s source, own []trace, runs bool) string {
 			left = remains{users: u.detached().holders(), copies: u.copies()}
 		}
 		if !runs || len(u.usersOf(left)) > 0 {
-			return fmt.Sprintf("device %s is in use now%s; that must end before a start", c.device, u.others(left))
+			return fmt.Sprintf("device %s is in use now%s; release it before starting the resource", c.device, u.others(left))
 		}
 	}
 	return ""

@@ -17,11 +17,11 @@ const reread = 2 * time.Second
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	cfg, problems := a.read(req.Params)
 	if problems != nil {
-		return fmt.Errorf("watch of %s: %s", req.Resource, agents.Sentence(problems))
+		return fmt.Errorf("watcher for %s: %s", req.Resource, agents.Sentence(problems))
 	}
 	changed, err := a.table.listen()
 	if err != nil {
-		return fmt.Errorf("watch of %s: cannot listen to the table of mounts: %w", req.Resource, err)
+		return fmt.Errorf("watcher for %s: cannot watch the mount table: %w", req.Resource, err)
 	}
 	defer a.table.leave(changed)
 	tick := time.NewTicker(reread)
@@ -32,7 +32,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		now, err := a.see(cfg)
 		now.starts = starts
 		if err != nil {
-			a.log.Warn("cannot read the table of mounts", "resource", req.Resource, "error", err)
+			a.log.Warn("cannot read the mount table", "resource", req.Resource, "error", err)
 		} else {
 			if text := last.told(now, cfg); text != "" {
 				emit(agents.NewEvent(req.Resource, "%s", text))

@@ -60,7 +60,7 @@ func (a *Agent) script(name string) (string, error) {
 	case filepath.IsAbs(name):
 		path = name
 	case name == "" || name[0] == '.' || strings.ContainsAny(name, "/\x00"):
-		return "", fmt.Errorf("%q is not an init script's name", name)
+		return "", fmt.Errorf("%q is not a valid init script name", name)
 	}
 	info, err := os.Stat(path)
 	switch {
@@ -166,7 +166,7 @@ func judge(r agents.Result) agents.Result {
 	case 1, 2, 3: // dead with a pid file, dead with a lock, not running
 		r.Code, r.Reason = agents.NotRunning, ""
 	default:
-		r.Code, r.Reason = agents.ErrGeneric, fmt.Sprintf("the script does not know its state (code %d): %s", r.Code, r.Reason)
+		r.Code, r.Reason = agents.ErrGeneric, fmt.Sprintf("the script reports an unknown status (code %d): %s", r.Code, r.Reason)
 	}
 	return r
 }
@@ -193,7 +193,7 @@ func (a *Agent) ended(limited, caller context.Context, req agents.Request, path 
 			continue
 		case <-limited.Done():
 		}
-		r.Status, r.Code, r.Reason = agents.TimedOut, agents.ErrGeneric, fmt.Sprintf("%s stop said that all is well, and the service still runs after %s", path, req.Timeout)
+		r.Status, r.Code, r.Reason = agents.TimedOut, agents.ErrGeneric, fmt.Sprintf("%s stop reported success, but the service is still running after %s", path, req.Timeout)
 		if caller.Err() != nil {
 			r.Status = agents.Cancelled
 		}

@@ -35,7 +35,7 @@ func filters(status map[string]string) []string {
 func (c session) dropFilters(ctx context.Context, op operation) error {
 	status, err := c.row(ctx, "SHOW SLAVE STATUS")
 	for _, name := range filters(status) {
-		op.log.Warn("a replication filter is not used", "filter", name)
+		op.log.Warn("ignoring a replication filter", "filter", name)
 		if err := c.exec(ctx, "SET GLOBAL "+name+"=''"); err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func (a *Agent) unloggedSchemas(ctx context.Context, op operation, c session) st
 	status, _ := c.row(ctx, "SHOW MASTER STATUS") // a server that does not answer fails otherwise
 	for _, column := range []string{"Binlog_Do_DB", "Binlog_Ignore_DB"} {
 		if status[column] != "" {
-			return fmt.Sprintf("the server runs with %s = %s, and what that leaves out reaches no other node: remove it from %s or its includes, then restart the server",
+			return fmt.Sprintf("the server runs with %s = %s, which excludes data from replication: remove it from %s or its includes, then restart the server",
 				strings.ToLower(column), status[column], op.s.configFile())
 		}
 	}

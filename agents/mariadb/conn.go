@@ -119,7 +119,7 @@ func readOnly(value string) (bool, error) {
 }
 
 // errDropped says that a replica can not apply what it has received, and may have confirmed.
-var errDropped = errors.New("the replication was stopped before all that was received was applied")
+var errDropped = errors.New("replication was stopped before all received transactions were applied")
 
 // position is the server's GTID position: its own transactions and those that it has received, applied or not. A server
 // drops its relay log when a fully stopped replication starts again, so transactions that are only there count only
@@ -211,6 +211,6 @@ func (c session) enforceSettings(ctx context.Context, op operation) error {
 	if err != nil || changed != "1" {
 		return err
 	}
-	op.log.Warn("settings that confirmed commits need were changed; they are put back", "settings", "sync_binlog, gtid_strict_mode, innodb_flush_log_at_trx_commit, rpl_semi_sync_master_wait_point")
+	op.log.Warn("settings required for durable commits were changed; restoring them", "settings", "sync_binlog, gtid_strict_mode, innodb_flush_log_at_trx_commit, rpl_semi_sync_master_wait_point")
 	return c.exec(ctx, "SET GLOBAL sync_binlog=1", "SET GLOBAL gtid_strict_mode=ON", "SET GLOBAL innodb_flush_log_at_trx_commit=1", "SET GLOBAL rpl_semi_sync_master_wait_point='AFTER_SYNC'")
 }

@@ -15,7 +15,7 @@ import (
 // copyFrom replaces the data by a copy of the primary's: a new database, loaded with the
 // primary's accounts, tables and position.
 func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) error {
-	j.Now(true, "the data is copied from %s", n.Name)
+	j.Now(true, "the data is being copied from %s", n.Name)
 	if err := op.s.copyable(ctx, n); err != nil {
 		return notCopied(n, err)
 	}
@@ -33,7 +33,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	op.hold.view.ownLog.Set(ctx, "")
 	if moved != "" {
 		op.log.Warn(moved)
-		j.Now(true, "the data is copied from %s; %s", n.Name, moved)
+		j.Now(true, "the data is being copied from %s; %s", n.Name, moved)
 	}
 	if err := replicated.Replace(op.s.data, sign, o, func() error { return a.build(ctx, op, o, n) }); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (a *Agent) build(ctx context.Context, op operation, o replicated.Owner, n N
 }
 
 func notCopied(n Node, why error) error {
-	return fmt.Errorf("the data of %s can not be copied: %w", n.Name, why)
+	return fmt.Errorf("cannot copy the data from %s: %w", n.Name, why)
 }
 
 // ownFile says whether an entry of a data folder is the server's: one of its files, or a schema's folder.

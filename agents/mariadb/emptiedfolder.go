@@ -17,7 +17,7 @@ func (a *Agent) gutted(s settings) string {
 	if hasData(s.data) || a.movedFrom(s) != "" {
 		return ""
 	}
-	return "the data in " + s.data + " was removed while the server runs"
+	return "the data in " + s.data + " was removed while the server was running"
 }
 
 // monitorGutted is the monitor's result for such a server.
@@ -29,7 +29,7 @@ func (a *Agent) monitorGutted(ctx context.Context, op operation, c session, why 
 	if rec.Primary != op.Node || a.instance(op).Replaceable(replicated.Record(rec)) {
 		return errors.New(why)
 	}
-	why += ", and no replica may take over: save what it can still read, as it " + agents.CannotRestart
+	why += ", and no replica may take over: save the data that the server can still read, as it " + agents.CannotRestart
 	if replica, _ := c.replica(ctx); replica {
 		return replicated.CannotRestart(true, replicated.Says(agents.Degraded, "%s", why))
 	}

@@ -73,7 +73,7 @@ func (c session) idleEvents(ctx context.Context, s settings) string {
 		which = "one of " + e["alike"] + " that are " + which
 	}
 	// Without DEFINER, the event would run as whoever alters it.
-	return fmt.Sprintf("event %s does not run (%s); to keep it so, DISABLE it, or else run here: ALTER DEFINER=%s EVENT %s ENABLE", event, which, account(e["definer"]), event)
+	return fmt.Sprintf("event %s does not run (%s); to keep it off, DISABLE it; otherwise run here: ALTER DEFINER=%s EVENT %s ENABLE", event, which, account(e["definer"]), event)
 }
 
 // identifier is a name in a statement.

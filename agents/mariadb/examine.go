@@ -60,11 +60,11 @@ func (a *Agent) unlike(ctx context.Context, op operation, c session) string {
 	case err != nil && ctx.Err() != nil: // a slow primary changes nothing
 		return op.hold.view.Unlike.String()
 	case replicated.Everywhere(theirs["bind"]) && !replicated.Everywhere(mine["bind"]):
-		return fmt.Sprintf(effect+"the server runs with bind-address = %s, and that on %s listens on all addresses", mine["bind"], n.Name)
+		return fmt.Sprintf(effect+"the server runs with bind-address = %s, but the server on %s listens on all addresses", mine["bind"], n.Name)
 	case theirs["tls"] == "YES" && mine["tls"] != "YES":
-		return effect + "the server runs without TLS, and that on " + n.Name + " has it"
+		return effect + "the server runs without TLS, but the server on " + n.Name + " has it"
 	case theirs["frozen"] == "0" && mine["frozen"] == "1":
-		return effect + "the server runs with transaction-read-only, and that on " + n.Name + " does not"
+		return effect + "the server runs with transaction-read-only, but the server on " + n.Name + " does not"
 	}
 	return ""
 }
@@ -78,7 +78,7 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	options, why := a.badOptions(ctx, op, c)
 	op.hold.view.Fatal.Set(ctx, why)
 	if address, needed := a.instance(op).Address(); why == "" && options != "" && needed && !replicated.OnlyLoopback(address) && onlyLocal(options) {
-		return "after its next start nobody could connect to this server: set " + op.s.bindEverywhere()
+		return "this server will be unreachable after its next start: set " + op.s.bindEverywhere()
 	}
 	return why
 }
@@ -183,7 +183,7 @@ func missingPath(ctx context.Context, o replicated.Owner, options string) string
 			continue
 		}
 		if cmd := o.Command(ctx, "test", "-r", path); cmd.Run() != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == 1 {
-			return fmt.Sprintf("%s: %s can not read %s", name, o.Name, path)
+			return fmt.Sprintf("%s: %s cannot read %s", name, o.Name, path)
 		}
 	}
 	return ""

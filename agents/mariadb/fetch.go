@@ -18,7 +18,7 @@ func (a *Agent) fetch(ctx context.Context, op operation, c session, from other) 
 	return c.reachBy(ctx, from.at, func(status map[string]string) error {
 		received, err := parsePosition(status["Gtid_IO_Pos"])
 		if err == nil && !received.Covers(from.at) && status["Slave_IO_Running"] == "No" && status["Last_IO_Errno"] != "0" {
-			return fmt.Errorf("the replication has ended: %s", ioError(status))
+			return fmt.Errorf("replication has stopped: %s", ioError(status))
 		}
 		return replicated.Pause(ctx, 5*time.Millisecond)
 	})
@@ -52,7 +52,7 @@ func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other)
 	}
 	rec.With = slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own })
 	if err := a.write(ctx, op.s, rec); err != nil {
-		op.log.Info("the other replica may have to wait for the last primary", "error", err)
+		op.log.Info("cannot update replication record; the other replica may have to wait for the last primary", "error", err)
 	}
 }
 
@@ -63,5 +63,5 @@ func (a *Agent) outdone(rec Record, op operation) string {
 	if r == nil || r.primary != rec.Primary || !slices.Contains(a.instance(op).Runs(), r.run) {
 		return ""
 	}
-	return fmt.Sprintf("it is not promoted, as %s has transactions that it could not fetch", replicated.NodeOf(r.run))
+	return fmt.Sprintf("this replica cannot be promoted, because %s has transactions that it could not fetch", replicated.NodeOf(r.run))
 }

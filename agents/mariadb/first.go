@@ -40,7 +40,7 @@ func (a *Agent) markMember(ctx context.Context, op operation, c session) {
 		return
 	}
 	if err := replicated.MarkMember(op.s.data, rec.System, op.s.user); err != nil {
-		op.log.Debug("the data is not marked as replicated", "error", err)
+		op.log.Debug("cannot mark the data as replicated", "error", err)
 	}
 }
 
@@ -64,7 +64,7 @@ func (a *Agent) foreign(ctx context.Context, op operation, c session, rec Record
 		return false, err
 	}
 	err := a.tell(ctx, op, false)
-	op.hold.view.stray(fmt.Sprintf("%s holds another database than %s: to set it aside for a copy, %s", op.s.data, rec.Primary, a.instance(op).HowToCopy()), true)
+	op.hold.view.stray(fmt.Sprintf("%s holds a different database from %s: to set it aside for a copy, %s", op.s.data, rec.Primary, a.instance(op).HowToCopy()), true)
 	tell("%s", op.hold.view.astray())
 	return true, err
 }

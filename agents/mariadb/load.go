@@ -58,11 +58,11 @@ func (c session) copyable(ctx context.Context) error {
 	for _, t := range tables {
 		switch {
 		case t.versioned && insertable == nil:
-			return fmt.Errorf("the history of %s can not be loaded before MariaDB 10.11: %s", t.name, physically)
+			return fmt.Errorf("the history of %s cannot be loaded before MariaDB 10.11: %s", t.name, physically)
 		case t.byTransaction:
-			return fmt.Errorf("the history of %s is kept by transaction ID, and can not be loaded: %s", t.name, physically)
+			return fmt.Errorf("the history of %s is kept by transaction ID, and cannot be loaded: %s", t.name, physically)
 		case t.engine == "MEMORY": // a server empties it at each start, and logs that as a write of its own at the first read
-			return fmt.Errorf("a replica can not keep the rows of a MEMORY table, and reading it there stops the replication: "+
+			return fmt.Errorf("a replica cannot keep the rows of a MEMORY table, and reading it there stops the replication: "+
 				"run ALTER TABLE %s ENGINE=InnoDB on the primary", t.name)
 		}
 	}
@@ -77,7 +77,7 @@ func (c session) checkViews(ctx context.Context) error {
 		_, err := c.rows(ctx, "SHOW FIELDS FROM "+name)
 		switch {
 		case errors.Is(err, &mysql.MySQLError{Number: 1370}): // ER_PROCACCESS_DENIED_ERROR
-			return fmt.Errorf("the view %s calls a function, so GRANT EXECUTE ON *.* to the replication's account, on the primary: %w", name, err)
+			return fmt.Errorf("the view %s calls a function, so GRANT EXECUTE ON *.* to the replication account, on the primary: %w", name, err)
 		case err != nil:
 			return fmt.Errorf("repair or drop the view %s on the primary: %w", name, err)
 		}
@@ -178,7 +178,7 @@ func sameTables(tables, defined []table) error {
 	for i := range max(len(tables), len(defined)) {
 		both := i < len(tables) && i < len(defined)
 		if both && tables[i].name == defined[i].name && tables[i].engine != defined[i].engine {
-			return fmt.Errorf("the table %s has the engine %s on the primary, and got %s here: "+
+			return fmt.Errorf("the table %s has the engine %s on the primary, but %s here: "+
 				"load that engine with plugin_load_add in each node's configuration file", tables[i].name, tables[i].engine, defined[i].engine)
 		}
 		if !both || !reflect.DeepEqual(tables[i], defined[i]) {

@@ -111,13 +111,13 @@ func (b blockage) String() string {
 	case b.state == "":
 		return ""
 	case len(b.holders) == 0:
-		return fmt.Sprintf("a client's lock holds up the replication (%s): see SHOW PROCESSLIST on this node", b.state)
+		return fmt.Sprintf("a client's lock is blocking replication (%s): see SHOW PROCESSLIST on this node", b.state)
 	}
 	first, more := b.holders[0], ""
 	if len(b.holders) > 1 {
 		more = fmt.Sprintf(" and %d more", len(b.holders)-1)
 	}
-	return fmt.Sprintf("connection %s of %s@%s%s holds up the replication (%s), as a backup may: let it finish, or run KILL %[1]s on this node",
+	return fmt.Sprintf("connection %s of %s@%s%s is blocking replication (%s), possibly for a backup: let it finish, or run KILL %[1]s on this node",
 		first["Id"], first["User"], first["Host"], more, b.state)
 }
 
@@ -127,11 +127,11 @@ func (c session) release(ctx context.Context, op operation, b blockage, why stri
 		return
 	}
 	if len(b.holders) == 0 {
-		op.log.Warn("all clients are disconnected, as one holds a lock", "why", why, "lock", b.state)
+		op.log.Warn("disconnecting all clients, because one of them holds a lock", "why", why, "lock", b.state)
 		_ = c.sendAway(ctx) // the next look finds what is left
 	}
 	for _, t := range b.holders {
-		op.log.Warn("a connection that holds a lock is ended", "why", why, "lock", b.state, "connection", t["Id"], "user", t["User"], "host", t["Host"])
+		op.log.Warn("closing a connection that holds a lock", "why", why, "lock", b.state, "connection", t["Id"], "user", t["User"], "host", t["Host"])
 		_ = c.exec(ctx, "KILL HARD CONNECTION "+t["Id"]) // it may have gone by itself
 	}
 }
@@ -141,7 +141,7 @@ func (c session) release(ctx context.Context, op operation, b blockage, why stri
 func (a *Agent) releaseMeanwhile(ctx context.Context, op operation) (stop func()) {
 	c, err := a.local(ctx, op.s)
 	if err != nil {
-		op.log.Info("locks are not looked for", "error", err)
+		op.log.Info("cannot check for blocking locks", "error", err)
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -149,7 +149,7 @@ func (a *Agent) releaseMeanwhile(ctx context.Context, op operation) (stop func()
 		all, _ := c.threads(ctx) // the promotion meets the same error
 		// To disconnect all clients later would break off a statement of the promotion.
 		if b := c.blockage(ctx, all); first || len(b.holders) > 0 {
-			c.release(ctx, op, b, "this replica is promoted")
+			c.release(ctx, op, b, "this replica is being promoted")
 		}
 	}
 	look(true)

@@ -55,7 +55,7 @@ func (a *Agent) tendLog(op operation) {
 		defer op.hold.tending.Unlock()
 		if op.s.log == "" {
 			if err := logfile.Trim(a.lastOutput(op.s)); err != nil {
-				op.log.Debug("the server's log is not shortened", "error", err)
+				op.log.Debug("cannot truncate the server log", "error", err)
 			}
 		}
 		logfile.Sync(a.serverLog(op).Path)

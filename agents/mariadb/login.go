@@ -47,7 +47,7 @@ func (a *Agent) connectOwn(ctx context.Context, s settings, user, password, netw
 	own, _ := option(proc.Arguments(pid), "pid-file")
 	its, err := c.row(ctx, "SELECT @@GLOBAL.pid_file AS file, @@GLOBAL.relay_log AS relay")
 	if err == nil && (its["file"] != own || its["relay"] != relayLog) {
-		err = fmt.Errorf("the server at %s was started by somebody else, with the pid file %s", address, its["file"])
+		err = fmt.Errorf("the server at %s was started outside the cluster, with the pid file %s", address, its["file"])
 	}
 	if err != nil {
 		c.close()
@@ -120,18 +120,18 @@ func crowded(err error) bool {
 func (a *Agent) whileCrowded(ctx context.Context, op operation, refusal error) error {
 	replica, err := a.replicaWithoutRoot(ctx, op)
 	if err != nil {
-		return fmt.Errorf("the server takes no connection, and its role is not known: %s", inWords(refusal))
+		return fmt.Errorf("the server accepts no connections, and its role is not known: %s", inWords(refusal))
 	}
 	code := agents.DegradedMaster
 	if replica {
 		code = agents.Degraded
 	}
-	return replicated.Says(code, "the server takes no more connections (%s): end some, or raise max_connections", inWords(refusal))
+	return replicated.Says(code, "the server accepts no more connections (%s): close some, or raise max_connections", inWords(refusal))
 }
 
 // roleUnknown is the failure of a server that lets neither root nor the replication's user in.
 func roleUnknown(s settings, root, replication error) error {
-	return fmt.Errorf("%s; the server's role is not known, because %s can not ask it either: %s", rootRemedy(root, true), s.replUser, inWords(replication))
+	return fmt.Errorf("%s; the server's role is not known, because %s cannot query it either: %s", rootRemedy(root, true), s.replUser, inWords(replication))
 }
 
 // rootRemedy says why root was refused, and what to run. The statement stays out of the binary log:
@@ -144,7 +144,7 @@ func rootRemedy(refusal error, replica bool) string {
 	}
 	effect := "no failover is possible"
 	if replica {
-		effect = "this server can not be promoted"
+		effect = "this server cannot be promoted"
 	}
-	return fmt.Sprintf("root can not log in at the socket without a password (%s), so %s; run here: SET sql_log_bin=0; %s", plain.LastLines(refusal.Error(), 1), effect, statement)
+	return fmt.Sprintf("root cannot log in through the socket without a password (%s), so %s; run here: SET sql_log_bin=0; %s", plain.LastLines(refusal.Error(), 1), effect, statement)
 }

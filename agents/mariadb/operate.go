@@ -15,7 +15,7 @@ import (
 // the instance counts as started while that goes on.
 func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
-		return errors.New("there is no cluster to ask")
+		return errors.New("this operation needs a running daemon")
 	}
 	a.tellData(ctx, op)
 	if pid, err := a.look(op.s); err != nil || pid == 0 {
@@ -36,7 +36,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 		}
 		return cmp.Or(a.tell(ctx, op, !op.hold.lockedOut()), replicated.Remarks(remark))
 	case <-ctx.Done():
-		return fmt.Errorf("the server is not ready: %s; it goes on", j.Doing())
+		return fmt.Errorf("the server is not ready: %s; startup continues in the background", j.Doing())
 	case <-j.Long():
 		return replicated.Remarks(remark, j.Doing())
 	}
@@ -69,12 +69,12 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	}
 	if pid != 0 {
 		if err := noteStopped(op.s); err != nil {
-			op.log.Info("a server that is run by hand on this data will not be noticed", "error", err)
+			op.log.Info("the agent will not be able to detect a server started manually on this data", "error", err)
 		}
 	}
 	if a.cfg.Cluster != nil {
 		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.tellRestored(ctx, op, false), a.instance(op).TellUnreached(ctx, nil)); err != nil {
-			op.log.Info("the others do not know yet that the server has ended", "error", err) // that makes them careful, and no more
+			op.log.Info("cannot report to the cluster that the server has stopped", "error", err) // that makes them careful, and no more
 		}
 	}
 	return a.tellKilled(op, killed, grace)
@@ -121,7 +121,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return a.whileCrowded(ctx, op, err)
 	}
 	if err != nil {
-		return fmt.Errorf("server %d takes no connection: %s", pid, inWords(err))
+		return fmt.Errorf("server %d accepts no connections: %s", pid, inWords(err))
 	}
 	defer c.close()
 	if why := a.gutted(op.s); why != "" {
@@ -133,11 +133,11 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return fmt.Errorf("server %d does not answer: %w", pid, err)
 	}
 	if role := op.Meta["role"]; replica && op.Interval > 0 && (role == "Promoted" || role == "Master") {
-		return replicated.Says(agents.OK, "the primary was made read-only, as by SET GLOBAL read_only, so it counts as a replica")
+		return replicated.Says(agents.OK, "the primary was made read-only, for example by SET GLOBAL read_only, so it is treated as a replica")
 	}
 	full := replicated.NoRoom(op.s.data)
 	if full != "" && !replica { // further questions may wait behind a commit that waits for room
-		return a.instance(op).Stalled(ctx, full+": clients can not write")
+		return a.instance(op).Stalled(ctx, full+": clients cannot write")
 	}
 	flaw := a.examine(ctx, op, c, !replica)
 	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), cmp.Or(unlogged(op.s), c.notUpgraded(ctx, op.s))
@@ -166,22 +166,22 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		case !op.hold.view.needsCopy():
 			return replicated.Says(agents.Degraded, "%s", why)
 		case restored(op.s):
-			return replicated.Says(agents.Degraded, "it can not follow the primary; %s", a.irreplaceable(op))
+			return replicated.Says(agents.Degraded, "this server cannot replicate from the primary; %s", a.irreplaceable(op))
 		case op.s.returns == Manual: // another start would change nothing
-			return replicated.Says(agents.Degraded, "%s; with return = %q it would be copied anew", why, Copy)
+			return replicated.Says(agents.Degraded, "%s; with return = %q the data would be replaced with a new copy", why, Copy)
 		}
 		return errors.New(why) // the next start makes a copy
 	}
 	_, halted := a.observe(ctx, op, c)
 	switch behind, locked := op.hold.view.behind.Lasts(), op.hold.view.locked.Lasts(); {
 	case full != "":
-		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
+		return replicated.Says(agents.Degraded, "%s: this replica cannot keep up with the primary", full)
 	case flaw != "":
 		return a.instance(op).Flawed(agents.Degraded, flaw)
 	case locked != "":
 		return replicated.Says(agents.Degraded, "%s", locked)
 	case behind != "":
-		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", behind)
+		return replicated.Says(agents.Degraded, "this replica is not replicating: %s", behind)
 	case halted != "":
 		return replicated.Says(agents.Degraded, "%s", halted)
 	case op.hold.view.backlog.String() != "":
@@ -268,7 +268,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 			op.log.Info("this server may need a new copy to follow the next primary", "error", err)
 		}
 		if err := a.recordEnd(ctx, op, *c); err != nil {
-			op.log.Info("the cluster is not told where the log ends", "error", err)
+			op.log.Info("cannot report the final binary log position to the cluster", "error", err)
 		}
 	}
 	return a.stopWaiting(ctx, op, *c, pid)
@@ -334,5 +334,5 @@ func (a *Agent) handOver(ctx context.Context, op operation, c session) {
 		}
 		_ = replicated.Pause(short, 20*time.Millisecond)
 	}
-	op.log.Info("no replica has all that this primary has")
+	op.log.Info("no replica has received all transactions from this primary")
 }

@@ -58,7 +58,7 @@ func (a *Agent) locate(ctx context.Context, s settings, action agents.Action) se
 	case asks:
 		var err error
 		if at, err = a.configured(ctx, s); err != nil && s.data == "" {
-			s.unlocated = fmt.Sprintf("the data folder is not known, as %s can not be read: %v", s.configFile(), err)
+			s.unlocated = fmt.Sprintf("the data directory is not known, as %s cannot be read: %v", s.configFile(), err)
 		}
 	}
 	s.data, s.socket = cmp.Or(s.data, at.data, usual.data), cmp.Or(s.socket, at.socket, usual.socket)

@@ -16,12 +16,12 @@ func parsePosition(text string) (position, error) {
 	for _, gtid := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
 		parts := strings.Split(gtid, "-")
 		if len(parts) != 3 {
-			return nil, fmt.Errorf("%q is no position of a server", text)
+			return nil, fmt.Errorf("%q is not a valid replication position", text)
 		}
 		domain, err1 := strconv.ParseUint(parts[0], 10, 32)
 		number, err2 := strconv.ParseUint(parts[2], 10, 64)
 		if err1 != nil || err2 != nil {
-			return nil, fmt.Errorf("%q is no position of a server", text)
+			return nil, fmt.Errorf("%q is not a valid replication position", text)
 		}
 		p[uint32(domain)] = max(p[uint32(domain)], number)
 	}

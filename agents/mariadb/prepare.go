@@ -63,7 +63,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err := checkStopped(op.s, rec.Primary == op.Node && a.void(rec, op) == ""); err != nil {
 		return err
 	}
-	j.Now(false, "the server starts")
+	j.Now(false, "the server is starting")
 	if err := a.tellRestored(ctx, op, restored(op.s)); err != nil { // before the others know of the server
 		return err
 	}
@@ -101,7 +101,7 @@ func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 		switch rec, err := a.record(op.s); {
 		case ending || err != nil || rec.Primary == "":
 		case rec.Primary != op.Node:
-			op.hold.view.stray("another server had the data", false)
+			op.hold.view.stray("a server outside the cluster has used the data", false)
 		default:
 			if err := markUnlogged(op.s); err != nil {
 				return err
@@ -122,7 +122,7 @@ func (a *Agent) register(ctx context.Context, op operation) error {
 		return err
 	}
 	if err := a.cfg.Cluster.SetAttribute(ctx, op.Node, op.s.name+"-server", hex.EncodeToString(id)); err != nil {
-		return fmt.Errorf("the cluster can not be told of the server: %w", err)
+		return fmt.Errorf("cannot report the server's state to the cluster: %w", err)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (a *Agent) succession(ctx context.Context, op operation, j *job) (Record, e
 		if err != nil || rec.Primary != op.Node || !a.instance(op).Replaceable(replicated.Record(rec)) || len(rec.With) == 0 || time.Now().After(until) {
 			return rec, err
 		}
-		j.Now(true, "the server waits for another one to take over")
+		j.Now(true, "the server is waiting for another node to become primary")
 		if err := replicated.Pause(ctx, 50*time.Millisecond); err != nil {
 			return rec, err
 		}
@@ -210,7 +210,7 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	case rec.Primary == op.Node:
 		return n, errWasPrimary
 	case !known:
-		return n, fmt.Errorf("the primary was on %s, which is no member", rec.Primary)
+		return n, fmt.Errorf("the primary was on %s, which is not a cluster member", rec.Primary)
 	}
 	short, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -221,7 +221,7 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	case !p.managed: // a copy would empty this node's folder, and then fail
 		return n, fmt.Errorf("the server on %s was not started by the cluster", n.Name)
 	case p.replica:
-		return n, fmt.Errorf("%s was the primary, and is none now", n.Name)
+		return n, fmt.Errorf("%s is no longer the primary", n.Name)
 	}
 	return n, nil
 }
@@ -246,9 +246,9 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 		case occupied != "":
 			j.Now(true, "%v", a.wayOut(ctx, op, errors.New(occupied)))
 		case full != "" && hasData(op.s.data): // the copy might not fit either
-			j.Now(true, "%s: the data is kept as it is, and is copied anew when there is room", full)
+			j.Now(true, "%s: the data is kept as it is, and will be replaced with a new copy when there is enough space", full)
 		case err == nil && op.s.hasPrepared(ctx, n):
-			j.Now(true, "the copy from %s waits: %v", n.Name, errPrepared)
+			j.Now(true, "the copy from %s is postponed: %v", n.Name, errPrepared)
 		case err == nil:
 			return a.copyFrom(ctx, op, j, n)
 		case hasData(op.s.data):

@@ -20,7 +20,7 @@ import (
 // truth.
 func (a *Agent) promote(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
-		return errors.New("there is no cluster to ask")
+		return errors.New("this operation needs a running daemon")
 	}
 	if j := op.hold.jobs.Current(); j != nil {
 		if err := j.Await(ctx); err != nil {
@@ -32,7 +32,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	if pid == 0 {
-		return replicated.Says(agents.NotRunning, "the server does not run")
+		return replicated.Says(agents.NotRunning, "the server is not running")
 	}
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
@@ -76,7 +76,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	if err := c.startEvents(ctx, op.s); err != nil {
-		op.log.Warn("the event scheduler is not started", "error", err) // a monitor names the events
+		op.log.Warn("cannot start the event scheduler", "error", err) // a monitor names the events
 	}
 	op.hold.view.gaveWay.Store(nil)
 	op.hold.view.alone.Note(false)
@@ -120,7 +120,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		return false, err
 	}
 	if a.stillPrimary(ctx, op, rec.Primary) {
-		return false, fmt.Errorf("the server on %s still is a primary", rec.Primary)
+		return false, fmt.Errorf("the server on %s is still a primary", rec.Primary)
 	}
 	status, err := c.row(ctx, "SHOW SLAVE STATUS")
 	if err != nil {
@@ -147,7 +147,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	if rec.Primary == "" && err != nil && op.s.first == "" {
-		return false, fmt.Errorf("there has been no primary yet, and only one node may have data: %w; if the data of %s does not count, %s", err, op.Node, a.instance(op).HowToCopy())
+		return false, fmt.Errorf("there has been no primary yet, and only one node may have data: %w; if the data on %s is not needed, %s", err, op.Node, a.instance(op).HowToCopy())
 	}
 	best := other{peer: peer{at: target}}
 	for _, o := range all {
@@ -158,14 +158,14 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 	if best.Name != "" {
 		op.log.Info("another replica is ahead, so this one catches up first", "node", best.Name)
 		if err := op.s.awaitApplied(ctx, best); err != nil {
-			return false, fmt.Errorf("%s has received more than this replica, and has not applied it: %w", best.Name, err)
+			return false, fmt.Errorf("%s has received more transactions than this replica, but has not applied them: %w", best.Name, err)
 		}
 		<-stopped
 		if err := a.fetch(ctx, op, c, best); err != nil {
 			if ctx.Err() == nil && best.at.Covers(target) {
 				a.giveWay(ctx, op, rec, best)
 			}
-			return false, fmt.Errorf("%s has more than this replica: %w", best.Name, err)
+			return false, fmt.Errorf("%s has more transactions than this replica: %w", best.Name, err)
 		}
 	}
 	return slices.ContainsFunc(all, func(o other) bool { return slices.Contains(with, o.run) && o.at.Covers(best.at) }), nil
@@ -216,11 +216,11 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 	case rec.Primary == "" || rec.Primary == op.Node:
 		return a.instance(op).Runs(), false, nil
 	case !rec.Whole:
-		return nil, false, fmt.Errorf("this replica may lack what was committed on %s: only that node may become primary", rec.Primary)
+		return nil, false, fmt.Errorf("this replica may lack transactions committed on %s: only that node may become primary", rec.Primary)
 	case !slices.Contains(rec.With, own):
-		return nil, false, fmt.Errorf("this replica was not there when %s was the primary, or was restarted, and may lack what was committed", rec.Primary)
+		return nil, false, fmt.Errorf("this replica may lack committed transactions: it was offline while %s was the primary, or was restarted", rec.Primary)
 	case !a.instance(op).Replaceable(replicated.Record(rec)):
-		return nil, false, fmt.Errorf("a replica that may have the last commits of %s has ended: %s", rec.Primary, strings.Join(rec.With, ", "))
+		return nil, false, fmt.Errorf("a replica that may have the last commits of %s has stopped: %s", rec.Primary, strings.Join(rec.With, ", "))
 	}
 	return slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own }), true, nil
 }
@@ -255,7 +255,7 @@ func (a *Agent) askAll(ctx context.Context, op operation, c session, rec Record,
 		go func() {
 			n, known := replicated.Find(a.cfg.Cluster, replicated.NodeOf(r))
 			if !known {
-				answers <- told{err: fmt.Errorf("%s is no member", replicated.NodeOf(r))}
+				answers <- told{err: fmt.Errorf("%s is not a cluster member", replicated.NodeOf(r))}
 				return
 			}
 			p, err := op.s.ask(short, n)
@@ -263,9 +263,9 @@ func (a *Agent) askAll(ctx context.Context, op operation, c session, rec Record,
 			case err != nil:
 				err = silentError{n.Name, err}
 			case p.system != system || system == "":
-				err = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q", op.Node, n.Name, op.Node)
+				err = fmt.Errorf("%s and %s have different databases: choose the one to keep, for example with first = %q", op.Node, n.Name, op.Node)
 			case !p.replica && rec.Primary != op.Node:
-				err = fmt.Errorf("the server on %s still is a primary", n.Name)
+				err = fmt.Errorf("the server on %s is still a primary", n.Name)
 			}
 			answers <- told{other{n, p, r}, err}
 		}()
@@ -317,10 +317,10 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 			return err
 		}
 		if status["Slave_SQL_Running"] != "Yes" {
-			return fmt.Errorf("the replication has stopped: %s", status["Last_SQL_Error"])
+			return fmt.Errorf("replication has stopped: %s", status["Last_SQL_Error"])
 		}
 		if err := wait(status); err != nil && ctx.Err() != nil {
-			return fmt.Errorf("what was received is not applied yet: %w", err)
+			return fmt.Errorf("the received transactions are not applied yet: %w", err)
 		} else if err != nil {
 			return err
 		}

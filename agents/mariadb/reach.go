@@ -24,7 +24,7 @@ func (a *Agent) deaf(ctx context.Context, op operation) string {
 	if !needed || !errors.Is(op.s.probe(ctx, Node{Address: address}), syscall.ECONNREFUSED) {
 		return ""
 	}
-	return fmt.Sprintf("clients and replicas can not connect to this server, as %s refuses connections: it needs %s; when it has that, %s",
+	return fmt.Sprintf("clients and replicas cannot connect to this server, as %s refuses connections: it needs %s; after setting that, %s",
 		net.JoinHostPort(address, op.s.port), op.s.bindEverywhere(), a.instance(op).HowToRestart())
 }
 
@@ -104,7 +104,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		}
 	}
 	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {
-		op.log.Debug("the reachability of the replicas is not published", "error", err)
+		op.log.Debug("cannot report the reachability of the replicas to the cluster", "error", err)
 	}
 }
 

@@ -35,13 +35,13 @@ func (a *Agent) void(rec Record, op operation) string {
 	if rec.Primary != op.Node {
 		return ""
 	}
-	remedy := "was a copy put back? Only " + replicated.IfRestored(op.s.recordName())
+	remedy := "was an older copy restored? Only " + replicated.IfRestored(op.s.recordName())
 	if rec.Data != "" && rec.Data != identity(op.s) {
-		return fmt.Sprintf("%s is not the folder that %s had as the primary: %s", op.s.data, op.Node, remedy)
+		return fmt.Sprintf("%s is not the directory that %s had as the primary: %s", op.s.data, op.Node, remedy)
 	}
 	ended, _ := parsePosition(rec.End) // the server has written it
 	if mine := op.hold.view.applied.Load(); mine != nil && !mine.Covers(ended) {
-		return fmt.Sprintf("the data of %s does not go to %s, as it did when it was the primary: %s", op.Node, rec.End, remedy)
+		return fmt.Sprintf("the data on %s is behind position %s, which it had reached as the primary: %s", op.Node, rec.End, remedy)
 	}
 	return ""
 }

@@ -31,7 +31,7 @@ func refused(err error) bool {
 func remedy(number uint16) string {
 	switch number {
 	case 1045, 1698: // ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR
-		return "the account's password is not replication-password"
+		return "the account's password does not match the parameter replication-password"
 	case 1820, 1862: // ER_MUST_CHANGE_PASSWORD, …_LOGIN
 		return "the account's password has expired, and has to be set again on the primary (ALTER USER … IDENTIFIED BY …)"
 	case 4151: // ER_ACCOUNT_HAS_BEEN_LOCKED

@@ -22,7 +22,7 @@ func (s *settings) unreachable(options string) string {
 	if !onlyLocal(options) {
 		return ""
 	}
-	return "replicas on other nodes can not reach this server: set " + s.bindEverywhere()
+	return "replicas on other nodes cannot reach this server: set " + s.bindEverywhere()
 }
 
 // otherPort is the remark on a configured port that the default of the parameter overrides, or "". Each node has to know
@@ -70,7 +70,7 @@ func (s *settings) filtered(options string) string {
 	if filters == nil {
 		return ""
 	}
-	return fmt.Sprintf("the agent ignores replicate_* filters, and what binlog_* filters leave out is missing after a failover: remove %s from %s or its includes", strings.Join(filters, " and "), s.configFile())
+	return fmt.Sprintf("the agent ignores replicate_* filters, and data excluded by binlog_* filters is missing after a failover: remove %s from %s or its includes", strings.Join(filters, " and "), s.configFile())
 }
 
 // askCopyable bounds the questions about a primary's tables. Without an answer there is no remark.
@@ -87,7 +87,7 @@ func (a *Agent) remarksOnData(ctx context.Context, op operation) string {
 	}
 	var found []string
 	if file := keptOutside(op.s.data); file != "" {
-		found = append(found, fmt.Sprintf("a node's second copy will fail, because %s stands for a table with DATA DIRECTORY or INDEX DIRECTORY: recreate the table without that option", file))
+		found = append(found, fmt.Sprintf("recopying a node will fail, because %s belongs to a table with DATA DIRECTORY or INDEX DIRECTORY: recreate the table without that option", file))
 	}
 	ctx, cancel := context.WithTimeout(ctx, askCopyable)
 	defer cancel()

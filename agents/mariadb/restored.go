@@ -39,7 +39,7 @@ func noteFolder(s settings) error {
 // accept ends the state of restored data. A failure, as on a full disk, only keeps the folder from being replaced.
 func (a *Agent) accept(ctx context.Context, op operation) {
 	if err := errors.Join(noteFolder(op.s), a.tellRestored(ctx, op, false)); err != nil {
-		op.log.Debug("the data still counts as restored", "error", err)
+		op.log.Debug("cannot clear the restored-backup marker of the data", "error", err)
 	}
 }
 
@@ -97,7 +97,7 @@ func (a *Agent) besideBackup(op operation) string {
 		return ""
 	}
 	if !slices.Contains(others, op.Node) {
-		return fmt.Sprintf("nothing is promoted, as the data of %s would be replayed on the restored backup of %s: see the warning of %[1]s", slices.Min(others), slices.Min(backups))
+		return fmt.Sprintf("promotion is blocked, as the data on %s would be replayed on the restored backup on %s: see the warning for %[1]s", slices.Min(others), slices.Min(backups))
 	}
 	return fmt.Sprintf("this data would be replayed on the restored backup of %s: to keep that backup, %s", slices.Min(backups), a.instance(op).HowToCopy())
 }

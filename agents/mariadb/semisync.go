@@ -83,7 +83,7 @@ func (a *Agent) stopWaiting(ctx context.Context, op operation, c session, pid in
 	if err := c.semiSyncOff(short, pid); err == nil || short.Err() == nil || ctx.Err() != nil {
 		return err
 	}
-	op.log.Warn("the server hangs while semi-synchronous replication is turned off, and is killed", "after", limit)
+	op.log.Warn("the server hung while disabling semi-synchronous replication; killing it", "after", limit)
 	if err := a.end(ctx, op.s, 0); err != nil {
 		return err
 	}

@@ -108,10 +108,10 @@ func (a *Agent) shutDown(ctx context.Context, s settings, grace time.Duration) (
 			err = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
-			return killed, fmt.Errorf("server %d can not be signalled: %w", pid, err)
+			return killed, fmt.Errorf("server %d cannot be signalled: %w", pid, err)
 		}
 		if err := replicated.Pause(ctx, pause); err != nil {
-			return killed, fmt.Errorf("server %d still runs: %w", pid, err)
+			return killed, fmt.Errorf("server %d is still running: %w", pid, err)
 		}
 	}
 }

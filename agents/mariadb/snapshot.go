@@ -70,7 +70,7 @@ func (v *snapshot) beginLocked(ctx context.Context, s settings, n Node) error {
 		return err
 	}
 	if _, err := holder.db.ExecContext(ctx, "LOCK TABLES "+strings.Join(locks, ", ")); err != nil {
-		return fmt.Errorf("the tables without transactions can not be locked: %w", err)
+		return fmt.Errorf("the non-transactional tables cannot be locked: %w", err)
 	}
 	if err := v.beginComplete(ctx, s, n); err != nil {
 		return err

@@ -33,12 +33,12 @@ func (a *Agent) observe(ctx context.Context, op operation, c session) (receives 
 	receives = status["Master_Host"] == n.Address && status["Slave_IO_Running"] == "Yes"
 	switch {
 	case status["Slave_SQL_Running"] == "No" && status["Last_SQL_Errno"] != "0":
-		seen.Is("the replication has stopped: " + status["Last_SQL_Error"])
+		seen.Is("replication has stopped: " + status["Last_SQL_Error"])
 		return receives, seen.Now()
 	case !receives:
 		seen.Is("this replica receives nothing from " + n.Name)
 	case status["Slave_SQL_Running"] != "Yes":
-		seen.Is("this replica does not apply what it receives")
+		seen.Is("this replica is not applying the transactions that it receives")
 	default:
 		seen.Is("")
 	}

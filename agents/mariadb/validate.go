@@ -22,11 +22,11 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	}
 	for _, program := range []string{"mariadbd", "mariadb", "mariadb-dump", "mariadb-install-db"} {
 		if s.program(program) == "" {
-			return replicated.Says(agents.ErrInstalled, "there is no program %s on this node: install MariaDB's server and client, or name their folder in bin%s", program, in(s.bin))
+			return replicated.Says(agents.ErrInstalled, "there is no program %s on this node: install MariaDB's server and client, or set bin to their directory%s", program, in(s.bin))
 		}
 	}
 	if _, err := os.Stat(s.config); err != nil && s.config != "" {
-		return replicated.Says(agents.ErrInstalled, "there is no configuration %s on this node", s.config)
+		return replicated.Says(agents.ErrInstalled, "there is no configuration file %s on this node", s.config)
 	}
 	options, _ := s.printDefaults(ctx, o)                                             // a start names an error in them
 	if why := cmp.Or(s.unsupported(ctx, o, options), s.unlocated); ctx.Err() != nil { // the programs had no time to answer
@@ -43,11 +43,11 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		return replicated.Says(agents.ErrInstalled, "%v", err)
 	}
 	if in := a.movedFrom(s); in != "" {
-		return replicated.Says(agents.ErrInstalled, "the database is in %s, and there is none in %s: is that the right folder? To move the data, stop the resource first", in, s.data)
+		return replicated.Says(agents.ErrInstalled, "the database is in %s, and there is none in %s: is that the right directory? To move the data, stop the resource first", in, s.data)
 	}
 	if info != nil {
 		if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
-			return replicated.Says(agents.ErrInstalled, "%s does not belong to %s", s.data, s.user)
+			return replicated.Says(agents.ErrInstalled, "%s is not owned by %s", s.data, s.user)
 		}
 	}
 	if a.cfg.Cluster != nil {

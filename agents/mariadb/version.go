@@ -33,7 +33,7 @@ func (s *settings) unsupported(ctx context.Context, o replicated.Owner, options 
 		return why
 	}
 	if engine, _ := option(wordsOf(options), "binlog-storage-engine"); engine != "" { // since 12.3
-		return "with binlog_storage_engine a commit can not wait for a replica: remove that option from " + s.configFile() + " or its includes"
+		return "with binlog_storage_engine a commit cannot wait for a replica: remove that option from " + s.configFile() + " or its includes"
 	}
 	return ""
 }
@@ -93,10 +93,10 @@ func (a *Agent) upgrade(ctx context.Context, op operation, j *job) {
 	if !c.newerThan(ctx, adaptedTo(op.s.data)) {
 		return
 	}
-	j.Now(false, "mariadb-upgrade adapts the tables to this version")
+	j.Now(false, "running mariadb-upgrade to upgrade the tables to this version")
 	j.Detach() // it may outlast a start's timeout; a promotion waits for it
 	if _, err := op.s.client(ctx, "mariadb-upgrade", nil, nil, op.s.asRoot("--skip-write-binlog", "--silent")); err != nil {
-		op.log.Warn("the system tables are not upgraded", "error", err)
+		op.log.Warn("cannot upgrade the system tables", "error", err)
 	}
 }
 

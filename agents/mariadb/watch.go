@@ -65,7 +65,7 @@ func (v *server) LastWords() string {
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
 	if v.op.hold.lockedOut() {
-		return "root can not log in at the socket"
+		return "root cannot log in through the socket"
 	}
 	seen := &v.op.hold.view
 	return cmp.Or(v.agent.gutted(v.op.s), seen.alone.Lasts(), seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
@@ -110,7 +110,7 @@ func (v *server) connect(ctx context.Context) error {
 	if err == nil && rec.Primary != v.op.Node {
 		err = v.agent.tell(ctx, v.op, false)
 	}
-	return errors.Join(errors.New("root can not log in at the socket"), err)
+	return errors.Join(errors.New("root cannot log in through the socket"), err)
 }
 
 // Maintain does the next thing for the server.
@@ -146,7 +146,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	v.op.hold.view.halted.Is("")
 	v.conn.noteAlone(ctx, v.op)
 	if rec, err := v.agent.record(v.op.s); err == nil && rec.Primary != "" && rec.Primary != v.op.Node {
-		tell("this server takes writes, and %s is the primary", rec.Primary) // the cluster makes a replica of it
+		tell("this server accepts writes, but %s is the primary", rec.Primary) // the cluster makes a replica of it
 		return v.agent.tell(ctx, v.op, false)
 	}
 	for {
@@ -179,7 +179,7 @@ func (v *server) inspect(ctx context.Context, tell func(string, ...any)) error {
 	}
 	undone, err := v.agent.stopAltered(ctx, v.op, *v.conn, status)
 	if undone != "" && err == nil {
-		ev := agents.NewEvent(v.op.Resource, "%s was undone: every replica confirms commits, and has to be ready to take over", undone)
+		ev := agents.NewEvent(v.op.Resource, "%s was reverted: every replica confirms commits, and has to be ready to take over", undone)
 		ev.Mended = true
 		v.emit(ev)
 	}
@@ -284,7 +284,7 @@ func (a *Agent) forgetPrimary(op operation) {
 			err = c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL")
 		}
 		if err != nil {
-			op.log.Info("the settings for the last primary are not cleared yet", "error", err)
+			op.log.Info("cannot clear replication settings for the previous primary yet", "error", err)
 		}
 	}()
 }
@@ -310,7 +310,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session) (bool, error)
 		op.log.Info("commits wait for a replica again")
 		return true, c.wait(ctx, pid)
 	}
-	op.log.Warn("commits wait for nobody: no replica confirms them")
+	op.log.Warn("commits are no longer synchronous: no replica is confirming them")
 	return true, c.goAlone(ctx, pid)
 }
 
@@ -321,7 +321,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (replicated.
 		return replicated.Scene{}, err
 	}
 	if rec.Primary != "" && rec.Primary != op.Node {
-		return replicated.Scene{}, fmt.Errorf("this server takes writes, and %s is the primary", rec.Primary)
+		return replicated.Scene{}, fmt.Errorf("this server accepts writes, but %s is the primary", rec.Primary)
 	}
 	v := replicated.Scene{Me: op.Node, Data: identity(op.s), Record: replicated.Record(rec), Runs: a.instance(op).Runs(), Mode: op.s.replication, SyncTimeout: op.s.syncTimeout}
 	if v.System, err = c.system(ctx); err != nil {
@@ -437,17 +437,17 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		return err
 	}
 	if op.hold.view.locked.Now() != "" { // the next steps would wait for the lock
-		op.hold.view.behind.Is("a lock kept it from following " + n.Name)
+		op.hold.view.behind.Is("a lock prevented this replica from following " + n.Name)
 		return nil
 	}
 	if op.hold.view.backlog.String() != "" {
-		op.hold.view.behind.Is("it is far behind, and first applies what it has received")
+		op.hold.view.behind.Is("this replica is far behind, and is first applying the transactions that it has received")
 		return nil
 	}
 	if err := c.reach(ctx, at); err != nil {
 		return err
 	}
-	op.log.Info("this replica follows another primary", "node", n.Name)
+	op.log.Info("this replica has switched to another primary", "node", n.Name)
 	if err := a.attach(ctx, op, c, n); err != nil {
 		op.hold.retried = time.Now()
 		return err
@@ -469,9 +469,9 @@ func (a *Agent) tellLink(ctx context.Context, op operation, c session) error {
 // unrecorded explains a replica that the record does not name.
 func (a *Agent) unrecorded(op operation, rec Record) string {
 	if a.cfg.Cluster.Attribute(rec.Primary, op.s.name+"-server") != "" {
-		return "the primary on " + rec.Primary + " does not know of it yet"
+		return "the primary on " + rec.Primary + " has not registered this replica yet"
 	}
-	return fmt.Sprintf("the last primary, on %[1]s, does not run, and this replica may lack its commits: bring the server on %[1]s back (after a standby: crm node online)", rec.Primary)
+	return fmt.Sprintf("the last primary, on %[1]s, is not running, and this replica may lack its commits: bring the server on %[1]s back (after a standby: crm node online)", rec.Primary)
 }
 
 // receive lets a replica connect again that has given up, for a reason that may have passed.
@@ -507,11 +507,11 @@ func (a *Agent) check(ctx context.Context, op operation, c session, status map[s
 	why := ""
 	switch {
 	case status["Last_SQL_Errno"] != "0" && status["Slave_SQL_Running"] == "No":
-		why = "the replication has stopped: " + status["Last_SQL_Error"]
+		why = "replication has stopped: " + status["Last_SQL_Error"]
 	case strings.Contains(status["Last_IO_Error"], "Binary log is not open"):
 		// A server that was started by hand answers in the primary's place. That says nothing of this data.
 	case status["Last_IO_Errno"] == "1236": // ER_MASTER_FATAL_ERROR_READING_BINLOG: the primary lacks the binary log from this position on
-		why = "the data can not follow the primary: " + status["Last_IO_Error"]
+		why = "this server cannot replicate from the primary: " + status["Last_IO_Error"]
 	}
 	if why == "" || op.hold.view.astray() != "" {
 		return nil

@@ -128,7 +128,7 @@ func (c *called) result(ctx context.Context, req agents.Request) agents.Result {
 	case c.err != nil:
 		r.Reason = fmt.Sprintf("agent %s cannot be run: %v", req.Agent, c.err)
 	case !c.state.Exited():
-		r.Reason = fmt.Sprintf("agent %s was ended by %s during %s", req.Agent, signalOf(c.state), req.Action)
+		r.Reason = fmt.Sprintf("agent %s was killed by %s during %s", req.Agent, signalOf(c.state), req.Action)
 	default:
 		r.Status, r.Code = agents.Done, agents.Code(c.state.ExitCode())
 		r.Reason = reason(req.Action, r.Code, c.output.errors(), r.Output)
@@ -138,15 +138,15 @@ func (c *called) result(ctx context.Context, req agents.Request) agents.Result {
 
 // interrupted tells a timeout from a caller that gave up.
 func (c *called) interrupted(ctx context.Context, req agents.Request) (agents.Status, string) {
-	status, why := agents.TimedOut, fmt.Sprintf("%s did not end within %s", req.Action, req.Timeout)
+	status, why := agents.TimedOut, fmt.Sprintf("%s did not finish within %s", req.Action, req.Timeout)
 	if ctx.Err() != nil {
-		status, why = agents.Cancelled, fmt.Sprintf("%s was given up: %v", req.Action, ctx.Err())
+		status, why = agents.Cancelled, fmt.Sprintf("%s was cancelled: %v", req.Action, ctx.Err())
 	}
 	if said := lastWords(c.output.errors()); said != "" {
-		why += "; it last said: " + said
+		why += "; last output: " + said
 	}
 	if c.stuck != 0 {
-		why += fmt.Sprintf("; process %d does not die even by KILL, see its state in /proc/%d/stack", c.stuck, c.stuck)
+		why += fmt.Sprintf("; process %d did not exit after SIGKILL, see its state in /proc/%d/stack", c.stuck, c.stuck)
 	}
 	return status, why
 }

@@ -125,7 +125,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		return r
 	}
 	if err := os.MkdirAll(a.cfg.RunDir, 0o755); err != nil {
-		return agents.Result{Status: agents.Failed, Code: agents.ErrPermission, Reason: fmt.Sprintf("make the agents' state directory: %v", err)}
+		return agents.Result{Status: agents.Failed, Code: agents.ErrPermission, Reason: fmt.Sprintf("cannot create the agents' state directory: %v", err)}
 	}
 	limited, cancel := context.WithTimeout(ctx, req.Timeout)
 	defer cancel()
@@ -161,9 +161,9 @@ func (a *Agent) Exec(ctx context.Context, req agents.Request, path, argument str
 func refuse(req agents.Request) (agents.Result, bool) {
 	switch {
 	case !plainName(string(req.Action)):
-		return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("%q is not an action's name", req.Action)}, true
+		return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("%q is not a valid action name", req.Action)}, true
 	case req.Resource == "":
-		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: "the request names no resource"}, true
+		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: "the request does not specify a resource"}, true
 	case req.Timeout <= 0:
 		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: fmt.Sprintf("timeout %s is not positive; give the operation a timeout", req.Timeout)}, true
 	}
@@ -186,7 +186,7 @@ func (a *Agent) find(spec agents.Spec) (path string, r agents.Result, missing bo
 	}
 	provider := providerOf(spec)
 	if !plainName(provider) || !plainName(spec.Type) {
-		return no("%q is not an agent's name; it is written ocf:provider:type", spec.String())
+		return no("%q is not a valid agent name; the format is ocf:provider:type", spec.String())
 	}
 	path = filepath.Join(a.cfg.Root, "resource.d", provider, spec.Type)
 	info, err := os.Stat(path)

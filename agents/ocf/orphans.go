@@ -30,7 +30,7 @@ func (a *Agent) markOf(node string) string {
 func (a *Agent) EndOrphans(ctx context.Context, node string) ([]string, error) {
 	all, err := proc.All()
 	if err != nil {
-		return nil, fmt.Errorf("look for calls of agents left under way: %w", err)
+		return nil, fmt.Errorf("cannot search for leftover agent processes: %w", err)
 	}
 	var ended []string
 	for _, s := range all {
@@ -41,7 +41,7 @@ func (a *Agent) EndOrphans(ctx context.Context, node string) ([]string, error) {
 		if err := a.endOrphan(ctx, s); err != nil {
 			return ended, fmt.Errorf("end %s (process %d): %w", call, s.PID, err)
 		}
-		a.log.Warn("ended an agent's call that an earlier daemon left under way", "call", call, "pid", s.PID)
+		a.log.Warn("killed an agent process left running by a previous daemon", "call", call, "pid", s.PID)
 		ended = append(ended, call)
 	}
 	return ended, nil
@@ -80,7 +80,7 @@ func (a *Agent) endOrphan(ctx context.Context, s proc.Stat) error {
 	_ = syscall.Kill(-s.PID, syscall.SIGKILL)
 	a.awaitGroup(ctx, s.PID, reapWithin)
 	if groupLives(s.PID) {
-		return errors.New("it does not die even by KILL")
+		return errors.New("the process did not exit after SIGKILL")
 	}
 	return nil
 }

@@ -64,14 +64,14 @@ type (
 func ParseMetadata(printed []byte) (*agents.Metadata, error) {
 	at := bytes.Index(printed, []byte("<resource-agent"))
 	if at < 0 {
-		return nil, fmt.Errorf("there is no <resource-agent> in what the agent printed: %q", clean(string(printed[:min(len(printed), 200)])))
+		return nil, fmt.Errorf("there is no <resource-agent> in the agent's output: %q", clean(string(printed[:min(len(printed), 200)])))
 	}
 	d := xml.NewDecoder(bytes.NewReader(bytes.ToValidUTF8(printed[at:], []byte("?"))))
 	d.Strict, d.Entity = false, xml.HTMLEntity
 	d.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil }
 	var x xmlAgent
 	if err := d.Decode(&x); err != nil {
-		return nil, fmt.Errorf("the XML that the agent printed is broken: %w", err)
+		return nil, fmt.Errorf("the XML that the agent printed is invalid: %w", err)
 	}
 	if x.Name == "" {
 		return nil, errors.New("the agent's metadata lacks its name")

@@ -41,7 +41,7 @@ func reason(action agents.Action, code agents.Code, stderr, output string) strin
 	if said := lastWords(output); said != "" {
 		return said
 	}
-	return fmt.Sprintf("the agent ended with exit code %d and said nothing", int(code))
+	return fmt.Sprintf("the agent exited with code %d and no output", int(code))
 }
 
 // exitReason is the last reason that the agent gave in the API's own way.

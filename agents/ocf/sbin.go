@@ -20,7 +20,7 @@ func (a *Agent) sbin() string {
 		return a.cfg.ShimDir
 	}
 	if err := a.link(); err != nil {
-		a.log.Warn("agents find no programs of the system in HA_SBIN_DIR", "folder", a.cfg.SbinDir, "error", err)
+		a.log.Warn("cannot make the system's programs available to agents in HA_SBIN_DIR", "directory", a.cfg.SbinDir, "error", err)
 		return a.cfg.ShimDir
 	}
 	return a.cfg.SbinDir

@@ -24,7 +24,7 @@ func setAside(ctx context.Context, op operation, j *job, from Node) error {
 	moved, err := replicated.SetAside(ctx, op.s.data, sign, ownFile)
 	if moved != "" {
 		op.log.Warn(moved)
-		j.Now(true, "the data is copied from %s; %s", from.Name, moved)
+		j.Now(true, "the data is being copied from %s; %s", from.Name, moved)
 	}
 	return err
 }

@@ -30,7 +30,7 @@ func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (
 		if had == "" || had == identity(op.s.data) {
 			return "", nil
 		}
-		return fmt.Sprintf("%s is not the folder that %s had as %s: was a copy put back? %s", op.s.data, op.Node, role, remedy), nil
+		return fmt.Sprintf("%s is not the directory that %s had as %s: was an older copy restored? %s", op.s.data, op.Node, role, remedy), nil
 	}
 	ended, err := parsePosition(rec.End)
 	if err != nil {
@@ -40,7 +40,7 @@ func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (
 	if err != nil || mine >= ended {
 		return "", err
 	}
-	return fmt.Sprintf("the data of %s goes to %s, and the last primary's went to %s: was a copy put back? %s", op.Node, mine, ended, remedy), nil
+	return fmt.Sprintf("the data on %s ends at %s, but the last primary had reached %s: was an older copy restored? %s", op.Node, mine, ended, remedy), nil
 }
 
 // refuseVoid fails a promotion for which the record's claim no longer holds.
@@ -73,9 +73,9 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 	n, _, err := a.primary(ctx, op, rec)
 	switch {
 	case err == nil:
-		return fmt.Sprintf("this server was promoted by hand, and %s is the primary: what was written here does not count", n.Name), nil
+		return fmt.Sprintf("this server was promoted manually, but %s is the primary: writes to this server will be discarded", n.Name), nil
 	case rec.Primary != "" && !rec.allows(op.Node):
-		return fmt.Sprintf("this server was promoted by hand, and may lack what was committed on %s", rec.Primary), nil
+		return fmt.Sprintf("this server was promoted manually, and may lack transactions committed on %s", rec.Primary), nil
 	}
 	return "", nil
 }
@@ -96,6 +96,6 @@ func (a *Agent) instance(op operation) replicated.Instance {
 // keeps the folder from being replaced.
 func markMember(op operation, system string) {
 	if err := errors.Join(replicated.MarkMember(op.s.data, system, op.s.user), replicated.RemoveIfThere(filepath.Join(op.s.data, restoredFile))); err != nil {
-		op.log.Debug("the data is not marked as replicated", "error", err)
+		op.log.Debug("cannot mark the data as replicated", "error", err)
 	}
 }

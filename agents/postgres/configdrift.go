@@ -122,5 +122,5 @@ func (o offer) lacks(theirs offer, primary string) string {
 }
 
 func (o offer) differs(name string, theirs offer, primary string) string {
-	return fmt.Sprintf("the server runs with %s = '%s', and that on %s with '%s'", name, o.settings[name], primary, theirs.settings[name])
+	return fmt.Sprintf("the server runs with %s = '%s', but the server on %s with '%s'", name, o.settings[name], primary, theirs.settings[name])
 }

@@ -39,7 +39,7 @@ func (k conflict) String() string {
 	if k.pid == "" {
 		return ""
 	}
-	return fmt.Sprintf("session %s (%s) holds up the replay, so this replica's rows are stale: let it finish, or run SELECT pg_terminate_backend(%[1]s) on this node",
+	return fmt.Sprintf("session %s (%s) is blocking the replay, so this replica's rows are stale: let it finish, or run SELECT pg_terminate_backend(%[1]s) on this node",
 		k.pid, strings.TrimSuffix(k.user+", "+k.program, ", "))
 }
 
@@ -48,6 +48,6 @@ func (c session) resolve(ctx context.Context, op operation, k conflict, why stri
 	if k.pid == "" {
 		return
 	}
-	op.log.Warn("a session that holds up the replay is ended", "why", why, "pid", k.pid, "user", k.user, "program", k.program)
+	op.log.Warn("terminating a session that is blocking WAL replay", "why", why, "pid", k.pid, "user", k.user, "program", k.program)
 	_, _ = c.rows(ctx, "SELECT pg_terminate_backend("+k.pid+")") // it may have gone by itself
 }

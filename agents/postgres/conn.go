@@ -51,7 +51,7 @@ func (c session) rows(ctx context.Context, question string) ([][]string, error) 
 func (c session) row(ctx context.Context, n int, question string) ([]string, error) {
 	rows, err := c.rows(ctx, question)
 	if err == nil && (len(rows) != 1 || len(rows[0]) < n) {
-		err = fmt.Errorf("%q has an unexpected answer: %d rows", question, len(rows))
+		err = fmt.Errorf("%q returned an unexpected result: %d rows", question, len(rows))
 	}
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func dialAs(o owner, path string) (net.Conn, error) {
 				}
 			}()
 			if e1 != 0 || e2 != 0 {
-				done <- dialed{err: fmt.Errorf("this program may not act as user %s", o.Name)}
+				done <- dialed{err: fmt.Errorf("this program is not permitted to act as user %s", o.Name)}
 				return
 			}
 		} else {

@@ -26,7 +26,7 @@ func (a *Agent) sameLog(ctx context.Context, op operation, n Node, c control) (b
 	}
 	var offset int64
 	if _, err := fmt.Sscan(row[1], &offset); err != nil || len(row[0]) != 24 {
-		return false, fmt.Errorf("the place of %s in a log can not be understood: %q", c.end, row)
+		return false, fmt.Errorf("cannot parse the WAL file location of %s: %q", c.end, row)
 	}
 	here, there := fmt.Sprintf("%08X%s", c.timeline, row[0][8:]), row[0] // a new timeline begins with a copy of the segment in which it left the old one
 	mine, err := recordAt(filepath.Join(op.s.data, "pg_wal", here), offset)

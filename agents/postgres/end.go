@@ -66,10 +66,10 @@ func end(ctx context.Context, data string, grace time.Duration, dispensable []in
 			r.dismiss(dispensable)
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
-			return how, fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
+			return how, fmt.Errorf("server %d cannot be signalled: %w", r.pid, err)
 		}
 		if err := replicated.Pause(ctx, pause); err != nil {
-			return how, fmt.Errorf("server %d still runs: %w", r.pid, err)
+			return how, fmt.Errorf("server %d is still running: %w", r.pid, err)
 		}
 	}
 }

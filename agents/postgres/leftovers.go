@@ -47,7 +47,7 @@ func family(data string) proc.Family {
 // endLeftovers ends the processes of a data folder that has no postmaster.
 func endLeftovers(ctx context.Context, data string) error {
 	if err := family(data).End(ctx, syscall.SIGQUIT, leftoverGrace); err != nil {
-		return fmt.Errorf("%s has no server, but its %w", data, err)
+		return fmt.Errorf("no server is running in %s, but its %w", data, err)
 	}
 	return nil
 }

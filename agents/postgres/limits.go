@@ -103,7 +103,7 @@ func (a *Agent) connect(ctx context.Context, op operation) (session, *running, e
 		return session{}, nil, err
 	}
 	if r == nil {
-		return session{}, nil, fmt.Errorf("the server has ended: %s", whyEnded(a.serverLog(op)))
+		return session{}, nil, fmt.Errorf("the server has exited: %s", whyEnded(a.serverLog(op)))
 	}
 	c, err := op.s.local(ctx, r)
 	return c, r, err

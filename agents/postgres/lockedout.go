@@ -61,14 +61,14 @@ func (a *Agent) isPrimary(ctx context.Context, op operation, r *running) (bool, 
 		return false, err
 	}
 	if !slices.Contains(args, "config_file="+a.ownConfig(op.s)) {
-		return false, fmt.Errorf("server %d was started by somebody else: it knows nothing of the cluster", r.pid)
+		return false, fmt.Errorf("server %d was started outside the cluster, so it lacks the cluster's settings", r.pid)
 	}
 	c, err := op.s.control(ctx)
 	if err != nil {
 		return false, err
 	}
 	if c.state != "in production" && c.state != "in archive recovery" {
-		return false, fmt.Errorf("server %d refuses the login of %s, and its role is unknown: its data is %q", r.pid, op.s.user, c.state)
+		return false, fmt.Errorf("server %d refuses the login of %s, and its role is unknown: the state of its data is %q", r.pid, op.s.user, c.state)
 	}
 	return c.state == "in production", nil
 }
@@ -79,7 +79,7 @@ func (a *Agent) monitorLockedOut(ctx context.Context, op operation, r *running, 
 	if err != nil {
 		return err
 	}
-	code, effect := agents.Degraded, "this replica can not be promoted"
+	code, effect := agents.Degraded, "this replica cannot be promoted"
 	failure := op.hold.view.usurper.Now()
 	if primary {
 		code, effect = agents.DegradedMaster, "commits may hang if a replica fails"

@@ -37,7 +37,7 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 		return why
 	}
 	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && replicated.OnlyLoopback(files["listen_addresses"]) {
-		return "after its next start nobody could connect to this server: write listen_addresses = '*' into " + op.s.configFile()
+		return "this server will be unreachable after its next start: set listen_addresses = '*' in " + op.s.configFile()
 	}
 	return c.pendingPort(ctx, op, files["port"])
 }
@@ -95,7 +95,7 @@ func (c session) pendingPort(ctx context.Context, op operation, next string) str
 	if err != nil || unreadable != nil || strconv.Itoa(port) == row[0] {
 		return ""
 	}
-	return fmt.Sprintf("port = %d waits for a restart, and the server runs on %s: undo the change, or make it on every node and run crm resource restart %s", port, row[0], op.s.name)
+	return fmt.Sprintf("port = %d is pending a restart, and the server runs on %s: undo the change, or make it on every node and run crm resource restart %s", port, row[0], op.s.name)
 }
 
 // missingPlace names a setting whose file or folder a start needs and does not find. A reload does not look at these.
@@ -158,7 +158,7 @@ func (c session) tlsError(ctx context.Context, data string, files map[string]str
 	key := path("ssl_key_file")
 	var st syscall.Stat_t
 	if syscall.Stat(key, &st) == nil && (st.Mode&0o037 != 0 || st.Uid != 0 && st.Mode&0o040 != 0) {
-		return fmt.Sprintf("ssl_key_file: %s is open to others (mode %04o)", key, st.Mode&0o777)
+		return fmt.Sprintf("ssl_key_file: %s is accessible to other users (mode %04o)", key, st.Mode&0o777)
 	}
 	// The server reads more kinds of keys than Go does, so other errors mean nothing.
 	if _, err := tls.LoadX509KeyPair(path("ssl_cert_file"), key); err != nil && strings.Contains(err.Error(), "does not match") {

@@ -20,7 +20,7 @@ import (
 // counts as started while that goes on.
 func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
-		return errors.New("there is no cluster to ask")
+		return errors.New("this operation needs a running daemon")
 	}
 	a.instance(op).TellData(ctx)
 	if r, err := look(op.s.data); err != nil || r == nil {
@@ -66,7 +66,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 	defer c.close()
 	score, err := a.merit(ctx, op, c, rec)
 	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, op.hold.view.Deaf.String() == "")); err != nil {
-		op.log.Debug("the promotion score comes later", "error", err)
+		op.log.Debug("cannot set the promotion score yet", "error", err)
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	if a.cfg.Cluster != nil {
 		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, hinderedFlag, false), a.instance(op).Flag(ctx, wantedFlag, false),
 			a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
-			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
+			op.log.Debug("cannot clear the promotion score", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
 	return remark
@@ -121,10 +121,10 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.NoServer(op.Request, family(op.s.data))
 	}
 	if err := logfile.Trim(op.s.ownLog(a.cfg)); err != nil { // logrotate has the others
-		op.log.Debug("the log could not be shortened", "error", err)
+		op.log.Debug("cannot truncate the server log", "error", err)
 	}
 	if err := a.writePassword(op.s); err != nil {
-		op.log.Warn("the password file is not up to date", "error", err)
+		op.log.Warn("cannot update the password file", "error", err)
 	}
 	a.noteWALLink(ctx, op)
 	c, err := op.s.local(ctx, r)
@@ -132,7 +132,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return a.monitorLockedOut(ctx, op, r, refusal)
 	}
 	if err != nil {
-		return fmt.Errorf("server %d takes no connection: %w", r.pid, err)
+		return fmt.Errorf("server %d accepts no connections: %w", r.pid, err)
 	}
 	defer c.close()
 	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
@@ -145,7 +145,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	case err != nil:
 		return fmt.Errorf("server %d does not answer: %w", r.pid, err)
 	case row[1] != a.ownConfig(op.s):
-		return fmt.Errorf("server %d was started by somebody else, with %s: it knows nothing of the cluster", r.pid, row[1])
+		return fmt.Errorf("server %d was started outside the cluster, with %s, so it lacks the cluster's settings", r.pid, row[1])
 	case row[0] == "f" && usurper != "":
 		return errors.New(usurper)
 	case row[0] == "f":
@@ -174,7 +174,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return errors.New(why)
 	}
 	if full := noRoom(op.s.data); full != "" {
-		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
+		return replicated.Says(agents.Degraded, "%s: this replica cannot keep up with the primary", full)
 	}
 	if why := a.misconfigured(ctx, op, c); why != "" {
 		return replicated.CannotRestart(true, replicated.Says(agents.Degraded, "%s", why))
@@ -186,16 +186,16 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "this replica may not become primary: %s", void)
 	}
 	if why := op.hold.view.alone.Now(); why != "" {
-		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", why)
+		return replicated.Says(agents.Degraded, "this replica is not replicating: %s", why)
 	}
 	if why := a.shutOut(ctx, op); why != "" {
-		return replicated.Says(agents.Degraded, "this replica could not connect again, as after a failover: %s", why)
+		return replicated.Says(agents.Degraded, "this replica would be unable to reconnect, for example after a failover: %s", why)
 	}
 	if why := cmp.Or(c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
-		return replicated.Says(agents.OK, "%s, as a replica may not have less than its primary", pending)
+		return replicated.Says(agents.OK, "%s, because a replica's setting must not be lower than the primary's", pending)
 	} else if pending != "" {
 		return replicated.Says(agents.Degraded, "%s: %s", pending, a.instance(op).HowToRestart())
 	}
@@ -205,7 +205,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 // stalled is why a primary takes no writes at all, or "".
 func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
 	if full := noRoom(op.s.data); full != "" {
-		return full + ": clients can not write, and the server may crash" + a.roomRemedy(op)
+		return full + ": clients cannot write, and the server may crash" + a.roomRemedy(op)
 	}
 	row, err := c.row(ctx, 3, "SELECT current_setting('listen_addresses'), current_setting('synchronous_standby_names'), "+
 		"NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')")
@@ -248,7 +248,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node {
 			rec.End = at.end.String()
 			if err := a.write(ctx, op.s, rec); err != nil {
-				op.log.Info("the next primary is not told where the log ends", "error", err)
+				op.log.Info("cannot report the final WAL position to the next primary", "error", err)
 			}
 		}
 	}
@@ -311,7 +311,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	info, err := os.Stat(s.data)
 	if errors.Is(err, os.ErrNotExist) {
 		if _, err := os.Stat(filepath.Dir(s.data)); err != nil {
-			return replicated.Says(agents.ErrInstalled, "there is no folder %s on this node", filepath.Dir(s.data))
+			return replicated.Says(agents.ErrInstalled, "there is no directory %s on this node", filepath.Dir(s.data))
 		}
 		if op.Routine {
 			return nil
@@ -322,7 +322,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		return replicated.Says(agents.ErrInstalled, "%v", err)
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
-		return replicated.Says(agents.ErrInstalled, "%s does not belong to %s", s.data, s.user)
+		return replicated.Says(agents.ErrInstalled, "%s is not owned by %s", s.data, s.user)
 	}
 	if op.Routine { // monitors find the faults among the rest, and the remarks may be intended
 		return nil
@@ -345,7 +345,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 // unreachable is the remark on a server that listens on its own node only, or "".
 func (s *settings) unreachable() string {
 	if at := settingIn(s.configFile(), "listen_addresses", 0); isFile(s.configFile()) && (at == "" || at == "localhost") {
-		return "replicas on other nodes can not reach this server: write listen_addresses = '*' into " + s.configFile()
+		return "replicas on other nodes cannot reach this server: set listen_addresses = '*' in " + s.configFile()
 	}
 	return ""
 }
@@ -354,7 +354,7 @@ func (s *settings) unreachable() string {
 // so a wrong data folder hides them, too.
 func (s *settings) whyNoProgram(path string) string {
 	if s.bin != "" || s.version() != "" {
-		return fmt.Sprintf("there is no %s on this node: install PostgreSQL, or name its folder in bin", path)
+		return fmt.Sprintf("there is no %s on this node: install PostgreSQL, or set bin to its directory", path)
 	}
 	entries, _ := os.ReadDir(s.data) // a folder that is missing has no database below it
 	for _, e := range entries {
@@ -362,14 +362,14 @@ func (s *settings) whyNoProgram(path string) string {
 			return fmt.Sprintf("parameter data: %s holds no database: did you mean %s?", s.data, below)
 		}
 	}
-	return fmt.Sprintf("parameter data: %s holds no database, so it is not known which version of %s to run: is it the right folder? For a copy into it, set bin", s.data, path)
+	return fmt.Sprintf("parameter data: %s holds no database, so it is not known which version of %s to run: is it the right directory? For a copy into it, set bin", s.data, path)
 }
 
 // unfit says what is wrong with the parameters as far as that shows in the cluster.
 func (a *Agent) unfit(op operation) error {
 	for _, name := range []string{"promoted-max", "master-max"} {
 		if n, err := strconv.Atoi(op.Meta[name]); err == nil && n > 1 {
-			return replicated.Says(agents.ErrConfigured, "%s = %d: a database has one primary", name, n)
+			return replicated.Says(agents.ErrConfigured, "%s = %d: a database can have only one primary", name, n)
 		}
 	}
 	if a.cfg.Cluster == nil || op.Action != agents.ValidateAll {
@@ -379,7 +379,7 @@ func (a *Agent) unfit(op operation) error {
 		return err
 	}
 	if now := op.hold.latest.Load(); now != nil && now.data != op.s.data && hasData(now.data) && !hasData(op.s.data) {
-		return replicated.Says(agents.ErrInstalled, "parameter data: %s holds no database, and this node's is in %s: is it the right folder?", op.s.data, now.data)
+		return replicated.Says(agents.ErrInstalled, "parameter data: %s holds no database, but this node has one in %s: is it the right directory?", op.s.data, now.data)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func dropOverrides(op operation, o owner) error {
 	for line := range strings.Lines(string(text)) {
 		if overrides(line) {
 			name, _ := parseSetting(line)
-			op.log.Warn("a setting that the cluster needs was in "+alteredFile+"; it is removed", "setting", name)
+			op.log.Warn("a cluster-managed setting was found in "+alteredFile+"; removing it", "setting", name)
 		} else {
 			kept = append(kept, line...)
 		}
@@ -83,7 +83,7 @@ func (c session) keepNeeded(ctx context.Context, op operation) error {
 
 // resetAltered undoes an ALTER SYSTEM.
 func (c session) resetAltered(ctx context.Context, op operation, name string) error {
-	op.log.Warn("a setting that the cluster needs was set with ALTER SYSTEM; it is reset", "setting", name)
+	op.log.Warn("a cluster-managed setting was changed with ALTER SYSTEM; resetting it", "setting", name)
 	if _, err := c.rows(ctx, "ALTER SYSTEM RESET "+name); err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func read(values map[string]string) (settings, []agents.Problem) {
 		first: values["first"], maxLag: defaultLag,
 	}
 	if values["data"] == "" {
-		r.Missing("data", `the data folder, as in data = "/var/lib/postgresql/15/main"`)
+		r.Missing("data", `the data directory, as in data = "/var/lib/postgresql/15/main"`)
 	}
 	s.replication = r.Word("replication", Sync, Async, Strict)
 	s.returns = r.Word("return", Rewind, Copy, Manual)

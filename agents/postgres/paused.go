@@ -32,7 +32,7 @@ func (c session) frozen(ctx context.Context) string {
 	if p, err := proc.Read(pid); err != nil || p.State != 'T' {
 		return ""
 	}
-	return "the process that replays is stopped, so this replica's rows are stale: run kill -CONT " + row[0]
+	return "the WAL replay process is stopped, so this replica's rows are stale: run kill -CONT " + row[0]
 }
 
 // delayed describes a replica that applies commits late on purpose, or is "".
@@ -41,7 +41,7 @@ func (c session) delayed(ctx context.Context) string {
 	if err != nil || row[0] == "0" {
 		return ""
 	}
-	return "recovery_min_apply_delay = " + row[0] + " keeps this replica's rows stale, so it serves no readers; a promotion applies all that it has"
+	return "recovery_min_apply_delay = " + row[0] + " keeps this replica's rows stale, so it serves no readers; a promotion applies all received WAL"
 }
 
 // Covers reports whether position p is at or beyond q.

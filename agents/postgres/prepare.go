@@ -40,7 +40,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		if err := a.prepare(ctx, op, j); err != nil {
 			return err
 		}
-		j.Now(false, "the server starts")
+		j.Now(false, "the server is starting")
 		if err := a.markRestored(ctx, op); err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 				return nil
 			}
 			if ctx.Err() == nil && !passing(err) {
-				return a.wayOut(ctx, op, fmt.Errorf("server %d takes no connection of %s: %s", r.pid, op.s.user, a.serverLog(op).Quote(inWords(err))))
+				return a.wayOut(ctx, op, fmt.Errorf("server %d accepts no connections from %s: %s", r.pid, op.s.user, a.serverLog(op).Quote(inWords(err))))
 			}
 		}
 		select {
@@ -196,7 +196,7 @@ func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, 
 	case rec.Primary == "" || rec.Primary == op.Node:
 		return n, p, errors.New("there is no primary yet")
 	case !known:
-		return n, p, fmt.Errorf("the primary was on %s, which is no member", rec.Primary)
+		return n, p, fmt.Errorf("the primary was on %s, which is not a cluster member", rec.Primary)
 	}
 	short, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -204,7 +204,7 @@ func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, 
 		return n, p, primaryError{n.Name, err}
 	}
 	if p.replica {
-		return n, p, fmt.Errorf("%s was the primary, and is none now", n.Name)
+		return n, p, fmt.Errorf("%s is no longer the primary", n.Name)
 	}
 	return n, p, nil
 }
@@ -240,7 +240,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return false, nil
 	}
 	if p.system != c.system {
-		return true, fmt.Errorf("%s holds another database than %s (system %s, not %s): to set it aside for a copy, %s", op.s.data, n.Name, c.system, p.system, a.instance(op).HowToCopy())
+		return true, fmt.Errorf("%s holds a different database from %s (system %s, not %s): to set it aside for a copy, %s", op.s.data, n.Name, c.system, p.system, a.instance(op).HowToCopy())
 	}
 	fits, err := a.fits(ctx, op, n, p, c)
 	if err != nil {
@@ -254,7 +254,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	}
 	if op.hold.view.needsCopy() {
 		if op.s.returns != Copy {
-			return true, fmt.Errorf("%s; with return = %q a new copy would be made, and the same by moving the folder's content away", op.hold.view.astray(), Copy)
+			return true, fmt.Errorf("%s; to get a new copy, set return = %q or move the directory's contents away", op.hold.view.astray(), Copy)
 		}
 		return true, a.copyFrom(ctx, op, j, n)
 	}
@@ -263,13 +263,13 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return false, nil
 	}
 	if op.s.returns == Manual {
-		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or move the folder's content away to have a copy made", n.Name)
+		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or move the directory's contents away to have a copy made", n.Name)
 	}
 	if full := noRoom(op.s.data); full != "" { // a rewind that breaks off leaves the data unusable
-		j.Now(true, "%s: the data is kept as it is, and is rewound when there is room", full)
+		j.Now(true, "%s: the data is kept as it is, and will be rewound when there is enough space", full)
 		return false, nil
 	}
-	j.Now(true, "the data is being rewound to that of %s", n.Name)
+	j.Now(true, "the data is being rewound to match %s", n.Name)
 	err = a.rewind(ctx, op, n, c)
 	if err == nil || ctx.Err() != nil {
 		return true, err
@@ -277,7 +277,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	if op.s.returns != Copy {
 		return true, a.wayOut(ctx, op, fmt.Errorf("%w; with return = %q a new copy would be made", err, Copy))
 	}
-	op.log.Warn("the data can not be rewound, so it is copied anew", "error", err)
+	op.log.Warn("the data cannot be rewound, so it is copied again", "error", err)
 	return true, a.copyFrom(ctx, op, j, n)
 }
 
@@ -320,7 +320,7 @@ func (a *Agent) fits(ctx context.Context, op operation, n Node, p peer, c contro
 	}
 	same, err := a.sameLog(ctx, op, n, c)
 	if err == nil && !same {
-		op.hold.view.stray(fmt.Sprintf("%s was written as a primary's while %s was the primary, and has what that lacks", op.s.data, n.Name), true)
+		op.hold.view.stray(fmt.Sprintf("%s was used by a second primary while %s was the primary, and contains writes that were not replicated", op.s.data, n.Name), true)
 	}
 	return same, err
 }
@@ -345,7 +345,7 @@ const copier = "holdfast_copy"
 
 // copyFrom replaces the data by a copy of the primary's.
 func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) error {
-	j.Now(true, "the data is copied from %s", n.Name)
+	j.Now(true, "the data is being copied from %s", n.Name)
 	o, err := op.s.writer()
 	if err != nil {
 		return err
@@ -376,7 +376,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 		if tries == 3 || ctx.Err() != nil {
 			return err
 		}
-		op.log.Info("the copy begins anew", "from", n.Name, "error", err) // a second copy's checkpoint may have removed the log that this one needs
+		op.log.Info("restarting the copy of the data", "from", n.Name, "error", err) // a second copy's checkpoint may have removed the log that this one needs
 	}
 	op.hold.view.found()
 	op.log.Info("the data was copied", "from", n.Name)
@@ -392,7 +392,7 @@ func makeRoom(data string, o replicated.Owner) error {
 		return unmarkRewind(data)
 	}
 	if why := replicated.NoRoomForTwo(data, "pg_wal", "log"); why != "" && hasData(data) {
-		return fmt.Errorf("%s: make room or move the folder's content away, then run crm resource cleanup", why)
+		return fmt.Errorf("%s: free disk space or move the directory's contents away, then run crm resource cleanup", why)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 // tells the truth, and nothing that a client was told is lost.
 func (a *Agent) promote(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
-		return errors.New("there is no cluster to ask")
+		return errors.New("this operation needs a running daemon")
 	}
 	if j := op.hold.jobs.Current(); j != nil {
 		if err := j.Await(ctx); err != nil {
@@ -32,7 +32,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	if r == nil {
-		return replicated.Says(agents.NotRunning, "the server does not run")
+		return replicated.Says(agents.NotRunning, "the server is not running")
 	}
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
@@ -46,10 +46,10 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	// A replica ends sessions that conflict with its recovery, and goes on with a promotion that was asked for.
-	op.log.Warn("the promotion goes on in a new session", "error", err)
+	op.log.Warn("the promotion continues in a new session", "error", err)
 	again, err := op.s.local(ctx, r)
 	if err != nil {
-		return fmt.Errorf("the server ended or restarted during its promotion (%s): %s", inWords(err), whyEnded(a.serverLog(op)))
+		return fmt.Errorf("the server exited or restarted during its promotion (%s): %s", inWords(err), whyEnded(a.serverLog(op)))
 	}
 	defer again.close()
 	err = a.promoteBy(ctx, op, again, r)
@@ -69,7 +69,7 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 		return err
 	}
 	if row[2] != a.ownConfig(op.s) {
-		return fmt.Errorf("server %d was started by somebody else, with %s", r.pid, row[2])
+		return fmt.Errorf("server %d was started outside the cluster, with %s", r.pid, row[2])
 	}
 	op.hold.system.Store(&row[1])
 	if row[0] == "t" {
@@ -85,7 +85,7 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 		}
 		if rec, err := a.record(op.s); err == nil && (rec.Primary == op.Node || rec.Primary == "") { // no failover
 			if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
-				op.log.Info("the primary is restarted to lower a limit", "limit", pending)
+				op.log.Info("restarting the primary to apply a lower limit", "limit", pending)
 				c.close()
 				return a.restartAsPrimary(ctx, op)
 			}
@@ -131,11 +131,11 @@ func turn(ctx context.Context, op operation, c session) error {
 			return err
 		}
 		if time.Since(looked) > 50*time.Millisecond {
-			c.resolve(ctx, op, c.conflict(ctx), "this replica is promoted")
+			c.resolve(ctx, op, c.conflict(ctx), "this replica is being promoted")
 			looked = time.Now()
 		}
 		if err := replicated.Pause(ctx, 3*time.Millisecond); err != nil {
-			return fmt.Errorf("the recovery has not ended: %w", err)
+			return fmt.Errorf("the recovery has not finished: %w", err)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 	}
 	if rec.Primary != "" && !rec.allows(op.Node) {
 		_ = a.instance(op).Score(ctx, "")
-		return fmt.Errorf("this replica may lack what was committed on %s; %s", rec.Primary, others(rec))
+		return fmt.Errorf("this replica may lack transactions committed on %s; %s", rec.Primary, others(rec))
 	}
 	if why := a.instance(op).NotFirst(); rec.Primary == "" && why != "" {
 		_ = a.instance(op).Score(ctx, "")
@@ -187,7 +187,7 @@ func (a *Agent) gather(ctx context.Context, op operation, c session, r *running,
 			return err
 		}
 		if ahead.end > mine {
-			op.log.Info("another replica is ahead, so this one catches up first", "node", ahead.Name, "mine", mine.String(), "its", ahead.end.String())
+			op.log.Info("another replica is ahead, so this one catches up first", "node", ahead.Name, "position", mine.String(), "node_position", ahead.end.String())
 			got, err := a.catchUp(ctx, op, c, r, ahead, limit)
 			if err == nil && !got && rec.Primary == "" {
 				err = fmt.Errorf("%s is ahead of this replica, which did not catch up in time", ahead.Name)
@@ -207,7 +207,7 @@ func others(rec Record) string {
 	if len(rec.May) == 0 {
 		return "only that node may become primary again"
 	}
-	return fmt.Sprintf("%s has it all", rec.May[0])
+	return fmt.Sprintf("%s has all commits", rec.May[0])
 }
 
 func (c session) position(ctx context.Context) (position, error) {
@@ -252,15 +252,15 @@ func (a *Agent) ahead(ctx context.Context, op operation, rec Record, system stri
 		t := <-answers
 		switch {
 		case t.err != nil && rec.Primary == "" && op.s.first == "" && answered(t.err):
-			no = fmt.Errorf("%s has a server that may hold another database (%s): if %s is the node whose data counts, say first = %q",
+			no = fmt.Errorf("%s has a server that may hold a different database (%s): to use the data on %s, set first = %q",
 				t.node.Name, inWords(t.err), op.Node, op.Node)
 		case t.err != nil:
 		case t.peer.system != system:
 			if rec.Primary == "" && op.s.first == "" {
-				no = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q", op.Node, t.node.Name, op.Node)
+				no = fmt.Errorf("%s and %s have different databases: choose the one to keep, for example with first = %q", op.Node, t.node.Name, op.Node)
 			}
 		case !t.peer.replica:
-			no = fmt.Errorf("the server on %s still is a primary", t.node.Name)
+			no = fmt.Errorf("the server on %s is still a primary", t.node.Name)
 		case t.peer.end > best.end:
 			best = front{t.node, t.peer.end}
 		}

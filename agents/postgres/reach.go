@@ -21,7 +21,7 @@ func (a *Agent) deaf(ctx context.Context, op operation) string {
 	if !errors.Is(probe(ctx, at), syscall.ECONNREFUSED) {
 		return ""
 	}
-	return fmt.Sprintf("clients and replicas can not connect to this server, as %s refuses connections: %s needs listen_addresses = '*'; when it has that, %s",
+	return fmt.Sprintf("clients and replicas cannot connect to this server, as %s refuses connections: %s needs listen_addresses = '*'; after setting that, %s",
 		at, op.s.configFile(), a.instance(op).HowToRestart())
 }
 
@@ -65,7 +65,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		}
 	}
 	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {
-		op.log.Debug("the reachability of the replicas is not published", "error", err)
+		op.log.Debug("cannot report the reachability of the replicas to the cluster", "error", err)
 	}
 }
 

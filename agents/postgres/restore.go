@@ -48,7 +48,7 @@ func (a *Agent) markRestored(ctx context.Context, op operation) error {
 		return replicated.RemoveIfThere(mark)
 	}
 	if why := op.s.wantsArchive(rec.Primary == "" || rec.Primary == op.Node); why != "" {
-		return fmt.Errorf(`%s: recover this backup by hand first, as in "Restoring a backup" in the manual`, why)
+		return fmt.Errorf(`%s: recover this backup manually first, as in "Restoring a backup" in the manual`, why)
 	}
 	if op.s.has(restoredFile) {
 		return nil

@@ -47,7 +47,7 @@ func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) err
 		return err
 	}
 	op.hold.view.found()
-	op.log.Info("the data was rewound", "to", n.Name, "said", plain.LastLines(out, 1))
+	op.log.Info("the data was rewound", "to", n.Name, "output", plain.LastLines(out, 1))
 	return nil
 }
 

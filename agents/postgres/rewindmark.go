@@ -35,6 +35,6 @@ func rewindBegan(output string) bool {
 
 // errHalfRewound is the failure of a start on a marked folder.
 func errHalfRewound(data string) error {
-	return fmt.Errorf("pg_rewind broke off and left %s unusable: move the folder's content away or set return = %q for a new copy; if you have restored it, remove %s",
+	return fmt.Errorf("an interrupted pg_rewind left %s unusable: move its contents away or set return = %q for a new copy; if you have restored it, remove %s",
 		data, Copy, rewindMark(data))
 }

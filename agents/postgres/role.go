@@ -25,8 +25,8 @@ func (a *Agent) makeRole(ctx context.Context, op operation, c session) error {
 		_, err = c.rows(ctx, "CREATE ROLE "+row[0]+" SUPERUSER LOGIN REPLICATION PASSWORD E"+literal(op.s.replPass))
 	}
 	if err != nil {
-		return fmt.Errorf("making the role %s: %w", row[0], err)
+		return fmt.Errorf("cannot create the role %s: %w", row[0], err)
 	}
-	op.log.Info("made the role for the replicas", "role", op.s.replUser)
+	op.log.Info("created replication role", "role", op.s.replUser)
 	return nil
 }

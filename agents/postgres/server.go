@@ -159,7 +159,7 @@ func parseControl(text string) (control, error) {
 	c.timeline, err1 = strconv.ParseUint(values["Latest checkpoint's TimeLineID"], 10, 32)
 	c.end, err2 = parsePosition(values["Latest checkpoint location"])
 	if c.system == "" || c.state == "" || errors.Join(err1, err2) != nil {
-		return control{}, fmt.Errorf("pg_controldata can not be understood: %s", plain.LastLines(text, 3))
+		return control{}, fmt.Errorf("cannot parse the output of pg_controldata: %s", plain.LastLines(text, 3))
 	}
 	return c, nil
 }
@@ -172,7 +172,7 @@ func parsePosition(text string) (position, error) {
 	h, err1 := strconv.ParseUint(high, 16, 32)
 	l, err2 := strconv.ParseUint(low, 16, 32)
 	if !ok || errors.Join(err1, err2) != nil {
-		return 0, fmt.Errorf("%q is no position in a log", text)
+		return 0, fmt.Errorf("%q is not a valid WAL position", text)
 	}
 	return position(h<<32 | l), nil
 }

@@ -91,7 +91,7 @@ func (a *Agent) startFailure(ctx context.Context, op operation, how error) error
 	}
 	failure := replicated.EndedAtOnce(how, log.Quote(said...))
 	if replicated.HasAny(strings.Join(log.Lines(), "\n"), "Create this directory for the tablespace") {
-		return fmt.Errorf("%w; it is a tablespace's: create it, owned by %s, then run crm resource cleanup %s", failure, op.s.user, op.s.name)
+		return fmt.Errorf("%w; this is a tablespace directory: create it, owned by %s, then run crm resource cleanup %s", failure, op.s.user, op.s.name)
 	}
 	if how == nil || replicated.HasAny(words, "parameter", ".conf", "socket", "shared memory", "certificate", "private key", "permissions") { // a new copy would not help
 		return failure
@@ -104,7 +104,7 @@ func (a *Agent) notReady(ctx context.Context, op operation, j *job) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	log := a.serverLog(op)
-	return a.wayOut(ctx, op, fmt.Errorf("the server is not ready: %s; it goes on, and a long recovery needs a longer timeout: %s", j.Doing(), log.Quote(startError(log.Lines())...)))
+	return a.wayOut(ctx, op, fmt.Errorf("the server is not ready: %s; startup continues, and a long recovery needs a longer timeout: %s", j.Doing(), log.Quote(startError(log.Lines())...)))
 }
 
 // wayOut adds to a failure what to do about damaged data.

@@ -44,7 +44,7 @@ func (a *Agent) Unfinished(ctx context.Context, resource string) string {
 		return fmt.Sprintf("the archiver fails or lags, and WAL has waited for it for %v", time.Since(waiting[0].since).Round(time.Second))
 	}
 	if row[1] != "" {
-		return "process " + row[1] + " sends a base backup, which would be broken off"
+		return "process " + row[1] + " is sending a base backup, which would be interrupted"
 	}
 	if dirty, _ := strconv.ParseUint(row[2], 10, 64); dirty >= longCheckpoint {
 		return fmt.Sprintf("a checkpoint may have %d GB to write (run CHECKPOINT first)", dirty>>30)

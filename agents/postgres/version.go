@@ -27,7 +27,7 @@ func (s *settings) unsupported(ctx context.Context) string {
 		return why
 	}
 	if data := s.version(); hasData(s.data) && data != "" && version != "" && !strings.HasPrefix(version, data) {
-		return fmt.Sprintf("the data is of PostgreSQL %s, and the programs are of %s: name the right ones in bin, or run pg_upgrade", data, version)
+		return fmt.Sprintf("the data is from PostgreSQL %s, but the programs are version %s: set bin to the matching programs, or run pg_upgrade", data, version)
 	}
 	return ""
 }

@@ -112,14 +112,14 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		return err
 	}
 	if row[1] != v.agent.ownConfig(v.op.s) {
-		err := fmt.Errorf("it was started by somebody else, with %s", row[1])
+		err := fmt.Errorf("the server was started outside the cluster, with %s", row[1])
 		if row[0] == "f" {
 			err = errors.Join(err, v.agent.allowNoReplica(ctx, v.op))
 		}
 		return err
 	}
 	if err := v.conn.keepNeeded(ctx, v.op); err != nil { // as on a full disk; the rest is still to be done
-		v.op.log.Debug("a setting is not reset", "error", err)
+		v.op.log.Debug("cannot reset a cluster-managed setting", "error", err)
 	}
 	if row[0] == "t" {
 		v.op.hold.view.unconfirmed.Note(false)
@@ -174,7 +174,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 	markMember(op, v.system)
 	op.hold.view.unconfirmed.Note(v.mode == Strict && !v.connected)
 	if err := a.enforceCommitLevel(ctx, op, c, r); err != nil { // as on a full disk; the replicas still need looking after
-		op.log.Debug("synchronous_commit is not brought up to date", "error", err)
+		op.log.Debug("cannot update synchronous_commit", "error", err)
 	}
 	do := next(v)
 	switch {
@@ -183,7 +183,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 	case do.wait != nil:
 		changed, err := a.command(op.s, r, orders{waits: *do.wait})
 		if changed {
-			op.log.Info("commits wait for another replica", "from", v.waits, "to", *do.wait)
+			op.log.Info("the synchronous replica has changed", "from", v.waits, "to", *do.wait)
 		} else if err == nil { // the server has been told, and may not have looked yet
 			err = c.enforceSettings(ctx, op, "synchronous_standby_names")
 		}
@@ -209,7 +209,7 @@ func (a *Agent) mark(op operation, r *running, v scene) {
 			c.close()
 		}
 		if err != nil {
-			op.log.Info("no checkpoint", "error", err)
+			op.log.Info("the checkpoint failed", "error", err)
 		}
 	}()
 }
@@ -370,7 +370,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 		op.hold.view.alone.Is(err.Error())
 		return "", false
 	}
-	op.hold.view.alone.Is("it receives nothing from " + n.Name + ": " + whyNoStream(a.serverLog(op)))
+	op.hold.view.alone.Is("this replica receives nothing from " + n.Name + ": " + whyNoStream(a.serverLog(op)))
 	row, err := c.row(ctx, 2, "SELECT (SELECT system_identifier FROM pg_control_system()), "+ownEnd)
 	if err != nil {
 		return "", false
@@ -380,7 +380,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 		return "", false
 	}
 	if row[0] != p.system {
-		return fmt.Sprintf("%s holds another database than %s: to set it aside for a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), false
+		return fmt.Sprintf("%s holds a different database from %s: to set it aside for a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), false
 	}
 	conn, err := op.s.remote(ctx, n.Address, a.port(op.s))
 	if err != nil {

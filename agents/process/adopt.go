@@ -38,14 +38,14 @@ func (a *Agent) lookOrClaim(req agents.Request, s settings) (found, error) {
 	}
 	for _, p := range f.census.WithDescendants(copies) {
 		if err := markOf(s.pidfile).Attach(p.PID); err != nil {
-			a.log.Warn("a stop may not find this process", "resource", req.Resource, "pid", p.PID, "error", err)
+			a.log.Warn("cannot tag the adopted process; a stop may not find it", "resource", req.Resource, "pid", p.PID, "error", err)
 		}
 	}
 	main := slices.MinFunc(copies, func(p, q proc.Stat) int { return cmp.Or(cmp.Compare(p.Born, q.Born), p.PID-q.PID) })
 	if err := (identity{pid: main.PID, born: main.Born, boot: f.boot}).write(s.pidfile); err != nil {
-		return f, fmt.Errorf("process %d runs the command; write the pid file: %w", main.PID, err)
+		return f, fmt.Errorf("process %d runs the command, but the agent cannot write the pid file: %w", main.PID, err)
 	}
-	a.log.Info("the command was started by hand, and is the resource from now on", "resource", req.Resource, "pid", main.PID)
+	a.log.Info("the command was started manually; adopting its process as the resource", "resource", req.Resource, "pid", main.PID)
 	a.announceStart(s.pidfile)
 	return a.look(s.pidfile, false)
 }

@@ -48,9 +48,9 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter directory: %s is not a directory", s.directory)
 	}
 	if info, err := os.Stat(s.pidfile); err == nil && !info.Mode().IsRegular() {
-		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s is not a file; name one that the agent may write", s.pidfile)
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s is not a file; specify one that the agent may write", s.pidfile)
 	} else if holdsOtherData(s.pidfile) {
-		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s holds no process id, and would be overwritten; name another file, or none", s.pidfile)
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s holds no process id, and would be overwritten; specify another file, or omit the parameter", s.pidfile)
 	}
 	env := append([]string{
 		"PATH=" + searchPath, "LANG=C", "SHELL=/bin/sh", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
@@ -115,7 +115,7 @@ func (a *Agent) launch(ctx context.Context, l launcher, s settings) (identity, e
 	how.Mark = markOf(s.pidfile)
 	gate, err := how.Hold(cmd)
 	if err != nil {
-		return identity{}, fmt.Errorf("start %q in %s: %w", l.argv[0], s.directory, err)
+		return identity{}, fmt.Errorf("cannot start %q in %s: %w", l.argv[0], s.directory, err)
 	}
 	id, err := recordOf(cmd.Process.Pid, s.pidfile)
 	c := a.adopt(s, id, cmd, out)
@@ -129,7 +129,7 @@ func (a *Agent) launch(ctx context.Context, l launcher, s settings) (identity, e
 		return identity{}, err
 	}
 	if err := gate.Open(); err != nil {
-		return identity{}, fmt.Errorf("open the gate of process %d: %w", id.pid, err)
+		return identity{}, fmt.Errorf("cannot signal process %d to run the command: %w", id.pid, err)
 	}
 	return id, nil
 }
@@ -139,14 +139,14 @@ func recordOf(pid int, pidfile string) (identity, error) {
 	id := identity{pid: pid}
 	now, err := proc.Read(pid)
 	if err != nil {
-		return id, fmt.Errorf("look at process %d: %w", pid, err)
+		return id, fmt.Errorf("cannot inspect process %d: %w", pid, err)
 	}
 	id.born = now.Born
 	if id.boot, err = proc.BootID(); err != nil {
-		return id, fmt.Errorf("learn this boot's id: %w", err)
+		return id, fmt.Errorf("cannot read the boot ID: %w", err)
 	}
 	if err := id.write(pidfile); err != nil {
-		return id, fmt.Errorf("write the pid file: %w", err)
+		return id, fmt.Errorf("cannot write the pid file: %w", err)
 	}
 	return id, nil
 }

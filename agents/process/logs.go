@@ -49,10 +49,10 @@ func (l *logs) open(name string) (*os.File, output, error) {
 		f, err = appendTo(path)
 	}
 	if err != nil {
-		return nil, output{}, fmt.Errorf("open the log: %w", err)
+		return nil, output{}, fmt.Errorf("cannot open the log: %w", err)
 	}
 	if path == spare && l.dir != l.spare {
-		l.log.Warn("the folder of logs is full or can not be written, so this log ends with the next boot", "folder", l.dir, "log", path)
+		l.log.Warn("the log directory is full or not writable, so this log will be lost at the next boot", "directory", l.dir, "log", path)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -80,7 +80,7 @@ func (l *logs) join(name string) {
 		return
 	}
 	if err := l.begin(); err != nil {
-		l.log.Warn("the logs of running processes are not limited in size", "error", err)
+		l.log.Warn("cannot limit the size of the logs of running processes", "error", err)
 	}
 }
 
@@ -147,7 +147,7 @@ func (l *logs) tidy(path string) {
 	}
 	for _, file := range []string{path, path + logfile.Previous} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			l.log.Warn("the log of a deleted resource is left", "error", err)
+			l.log.Warn("cannot remove the log of a deleted resource", "error", err)
 		}
 	}
 }

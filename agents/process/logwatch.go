@@ -26,7 +26,7 @@ func (l *logs) begin() error {
 	}
 	l.hear = func(dir string) {
 		if _, err := unix.InotifyAddWatch(fd, dir, unix.IN_MODIFY); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			l.log.Warn("the logs of running processes are not limited in size", "directory", dir, "error", err)
+			l.log.Warn("cannot limit the size of the logs of running processes", "directory", dir, "error", err)
 		}
 	}
 	for _, dir := range l.dirs() {
@@ -60,7 +60,7 @@ func (l *logs) follow(news *os.File, unsynced *sync.Map, done <-chan struct{}) {
 		for _, name := range names {
 			for _, dir := range l.dirs() {
 				if err := logfile.Trim(filepath.Join(dir, name)); err != nil && !errors.Is(err, unix.EROFS) {
-					l.log.Warn("a log could not be shortened", "error", err)
+					l.log.Warn("cannot truncate a process log", "error", err)
 				}
 			}
 			unsynced.Store(name, true)

@@ -29,12 +29,12 @@ func (f found) nothing() bool { return !f.alive && len(f.left) == 0 }
 func (a *Agent) look(pidfile string, children bool) (found, error) {
 	boot, err := proc.BootID()
 	if err != nil {
-		return found{}, fmt.Errorf("learn this boot's id: %w", err)
+		return found{}, fmt.Errorf("cannot read the boot ID: %w", err)
 	}
 	f := found{pidfile: pidfile, boot: boot}
 	f.main, err = readRecord(pidfile)
 	if err != nil && !errors.Is(err, errNoRecord) {
-		return found{}, fmt.Errorf("read the pid file: %w", err)
+		return found{}, fmt.Errorf("cannot read the pid file: %w", err)
 	}
 	if f.main.boot != boot {
 		f.main = identity{} // of another life
@@ -42,7 +42,7 @@ func (a *Agent) look(pidfile string, children bool) (found, error) {
 	if f.main.pid != 0 {
 		s, err := proc.Read(f.main.pid)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return found{}, fmt.Errorf("look at process %d: %w", f.main.pid, err)
+			return found{}, fmt.Errorf("cannot inspect process %d: %w", f.main.pid, err)
 		}
 		f.alive, f.state = err == nil && s.Born == f.main.born && !s.Dead(), s.State
 		if f.alive && !children {

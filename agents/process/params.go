@@ -57,7 +57,7 @@ func read(values map[string]string, s settings) (settings, []agents.Problem) {
 	if s.command, err = program.Words(values["command"]); err != nil {
 		r.Wrong("command", "%v", err)
 	} else if len(s.command) == 0 || s.command[0] == "" {
-		r.Wrong("command", "it is required: the program and its arguments")
+		r.Wrong("command", "a value is required: specify the program and its arguments")
 	}
 	if s.environment, err = variables(values["environment"]); err != nil {
 		r.Wrong("environment", "%v", err)

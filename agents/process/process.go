@@ -102,7 +102,7 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 		return r
 	}
 	if word := program.ShellOperator(s.command); word != "" {
-		return outcome.Of(agents.OK, "parameter command: no shell runs it, so the program gets %q as an argument; leave that out, or write sh -c '…'", word)
+		return outcome.Of(agents.OK, "parameter command: it is run without a shell, so the program gets %q as an argument; remove that, or write sh -c '…'", word)
 	}
 	if req.Routine { // the rest connects to the service
 		return outcome.OK()
@@ -118,7 +118,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, s settings) age
 	case err != nil:
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	case !f.alive && len(f.left) > 0:
-		return outcome.Of(agents.ErrGeneric, "%s, but its children %v still run%s", a.epitaph(s.pidfile, f.main), lists.Map(f.left, func(s proc.Stat) int { return s.PID }), a.lastWords(s, f.main))
+		return outcome.Of(agents.ErrGeneric, "%s, but its children %v are still running%s", a.epitaph(s.pidfile, f.main), lists.Map(f.left, func(s proc.Stat) int { return s.PID }), a.lastWords(s, f.main))
 	case !f.alive && f.main.pid != 0:
 		return outcome.Of(agents.NotRunning, "%s%s", a.epitaph(s.pidfile, f.main), a.lastWords(s, f.main))
 	case !f.alive:
@@ -126,13 +126,13 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, s settings) age
 	case req.CheckLevel() < 10:
 		return agents.Result{Status: agents.Done}
 	case f.state == 'T' || f.state == 't':
-		return outcome.Of(agents.ErrGeneric, "process %d is halted by a signal or a debugger", f.main.pid)
+		return outcome.Of(agents.ErrGeneric, "process %d is suspended by a signal or a debugger", f.main.pid)
 	}
 	if _, err := askReady(ctx, s.ready, nil); err != nil {
 		if ctx.Err() != nil {
-			return outcome.Cancelled("process %d lives, but does not serve: %v", f.main.pid, err)
+			return outcome.Cancelled("process %d is running, but fails its readiness check: %v", f.main.pid, err)
 		}
-		return outcome.Of(agents.ErrGeneric, "process %d lives, but does not serve: %v", f.main.pid, err)
+		return outcome.Of(agents.ErrGeneric, "process %d is running, but fails its readiness check: %v", f.main.pid, err)
 	}
 	return agents.Result{Status: agents.Done}
 }

@@ -37,7 +37,7 @@ func askReady(ctx context.Context, ready string, before fs.FileInfo) (from answe
 	case info.Mode()&fs.ModeSocket != 0:
 		return dial(ctx, "unix", ready)
 	case before != nil && os.SameFile(before, info) && before.ModTime().Equal(info.ModTime()):
-		return from, fmt.Errorf("%s is still the file of an earlier run", ready)
+		return from, fmt.Errorf("%s is left over from an earlier run", ready)
 	}
 	return from, nil
 }

@@ -111,9 +111,9 @@ func (t *trial) ask(ctx context.Context) error {
 	age := time.Since(t.began)
 	switch {
 	case program.AtGate(t.id.pid):
-		return errors.New("the command does not run yet")
+		return errors.New("the command is not running yet")
 	case t.set.ready == "" && age < Settle:
-		return fmt.Errorf("it must live for %s", Settle)
+		return fmt.Errorf("the process must keep running for %s", Settle)
 	case t.set.ready == "":
 		return nil
 	}
@@ -125,7 +125,7 @@ func (t *trial) ask(ctx context.Context) error {
 		return who
 	}
 	if from.remote && t.before.answered && age < doubtful { // as the address of a service on another node does
-		return fmt.Errorf("another machine answered there before the start, so it must live for %s", doubtful)
+		return fmt.Errorf("another machine answered at the ready address before the start, so the process must keep running for %s", doubtful)
 	}
 	return nil
 }
@@ -145,7 +145,9 @@ func (s *foreignListener) String() string {
 	return sockets.Holder(s.sockets)
 }
 
-func (s *foreignListener) Error() string { return s.String() + " answers in its place" }
+func (s *foreignListener) Error() string {
+	return s.String() + " answers instead of the started process"
+}
 
 // foreign returns the process that answered, if it is certainly neither main nor a
 // descendant of it. If main is 0, any process is foreign.
@@ -183,7 +185,7 @@ func (a *Agent) readyDoubt(ctx context.Context, s settings, elsewhere bool) stri
 	defer cancel()
 	from, err := askReady(ctx, s.ready, nil)
 	if err != nil && f.alive && ctx.Err() == nil {
-		return fmt.Sprintf("parameter ready: the running process does not pass it (%v); its next start fails unless that changes", err)
+		return fmt.Sprintf("parameter ready: the running process does not pass this check (%v); its next start will fail unless that changes", err)
 	} else if err != nil {
 		return ""
 	}
@@ -192,7 +194,7 @@ func (a *Agent) readyDoubt(ctx context.Context, s settings, elsewhere bool) stri
 		main = f.main.pid
 	}
 	if who := a.foreign(from, main); who != nil {
-		return fmt.Sprintf("parameter ready: %s answers at %s now, and only one of them can; end it first, or take another place", who.String(), s.ready)
+		return fmt.Sprintf("parameter ready: %s is already listening at %s; stop it first, or use another address", who.String(), s.ready)
 	}
 	return ""
 }

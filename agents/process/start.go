@@ -29,7 +29,7 @@ func (a *Agent) start(ctx context.Context, req agents.Request, s settings) agent
 		return r
 	}
 	if len(f.left) > 0 {
-		a.log.Warn("children of an earlier run are still there, ending them", "resource", req.Resource, "pids", proc.Describe(f.left))
+		a.log.Warn("killing child processes left over from an earlier run", "resource", req.Resource, "pids", proc.Describe(f.left))
 		if r := a.end(ctx, req, s, f); r.Status != agents.Done || r.Code != agents.OK {
 			return r
 		}
@@ -38,7 +38,7 @@ func (a *Agent) start(ctx context.Context, req agents.Request, s settings) agent
 	id, err := a.launch(ctx, l, s)
 	if err != nil {
 		if ctx.Err() != nil {
-			return outcome.Cancelled("start was given up before the command ran: %v", err)
+			return outcome.Cancelled("start was cancelled before the command ran: %v", err)
 		}
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
@@ -59,11 +59,11 @@ func (a *Agent) awaitReady(ctx context.Context, s settings, id identity, before 
 	pause := time.Millisecond
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	why := errors.New("it was not asked yet")
+	why := errors.New("the readiness check has not run yet")
 	for {
 		select {
 		case <-ctx.Done():
-			return outcome.Cancelled("process %d is not ready: %v; it still runs", id.pid, why)
+			return outcome.Cancelled("process %d is not ready: %v; it is still running", id.pid, why)
 		case <-ended:
 		case <-timer.C:
 		}

@@ -20,7 +20,7 @@ func (a *Agent) stop(ctx context.Context, req agents.Request, s settings) agents
 	}
 	if _, err := readRecord(s.pidfile); err == nil { // leave files alone that are not ours
 		if err := os.Remove(s.pidfile); err != nil {
-			return outcome.Of(agents.ErrGeneric, "remove the pid file: %v", err)
+			return outcome.Of(agents.ErrGeneric, "cannot remove the pid file: %v", err)
 		}
 	}
 	return agents.Result{Status: agents.Done}
@@ -41,7 +41,7 @@ func (a *Agent) end(ctx context.Context, req agents.Request, s settings, f found
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	if time.Since(began) > grace {
-		a.log.Warn("processes did not end in time, and were killed", "resource", req.Resource, "signal", s.stopSignal)
+		a.log.Warn("processes did not exit in time, and were killed", "resource", req.Resource, "signal", s.stopSignal)
 	}
 	if f.alive {
 		a.await(ctx, s.pidfile, f.main) // until it is reaped

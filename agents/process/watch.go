@@ -12,7 +12,7 @@ import (
 // ended it. It goes on with the process that is started next.
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	if req.Resource == "" {
-		return fmt.Errorf("watch a process: the request names no resource")
+		return fmt.Errorf("watch a process: the request does not specify a resource")
 	}
 	s, _ := a.settings(req) // the pid file's place is right in any case
 	a.logs.join(s.logName)
@@ -22,7 +22,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		started := a.nextStart(s.pidfile) // before the look, so that no start is missed
 		f, err := a.look(s.pidfile, false)
 		if err != nil {
-			a.log.Warn("watch cannot look", "resource", req.Resource, "error", err)
+			a.log.Warn("the watcher cannot inspect the process", "resource", req.Resource, "error", err)
 			if !wait(ctx, started, time.Second) {
 				return nil
 			}

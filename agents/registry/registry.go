@@ -89,7 +89,7 @@ func (s Set) Lookup(spec agents.Spec) (agents.Agent, error) {
 		case c.agent == nil:
 			return nil, fmt.Errorf("agent %q: this program was built without the class %q", spec, spec.Class)
 		case spec.Type == "":
-			return nil, fmt.Errorf("agent %q: it lacks a type, as in %s", spec, example[c.name])
+			return nil, fmt.Errorf("agent %q: the type is missing; for example, write %s", spec, example[c.name])
 		default:
 			return c.agent, nil
 		}
@@ -117,7 +117,7 @@ func (s Set) lookupBuiltIn(spec agents.Spec) (agents.Agent, error) {
 	}
 	slices.Sort(have)
 	if i >= 0 {
-		return nil, fmt.Errorf("agent %q: this program was built without it; it has %s", spec.Type, strings.Join(have, ", "))
+		return nil, fmt.Errorf("agent %q: this program was built without that agent; available agents: %s", spec.Type, strings.Join(have, ", "))
 	}
 	if near := nearest.Name(spec.Type, have); near != "" {
 		return nil, fmt.Errorf("there is no agent %q; did you mean %q?", spec.Type, near)
@@ -127,7 +127,7 @@ func (s Set) lookupBuiltIn(spec agents.Spec) (agents.Agent, error) {
 			return nil, fmt.Errorf("there is no built-in agent %q; did you mean %q?", spec.Type, other)
 		}
 	}
-	return nil, fmt.Errorf("there is no built-in agent %q; built in are %s, others are written ocf:PROVIDER:TYPE or systemd:UNIT",
+	return nil, fmt.Errorf("there is no built-in agent %q; the built-in agents are %s; others are written ocf:PROVIDER:TYPE or systemd:UNIT",
 		spec.Type, strings.Join(have, ", "))
 }
 

@@ -31,7 +31,7 @@ func (a *Agent) tangled(ctx context.Context, u unit) string {
 		{"PartOf", part, "a restart of the daemon would stop the service"},
 	} {
 		if slices.Contains(tie.units, a.cfg.OwnUnit) {
-			return fmt.Sprintf("unit %s has %s=%s, and %s; take that out: the cluster itself starts the unit, and stops it before the daemon ends", u.name, tie.name, a.cfg.OwnUnit, tie.harm)
+			return fmt.Sprintf("unit %s has %s=%s, and %s; remove that setting: the cluster itself starts the unit, and stops it before the daemon exits", u.name, tie.name, a.cfg.OwnUnit, tie.harm)
 		}
 	}
 	return ""
@@ -48,7 +48,7 @@ func (a *Agent) late(ctx context.Context) []string {
 		return l.getAll(ctx, own, []property{{unitIface, "Before", &before}})
 	})
 	if err != nil {
-		a.log.Debug("the units that are ordered after the daemon are not known", "error", err)
+		a.log.Debug("cannot list the units that are ordered after the daemon", "error", err)
 	}
 	return before
 }

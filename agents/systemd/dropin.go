@@ -57,7 +57,7 @@ func drops(dir string, want map[string][]byte) (changed bool, err error) {
 			return changed, err
 		}
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return changed, fmt.Errorf("drop-in of a unit that is managed no longer: %w", err)
+			return changed, fmt.Errorf("cannot remove the drop-in of a unit that is no longer managed: %w", err)
 		}
 		_ = os.Remove(filepath.Dir(file)) // only when nothing else is in it
 	}

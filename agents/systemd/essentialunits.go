@@ -27,9 +27,9 @@ var foundations = []string{
 func (a *Agent) vital(unit string) string {
 	switch {
 	case unit == a.cfg.OwnUnit:
-		return "is the cluster's own daemon: it can not stop and start itself as a resource"
+		return "is the cluster's own daemon: it cannot stop and start itself as a resource"
 	case slices.Contains(foundations, unit), strings.HasPrefix(unit, "systemd-shutdown"):
-		return "is a part of the system that this machine and the cluster need themselves: a stop of it would take the node down"
+		return "is a system service that this machine and the cluster depend on: stopping it would take the node down"
 	}
 	return ""
 }

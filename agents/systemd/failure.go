@@ -32,13 +32,13 @@ func (s snapshot) failure() string {
 	case "oom-kill":
 		return "killed because memory ran out"
 	case "timeout":
-		return "systemd's own timeout for the unit passed"
+		return "systemd's own timeout for the unit expired"
 	case "start-limit-hit":
 		return "started too often (systemd's start limit)"
 	case "protocol":
 		return "the service broke its start protocol (wrong Type= or missing notification)"
 	case "resources":
-		return "systemd could not prepare it, for lack of a file such as its EnvironmentFile= or of resources"
+		return "systemd could not set up the unit: a file such as its EnvironmentFile= is missing, or system resources are exhausted"
 	}
 	return "result " + s.Result
 }
@@ -70,9 +70,9 @@ func jobFailure(verb, result string) string {
 	case "failed":
 		return verb + " failed"
 	case "timeout":
-		return "the " + verb + " job timed out in systemd (JobTimeoutSec=), before our own deadline"
+		return "the " + verb + " job timed out in systemd (JobTimeoutSec=), before the operation's timeout"
 	case "dependency":
-		return "a unit that it needs could not be started; see systemctl list-dependencies"
+		return "a required unit could not be started; see systemctl list-dependencies"
 	case "canceled":
 		return "the " + verb + " job was cancelled by another one; did somebody run systemctl?"
 	case "skipped":
@@ -84,7 +84,7 @@ func jobFailure(verb, result string) string {
 	case "collected":
 		return "the unit was unloaded before it ran"
 	case "once":
-		return "the unit is started once only and has been started before"
+		return "the unit can be started only once, and has already been started"
 	}
-	return verb + " job ended with " + result
+	return verb + " job finished with result " + result
 }

@@ -79,7 +79,7 @@ func (w *watch) follow(ctx context.Context, name string) error {
 			overdue = time.After(detail)
 		case <-overdue:
 			overdue = nil
-			w.tell("main process %d of %s has ended", w.main.pid, u.name)
+			w.tell("main process %d of %s has exited", w.main.pid, u.name)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // errUnheard says that a job ended without our hearing how.
-var errUnheard = errors.New("the job ended unheard")
+var errUnheard = errors.New("the systemd job finished, but its result was not received")
 
 // jobEnded records the end of a job, for a caller that waits for it, or will as soon as the
 // reply that names the job has been read.
@@ -201,7 +201,7 @@ func (a *Agent) stopMode(ctx context.Context) string {
 		return err
 	})
 	if err != nil {
-		a.log.Debug("could not see whether our own unit is being stopped", "unit", a.cfg.OwnUnit, "error", err)
+		a.log.Debug("cannot determine whether the daemon's own unit is being stopped", "unit", a.cfg.OwnUnit, "error", err)
 	}
 	return mode
 }

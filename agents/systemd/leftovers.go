@@ -58,12 +58,12 @@ func (a *Agent) endLeftovers(ctx context.Context, u unit) agents.Result {
 			return outcome.OK()
 		}
 		if err == nil {
-			a.log.Warn("the unit is down and has left processes; ending them", "unit", u.name, "pids", pids)
+			a.log.Warn("the unit is stopped but has leftover processes; killing them", "unit", u.name, "pids", pids)
 			family := proc.Family{Also: func(s proc.Stat) bool { return slices.Contains(pids, s.PID) }}
 			err = family.End(ctx, syscall.SIGTERM, a.graceOf(ctx, u))
 		}
 		if err != nil {
-			return lost(ctx, "what "+u.name+" has left", err)
+			return lost(ctx, "cleanup of the leftover processes of "+u.name, err)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func (a *Agent) notRunning(ctx context.Context, u unit, s snapshot, why string) 
 	case err != nil:
 		return lost(ctx, "monitor of "+u.name, err)
 	case len(pids) > 0 && !s.between():
-		return outcome.Of(agents.ErrGeneric, "%s is %s, but has left processes such as %d%s", u.name, s, pids[0], after(": ", why))
+		return outcome.Of(agents.ErrGeneric, "%s is %s, but has leftover processes such as %d%s", u.name, s, pids[0], after(": ", why))
 	}
 	return agents.Result{Status: agents.Done, Code: agents.NotRunning, Reason: why}
 }

@@ -113,7 +113,7 @@ func (l *link) findAll(ctx context.Context, names []string) (units []unit, sight
 		return nil, nil, err
 	}
 	if len(found) != len(names) {
-		return nil, nil, fmt.Errorf("systemd knows %d units for %s", len(found), strings.Join(names, ", "))
+		return nil, nil, fmt.Errorf("systemd returned %d units for %s", len(found), strings.Join(names, ", "))
 	}
 	for i, f := range found {
 		units, sights = append(units, unit{name: names[i], id: f.ID, path: f.Path}), append(sights, sight{f.Load, f.Active, f.Job})

@@ -50,7 +50,7 @@ func (a *Agent) Metadata(ctx context.Context, spec agents.Spec) (*agents.Metadat
 		}, stop.properties(iface)...))
 	})
 	if err != nil {
-		a.log.Debug("metadata without systemd", "unit", name, "error", err)
+		a.log.Debug("cannot query systemd; using generic metadata", "unit", name, "error", err)
 		return m, nil
 	}
 	if description != "" {
@@ -71,7 +71,7 @@ const takesOver = "reload-agent"
 // so that a change of the cluster's configuration has it read that again.
 var reloadOn = agents.Parameter{
 	Name: "reload_on", Type: "string", Reloadable: true, Short: "any text: when it changes, the unit is reloaded",
-	Long: "Write here what tells that the service's own configuration has changed, such as its version. A unit without ExecReload= is restarted instead.",
+	Long: "Set this to a value that changes with the service's own configuration, such as its version. A unit without ExecReload= is restarted instead.",
 }
 
 // defaultUnitTimeout is systemd's own default.

@@ -74,7 +74,7 @@ func (a *Agent) lastWords(ctx context.Context, s snapshot) string {
 		return ""
 	}
 	if words := a.cfg.Words(ctx, s.Invocation); words != "" {
-		return "; it said: " + words
+		return "; output: " + words
 	}
 	return ""
 }
@@ -89,7 +89,7 @@ func notStarted(u unit, s snapshot, result string) string {
 	case jobFailure("start", result) != "":
 		why = jobFailure("start", result)
 	default:
-		why = "it ended at once; a Type=oneshot service needs RemainAfterExit=yes"
+		why = "it exited immediately; a Type=oneshot service needs RemainAfterExit=yes"
 	}
 	return fmt.Sprintf("%s did not start: %s; it is %s", u.name, why, s)
 }
@@ -164,7 +164,7 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	}
 	switch {
 	case s.up() && mainGone(s):
-		return outcome.Of(agents.NotRunning, "main process %d of %s is gone, though systemd still says %s", s.MainPID, u.name, s)
+		return outcome.Of(agents.NotRunning, "main process %d of %s is gone, though systemd still reports %s", s.MainPID, u.name, s)
 	case s.up() && slices.Contains(triggerSuffixes, suffixOf(u.id)):
 		return a.byTriggered(ctx, u)
 	case s.up():

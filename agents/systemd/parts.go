@@ -101,15 +101,15 @@ func (a *Agent) byParts(ctx context.Context, u unit, s snapshot, own agents.Resu
 	running, dead, err := a.lookAtParts(ctx, u)
 	switch {
 	case err != nil:
-		return lost(ctx, "look at the parts of "+u.name, err)
+		return lost(ctx, "check of the member units of "+u.name, err)
 	case !s.up() && len(running) > 0:
-		return outcome.Of(agents.ErrGeneric, "%s is %s, but a part of it runs: %s", u.name, s, plain.Few(running, 4))
+		return outcome.Of(agents.ErrGeneric, "%s is %s, but one of its member units is running: %s", u.name, s, plain.Few(running, 4))
 	case !s.up() || len(dead) == 0:
 		return own
 	case len(running) > 0:
-		return outcome.Of(agents.Degraded, "a part of %s is down: %s", u.name, plain.Few(dead, 4))
+		return outcome.Of(agents.Degraded, "a member unit of %s is down: %s", u.name, plain.Few(dead, 4))
 	}
-	return outcome.Of(agents.ErrGeneric, "no part of %s runs: %s", u.name, plain.Few(dead, 4))
+	return outcome.Of(agents.ErrGeneric, "no member unit of %s is running: %s", u.name, plain.Few(dead, 4))
 }
 
 // lookAtParts names the parts of a wrapper that run, and describes those that should and do not.
@@ -172,12 +172,12 @@ func (a *Agent) wrapperWarning(ctx context.Context, u unit) string {
 	loose := slices.DeleteFunc(slices.Clone(services), func(name string) bool { return slices.Contains(names, name) || a.isManaged(name) })
 	switch template := strings.TrimSuffix(u.id, ".service") + "@"; {
 	case len(loose) > 0:
-		return fmt.Sprintf("%s starts %s, which may run on after its stop, and so on two nodes: add PartOf=%[1]s there", u.name, plain.Few(loose, 4))
+		return fmt.Sprintf("%s starts %s, which may keep running after a stop and so run on two nodes: add PartOf=%[1]s to that unit", u.name, plain.Few(loose, 4))
 	case suffixOf(u.id) != ".service":
 	case len(names) > 0:
-		return fmt.Sprintf("%s only starts %s: name that instead, so that a crash is noticed at once and its timeouts are checked", u.name, plain.Few(names, 4))
+		return fmt.Sprintf("%s only starts %s: use that unit instead, so that a crash is detected immediately and its timeouts are checked", u.name, plain.Few(names, 4))
 	case len(services) == 0 && slices.Contains(a.installed(ctx), template+".service"):
-		return fmt.Sprintf("%s starts nothing on this node: name an instance, as in %sNAME.service", u.name, template)
+		return fmt.Sprintf("%s starts nothing on this node: specify an instance, as in %sNAME.service", u.name, template)
 	}
 	return ""
 }

@@ -27,7 +27,7 @@ func (a *Agent) Restarting(ctx context.Context) bool {
 		return l.read(ctx, job, jobIface, "JobType", &kind)
 	})
 	if err != nil {
-		a.log.Debug("could not see whether our own unit restarts", "unit", a.cfg.OwnUnit, "error", err)
+		a.log.Debug("cannot determine whether the daemon's own unit is restarting", "unit", a.cfg.OwnUnit, "error", err)
 	}
 	return err == nil && kind == "restart" && int(pid) == os.Getpid()
 }

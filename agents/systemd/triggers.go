@@ -36,7 +36,7 @@ func (a *Agent) byTriggered(ctx context.Context, u unit) agents.Result {
 	})
 	switch {
 	case err != nil:
-		return lost(ctx, "look at what "+u.name+" starts", err)
+		return lost(ctx, "check of the units started by "+u.name, err)
 	case why != "":
 		return outcome.Of(agents.Degraded, "%s", why)
 	}

@@ -53,7 +53,7 @@ func UnitName(name string) (string, error) {
 		}
 	}
 	if stem := strings.TrimSuffix(full, suffixOf(full)); strings.HasSuffix(stem, "@") {
-		return "", fmt.Errorf("unit %q is a template; name an instance, such as %q", name, stem+"1"+suffixOf(full))
+		return "", fmt.Errorf("unit %q is a template; specify an instance, such as %q", name, stem+"1"+suffixOf(full))
 	}
 	return full, nil
 }
@@ -73,7 +73,7 @@ func unitOf(spec agents.Spec, values map[string]string) (string, []agents.Proble
 	}
 	r := params.Reader{Values: values}
 	if values["unit"] == "" {
-		r.Missing("unit", "name the systemd unit, such as nginx.service")
+		r.Missing("unit", "specify the systemd unit, such as nginx.service")
 		return "", r.Problems
 	}
 	unit, err := UnitName(values["unit"])

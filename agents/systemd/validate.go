@@ -82,7 +82,7 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 		if info, err := os.Stat(file); err == nil && info.Mode()&0o111 == 0 {
 			return refused(fmt.Errorf("unit %s starts %s, which is not executable on this node", u.name, file))
 		} else if errors.Is(err, fs.ErrNotExist) {
-			r := outcome.Of(agents.ErrInstalled, "unit %s starts %s, which is not there on this node", u.name, file)
+			r := outcome.Of(agents.ErrInstalled, "unit %s starts %s, which does not exist on this node", u.name, file)
 			r.Absent = file
 			r.Lasting = strings.HasPrefix(file, "/usr/") || strings.HasPrefix(file, "/bin/") || strings.HasPrefix(file, "/sbin/") // others may lie on a disk that comes with a resource
 			return r
@@ -107,7 +107,7 @@ func (a *Agent) environment(ctx context.Context, u unit) agents.Result {
 	for _, f := range files {
 		file, _ := f[0].(string)
 		if found, _ := filepath.Glob(file); len(found) == 0 && f[1] == false && strings.HasPrefix(file, "/etc/") {
-			r := outcome.Of(agents.ErrInstalled, "unit %s reads %s, which is not there on this node", u.name, file)
+			r := outcome.Of(agents.ErrInstalled, "unit %s reads %s, which does not exist on this node", u.name, file)
 			r.Absent = file
 			return r
 		}
@@ -138,7 +138,7 @@ func (a *Agent) installed(ctx context.Context) []string {
 		return c.Store(&files)
 	})
 	if err != nil {
-		a.log.Debug("units not listed", "error", err)
+		a.log.Debug("cannot list the systemd units", "error", err)
 	}
 	names := make([]string, len(files))
 	for i, f := range files {

@@ -17,13 +17,13 @@ const detail = 20 * time.Millisecond
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	name, problems := unitOf(req.Agent, req.Params)
 	if problems != nil {
-		return fmt.Errorf("watch of %s: %s", req.Resource, agents.Sentence(problems))
+		return fmt.Errorf("watcher for %s: %s", req.Resource, agents.Sentence(problems))
 	}
 	w := &watch{agent: a, resource: req.Resource, emit: emit, log: a.log.With("resource", req.Resource, "unit", name)}
 	defer w.main.close()
 	for ctx.Err() == nil {
 		if err := w.follow(ctx, name); ctx.Err() == nil {
-			w.log.Warn("lost sight of the unit; looking again", "error", err)
+			w.log.Warn("cannot watch the unit; retrying", "error", err)
 			select {
 			case <-ctx.Done():
 			case <-time.After(absence):

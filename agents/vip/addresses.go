@@ -194,7 +194,7 @@ func (t *tables) Close() {
 func readAddresses(family int) (map[int][]address, error) {
 	addrs, err := undisturbed(func() ([]netlink.Addr, error) { return netlink.AddrList(nil, family) })
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the kernel's table of addresses: %w", err)
+		return nil, fmt.Errorf("cannot read the kernel's address table: %w", err)
 	}
 	out := map[int][]address{}
 	for _, a := range addrs {

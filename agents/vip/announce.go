@@ -90,7 +90,7 @@ func (a *Agent) repeat(ctx context.Context, cancel func(), cfg config) chan stru
 			return
 		}
 		if err := a.tryInside(func() error { return a.announceOnce(cfg) }); err != nil {
-			a.log.Debug("announcement failed", "address", cfg.ip, "error", err)
+			a.log.Debug("cannot announce the address to the network", "address", cfg.ip, "error", err)
 		}
 		if next := nextRepeat(at, cfg.announceEvery); next > 0 {
 			timer.Reset(next - at)

@@ -145,7 +145,7 @@ func (f *feed) run(sock *nl.NetlinkSocket, done <-chan struct{}) {
 				return
 			}
 			if !errors.Is(err, unix.ENOBUFS) {
-				f.log.Warn("reading the kernel's news failed", "error", err)
+				f.log.Warn("cannot read netlink events from the kernel", "error", err)
 				select {
 				case <-done:
 					return

@@ -54,7 +54,7 @@ func familyOf(ip netip.Addr) int {
 
 func (w *words) setFamily(family int) {
 	if w.family != 0 && w.family != family {
-		w.fail("it mixes IPv4 and IPv6")
+		w.fail("IPv4 and IPv6 cannot be mixed")
 	}
 	w.family = family
 }
@@ -107,7 +107,7 @@ func (w *words) table(key string) int {
 	}
 	n, err := strconv.ParseUint(text, 0, 31)
 	if err != nil || n == 0 || n == unix.RT_TABLE_LOCAL {
-		w.fail("%s %q must be main or a number other than 0 and 255; /etc/iproute2/rt_tables has the numbers of names", key, text)
+		w.fail("%s %q must be main or a number other than 0 and 255; /etc/iproute2/rt_tables maps table names to numbers", key, text)
 	}
 	return int(n)
 }
@@ -115,7 +115,7 @@ func (w *words) table(key string) int {
 func (w *words) device(key string) string {
 	name := w.next(key)
 	if !isInterfaceName(name) {
-		w.fail("%q cannot be the name of an interface", name)
+		w.fail("%q is not a valid interface name", name)
 	}
 	return name
 }

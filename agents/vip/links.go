@@ -25,7 +25,7 @@ const skipStats = 1 << 3
 func (r *linkReader) read() ([]iface, error) {
 	table, err := undisturbed(r.dump)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the kernel's table of interfaces: %w", err)
+		return nil, fmt.Errorf("cannot read the kernel's interface table: %w", err)
 	}
 	slices.SortFunc(table, func(a, b iface) int { return a.index - b.index })
 	return table, nil

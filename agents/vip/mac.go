@@ -108,7 +108,7 @@ func (a *Agent) addMacvlan(cfg config, lower iface) (iface, error) {
 		Mode:      netlink.MACVLAN_MODE_BRIDGE,
 	})
 	if err != nil && !errors.Is(err, unix.EEXIST) {
-		return iface{}, fmt.Errorf("parameter mac: cannot make a macvlan above %s, which must be Ethernet and no port of a bridge or bond: %w", lower.name, err)
+		return iface{}, fmt.Errorf("parameter mac: cannot create a macvlan on %s, which must be Ethernet and not a port of a bridge or bond: %w", lower.name, err)
 	}
 	link, err := netlink.LinkByName(name)
 	if err == nil && cfg.ip.Is4() {
@@ -124,7 +124,7 @@ func (a *Agent) addMacvlan(cfg config, lower iface) (iface, error) {
 		err = netlink.LinkSetUp(link)
 	}
 	if err != nil {
-		return iface{}, fmt.Errorf("parameter mac: cannot set up %s with %s above %s: %w", name, cfg.mac, lower.name, err)
+		return iface{}, fmt.Errorf("parameter mac: cannot set up %s with %s on top of %s: %w", name, cfg.mac, lower.name, err)
 	}
 	return ifaceOf(link), nil
 }

@@ -21,12 +21,12 @@ func (c config) validateMAC(s spot) agents.Result {
 	if c.mac == nil || s.iface.name == "" {
 		return outcome.OK()
 	}
-	const advice = "; take one that no machine has, such as 00:00:5e:00:01:33"
+	const advice = "; choose an unused MAC, such as 00:00:5e:00:01:33"
 	const taken = "parameter mac: %s is the MAC of this node's %s"
 	var r agents.Result
 	switch at := slices.IndexFunc(s.table, func(i iface) bool { return !i.virtual() && bytes.Equal(i.mac, c.mac) }); {
 	case !s.iface.speaks():
-		r = outcome.Of(agents.ErrInstalled, "parameter mac: %s is no Ethernet interface, and cannot have a virtual MAC", s.iface.name)
+		r = outcome.Of(agents.ErrInstalled, "parameter mac: %s is not an Ethernet interface, and cannot have a virtual MAC", s.iface.name)
 	case bytes.Equal(s.iface.mac, c.mac): // on any other node it would take this one's traffic
 		return outcome.Of(agents.ErrConfigured, taken+advice, c.mac, s.iface.name)
 	case at >= 0:
@@ -151,18 +151,18 @@ func (n *surroundings) take(r route) error {
 	}
 	switch {
 	case r.src.IsValid() && !n.has(r.src):
-		return fmt.Errorf("src %s is no address of this node", r.src)
+		return fmt.Errorf("src %s is not an address of this node", r.src)
 	case r.via.Is6() && !r.via.IsLinkLocalUnicast() && n.has(r.via):
 		return fmt.Errorf("the gateway %s is an address of this node", r.via)
 	case r.via.IsValid() && !n.reaches(r):
-		return fmt.Errorf("the gateway %s is in no network of %s; correct it, or add onlink", r.via, cmp.Or(r.dev, "this node"))
+		return fmt.Errorf("the gateway %s is not in any network of %s; correct it, or add onlink", r.via, cmp.Or(r.dev, "this node"))
 	case r.family == unix.AF_INET6 && slices.ContainsFunc(n.routes, r.collides):
-		return fmt.Errorf("this node has a route there with the metric %d; give it another metric", r.metric)
+		return fmt.Errorf("this node already has a route to that destination with the metric %d; use another metric", r.metric)
 	case r.kind == unix.RTN_UNICAST && !r.via.IsValid():
 		n.networks = append(n.networks, connected{cmp.Or(r.to, r.everywhere()), cmp.Or(r.dev, n.iface.name)})
 	default:
 		if i := slices.IndexFunc(n.paths, func(p path) bool { return n.diverts(r, p) }); i >= 0 {
-			return fmt.Errorf("it would divert the traffic to the node at %s; make it narrower", n.paths[i].to)
+			return fmt.Errorf("it would divert the traffic to the node at %s; make it more specific", n.paths[i].to)
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ const atOnce = 100 * time.Millisecond
 // start brings the address here.
 func (a *Agent) start(ctx context.Context, c *claim, cfg config) agents.Result {
 	if err := c.acquire(ctx); err != nil {
-		return outcome.Of(agents.ErrGeneric, "another operation on %s is still under way", cfg.ip)
+		return outcome.Of(agents.ErrGeneric, "another operation on %s is still in progress", cfg.ip)
 	}
 	defer c.release()
 	began := time.Now()
@@ -47,7 +47,7 @@ func (a *Agent) start(ctx context.Context, c *claim, cfg config) agents.Result {
 	}
 	c.hold(spot.place, cfg)
 	if err := c.announce(); err != nil {
-		a.log.Warn("the address is here, but could not be announced", "address", cfg.ip, "error", err)
+		a.log.Warn("the address is on this node, but could not be announced", "address", cfg.ip, "error", err)
 	}
 	return outcome.OK()
 }
@@ -64,7 +64,7 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 		}
 	}
 	if err := ctx.Err(); err != nil {
-		return outcome.Of(agents.ErrGeneric, "given up before the address was added")
+		return outcome.Of(agents.ErrGeneric, "cancelled before the address was added")
 	}
 	if cfg.ip.Is4() {
 		if err := keepSecondaries(p.iface.name); err != nil {
@@ -84,7 +84,7 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 	if r := a.removeAll(cfg); r.Code != agents.OK {
 		return r
 	}
-	return outcome.Of(agents.ErrGeneric, "given up; the address was taken away again")
+	return outcome.Of(agents.ErrGeneric, "the start was cancelled, and the address was removed again")
 }
 
 // put adds the address, with a virtual MAC on its macvlan.
@@ -120,7 +120,7 @@ func (a *Agent) complete(cfg config, p place, found bool) error {
 // stop takes the address away.
 func (a *Agent) stop(ctx context.Context, c *claim, cfg config) agents.Result {
 	if err := c.acquire(ctx); err != nil {
-		return outcome.Of(agents.ErrGeneric, "another operation on %s is still under way", cfg.ip)
+		return outcome.Of(agents.ErrGeneric, "another operation on %s is still in progress", cfg.ip)
 	}
 	defer c.release()
 	c.drop()
@@ -184,9 +184,9 @@ func (a *Agent) monitor(_ context.Context, c *claim, cfg config) agents.Result {
 	case err != nil:
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	case r.Code == agents.OK && len(with.lacking) > 0:
-		return outcome.Of(agents.ErrGeneric, "%s is here, but %s is missing or was changed", cfg.ip, with.lacking[0])
+		return outcome.Of(agents.ErrGeneric, "%s is on this node, but %s is missing or was changed", cfg.ip, with.lacking[0])
 	case r.Code == agents.NotRunning && len(with.present) > 0: // only a stop removes it
-		r.Code, r.Reason = agents.ErrGeneric, fmt.Sprintf("%s is not here, but %s is left", cfg.ip, with.present[0])
+		r.Code, r.Reason = agents.ErrGeneric, fmt.Sprintf("%s is not on this node, but %s still exists", cfg.ip, with.present[0])
 	}
 	return r
 }
@@ -206,7 +206,7 @@ func (cfg config) judge(table []iface) agents.Result {
 		for _, f := range here {
 			on = append(on, f.iface.name)
 		}
-		return outcome.Of(agents.ErrGeneric, "%s is here more than once: on %s", cfg.ip, strings.Join(on, " and "))
+		return outcome.Of(agents.ErrGeneric, "%s is on this node more than once: on %s", cfg.ip, strings.Join(on, " and "))
 	}
 	if f := here[0]; f.entry.flags&unix.IFA_F_DADFAILED != 0 {
 		return outcome.Of(agents.ErrGeneric, "%s on %s is a duplicate: the kernel found another machine with it", cfg.ip, f.iface.name)
@@ -235,7 +235,7 @@ func (cfg config) trackedTrouble(table []iface) string {
 
 func noLink(i iface) string {
 	if i.flags&unix.IFF_UP == 0 {
-		return fmt.Sprintf("interface %s is down; see ip link set %s up", i.name, i.name)
+		return fmt.Sprintf("interface %s is down; run ip link set %s up", i.name, i.name)
 	}
 	return fmt.Sprintf("interface %s has no carrier", i.name)
 }

@@ -28,7 +28,7 @@ func (c *config) parseOptions(values map[string]string) {
 	c.tracked = strings.FieldsFunc(values["track-interfaces"], func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 	for _, name := range c.tracked {
 		if !isInterfaceName(name) {
-			r.Wrong("track-interfaces", "%q cannot be the name of an interface", name)
+			r.Wrong("track-interfaces", "%q is not a valid interface name", name)
 		}
 	}
 	c.linkWait, c.awaitsNew = r.Duration("link-wait", linkWait), values["link-wait"] != ""
@@ -66,12 +66,12 @@ func (c *config) parseRouting(r *params.Reader, name string, parse func(string) 
 		entry, err := parse(text)
 		switch {
 		case len(c.routing) == maxRouting:
-			r.Wrong(name, "an address can have %d routes and rules, and %q is one more", maxRouting, text)
+			r.Wrong(name, "an address can have at most %d routes and rules; %q exceeds the limit", maxRouting, text)
 			return
 		case err != nil:
 			r.Wrong(name, "%q: %v", text, err)
 		case slices.ContainsFunc(c.routing, func(other routing) bool { return other.identity() == entry.identity() }):
-			r.Wrong(name, "%q is the second %s", text, entry.identity())
+			r.Wrong(name, "%q is a duplicate %s", text, entry.identity())
 		default:
 			c.routing = append(c.routing, entry)
 		}

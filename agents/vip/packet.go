@@ -102,7 +102,7 @@ type rival struct {
 
 func (r *rival) Error() string {
 	if r.probing {
-		return fmt.Sprintf("%s is being taken by another machine on %s at this moment, MAC %s", r.ip, r.iface, r.mac)
+		return fmt.Sprintf("%s is being claimed by another machine on %s at this moment, MAC %s", r.ip, r.iface, r.mac)
 	}
 	return fmt.Sprintf("%s is held by another machine on %s, MAC %s; not added", r.ip, r.iface, r.mac)
 }
@@ -133,7 +133,7 @@ func seek(ctx context.Context, i iface, ip netip.Addr, own map[string]bool, ques
 	question := probeFrame(i.mac, ip)
 	for asked := range questions {
 		if err := p.send(question); err != nil && asked == 0 {
-			return fmt.Errorf("cannot ask for duplicates of %s on %s: %w", ip, i.name, err)
+			return fmt.Errorf("cannot probe for duplicates of %s on %s: %w", ip, i.name, err)
 		}
 		if err := p.awaitRival(ctx, i, ip, own, time.Now().Add(probeTime/probes)); err != nil {
 			return err
@@ -197,7 +197,7 @@ type speaker struct {
 // announce tells the neighbours once that ip is here.
 func (s *speaker) announce(i iface, ip netip.Addr) error {
 	if i.mute() {
-		return fmt.Errorf("%s is no Ethernet; the neighbours find out by themselves", i.name)
+		return fmt.Errorf("%s is not an Ethernet interface, so the address cannot be announced on it", i.name)
 	}
 	if !i.speaks() {
 		return nil

@@ -55,9 +55,9 @@ func parse(values map[string]string) (config, []agents.Problem) {
 		name, _, _ := strings.Cut(c.iface, ":")
 		r.Wrong("interface", "%q is a label; write interface = %q and label = %q", c.iface, name, c.iface)
 	case c.iface != "" && !isInterfaceName(c.iface):
-		r.Wrong("interface", "%q cannot be the name of an interface", c.iface)
+		r.Wrong("interface", "%q is not a valid interface name", c.iface)
 	case c.iface == "" && c.ip.IsLinkLocalUnicast() && c.ip.Is6():
-		r.Wrong("interface", "it is needed for %s: each interface has a network fe80::/64", c.ip)
+		r.Wrong("interface", "an interface is required for %s, because every interface has the network fe80::/64", c.ip)
 	}
 	if len(c.label) > maxLabel {
 		r.Wrong("label", "%q is longer than %d characters", c.label, maxLabel)
@@ -66,7 +66,7 @@ func parse(values map[string]string) (config, []agents.Problem) {
 		r.Wrong("label", "%q cannot be given to %s: only IPv4 addresses have labels; leave it out", c.label, c.ip)
 	}
 	if c.namespace = values["namespace"]; strings.ContainsAny(c.namespace, "/\x00") || c.namespace == "." || c.namespace == ".." || len(c.namespace) > 255 {
-		r.Wrong("namespace", "%q is not a name as ip netns list shows them", c.namespace)
+		r.Wrong("namespace", "%q is not a valid network namespace name; see ip netns list", c.namespace)
 	}
 	c.parseOptions(values)
 	return c, r.Problems
@@ -81,7 +81,7 @@ func isInterfaceName(name string) bool {
 func (c *config) parseAddress(r *params.Reader) {
 	ip, prefix := r.Values["ip"], r.Values["prefix"]
 	if ip == "" {
-		r.Missing("ip", "give the address, such as 192.0.2.10")
+		r.Missing("ip", "specify the address, such as 192.0.2.10")
 		return
 	}
 	text, length, slash := strings.Cut(ip, "/")
@@ -146,8 +146,8 @@ func metadata() *agents.Metadata {
 	return &agents.Metadata{
 		Name:  "vip",
 		Short: "A virtual IP address",
-		Long: "Holds an IPv4 or IPv6 address on this node: looks for a duplicate, adds it, announces it to the " +
-			"neighbours, and puts it back at once when somebody else removes it, but not in maintenance.",
+		Long: "Holds an IPv4 or IPv6 address on this node: checks for a duplicate, adds it, announces it to the " +
+			"neighbours, and restores it immediately if it is removed, except in maintenance.",
 		Parameters: []agents.Parameter{
 			{
 				Name: "ip", Type: "string", Required: true, Unique: true, Short: "the address",
@@ -166,15 +166,15 @@ func metadata() *agents.Metadata {
 				Long: "Shown by ip and ifconfig, at most 15 characters; it should begin with the interface's name, as in eth0:web.",
 			},
 			{
-				Name: "check-duplicate", Type: "boolean", Default: "true", Short: "refuse a duplicate",
-				Long: "Asks the network (RFC 5227) whether another machine holds the address, for 0.15 s, before it is added.",
+				Name: "check-duplicate", Type: "boolean", Default: "true", Short: "refuse to start if the address is already in use",
+				Long: "Before adding the address, probes the network for 0.15 s (RFC 5227) to check whether another machine uses it.",
 			},
 			{
 				Name: "check-link", Type: "boolean", Default: "true", Short: "an interface without carrier is a failure",
-				Long: "Start and monitor fail when the interface is down or has no carrier. A start waits for it for a moment first, and the node may have the address again when the link is back.",
+				Long: "Start and monitor fail when the interface is down or has no carrier. A start waits briefly for the link, and the node can host the address again when the link is back.",
 			},
 			{
-				Name: "deprecated", Type: "boolean", Default: "false", Short: "the node's own IPv6 connections avoid this source",
+				Name: "deprecated", Type: "boolean", Default: "false", Short: "do not use this address as the source of the node's outgoing IPv6 connections",
 				Long: "Sets the preferred lifetime to 0 (RFC 6724, rule 3). Clients reach the address as before. The node needs another address in that network.",
 			},
 			{
@@ -186,24 +186,24 @@ func metadata() *agents.Metadata {
 				Long: "Names, separated by spaces or commas. Start and monitor fail while one of them is missing, down or without a carrier.",
 			},
 			{
-				Name: "announce-every", Type: "time", Short: "repeat the announcement for ever",
+				Name: "announce-every", Type: "time", Short: "interval for repeating the address announcement",
 				Long: "An address is announced five times within 2 s, and again after 5 s and 30 s. This adds a regular announcement, at most one a second. The default is 60s with mac, else 0 (none).",
 			},
 			{
 				Name: "mac", Type: "string", Short: "virtual MAC",
-				Long: "A MAC that moves with the address, such as 00:00:5e:00:01:33, on a macvlan above the interface. It needs the parameter interface.",
+				Long: "A MAC that moves with the address, such as 00:00:5e:00:01:33, on a macvlan on top of the interface. It needs the parameter interface.",
 			},
 			{
-				Name: "routes", Type: "string", Short: "routes that go with the address",
-				Long: "As for ip route add, separated by semicolons or line ends: a destination with via, dev, src, table, metric, mtu, scope, onlink, blackhole, unreachable or prohibit.",
+				Name: "routes", Type: "string", Short: "routes added and removed with the address",
+				Long: "As for ip route add, separated by semicolons or newlines: a destination with via, dev, src, table, metric, mtu, scope, onlink, blackhole, unreachable or prohibit.",
 			},
 			{
-				Name: "rules", Type: "string", Short: "routing rules that go with the address",
-				Long: "As for ip rule add, separated by semicolons or line ends: a table with from, to, iif, oif, fwmark, not or priority.",
+				Name: "rules", Type: "string", Short: "routing rules added and removed with the address",
+				Long: "As for ip rule add, separated by semicolons or newlines: a table with from, to, iif, oif, fwmark, not or priority.",
 			},
 			{
 				Name: "namespace", Type: "string", Short: "network namespace",
-				Long: "The namespace that has the interface, as ip netns list shows it. The agent does not make it.",
+				Long: "The namespace that has the interface, as ip netns list shows it. The agent does not create it.",
 			},
 		},
 		Actions: []agents.ActionDef{

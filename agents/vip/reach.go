@@ -121,7 +121,7 @@ func (a *Agent) cutsOff(c config, p place, table []iface) agents.Result {
 		if p.iface.loopback() {
 			code = agents.ErrConfigured
 		}
-		r := outcome.Of(code, "%s and can not reach the other nodes any more; %s", c.consequence(p, brought), c.instead(p, table))
+		r := outcome.Of(code, "%s and can no longer reach the other nodes; %s", c.consequence(p, brought), c.instead(p, table))
 		r.Lasting = true
 		r.Lacks = code == agents.ErrInstalled // an interface may have lost its own address, and get it again
 		return r
@@ -140,7 +140,7 @@ func (c config) swallows(p place, table []iface) agents.Result {
 				continue
 			}
 			if brought.Bits() < own.Bits() || brought == own && p.iface.loopback() {
-				r := outcome.Of(agents.ErrInstalled, "%s and can not reach the machines there any more; %s", c.consequence(p, brought), c.instead(p, table))
+				r := outcome.Of(agents.ErrInstalled, "%s and can no longer reach the machines there; %s", c.consequence(p, brought), c.instead(p, table))
 				r.Lasting = true
 				return r
 			}
@@ -152,13 +152,13 @@ func (c config) swallows(p place, table []iface) agents.Result {
 // consequence is what the kernel makes of the address's network.
 func (c config) consequence(p place, brought netip.Prefix) string {
 	if p.iface.loopback() {
-		return fmt.Sprintf("parameter interface: with %s/%d on %s the node takes all of %s for its own", c.ip, p.prefix, p.iface.name, brought)
+		return fmt.Sprintf("parameter interface: with %s/%d on %s the node treats all of %s as local addresses", c.ip, p.prefix, p.iface.name, brought)
 	}
 	name := "interface"
 	if own, _ := (config{ip: c.ip, iface: c.iface, prefix: -1}).locate([]iface{p.iface}); own.connected {
 		name = "prefix"
 	}
-	return fmt.Sprintf("parameter %s: with %s/%d on %s the node looks for all of %s there", name, c.ip, p.prefix, p.iface.name, brought)
+	return fmt.Sprintf("parameter %s: with %s/%d on %s the node routes all of %s to that interface", name, c.ip, p.prefix, p.iface.name, brought)
 }
 
 // instead is what to write.

@@ -49,14 +49,14 @@ func parseRoute(text string, ip netip.Addr) (route, error) {
 			r.to = w.network(word)
 			destinations++
 		default:
-			w.fail("%q is not known here; use via, dev, src, table, metric, mtu, scope and onlink", word)
+			w.fail("%q is not supported; use via, dev, src, table, metric, mtu, scope and onlink", word)
 		}
 	}
 	if destinations != 1 {
-		w.fail("it needs one destination, such as default or 192.0.2.0/24")
+		w.fail("a route needs exactly one destination, such as default or 192.0.2.0/24")
 	}
 	if r.kind != unix.RTN_UNICAST && (r.via.IsValid() || r.dev != "") {
-		w.fail("a route that discards packets has no via or dev")
+		w.fail("a route that discards packets cannot have via or dev")
 	}
 	if r.family = cmp.Or(w.family, familyOf(ip)); r.family == unix.AF_INET6 {
 		r.metric = cmp.Or(r.metric, defaultMetric6)
@@ -154,9 +154,9 @@ func (r route) add(cfg config, home iface) error {
 	}
 	switch {
 	case unreachable(err):
-		return fmt.Errorf("cannot add %s: its gateway is in no network of this node", r)
+		return fmt.Errorf("cannot add %s: its gateway is not in any network of this node", r)
 	case errors.Is(err, unix.EEXIST):
-		return fmt.Errorf("cannot add %s: this node has a route there with the same metric; give it another metric", r)
+		return fmt.Errorf("cannot add %s: this node already has a route to that destination with the same metric; use another metric", r)
 	case err != nil:
 		return fmt.Errorf("cannot add %s: %w", r, err)
 	}

@@ -68,7 +68,7 @@ func (a *Agent) addRouting(cfg config, home iface) error {
 			return err
 		}
 		if i := slices.IndexFunc(paths, path.changed); i >= 0 {
-			return errors.Join(fmt.Errorf("%s would divert the traffic to the node at %s; make it narrower", r, paths[i].to), r.remove())
+			return errors.Join(fmt.Errorf("%s would divert the traffic to the node at %s; make it more specific", r, paths[i].to), r.remove())
 		}
 	}
 	return nil

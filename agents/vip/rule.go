@@ -34,7 +34,7 @@ func parseRule(text string, ip netip.Addr) (rule, error) {
 		r.option(w, w.next(""))
 	}
 	if r.table == 0 {
-		w.fail("it needs a table, as in: from 192.0.2.10 table 100")
+		w.fail("a rule needs a table, as in: from 192.0.2.10 table 100")
 	}
 	r.family = cmp.Or(w.family, familyOf(ip))
 	return r, w.err
@@ -62,7 +62,7 @@ func (r *rule) option(w *words, word string) {
 	case "priority", "preference", "pref":
 		r.priority = int(w.number(word, w.next(word), 31))
 	default:
-		w.fail("%q is not known here; a rule has a table and may have from, to, iif, oif, fwmark, not and priority", word)
+		w.fail("%q is not supported; a rule has a table and may have from, to, iif, oif, fwmark, not and priority", word)
 	}
 }
 

@@ -28,7 +28,7 @@ func (c config) takenBy(other string) string {
 func (c config) spot(table []iface) spot {
 	s := spot{table: table}
 	if other := c.elsewhere(table); other != "" {
-		s.trouble = c.takenBy(other) + "; take another address if it is the machine's own, and remove it there if it was only left behind"
+		s.trouble = c.takenBy(other) + "; use another address if it is the machine's own, or remove it there if it is a leftover"
 		return s
 	}
 	s.place, s.missing = c.locate(table)
@@ -39,7 +39,7 @@ func (c config) spot(table []iface) spot {
 	switch {
 	case s.missing != nil:
 	case isBroadcast(c.ip, s.prefix):
-		s.missing = fmt.Errorf("parameter ip: %s is the broadcast address of the network of %s; take another", c.ip, s.iface.name)
+		s.missing = fmt.Errorf("parameter ip: %s is the broadcast address of the network of %s; use another address", c.ip, s.iface.name)
 	case c.checkLink && !s.iface.up():
 		s.trouble, s.passing = noLink(s.iface), true
 	default:

@@ -154,7 +154,7 @@ func explainAdd(err error, p place, ip netip.Addr) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, unix.EPERM):
-		return fmt.Errorf("not allowed to add %s to %s: it needs CAP_NET_ADMIN", ip, name)
+		return fmt.Errorf("not allowed to add %s to %s: the daemon needs CAP_NET_ADMIN", ip, name)
 	case errors.Is(err, unix.EACCES) && ip.Is6():
 		return fmt.Errorf("cannot add %s to %s: IPv6 is disabled there; see sysctl net.ipv6.conf.%s.disable_ipv6", ip, name, name)
 	}

@@ -35,7 +35,7 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 		}
 	}
 	if other := cfg.belongs(table); other != "" {
-		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave it out, or write prefix = %d", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
+		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, so the address would be unreachable on %s; omit it, or set prefix = %d", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
 		r.Lasting = true
 		return r
 	}
@@ -47,7 +47,7 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 	}
 	doubts := cfg.doubts(s)
 	if s.held && !c.placed.Load() { // nobody has asked for it as a resource yet
-		doubts = append(doubts, fmt.Sprintf("parameter ip: %s is on %s already; if it is this machine's own, a stop of the resource cuts the machine off", cfg.ip, s.iface.name))
+		doubts = append(doubts, fmt.Sprintf("parameter ip: %s is on %s already; if it is this machine's own address, stopping the resource disconnects the machine", cfg.ip, s.iface.name))
 	}
 	r := outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
 	if other := cfg.elsewhere(table); other != "" {
@@ -80,13 +80,13 @@ func (c config) doubts(s spot) []string {
 		doubt("parameter label: %q does not begin with the interface's name; ifconfig and others expect a label such as %q", c.label, name+":1")
 	}
 	if home := c.otherHome(s.table); home != "" {
-		doubt("parameter interface: the network of %s is on %s, where nobody hears that the address has moved", c.ip, home)
+		doubt("parameter interface: the network of %s is on %s, which will not receive announcements when the address moves", c.ip, home)
 	}
 	if s.isNetwork(c.ip) {
-		doubt("parameter ip: %s is the address of the network itself, which older machines do not talk to", c.ip)
+		doubt("parameter ip: %s is the address of the network itself, which older machines cannot connect to", c.ip)
 	}
 	if s.iface.mute() {
-		doubt("the neighbours on %s can not be told that the address has moved: it is no Ethernet; they find out by themselves, within a minute or so", name)
+		doubt("%s is not an Ethernet interface, so a move of the address cannot be announced; neighbours may take about a minute to notice it", name)
 	}
 	return doubts
 }

@@ -49,7 +49,7 @@ type removal struct {
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	cfg, problems := parse(req.Params)
 	if problems != nil {
-		return fmt.Errorf("watch of %s: %s", req.Resource, agents.Sentence(problems))
+		return fmt.Errorf("watcher for %s: %s", req.Resource, agents.Sentence(problems))
 	}
 	if cfg.namespace == "" {
 		return a.watch(ctx, req, cfg, emit)
@@ -98,7 +98,7 @@ func (a *Agent) watch(ctx context.Context, req agents.Request, cfg config, emit 
 		news, err = feed.listen(cfg.ip)
 		return err
 	}); err != nil {
-		return fmt.Errorf("watch of %s: cannot listen to the kernel: %w", req.Resource, err)
+		return fmt.Errorf("watcher for %s: cannot listen to the kernel: %w", req.Resource, err)
 	}
 	defer feed.leave(news)
 	w := &watch{agent: a, claim: a.claim(cfg.ip), cfg: cfg, news: news, resource: req.Resource, alone: req.LeftAlone}
@@ -167,7 +167,7 @@ func (w *watch) look(ctx context.Context) {
 	w.link(here[0].iface)
 	if trouble := w.cfg.trackedTrouble(table); trouble != w.tracked {
 		w.tracked = trouble
-		w.tell("%s", cmp.Or(trouble, "the tracked interfaces are back"))
+		w.tell("%s", cmp.Or(trouble, "the tracked interfaces are up again"))
 	}
 	if c.wanted && here[0].iface.up() {
 		if err := w.yieldPrimary(here[0]); err != nil {
@@ -194,19 +194,19 @@ func (w *watch) restore(now time.Time) {
 		err = w.agent.complete(w.cfg, c.place, true)
 	}
 	if err != nil && !w.incomplete {
-		w.tell("%s was removed or changed, and is not put back: %v", with.lacking[0], err)
+		w.tell("%s was removed or changed, and was not restored: %v", with.lacking[0], err)
 	}
 	if w.incomplete = err != nil; w.incomplete {
 		return
 	}
-	w.tell("%s was removed or changed; put back", with.lacking[0])
+	w.tell("%s was removed or changed; restored", with.lacking[0])
 	w.told[len(w.told)-1].Mended = true
 	w.announce()
 }
 
 func (w *watch) announce() {
 	if err := w.claim.announce(); err != nil {
-		w.agent.log.Warn("the address is here, but could not be announced", "address", w.cfg.ip, "error", err)
+		w.agent.log.Warn("the address is on this node, but could not be announced", "address", w.cfg.ip, "error", err)
 	}
 }
 
@@ -239,14 +239,14 @@ func (w *watch) missing(table []iface, r removal) {
 	// announced from here, it would be on two.
 	if w.alone != nil && w.alone() {
 		if c.wanted {
-			w.agent.log.Info("the address was removed, and stays away: the cluster leaves it alone now", "address", w.cfg.ip, "by", r.who)
+			w.agent.log.Info("the address was removed and will not be restored, because the resource is unmanaged or in maintenance", "address", w.cfg.ip, "by", r.who)
 		}
 		c.forget()
 		return
 	}
 	if !c.wanted {
 		if !w.absent {
-			w.tell("%s is not here", w.cfg.ip)
+			w.tell("%s is not on this node", w.cfg.ip)
 		}
 		w.absent = true
 		return
@@ -264,17 +264,17 @@ func (w *watch) missing(table []iface, r removal) {
 		}
 	} else if !c.mayRepair(r.at) {
 		if !w.absent {
-			r.outcome = fmt.Sprintf("not put back any more after %d times in a minute", maxRepairs)
+			r.outcome = fmt.Sprintf("not restored, because it was removed %d times in a minute", maxRepairs)
 			w.removal = &r
 		}
 		w.absent = true
 		return
 	}
 	if err := w.repair(table); err != nil {
-		r.outcome = fmt.Sprintf("could not be put back: %v", err)
+		r.outcome = fmt.Sprintf("could not be restored: %v", err)
 	} else {
 		r.mended = true
-		r.outcome = fmt.Sprintf("put back after %s", time.Since(r.at).Round(10*time.Microsecond))
+		r.outcome = fmt.Sprintf("restored after %s", time.Since(r.at).Round(10*time.Microsecond))
 	}
 	w.removal = &r
 }
@@ -290,7 +290,7 @@ func (w *watch) account(ctx context.Context) {
 		r.who = w.news.awaitBlame(ctx)
 	}
 	if r.who == "" {
-		r.who = "somebody else"
+		r.who = "another program"
 	}
 	w.tell("%s was removed from %s by %s; %s", w.cfg.ip, r.from, r.who, r.outcome)
 	w.told[len(w.told)-1].Mended = r.mended

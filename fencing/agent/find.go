@@ -51,7 +51,7 @@ func executable(path string) error {
 	case err != nil:
 		return fmt.Errorf("fence agent %s: not installed on this node: %w", path, err)
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("fence agent %s: not a program", path)
+		return fmt.Errorf("fence agent %s: not an executable file", path)
 	case info.Mode().Perm()&0o111 == 0:
 		return fmt.Errorf("fence agent %s: not executable; run: chmod +x %s", path, path)
 	}

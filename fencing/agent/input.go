@@ -16,17 +16,17 @@ func input(req Request) (string, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "action=%s\n", req.Action)
 	if strings.ContainsAny(string(req.Action), "=\n\r\x00") {
-		return "", fmt.Errorf("the action %q cannot be passed on", req.Action)
+		return "", fmt.Errorf("the action %q cannot be passed to the agent", req.Action)
 	}
 	for _, name := range slices.Sorted(maps.Keys(req.Params)) {
 		value := req.Params[name]
 		switch {
 		case fencing.SaysAction(name):
-			return "", fmt.Errorf("the parameter %s is not configured: the cluster sets it", name)
+			return "", fmt.Errorf("the parameter %s must not be configured: the cluster sets it", name)
 		case name == "" || strings.ContainsAny(name, " \t=\n\r\x00#"):
-			return "", fmt.Errorf("the parameter name %q cannot be passed on", name)
+			return "", fmt.Errorf("the parameter name %q cannot be passed to the agent", name)
 		case strings.ContainsAny(value, "\n\r\x00"):
-			return "", fmt.Errorf("the value of %s has a line break, which cannot be passed on", name)
+			return "", fmt.Errorf("the value of %s has a line break, which cannot be passed to the agent", name)
 		}
 		fmt.Fprintf(&b, "%s=%s\n", name, value)
 	}

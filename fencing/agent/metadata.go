@@ -136,7 +136,7 @@ func ParseMetadata(data []byte) (Metadata, error) {
 		m.Actions = append(m.Actions, info)
 	}
 	if len(m.Actions) == 0 {
-		return Metadata{}, errors.New("it lists no actions")
+		return Metadata{}, errors.New("the metadata lists no actions")
 	}
 	return m, nil
 }

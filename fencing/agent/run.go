@@ -105,7 +105,7 @@ func (r Runner) run(ctx context.Context, req Request) Result {
 		return failed("fence agent %s: %v", req.Agent, err)
 	}
 	if req.Timeout <= 0 {
-		return failed("fence agent %s %s: no time is given for it", req.Agent, req.Action)
+		return failed("fence agent %s %s: the timeout is not positive", req.Agent, req.Action)
 	}
 	if !req.setsAgentTimeouts() { // agents then leave the time limit to their caller
 		r.Env = append(slices.Clip(r.Env), "PCMK_service=pacemaker-fenced")
@@ -137,9 +137,9 @@ func (r Runner) judge(req Request, p *process, end ending) Result {
 	case end == expired:
 		res.Outcome, res.Reason = fencing.TimedOut, fmt.Sprintf("%s: no answer within %v%s", prefix, req.Timeout, said)
 	case end == cancelled:
-		res.Outcome, res.Reason = fencing.Stopped, prefix+": stopped before its answer"
+		res.Outcome, res.Reason = fencing.Stopped, prefix+": cancelled before it answered"
 	case signal != 0:
-		res.Reason = fmt.Sprintf("%s: ended by signal %d (%v)%s", prefix, signal, signal, said)
+		res.Reason = fmt.Sprintf("%s: killed by signal %d (%v)%s", prefix, signal, signal, said)
 	case req.Action == fencing.Status && res.Code == 0:
 		res.Outcome = fencing.IsOn
 	case req.Action == fencing.Status && res.Code == 2:

@@ -112,7 +112,7 @@ func ask(ctx context.Context, d Device, req agent.Request) agent.Result {
 	switch {
 	case res.Err() == nil: // a reason for a success is how it is known
 	case ctx.Err() != nil:
-		res.Outcome, res.Reason = fencing.Stopped, prefix+"stopped before its answer"
+		res.Outcome, res.Reason = fencing.Stopped, prefix+"cancelled before it answered"
 	case limited.Err() != nil:
 		res.Outcome, res.Reason = fencing.TimedOut, fmt.Sprintf("%sno answer within %v%s", prefix, req.Timeout, said)
 	default:
@@ -130,9 +130,9 @@ func acceptable(m agent.Metadata, req agent.Request) error {
 	}
 	switch {
 	case !slices.ContainsFunc(m.Actions, func(i agent.ActionInfo) bool { return i.Name == req.Action }):
-		return errors.New("it has no such action")
+		return errors.New("the device does not support this action")
 	case req.Timeout <= 0:
-		return errors.New("no time is given for it")
+		return errors.New("the timeout is not positive")
 	case len(errs) > 0:
 		return errors.New(strings.Join(errs, "; "))
 	}
@@ -144,7 +144,7 @@ func acceptable(m agent.Metadata, req agent.Request) error {
 func guarded(ctx context.Context, d Device, req agent.Request) (res agent.Result) {
 	defer func() {
 		if p := recover(); p != nil {
-			res = agent.Result{Outcome: fencing.Failure, Reason: fmt.Sprintf("a mistake in the device's program (%v): please report it", p)}
+			res = agent.Result{Outcome: fencing.Failure, Reason: fmt.Sprintf("internal error in the fence agent (%v): please report it", p)}
 		}
 	}()
 	return d.Run(ctx, req)

@@ -14,8 +14,8 @@ type manual struct{}
 // Metadata describes the device.
 func (manual) Metadata() agent.Metadata {
 	return agent.Metadata{
-		Name: fencing.ManualAgent, ShortDesc: "A person confirms that the node is off",
-		LongDesc: "Its step waits until somebody has switched the node off and says so: crm fence confirm NODE.\n" +
+		Name: fencing.ManualAgent, ShortDesc: "An operator confirms that the node is off",
+		LongDesc: "Fencing waits until an operator has switched the node off and confirms it: crm fence confirm NODE.\n" +
 			"Use it as the last level of a topology, or where there is no device at all.",
 		Actions: []agent.ActionInfo{{Name: fencing.Monitor}},
 	}

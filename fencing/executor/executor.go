@@ -50,8 +50,8 @@ type Hooks struct {
 
 // The errors that a caller tells apart.
 var (
-	ErrUnderWay   = errors.New("the operation is under way already")
-	ErrNoSuchOp   = errors.New("no such fencing operation is under way on this node")
+	ErrUnderWay   = errors.New("the operation is already in progress")
+	ErrNoSuchOp   = errors.New("no such fencing operation is in progress on this node")
 	ErrUnrecorded = errors.New("the target is fenced, but the receipt is not recorded")
 )
 

@@ -233,7 +233,7 @@ func (r *run) outcome() (fencing.Receipt, error) {
 	case !ok && r.failed != nil:
 		return fencing.Receipt{}, *r.failed
 	case !ok:
-		return fencing.Receipt{}, fmt.Errorf("fence %s: ended without an answer", r.spec.Target)
+		return fencing.Receipt{}, fmt.Errorf("fence %s: the operation finished without a result", r.spec.Target)
 	case r.spec.Action != fencing.On && !r.written:
 		return receipt, fmt.Errorf("fence %s: %w", r.spec.Target, ErrUnrecorded)
 	}

@@ -113,7 +113,7 @@ func (m *Faulty) begin(ctx context.Context, host string, switches bool) (Fault, 
 		return fault, err
 	}
 	if fault.Refuse {
-		return fault, fmt.Errorf("the device refuses to touch %s", host)
+		return fault, fmt.Errorf("the device refuses to act on %s", host)
 	}
 	return fault, nil
 }

@@ -95,9 +95,9 @@ func answer(ctx context.Context, p Power, req request) (rep reply, err error) {
 		setFault := faultSetter(p)
 		switch {
 		case setFault == nil:
-			err = errors.New("this device has no moods")
+			err = errors.New("this device does not support simulated faults (moods)")
 		case req.Fault == nil:
-			err = errors.New("mood needs a mood")
+			err = errors.New("the mood request needs the name of a simulated fault")
 		default:
 			setFault(req.Host, *req.Fault)
 		}
@@ -138,11 +138,11 @@ func (c Client) ask(ctx context.Context, req request) (reply, error) {
 		return reply{}, fmt.Errorf("%s %s: no answer: %w", req.Op, req.Host, ctx.Err())
 	}
 	if err != nil {
-		return reply{}, fmt.Errorf("%s %s: the daemon at %s went away: %w", req.Op, req.Host, c.Socket, err)
+		return reply{}, fmt.Errorf("%s %s: the daemon at %s closed the connection: %w", req.Op, req.Host, c.Socket, err)
 	}
 	var rep reply
 	if err := json.Unmarshal(line, &rep); err != nil {
-		return reply{}, fmt.Errorf("%s %s: the daemon at %s speaks something else: %w", req.Op, req.Host, c.Socket, err)
+		return reply{}, fmt.Errorf("%s %s: the daemon at %s sent an invalid response: %w", req.Op, req.Host, c.Socket, err)
 	}
 	if !rep.OK {
 		return rep, fmt.Errorf("%s %s: %s", req.Op, req.Host, rep.Error)

@@ -75,7 +75,7 @@ func (d *device) Preempt(mine, theirs uint64) error {
 	if d.gentle {
 		ioctl, action = iocPreempt, outPreempt
 	}
-	return d.order("take a key away from", ioctl, unsafe.Pointer(&p), action, mine, theirs)
+	return d.order("remove a key from", ioctl, unsafe.Pointer(&p), action, mine, theirs)
 }
 
 // attentions is how often an order is given again because the disk first had to tell
@@ -121,7 +121,7 @@ func (d *device) ioctl(request uintptr, arg unsafe.Pointer) (uintptr, unix.Errno
 
 // errAttention asks for the same command again. A reservation ioctl does not tell an
 // event from a refusal.
-var errAttention = errors.New("the disk refused it; the kernel's log says why")
+var errAttention = errors.New("the disk rejected the command; see the kernel log")
 
 // kernelStatus reads the status that a reservation ioctl returns. Before Linux 6.4 it
 // is the driver's own: SCSI's in the lowest byte, or NVMe's.
@@ -135,7 +135,7 @@ func kernelStatus(status uintptr) error {
 	case status&0xff == statusCheck:
 		return errAttention
 	}
-	return fmt.Errorf("the disk refused it (status %#x)", status)
+	return fmt.Errorf("the disk rejected the command (status %#x)", status)
 }
 
 // Keys asks the disk, by SCSI or by NVMe.

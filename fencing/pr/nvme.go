@@ -39,7 +39,7 @@ type nvmeReport struct {
 func (d *device) nvmeReport() (nvmeReport, error) {
 	id, errno := d.ioctl(iocNVMeID, nil)
 	if errno != 0 {
-		return nvmeReport{}, errors.New("it is neither a SCSI nor an NVMe disk, so it supports no reservations")
+		return nvmeReport{}, errors.New("the device is neither a SCSI nor an NVMe disk, so it does not support reservations")
 	}
 	data := make([]byte, 32<<10)
 	for _, long := range []uint32{1, 0} {
@@ -54,10 +54,10 @@ func (d *device) nvmeReport() (nvmeReport, error) {
 		case status == 0:
 			return parseReport(data, long == 1)
 		case status&0x7ff != statusInconsistentID:
-			return nvmeReport{}, fmt.Errorf("the disk refused it (status %#x): it may know no reservations", status)
+			return nvmeReport{}, fmt.Errorf("the disk rejected the command (status %#x): it may not support reservations", status)
 		}
 	}
-	return nvmeReport{}, errors.New("the disk can not say who is registered")
+	return nvmeReport{}, errors.New("the disk cannot report its registered keys")
 }
 
 // parseReport reads the report. Host identifiers are long or short, and with them
@@ -68,14 +68,14 @@ func parseReport(data []byte, long bool) (nvmeReport, error) {
 		size, key = 64, 8
 	}
 	if len(data) < size {
-		return nvmeReport{}, errors.New("the disk's answer is cut short")
+		return nvmeReport{}, errors.New("the disk's answer is truncated")
 	}
 	var r nvmeReport
 	r.reservation.Type = nvmeType(data[4])
 	count := int(binary.LittleEndian.Uint16(data[5:]))
 	list := data[size:]
 	if count > len(list)/size {
-		return nvmeReport{}, fmt.Errorf("the disk's answer is cut short: %d registrants of %d", len(list)/size, count)
+		return nvmeReport{}, fmt.Errorf("the disk's answer is truncated: %d registrants of %d", len(list)/size, count)
 	}
 	for ; count > 0; count, list = count-1, list[size:] {
 		k := binary.LittleEndian.Uint64(list[key:])

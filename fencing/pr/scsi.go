@@ -92,9 +92,9 @@ func senseError(sense []byte) error {
 	case key == senseAttention:
 		return errAttention
 	case key == 5:
-		return fmt.Errorf("the disk knows no such reservation command (sense 5/%02x/%02x): it can not be fenced by reservations", code, qualifier)
+		return fmt.Errorf("the disk does not support this reservation command (sense 5/%02x/%02x): it cannot be used for reservation fencing", code, qualifier)
 	}
-	return fmt.Errorf("the disk refused it (sense %x/%02x/%02x)", key, code, qualifier)
+	return fmt.Errorf("the disk rejected the command (sense %x/%02x/%02x)", key, code, qualifier)
 }
 
 func (d *device) scsiOut(action uint8, key, actionKey uint64) error {
@@ -132,11 +132,11 @@ func (d *device) scsiReservation() (Reservation, error) {
 // body cuts off the generation and the length of an answer.
 func body(data []byte) ([]byte, error) {
 	if len(data) < 8 {
-		return nil, errors.New("the disk's answer is cut short")
+		return nil, errors.New("the disk's answer is truncated")
 	}
 	size := binary.BigEndian.Uint32(data[4:])
 	if uint64(size) > uint64(len(data)-8) {
-		return nil, fmt.Errorf("the disk's answer is cut short: %d bytes of %d", len(data)-8, size)
+		return nil, fmt.Errorf("the disk's answer is truncated: %d bytes of %d", len(data)-8, size)
 	}
 	return data[8 : 8+size], nil
 }
@@ -156,7 +156,7 @@ func parseReservation(data []byte) (Reservation, error) {
 	case err != nil || len(r) == 0:
 		return Reservation{}, err
 	case len(r) < 16:
-		return Reservation{}, errors.New("the disk's answer is cut short")
+		return Reservation{}, errors.New("the disk's answer is truncated")
 	}
 	return Reservation{Key: binary.BigEndian.Uint64(r), Type: Type(r[13] & 0xf)}, nil
 }

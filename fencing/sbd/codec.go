@@ -42,9 +42,9 @@ func DefaultHeader() Header {
 func (h Header) Validate() error {
 	switch {
 	case h.Slots < 1 || h.Slots > 255:
-		return fmt.Errorf("%d slots: there are 1 to 255", h.Slots)
+		return fmt.Errorf("%d slots: the number must be from 1 to 255", h.Slots)
 	case h.SectorSize < 512 || h.SectorSize > 64<<10 || h.SectorSize&(h.SectorSize-1) != 0:
-		return fmt.Errorf("sectors of %d bytes: no disk has them", h.SectorSize)
+		return fmt.Errorf("invalid sector size of %d bytes", h.SectorSize)
 	}
 	for _, t := range []struct {
 		name string
@@ -93,10 +93,10 @@ const headerSize = len(magic) + 4 + 5*4 + 1 + 16
 // DecodeHeader reads the first sector, or as much as is there.
 func DecodeHeader(b []byte) (Header, error) {
 	if len(b) < headerSize || !bytes.HasPrefix(b, []byte(magic)) {
-		return Header{}, fmt.Errorf("there are no slots on it: it was never initialized, or something else was written over them")
+		return Header{}, fmt.Errorf("the disk has no SBD slots: it was never initialized, or it was overwritten")
 	}
 	if b[8] != version {
-		return Header{}, fmt.Errorf("its header has version %d, and only %d is known", b[8], version)
+		return Header{}, fmt.Errorf("the SBD header has version %d, but only %d is supported", b[8], version)
 	}
 	number := func(i int) time.Duration { return time.Duration(binary.BigEndian.Uint32(b[12+4*i:])) }
 	h := Header{
@@ -107,7 +107,7 @@ func DecodeHeader(b []byte) (Header, error) {
 		copy(h.UUID[:], b[33:])
 	}
 	if err := h.Validate(); err != nil {
-		return Header{}, fmt.Errorf("its header is damaged: %w", err)
+		return Header{}, fmt.Errorf("the SBD header is damaged: %w", err)
 	}
 	return h, nil
 }
@@ -126,11 +126,11 @@ func (h Header) EncodeSlot(node string) []byte {
 func DecodeSlot(b []byte) (string, error) {
 	switch {
 	case len(b) < 1+nameSize:
-		return "", fmt.Errorf("the sector is cut short")
+		return "", fmt.Errorf("the sector is truncated")
 	case b[0] == 0:
 		return "", nil
 	case b[0] != 1:
-		return "", fmt.Errorf("the sector is garbage (it begins with %#x)", b[0])
+		return "", fmt.Errorf("the sector is corrupt (it begins with %#x)", b[0])
 	}
 	name, err := decodeName(b[1 : 1+nameSize])
 	if err == nil && name == "" {
@@ -142,7 +142,7 @@ func DecodeSlot(b []byte) (string, error) {
 func decodeName(b []byte) (string, error) {
 	end := bytes.IndexByte(b, 0)
 	if end < 0 || CheckName(string(b[:end])) != nil {
-		return "", fmt.Errorf("the sector is garbage (%q is no node's name)", b[:min(len(b), 16)])
+		return "", fmt.Errorf("the sector is corrupt (%q is not a valid node name)", b[:min(len(b), 16)])
 	}
 	return string(b[:end]), nil
 }
@@ -150,10 +150,10 @@ func decodeName(b []byte) (string, error) {
 // CheckName says why a slot can not have a node's name. "" is no error.
 func CheckName(name string) error {
 	if len(name) >= nameSize {
-		return fmt.Errorf("the name %q is longer than the %d bytes that a slot has for it", name, nameSize-1)
+		return fmt.Errorf("the name %q is longer than the %d bytes that fit into a slot", name, nameSize-1)
 	}
 	if strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return fmt.Errorf("%q can not be the name of a node", name)
+		return fmt.Errorf("%q is not a valid node name", name)
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func ParseKind(text string) (Kind, error) {
 	if i := slices.Index(kinds, text); i >= 0 {
 		return Kind(i), nil
 	}
-	return 0, fmt.Errorf("%q is no message: it is one of %s", text, strings.Join(kinds, ", "))
+	return 0, fmt.Errorf("%q is not an SBD message: use one of %s", text, strings.Join(kinds, ", "))
 }
 
 // String is the name.
@@ -212,10 +212,10 @@ func (h Header) EncodeMessage(m Message) []byte {
 // DecodeMessage reads the message's sector.
 func DecodeMessage(b []byte) (Message, error) {
 	if len(b) < 1+nameSize {
-		return Message{}, fmt.Errorf("the sector is cut short")
+		return Message{}, fmt.Errorf("the sector is truncated")
 	}
 	if int(b[0]) >= len(kinds) {
-		return Message{}, fmt.Errorf("the sector is garbage (there is no message %d)", b[0])
+		return Message{}, fmt.Errorf("the sector is corrupt (unknown message type %d)", b[0])
 	}
 	from, err := decodeName(b[1 : 1+nameSize])
 	return Message{Kind: Kind(b[0]), From: from, Boot: beatIn(b).Boot}, err

@@ -216,11 +216,11 @@ func (d *Disk) Send(node string, m Message) error {
 			return err
 		}
 		if got, err := DecodeMessage(b); err != nil || got != m {
-			return fmt.Errorf("%s: the slot of %s was written, and holds something else now", d.path, node)
+			return fmt.Errorf("%s: the slot of %s reads back differently from what was written", d.path, node)
 		}
 		return nil
 	}
-	return fmt.Errorf("%s: node %s has no slot on it", d.path, node)
+	return fmt.Errorf("%s: node %s has no slot on this disk", d.path, node)
 }
 
 // Initialize writes a header and empty slots over whatever is there.
@@ -228,7 +228,7 @@ func (d *Disk) Initialize(h Header) error {
 	if info, err := d.file.Stat(); err == nil && info.Mode()&os.ModeDevice != 0 {
 		size, err := unix.IoctlGetInt(int(d.file.Fd()), unix.BLKSSZGET)
 		if err != nil {
-			return fmt.Errorf("%s: its sector size: %w", d.path, err)
+			return fmt.Errorf("%s: cannot read the sector size: %w", d.path, err)
 		}
 		h.SectorSize = size
 	}

@@ -59,7 +59,7 @@ func (s *OwnSlot) Look(ctx context.Context) (Sight, error) {
 	}
 	if owner, err := DecodeSlot(b[:size]); err != nil || !strings.EqualFold(owner, s.node) {
 		s.taken = false
-		return Sight{}, fmt.Errorf("%s: the slot of %s was overwritten; it takes another", s.disk.path, s.node)
+		return Sight{}, fmt.Errorf("%s: the slot of %s was overwritten; allocating another slot", s.disk.path, s.node)
 	}
 	m, err := DecodeMessage(b[size:])
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *OwnSlot) Look(ctx context.Context) (Sight, error) {
 // Say writes this boot's state and watchdog timeout into the slot.
 func (s *OwnSlot) Say(state State, watchdog time.Duration) error {
 	if !s.taken {
-		return fmt.Errorf("%s: node %s has no slot on it now", s.disk.path, s.node)
+		return fmt.Errorf("%s: node %s no longer has a slot on this disk", s.disk.path, s.node)
 	}
 	s.count++
 	beat := Beat{State: state, Watchdog: watchdog, Boot: s.boot, Count: s.count}
@@ -134,7 +134,7 @@ func free(h Header, slots []Slot) (int, error) {
 			return i, nil
 		}
 	}
-	return 0, errors.New("all slots are taken: write new ones with crm sbd create, while no node watches it")
+	return 0, errors.New("all slots are in use: recreate them with crm sbd create while no node is watching the disk")
 }
 
 // claim writes the node's name into a free slot and waits for competing nodes to write
@@ -157,5 +157,5 @@ func (s *OwnSlot) claim(ctx context.Context) error {
 			return s.clear(slot)
 		}
 	}
-	return fmt.Errorf("%s: another node was faster to take slot %d", s.disk.path, s.index)
+	return fmt.Errorf("%s: another node claimed slot %d first", s.disk.path, s.index)
 }

@@ -14,7 +14,7 @@ type Set []*Disk
 // is usable beside it when a majority is there ([Set.Send] sees to that).
 func Open(paths []string, limit time.Duration) (Set, error) {
 	if len(paths) < 1 || len(paths) > 3 {
-		return nil, fmt.Errorf("%d disks: slots are kept on one to three", len(paths))
+		return nil, fmt.Errorf("%d disks: SBD requires one to three", len(paths))
 	}
 	var errs []error
 	var set Set
@@ -65,7 +65,7 @@ func (s Set) Send(node string, m Message) error {
 		}
 	}
 	if written <= len(s)/2 {
-		return fmt.Errorf("%s for %s is on %d of %d disks, and no majority has it: %w", m.Kind, node, written, len(s), errors.Join(errs...))
+		return fmt.Errorf("%s for %s is on %d of %d disks, which is not a majority: %w", m.Kind, node, written, len(s), errors.Join(errs...))
 	}
 	return nil
 }

@@ -71,9 +71,11 @@ func (End) effect()     {}
 func (Release) effect() {}
 func (Report) effect()  {}
 
-func (Feed) String() string     { return "feed" }
-func (Ask) String() string      { return "ask the cluster" }
-func (e End) String() string    { return fmt.Sprintf("%s, as %s wants", e.Message.Kind, e.Message.From) }
+func (Feed) String() string { return "feed" }
+func (Ask) String() string  { return "ask the cluster" }
+func (e End) String() string {
+	return fmt.Sprintf("%s, as requested by %s", e.Message.Kind, e.Message.From)
+}
 func (Release) String() string  { return "release" }
 func (r Report) String() string { return "report: " + r.Text }
 
@@ -139,7 +141,7 @@ func (w *Watch) look(e Looked) {
 		return
 	case sbd.Exit:
 		if !w.leaving {
-			w.emit(Report{fmt.Sprintf("%s wants this node to be watched no longer: no message can fence it from now on", m.From)})
+			w.emit(Report{fmt.Sprintf("%s asked this node to stop watching its SBD slot: it can no longer be fenced through SBD", m.From)})
 		}
 		w.leaving = true
 	case sbd.Test:
@@ -166,13 +168,13 @@ func (w *Watch) judge(now time.Time, e Event) {
 		w.emit(Release{})
 	case fresh && e != Event(Tick{}):
 		if w.starved {
-			w.emit(Report{"the watchdog is fed again"})
+			w.emit(Report{"the watchdog is being fed again"})
 		}
 		w.starved = false
 		w.emit(Feed{})
 	case !fresh && !w.starved:
 		w.starved = true
-		w.emit(Report{fmt.Sprintf("%snobody vouches for this node: the watchdog resets this machine within %v", w.diskless(), w.cfg.Watchdog)})
+		w.emit(Report{fmt.Sprintf("%sthis node cannot confirm that it has quorum: the watchdog will reset this machine within %v", w.diskless(), w.cfg.Watchdog)})
 	}
 }
 

@@ -24,9 +24,9 @@ func Open(path string, timeout time.Duration) (*Device, error) {
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	switch {
 	case errors.Is(err, unix.EBUSY):
-		return nil, fmt.Errorf("watchdog %s: another program feeds it: end that one (the service sbd or watchdog, or systemd with RuntimeWatchdogSec=)", path)
+		return nil, fmt.Errorf("watchdog %s: another program is using it: stop that program (the service sbd or watchdog, or systemd with RuntimeWatchdogSec=)", path)
 	case errors.Is(err, os.ErrNotExist):
-		return nil, fmt.Errorf("watchdog %s: there is none: load the driver of this machine's watchdog", path)
+		return nil, fmt.Errorf("watchdog %s: the device does not exist: load the driver of this machine's watchdog", path)
 	case err != nil:
 		return nil, fmt.Errorf("watchdog: %w", err)
 	}
@@ -41,11 +41,11 @@ func Open(path string, timeout time.Duration) (*Device, error) {
 func (d *Device) set(timeout time.Duration) error {
 	info, err := unix.IoctlGetWatchdogInfo(int(d.file.Fd()))
 	if err != nil {
-		return fmt.Errorf("it is no watchdog: %w", err)
+		return fmt.Errorf("the device is not a watchdog: %w", err)
 	}
 	d.identity = strings.TrimRight(string(info.Identity[:]), "\x00")
 	if info.Options&unix.WDIOF_MAGICCLOSE == 0 {
-		return fmt.Errorf("%s stops counting when the program that feeds it dies, which is when it is needed", d.identity)
+		return fmt.Errorf("%s is disarmed when the program that feeds it dies, so it cannot be used for fencing", d.identity)
 	}
 	// An earlier user, such as systemd, may have written the magic character to a stopped watchdog. The kernel
 	// keeps that permission to stop until the next write, and would stop the watchdog when this process dies.
@@ -62,11 +62,11 @@ func (d *Device) count(timeout time.Duration) error {
 	refused := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, int(timeout/time.Second))
 	seconds, err := unix.IoctlGetInt(fd, unix.WDIOC_GETTIMEOUT)
 	if err != nil {
-		return fmt.Errorf("%s does not tell its timeout: %w", d.identity, err)
+		return fmt.Errorf("%s does not report its timeout: %w", d.identity, err)
 	}
 	d.timeout = time.Duration(seconds) * time.Second
 	if d.timeout < timeout/2 || d.timeout > timeout {
-		return errors.Join(fmt.Errorf("%s takes %v where %v are asked for", d.identity, d.timeout, timeout), refused)
+		return errors.Join(fmt.Errorf("%s uses a timeout of %v instead of the requested %v", d.identity, d.timeout, timeout), refused)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func Virtual(root fs.FS) string {
 	}
 	cpus, err := fs.ReadFile(root, "proc/cpuinfo")
 	if err == nil && slices.Contains(strings.Fields(string(cpus)), "hypervisor") {
-		return "its processor names a hypervisor"
+		return "its CPU reports a hypervisor"
 	}
 	for _, name := range []string{"sys_vendor", "product_name", "bios_vendor"} {
 		text := line(root, "sys/class/dmi/id/"+name)

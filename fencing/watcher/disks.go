@@ -18,9 +18,9 @@ func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
 		l := look{Looked: selffence.Looked{Disk: disk, Began: r.cfg.Now()}}
 		l.Sight, l.err = own.Look(ctx)
 		if l.err != nil && !lost && ctx.Err() == nil {
-			r.cfg.Log.Error("a disk with slots is lost", "error", l.err)
+			r.cfg.Log.Error("an SBD disk is unavailable", "error", l.err)
 		} else if l.err == nil && lost {
-			r.cfg.Log.Warn("a disk with slots is back", "disk", own.Path())
+			r.cfg.Log.Warn("an SBD disk is available again", "disk", own.Path())
 		}
 		if lost != (l.err != nil) && r.cfg.DiskLost != nil && ctx.Err() == nil {
 			r.cfg.DiskLost(r.cfg.Disks[disk], !lost)
@@ -67,7 +67,7 @@ func (r *run) write(own *sbd.OwnSlot) {
 		return
 	}
 	if err := own.Say(state, wd); err != nil {
-		r.cfg.Log.Warn("a slot cannot be written: this node can not be fenced by that disk", "error", err)
+		r.cfg.Log.Warn("an SBD slot cannot be written: this node cannot be fenced through that disk", "error", err)
 	}
 }
 

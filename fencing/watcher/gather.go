@@ -78,12 +78,12 @@ func agreed(found map[int]selffence.Looked) (time.Duration, error) {
 		h := l.Sight.Header
 		h.UUID, h.SectorSize, h.Slots = [16]byte{}, 0, 0
 		if first != (sbd.Header{}) && h != first {
-			return 0, errors.New("the disks have different timeouts: write new slots on all of them with one crm sbd create")
+			return 0, errors.New("the disks have different timeouts: recreate the slots on all of them with one crm sbd create")
 		}
 		first = h
 	}
 	if first.Watchdog < 3*first.Loop {
-		return 0, fmt.Errorf("a watchdog of %v leaves no time for one slow read: write new slots with crm sbd create --watchdog 15s", first.Watchdog)
+		return 0, fmt.Errorf("a watchdog timeout of %v leaves no time for one slow read: recreate the slots with crm sbd create --watchdog 15s", first.Watchdog)
 	}
 	return first.Watchdog, nil
 }

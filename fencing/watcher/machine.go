@@ -47,7 +47,7 @@ func (ThisMachine) CanArm(device string, virtual bool) error {
 
 func refuseVirtual(allowed bool) error {
 	if how := watchdog.Virtual(os.DirFS("/")); how != "" && !allowed {
-		return fmt.Errorf("this is a virtual machine (%s), whose watchdog stands still when the hypervisor pauses it: fence it by the hypervisor, or set allow_virtual = true", how)
+		return fmt.Errorf("this is a virtual machine (%s), whose watchdog stops when the hypervisor pauses it: fence it through the hypervisor, or set allow_virtual = true", how)
 	}
 	return nil
 }

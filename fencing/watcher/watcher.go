@@ -63,7 +63,7 @@ const (
 // When ctx ends first, the watchdog is left counting.
 func Run(ctx context.Context, cfg Config, leave <-chan bool) error {
 	if len(cfg.Disks) > 3 {
-		return fmt.Errorf("%d disks: slots are kept on one to three", len(cfg.Disks))
+		return fmt.Errorf("%d disks: SBD requires one to three", len(cfg.Disks))
 	}
 	ctx, stop := context.WithCancel(ctx)
 	r := &run{cfg: cfg, looks: make(chan look), vouched: make(chan time.Time), last: make(chan struct{})}
@@ -79,7 +79,7 @@ func Run(ctx context.Context, cfg Config, leave <-chan bool) error {
 	if message, ok := obeyed(found); ok {
 		// An earlier process said that the watchdog has had its last feed, and others count on
 		// that. Arming it would feed it again.
-		cfg.Log.Error("this machine was to end before this daemon started, and ends now", "message", message.Kind)
+		cfg.Log.Error("this machine was ordered to fence itself before the daemon started; self-fencing now", "message", message.Kind)
 		r.end(ctx, message)
 		return ctx.Err()
 	}
@@ -88,7 +88,7 @@ func Run(ctx context.Context, cfg Config, leave <-chan bool) error {
 		r.conclude(sbd.Unwatched, 0)
 		return err
 	}
-	cfg.Log.Info("this node is watched", "disks", cfg.Disks, "watchdog", wd.Timeout())
+	cfg.Log.Info("watchdog protection is active on this node", "disks", cfg.Disks, "watchdog", wd.Timeout())
 	return r.watch(ctx, wd, found, leave)
 }
 
@@ -128,7 +128,7 @@ func (r *run) watch(ctx context.Context, wd Watchdog, found []selffence.Event, l
 			event = r.next(ctx, tick.C, leave)
 		}
 		if event == nil {
-			r.cfg.Log.Warn("the watchdog goes on counting: it resets this machine unless the daemon is started again", "within", wd.Timeout())
+			r.cfg.Log.Warn("the watchdog is still armed: it will reset this machine unless the daemon is started again", "within", wd.Timeout())
 			return errors.Join(ctx.Err(), wd.Abandon())
 		}
 		for _, effect := range w.Step(r.cfg.Now(), event) {
@@ -173,10 +173,10 @@ func (r *run) apply(ctx context.Context, effect selffence.Effect, wd Watchdog) (
 		r.cfg.Log.Warn(x.Text)
 	case selffence.Release:
 		r.conclude(sbd.Unwatched, wd.Timeout())
-		r.cfg.Log.Warn("this node is watched no longer")
+		r.cfg.Log.Warn("watchdog protection is no longer active on this node")
 		return true, wd.Disarm()
 	case selffence.End:
-		r.cfg.Log.Error("this machine ends now", "message", x.Message.Kind, "from", x.Message.From)
+		r.cfg.Log.Error("this machine is fencing itself now", "message", x.Message.Kind, "from", x.Message.From)
 		count := wd.Timeout()
 		if x.Message.Kind == sbd.Reset { // switching off and writing a dump take their time
 			count = wd.Shorten(lastCount)
@@ -191,7 +191,7 @@ func (r *run) apply(ctx context.Context, effect selffence.Effect, wd Watchdog) (
 // end ends the machine, and returns when ctx ends: the watchdog is never fed again.
 func (r *run) end(ctx context.Context, m sbd.Message) {
 	if err := r.cfg.Machine.End(m.Kind); err != nil {
-		r.cfg.Log.Error("ending this machine is left to the watchdog", "error", err)
+		r.cfg.Log.Error("self-fencing failed; waiting for the watchdog to reset this machine", "error", err)
 	}
 	<-ctx.Done()
 }

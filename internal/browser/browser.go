@@ -83,12 +83,12 @@ func Start(t testing.TB, within ...string) *Browser {
 		}
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // it may have ended
 		if err := cmd.Wait(); early {
-			t.Logf("Chromium ended before the test (%v), and said:\n%s", err, said.Bytes()[max(0, said.Len()-4000):])
+			t.Logf("Chromium exited before the test finished (%v), with this output:\n%s", err, said.Bytes()[max(0, said.Len()-4000):])
 		}
 		_ = errors.Join(in.Close(), out.Close())
 		<-b.ended
 		for _, text := range b.thrown {
-			t.Errorf("a page has thrown: %s", text)
+			t.Errorf("a page threw an exception: %s", text)
 		}
 	})
 	return b
@@ -145,7 +145,7 @@ func (b *Browser) call(session, method string, params, result any) error {
 		}
 		return json.Unmarshal(m.Result, result)
 	case <-b.ended:
-		return fmt.Errorf("%s: the browser has ended: %w", method, b.why)
+		return fmt.Errorf("%s: the browser has exited: %w", method, b.why)
 	case <-ctx.Done():
 		return fmt.Errorf("%s: no answer", method)
 	}

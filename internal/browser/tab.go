@@ -91,7 +91,7 @@ func (t *Tab) Await(expression string) time.Time {
 			return time.Now()
 		}
 		if time.Since(begun) > limit {
-			t.b.t.Fatalf("never true: %s (%v); the page says:\n%s", expression, err, t.Text("body"))
+			t.b.t.Fatalf("the condition never became true: %s (%v); the page shows:\n%s", expression, err, t.Text("body"))
 		}
 	}
 }

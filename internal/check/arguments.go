@@ -75,7 +75,7 @@ func New(kind Kind, args map[string]string) (Check, []Problem) {
 		r.login(&c)
 	case Ping:
 		if c.Port != 0 && args["port"] == "" {
-			r.wrong("address", "a ping asks a machine; leave the port out of %q", args["address"])
+			r.wrong("address", "a ping check does not use a port; remove the port from %q", args["address"])
 		}
 	case Exec:
 		r.exec(&c)
@@ -114,7 +114,7 @@ func (r *reader) place(c *Check) {
 	case err != nil || n == 0:
 		r.wrong("address", "address = %q: a port is a number from 1 to 65535", text)
 	case c.Port != 0:
-		r.wrong("port", "the address %q has a port already; write it once", text)
+		r.wrong("port", "the address %q already has a port; specify the port only once", text)
 	default:
 		c.Port = int(n)
 	}
@@ -133,7 +133,7 @@ func (r *reader) rule(c *Check) {
 func (r *reader) http(c *Check) {
 	c.path = cmp.Or(r.args["path"], "/")
 	if _, err := url.ParseRequestURI(c.path); err != nil || c.path[0] != '/' || strings.Contains(c.path, " ") {
-		r.wrong("path", "path = %q must begin with / and hold no blanks; host and port belong into address", c.path)
+		r.wrong("path", "path = %q must begin with / and contain no spaces; host and port belong in address", c.path)
 	}
 	c.body = r.args["body"]
 	r.secure(c)
@@ -152,14 +152,14 @@ func (r *reader) http(c *Check) {
 func (r *reader) secure(c *Check) {
 	c.virtualHost, c.caFile = r.args["host"], r.args["ca-file"]
 	if u, err := url.Parse("//" + c.virtualHost); err != nil || u.Host != c.virtualHost {
-		r.wrong("host", "host = %q is no host name", c.virtualHost)
+		r.wrong("host", "host = %q is not a host name", c.virtualHost)
 	}
 	c.tls, c.insecure = r.truth("tls"), r.truth("insecure")
 	switch {
 	case c.caFile != "" && !path.IsAbs(c.caFile):
 		r.wrong("ca-file", "ca-file = %q must be an absolute path", c.caFile)
 	case c.caFile != "" && c.insecure:
-		r.wrong("insecure", "insecure = true accepts any certificate, so ca-file would have no effect; write one of them")
+		r.wrong("insecure", "insecure = true accepts any certificate, so ca-file would have no effect; specify only one of them")
 	case !c.tls && (c.caFile != "" || c.insecure):
 		r.wrong("tls", "ca-file and insecure need tls = true")
 	}
@@ -167,7 +167,7 @@ func (r *reader) secure(c *Check) {
 
 func (r *reader) dns(c *Check) {
 	if r.args["name"] == "" {
-		r.wrong("", `a check "dns" needs the name to ask for, for example name = "example.org"`)
+		r.wrong("", `a check "dns" needs the name to look up, for example name = "example.org"`)
 	} else if c.name = "."; r.args["name"] != "." {
 		c.name = strings.TrimSuffix(r.hostName("name", ""), ".") + "."
 	}
@@ -182,15 +182,15 @@ func (r *reader) exec(c *Check) {
 	c.user = r.args["user"]
 	switch c.argv, err = program.Words(r.args["command"]); {
 	case err != nil:
-		r.wrong("command", "command can not be split into words: %v", err)
+		r.wrong("command", "command cannot be split into words: %v", err)
 	case len(c.argv) == 0:
 		r.wrong("", `a check "exec" needs a command, for example command = "/usr/bin/pg_isready -q"`)
 	case strings.Contains(c.argv[0], "/") && !path.IsAbs(c.argv[0]):
 		r.wrong("command", "the program %q must be a name or an absolute path", c.argv[0])
 	case slices.ContainsFunc(c.argv, func(w string) bool { return w == "|" || w == "&&" || w == "||" || w == ">" }):
-		r.wrong("command", `no shell runs the command; for pipes and redirections write command = "sh -c '…'"`)
+		r.wrong("command", `the command is run without a shell; for pipes and redirections write command = "sh -c '…'"`)
 	case unexpanded(c.argv):
-		r.wrong("command", `no shell runs the command, so nothing replaces $CHECK_ADDRESS or $CHECK_PORT; write command = "sh -c '…'"`)
+		r.wrong("command", `the command is run without a shell, so nothing expands $CHECK_ADDRESS or $CHECK_PORT; write command = "sh -c '…'"`)
 	}
 }
 
@@ -210,7 +210,7 @@ func unexpanded(argv []string) bool {
 func (r *reader) hostName(name, fallback string) string {
 	text := cmp.Or(r.args[name], fallback)
 	if !isHostName(text) {
-		r.wrong(name, "%s = %q is no host name", name, text)
+		r.wrong(name, "%s = %q is not a host name", name, text)
 	}
 	return text
 }

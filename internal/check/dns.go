@@ -82,7 +82,7 @@ func (c Check) byStream(conn net.Conn, query []byte) (string, error) {
 func (c Check) judgeRecords(packet []byte) (string, error) {
 	var m dnsmessage.Message
 	if err := m.Unpack(packet); err != nil {
-		return "", fmt.Errorf("the answer is no DNS message: %w", err)
+		return "", fmt.Errorf("the answer is not a DNS message: %w", err)
 	}
 	if m.RCode != dnsmessage.RCodeSuccess {
 		names := map[dnsmessage.RCode]string{1: "FORMERR", 2: "SERVFAIL", 3: "NXDOMAIN", 4: "NOTIMP", 5: "REFUSED"}

@@ -54,7 +54,7 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 		start = how.Launch
 	}
 	if err := start(cmd); err != nil {
-		return "", unable{fmt.Errorf("it can not be run: %s", cause(err))}
+		return "", unable{fmt.Errorf("cannot run the command: %s", cause(err))}
 	}
 	_ = cmd.Wait()   // the state below says how it ended
 	_ = cmd.Cancel() // what it left running
@@ -66,7 +66,7 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 	case code == 0:
 		return text, nil
 	case (code == notExecutable || code == notFound) && slices.Contains(shells, filepath.Base(c.argv[0])):
-		return "", unable{fmt.Errorf("it can not be run: %s", text)}
+		return "", unable{fmt.Errorf("cannot run the command: %s", text)}
 	}
 	return "", errors.New(text)
 }

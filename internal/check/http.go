@@ -126,9 +126,9 @@ func certificateHint(err error) error {
 	var authority x509.UnknownAuthorityError
 	switch {
 	case errors.As(err, &name):
-		return fmt.Errorf("%v; set host to a name of the certificate", name)
+		return fmt.Errorf("%v; set host to a name in the certificate", name)
 	case errors.As(err, &authority):
-		return errors.New("the certificate's authority is unknown; set ca-file to a file that has it")
+		return errors.New("the certificate is signed by an unknown CA; set ca-file to the CA certificate")
 	case errors.As(err, &tls.RecordHeaderError{}):
 		return errNoTLS
 	}

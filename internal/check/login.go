@@ -70,9 +70,9 @@ func (c Check) judgeValue(value string) (string, error) {
 	case "":
 		return "logged in", nil
 	case value:
-		return fmt.Sprintf("the query gives %.80q", value), nil
+		return fmt.Sprintf("the query returned %.80q", value), nil
 	}
-	return "", fmt.Errorf("the query gives %.80q, not %q", value, c.expect)
+	return "", fmt.Errorf("the query returned %.80q, not %q", value, c.expect)
 }
 
 var errNoTLS = errors.New("the server does not speak TLS on this port")

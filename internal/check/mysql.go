@@ -55,7 +55,7 @@ func (c Check) askMySQL(ctx context.Context, t Target) (string, error) {
 		conn, err := c.enterMySQL(ctx, t, server)
 		<-server.turn
 		if conn == nil {
-			return "it takes logins", err
+			return "the server accepts logins", err
 		}
 		defer conn.Close()
 		return c.queryMySQL(ctx, conn)

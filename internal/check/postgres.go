@@ -28,7 +28,7 @@ func (c Check) askPostgres(ctx context.Context, t Target) (string, error) {
 			}
 			defer conn.Close()
 		}
-		return "it takes logins", c.greetPostgres(conn)
+		return "the server accepts logins", c.greetPostgres(conn)
 	})
 }
 

@@ -32,7 +32,7 @@ func (r *reader) udp(c *Check) {
 		r.wrong("send", "send has %d bytes, and the limit is %d", len(c.send), maxDatagram)
 	}
 	if c.oneWay && c.expect != "" {
-		r.wrong("one-way", "one-way = true passes without an answer, so expect would have no effect; write one of them")
+		r.wrong("one-way", "one-way = true passes without an answer, so expect would have no effect; specify only one of them")
 	}
 }
 
@@ -49,7 +49,7 @@ func (c Check) askUDP(ctx context.Context, t Target) (string, error) {
 		n, err := conn.Read(answer)
 		switch {
 		case c.oneWay && errors.Is(err, net.ErrClosed) && errors.Is(ctx.Err(), context.DeadlineExceeded):
-			return "not refused", nil
+			return "the datagram was not refused", nil
 		case err != nil:
 			return "", err
 		case !bytes.Contains(answer[:n], []byte(c.expect)):

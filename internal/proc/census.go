@@ -87,7 +87,7 @@ func newCensus() (*Census, error) {
 	for round, again := 0, true; again && round < maxListings; round++ {
 		pids, err := list()
 		if err != nil {
-			return nil, fmt.Errorf("list the processes: %w", err)
+			return nil, fmt.Errorf("cannot list the processes: %w", err)
 		}
 		again = false
 		for _, pid := range pids {

@@ -82,7 +82,7 @@ func (f Family) End(ctx context.Context, signal syscall.Signal, grace time.Durat
 			await(brief, left)
 			cancel()
 		default:
-			return fmt.Errorf("processes have not ended: %s", Describe(left))
+			return fmt.Errorf("processes have not exited: %s", Describe(left))
 		}
 	}
 }

@@ -65,7 +65,7 @@ func Read(pid int) (Stat, error) {
 // parse reads the line. The name, in parentheses, may hold anything,
 // parentheses and blanks included; what counts comes after the last one.
 func parse(text []byte) (Stat, error) {
-	broken := fmt.Errorf("the kernel's record of a process cannot be understood: %q", text)
+	broken := fmt.Errorf("cannot parse a process entry in /proc: %q", text)
 	head, rest, ok := bytes.Cut(text, []byte(" ("))
 	end := bytes.LastIndex(rest, []byte(") "))
 	if !ok || end < 0 {

@@ -40,7 +40,7 @@ func Account(text string) (*user.User, *syscall.Credential, error) {
 	for _, id := range []string{who.Uid, gid} {
 		n, err := strconv.ParseUint(id, 10, 32)
 		if err != nil {
-			return nil, nil, fmt.Errorf("user %q: id %q is no number", name, id)
+			return nil, nil, fmt.Errorf("user %q: id %q is not a number", name, id)
 		}
 		numbers = append(numbers, uint32(n))
 	}

@@ -119,7 +119,7 @@ type Gate struct {
 func (s Settings) Hold(cmd *exec.Cmd) (Gate, error) {
 	hear, say, err := os.Pipe()
 	if err != nil {
-		return Gate{}, fmt.Errorf("make a pipe: %w", err)
+		return Gate{}, fmt.Errorf("cannot create a pipe: %w", err)
 	}
 	defer hear.Close()
 	cmd.Path, cmd.Args = "/bin/sh", append([]string{"/bin/sh", "-c", gateScript, gateName}, cmd.Args...)

@@ -17,7 +17,7 @@ func Words(line string) ([]string, error) {
 	for _, r := range line {
 		switch {
 		case r == 0:
-			return nil, errors.New("it contains a NUL character")
+			return nil, errors.New("the value contains a NUL character")
 		case escaped:
 			if quote == '"' && r != '"' && r != '\\' {
 				word.WriteRune('\\')
@@ -47,7 +47,7 @@ func Words(line string) ([]string, error) {
 	}
 	switch {
 	case escaped:
-		return nil, errors.New("it ends with a backslash that quotes nothing")
+		return nil, errors.New("the value ends with an unescaped backslash")
 	case quote != 0:
 		return nil, errors.New("a quote " + string(quote) + " is not closed")
 	}

@@ -60,7 +60,7 @@ func (s *Delivery) Step(now time.Time, views []View) (write []int, proof string,
 		s.look(now, &s.disks[i], v)
 	}
 	if boot, ok := s.newer(); ok {
-		return nil, fmt.Sprintf("its boot %d writes into its slot", boot), nil
+		return nil, fmt.Sprintf("boot %d of the node is writing to its slot", boot), nil
 	}
 	relied, watched := 0, 0
 	for i, d := range s.disks {
@@ -84,13 +84,13 @@ func (s *Delivery) Step(now time.Time, views []View) (write []int, proof string,
 	quiet := now.Sub(s.moved) >= QuietTime
 	switch {
 	case !s.ended.IsZero() && quiet && now.Sub(s.ended) >= s.count+margin:
-		return nil, fmt.Sprintf("it read the message, and its watchdog of %v has run out since", s.count), nil
+		return nil, fmt.Sprintf("the node read the message, and its watchdog timeout of %v has since expired", s.count), nil
 	case !s.ended.IsZero():
 		return nil, "", nil
 	case watched < majority && now.Sub(s.began) >= QuietTime:
 		return nil, "", s.unwatched(watched)
 	case !s.sent.IsZero() && quiet && now.Sub(s.sent) >= s.Wait():
-		return nil, fmt.Sprintf("it had the message for %v, within which it obeys or its watchdog resets it", s.Wait()), nil
+		return nil, fmt.Sprintf("the message was in the node's slot for %v, so the node has obeyed it or was reset by its watchdog", s.Wait()), nil
 	}
 	return write, "", nil
 }
@@ -155,12 +155,12 @@ func (s *Delivery) unwatched(watched int) error {
 		case d.err != nil:
 			why = append(why, d.err.Error())
 		case d.beat.Boot == 0:
-			why = append(why, "no node of this cluster ever watched its slot")
+			why = append(why, "no node of this cluster ever watched the target's slot")
 		case d.beat.Boot != s.Message.Boot:
-			why = append(why, fmt.Sprintf("boot %d watched its slot, and boot %d is to be fenced", d.beat.Boot, s.Message.Boot))
+			why = append(why, fmt.Sprintf("boot %d watched the slot, but the fencing target is boot %d", d.beat.Boot, s.Message.Boot))
 		case d.beat.State == sbd.Unwatched:
-			why = append(why, "it stopped watching its slot")
+			why = append(why, "the node stopped watching its slot")
 		}
 	}
-	return fmt.Errorf("%s obeys messages on %d of %d disks, and that is no majority: %s", s.Target, watched, len(s.disks), strings.Join(why, "; "))
+	return fmt.Errorf("%s watches for messages on %d of %d disks, which is not a majority: %s", s.Target, watched, len(s.disks), strings.Join(why, "; "))
 }

@@ -74,7 +74,7 @@ func (s *Screen) Show(text string) {
 	s.draw()
 }
 
-var errQuit = errors.New("the person wants to end")
+var errQuit = errors.New("the user quit")
 
 func (s *Screen) typed(text []byte) error {
 	s.mu.Lock()

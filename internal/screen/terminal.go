@@ -32,7 +32,7 @@ func MakeRaw(f *os.File) (restore func(), err error) {
 	fd := int(f.Fd())
 	old, err := unix.IoctlGetTermios(fd, unix.TCGETS)
 	if err != nil {
-		return nil, fmt.Errorf("the terminal's settings: %w", err)
+		return nil, fmt.Errorf("cannot access the terminal settings: %w", err)
 	}
 	raw := *old // as cfmakeraw(3) does
 	raw.Iflag &^= unix.IGNBRK | unix.BRKINT | unix.PARMRK | unix.ISTRIP | unix.INLCR | unix.IGNCR | unix.ICRNL | unix.IXON
@@ -41,7 +41,7 @@ func MakeRaw(f *os.File) (restore func(), err error) {
 	raw.Cflag = raw.Cflag&^(unix.CSIZE|unix.PARENB) | unix.CS8
 	raw.Cc[unix.VMIN], raw.Cc[unix.VTIME] = 1, 0
 	if err := unix.IoctlSetTermios(fd, unix.TCSETS, &raw); err != nil {
-		return nil, fmt.Errorf("the terminal's settings: %w", err)
+		return nil, fmt.Errorf("cannot access the terminal settings: %w", err)
 	}
 	return func() { _ = unix.IoctlSetTermios(fd, unix.TCSETS, old) }, nil
 }

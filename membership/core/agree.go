@@ -99,7 +99,7 @@ func (n *Node) persisted(in Persisted) {
 	if in.Err != nil {
 		// A failed fsync may have dropped the data, and reports that only once. A retry would
 		// acknowledge lost data, so the node stops.
-		n.fatal(fmt.Errorf("write to stable storage failed, this node stops: %w; repair the disk, then start it again", in.Err))
+		n.fatal(fmt.Errorf("write to stable storage failed, so this node is stopping: %w; repair the disk, then start the daemon again", in.Err))
 		return
 	}
 	for _, w := range n.writes {

@@ -81,10 +81,10 @@ var (
 	ErrTokenUsed    = errors.New("join token was already used; create a new one")
 	ErrTokenSecret  = errors.New("join token has a wrong secret; copy the whole token")
 	ErrNameTaken    = errors.New("a member with this name exists; remove it first or choose another name")
-	ErrCertTaken    = errors.New("this certificate belongs to another member; make a new key")
+	ErrCertTaken    = errors.New("this certificate belongs to another member; create a new key")
 	ErrRevoked      = errors.New("this certificate was revoked when its member was removed; join again with a new key")
 	ErrFull         = fmt.Errorf("the cluster is full: this version supports %d members", MaxMembers)
-	ErrWitness      = errors.New("the cluster has a witness, and can use only one")
+	ErrWitness      = errors.New("the cluster already has a witness, and can use only one")
 	ErrNoMember     = errors.New("no such member")
 	ErrLastVoter    = errors.New("the last voter cannot be removed")
 	ErrBadCommand   = errors.New("membership command is malformed")
@@ -129,7 +129,7 @@ func (r *Roster) createToken(c CreateToken) error {
 	r.Tokens = slices.DeleteFunc(r.Tokens, func(t Token) bool { return c.Now.Sub(t.Expires) > tokenGrace })
 	i, found := r.searchToken(c.Token.ID)
 	if found {
-		return fmt.Errorf("create token %q: it exists", c.Token.ID)
+		return fmt.Errorf("create token %q: the token already exists", c.Token.ID)
 	}
 	r.Tokens = slices.Insert(r.Tokens, i, c.Token)
 	return nil

@@ -100,7 +100,7 @@ type StartOver struct {
 	Why   string
 }
 
-func (s *StartOver) Error() string { return s.Why + ": it starts over as a learner" }
+func (s *StartOver) Error() string { return s.Why + ": the node resynchronizes as a learner" }
 
 // lapsed records a member whose log is no longer valid.
 type lapsed struct {
@@ -158,7 +158,7 @@ func (n *Node) noteLapse(who life, why string) lapsed {
 // lapse says what is wrong with a member's disk, or "".
 func (n *Node) lapse(k readmitRequest) string {
 	if precedes(k.Eras, n.roster.Eras) {
-		return "the cluster was recovered without this node, and its log goes on differently"
+		return "the cluster was recovered without this node, and its log has diverged"
 	}
 	if l := n.lapsed[k.From.ID]; l.past >= k.From.Incarnation {
 		return l.why

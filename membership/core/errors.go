@@ -10,18 +10,18 @@ var (
 	// is not and never will be applied.
 	ErrNotLeader = errors.New("this node is not the leader in that term")
 	// ErrOutcomeUnknown: the proposal may or may not be applied.
-	ErrOutcomeUnknown = errors.New("outcome unknown: the change may still take effect; look at the state before trying again")
+	ErrOutcomeUnknown = errors.New("outcome unknown: the change may still take effect; check the state before trying again")
 	// ErrTooLarge: the proposal exceeds MaxData.
 	ErrTooLarge = errors.New("proposal is too large")
 	// ErrBusy: too many proposals of this member are under way.
-	ErrBusy = errors.New("too many proposals under way on this node; try again")
+	ErrBusy = errors.New("too many proposals in progress on this node; try again")
 	// ErrRemoved: this member was removed from the cluster. It is also what
 	// stops a member after Leave.
 	ErrRemoved = errors.New("this node was removed from the cluster; to return, join it again as a new member")
 	// ErrNoRight: this member may not take over from the other one.
 	ErrNoRight = errors.New("this node may not take over from the other: it may lack changes that the other acknowledged")
 	// ErrVotersDown: without a member, the voters that are up would be no majority.
-	ErrVotersDown = errors.New("bring them back first")
+	ErrVotersDown = errors.New("bring the offline nodes back first")
 	// ErrNoTarget: no other voter can take the leadership.
 	ErrNoTarget = errors.New("no other voter is up and caught up to take the leadership")
 )

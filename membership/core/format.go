@@ -27,7 +27,7 @@ func (n *Node) understands(format uint64) error {
 	if format <= n.format {
 		return nil
 	}
-	return fmt.Errorf("the cluster uses format %d of its log, this program knows up to %d: install the version that the other nodes run", format, n.format)
+	return fmt.Errorf("the cluster uses log format %d, but this program supports only up to %d: install the version that the other nodes run", format, n.format)
 }
 
 // commonFormat is the newest one that every member knows, as far as we have heard;

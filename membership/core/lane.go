@@ -15,7 +15,7 @@ import (
 const LaneFormat = 9
 
 // ErrLaneClosed refuses data while a member could not apply it.
-var ErrLaneClosed = errors.New("not every node runs a version that stores data: upgrade the others, or remove nodes that are away for good")
+var ErrLaneClosed = errors.New("not every node runs a version that supports the key-value store: upgrade the others, or remove nodes that are permanently offline")
 
 const (
 	laneWindow    = 1 << 20 // bytes of data that a leader has taken and not applied, beyond which it puts more off

@@ -185,7 +185,7 @@ func (n *Node) load(s Stored) error {
 		}
 	}
 	if c := s.HardState.GetCommit(); c > last || (c < n.applied && c != 0) {
-		return fmt.Errorf("log: commit index %d lies outside of what is on disk (%d to %d): the log lost its end; remove this node from the cluster and join it again", c, n.applied, last)
+		return fmt.Errorf("log: commit index %d is outside the range on disk (%d to %d): the log is truncated; remove this node from the cluster and join it again", c, n.applied, last)
 	}
 	n.lane.lastCommand = last
 	return n.log.Append(s.Entries)
@@ -225,7 +225,7 @@ func (n *Node) Step(now time.Time, in Input) (out []Effect) {
 		// raft panics when its log contradicts itself, for example because
 		// acknowledged entries vanished from the disk. Stop, do not guess.
 		if p := recover(); p != nil {
-			n.fatal(fmt.Errorf("agreement contradicts itself: %v; remove this node from the cluster and join it again", p))
+			n.fatal(fmt.Errorf("the Raft log is inconsistent: %v; remove this node from the cluster, then rejoin it", p))
 			out = n.takeEffects()
 		}
 	}()

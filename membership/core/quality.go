@@ -56,9 +56,9 @@ func (q *quality) judge(now time.Time, rtt time.Duration, pads bool) string {
 	q.lossy = q.loss() >= limit
 	switch {
 	case pads && now.Sub(q.large) >= largeLimit:
-		return fmt.Sprintf("packets of %d bytes do not get through: look at the MTU of all that lies between", largeBeat)
+		return fmt.Sprintf("packets of %d bytes do not get through: check the MTU along the network path", largeBeat)
 	case q.lossy:
-		return "packets are lost"
+		return "packets are being lost"
 	case rtt >= longWay:
 		return fmt.Sprintf("a round trip takes more than %v", longWay)
 	}

@@ -21,9 +21,9 @@ import (
 
 // Errors of a recovery. Callers branch on them.
 var (
-	ErrMajority = errors.New("there is a majority: nothing has to be recovered")
-	ErrStillOn  = errors.New("it may be on: switch it off first, and wait until it is silent")
-	ErrNotNamed = errors.New("nobody says that it is off")
+	ErrMajority = errors.New("the cluster has quorum: no recovery is needed")
+	ErrStillOn  = errors.New("the node may still be running: power it off first, and wait until its heartbeats stop")
+	ErrNotNamed = errors.New("the node has not been confirmed off")
 )
 
 // Prospect describes the state that a recovery here would continue from, and what the other members may have had.
@@ -71,9 +71,9 @@ func (n *Node) checkAbsent(off []string) error {
 		silent := n.now.Sub(latest(a.Heard, n.det.observing))
 		switch {
 		case silent < n.cfg.slowTimeout() && a.Heard.IsZero():
-			errs = append(errs, fmt.Errorf("%s: this node has listened for only %v: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
+			errs = append(errs, fmt.Errorf("%s: this node has listened for heartbeats for only %v: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
 		case silent < n.cfg.slowTimeout():
-			errs = append(errs, fmt.Errorf("%s was heard %v ago: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
+			errs = append(errs, fmt.Errorf("%s sent a heartbeat %v ago: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
 		case !slices.Contains(off, a.Name):
 			errs = append(errs, fmt.Errorf("%s: %w", a.Name, ErrNotNamed))
 		}

@@ -44,7 +44,7 @@ func encodeSnapshot(r replicated, app []byte, hasApp bool) ([]byte, error) {
 func decodeSnapshot(b []byte) (r replicated, app []byte, hasApp bool, err error) {
 	b, ok := bytes.CutPrefix(b, []byte(snapshotMagic))
 	if !ok || len(b) < 10 {
-		return r, nil, false, errors.New("snapshot: not one of ours")
+		return r, nil, false, errors.New("snapshot: unrecognized format")
 	}
 	if f := binary.BigEndian.Uint16(b); f > SnapshotFormat {
 		return r, nil, false, fmt.Errorf("%w: it has format %d, this program reads up to %d; install the newer version on this node", ErrSnapshotNewer, f, SnapshotFormat)
@@ -52,13 +52,13 @@ func decodeSnapshot(b []byte) (r replicated, app []byte, hasApp bool, err error)
 	n := binary.BigEndian.Uint64(b[2:])
 	b = b[10:]
 	if n >= uint64(len(b)) {
-		return r, nil, false, errors.New("snapshot: cut short")
+		return r, nil, false, errors.New("snapshot: truncated")
 	}
 	if err := json.Unmarshal(b[:n], &r); err != nil {
 		return r, nil, false, fmt.Errorf("snapshot: membership part: %w", err)
 	}
 	if r.Roster == nil {
-		return r, nil, false, errors.New("snapshot: has no roster")
+		return r, nil, false, errors.New("snapshot: the member list is missing")
 	}
 	return r, b[n+1:], b[n] == 1, nil
 }

@@ -219,13 +219,13 @@ func (d *Detector) stalledSince(p *peerState) time.Time {
 func (d *Detector) trouble(now time.Time, p *peerState) string {
 	switch {
 	case !p.stalled() && d.outlivesDaemon(p):
-		return "its machine answers, but its daemon is silent"
+		return "its machine answers, but its daemon does not"
 	case !p.stalled() || !d.beating(now, p):
-		return "silent on all links"
+		return "no heartbeats on any link"
 	case p.hung:
-		return "its disk hangs"
+		return "its disk is not responding"
 	}
-	return "its heartbeats pass, but no messages"
+	return "its heartbeats arrive, but its Raft messages do not"
 }
 
 // shuns says whether a member gets nothing more of raft, because a stream is cut. Raft's heartbeats

@@ -79,7 +79,7 @@ func (n *Node) requestOfTwo(l life) TakeoverRequest {
 	case n.det.silence(n.now, p) >= n.cfg.FailureTimeout:
 		return n.requestFor(l, n.det.trouble(n.now, p))
 	case n.det.hangs(n.now, p):
-		return n.requestFor(l, "its disk hangs")
+		return n.requestFor(l, "its disk is not responding")
 	}
 	return TakeoverRequest{}
 }

@@ -61,7 +61,7 @@ func (id *Identity) ServeJoin(ctx context.Context, conn *tls.Conn, admit AdmitFu
 		return request, sendRefusal(conn, err)
 	}
 	if !id.CanAdmit() {
-		return request, sendRefusal(conn, &Refusal{Unavailable, "node " + id.node + " does not hold the cluster authority's key"})
+		return request, sendRefusal(conn, &Refusal{Unavailable, "node " + id.node + " does not hold the cluster CA's key"})
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinAdmitTimeout)
 	defer cancel()
@@ -96,7 +96,7 @@ func readJoin(conn *tls.Conn) (JoinRequest, error) {
 		if body.Protocol < joinVersion {
 			code = VersionTooOld
 		}
-		return request, &Refusal{code, fmt.Sprintf("join protocol %d, this member speaks %d", body.Protocol, joinVersion)}
+		return request, &Refusal{code, fmt.Sprintf("join protocol %d, this member supports %d", body.Protocol, joinVersion)}
 	}
 	if err := body.check(); err != nil {
 		return request, &Refusal{BadRequest, err.Error()}
@@ -106,7 +106,7 @@ func readJoin(conn *tls.Conn) (JoinRequest, error) {
 		return request, err
 	}
 	if !ed25519.Verify(body.NodeKey, signed, env.Possession) {
-		return request, &Refusal{BadRequest, "the joiner did not prove that it owns its node key"}
+		return request, &Refusal{BadRequest, "the joining node did not prove that it owns its node key"}
 	}
 	hash, err := CertHash(body.NodeKey)
 	if err != nil {
@@ -150,7 +150,7 @@ func sendRefusal(conn *tls.Conn, why error) error {
 		return errors.Join(why, err)
 	}
 	if err := writeDocument(conn, data); err != nil {
-		return fmt.Errorf("%w (and the joiner could not be told: %w)", refusal, err)
+		return fmt.Errorf("%w (and the joining node could not be notified: %w)", refusal, err)
 	}
 	return refusal
 }

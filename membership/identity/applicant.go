@@ -33,7 +33,7 @@ func NewApplicant(stateDir, name string, addresses []string, version string) (Ap
 		return me, err
 	}
 	if id, err := Load(stateDir); err == nil {
-		return me, fmt.Errorf("this machine is %v already: let it leave that cluster first", id)
+		return me, fmt.Errorf("this machine is already %v: leave that cluster first", id)
 	} else if !errors.Is(err, ErrNone) {
 		return me, err
 	}
@@ -46,10 +46,10 @@ func NewApplicant(stateDir, name string, addresses []string, version string) (Ap
 		return me, err
 	}
 	if _, me.nodeKey, err = ed25519.GenerateKey(rand.Reader); err != nil {
-		return me, fmt.Errorf("making the node key: %w", err)
+		return me, fmt.Errorf("generating the node key: %w", err)
 	}
 	if me.linkKey, err = ecdh.X25519().GenerateKey(rand.Reader); err != nil {
-		return me, fmt.Errorf("making the link key: %w", err)
+		return me, fmt.Errorf("generating the link key: %w", err)
 	}
 	if err := writeFile(dir, applicantFile, append(pemKey(me.nodeKey), pemKey(me.linkKey)...)); err != nil {
 		return me, err

@@ -86,7 +86,7 @@ func nodeURI(clusterID, node string) *url.URL {
 func newAuthority(clusterID, clusterName string, now time.Time) (*x509.Certificate, ed25519.PrivateKey, error) {
 	pub, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("making the cluster authority: %w", err)
+		return nil, nil, fmt.Errorf("creating the cluster CA: %w", err)
 	}
 	template := &x509.Certificate{
 		SerialNumber:          newSerial(),
@@ -105,11 +105,11 @@ func newAuthority(clusterID, clusterName string, now time.Time) (*x509.Certifica
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, pub, key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("making the cluster authority: %w", err)
+		return nil, nil, fmt.Errorf("creating the cluster CA: %w", err)
 	}
 	ca, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, nil, fmt.Errorf("making the cluster authority: %w", err)
+		return nil, nil, fmt.Errorf("creating the cluster CA: %w", err)
 	}
 	return ca, key, nil
 }
@@ -117,7 +117,7 @@ func newAuthority(clusterID, clusterName string, now time.Time) (*x509.Certifica
 // issue signs a node certificate.
 func issue(ca *x509.Certificate, caKey ed25519.PrivateKey, clusterID, node string, key ed25519.PublicKey, now time.Time) (*x509.Certificate, error) {
 	if caKey == nil {
-		return nil, errors.New("this node does not hold the cluster authority's key: ask a full member")
+		return nil, errors.New("this node does not hold the cluster CA's key: use a full member")
 	}
 	if err := CheckName("node name", node); err != nil {
 		return nil, err

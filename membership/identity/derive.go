@@ -14,7 +14,7 @@ const SignatureSize = ed25519.PublicKeySize + ed25519.SignatureSize
 // member that holds the key gets the same, and so does a node that was removed.
 func (id *Identity) DeriveSecret(purpose string) ([]byte, error) {
 	if id.caKey == nil {
-		return nil, errors.New("this node does not hold the cluster authority's key")
+		return nil, errors.New("this node does not hold the cluster CA's key")
 	}
 	return hkdf.Key(sha256.New, id.caKey.Seed(), []byte(id.clusterID), purpose, 32)
 }

@@ -35,7 +35,7 @@ const (
 )
 
 // ErrNone is returned by [Load] when the machine belongs to no cluster.
-var ErrNone = errors.New("this machine belongs to no cluster yet: make one with 'crm cluster init' or join one with 'crm cluster join'")
+var ErrNone = errors.New("this machine does not belong to a cluster yet: create one with 'crm cluster init' or join one with 'crm cluster join'")
 
 type clusterRecord struct {
 	ClusterID   string `json:"cluster_id"`
@@ -104,7 +104,7 @@ func Load(stateDir string) (*Identity, error) {
 		return nil, err
 	}
 	if err := id.check(); err != nil {
-		return nil, fmt.Errorf("identity in %s: %w: restore the folder from a backup, or remove it and join again", dir, err)
+		return nil, fmt.Errorf("identity in %s: %w: restore the directory from a backup, or remove it and join again", dir, err)
 	}
 	return id, nil
 }
@@ -152,7 +152,7 @@ func (id *Identity) loadKeys(dir string) (err error) {
 func makeFolder(stateDir string) (string, error) {
 	dir := filepath.Join(stateDir, folderName)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("making the identity folder: %w", err)
+		return "", fmt.Errorf("creating the identity directory: %w", err)
 	}
 	return dir, nil
 }
@@ -171,7 +171,7 @@ func readFile(dir, name string) ([]byte, error) {
 		return nil, fmt.Errorf("reading the identity: %w", err)
 	}
 	if info.Size() > maxFile {
-		return nil, broken(dir, name, fmt.Errorf("%d bytes are too many", info.Size()))
+		return nil, broken(dir, name, fmt.Errorf("the file is too large (%d bytes)", info.Size()))
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
 		return nil, fmt.Errorf("%s holds secrets but others may read it (mode %04o): run chmod 600 %s", path, mode, path)
@@ -239,7 +239,7 @@ func parsePEM(data []byte) (certs []*x509.Certificate, keys []any, err error) {
 		}
 	}
 	if len(certs)+len(keys) == 0 {
-		return nil, nil, errors.New("no PEM block in it")
+		return nil, nil, errors.New("no PEM block found")
 	}
 	return certs, keys, nil
 }

@@ -45,11 +45,11 @@ func (id *Identity) Rekey(now time.Time) (*Identity, error) {
 	next := *id
 	pub, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("making the node key: %w", err)
+		return nil, fmt.Errorf("generating the node key: %w", err)
 	}
 	next.nodeKey = key
 	if next.linkKey, err = ecdh.X25519().GenerateKey(rand.Reader); err != nil {
-		return nil, fmt.Errorf("making the link key: %w", err)
+		return nil, fmt.Errorf("generating the link key: %w", err)
 	}
 	if next.cert, err = issue(id.ca, id.caKey, id.clusterID, id.node, pub, now); err != nil {
 		return nil, err
@@ -136,10 +136,10 @@ func (id *Identity) check() error {
 	}
 	pub, ok := id.cert.PublicKey.(ed25519.PublicKey)
 	if !ok || !bytes.Equal(pub, id.nodeKey.Public().(ed25519.PublicKey)) {
-		return errors.New("the node certificate does not belong to the node key")
+		return errors.New("the node certificate does not match the node key")
 	}
 	if err := signedBy(id.cert, id.ca); err != nil {
-		return fmt.Errorf("the node certificate was not signed by the cluster authority: %w", err)
+		return fmt.Errorf("the node certificate was not signed by the cluster CA: %w", err)
 	}
 	cluster, node, err := certificateOf(id.cert)
 	if err != nil {
@@ -149,7 +149,7 @@ func (id *Identity) check() error {
 		return fmt.Errorf("the certificate is for node %s of cluster %s, expected node %s of cluster %s", node, cluster, id.node, id.clusterID)
 	}
 	if id.caKey != nil && !authorityMatches(id.ca, id.caKey) {
-		return errors.New("the authority's key does not belong to its certificate")
+		return errors.New("the CA's key does not match its certificate")
 	}
 	return nil
 }

@@ -121,7 +121,7 @@ func (b joinBody) check() error {
 		return err
 	}
 	if len(b.Addresses) == 0 || len(b.Addresses) > maxLinks {
-		return fmt.Errorf("%d addresses, a node has 1 to %d links", len(b.Addresses), maxLinks)
+		return fmt.Errorf("%d addresses were given, but a node must have 1 to %d links", len(b.Addresses), maxLinks)
 	}
 	for _, a := range b.Addresses {
 		ap, err := netip.ParseAddrPort(a)
@@ -157,7 +157,7 @@ func decodeReply(data []byte, me Applicant, ca *x509.Certificate, cluster string
 	}
 	if len(r.CAKey) != 0 {
 		if len(r.CAKey) != ed25519.SeedSize {
-			return JoinAnswer{}, fmt.Errorf("join answer: authority key of %d bytes, expected %d", len(r.CAKey), ed25519.SeedSize)
+			return JoinAnswer{}, fmt.Errorf("join answer: CA key of %d bytes, expected %d", len(r.CAKey), ed25519.SeedSize)
 		}
 		id.caKey = ed25519.NewKeyFromSeed(r.CAKey)
 	}
@@ -170,7 +170,7 @@ func decodeReply(data []byte, me Applicant, ca *x509.Certificate, cluster string
 	}
 	for _, p := range r.Peers {
 		if p.ID == 0 || len(p.Key) != 32 || len(p.Cert) != 32 || len(p.Addresses) > maxLinks || CheckName("node name", p.Name) != nil {
-			return JoinAnswer{}, fmt.Errorf("join answer: member %d makes no sense", p.ID)
+			return JoinAnswer{}, fmt.Errorf("join answer: member %d is invalid", p.ID)
 		}
 		answer.Peers = append(answer.Peers, core.Peer{ID: core.ID(p.ID), Name: p.Name, Addresses: p.Addresses, Key: p.Key, Cert: p.Cert})
 	}
@@ -205,7 +205,7 @@ func readDocument(r io.Reader, limit int) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head[:])
 	if int64(n) > int64(limit) {
-		return nil, fmt.Errorf("the other side announces %d bytes, more than %d", n, limit)
+		return nil, fmt.Errorf("the peer announces a message of %d bytes, more than the limit of %d", n, limit)
 	}
 	data, err := io.ReadAll(io.LimitReader(r, int64(n)))
 	if err == nil && len(data) < int(n) {

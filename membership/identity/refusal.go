@@ -22,16 +22,16 @@ const (
 
 // advice is what the operator should do next, by reason.
 var advice = map[RefusalCode]string{
-	WrongToken:    "make a new token on a member of the cluster",
-	TokenUsed:     "make a new token on a member of the cluster",
-	TokenExpired:  "make a new token on a member of the cluster",
+	WrongToken:    "create a new token on a member of the cluster",
+	TokenUsed:     "create a new token on a member of the cluster",
+	TokenExpired:  "create a new token on a member of the cluster",
 	NameTaken:     "choose another node name, or remove the old member first",
 	AddressTaken:  "choose another address, or remove the old member first",
 	VersionTooNew: "upgrade the cluster first, or install its version here",
 	VersionTooOld: "install the version of crm that the cluster runs",
 	ClusterFull:   "remove a member first",
 	WitnessTaken:  "remove that witness first: 'crm cluster remove NAME'",
-	BadRequest:    "check that both sides run versions of crm that fit together",
+	BadRequest:    "check that both sides run compatible versions of crm",
 	Unavailable:   "try again when the cluster has a leader",
 }
 

@@ -20,7 +20,7 @@ const serverNameSuffix = ".holdfast"
 
 // ErrOtherCluster is wrapped when the other side proves to be a node of
 // another cluster.
-var ErrOtherCluster = errors.New("the other side belongs to another cluster")
+var ErrOtherCluster = errors.New("the peer belongs to another cluster")
 
 // Roster says whether the owner of a certificate is welcome at this moment.
 // node is the name in the certificate, hash what [CertHash] returns for it. An
@@ -82,7 +82,7 @@ func (id *Identity) verifier(protocols []string, roster Roster) func(tls.Connect
 			return err
 		}
 		if len(state.PeerCertificates) == 0 {
-			return errors.New("the other side showed no certificate")
+			return errors.New("the peer presented no certificate")
 		}
 		node, hash, err := id.verifyNode(state.PeerCertificates[0])
 		if err != nil {
@@ -98,7 +98,7 @@ func checkProtocol(offered []string, negotiated string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the other side speaks none of %s", strings.Join(offered, ", "))
+	return fmt.Errorf("the peer supports none of the protocols %s", strings.Join(offered, ", "))
 }
 
 // verifyNode checks that cert belongs to a node of this cluster and returns the
@@ -113,7 +113,7 @@ func (id *Identity) verifyNode(cert *x509.Certificate) (node string, hash []byte
 			ErrOtherCluster, node, cluster, id.node, id.clusterID, id.clusterName)
 	}
 	if err := signedBy(cert, id.ca); err != nil {
-		return "", nil, fmt.Errorf("the certificate of node %s was not signed by the authority of cluster %s: %w", node, id.clusterName, err)
+		return "", nil, fmt.Errorf("the certificate of node %s was not signed by the CA of cluster %s: %w", node, id.clusterName, err)
 	}
 	key, ok := cert.PublicKey.(ed25519.PublicKey)
 	if !ok {
@@ -131,13 +131,13 @@ func ExplainRefusal(err error) error {
 		return err
 	}
 	if strings.Contains(op.Err.Error(), "no application protocol") {
-		return fmt.Errorf("the other side does not offer this protocol: it is starting, or runs another version (%w)", err)
+		return fmt.Errorf("the peer does not offer this protocol: it is starting, or runs another version (%w)", err)
 	}
-	return fmt.Errorf("%w: it was removed from the cluster, belongs to another one, "+
-		"or the other side does not know it yet; its log names the reason (%w)", errRefused, err)
+	return fmt.Errorf("%w: this node was removed from the cluster, belongs to another one, "+
+		"or the peer does not know it yet; the peer's log shows the reason (%w)", errRefused, err)
 }
 
-var errRefused = errors.New("the other side refused this node's certificate")
+var errRefused = errors.New("the peer refused this node's certificate")
 
 // IsRefusal says whether [ExplainRefusal] found that another member refused this node's
 // certificate. In TLS 1.3 a client shows its certificate after it has verified the
@@ -151,14 +151,14 @@ func IsRefusal(err error) bool {
 // authority that has the token's pin.
 func verifyPinned(certs []*x509.Certificate, pin [pinSize]byte) (ca *x509.Certificate, cluster, node string, err error) {
 	if len(certs) < 2 {
-		return nil, "", "", errors.New("the other side did not show its cluster authority: it is not a Holdfast member")
+		return nil, "", "", errors.New("the peer did not present its cluster CA: it is not a Holdfast member")
 	}
 	leaf, ca := certs[0], certs[1]
 	if got := pinOf(ca); !bytes.Equal(got[:], pin[:]) {
 		return nil, "", "", fmt.Errorf("%w than the token's: check the address", ErrOtherCluster)
 	}
 	if err := signedBy(leaf, ca); err != nil {
-		return nil, "", "", fmt.Errorf("the other side's certificate was not signed by its cluster authority: %w", err)
+		return nil, "", "", fmt.Errorf("the peer's certificate was not signed by its cluster CA: %w", err)
 	}
 	cluster, node, err = certificateOf(leaf)
 	return ca, cluster, node, err
@@ -168,7 +168,7 @@ func verifyPinned(certs []*x509.Certificate, pin [pinSize]byte) (ca *x509.Certif
 // The chain was verified during the handshake.
 func CertHashOf(state tls.ConnectionState) ([]byte, error) {
 	if len(state.PeerCertificates) == 0 {
-		return nil, errors.New("the other side showed no certificate")
+		return nil, errors.New("the peer presented no certificate")
 	}
 	key, ok := state.PeerCertificates[0].PublicKey.(ed25519.PublicKey)
 	if !ok {

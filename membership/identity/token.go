@@ -61,7 +61,7 @@ func (id *Identity) NewToken(addresses []string) (Token, error) {
 		t.Addresses = append(t.Addresses, netip.AddrPortFrom(ap.Addr().Unmap().WithZone(""), ap.Port()))
 	}
 	if len(t.Addresses) == 0 || len(t.Addresses) > maxTokenAddrs {
-		return Token{}, fmt.Errorf("join token: %d addresses, it needs 1 to %d", len(t.Addresses), maxTokenAddrs)
+		return Token{}, fmt.Errorf("join token: %d addresses were given, expected 1 to %d", len(t.Addresses), maxTokenAddrs)
 	}
 	var tokenID [tokenIDSize]byte
 	rand.Read(tokenID[:])
@@ -142,7 +142,7 @@ func tokenChecksum(cluster string, body []byte) []byte {
 // last part.
 func ParseToken(text string) (Token, error) {
 	if len(text) > maxTokenText {
-		return Token{}, fmt.Errorf("%w: %d characters are more than a token has", ErrMistyped, len(text))
+		return Token{}, fmt.Errorf("%w: it is too long (%d characters)", ErrMistyped, len(text))
 	}
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) {
@@ -157,7 +157,7 @@ func ParseToken(text string) (Token, error) {
 	}
 	if version != tokenVersion {
 		if isDigits(version) {
-			return Token{}, fmt.Errorf("the token has version %s, this program knows version %s: install the version of crm that the cluster runs", version, tokenVersion)
+			return Token{}, fmt.Errorf("the token has version %s, but this program supports version %s: install the version of crm that the cluster runs", version, tokenVersion)
 		}
 		return Token{}, fmt.Errorf("%w: it should begin with %s-", ErrMistyped, tokenVersion)
 	}
@@ -174,7 +174,7 @@ func ParseToken(text string) (Token, error) {
 	}
 	body, sum := body[:len(body)-checksumSize], body[len(body)-checksumSize:]
 	if !bytes.Equal(sum, tokenChecksum(t.Cluster, body)) {
-		return Token{}, fmt.Errorf("%w: its checksum does not match; copy it again, as a whole", ErrMistyped)
+		return Token{}, fmt.Errorf("%w: its checksum does not match; copy the whole token again", ErrMistyped)
 	}
 	if err := t.parseBody(body); err != nil {
 		return Token{}, err
@@ -196,7 +196,7 @@ func decodeTokenBody(text string) ([]byte, error) {
 			clean[i] = '0'
 		default:
 			if strings.IndexByte(tokenAlphabet, c) < 0 {
-				return nil, fmt.Errorf("%w: character %d after the last dash is not one that tokens use", ErrMistyped, i+1)
+				return nil, fmt.Errorf("%w: character %d after the last dash is invalid", ErrMistyped, i+1)
 			}
 		}
 	}
@@ -234,7 +234,7 @@ func (t *Token) parseBody(b []byte) error {
 		t.Addresses = append(t.Addresses, netip.AddrPortFrom(ip, port))
 	}
 	if len(b) != 0 {
-		return fmt.Errorf("the token holds %d bytes that this program does not know: install the version of crm that the cluster runs", len(b))
+		return fmt.Errorf("the token holds %d bytes that this program does not recognize: install the version of crm that the cluster runs", len(b))
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func audit(dir string, logger hclog.Logger) ([]*walpb.Snapshot, tail, error) {
 	var newest tail
 	for i, f := range files {
 		if i > 0 && f.seq != files[i-1].seq+1 {
-			return nil, tail{}, damaged(f.path, fmt.Errorf("file number %d is missing before it", files[i-1].seq+1))
+			return nil, tail{}, damaged(f.path, fmt.Errorf("the preceding log file, number %d, is missing", files[i-1].seq+1))
 		}
 		b, written, err := readSparse(f.path)
 		if err != nil {
@@ -76,9 +76,9 @@ func audit(dir string, logger hclog.Logger) ([]*walpb.Snapshot, tail, error) {
 		last := i == len(files)-1
 		switch {
 		case !last && err == nil && end != len(b):
-			err = errors.New("ends too early")
+			err = errors.New("unexpected end of file")
 		case last && int64(len(b)) < wal.SegmentSizeBytes:
-			err = fmt.Errorf("the file was cut to %d bytes (it was made with %d)", len(b), wal.SegmentSizeBytes)
+			err = fmt.Errorf("the file was truncated to %d bytes (it was created with %d)", len(b), wal.SegmentSizeBytes)
 		case last && (err != nil || !zero(b[end:max(end, written)])):
 			err = repair(f.path, b, end, crc, err, logger)
 		}
@@ -104,7 +104,7 @@ func scan(b []byte, crc *uint32, said *meaning) (int, error) {
 		}
 		if rec.GetType() == wal.CrcType {
 			if *crc != 0 && rec.GetCrc() != *crc {
-				return off, errors.New("the checksum chain from the file before is broken")
+				return off, errors.New("the checksum chain from the previous file is broken")
 			}
 			*crc = rec.GetCrc()
 		} else {

@@ -62,7 +62,7 @@ func Exists(dir string) bool { return wal.Exist(logDir(dir)) }
 func Create(dir string, first *raftpb.Snapshot) error {
 	setSegmentSize()
 	if Exists(dir) {
-		return fmt.Errorf("create log in %s: there is one already", dir)
+		return fmt.Errorf("create log in %s: a log already exists", dir)
 	}
 	if err := os.MkdirAll(snapDir(dir), 0o700); err != nil {
 		return fmt.Errorf("create log: %w", err)
@@ -104,7 +104,7 @@ func Open(dir string, logger hclog.Logger) (*Log, core.Stored, error) {
 
 func (l *Log) open() (core.Stored, error) {
 	if !Exists(l.dir) {
-		return core.Stored{}, errors.New("there is none; run `crm cluster init` or `crm cluster join` first")
+		return core.Stored{}, errors.New("the log does not exist; run `crm cluster init` or `crm cluster join` first")
 	}
 	if err := restoreLength(logDir(l.dir)); err != nil {
 		return core.Stored{}, err
@@ -149,14 +149,14 @@ func (l *Log) read(snap *raftpb.Snapshot, end tail) (core.Stored, error) {
 	w, err := wal.Open(zap.NewNop(), logDir(l.dir), &walpb.Snapshot{Index: new(m.GetIndex()), Term: new(m.GetTerm())})
 	if err != nil {
 		if errors.Is(err, fileutil.ErrLocked) {
-			return core.Stored{}, errors.New("it is in use: another daemon runs on this directory")
+			return core.Stored{}, errors.New("the log is in use: another daemon is running in this directory")
 		}
 		return core.Stored{}, damaged(logDir(l.dir), err)
 	}
 	l.wal = w
 	hs, entries, err := readAll(w, end)
 	if err != nil {
-		return core.Stored{}, damaged(logDir(l.dir), fmt.Errorf("behind snapshot %d: %w", m.GetIndex(), err))
+		return core.Stored{}, damaged(logDir(l.dir), fmt.Errorf("after snapshot %d: %w", m.GetIndex(), err))
 	}
 	l.state = hs
 	entries = dropStale(entries, m.GetTerm())
@@ -185,7 +185,7 @@ func dropStale(entries []*raftpb.Entry, term uint64) []*raftpb.Entry {
 
 func damaged(file string, err error) error {
 	if reserve.NoSpace(err) {
-		return fmt.Errorf("%s: %w; nothing is damaged: make room for one more log file (%d MB) and start again", file, err, segmentBytes>>20)
+		return fmt.Errorf("%s: %w; nothing is damaged: free disk space for one more log file (%d MB) and start again", file, err, segmentBytes>>20)
 	}
 	return fmt.Errorf("%w: %s: %v; %s", ErrDamaged, file, err, rejoin)
 }

@@ -68,7 +68,7 @@ func (m *meaning) take(rec *walpb.Record) error {
 		return nil
 	case wal.MetadataType:
 		if !bytes.Equal(rec.GetData(), metadata) {
-			return errors.New("the head of the file is not ours")
+			return errors.New("the file header is not that of a Holdfast log")
 		}
 		return nil
 	case wal.CrcType:
@@ -79,7 +79,7 @@ func (m *meaning) take(rec *walpb.Record) error {
 
 func content(rec *walpb.Record, m proto.Message, unknown []byte) error {
 	if err := proto.Unmarshal(rec.GetData(), m); err != nil || !bytes.Equal(m.ProtoReflect().GetUnknown(), unknown) {
-		return errors.New("a record's content does not fit its type")
+		return errors.New("a record's content does not match its type")
 	}
 	return nil
 }

@@ -97,14 +97,14 @@ func readSnapshot(dir string, index, term uint64) (*raftpb.Snapshot, error) {
 	name := snapName(dir, index)
 	b, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, damaged(name, errors.New("the log rests on this snapshot, but the file is missing"))
+		return nil, damaged(name, errors.New("the log depends on this snapshot, but the file is missing"))
 	}
 	if err != nil {
 		return nil, err
 	}
 	body, ok := bytes.CutPrefix(b, snapMagic)
 	if !ok || len(body) < 4 {
-		return nil, damaged(name, errors.New("not a snapshot, or cut short"))
+		return nil, damaged(name, errors.New("not a snapshot, or truncated"))
 	}
 	if binary.LittleEndian.Uint32(body) != crc32.Checksum(body[4:], castagnoli) {
 		return nil, damaged(name, errors.New("checksum mismatch"))

@@ -25,7 +25,7 @@ func (n *Net) acceptOn(link int, l net.Listener) {
 			return
 		}
 		if err != nil {
-			n.complaints.about(l.Addr().(*net.TCPAddr).AddrPort().Addr(), "accept", "can not accept connections", "link", link, "why", err)
+			n.complaints.about(l.Addr().(*net.TCPAddr).AddrPort().Addr(), "accept", "cannot accept connections", "link", link, "why", err)
 			if !rest(n.ctx, 100*time.Millisecond) { // out of file descriptors, most likely
 				return
 			}
@@ -41,7 +41,7 @@ func (n *Net) welcome(link int, conn net.Conn) {
 	leave := n.enterGate(source)
 	if leave == nil {
 		conn.Close()
-		n.complaints.about(source, "crowd", "refused a connection: too many handshakes at a time", "source", source)
+		n.complaints.about(source, "crowd", "refused a connection: too many concurrent handshakes", "source", source)
 		return
 	}
 	c := n.track(conn)
@@ -86,7 +86,7 @@ func (n *Net) greet(ctx context.Context, link int, c *trackedConn, leave func())
 	}
 	c.Close()
 	if answered || visits && !errors.Is(err, errTooManyVisitors) { // such as a browser that does not trust the authority yet
-		n.log.Debug("a visitor's handshake failed", "source", sourceOf(c), "why", err)
+		n.log.Debug("the TLS handshake with a browser or API client failed", "source", sourceOf(c), "why", err)
 		return
 	}
 	n.logRefused(c, wanted, err)
@@ -134,7 +134,7 @@ func (n *Net) dispatch(ctx context.Context, link int, conn *tls.Conn, c *tracked
 
 func (n *Net) serveJoin(ctx context.Context, conn *tls.Conn) error {
 	if !n.gate.enterJoin() {
-		return errors.New("too many joins at a time")
+		return errors.New("too many concurrent join requests")
 	}
 	defer n.gate.leaveJoin()
 	admit := func(context.Context, identity.JoinRequest) (identity.JoinAnswer, error) {
@@ -158,12 +158,12 @@ func (n *Net) logRefused(c *trackedConn, wanted string, err error) {
 	}
 	source := sourceOf(c)
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) { // such as a probe
-		n.log.Debug("a caller hung up during the handshake", "source", source)
+		n.log.Debug("a client disconnected during the handshake", "source", source)
 		return
 	}
 	id := n.identity.Load()
 	if cluster := identity.ClusterOfServerName(wanted); cluster != "" && cluster != id.ClusterID() {
-		err = fmt.Errorf("the caller belongs to cluster %s, this is cluster %s (%s): %w", cluster, id.ClusterID(), id.ClusterName(), err)
+		err = fmt.Errorf("the connecting node belongs to cluster %s, this is cluster %s (%s): %w", cluster, id.ClusterID(), id.ClusterName(), err)
 	}
 	n.complaints.about(source, "greet "+err.Error(), "refused a connection", "source", c.RemoteAddr().String(), "why", err)
 }

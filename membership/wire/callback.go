@@ -117,7 +117,7 @@ func (n *Net) callBack(p *peer, link int) {
 		defer opening.Add(-1)
 		conn, err := n.dialLink(ctx, p, link, callbackProtocol, n.openDirectly)
 		if err != nil {
-			n.log.Debug("a peer could not be called back", "peer", p.info.Name, "why", err)
+			n.log.Debug("cannot open the reverse connection that a peer requested", "peer", p.info.Name, "why", err)
 			return
 		}
 		n.welcome(link, n.tunnel(conn))
@@ -151,7 +151,7 @@ func (n *Net) watchShut(ctx context.Context, id core.ID, link int, calls *callba
 			return
 		}
 		if ctx.Err() == nil && !calls.shut.Swap(true) {
-			n.log.Warn("a peer accepts no new connections, and is asked to call back", "peer", p.info.Name, "link", link, "why", err)
+			n.log.Warn("a peer accepts no new connections; asking it to connect to this node instead", "peer", p.info.Name, "link", link, "why", err)
 		}
 		if !rest(ctx, n.timing.Return) {
 			return

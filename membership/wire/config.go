@@ -80,10 +80,10 @@ func DefaultTiming() Timing {
 func (c *Config) validate() error {
 	var problems []error
 	if c.Identity == nil {
-		problems = append(problems, errors.New("no identity"))
+		problems = append(problems, errors.New("the node identity is missing"))
 	}
 	if n := len(c.Self.Addresses); n == 0 || n > MaxLinks {
-		problems = append(problems, fmt.Errorf("%d addresses, a node has 1 to %d links", n, MaxLinks))
+		problems = append(problems, fmt.Errorf("%d addresses were given, but a node must have 1 to %d links", n, MaxLinks))
 	}
 	for link, a := range c.Self.Addresses {
 		if _, err := netip.ParseAddrPort(a); err != nil {

@@ -85,7 +85,7 @@ func (n *Net) race(ctx context.Context, p *peer, protocol string, links []int) (
 	if err := errors.Join(failures...); err != nil {
 		return nil, 0, err
 	}
-	return nil, 0, errors.New("no link in common")
+	return nil, 0, errors.New("the two nodes have no link in common")
 }
 
 // try is one runner of the race.
@@ -135,9 +135,9 @@ func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string, 
 		case bytes.Equal(certHash, p.info.Cert):
 			return nil
 		case node == p.info.Name:
-			return fmt.Errorf("node %s answers with other keys than this node knows for it", node)
+			return fmt.Errorf("node %s presented keys that differ from those stored on this node", node)
 		}
-		return fmt.Errorf("node %s answers there, not %s", node, p.info.Name)
+		return fmt.Errorf("node %s answers at that address, not %s", node, p.info.Name)
 	}))
 	if err := n.finishDial(ctx, conn, c, p, protocol); err != nil {
 		c.Close()

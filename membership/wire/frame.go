@@ -32,7 +32,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 	case size == 0:
 		return nil, nil
 	case size > MaxMessage:
-		return nil, fmt.Errorf("a message of %d bytes, more than %d", size, MaxMessage)
+		return nil, fmt.Errorf("a message of %d bytes exceeds the limit of %d", size, MaxMessage)
 	case size <= trustedLength:
 		message := make([]byte, size)
 		_, err := io.ReadFull(r, message)

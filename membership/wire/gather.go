@@ -29,7 +29,7 @@ func (n *Net) Gather(on bool) {
 		}
 		udp, err := l.bare.conn()
 		if err != nil {
-			n.log.Error("a link can not be watched; its packets are still gathered", "link", link, "why", err)
+			n.log.Error("cannot watch a link for incoming packets; they are still read periodically", "link", link, "why", err)
 			return
 		}
 		l.udp = udp

@@ -35,7 +35,7 @@ func (n *Net) receiveMessages(link int, conn *tls.Conn, c *trackedConn, p *peer)
 	c.Conn.Close()
 	helper.Wait()
 	if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) && n.ctx.Err() == nil {
-		n.log.Debug("a peer's stream ended", "peer", p.info.Name, "link", link, "why", err)
+		n.log.Debug("the stream from a peer was closed", "peer", p.info.Name, "link", link, "why", err)
 	}
 }
 

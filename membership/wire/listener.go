@@ -31,7 +31,7 @@ func (n *Net) Listener(protocol string) net.Listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if protocol == PeerProtocol || protocol == callbackProtocol || protocol == identity.JoinProtocol || protocol == "" || n.listeners[protocol] != nil {
-		panic(fmt.Sprintf("wire: protocol %q is taken", protocol))
+		panic(fmt.Sprintf("wire: protocol %q is already registered", protocol))
 	}
 	l := &Listener{n: n, protocol: protocol, conns: make(chan net.Conn, backlog), done: make(chan struct{})}
 	if n.closed {
@@ -106,12 +106,12 @@ func (n *Net) offer(protocol string, conn *tls.Conn) error {
 	defer n.mu.Unlock()
 	l := n.listeners[protocol]
 	if l == nil {
-		return fmt.Errorf("nobody serves protocol %q any more", protocol)
+		return fmt.Errorf("protocol %q is no longer served", protocol)
 	}
 	select {
 	case l.conns <- conn:
 		return nil
 	default:
-		return errors.New("too many connections wait to be served")
+		return errors.New("too many connections are waiting to be served")
 	}
 }

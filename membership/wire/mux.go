@@ -74,7 +74,7 @@ func (x *Mux) take(n *Net, link int, address string) (*linkSocket, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if other := s.tenants[n.cluster]; other != nil {
-		return nil, fmt.Errorf("cluster %s is served there already, and packets for cluster %s could not be told from its own: use another port",
+		return nil, fmt.Errorf("cluster %s already uses that address, and packets for cluster %s could not be distinguished from its own: use another port",
 			other.n.config.Identity.ClusterID(), n.config.Identity.ClusterID())
 	}
 	s.tenants[n.cluster] = &tenant{n: n, link: link}
@@ -158,14 +158,14 @@ func (x *Mux) accept(s *sharedSocket) {
 			return
 		}
 		if err != nil {
-			x.complaints.about(s.local.Addr(), "accept", "can not accept connections", "address", s.local, "why", err)
+			x.complaints.about(s.local.Addr(), "accept", "cannot accept connections", "address", s.local, "why", err)
 			rest(s.ctx, 100*time.Millisecond) // out of file descriptors, most likely
 			continue
 		}
 		source := sourceOf(conn)
 		if !x.gate.enter(source) {
 			conn.Close()
-			x.complaints.about(source, "crowd", "refused a connection: too many handshakes at a time", "source", source)
+			x.complaints.about(source, "crowd", "refused a connection: too many concurrent handshakes", "source", source)
 			continue
 		}
 		s.work.Go(func() {
@@ -196,7 +196,7 @@ func (s *sharedSocket) route(conn net.Conn) error {
 	}
 	s.mu.RUnlock()
 	if found.n == nil {
-		return fmt.Errorf("the caller asks for cluster %q, which is not served here", cluster)
+		return fmt.Errorf("the connecting node asks for cluster %q, which is not served here", cluster)
 	}
 	found.n.welcome(found.link, whole)
 	return nil

@@ -110,7 +110,7 @@ func Listen(config Config) (*Net, error) {
 		n.links = append(n.links, l)
 		n.spawn(func(context.Context) { // among thousands of addresses this takes longer than all else here
 			if !isHere(l.local.Addr()) {
-				n.log.Warn("no interface has the address of this link now; it will work when one has", "link", link, "address", address)
+				n.log.Warn("no interface has this link's address; the link will work once the address is assigned", "link", link, "address", address)
 			}
 		})
 	}
@@ -138,7 +138,7 @@ func (n *Net) Addresses() []string {
 func (n *Net) UseIdentity(id *identity.Identity) error {
 	old := n.identity.Load()
 	if id.ClusterID() != old.ClusterID() || !bytes.Equal(id.CertHash(), old.CertHash()) || !bytes.Equal(id.LinkKey(), old.LinkKey()) {
-		return fmt.Errorf("wire: %v can not replace %v while it runs: its keys differ", id, old)
+		return fmt.Errorf("wire: %v cannot replace %v while it runs: its keys differ", id, old)
 	}
 	n.identity.Store(id)
 	return nil
@@ -299,4 +299,4 @@ func (t *trackedConn) identify(h hash) (*peer, error) {
 	return p, nil
 }
 
-var errNoMember = errors.New("its certificate belongs to no present member")
+var errNoMember = errors.New("the peer's certificate does not belong to a current member")

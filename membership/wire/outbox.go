@@ -175,7 +175,7 @@ func (o *outbox) away(err error) {
 	o.queue, o.bytes, o.lost = nil, 0, true
 	o.mu.Unlock()
 	if first {
-		o.n.log.Warn("no link to a peer works; trying on", "why", err)
+		o.n.log.Warn("all links to a peer are down; retrying", "why", err)
 	}
 	o.tellLosses()
 }

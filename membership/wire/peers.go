@@ -94,7 +94,7 @@ func (n *Net) SetPeers(self core.Peer, peers []core.Peer) {
 		}
 		p, err := n.newPeer(self.ID, info.Clone())
 		if err != nil {
-			n.log.Error("a member can not be talked to", "peer", info.Name, "why", err)
+			n.log.Error("cannot communicate with a member", "peer", info.Name, "why", err)
 			continue
 		}
 		if before := old.byID[info.ID]; before != nil {
@@ -145,7 +145,7 @@ func (n *Net) newPeer(self core.ID, info core.Peer) (*peer, error) {
 	for link, a := range info.Addresses {
 		ap, err := netip.ParseAddrPort(a)
 		if err != nil || link >= MaxLinks {
-			n.log.Error("a link of a member can not be used", "peer", info.Name, "link", link, "address", a)
+			n.log.Error("a link of a member cannot be used", "peer", info.Name, "link", link, "address", a)
 			ap = netip.AddrPort{}
 		}
 		p.addrs = append(p.addrs, netip.AddrPortFrom(ap.Addr().Unmap(), ap.Port()))
@@ -188,7 +188,7 @@ func (n *Net) checkOwnAddresses(self core.Peer) {
 	if len(self.Addresses) == 0 || slices.Equal(bound, self.Addresses) {
 		return
 	}
-	n.log.Warn("the cluster knows this node under other addresses than it listens on; they take effect at the next start",
+	n.log.Warn("this node's addresses in the cluster differ from those it listens on; they take effect at the next start",
 		"cluster", self.Addresses, "here", bound)
 }
 

@@ -43,29 +43,29 @@ func (r Reason) String() string {
 func (r Reason) explain() string {
 	switch r {
 	case Truncated:
-		return "it is too short"
+		return "the packet is too short"
 	case Oversize:
-		return "it is too long"
+		return "the packet is too long"
 	case UnknownFormat:
-		return "it has an unknown format; is another program using this port?"
+		return "the packet has an unknown format; is another program using this port?"
 	case OtherCluster:
-		return "it is for another cluster; two clusters must not share addresses and ports"
+		return "the packet is for another cluster; two clusters must not share addresses and ports"
 	case NotForUs:
-		return "it is for another node; are two nodes configured with the same address?"
+		return "the packet is for another node; are two nodes configured with the same address?"
 	case UnknownPeer:
-		return "its sender is not a member"
+		return "the sender is not a member"
 	case WrongLink:
-		return "it was sent on another link; are cables or addresses crossed?"
+		return "the packet was sent on another link; are cables or addresses crossed?"
 	case OldRun:
-		return "it is from an older boot or start of its sender"
+		return "the packet is from an older boot or start of its sender"
 	case OldReceiver:
-		return "it was meant for an earlier start of this node"
+		return "the packet was meant for an earlier start of this node"
 	case TurnedBack:
-		return "its sender started with numbers it had used before; was its state folder restored from a backup?"
+		return "the sender reused earlier start counters; was its state directory restored from a backup?"
 	case Replayed:
-		return "it was seen before"
+		return "the packet is a duplicate"
 	case Forged:
-		return "it was not sealed with the key of its sender"
+		return "the packet was not authenticated with the key of its sender"
 	}
 	return r.String()
 }

@@ -101,7 +101,7 @@ func (n *Net) admitVisitor(v *Visitors, c *trackedConn, hello *tls.ClientHelloIn
 	return v.TLS(hello)
 }
 
-var errTooManyVisitors = errors.New("too many connections of browsers and other clients")
+var errTooManyVisitors = errors.New("too many connections from browsers and other clients")
 
 const useHTTPS = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: 52\r\nConnection: close\r\n\r\n" +
 	"This port speaks TLS: use https:// instead of http.\n"

@@ -36,8 +36,8 @@ func main() {
 	r := release{Tools: callback.Tools()}
 	flag.StringVar(&cli.Version, "version", cli.Version, "the version, as 'git describe' prints it")
 	flag.StringVar(&r.Arch, "arch", "amd64", "the binary's GOARCH")
-	flag.StringVar(&r.Stage, "to", "stage", "the folder to write")
-	flag.StringVar(&r.Maintainer, "maintainer", "", "NAME <ADDRESS> of whoever builds the packages")
+	flag.StringVar(&r.Stage, "to", "stage", "the output directory")
+	flag.StringVar(&r.Maintainer, "maintainer", "", "NAME <ADDRESS> of the package maintainer")
 	seconds := flag.Int64("time", time.Now().Unix(), "the time of the commit, in Unix seconds")
 	flag.Parse()
 	r.Time = time.Unix(*seconds, 0).UTC()

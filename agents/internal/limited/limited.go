@@ -39,7 +39,7 @@ func Detached(ctx context.Context, what string, grace time.Duration, work func()
 		select {
 		case r = <-done:
 		case <-time.After(grace):
-			r.Reason = "a system call hangs in the kernel and was left behind"
+			r.Reason = "a system call is blocked in the kernel and was abandoned"
 		}
 	}
 	if r.Reason == "" {

@@ -90,7 +90,7 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 	version, _, _ = strings.Cut(version, " ")
 	for _, name := range mapkeys.Sorted(in.options) {
 		if replicated.Named(name, "replicate-*", "binlog-*-db", "skip-log-bin", "disable-log-bin", "skip-networking", "group-replication-group-name") {
-			err = fmt.Errorf("the option %s would keep transactions from the replicas: remove it from MySQL's configuration", name)
+			err = fmt.Errorf("the option %s would exclude transactions from replication: remove it from MySQL's configuration", name)
 		}
 	}
 	twin := slices.IndexFunc(s.Peers, func(node string) bool { return mysqlconn.ServerID(node) == mysqlconn.ServerID(s.Node) })

@@ -47,11 +47,11 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 func fault(status map[string]string) string {
 	for _, column := range mapkeys.Sorted(status) {
 		if value := status[column]; value != "" && strings.HasPrefix(column, "Replicate_") || column == "SQL_Delay" && value != "0" {
-			return "the replication is altered by " + column
+			return "replication is modified by the setting " + column
 		}
 	}
 	if status["Replica_SQL_Running"] == "No" && status["Last_SQL_Errno"] != "0" {
-		return "the replication has stopped with error " + status["Last_SQL_Errno"] + "; see SHOW REPLICA STATUS"
+		return "replication has stopped with error " + status["Last_SQL_Errno"] + "; see SHOW REPLICA STATUS"
 	}
 	return ""
 }

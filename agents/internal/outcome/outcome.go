@@ -34,7 +34,7 @@ func Refusal(ctx context.Context, req agents.Request, subject string, supported 
 	case req.Timeout <= 0:
 		r.Reason = fmt.Sprintf("timeout %s is not positive; give the operation a timeout", req.Timeout)
 	case ctx.Err() != nil:
-		r = Cancelled("%s was given up before it began", req.Action)
+		r = Cancelled("%s was cancelled before it began", req.Action)
 	default:
 		return agents.Result{}, false
 	}
@@ -43,5 +43,5 @@ func Refusal(ctx context.Context, req agents.Request, subject string, supported 
 
 // Unnamed refuses a request without a resource name. It is for agents that keep files under that name.
 func Unnamed() agents.Result {
-	return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: "the request names no resource"}
+	return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: "the request does not specify a resource"}
 }

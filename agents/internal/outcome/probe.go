@@ -15,7 +15,7 @@ func Probe(f proc.Family, req agents.Request, r agents.Result) agents.Result {
 	case err != nil:
 		return Of(agents.ErrGeneric, "%v", err)
 	case len(left) > 0:
-		return Of(agents.ErrGeneric, "it does not run, but has left processes: %s", proc.Describe(left))
+		return Of(agents.ErrGeneric, "the resource is not running, but has leftover processes: %s", proc.Describe(left))
 	}
 	return r
 }

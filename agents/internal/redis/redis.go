@@ -27,7 +27,7 @@ func (Dialect) Product() engine.Product {
 			Name: "redis", Short: "a Redis or Valkey primary with replicas",
 			Long: "Runs Redis or Valkey on each node of a promotable clone. A write that WAIT 1 has confirmed survives the loss of any one node. Clients log in with the parameter password.",
 			Parameters: []agents.Parameter{
-				{Name: "settings", Type: "string", Short: "lines of configuration that follow those of the file in config"},
+				{Name: "settings", Type: "string", Short: "configuration lines that are applied after the file in the parameter config"},
 				{Name: "appendfsync", Type: "select", Options: []string{"always", "everysec"}, Default: "always", Short: "everysec is faster, but a primary that returns from a power cut may lack its last second of writes"},
 			},
 		},

@@ -6,5 +6,5 @@ type Alone struct{ Trouble }
 
 // Note takes what is so at the moment.
 func (a *Alone) Note(yes bool) {
-	a.Is(map[bool]string{true: "commits wait: replication is strict, and no replica follows"}[yes])
+	a.Is(map[bool]string{true: "commits are blocked: replication is strict, and no replica is connected"}[yes])
 }

@@ -43,10 +43,10 @@ func SetAside(ctx context.Context, data, sign string, own func(path string) bool
 	for _, path := range foreign {
 		if err := move(ctx, path, aside, sizeOf(foreign) <= mostMoved); err != nil {
 			_ = os.Remove(aside) // only if it is empty
-			return "", fmt.Errorf("no copy is made, as %s is not the database's and can not be set aside in %s.kept.* (%w): move it away, then run crm resource cleanup", path, data, err)
+			return "", fmt.Errorf("cannot copy the data: %s is not a database file and cannot be moved to %s.kept.* (%w); move it away, then run crm resource cleanup", path, data, err)
 		}
 	}
-	return fmt.Sprintf("files that are not the database's, such as %s, were moved to %s", filepath.Base(foreign[0]), aside), nil
+	return fmt.Sprintf("files that do not belong to the database, such as %s, were moved to %s", filepath.Base(foreign[0]), aside), nil
 }
 
 // move puts a file or folder into another folder; one on another disk only if small says so.
@@ -56,7 +56,7 @@ func move(ctx context.Context, path, into string, small bool) error {
 		return err
 	}
 	if !small {
-		return fmt.Errorf("more than %d MB would go to another disk", mostMoved>>20)
+		return fmt.Errorf("more than %d MB would have to be moved to another disk", mostMoved>>20)
 	}
 	if out, err := exec.CommandContext(ctx, "mv", "--", path, into).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(out)))

@@ -35,7 +35,7 @@ func (i Instance) TellData(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if err := Mention(ctx, i.Cluster, i.Node, i.Name+"-data", value); err != nil {
-		i.Log.Debug("the others do not know whether this node has data", "error", err) // so they wait
+		i.Log.Debug("cannot report to the cluster whether this node has data", "error", err) // so they wait
 	}
 }
 
@@ -46,12 +46,12 @@ func (i Instance) NotFirst() string {
 		return ""
 	}
 	if i.First != "" {
-		return "the first primary is to be " + i.First
+		return "the first primary will be " + i.First
 	}
 	if system := MemberOf(i.Data); system != "" && i.Cluster.Attribute("", i.Known(system)) != "" {
 		return ""
 	} else if system != "" { // a node with newer data may not even have joined yet
-		return fmt.Sprintf("an earlier cluster has replicated this data, and its last primary is not known: once all nodes have joined, run 'crm resource param %s set first NODE'", i.Name)
+		return fmt.Sprintf("this data comes from an earlier cluster, and its last primary is not known: once all nodes have joined, run 'crm resource param %s set first NODE'", i.Name)
 	}
 	var filled, unknown []string
 	for _, n := range i.Cluster.Nodes() {
@@ -65,9 +65,9 @@ func (i Instance) NotFirst() string {
 	}
 	switch {
 	case len(filled) > 0:
-		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. If the data of %s does not count, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
+		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. If the data on %s is not needed, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
 	case len(unknown) > 0:
-		return fmt.Sprintf(`there has been no primary yet, and it is not known whether there is a database on %s: wait, or name the node whose data counts with first = "NODE"`, strings.Join(unknown, ", "))
+		return fmt.Sprintf(`there has been no primary yet, and it is not known whether there is a database on %s: wait, or choose the first primary with first = "NODE"`, strings.Join(unknown, ", "))
 	}
 	return ""
 }
@@ -76,8 +76,8 @@ func (i Instance) NotFirst() string {
 func (i Instance) BeforeFirst() string {
 	for _, n := range i.Cluster.Nodes() {
 		if n.Name != i.Node && i.Cluster.Attribute(n.Name, i.Name+"-data") == withData {
-			return i.Data + " waits for its copy: no node has been primary yet"
+			return i.Data + " is waiting for a copy of the data: no node has been primary yet"
 		}
 	}
-	return i.Data + " holds no database, and no node has been primary yet: one with data has to be first; is it the right folder?"
+	return i.Data + " holds no database, and no node has been primary yet: the first primary must have data; check the path"
 }

@@ -52,7 +52,7 @@ func (i Instance) Irreplaceable(system, primary string) string {
 	if MemberOf(i.Data) == system {
 		return ""
 	}
-	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
+	return fmt.Sprintf("%s differs from the data on %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
 }
 
 // PrimaryScore is the promotion score of a primary; the templates know it by this value. A replica has 900 at most, and
@@ -98,13 +98,13 @@ func (i Instance) Resign(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if err := i.Score(ctx, ""); err != nil {
-		i.Log.Debug("the promotion score stays", "error", err)
+		i.Log.Debug("cannot clear the promotion score", "error", err)
 	}
 }
 
 // LastPrimaryEmpty describes the last primary's node when its folder holds no database.
 func (i Instance) LastPrimaryEmpty(record string) string {
-	return fmt.Sprintf("%s holds no database, and the last primary was on this node: is it the right folder, and its disk mounted? Only %s", i.Data, IfRestored(record))
+	return fmt.Sprintf("%s holds no database, but the last primary was on this node: check the path and that its disk is mounted. Only %s", i.Data, IfRestored(record))
 }
 
 // Stalled tells the cluster why a primary takes no writes at all, or with "" that it does. That makes the cluster's

@@ -46,7 +46,7 @@ func (a *Jobs) Begin(log hclog.Logger, run func(context.Context, *Job) error) *J
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	j := &Job{done: make(chan struct{}), long: make(chan struct{}), cancel: cancel}
-	j.Now(false, "the server starts")
+	j.Now(false, "the server is starting")
 	a.job = j
 	go func() {
 		defer close(j.done)

@@ -28,5 +28,5 @@ func LockedBy(path string) (who string, ending bool) {
 		return fmt.Sprintf("%s, which the cluster did not start: systemctl disable --now %s", unit, unit), false
 	}
 	ending = lock.Pid > 0 && proc.Arguments(int(lock.Pid)) == nil // a process in another namespace has no number
-	return fmt.Sprintf("process %d, which has to end first", lock.Pid), ending
+	return fmt.Sprintf("process %d, which must be stopped first", lock.Pid), ending
 }

@@ -41,7 +41,7 @@ func OwnerOf(name string) (Owner, error) {
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)
 	if errors.Join(err1, err2) != nil {
-		return Owner{}, fmt.Errorf("user %q has no number", name)
+		return Owner{}, fmt.Errorf("user %q has no numeric ID", name)
 	}
 	o := Owner{Name: name, UID: uint32(uid), GID: uint32(gid), home: u.HomeDir}
 	o.groups = nss.GroupIDs(u) // such as ssl-cert, whose key the server reads
@@ -120,7 +120,7 @@ func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, e
 // means that another program stopped it.
 func EndedAtOnce(how error, lastWords string) error {
 	if how == nil {
-		return errors.New("another program shut the server down as it started: is a systemd unit or a script still in charge of it?")
+		return errors.New("another program shut the server down as it started: is a systemd unit or a script still managing it?")
 	}
-	return fmt.Errorf("the server ended at once (%w): %s", how, lastWords)
+	return fmt.Errorf("the server exited immediately (%w): %s", how, lastWords)
 }

@@ -57,7 +57,7 @@ func (i Instance) Unreached(node string) string {
 		var why map[string]string
 		if from.Online && (from.Name == primary) != (node == primary) &&
 			json.Unmarshal([]byte(i.Cluster.Attribute(from.Name, i.Name+"-unreached")), &why) == nil && why[node] != "" {
-			return fmt.Sprintf("%s can not connect to the server on %s: %s", from.Name, node, why[node])
+			return fmt.Sprintf("%s cannot connect to the server on %s: %s", from.Name, node, why[node])
 		}
 	}
 	return ""
@@ -80,7 +80,7 @@ func (i Instance) TryPrimary(ctx context.Context, try func(Node) string) error {
 
 // NoConnection is the reason for [Instance.TellUnreached] where the server was not reached at all.
 func NoConnection(err error) string {
-	return fmt.Sprintf("%s: does it listen there, and does the firewall let that in?", strings.TrimPrefix(err.Error(), "dial tcp "))
+	return fmt.Sprintf("%s: check that the server listens on that address and that the firewall allows connections", strings.TrimPrefix(err.Error(), "dial tcp "))
 }
 
 func hosts(list string) []string {
@@ -123,9 +123,9 @@ func (i Instance) Unserved(list string) string {
 func (i Instance) NotServing(now, next, remedy string) string {
 	switch deaf, soon := i.Unserved(now), i.Unserved(next); {
 	case deaf != "":
-		return fmt.Sprintf("clients can not connect at %s, as the server listens on %s only: every node needs %s; then run crm resource restart %s", deaf, now, remedy, i.Name)
+		return fmt.Sprintf("clients cannot connect at %s, as the server listens on %s only: every node needs %s; then run crm resource restart %s", deaf, now, remedy, i.Name)
 	case soon != "":
-		return fmt.Sprintf("after its next start clients could not connect at %s, as the server would listen on %s only: every node needs %s", soon, next, remedy)
+		return fmt.Sprintf("after its next start clients will be unable to connect at %s, as the server will listen on %s only: every node needs %s", soon, next, remedy)
 	}
 	return ""
 }

@@ -17,7 +17,7 @@ func Recall[R any](c Cluster, name string, primary func(R) string) (R, error) {
 		return none, nil
 	}
 	if err := json.Unmarshal([]byte(text), &r); err != nil || primary(r) == "" {
-		return none, fmt.Errorf("the cluster's attribute %s can not be read: %q", name, text)
+		return none, fmt.Errorf("the cluster's attribute %s cannot be read: %q", name, text)
 	}
 	return r, nil
 }
@@ -29,7 +29,7 @@ func Write(ctx context.Context, c Cluster, name string, r any) error {
 		return err
 	}
 	if err := c.SetAttribute(ctx, "", name, string(text)); err != nil {
-		return fmt.Errorf("the cluster can not be told of the primary: %w", err)
+		return fmt.Errorf("cannot report the primary to the cluster: %w", err)
 	}
 	return nil
 }

@@ -142,7 +142,7 @@ func NoRoomForTwo(data string, logs ...string) string {
 	}
 	need := uint64(sizeOf(slices.DeleteFunc(paths, func(path string) bool { return Named(path, logs...) }))) + leastRoom
 	if left := st.Bavail * uint64(st.Bsize); left < need {
-		return fmt.Sprintf("a copy needs about %d MB beside the old data in %s, and %d MB are left", need>>20, data, left>>20)
+		return fmt.Sprintf("a copy needs about %d MB in addition to the old data in %s, but only %d MB are free", need>>20, data, left>>20)
 	}
 	return ""
 }

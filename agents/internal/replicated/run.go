@@ -64,7 +64,7 @@ func Actions() []agents.ActionDef {
 func DataFolder(r *params.Reader, fallback string) string {
 	data := r.Path("data", fallback)
 	if data == "/" {
-		r.Wrong("data", "%q is no folder for a database", data)
+		r.Wrong("data", "%q cannot be used as a data directory", data)
 	}
 	return data
 }
@@ -74,5 +74,5 @@ func Owns(data string, problems []agents.Problem) []agents.Possession {
 	if problems != nil {
 		return nil
 	}
-	return []agents.Possession{{Parameter: "data", Thing: "data folder " + data}}
+	return []agents.Possession{{Parameter: "data", Thing: "data directory " + data}}
 }

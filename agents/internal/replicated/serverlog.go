@@ -50,7 +50,7 @@ func (l ServerLog) Lines() []string {
 // Quote joins the relevant lines and names the log.
 func (l ServerLog) Quote(lines ...string) string {
 	if len(lines) == 0 {
-		return "its log " + l.Path + " names no cause"
+		return "its log " + l.Path + " shows no cause"
 	}
 	var short []string
 	for _, line := range lines {

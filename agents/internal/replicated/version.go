@@ -24,9 +24,9 @@ func (v Versions) Refuses(version string, allowUntested bool) string {
 	case allowUntested:
 		return ""
 	case len(found) == 0:
-		return fmt.Sprintf("%s does not tell its version (%s): to run it all the same, set %s = true", v.Product, cmp.Or(version, "no answer"), AllowUntested)
+		return fmt.Sprintf("%s does not report its version (%s): to run it anyway, set %s = true", v.Product, cmp.Or(version, "no answer"), AllowUntested)
 	case slices.Compare(found[:min(len(found), len(newest))], newest) > 0:
-		return fmt.Sprintf("%s %s is newer than %s, the last that the agent knows: to run it all the same, set %s = true", v.Product, version, v.Newest, AllowUntested)
+		return fmt.Sprintf("%s %s is newer than %s, the latest version that the agent supports: to run it anyway, set %s = true", v.Product, version, v.Newest, AllowUntested)
 	}
 	return ""
 }

@@ -50,7 +50,7 @@ type Watch struct {
 func Watchable(c Cluster, problems []agents.Problem) error {
 	switch {
 	case c == nil:
-		return errors.New("there is no cluster to ask")
+		return errors.New("this operation needs a running daemon")
 	case problems != nil:
 		return errors.New(agents.Sentence(problems))
 	}
@@ -96,7 +96,7 @@ func (w *Watch) round(ctx context.Context) {
 		if j != nil && j.Err() != nil {
 			w.tell("%v", j.Err())
 		} else {
-			w.tell("the server has ended: %s", w.Server.LastWords())
+			w.tell("the server has exited: %s", w.Server.LastWords())
 		}
 		w.closed(ctx, true)
 		_ = Pause(ctx, w.Every)
@@ -118,7 +118,7 @@ func (w *Watch) round(ctx context.Context) {
 		w.Server.HangUp()
 		if ctx.Err() == nil && err.Error() != w.said {
 			w.said = err.Error()
-			w.Log.Info("the watch can not maintain the server", "error", err)
+			w.Log.Info("the agent's background maintenance of the server failed", "error", err)
 		}
 	}
 	w.tellTrouble()
@@ -131,7 +131,7 @@ func (w *Watch) tellTrouble() {
 	why := w.Server.Trouble()
 	if ailing := why != ""; ailing != w.ailing {
 		w.ailing = ailing
-		w.Emit(agents.NewEvent(w.Resource, "%s", cmp.Or(why, "the replication works again")))
+		w.Emit(agents.NewEvent(w.Resource, "%s", cmp.Or(why, "replication works again")))
 	}
 }
 

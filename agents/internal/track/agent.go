@@ -83,7 +83,7 @@ func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
 			agents.Start: a.start, agents.Stop: a.stop, agents.Monitor: a.monitor,
 			agents.ValidateAll: func(context.Context, agents.Request) agents.Result { return outcome.OK() },
 		}[req.Action]
-		if r, refused := outcome.Refusal(ctx, req, "a test of the node", op != nil); refused {
+		if r, refused := outcome.Refusal(ctx, req, "a tracked check", op != nil); refused {
 			return r
 		}
 		if problems := a.Check(req.Agent, req.Params); problems != nil {
@@ -113,14 +113,14 @@ func (a *Agent) start(ctx context.Context, req agents.Request) agents.Result {
 	if l == nil || !maps.Equal(l.params, req.Params) {
 		var err error
 		if l, err = a.begin(ctx, req); err != nil {
-			return outcome.Of(agents.ErrGeneric, "the test can not be started: %v", err)
+			return outcome.Of(agents.ErrGeneric, "cannot start the tracked check: %v", err)
 		}
 	}
 	select {
 	case <-l.published:
 		return outcome.OK()
 	case <-ctx.Done():
-		return outcome.Cancelled("the cluster has no first result of the test yet")
+		return outcome.Cancelled("the tracked check has not reported its first result yet")
 	}
 }
 
@@ -132,7 +132,7 @@ func (a *Agent) begin(ctx context.Context, req agents.Request) (*loop, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.cluster == nil || a.closed {
-		return nil, errors.New("no daemon runs it")
+		return nil, errors.New("no daemon is running the tracked check")
 	}
 	t, _ := a.testOf(req)
 	if a.claim(t.attribute) && t.initial != "" {
@@ -191,7 +191,7 @@ func (a *Agent) stop(ctx context.Context, req agents.Request) agents.Result {
 	started, err := a.halt(ctx, req)
 	switch {
 	case err != nil:
-		return outcome.Of(agents.ErrGeneric, "the test can not be stopped: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot stop the tracked check: %v", err)
 	case cluster == nil || !started && cluster.Attribute(req.Node, t.attribute) == "":
 	case req.Returns:
 		a.keepAwhile(cluster, req.Node, t.attribute)
@@ -226,7 +226,7 @@ func (a *Agent) withdraw(ctx context.Context, cluster Cluster, node, attribute s
 		err = cluster.SetAttribute(ctx, node, waiting(attribute), "")
 	}
 	if err = errors.Join(err, cluster.SetAttribute(ctx, node, attribute, "")); err != nil {
-		a.log.Warn("the result of a stopped test could not be deleted", "attribute", attribute, "error", err)
+		a.log.Warn("cannot delete the result of a stopped tracked check", "attribute", attribute, "error", err)
 	}
 }
 
@@ -244,7 +244,7 @@ func (a *Agent) look(req agents.Request) agents.Result {
 	case errors.Is(err, fs.ErrNotExist):
 		return outcome.Of(agents.NotRunning, "")
 	case err != nil:
-		return outcome.Of(agents.ErrGeneric, "the record of the test can not be read: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the saved state of the tracked check: %v", err)
 	}
 	t, _ := a.testOf(req)
 	return t.judge(v)
@@ -258,7 +258,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		a.mu.Unlock()
 		if now.Code != told || now.Code == agents.NotRunning {
 			told = now.Code
-			emit(agents.NewEvent(req.Resource, "%s", cmp.Or(now.Reason, "the test is "+now.Code.String())))
+			emit(agents.NewEvent(req.Resource, "%s", cmp.Or(now.Reason, "the tracked check is "+now.Code.String())))
 		}
 		select {
 		case <-changed:

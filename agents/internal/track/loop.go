@@ -59,7 +59,7 @@ func (a *Agent) newLoop(req agents.Request, t test, v verdict) *loop {
 				return
 			}
 			if next.Result != v.Result || next.against > 0 {
-				a.log.Info("a test has a new answer", "resource", nameOf(req), "answer", next.answer, "result", next.Result)
+				a.log.Info("the result of a tracked check has changed", "resource", nameOf(req), "answer", next.answer, "result", next.Result)
 			}
 			v = next
 			a.keep(l, req, v)
@@ -88,7 +88,7 @@ func (a *Agent) keep(l *loop, req agents.Request, v verdict) {
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		if err := a.recordOf(req).write(v); err != nil {
-			a.log.Warn("the result of a test can not be recorded", "resource", nameOf(req), "error", err)
+			a.log.Warn("cannot record the result of a tracked check", "resource", nameOf(req), "error", err)
 		}
 	}
 	close(a.changed)

@@ -42,7 +42,7 @@ func readPing(values map[string]string) (test, []agents.Problem) {
 	for _, host := range hosts {
 		c, problems := check.New(check.Ping, map[string]string{"address": host})
 		if c.Timeout = timeout; problems != nil {
-			r.Wrong("host_list", "%q is no address or host name; separate them by blanks", host)
+			r.Wrong("host_list", "%q is not an address or host name; separate entries with spaces", host)
 		}
 		p.hosts = append(p.hosts, c)
 	}
@@ -52,23 +52,23 @@ func readPing(values map[string]string) (test, []agents.Problem) {
 	}
 	switch {
 	case len(hosts) == 0:
-		r.Missing("host_list", "give the addresses to ping, such as that of the router")
+		r.Missing("host_list", "specify the addresses to ping, such as that of the router")
 	case len(hosts) > maxHosts:
-		r.Wrong("host_list", "%d hosts are more than the limit of %d", len(hosts), maxHosts)
+		r.Wrong("host_list", "%d hosts exceed the limit of %d", len(hosts), maxHosts)
 	case p.failure > len(hosts)*p.multiplier:
-		r.Wrong("failure_score", "%d can never be reached: all hosts together give %d", p.failure, len(hosts)*p.multiplier)
+		r.Wrong("failure_score", "%d can never be reached: the score with all hosts answering is %d", p.failure, len(hosts)*p.multiplier)
 	}
 	if t.interval < check.MinInterval {
-		r.Wrong("interval", "it must be at least %s", check.MinInterval)
+		r.Wrong("interval", "the value must be at least %s", check.MinInterval)
 	}
 	if timeout <= 0 {
-		r.Wrong("timeout", "it must be longer than 0")
+		r.Wrong("timeout", "the value must be longer than 0")
 	}
 	if strings.ContainsAny(t.attribute, "# \t\n") {
-		r.Wrong("name", "%q cannot be the name of a node attribute", t.attribute)
+		r.Wrong("name", "%q is not a valid node attribute name", t.attribute)
 	}
 	if strings.TrimSpace(values["options"]) != "" {
-		r.Wrong("options", "this agent runs no program that could take them; leave them out, or use ocf:pacemaker:ping")
+		r.Wrong("options", "this agent does not run the ping program, so it takes no options; remove them, or use ocf:pacemaker:ping")
 	}
 	return t, r.Problems
 }
@@ -116,16 +116,16 @@ func pingMetadata() *agents.Metadata {
 	return &agents.Metadata{
 		Name: pingType, Version: "1",
 		Short: "keeps the number of hosts that answer pings in a node attribute",
-		Long:  "Takes the parameters of ocf:pacemaker:ping. Clone it, and let a location read the attribute. The argument reaches needs neither.",
+		Long:  "Takes the parameters of ocf:pacemaker:ping. Clone it, and use the attribute in a location rule. The argument 'reaches' works without a clone or a rule.",
 		Parameters: []agents.Parameter{
-			{Name: "host_list", Type: "string", Required: true, Short: "addresses or host names, separated by blanks"},
+			{Name: "host_list", Type: "string", Required: true, Short: "addresses or host names, separated by spaces"},
 			{Name: "name", Type: "string", Default: "pingd", Short: "the node attribute"},
-			{Name: "multiplier", Type: "integer", Default: "1", Short: "what each host that answers adds to the attribute"},
-			{Name: "dampen", Type: "time", Default: "5s", Short: "how long a change waits; then the waiting changes of all nodes take effect together"},
-			{Name: "attempts", Type: "integer", Default: "3", Short: "tries in a row after which a host counts as silent"},
-			{Name: "timeout", Type: "time", Default: "2s", Short: "how long one try waits"},
-			{Name: "interval", Type: "time", Default: "1s", Short: "from the beginning of one round to the next; at least 500ms"},
-			{Name: "failure_score", Type: "integer", Short: "the resource fails while the attribute is below this; default: never"},
+			{Name: "multiplier", Type: "integer", Default: "1", Short: "the amount added to the attribute for each host that answers"},
+			{Name: "dampen", Type: "time", Default: "5s", Short: "how long to delay an attribute change; the pending changes of all nodes then take effect together"},
+			{Name: "attempts", Type: "integer", Default: "3", Short: "number of consecutive unanswered pings after which a host is considered unreachable"},
+			{Name: "timeout", Type: "time", Default: "2s", Short: "how long to wait for each ping reply"},
+			{Name: "interval", Type: "time", Default: "1s", Short: "time between the starts of consecutive rounds of pings; at least 500ms"},
+			{Name: "failure_score", Type: "integer", Short: "the resource fails while the attribute is below this value; default: never"},
 			{Name: "options", Type: "string", Deprecated: true, Short: "must be empty, since no ping program runs"},
 			{Name: "pidfile", Type: "string", Deprecated: true, Short: "no effect"},
 			{Name: "use_fping", Type: "string", Deprecated: true, Short: "no effect"},

@@ -29,14 +29,14 @@ type Device struct{}
 // Metadata describes the device.
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
-		Name: fencing.HeuristicsAgent, ShortDesc: "Lets a node fence only while it reaches the rest of the world",
+		Name: fencing.HeuristicsAgent, ShortDesc: "Allows a node to fence only while it can reach the external network",
 		LongDesc: "Put it before the real device in a level. A node that reaches too few of the addresses, or whose command fails, does not\n" +
-			"shoot with that level. Choose addresses that do not run in the cluster: the gateway, a switch.",
+			"fence with that level. Choose addresses that are outside the cluster, such as the gateway or a switch.",
 		Params: []agent.Param{
 			{Name: "ping_targets", Type: "string", ShortDesc: "Addresses to ping, separated by spaces or commas"},
-			{Name: "ping_needed", Type: "integer", Default: "1", HasDefault: true, ShortDesc: "How many of them must answer"},
-			{Name: "ping_timeout", Type: "second", Default: "2", HasDefault: true, ShortDesc: "How long to wait for an answer; each is asked three times meanwhile"},
-			{Name: "command", Type: "string", ShortDesc: "A command for the shell that must succeed, within the device's timeout"},
+			{Name: "ping_needed", Type: "integer", Default: "1", HasDefault: true, ShortDesc: "How many of the addresses must answer"},
+			{Name: "ping_timeout", Type: "second", Default: "2", HasDefault: true, ShortDesc: "How long to wait for an answer; each address is pinged three times in this period"},
+			{Name: "command", Type: "string", ShortDesc: "A shell command that must succeed, within the device's timeout"},
 		},
 		Actions: []agent.ActionInfo{{Name: fencing.Off}, {Name: fencing.Monitor}, {Name: fencing.ValidateAll}},
 	}
@@ -50,9 +50,9 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	command, needed := v.Text("command"), v.Number("ping_needed")
 	switch {
 	case len(targets) == 0 && command == "":
-		return power.Result(errors.New("it needs the parameter ping_targets or command"))
+		return power.Result(errors.New("the fence device needs the parameter ping_targets or command"))
 	case len(targets) > 0 && (needed < 1 || needed > len(targets)):
-		return power.Result(fmt.Errorf("ping_needed = %d, and %d addresses are given", needed, len(targets)))
+		return power.Result(fmt.Errorf("ping_needed = %d, but %d addresses are given", needed, len(targets)))
 	case req.Action == fencing.ValidateAll:
 		return power.Result(nil)
 	}

@@ -45,7 +45,7 @@ func ping(ctx context.Context, target string) error {
 	case errors.As(err, new(*net.DNSError)):
 		return fmt.Errorf("%s has no address", target)
 	case errors.Is(err, echo.ErrSilent):
-		return fmt.Errorf("%s is silent", target)
+		return fmt.Errorf("%s does not answer", target)
 	default:
 		return fmt.Errorf("%s: %w", target, err)
 	}

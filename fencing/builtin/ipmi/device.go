@@ -27,23 +27,23 @@ func (Device) Metadata() agent.Metadata {
 	params := []agent.Param{
 		{Name: "ip", Type: "string", Obsoletes: "ipaddr", ShortDesc: "Address or name of the BMC"},
 		{Name: "ipport", Type: "integer", Default: "623", HasDefault: true, ShortDesc: "UDP port of the BMC"},
-		{Name: "username", Type: "string", Obsoletes: "login", ShortDesc: "User of the BMC, up to 16 bytes"},
-		{Name: "password", Type: "string", Obsoletes: "passwd", ShortDesc: "Its password, up to 20 bytes"},
+		{Name: "username", Type: "string", Obsoletes: "login", ShortDesc: "BMC user name, up to 16 bytes"},
+		{Name: "password", Type: "string", Obsoletes: "passwd", ShortDesc: "BMC password, up to 20 bytes"},
 		{Name: "privlvl", Type: "select", Options: privileges, Default: "administrator", HasDefault: true, ShortDesc: "Privilege level; operator is enough"},
-		{Name: "cipher", Type: "select", Options: []string{"17", "3"}, ShortDesc: "Cipher suite; by default 17 and, where a BMC does not know it, 3"},
+		{Name: "cipher", Type: "select", Options: []string{"17", "3"}, ShortDesc: "Cipher suite; by default 17, or 3 if the BMC does not support 17"},
 		{Name: "hexadecimal_kg", Type: "string", ShortDesc: "Key of the BMC (Kg) in hexadecimal digits, if it has one"},
 		{Name: "login_timeout", Type: "second", Default: "5", HasDefault: true, ShortDesc: "How long a login may take"},
 		{Name: "shell_timeout", Type: "second", Default: "3", HasDefault: true, ShortDesc: "How long the answer to a command may take"},
-		{Name: "port_as_ip", Type: "boolean", ShortDesc: "The plug is the address of the BMC"},
-		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "Not needed: a BMC has one machine; with port_as_ip its address"},
+		{Name: "port_as_ip", Type: "boolean", ShortDesc: "Use the parameter plug as the address of the BMC"},
+		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "Not needed, because a BMC controls one machine; with port_as_ip, the address of the BMC"},
 	}
 	for _, old := range []string{"ipaddr", "login", "passwd", "port"} {
 		params = append(params, agent.Param{Name: old, Type: "string", Deprecated: true, ShortDesc: "Old name of another parameter"})
 	}
 	return agent.Metadata{
-		Name: Name, ShortDesc: "Power of a machine through its BMC, by IPMI 2.0 over LAN",
-		LongDesc: "Built in: no program is run. It takes the parameters of fence_ipmilan, so a device is switched over by the name of its\n" +
-			"agent. A session always has authentication, integrity and encryption (lanplus). A reboot is off, verified, and on.",
+		Name: Name, ShortDesc: "Controls the power of a machine through its BMC, using IPMI 2.0 over LAN",
+		LongDesc: "Built in: no program is run. It takes the parameters of fence_ipmilan, so to convert a device, change only the name of its\n" +
+			"agent. A session always has authentication, integrity and encryption (lanplus). A reboot powers off, verifies, and powers on.",
 		Params:  slices.Concat(params, power.Params("auth", "ipmitool_path", "ipmitool_timeout", "lanplus", "method", "sudo", "sudo_path", "use_sudo")),
 		Actions: power.Actions(),
 	}
@@ -78,13 +78,13 @@ func accountOf(v agent.Values) (account, error) {
 	a.kg, err = hex.DecodeString(strings.TrimPrefix(v.Text("hexadecimal_kg"), "0x"))
 	switch {
 	case host == "":
-		return a, errors.New("it needs the parameter ip, the address of the BMC")
+		return a, errors.New("the fence device needs the parameter ip, the address of the BMC")
 	case err != nil || len(a.kg) > 20:
-		return a, errors.New("hexadecimal_kg is not up to 40 hexadecimal digits")
+		return a, errors.New("hexadecimal_kg must be at most 40 hexadecimal digits")
 	case len(a.user) > 16:
-		return a, errors.New("username is longer than 16 bytes, which no BMC can have")
+		return a, errors.New("username is longer than 16 bytes, the IPMI limit")
 	case len(a.password) > 20:
-		return a, errors.New("password is longer than 20 bytes, which no BMC can have")
+		return a, errors.New("password is longer than 20 bytes, the IPMI limit")
 	}
 	return a, nil
 }
@@ -111,7 +111,7 @@ func (m *machine) IsOn(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if len(data) < 3 {
-		return false, errors.New("the chassis status is cut short")
+		return false, errors.New("the chassis status is truncated")
 	}
 	return data[0]&1 != 0, nil
 }

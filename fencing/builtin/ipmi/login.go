@@ -179,7 +179,7 @@ func (h *handshake) readRAKP4(b []byte) error {
 	}
 	want := h.code(h.common(), h.consoleRandom[:], binary.LittleEndian.AppendUint32(nil, h.bmc), h.guid[:])
 	if !hmac.Equal(b[8:8+h.size], want[:h.size]) {
-		return errors.New("the device has another key: check hexadecimal_kg")
+		return errors.New("the device has a different key: check hexadecimal_kg")
 	}
 	return nil
 }
@@ -194,9 +194,9 @@ func refusal(status byte) error {
 	case 0x09, 0x0a:
 		return errors.New("the user does not have this privilege level: check privlvl")
 	case 0x0d:
-		return errors.New("the device does not know the user, or does not let it in over the network")
+		return errors.New("the device does not know the user, or does not allow it to log in over the network")
 	case 0x0f:
-		return errors.New("the device says that the user or the password is wrong")
+		return errors.New("the device reports that the user or the password is wrong")
 	}
 	return fmt.Errorf("the device refused with status %#02x", status)
 }

@@ -34,7 +34,7 @@ const (
 )
 
 // errForeign is for packets that are none of ours: they are passed over.
-var errForeign = errors.New("not an answer")
+var errForeign = errors.New("the packet is not a valid IPMI response")
 
 // frame puts the headers before a payload.
 func frame(kind byte, session, sequence uint32, payload []byte) []byte {

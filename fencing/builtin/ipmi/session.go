@@ -64,7 +64,7 @@ func (l *link) exchange(ctx context.Context, until time.Time, next func() ([]byt
 // broken says what a refused datagram means.
 func broken(err error) error {
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return errors.New("nothing listens there: check ip and ipport, and that IPMI over LAN is enabled")
+		return errors.New("nothing is listening at that address: check ip and ipport, and that IPMI over LAN is enabled")
 	}
 	return err
 }
@@ -83,7 +83,7 @@ type session struct {
 // that a recorded answer cannot be played back for a later question.
 const questions = 64
 
-var errUsedUp = errors.New("the session has asked all its questions")
+var errUsedUp = errors.New("the IPMI session has run out of sequence numbers")
 
 // do gives a command and returns the data of its answer.
 func (s *session) do(ctx context.Context, c command) ([]byte, error) {
@@ -121,9 +121,9 @@ func (c completion) Error() string {
 	case 0xc0:
 		return "the device is busy"
 	case 0xc1:
-		return "the device does not know this command"
+		return "the device does not support this command"
 	case 0xd4:
-		return "the user may not do this: check privlvl"
+		return "the user does not have permission for this operation: check privlvl"
 	case 0xd5:
 		return "the device cannot do this in its present state"
 	}

@@ -29,15 +29,15 @@ type Device struct{}
 // Metadata describes the device.
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
-		Name: Name, ShortDesc: "Power of a virtual machine, by virsh",
+		Name: Name, ShortDesc: "Controls the power of a virtual machine, using virsh",
 		LongDesc: "Built in, but it needs virsh on the nodes (package libvirt-clients), and a way to log in to the hypervisor without\n" +
-			"being asked: a key for qemu+ssh, a certificate for qemu+tls. Where a machine has another name than its node, say so\n" +
+			"a prompt: a key for qemu+ssh, a certificate for qemu+tls. If a machine's name differs from its node name, map it\n" +
 			"with pcmk_host_map.",
 		Params: append([]agent.Param{
 			{Name: "uri", Type: "string", Default: "qemu:///system", HasDefault: true, ShortDesc: "The hypervisor, for example qemu+ssh://root@kvm1/system"},
 			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "Name or UUID of the machine"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
-			{Name: "missing_as_off", Type: "boolean", ShortDesc: "A machine that the hypervisor does not know is off; only where it can be nowhere else"},
+			{Name: "missing_as_off", Type: "boolean", ShortDesc: "Treat a machine that is unknown to the hypervisor as off; use this only if it cannot run on another hypervisor"},
 		}, power.Params()...),
 		Actions: append(power.Actions(), agent.ActionInfo{Name: fencing.List}),
 	}
@@ -57,7 +57,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 		_, err := exec.LookPath("virsh")
 		return power.Result(err)
 	case m.name == "":
-		return power.Result(errors.New("it needs the parameter plug, the machine's name"))
+		return power.Result(errors.New("the fence device needs the parameter plug, the machine's name"))
 	}
 	return power.Run(ctx, req, d.Metadata(), m)
 }
@@ -117,7 +117,7 @@ func (m machine) IsOn(ctx context.Context) (bool, error) {
 	case slices.Contains([]string{"running", "idle", "paused", "in shutdown", "pmsuspended", "blocked", "crashed"}, state):
 		return true, nil
 	}
-	return false, fmt.Errorf("virsh gives the unknown state %.40q for %s", state, m.name)
+	return false, fmt.Errorf("virsh reports the unknown state %.40q for %s", state, m.name)
 }
 
 // Set destroys or starts the machine; in libvirt's words, destroying leaves its

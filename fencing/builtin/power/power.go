@@ -24,14 +24,14 @@ type Switch interface {
 func Params(unused ...string) []agent.Param {
 	params := []agent.Param{
 		{Name: "delay", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long before switching off"},
-		{Name: "power_wait", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long after a command before asking for its effect"},
-		{Name: "power_timeout", Type: "second", Default: "20", HasDefault: true, ShortDesc: "How long a machine may take to go off or on"},
+		{Name: "power_wait", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long after a command before checking the power state"},
+		{Name: "power_timeout", Type: "second", Default: "20", HasDefault: true, ShortDesc: "How long a machine may take to power off or on"},
 		{Name: "disable_timeout", Type: "string", ShortDesc: "If true, only the pcmk_*_timeout parameters limit the time"},
 	}
 	for _, name := range append([]string{
 		"debug", "debug_file", "plug_separator", "quiet", "retry_on", "stonith_status_sleep", "verbose", "verbose_level",
 	}, unused...) {
-		params = append(params, agent.Param{Name: name, Type: "string", Deprecated: true, ShortDesc: "Not used: it is about the program, and there is none"})
+		params = append(params, agent.Param{Name: name, Type: "string", Deprecated: true, ShortDesc: "Ignored: applies only to the external fence agent program"})
 	}
 	return params
 }
@@ -78,7 +78,7 @@ func Run(ctx context.Context, req agent.Request, m agent.Metadata, s Switch) age
 		}
 	case fencing.ValidateAll:
 	default:
-		err = errors.New("it has no such action")
+		err = errors.New("the device does not support this action")
 	}
 	return Result(err)
 }
@@ -137,7 +137,7 @@ func (p pace) turn(ctx context.Context, s Switch, on bool) error {
 			return refused
 		}
 		if time.Now().Add(pause).After(until) {
-			return fmt.Errorf("%w %v after it was to go %s", last, p.wait+p.limit, word(on))
+			return fmt.Errorf("%w %v after the command to power %s", last, p.wait+p.limit, word(on))
 		}
 		if sleep(ctx, pause) != nil {
 			return last

@@ -37,7 +37,7 @@ func newClient(address string, insecure bool, limit time.Duration) *client {
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: insecure, CipherSuites: ciphers()}},
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if req.URL.Scheme != base.Scheme || req.URL.Host != base.Host || len(via) > 3 {
-				return errors.New("it leads elsewhere, where the password must not go")
+				return errors.New("refusing to follow a redirect, because the password must not be sent elsewhere")
 			}
 			return nil
 		},
@@ -83,7 +83,7 @@ func (c *client) do(ctx context.Context, method, path string, in, out any) error
 		return fmt.Errorf("the answer of %s to %s is larger than %d KiB", c.base.Host, path, largest>>10)
 	}
 	if err := json.Unmarshal(text, out); err != nil {
-		return fmt.Errorf("the answer of %s to %s is not what Redfish says: %w", c.base.Host, path, err)
+		return fmt.Errorf("the answer of %s to %s is not a valid Redfish response: %w", c.base.Host, path, err)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (c *client) do(ctx context.Context, method, path string, in, out any) error
 func (c *client) send(ctx context.Context, method, path string, in any) (*http.Response, error) {
 	target, err := c.base.Parse(path)
 	if err != nil || target.Scheme != c.base.Scheme || target.Host != c.base.Host {
-		return nil, fmt.Errorf("%q is no address on %s", path, c.base.Host)
+		return nil, fmt.Errorf("%q is not an address on %s", path, c.base.Host)
 	}
 	var body io.Reader
 	if in != nil {
@@ -129,7 +129,7 @@ func (c *client) login(ctx context.Context) error {
 	c.token = res.Header.Get("X-Auth-Token")
 	if res.StatusCode >= 300 || c.token == "" {
 		c.token = ""
-		return fmt.Errorf("%s does not let the user in: check username and password", c.base.Host)
+		return fmt.Errorf("%s rejected the login: check username and password", c.base.Host)
 	}
 	c.session = res.Header.Get("Location")
 	return nil
@@ -160,7 +160,7 @@ func (c *client) plain(err error) error {
 	var untrusted *tls.CertificateVerificationError
 	switch {
 	case errors.As(err, &untrusted):
-		return fmt.Errorf("the certificate of %s is not trusted (%w): install its authority on this node, or set ssl_insecure = true",
+		return fmt.Errorf("the certificate of %s is not trusted (%w): install its CA certificate on this node, or set ssl_insecure = true",
 			c.base.Host, untrusted.Err)
 	case errors.As(err, &wrapped) && wrapped.Timeout():
 		return fmt.Errorf("no answer from %s", c.base.Host)
@@ -176,7 +176,7 @@ func explain(status int) string {
 	case http.StatusUnauthorized:
 		text += ": check username and password"
 	case http.StatusForbidden:
-		text += ": the user may not do this"
+		text += ": the user does not have permission for this operation"
 	}
 	return text
 }

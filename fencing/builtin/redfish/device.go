@@ -21,23 +21,23 @@ type Device struct{}
 func (Device) Metadata() agent.Metadata {
 	params := []agent.Param{
 		{Name: "ip", Type: "string", Obsoletes: "ipaddr", ShortDesc: "Address or name of the controller"},
-		{Name: "ipport", Type: "integer", Default: "443", HasDefault: true, ShortDesc: "Its HTTPS port"},
-		{Name: "username", Type: "string", Obsoletes: "login", ShortDesc: "User of the controller"},
-		{Name: "password", Type: "string", Obsoletes: "passwd", ShortDesc: "Its password"},
-		{Name: "redfish_uri", Type: "string", Obsoletes: "redfish-uri", Default: "/redfish/v1", HasDefault: true, ShortDesc: "Where the service begins"},
-		{Name: "systems_uri", Type: "string", Obsoletes: "systems-uri", ShortDesc: "The system, for example /redfish/v1/Systems/1; by default the only one there is"},
+		{Name: "ipport", Type: "integer", Default: "443", HasDefault: true, ShortDesc: "HTTPS port of the controller"},
+		{Name: "username", Type: "string", Obsoletes: "login", ShortDesc: "User name for the controller"},
+		{Name: "password", Type: "string", Obsoletes: "passwd", ShortDesc: "Password for the controller"},
+		{Name: "redfish_uri", Type: "string", Obsoletes: "redfish-uri", Default: "/redfish/v1", HasDefault: true, ShortDesc: "Root path of the Redfish service"},
+		{Name: "systems_uri", Type: "string", Obsoletes: "systems-uri", ShortDesc: "The system, for example /redfish/v1/Systems/1; by default the controller's only system"},
 		{Name: "ssl_insecure", Type: "boolean", ShortDesc: "Do not check the controller's certificate"},
 		{Name: "shell_timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "How long the answer to one request may take"},
-		{Name: "port_as_ip", Type: "boolean", ShortDesc: "The plug is the address of the controller"},
-		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "Where a controller has several systems: the Id of this one"},
+		{Name: "port_as_ip", Type: "boolean", ShortDesc: "Use the parameter plug as the address of the controller"},
+		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The Id of the system, if the controller manages several"},
 	}
 	for _, old := range []string{"ipaddr", "login", "passwd", "port", "redfish-uri", "systems-uri"} {
 		params = append(params, agent.Param{Name: old, Type: "string", Deprecated: true, ShortDesc: "Old name of another parameter"})
 	}
 	return agent.Metadata{
-		Name: Name, ShortDesc: "Power of a machine through its controller, by Redfish",
-		LongDesc: "Built in: no program is run. It takes the parameters of fence_redfish, so a device is switched over by the name of its agent.\n" +
-			"A reboot is off, verified, and on.",
+		Name: Name, ShortDesc: "Controls the power of a machine through its controller, using Redfish",
+		LongDesc: "Built in: no program is run. It takes the parameters of fence_redfish, so to convert a device, change only its agent.\n" +
+			"A reboot powers off, verifies, and powers on.",
 		Params:  slices.Concat(params, power.Params("gnutlscli_path", "login_timeout", "ssl", "ssl_secure")),
 		Actions: power.Actions(),
 	}
@@ -51,7 +51,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 		host = v.Text("plug")
 	}
 	if host == "" {
-		return power.Result(errors.New("it needs the parameter ip, the address of the controller"))
+		return power.Result(errors.New("the fence device needs the parameter ip, the address of the controller"))
 	}
 	c := newClient(net.JoinHostPort(strings.Trim(host, "[]"), v.Text("ipport")), v.Flag("ssl_insecure"), v.Time("shell_timeout"))
 	c.user, c.password, c.root = v.Text("username"), v.Text("password"), v.Text("redfish_uri")

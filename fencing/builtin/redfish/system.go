@@ -66,7 +66,7 @@ func (s *system) find(ctx context.Context) error {
 	if len(ids) == 0 {
 		return fmt.Errorf("%s lists no systems", s.base.Host)
 	}
-	return fmt.Errorf("%s has the systems %s, and none is %q: name it with plug, pcmk_host_map or systems_uri", s.base.Host, strings.Join(ids, ", "), s.id)
+	return fmt.Errorf("%s has the systems %s, and none is %q: select one with plug, pcmk_host_map or systems_uri", s.base.Host, strings.Join(ids, ", "), s.id)
 }
 
 // maxPages bounds a collection that goes in circles.
@@ -78,7 +78,7 @@ func (s *system) members(ctx context.Context, at string) ([]link, error) {
 	var all []link
 	for pages := 0; at != ""; pages++ {
 		if pages == maxPages {
-			return nil, fmt.Errorf("%s lists its systems without end", s.base.Host)
+			return nil, fmt.Errorf("%s returns too many pages of systems", s.base.Host)
 		}
 		var page struct {
 			Members []link
@@ -110,7 +110,7 @@ func (s *system) IsOn(ctx context.Context) (bool, error) {
 	case slices.Contains([]string{"On", "PoweringOn", "PoweringOff", "Paused"}, d.PowerState):
 		return true, nil
 	}
-	return false, fmt.Errorf("%s gives no power state for %s (%.20q)", s.base.Host, s.uri, d.PowerState)
+	return false, fmt.Errorf("%s reports no power state for %s (%.20q)", s.base.Host, s.uri, d.PowerState)
 }
 
 // Set resets the system.
@@ -121,7 +121,7 @@ func (s *system) Set(ctx context.Context, on bool) error {
 	}
 	r := d.Actions.Reset
 	if r.Target == "" {
-		return fmt.Errorf("%s offers no reset of %s", s.base.Host, s.uri)
+		return fmt.Errorf("%s does not support resetting %s", s.base.Host, s.uri)
 	}
 	kind, err := s.kind(ctx, r, on)
 	if err != nil {
@@ -157,5 +157,5 @@ func (s *system) kind(ctx context.Context, r reset, on bool) (string, error) {
 			return w, nil
 		}
 	}
-	return "", errors.New("the system takes no reset of the type " + strings.Join(wanted, " or ") + ", only " + strings.Join(r.Types, ", "))
+	return "", errors.New("the system does not support the reset type " + strings.Join(wanted, " or ") + ", only " + strings.Join(r.Types, ", "))
 }

@@ -28,12 +28,12 @@ type Device struct {
 func (Device) Metadata() agent.Metadata {
 	m := agent.Metadata{
 		Name: Name, ShortDesc: "Persistent reservations of shared disks, SCSI or NVMe",
-		LongDesc: "A node that is lost can not write to the disks any more. It keeps its power: what it runs without these disks goes on, so\n" +
-			"this device is for resources whose data is there. Each node is let in when it joins, before anything starts on it.\n" +
-			"Of two nodes, the last one does not take over by this device alone: add one that switches the power off.",
+		LongDesc: "A fenced node cannot write to the disks. It stays powered on, and services that do not use the disks keep running, so\n" +
+			"this device is for resources whose data is on them. Each node is unfenced when it joins, before anything starts on it.\n" +
+			"In a two-node cluster, the survivor does not take over with this device alone: add one that switches the power off.",
 		Params: []agent.Param{
 			{Name: "devices", Type: "string", Required: true, ShortDesc: "The shared disks, separated by commas, as /dev/disk/by-id/... or /dev/mapper/...; the same on every node"},
-			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The node"},
+			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The name of the target node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
 		},
 		Actions: []agent.ActionInfo{
@@ -48,7 +48,7 @@ func (Device) Metadata() agent.Metadata {
 		"aptpl", "debug", "debug_file", "delay", "disable_timeout", "logfile", "power_timeout", "power_wait", "quiet", "readonly",
 		"sg_persist_path", "sg_turs_path", "vgs_path", "stonith_status_sleep", "verbose", "verbose_level",
 	} {
-		m.Params = append(m.Params, agent.Param{Name: name, Type: "string", Deprecated: true, ShortDesc: "Not used: it is about the program, and there is none"})
+		m.Params = append(m.Params, agent.Param{Name: name, Type: "string", Deprecated: true, ShortDesc: "Ignored: applies only to the external fence agent program"})
 	}
 	return m
 }
@@ -75,7 +75,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 func (d Device) run(ctx context.Context, req agent.Request) (res agent.Result) {
 	defer func() {
 		if p := recover(); p != nil {
-			res = failure(fmt.Errorf("a mistake in the device's program (%v): please report it", p))
+			res = failure(fmt.Errorf("internal error in the fence agent (%v): please report it", p))
 		}
 	}()
 	v := d.Metadata().Values(req.Params)
@@ -103,9 +103,9 @@ func (d Device) run(ctx context.Context, req agent.Request) (res agent.Result) {
 	}
 	switch {
 	case len(paths) == 0:
-		return failure(errors.New("the parameter devices names no disk"))
+		return failure(errors.New("the parameter devices lists no disks"))
 	case node == "" && req.Action != fencing.Monitor && req.Action != fencing.ValidateAll:
-		return failure(errors.New("it needs the parameter plug, the node that is meant"))
+		return failure(errors.New("the fence device needs the parameter plug, the name of the target node"))
 	}
 	if err := d.each(ctx, paths, do); err != nil {
 		return failure(err)
@@ -116,14 +116,14 @@ func (d Device) run(ctx context.Context, req agent.Request) (res agent.Result) {
 // self is this node's key, for the two actions that need one.
 func (d Device) self(req agent.Request, node string) (Key, error) {
 	if d.Self == nil {
-		return 0, errors.New("only the daemon of a node can do that, for it knows the node's key")
+		return 0, errors.New("only a node's daemon can perform this action, because it requires the node's reservation key")
 	}
 	name, boot := d.Self()
 	if req.Action == fencing.On && (!strings.EqualFold(name, node) || req.Boot != 0 && req.Boot != boot) {
-		return 0, fmt.Errorf("boot %d of %s can only be let in by itself, and this is boot %d of %s", req.Boot, node, boot, name)
+		return 0, fmt.Errorf("boot %d of %s must unfence itself, but this is boot %d of %s", req.Boot, node, boot, name)
 	}
 	if req.Action == fencing.Off && strings.EqualFold(name, node) {
-		return 0, errors.New("a node can not cut itself off")
+		return 0, errors.New("a node cannot revoke its own disk access")
 	}
 	return KeyOf(name, boot), nil
 }

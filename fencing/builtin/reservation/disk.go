@@ -26,7 +26,7 @@ func register(disk pr.Disk, self Key) error {
 		return err
 	}
 	if !slices.Contains(keys, self) {
-		return errors.New("this node's key was registered, and is not there")
+		return errors.New("this node's key is missing from the disk after it was registered")
 	}
 	return reserve(disk, self)
 }
@@ -41,7 +41,7 @@ func cutOff(disk pr.Disk, self Key, node string, boot uint64) error {
 	case err != nil:
 		return err
 	case !slices.Contains(keys, self):
-		return errors.New("this node is not let in itself, so it can not cut off another one")
+		return errors.New("this node has not been unfenced, so it cannot revoke another node's disk access")
 	}
 	if err := reserve(disk, self); err != nil {
 		return err
@@ -58,7 +58,7 @@ func cutOff(disk pr.Disk, self Key, node string, boot uint64) error {
 	case err != nil:
 		return err
 	case left:
-		return errors.Join(fmt.Errorf("%s still has a key", node), refused)
+		return errors.Join(fmt.Errorf("%s still has a registered key", node), refused)
 	}
 	return reserved(disk)
 }
@@ -110,9 +110,9 @@ func suits(r pr.Reservation) error {
 	case pr.RegistrantsOnly, pr.RegistrantsOnly + 2: // the latter: all registrants hold it
 		return nil
 	case pr.None:
-		return errors.New("it is not reserved, so everybody can write to it")
+		return errors.New("the disk is not reserved, so any node can write to it")
 	}
-	return fmt.Errorf("it is reserved for something else (%v, key %#x): is it a disk of this cluster? If so, release that", r.Type, r.Key)
+	return fmt.Errorf("the disk has a foreign reservation (%v, key %#x): if the disk belongs to this cluster, release that reservation", r.Type, r.Key)
 }
 
 func read(disk pr.Disk) ([]Key, error) {
@@ -131,7 +131,7 @@ func known(disk pr.Disk) ([]Key, error) {
 	keys, err := read(disk)
 	for _, k := range keys {
 		if err == nil && !k.ours() {
-			return nil, fmt.Errorf("somebody is registered by the key %#x, which another program has made, so no node is surely cut off; a node that joins replaces its own key", uint64(k))
+			return nil, fmt.Errorf("the key %#x was registered by another program, so fencing cannot be guaranteed; each node replaces its own key when it joins", uint64(k))
 		}
 	}
 	return keys, err

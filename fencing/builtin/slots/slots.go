@@ -31,19 +31,19 @@ const (
 // Metadata describes the device.
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
-		Name: Name, ShortDesc: "Messages on shared disks, and a watchdog in every node (SBD)",
+		Name: Name, ShortDesc: "Fencing through messages on shared disks and a watchdog on every node (SBD)",
 		LongDesc: "Each target watches its slot on the disks while its daemon runs, and its hardware watchdog resets it when it cannot.\n" +
-			"Prepare the disks once with 'crm sbd create'. One disk, or three that fail independently; with two, both are needed to fence.\n" +
-			"Nodes that the sbd service of a distribution watches are fenced by fence_sbd.",
+			"Prepare the disks once with 'crm sbd create'. Use one disk, or three that fail independently; with two, both are needed to fence.\n" +
+			"For nodes that run the distribution's sbd service, use fence_sbd.",
 		Params: []agent.Param{
 			{Name: "devices", Type: "string", Required: true, ShortDesc: "One to three disks, separated by commas; the same on every node"},
-			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog of each target"},
-			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Watch virtual machines too. One that the hypervisor pauses counts as off, and goes on when it is continued"},
-			{Name: "crashdump", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Write a dump of the memory instead of a plain reset"},
-			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The node whose slot it is"},
+			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog device on each target node"},
+			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow virtual machines. A paused virtual machine is considered off, but continues running when it is resumed"},
+			{Name: "crashdump", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Write a crash dump instead of a plain reset"},
+			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The name of the target node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
-			{Name: "sbd_path", Type: "string", Deprecated: true, ShortDesc: "Not used: there is no program"},
-			{Name: "method", Type: "string", Deprecated: true, ShortDesc: "Not used: a message is all there is"},
+			{Name: "sbd_path", Type: "string", Deprecated: true, ShortDesc: "Ignored: no external program is run"},
+			{Name: "method", Type: "string", Deprecated: true, ShortDesc: "Ignored: the device only writes a message to the disks"},
 		},
 		Actions: []agent.ActionInfo{
 			{Name: fencing.Off}, {Name: fencing.Reboot}, {Name: fencing.Status}, {Name: fencing.List}, {Name: fencing.Monitor}, {Name: fencing.ValidateAll},
@@ -71,18 +71,18 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	case req.Action == fencing.Monitor || req.Action == fencing.ValidateAll:
 		return outcome(fencing.Succeeded, check(look(set, "")))
 	case node == "":
-		return failure(errors.New("it needs the parameter plug, the node whose slot it is"))
+		return failure(errors.New("the fence device needs the parameter plug, the name of the target node"))
 	case req.Action == fencing.Status:
 		return status(ctx, set, node, req)
 	}
 	from, err := os.Hostname()
 	if err != nil {
-		return failure(fmt.Errorf("this machine's name: %w", err))
+		return failure(fmt.Errorf("cannot determine the host name: %w", err))
 	}
 	m := sbd.Message{Kind: sbd.Reset, From: from, Boot: req.Boot}
 	switch {
 	case req.Boot == 0:
-		return failure(fmt.Errorf("it is not known which boot of %s is to end", node))
+		return failure(fmt.Errorf("it is not known which boot of %s to fence", node))
 	case v.Flag("crashdump"):
 		m.Kind = sbd.Crashdump
 	case req.Action == fencing.Off:
@@ -122,7 +122,7 @@ func deliver(ctx context.Context, set sbd.Set, s *sbdmessage.Delivery) agent.Res
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return failure(fmt.Errorf("%s is not surely off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.Target, s.Wait()+2*sbdmessage.QuietTime))
+			return failure(fmt.Errorf("%s is not confirmed off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.Target, s.Wait()+2*sbdmessage.QuietTime))
 		}
 	}
 }
@@ -149,7 +149,7 @@ func read(disk *sbd.Disk, node string) sbdmessage.View {
 			return sbdmessage.View{Header: h, Slot: s}
 		}
 	}
-	return sbdmessage.View{Header: h, Err: fmt.Errorf("%s: node %s has no slot on it", disk.Path(), node)}
+	return sbdmessage.View{Header: h, Err: fmt.Errorf("%s: node %s has no slot on this disk", disk.Path(), node)}
 }
 
 // check says whether a message could be sent by these disks.
@@ -160,11 +160,11 @@ func check(views []sbdmessage.View) error {
 		case v.Err != nil:
 			errs = append(errs, v.Err)
 		case v.Header.MessageWait < 2*v.Header.Watchdog:
-			return fmt.Errorf("msgwait %v is less than twice the watchdog's timeout %v: write new slots with crm sbd create", v.Header.MessageWait, v.Header.Watchdog)
+			return fmt.Errorf("msgwait %v is less than twice the watchdog's timeout %v: recreate the slots with crm sbd create", v.Header.MessageWait, v.Header.Watchdog)
 		}
 	}
 	if good := len(views) - len(errs); good <= len(views)/2 {
-		return fmt.Errorf("%d of %d disks can be used, and that is no majority: %w", good, len(views), errors.Join(errs...))
+		return fmt.Errorf("only %d of %d disks are usable, which is not a majority: %w", good, len(views), errors.Join(errs...))
 	}
 	return nil
 }
@@ -187,9 +187,9 @@ func status(ctx context.Context, set sbd.Set, node string, req agent.Request) ag
 		switch {
 		case v.Err != nil || first[i].Err != nil:
 		case beat.State == sbd.Unwatched:
-			return failure(fmt.Errorf("%s does not watch its slot, so no message can fence it: see the log of its daemon", node))
+			return failure(fmt.Errorf("%s is not watching its SBD slot, so it cannot be fenced through SBD: see its daemon's log", node))
 		case req.Shot > 0 && v.Header.ResetTime(beat.Watchdog)+2*sbdmessage.QuietTime > req.Shot:
-			return failure(fmt.Errorf("fencing %s may take %v, and only %v are given for it: set pcmk_reboot_timeout and pcmk_off_timeout", node, v.Header.ResetTime(beat.Watchdog)+2*sbdmessage.QuietTime, req.Shot))
+			return failure(fmt.Errorf("fencing %s may take %v, but the timeout is only %v: set pcmk_reboot_timeout and pcmk_off_timeout", node, v.Header.ResetTime(beat.Watchdog)+2*sbdmessage.QuietTime, req.Shot))
 		case beat != first[i].Slot.Beat && (req.Boot == 0 || beat.Boot == req.Boot):
 			result.Outcome = fencing.IsOn
 		}

@@ -37,15 +37,15 @@ type Device struct {
 // Metadata describes the device.
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
-		Name: Name, ShortDesc: "Nothing but a watchdog in every node",
-		LongDesc: "A node that has lost the majority resets itself. The others wait until that is certain: twice the timeout, a fifth, and a\n" +
-			"second. For three nodes or more: of two, the one that is left has no majority either. A device \"sbd\" is faster and needs disks;\n" +
-			"beside one, this device does nothing.",
+		Name: Name, ShortDesc: "Self-fencing using only a watchdog on every node",
+		LongDesc: "A node that has lost quorum resets itself. The others wait until that is certain: twice the timeout, plus 20%, plus one\n" +
+			"second. Requires three or more nodes: with two, the survivor also loses quorum. A device \"sbd\" is faster and needs disks;\n" +
+			"if one is configured, this device does nothing.",
 		Params: []agent.Param{
-			{Name: "timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "The watchdog's timeout; a node that was lost is taken for dead after 23 seconds if it is 10"},
-			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog of each target"},
-			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Trust the watchdog of a virtual machine too. One that the hypervisor pauses counts as off, and goes on when it is continued"},
-			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The node"},
+			{Name: "timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "The watchdog timeout; with 10 seconds, a lost node is considered fenced after 23 seconds"},
+			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog device on each target node"},
+			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow virtual machines. A paused virtual machine is considered off, but continues running when it is resumed"},
+			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The name of the target node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
 		},
 		Actions: []agent.ActionInfo{{Name: fencing.Reboot}, {Name: fencing.Status}, {Name: fencing.Monitor}, {Name: fencing.ValidateAll}},
@@ -74,7 +74,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-		return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("no majority vouched for it for %v, within which its watchdog resets it", wait)}
+		return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("the node had no quorum for %v, so its watchdog has reset it", wait)}
 	case <-ctx.Done():
 		return agent.Result{Outcome: fencing.Failure, Reason: ctx.Err().Error()}
 	}
@@ -84,7 +84,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 // that cannot be relied on.
 func (d Device) wait(node string, req agent.Request) (time.Duration, error) {
 	if d.Watched == nil {
-		return 0, errors.New("only the daemon of a node knows who is watched")
+		return 0, errors.New("only a node's daemon knows which nodes have an active watchdog")
 	}
 	boot, timeout, err := d.Watched(node)
 	if err != nil {
@@ -96,9 +96,9 @@ func (d Device) wait(node string, req agent.Request) (time.Duration, error) {
 	}
 	switch {
 	case req.Action == fencing.Reboot && boot != req.Boot:
-		return 0, fmt.Errorf("boot %d of %s is watched, and boot %d is to be fenced", boot, node, req.Boot)
+		return 0, fmt.Errorf("the watchdog is active for boot %d of %s, but the fencing target is boot %d", boot, node, req.Boot)
 	case limit > 0 && limit <= wait:
-		return 0, fmt.Errorf("it takes %v until %s is surely reset, and only %v are given for it: set pcmk_reboot_timeout", wait, node, limit)
+		return 0, fmt.Errorf("it takes %v until %s is certain to have reset, but the timeout is only %v: set pcmk_reboot_timeout", wait, node, limit)
 	}
 	return wait, nil
 }

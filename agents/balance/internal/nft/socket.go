@@ -73,7 +73,7 @@ func (k *Kernel) generation() (uint32, error) {
 			return binary.BigEndian.Uint32(id), nil
 		}
 	}
-	return 0, errors.New("the kernel did not tell the generation of its nftables")
+	return 0, errors.New("the kernel did not report the generation of the nftables ruleset")
 }
 
 // transact runs build on a socket of its own and commits what it has queued.

@@ -136,7 +136,7 @@ const (
 var ErrUnavailable = errors.New("not available on this node")
 
 // ErrTracking is matched by errors about tracked connections. The table itself is as it should be.
-var ErrTracking = errors.New("cannot go through the tracked connections (module nf_conntrack_netlink)")
+var ErrTracking = errors.New("cannot list the tracked connections (module nf_conntrack_netlink)")
 
 // Census counts open connections, by the address and port at which they reach their server.
 type Census struct {

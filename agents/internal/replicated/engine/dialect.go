@@ -104,6 +104,6 @@ type State struct {
 
 // A [Conn] wraps these errors. Both show that the server is alive.
 var (
-	ErrPassword = errors.New("the password is rejected")
+	ErrPassword = errors.New("the password was rejected")
 	ErrBusy     = errors.New("the server is busy")
 )

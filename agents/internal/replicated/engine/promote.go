@@ -18,7 +18,7 @@ import (
 func (i *instance) promote(ctx context.Context) error {
 	defer i.lock()()
 	if !i.process().Lives() {
-		return replicated.Says(agents.NotRunning, "the server does not run")
+		return replicated.Says(agents.NotRunning, "the server is not running")
 	}
 	c, own, err := i.local(ctx)
 	if err != nil {
@@ -153,7 +153,7 @@ func (i *instance) mostAdvanced(ctx context.Context, rec record, own peer) (peer
 		all, err = i.askAll(ctx, nodes, Conn.Detach)
 	}
 	if !i.Replaceable(rec) {
-		return own, fmt.Errorf("a replica has stopped that may have had the last writes of %s", rec.Primary)
+		return own, fmt.Errorf("a stopped replica may have the latest writes from %s", rec.Primary)
 	} else if err != nil {
 		return own, err
 	}

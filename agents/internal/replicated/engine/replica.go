@@ -47,7 +47,7 @@ func (w *watch) follow(ctx, remote context.Context, rec record, own State) error
 	if !primary {
 		trouble = ineligible
 	} else if !follows {
-		trouble = cmp.Or(w.unreachable, trouble, fmt.Errorf("this replica does not receive from %s: %s", rec.Primary, cmp.Or(own.LinkError, "it is connecting")))
+		trouble = cmp.Or(w.unreachable, trouble, fmt.Errorf("this replica is not receiving data from %s: %s", rec.Primary, cmp.Or(own.LinkError, "it is connecting")))
 	} else if lag := w.backlog.String(); lag != "" {
 		trouble = errors.New(lag)
 	}

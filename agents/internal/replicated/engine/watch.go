@@ -88,7 +88,7 @@ func (w *watch) run(ctx context.Context, p process) {
 		w.round(ctx)
 		if now := cmp.Or(w.alone.Lasts(), w.trouble.Lasts()); now != w.reported { // asks for a monitor
 			w.reported = now
-			w.emit(agents.NewEvent(w.Resource, "%s", cmp.Or(now, "the replication works again")))
+			w.emit(agents.NewEvent(w.Resource, "%s", cmp.Or(now, "replication works again")))
 		}
 	}
 }
