@@ -95,25 +95,25 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "maintenance":
 		return command(func(w *imagined) { w.setNode(r.Object, "maintenance", "false") }, "node", "ready", r.Object)
 	case "offline", "joining", "shutdown":
-		return Change{Text: "start the cluster on " + r.Object + " again, or reboot it if its daemon runs and is no member", do: func(w *imagined) { w.nodeJoins(r.Object) }}
+		return Change{Text: "start the cluster on " + r.Object + " again, or reboot it if its daemon is running but has not joined", do: func(w *imagined) { w.nodeJoins(r.Object) }}
 	case "node-lost":
 		return Change{
-			Text: "wait until " + r.Object + " is fenced and back (if it is off for certain: crm node confirm-off " + r.Object + ")",
+			Text: "wait until " + r.Object + " has been fenced and has rejoined (if you are sure it is off: crm node confirm-off " + r.Object + ")",
 			do:   func(w *imagined) { w.nodeJoins(r.Object) },
 		}
 	case "health":
-		return Change{Text: "repair what the #health attributes of " + node + " report", do: func(w *imagined) { w.heal(node) }}
+		return Change{Text: "fix the problems that the #health attributes of " + node + " report", do: func(w *imagined) { w.heal(node) }}
 	case "unprotected":
-		return Change{Text: "let a fence device reach " + r.Object + ": crm fence devices"}
+		return Change{Text: "make sure that a fence device can fence " + r.Object + ": crm fence devices"}
 	case "no-access":
-		return Change{Text: "repair what the fence devices say of " + node + " (see crm status)", do: func(w *imagined) { w.letIn(node) }}
+		return Change{Text: "fix the problems that the fence devices report for " + node + " (see crm status)", do: func(w *imagined) { w.letIn(node) }}
 	case "utilization":
-		return Change{Text: "raise the capacity of " + node + ", or lower what it needs", do: func(w *imagined) { w.enlarge(node) }}
+		return Change{Text: "raise the capacity of " + node + ", or lower the utilization of the resource", do: func(w *imagined) { w.enlarge(node) }}
 	case "connection":
-		return Change{Text: "let its connection run: crm explain " + r.Object}
+		return Change{Text: "get the connection resource of the node running: crm explain " + r.Object}
 	case "location":
 		if script := f.failingScript(r.Object, node); script != "" {
-			return Change{Text: "let the tracked script " + script + " run and pass on " + node + ": crm check " + script, do: func(w *imagined) { w.pass(script, node) }}
+			return Change{Text: "make sure that the tracked script " + script + " runs and passes on " + node + ": crm check " + script, do: func(w *imagined) { w.pass(script, node) }}
 		}
 		if c := f.awaitAgent(r, node); c.Text != "" {
 			return c
@@ -157,7 +157,7 @@ func (f *fixer) changeStopped(r policy.Reason, name string) Change {
 	case "no-fencing":
 		return Change{Text: "configure a fence device", do: func(w *imagined) { w.setOption("have-watchdog", "true") }}
 	case "multiple-active":
-		return Change{Text: "stop all but one of them by hand, then crm resource cleanup " + name}
+		return Change{Text: "stop all but one instance manually, then crm resource cleanup " + name}
 	}
 	return Change{}
 }

@@ -43,8 +43,8 @@ func newCompletion(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
 		Short: "Print the completion script for a shell",
-		Long: `Print the completion script for a shell. It asks the daemon for names of nodes,
-resources, agents and their parameters.`,
+		Long: `Print the completion script for a shell. The script queries the daemon for the names
+of nodes, resources, agents and their parameters.`,
 		Example:   "  crm completion bash > /etc/bash_completion.d/crm\n  crm completion fish > ~/.config/fish/completions/crm.fish",
 		Args:      console.Takes(1, 1, "a shell: bash, zsh or fish"),
 		ValidArgs: []string{"bash", "zsh", "fish"},

@@ -22,10 +22,10 @@ func enterDraft(a *console.App, cmd *cobra.Command) (err error) {
 	path, name := append(strings.Fields(cmd.CommandPath()), ""), a.DraftInUse()
 	switch {
 	case cmd.Flags().Changed("draft") && !cmd.HasParent():
-		return exit.Errorf(exit.Usage, "write -c NAME as a word of its own, and once")
+		return exit.Errorf(exit.Usage, "specify -c NAME only once, and separately from other flags")
 	case name == "":
 	case !slices.Contains(besideDrafts, path[1]):
-		return exit.Errorf(exit.Usage, "%s is about the live cluster, and the draft %s is in use: change that with 'crm configure', or leave it with 'cib use live'", cmd.CommandPath(), name)
+		return exit.Errorf(exit.Usage, "%s acts on the live cluster, but the draft %s is in use: edit the draft with 'crm configure', or leave it with 'cib use live'", cmd.CommandPath(), name)
 	case path[1] == "configure" && !cmd.HasSubCommands() && a.Draft == nil:
 		a.Draft, err = configure.OpenWorkingCopy(cmd.Context(), a, name)
 	}
@@ -48,7 +48,7 @@ func refuseOtherCIB(cmd *cobra.Command) error {
 	}
 	for _, name := range []string{"CIB_file", "CIB_server"} {
 		if os.Getenv(name) != "" {
-			return exit.Errorf(exit.Usage, "%s is set, but %s works only on the cluster of this machine: 'crm simulate --cib FILE' reads a CIB, and 'crm cib new NAME' makes a draft",
+			return exit.Errorf(exit.Usage, "%s is set, but %s works only on the cluster of this machine: 'crm simulate --cib FILE' reads a CIB, and 'crm cib new NAME' creates a draft",
 				name, cmd.CommandPath())
 		}
 	}
@@ -65,7 +65,7 @@ var localCommands = []string{
 func refuseLocalCommand(a *console.App, cmd *cobra.Command) error {
 	path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ") + " "
 	if a.IsRemote() && slices.ContainsFunc(localCommands, func(c string) bool { return strings.HasPrefix(path, c+" ") }) {
-		return exit.Errorf(exit.Usage, "%s acts on the machine that it runs on: run it there, without --server, --certificate, HOLDFAST_SERVER and HOLDFAST_CERTIFICATE", cmd.CommandPath())
+		return exit.Errorf(exit.Usage, "%s acts only on the local machine: run it on the node, without --server, --certificate, HOLDFAST_SERVER and HOLDFAST_CERTIFICATE", cmd.CommandPath())
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func manual(root *cobra.Command) string {
 	return b.String()
 }
 
-const exitCodes = `0 ok; 1 failure; 2 changes (with --detailed-exitcode); 3 not formatted (fmt --check); 4 the cluster does not allow it; 64 usage; 65 malformed input; 66 input can not be read; 69 unavailable; 70 a bug; 73 output can not be written; 75 the lock is taken; 77 no permission; 78 invalid configuration; 102 no daemon answers; 103 changed by somebody else; 105 no such object; 106 no quorum; 107 unsafe; 108 exists; 109 ambiguous; 113 not applicable; 124 timeout.`
+const exitCodes = `0 ok; 1 failure; 2 changes (with --detailed-exitcode); 3 not formatted (fmt --check); 4 not allowed by the cluster; 64 usage; 65 malformed input; 66 input cannot be read; 69 unavailable; 70 internal error; 73 output cannot be written; 75 lock is held; 77 permission denied; 78 invalid configuration; 102 daemon not reachable; 103 changed by somebody else; 105 no such object; 106 no quorum; 107 unsafe; 108 already exists; 109 ambiguous; 113 not applicable; 124 timeout.`
 
 // manCommands describes the commands of one group. Those that hold others come last, since each begins a subsection.
 func manCommands(b *strings.Builder, parent *cobra.Command, group string) {

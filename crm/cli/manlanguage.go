@@ -12,24 +12,24 @@ var blocks = [][2]string{
 	{`fence "AGENT" "NAME" { }`, "a device that switches nodes off"},
 	{`fence_topology "NAME" { }`, "which devices fence a node, in which order"},
 	{`resource "AGENT" "NAME" { }`, "a service: vip, filesystem, systemd, process, ocf:heartbeat:IPaddr2 and others; its parameters, op, meta, utilization, clone, promotable, with, after, prefers, avoids"},
-	{`group "NAME" { }`, "resources that start in their order on one node"},
-	{`template "AGENT" "NAME" { }`, "what several resources have in common: resource \"@NAME\""},
+	{`group "NAME" { }`, "resources that run on the same node and start in the listed order"},
+	{`template "AGENT" "NAME" { }`, "settings shared by several resources: resource \"@NAME\""},
 	{`clone, master "NAME" { }`, "resources that run on several nodes"},
 	{`location, colocation, order, spread "NAME" { }`, "constraints"},
-	{`bundle, ticket "NAME" { }`, "what Pacemaker's clusters have, and this version refuses: containers as one resource, and permissions between sites"},
+	{`bundle, ticket "NAME" { }`, "Pacemaker features that this version rejects: container bundles, and tickets for multi-site clusters"},
 	{`job "NAME" { }`, "a command that runs on a schedule, after other jobs or on request; see crm job"},
 	{`tag "NAME" { }`, "a name for several objects"},
-	{`alert "script|mail|webhook|otlp" "NAME" { }`, "who is told of what happens"},
-	{`acl_role, acl_user, acl_group "NAME" { }`, "who may do what, with enable-acl = true; see crm access"},
-	{`file "PATH" { }`, "a file that the nodes keep, from its content or a source; see crm file"},
-	{`attachment "SOURCE" { }`, "the content of a source, which crm apply appends to the document"},
-	{`secret "NAME" { }`, "a secret that the cluster makes up; see crm secret"},
+	{`alert "script|mail|webhook|otlp" "NAME" { }`, "recipients of notifications about cluster events"},
+	{`acl_role, acl_user, acl_group "NAME" { }`, "access control, with enable-acl = true; see crm access"},
+	{`file "PATH" { }`, "a file that the cluster maintains on the nodes, from inline content or a source file; see crm file"},
+	{`attachment "SOURCE" { }`, "the content of a source file, which crm apply appends to the document"},
+	{`secret "NAME" { }`, "a secret that the cluster generates; see crm secret"},
 	{`fleet { }`, "who may run commands on the nodes; see crm run"},
-	{`coordination { }`, "the store for applications: where it listens for etcd's and ZooKeeper's clients, its quotas, and who may use which keys"},
-	{`variable "NAME" { }, locals { }`, "values that have a name: var.NAME, local.NAME"},
+	{`coordination { }`, "the key-value store for applications: listen addresses for etcd and ZooKeeper clients, quotas, and access to keys"},
+	{`variable "NAME" { }, locals { }`, "named values: var.NAME, local.NAME"},
 }
 
-const languageIntro = `The configuration is a set of documents in HCL: blocks with arguments. 'crm apply FILE' puts each file in place of the document of its name, 'crm plan FILE' shows first what would happen, 'crm ra info AGENT' lists an agent's parameters.`
+const languageIntro = `The configuration is a set of HCL documents, which consist of blocks with arguments. 'crm apply FILE' replaces the document that has the same name as the file, 'crm plan FILE' previews the effects, and 'crm ra info AGENT' lists an agent's parameters.`
 
 const languageExample = `fence "ipmi" "ipmi-n1" {
   targets  = [n1]
@@ -45,11 +45,11 @@ group "web" {
   }
 }`
 
-const languageRest = `secret("NAME") stands for the content of /var/lib/holdfast/secrets/NAME on each node, or of a systemd credential of that name; the value itself is in no document, plan or log. for_each repeats a block, and functions such as format, join and merge compute values.`
+const languageRest = `secret("NAME") refers to the content of /var/lib/holdfast/secrets/NAME on each node, or of a systemd credential of that name; the value never appears in a document, plan or log. for_each repeats a block, and functions such as format, join and merge compute values.`
 
-const languageWith = `with = [web] keeps a resource on the node of web, and takes web along to another node where the resource has failed. With meta { critical = false } in the resource, web stays, and the resource waits.`
+const languageWith = `with = [web] keeps a resource on the same node as web. If failures force the resource off that node, web moves with it. With meta { critical = false } in the resource, web stays and the resource remains stopped.`
 
-const outputText = `Results are on standard output. With -o json they are one value, and lists are never null. Errors and remarks are on standard error: as text, or with -o json as one JSON object a line, {"error": TEXT, "exit-code": NUMBER, "code": CODE, "findings": [...], "diagnostics": [...]} and {"note": TEXT, "code": CODE}. 'crm explain CODE' says what a code means.`
+const outputText = `Results are written to standard output. With -o json they are one value, and lists are never null. Errors and notes are written to standard error: as text, or with -o json as one JSON object per line, {"error": TEXT, "exit-code": NUMBER, "code": CODE, "findings": [...], "diagnostics": [...]} and {"note": TEXT, "code": CODE}. 'crm explain CODE' describes a code.`
 
 func manLanguage(b *strings.Builder) {
 	b.WriteString(".SH CONFIGURATION\n" + roff(languageIntro) + "\n")

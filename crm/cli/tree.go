@@ -32,7 +32,7 @@ type task struct {
 // tasks lists all commands. A new one is one more row here.
 func tasks() []task {
 	return []task{
-		{"See what happens, and why", []command{
+		{"Inspect the cluster", []command{
 			{"status", inspect.Status},
 			{"watch", inspect.Watch},
 			{"top", inspect.Top},
@@ -52,7 +52,7 @@ func tasks() []task {
 			{"lb", operate.LB},
 			{"fence", operate.Fence},
 		}},
-		{"Reach all nodes", []command{
+		{"Work on several nodes", []command{
 			{"run", remote.Run},
 			{"cp", remote.Copy},
 			{"get", remote.Get},
@@ -127,8 +127,8 @@ func newTree(app *console.App, list ...task) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "crm",
 		Short: "Keep services running on a cluster of machines",
-		Long: `Keep services running on a cluster of machines. On a terminal, crm without a
-command is a shell with the same commands in levels; lines from a pipe are commands, too.`,
+		Long: `Keep services running on a cluster of machines. On a terminal, crm without a command
+starts an interactive shell with the same commands. It also reads commands from a pipe.`,
 		Example:       "  crm status\n  crm resource move web n2\n  crm -f lines.txt\n  crm configure < lines.txt",
 		Args:          console.NoArguments,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return runRoot(app, cmd, shell) },
@@ -141,9 +141,9 @@ command is a shell with the same commands in levels; lines from a pipe are comma
 	root.SetFlagErrorFunc(console.WrongFlag)
 	root.CompletionOptions.DisableDefaultCmd = true
 	app.AddGlobalFlags(root)
-	root.Flags().StringVarP(&shell.file, "file", "f", "", "carry out the lines of a file, - for standard input")
-	root.Flags().StringP("draft", "c", "", "before the command: work on this draft (see: crm cib --help)")
-	root.Flags().BoolVar(&shell.goOn, "keep-going", false, "with -f: go on after a line that failed")
+	root.Flags().StringVarP(&shell.file, "file", "f", "", "run the commands in a file, - for standard input")
+	root.Flags().StringP("draft", "c", "", "work on this draft; must precede the command (see: crm cib --help)")
+	root.Flags().BoolVar(&shell.goOn, "keep-going", false, "with -f: continue after a command fails")
 	for _, t := range list {
 		group := &cobra.Group{ID: t.title, Title: t.title + ":"}
 		root.AddGroup(group)

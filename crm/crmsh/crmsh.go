@@ -25,7 +25,7 @@ func Commands() []Command {
 		statement("primitive", "Add a resource or fence device", "primitive ip IPaddr2 ip=10.0.0.100 op monitor interval=5s", (*line).primitive),
 		statement("group", "Put resources into a group, in start order", "group web fs ip www", (*line).group),
 		statement("clone", "Run a resource or group on several nodes", "clone lb haproxy meta interleave=true", (*line).clone),
-		statement("ms", "Make a promotable clone", "ms pg-ha pg meta notify=true", (*line).clone),
+		statement("ms", "Create a promotable clone", "ms pg-ha pg meta notify=true", (*line).clone),
 		statement("location", "Prefer, avoid or forbid nodes", "location l1 web 100: n1", (*line).location),
 		statement("colocation", "Keep resources together or apart", "colocation c1 inf: web db:Promoted", (*line).colocation),
 		statement("order", "Order the actions of resources", "order o1 Mandatory: db:promote web:start", (*line).order),
@@ -33,19 +33,19 @@ func Commands() []Command {
 		statement("rsc_defaults", "Set defaults of resources", "rsc_defaults resource-stickiness=100", (*line).section),
 		statement("op_defaults", "Set defaults of operations", "op_defaults timeout=60s", (*line).section),
 		statement("node", "Describe a node", "node n1 attributes rack=a", (*line).node),
-		statement("tag", "Give several objects a name", "tag services web db", (*line).tag),
-		statement("fencing_topology", "Say which devices fence a node, in levels", "fencing_topology n1: ipmi-n1 sbd", (*line).topology),
+		statement("tag", "Tag several objects with a common name", "tag services web db", (*line).tag),
+		statement("fencing_topology", "Define the levels of devices that fence a node", "fencing_topology n1: ipmi-n1 sbd", (*line).topology),
 		statement("rsc_template", "Add a template for resources", "rsc_template vm VirtualDomain op monitor interval=30s", (*line).primitive),
-		statement("rsc_ticket", "Tie a resource to a ticket (refused: not in this version)", "rsc_ticket t1 paris: web loss-policy=stop", (*line).ticket),
+		statement("rsc_ticket", "Tie a resource to a ticket (not supported in this version)", "rsc_ticket t1 paris: web loss-policy=stop", (*line).ticket),
 		{
-			"modgroup", "ID add RESOURCE [before|after RESOURCE] | remove RESOURCE", "Add a resource to a group, move it within, or take it out",
+			"modgroup", "ID add RESOURCE [before|after RESOURCE] | remove RESOURCE", "Add, reorder or remove a member of a group",
 			"modgroup web add extra before www", (*line).modgroup,
 		},
-		{"ungroup", "ID…", "Dissolve a group; its members stay, and go on running", "ungroup web", (*line).ungroup},
-		statement("bundle", "Say what to use instead of a bundle", "bundle b podman image=app", nil),
+		{"ungroup", "ID…", "Remove a group but keep its members running", "ungroup web", (*line).ungroup},
+		statement("bundle", "Show alternatives to bundles, which are not supported", "bundle b podman image=app", nil),
 		statement("monitor", "Add a monitor operation", "monitor web 10s:20s", (*line).monitor),
 		statement("alert", "Call a script when the cluster acts", "alert log /usr/local/bin/note select fencing to /var/log/fenced", (*line).alert),
-		statement("role", "Add a role with permissions as Pacemaker has them", "role watcher read xpath:/cib", (*line).role),
+		statement("role", "Add a role with Pacemaker-style permissions", "role watcher read xpath:/cib", (*line).role),
 		statement("acl_target", "Give roles to a user: look, operate, configure, all, or your own", "acl_target nagios look", (*line).subject),
 		statement("acl_group", "Give roles to a group: look, operate, configure, all, or your own", "acl_group oncall operate", (*line).subject),
 	}
@@ -85,7 +85,7 @@ type ExistsError struct{ Name string }
 
 // Error names it.
 func (e *ExistsError) Error() string {
-	return fmt.Sprintf("%q exists already: change it with 'set' or 'edit', or delete it first", e.Name)
+	return fmt.Sprintf("%q already exists: change it with 'set' or 'edit', or delete it first", e.Name)
 }
 
 // Apply carries out one line, given as words, on a set of documents. The notes
@@ -96,7 +96,7 @@ func Apply(set config.Set, words []string) (out config.Set, notes []string, err 
 	}
 	c, ok := Find(words[0])
 	if !ok {
-		return set, nil, fmt.Errorf("there is no configuration line that begins with %q", words[0])
+		return set, nil, fmt.Errorf("unknown configuration command %q", words[0])
 	}
 	l := &line{command: c, words: words[1:], set: set}
 	if err := c.apply(l); err != nil {
@@ -116,7 +116,7 @@ type line struct {
 }
 
 func (l *line) usage() error {
-	return fmt.Errorf("it is written: %s %s", l.command.Name, l.command.Args)
+	return fmt.Errorf("usage: %s %s", l.command.Name, l.command.Args)
 }
 
 func (l *line) exists(id string) bool {

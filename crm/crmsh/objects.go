@@ -29,7 +29,7 @@ func (l *line) section() (err error) {
 func (l *line) node() (err error) {
 	n := l.Node
 	if l.Description != "" {
-		return fmt.Errorf("a node has no description; to keep it as an attribute, write: node %s attributes description=%q", n.Name, l.Description)
+		return fmt.Errorf("nodes do not support a description; to store it as an attribute, write: node %s attributes description=%q", n.Name, l.Description)
 	}
 	if !l.exists(n.Name) {
 		b := newBlock("node", n.Name)

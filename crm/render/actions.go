@@ -71,7 +71,7 @@ func ActionText(a policy.Action) string {
 	case a.Task == policy.TaskClearFailCount:
 		return "clear failures of " + a.Resource
 	case a.Task == policy.TaskDelete || a.Task == policy.TaskLRMDelete:
-		return "forget history of " + a.Resource
+		return "clear history of " + a.Resource
 	case a.Detail != "":
 		return a.Task + " " + a.Resource + " (" + a.Detail + ")"
 	}

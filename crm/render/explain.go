@@ -18,7 +18,7 @@ func Explanation(w io.Writer, x *policy.Explanation, fixes map[string][]string) 
 	now, wanted := placesText(x.Now, named), placesText(x.Wanted, named)
 	first := ""
 	if gone := missing(x); len(gone) > 0 {
-		first = strings.Join(gone, ", ") + " can run nowhere; "
+		first = strings.Join(gone, ", ") + " cannot run anywhere; "
 	}
 	fmt.Fprintf(&b, "%s: %s%s\n", x.Resource, first, now)
 	if now != wanted {
@@ -67,7 +67,7 @@ func writeStopped(b *strings.Builder, x *policy.Explanation, fixes []string) {
 		if c.Node == "" && c.Task == policy.TaskStart && !slices.Contains(missing(x), c.Resource) {
 			continue // it may run nowhere: the nodes say why
 		}
-		text := strings.TrimSpace("can not " + c.Task + " " + c.Resource)
+		text := strings.TrimSpace("cannot " + c.Task + " " + c.Resource)
 		if c.Node != "" {
 			text += " on " + c.Node
 		}

@@ -55,7 +55,7 @@ func (s *Session) RunBatch(ctx context.Context, in io.Reader, goOn bool) (int, e
 		return b.code, nil
 	}
 	if pending != "" {
-		return s.usage("line %d continues, and there is no next one", number), nil
+		return s.usage("line %d ends with a continuation, but there is no next line", number), nil
 	}
 	return s.End(ctx), nil
 }
@@ -112,7 +112,7 @@ func (b *batch) run(ctx context.Context, l batchLine) {
 // beginning of a file, and the colours of what crmsh had shown.
 func asTyped(text string) (string, error) {
 	if !utf8.ValidString(text) {
-		return "", errors.New("is no UTF-8: save the file in that encoding")
+		return "", errors.New("is not valid UTF-8: save the file in that encoding")
 	}
 	return plain.Text(strings.TrimPrefix(text, "\ufeff")), nil
 }

@@ -69,7 +69,7 @@ func (s *Session) cd(ctx context.Context, args []string) int {
 		}
 		here, ok := descend(s.Host.Tree(), s.level)
 		if !ok {
-			return s.usage("the level %s is gone", strings.Join(s.level, "/"))
+			return s.usage("the level %s no longer exists", strings.Join(s.level, "/"))
 		}
 		child, _, err := find(here, part)
 		switch {
@@ -128,7 +128,7 @@ func (s *Session) help(ctx context.Context, args []string) int {
 		for _, name := range mapkeys.Sorted(builtIns) {
 			fmt.Fprintf(s.Out, "%-6s%s\n", name, builtIns[name])
 		}
-		fmt.Fprintln(s.Out, "\n'help COMMAND' says more.")
+		fmt.Fprintln(s.Out, "\n'help COMMAND' shows details.")
 		return codeOK
 	}
 	m, err := s.resolve(args)

@@ -27,7 +27,7 @@ func (s *Session) resolve(words []string) (*meaning, error) {
 	root := s.Host.Tree()
 	here, ok := descend(root, s.level)
 	if !ok {
-		return nil, fmt.Errorf("the level %s is gone", strings.Join(s.level, "/"))
+		return nil, fmt.Errorf("the level %s no longer exists", strings.Join(s.level, "/"))
 	}
 	m, err := follow(here, s.level, words)
 	if err != nil {
@@ -94,7 +94,7 @@ func find(cmd *cobra.Command, word string) (child *cobra.Command, exact bool, er
 	case 1:
 		return near[0], false, nil
 	}
-	return nil, false, fmt.Errorf("%q can be %s", word, strings.Join(lists.Map(near, (*cobra.Command).Name), ", "))
+	return nil, false, fmt.Errorf("%q is ambiguous: it can be %s", word, strings.Join(lists.Map(near, (*cobra.Command).Name), ", "))
 }
 
 func unknown(cmd *cobra.Command, word string) error {

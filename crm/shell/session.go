@@ -154,8 +154,8 @@ func (s *Session) settle(ctx context.Context) int {
 	if s.Batch || s.Host.Confirm("There are changes pending. Do you want to commit them?") == nil {
 		return s.Host.Run(ctx, []string{draftLevel, "commit"})
 	}
-	if s.Host.Confirm("Drop them?") != nil {
-		return s.usage("the changes are kept: 'commit', or 'refresh' to drop them")
+	if s.Host.Confirm("Discard the changes?") != nil {
+		return s.usage("the changes are kept: 'commit', or 'refresh' to discard them")
 	}
 	return codeOK
 }

@@ -15,11 +15,12 @@ import (
 
 // CIB is "crm cib": crmsh's shadow configurations, as drafts.
 func CIB(app *console.App) *cobra.Command {
-	cmd := console.Noun("cib", "Prepare changes in drafts that the cluster keeps",
+	cmd := console.Noun("cib", "Prepare configuration changes in drafts",
 		newCIBNew(app), newCIBUse(app), newCIBList(app), newCIBDiff(app), newCIBCommit(app), newCIBReset(app), newCIBDelete(app))
-	cmd.Long = `Prepare changes in drafts. The cluster keeps them, so anybody can go on with one on any
-node, and nothing acts on them. While a draft is in use, 'crm configure' reads and changes
-it in place of the configuration in force. A draft takes in what others commit meanwhile.`
+	cmd.Long = `Prepare configuration changes in drafts. Drafts are stored in the cluster, so anybody can
+continue one on any node, and they have no effect until committed. While a draft is in use,
+'crm configure' works on it instead of the active configuration. Changes that others commit
+in the meantime are merged into the draft.`
 	cmd.Example = "  crm cib new later\n  crm -c later configure property no-quorum-policy=freeze\n  crm cib commit later"
 	return cmd
 }
@@ -27,10 +28,10 @@ it in place of the configuration in force. A draft takes in what others commit m
 func newCIBNew(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "new NAME [empty] [force]",
-		Short: "Begin a draft",
-		Long: `Begin a draft as a copy of the configuration in force, or with "empty" as what
-'crm configure erase' would leave of it. "force" replaces a draft of that name. The shell
-then uses the draft; changes that are pending in its configure level go into it.`,
+		Short: "Create a draft",
+		Long: `Create a draft as a copy of the active configuration. With "empty", the draft contains only
+what 'crm configure erase' would keep. "force" replaces a draft of the same name. The shell
+then uses the draft, and moves uncommitted changes from its configure level into it.`,
 		Example: "  crm cib new later\n  crm cib new scratch empty",
 		Args:    console.Takes(1, 4, "a name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,7 +49,7 @@ func newDraft(ctx context.Context, a *console.App, name string, empty, replace b
 	old, err := findDraft(ctx, a, name)
 	switch code, _ := exit.Outcome(err); {
 	case err == nil && !replace:
-		return exit.Errorf(exit.Exists, "the draft %s exists already: replace it with -F", name)
+		return exit.Errorf(exit.Exists, "the draft %s already exists: replace it with -F", name)
 	case err != nil && code != exit.NoSuchObject:
 		return err
 	}
@@ -69,7 +70,7 @@ func newDraft(ctx context.Context, a *console.App, name string, empty, replace b
 	case a.InShell:
 		err = useDraft(ctx, a, name)
 	default:
-		a.Note("To change it: crm -c %s configure …", name)
+		a.Note("To edit the draft: crm -c %s configure …", name)
 	}
 	return a.ShowChange(change, err)
 }
@@ -77,9 +78,9 @@ func newDraft(ctx context.Context, a *console.App, name string, empty, replace b
 func newCIBUse(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "use [NAME|live]",
-		Short: "Work on a draft in the shell, or on the configuration in force again",
-		Long: `Work on a draft in the shell; without a name, or with "live", on the configuration in
-force again. For a single command there is 'crm -c NAME', and for a script CIB_shadow=NAME.`,
+		Short: "Switch the shell to a draft, or back to the active configuration",
+		Long: `Switch the shell to a draft. Without a name, or with "live", switch back to the active
+configuration. For a single command use 'crm -c NAME'; in a script, set CIB_shadow=NAME.`,
 		Example:           "  cib use later\n  cib use live",
 		Args:              console.Takes(0, 2, "a draft"),
 		ValidArgsFunction: console.CompleteOne(app.Offer(draftNames)),
@@ -89,9 +90,9 @@ force again. For a single command there is 'crm -c NAME', and for a script CIB_s
 			case len(args) == 2 && args[1] != "withstatus":
 				return console.WrongWords(cmd)
 			case app.Draft != nil && app.Draft.Dirty:
-				return exit.Errorf(exit.Usage, "there are changes pending: first 'commit' them, or drop them with 'refresh'")
+				return exit.Errorf(exit.Usage, "there are changes pending: first 'commit' them, or discard them with 'refresh'")
 			case !app.InShell && name != state.LiveDraft:
-				return exit.Errorf(exit.Usage, "a choice would end with this command: use 'crm -c %s configure …', or type this in the shell", name)
+				return exit.Errorf(exit.Usage, "a draft stays selected only within the crm shell: use 'crm -c %s configure …', or type this in the shell", name)
 			}
 			return useDraft(cmd.Context(), app, name)
 		},
@@ -145,9 +146,9 @@ func onDraft(a *console.App, cmd *cobra.Command, run func(ctx context.Context, n
 		name := append(args, a.DraftInUse())[0]
 		switch {
 		case name == "":
-			return exit.Errorf(exit.Usage, "no draft is in use: name one (see: crm cib list)")
+			return exit.Errorf(exit.Usage, "no draft is in use: specify one (see: crm cib list)")
 		case a.Draft != nil && a.Draft.Dirty:
-			return exit.Errorf(exit.Usage, "there are changes pending: first 'commit' them, or drop them with 'refresh'")
+			return exit.Errorf(exit.Usage, "there are changes pending: first 'commit' them, or discard them with 'refresh'")
 		}
 		return run(cmd.Context(), name)
 	}
@@ -158,7 +159,7 @@ func newCIBDiff(app *console.App) *cobra.Command {
 	return onDraft(app, &cobra.Command{
 		Use:   "diff",
 		Short: "Show what a draft would change",
-		Long:  "Show what a draft would change in the configuration in force. For the actions that would follow: 'crm -c NAME configure plan'.",
+		Long:  "Show what a draft would change in the active configuration. To see the resulting actions, run 'crm -c NAME configure plan'.",
 	}, func(ctx context.Context, name string) error {
 		d, err := OpenWorkingCopy(ctx, app, name)
 		if err != nil {
@@ -179,10 +180,11 @@ func newCIBDiff(app *console.App) *cobra.Command {
 func newCIBCommit(app *console.App) *cobra.Command {
 	return onDraft(app, &cobra.Command{
 		Use:   "commit",
-		Short: "Put the changes of a draft into force",
-		Long: `Put the changes of a draft into force: the plan is shown, and asked about when it does
-something. What others have committed since the draft was made stays. If both changed one
-object, nothing is done; -F keeps their version of it. The draft stays, without changes.`,
+		Short: "Apply the changes of a draft",
+		Long: `Apply the changes of a draft. The plan is shown, and needs confirmation if it has actions.
+Changes that others have committed since the draft was created are kept. If both sides changed
+the same object, nothing is applied; -F keeps their version of it. The draft remains
+afterwards, with no pending changes.`,
 	}, func(ctx context.Context, name string) error {
 		d, err := OpenWorkingCopy(ctx, app, name)
 		if err != nil {
@@ -198,7 +200,7 @@ object, nothing is done; -F keeps their version of it. The draft stays, without 
 }
 
 func newCIBReset(app *console.App) *cobra.Command {
-	return onDraft(app, &cobra.Command{Use: "reset", Short: "Drop the changes of a draft"}, func(ctx context.Context, name string) error {
+	return onDraft(app, &cobra.Command{Use: "reset", Short: "Discard the changes of a draft"}, func(ctx context.Context, name string) error {
 		if _, err := findDraft(ctx, app, name); err != nil {
 			return err
 		}

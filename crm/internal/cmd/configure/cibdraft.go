@@ -53,7 +53,7 @@ func OpenWorkingCopy(ctx context.Context, a *console.App, name string) (*console
 	if merged, conflicts := config.Rebase(d.Base.Set(), d.Set, live.Set()); len(conflicts) == 0 {
 		d.Base, d.Set = live, merged
 	} else {
-		a.Note("The draft %s and the configuration in force have both changed %s.", name, conflicts[0].Object)
+		a.Note("The draft %s and the active configuration have both changed %s.", name, conflicts[0].Object)
 	}
 	d.Stored = &console.StoredDraft{Name: name, Revision: stored.Revision, Set: d.Set}
 	return d, nil
@@ -109,7 +109,7 @@ func afterCommit(ctx context.Context, a *console.App) error {
 	committed := api.Documents(a.Draft.Set)
 	set := state.SetDraft{Name: stored.Name, Seen: stored.Revision, DraftText: state.DraftText{Base: committed, Documents: committed}}
 	if _, err := a.API().SetDraft(ctx, set); err != nil {
-		a.Note("The changes are in force, but the draft still lists them (%v): check it with 'crm cib diff %s'.", err, stored.Name)
+		a.Note("The changes were applied, but the draft still lists them (%v): check it with 'crm cib diff %s'.", err, stored.Name)
 	}
 	return nil
 }

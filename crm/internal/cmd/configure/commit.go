@@ -188,7 +188,7 @@ func printNews(a *console.App, p *api.Plan) {
 // redoLimit is how often a commit is made anew before its refusal is reported.
 const redoLimit = 30
 
-var errOvertaken = errors.New("another change came first")
+var errOvertaken = errors.New("another change was committed first")
 
 // Redo runs a change that reads the version in force and commits, again if another came between. It
 // does so only where nobody is asked: an answer counts for the plan that was shown.

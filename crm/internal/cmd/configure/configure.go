@@ -10,12 +10,12 @@ import (
 
 // Configure is "crm configure".
 func Configure(app *console.App) *cobra.Command {
-	cmd := console.Noun("configure", "Look at and change the configuration",
+	cmd := console.Noun("configure", "View and change the configuration",
 		newConfigureShow(app), newConfigureLoad(app), newConfigureSave(app), newConfigureEdit(app), newConfigureDiff(app),
 		newConfigureSet(app), newConfigureUnset(app), newConfigureDelete(app), newConfigureVerify(app), newConfigurePlan(app),
 		newConfigureCommit(app), newConfigureRefresh(app), newConfigureRename(app), newConfigureGetProperty(app),
 		newConfigureFilter(app), newConfigureErase(app))
-	cmd.Long = "Look at and change the configuration. As one-shot commands, changes show their plan, ask, and are carried out; inside of the shell they change a working copy, until 'commit'."
+	cmd.Long = "View and change the configuration. On the command line, a change shows its plan and is applied after confirmation.\nIn the crm shell, changes are collected in a working copy until 'commit'."
 	cmd.AddCommand(crmshCommands(app)...)
 	return cmd
 }

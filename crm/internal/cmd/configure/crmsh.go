@@ -115,14 +115,14 @@ func agentOfLine(word string) string {
 
 // options are the cluster options, with what they are for.
 var options = map[string]string{
-	"no-quorum-policy": "what to do without a majority: stop, freeze, demote, ignore, fence", "fencing-enabled": "false only in laboratories",
-	"stonith-action": "reboot or off", "stonith-timeout": "for one fencing attempt", "stop-all-resources": "keep everything stopped",
-	"maintenance-mode": "leave everything alone", "start-failure-is-fatal": "a failed start bans the node", "symmetric-cluster": "resources may run everywhere",
-	"placement-strategy": "default, utilization, minimal, balanced", "priority-fencing-delay": "advantage of the more important side",
-	"cluster-recheck-interval": "how often time rules are looked at", "concurrent-fencing": "fence several nodes at once",
-	"node-health-strategy": "what node health attributes do", "stop-orphan-resources": "stop what is no longer configured",
-	"node-action-limit": "operations at once on a node", "enable-startup-probes": "look at resources before they are used",
-	"migration-limit": "live migrations at once on a node",
+	"no-quorum-policy": "what to do without quorum: stop, freeze, demote, ignore, fence", "fencing-enabled": "disable only in test clusters",
+	"stonith-action": "reboot or off", "stonith-timeout": "time limit for one fencing attempt", "stop-all-resources": "keep everything stopped",
+	"maintenance-mode": "stop managing all resources", "start-failure-is-fatal": "a failed start bans the node", "symmetric-cluster": "resources may run everywhere",
+	"placement-strategy": "default, utilization, minimal, balanced", "priority-fencing-delay": "delay before fencing the node with higher priority",
+	"cluster-recheck-interval": "how often time-based rules are evaluated", "concurrent-fencing": "fence several nodes concurrently",
+	"node-health-strategy": "how node health attributes affect placement", "stop-orphan-resources": "stop resources that are no longer configured",
+	"node-action-limit": "maximum concurrent operations per node", "enable-startup-probes": "probe resources before managing them",
+	"migration-limit": "maximum concurrent live migrations per node",
 }
 
 func optionWords(args []string, prefix string) []string {

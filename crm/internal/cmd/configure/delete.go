@@ -20,13 +20,13 @@ import (
 func newConfigureDelete(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete NAME…",
-		Short: "Delete objects and what can not be without them",
-		Long: `Delete objects and what can not be without them: constraints about them, their
-places in groups, lists and tags. Members of a group and the group can be named together, in
-any order. What runs is stopped, after what stands on it: that is shown and asked about.
-To keep the members of a group, use 'crm configure ungroup'. A clone that is made within
-its resource leaves that resource. Of a node that is a member, only the block is deleted:
-its fencing and its constraints stay.`,
+		Short: "Delete objects and the references to them",
+		Long: `Delete objects, together with their constraints and their entries in groups, lists and
+tags. A group and its members can be specified together, in any order. Running resources
+are stopped, dependents first, after you confirm the plan.
+To keep the members of a group, use 'crm configure ungroup'. Deleting a clone that is defined
+inside its resource keeps that resource. For a node that is still a member, only the node
+block is deleted: its fencing and its constraints remain.`,
 		Example:           "  crm configure delete web\n  crm configure delete c1 o1 -y",
 		Args:              console.Takes(1, -1, "an object"),
 		ValidArgsFunction: app.CompleteObjects,
@@ -58,7 +58,7 @@ func deleteObjects(ctx context.Context, a *console.App, set config.Set, names []
 		if set = set.With(d); document == config.CommandDocument && len(bytes.TrimSpace(d.Text)) == 0 {
 			set = set.Without(document)
 		}
-		notes = append(notes, fmt.Sprintf("%s is still a member, with its fencing and constraints; to remove it for good: crm cluster remove %[1]s", name))
+		notes = append(notes, fmt.Sprintf("%s is still a member, with its fencing and constraints; to remove it permanently: crm cluster remove %[1]s", name))
 	}
 	set, more, err := config.DeleteObjects(set, others)
 	return set, append(notes, more...), err
@@ -69,8 +69,8 @@ func newConfigureErase(app *console.App) *cobra.Command {
 		Use:   "erase",
 		Short: "Remove everything but the cluster block and the nodes",
 		Long: `Remove all resources, fence devices, constraints, options and alerts. The cluster block
-and the nodes stay. It is refused while resources run, unless -F is given or a draft is
-in use. 'crm rollback' brings the configuration back.`,
+and the nodes are kept. The command is refused while resources are running, unless -F is
+given or a draft is in use. 'crm rollback' restores the configuration.`,
 		Example: "  crm configure erase",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

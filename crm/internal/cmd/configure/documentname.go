@@ -68,7 +68,7 @@ const inputName = "cluster.hcl"
 
 // takesName gives a command that reads files the flag that names their document.
 func takesName(a *console.App, cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.As, "as", "", "the document whose place the file, or standard input, takes: NAME.hcl")
+	cmd.Flags().StringVar(&a.As, "as", "", "the document that the file or standard input replaces: NAME.hcl")
 }
 
 // nameless is whether a document came from standard input and nobody said its name.
@@ -88,7 +88,7 @@ func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	if !readable || 2*len(lost) <= len(before) {
 		return nil
 	}
-	return exit.Refuse(exit.Usage, clicodes.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a new document, or --as %s to replace that one",
+	return exit.Refuse(exit.Usage, clicodes.NamelessInput, "standard input has no name, so it would replace %s and remove %s: use --as NEW.hcl for a new document, or --as %s to replace that one",
 		old.Name, strings.Join(lost, ", "), old.Name)
 }
 
@@ -118,6 +118,6 @@ func pathWord(path string) string {
 
 // replaceText says how a file takes the place of a document with another name.
 func replaceText(path, fresh, old string) string {
-	return fmt.Sprintf("A file replaces the document of the same name, so %s would stand beside %s.\nIf it shall bring more than that has, give its resources names of their own. To change only the objects that it has:\n  crm configure load update %s\nTo put it in the place of %s, which removes all else in that:\n  crm apply --as %s %s",
+	return fmt.Sprintf("A file replaces the document of the same name, so %s would be added alongside %s.\nTo add new resources, give them unique names. To change only the objects in the file:\n  crm configure load update %s\nTo replace %s, which removes all other objects in that document:\n  crm apply --as %s %s",
 		fresh, old, pathWord(path), old, pathWord(old), pathWord(path))
 }

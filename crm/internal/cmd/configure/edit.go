@@ -22,9 +22,9 @@ func newConfigureEdit(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "edit [NAME…]",
 		Short: "Change the configuration, or some objects, in an editor",
-		Long: `Change the configuration, or the blocks of some objects, in the editor that
-VISUAL or EDITOR names (vi without them). What is wrong is shown, and the editor
-opens again with your text. A line "# ---- NAME.hcl" begins a document.`,
+		Long: `Edit the configuration, or the blocks of some objects, in the editor set by
+VISUAL or EDITOR (default: vi). If there are errors, they are shown and the editor
+reopens with your text. A line "# ---- NAME.hcl" begins a document.`,
 		Example:           "  crm configure edit\n  crm configure edit web",
 		ValidArgsFunction: app.CompleteObjects,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,7 +52,7 @@ func keepText(a *console.App, text string) {
 	}
 	_, err = f.WriteString(text)
 	if errors.Join(err, f.Close()) == nil {
-		a.Note("your text is kept in %s", f.Name())
+		a.Note("your edits are saved in %s", f.Name())
 	}
 }
 
@@ -86,10 +86,10 @@ func editLoop(ctx context.Context, a *console.App, set config.Set, names []strin
 			a.PrintError(err.Error())
 		}
 		if !a.Interactive { // an editor that is a script would write the same again, for ever
-			return set, "", exit.Errorf(exit.Config, "the configuration stays as it was")
+			return set, "", exit.Errorf(exit.Config, "the configuration was not changed")
 		}
 		if err := a.Confirm("", "Edit again?"); err != nil {
-			return set, "", exit.Errorf(exit.Config, "the configuration stays as it was")
+			return set, "", exit.Errorf(exit.Config, "the configuration was not changed")
 		}
 		text = changed
 	}
@@ -147,7 +147,7 @@ func editedBlocks(set config.Set, names []string, text string) (config.Set, erro
 	for _, n := range names {
 		var err error
 		if strings.TrimSpace(parts[n]) == "" {
-			return set, errors.New("the block of " + n + " is gone: to delete it, use 'delete'")
+			return set, errors.New("the block of " + n + " is missing from the edited text: to delete it, use 'delete'")
 		}
 		if set, err = config.ReplaceBlock(set, n, parts[n]); err != nil {
 			return set, err
@@ -181,8 +181,8 @@ func newConfigureFilter(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "filter COMMAND [NAME…]",
 		Short: "Change the configuration, or some objects, with a program",
-		Long: `Pass the configuration, or the blocks of some objects, through a shell command, and take
-what it prints. The text is the HCL that 'crm configure edit' shows. Nothing changes if
+		Long: `Pipe the configuration, or the blocks of some objects, through a shell command, and use
+its output. The text is the HCL that 'crm configure edit' shows. Nothing changes if
 the command fails or prints nothing.`,
 		Example: "  crm configure filter \"sed s/192.0.2./198.51.100./\"\n  crm configure filter \"sed s/10s/30s/\" web db",
 		Args:    console.Takes(1, -1, "a command"),

@@ -24,11 +24,11 @@ func Export(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export [FILE…]",
 		Short: "Print the configuration as a Pacemaker CIB, as one document, or as JSON",
-		Long: `Print the configuration in force, or that of files ("-": standard input; a folder:
-its .hcl files): as the XML of a Pacemaker CIB, as one HCL document without
-variables and loops, or as JSON. Secrets stay references. The CIB of the cluster
-has its nodes and what runs on them, so that 'crm simulate --cib' can go on from
-there.`,
+		Long: `Print the active configuration, or the one in the given files ("-": standard input;
+a directory: its .hcl files), as Pacemaker CIB XML, as one HCL document without
+variables and loops, or as JSON. Secrets remain references. A CIB exported from the
+cluster includes the state of nodes and resources, so that it can be used as input
+for 'crm simulate --cib'.`,
 		Example: "  crm export > cib.xml\n  crm export -o hcl cluster/\n  crm export -o json web.hcl",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := toExport(cmd.Context(), app, args, vars)
@@ -87,7 +87,7 @@ func addPresent(ctx context.Context, a *console.App, doc *cib.Document) error {
 		}
 	}
 	if n := len(st.Settings.Resources) + len(st.Settings.Rules); n > 0 {
-		a.Note("note: not part of the configuration, nor of this: %s that operators gave by hand, see 'crm status'", plain.Count(n, "order"))
+		a.Note("note: not exported: %s that operators made outside the configuration, see 'crm status'", plain.Count(n, "order"))
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func attach(doc config.Document, origin string) (config.Document, error) {
 		}
 		content, err := console.ReadFile(source)
 		if len(content) > file.MaxSize {
-			return nil, exit.Errorf(exit.Data, "%s has more than %s; use 'crm cp' for such files", source, bytesize.Text(file.MaxSize))
+			return nil, exit.Errorf(exit.Data, "%s is larger than %s; use 'crm cp' for such files", source, bytesize.Text(file.MaxSize))
 		}
 		return content, err
 	})
@@ -41,7 +41,7 @@ func tellFiles(ctx context.Context, a *console.App, plan *api.Plan, version int6
 			continue
 		}
 		if a.Note("  file %s  %s", f.Path, strings.Join(apitypes.FoldCopies(f.Nodes), "; ")); slices.ContainsFunc(f.Nodes, apitypes.Copy.Faulty) {
-			failed = exit.Errorf(exit.Failure, "the configuration is in force, but not all is well with its files: see 'crm file status'")
+			failed = exit.Errorf(exit.Failure, "the configuration was applied, but some of its files have problems: see 'crm file status'")
 		}
 	}
 	return cmp.Or(err, failed)

@@ -21,11 +21,11 @@ func Fmt(app *console.App) *cobra.Command {
 	var check, diff bool
 	cmd := &cobra.Command{
 		Use:   "fmt FILE…",
-		Short: "Lay configuration files out in their canonical form",
-		Long: `Lay configuration files out in their canonical form and list those that changed.
+		Short: "Rewrite configuration files in canonical format",
+		Long: `Rewrite configuration files in canonical format and list those that changed.
 "-" reads standard input and writes standard output.
 
-Exit codes: 0; with --check 3 when a file is not in its canonical form.`,
+Exit codes: 0; with --check, 3 if a file is not in canonical format.`,
 		Example: "  crm fmt web.hcl\n  crm fmt --check --diff cluster/*.hcl",
 		Args:    console.Takes(1, -1, "files"),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -39,7 +39,7 @@ Exit codes: 0; with --check 3 when a file is not in its canonical form.`,
 			return formatFiles(app, args, check, diff)
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "change nothing")
+	cmd.Flags().BoolVar(&check, "check", false, "only check the format; do not rewrite files")
 	cmd.Flags().BoolVar(&diff, "diff", false, "show the lines that differ")
 	return cmd
 }

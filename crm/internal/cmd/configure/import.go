@@ -56,15 +56,15 @@ Each FILE ("-": standard input) is recognised by its content: a CIB or a part of
 one, crmsh text, a script of pcs or crm commands, corosync.conf, or the settings
 of sbd. No cluster is needed, no script is run, and nothing is changed.
 
-A keepalived.conf is translated too, with the files that it includes. Give those
-of all nodes together, and their priorities become preferences. Each entry of a
+A keepalived.conf is translated too, with the files that it includes. Pass the files
+of all nodes together to turn their priorities into preferences. Each entry of a
 crontab becomes a job, in this machine's time zone.
 
-Remarks go to standard error: what was replaced or left out, and the line to write
-where you have to decide. What Pacemaker tolerates and Holdfast refuses is kept
-literally, as in timeout = literal("soon"), and draws a warning.
+Notes on standard error list what was replaced or omitted, and suggest a line to add
+where you have to decide. Values that Pacemaker tolerates but Holdfast rejects are kept
+literally, as in timeout = literal("soon"), with a warning.
 
-Exit codes: 0; 65 when a FILE is malformed or of no known kind; 66 when it cannot
+Exit codes: 0; 65 when a FILE is malformed or of an unknown type; 66 when it cannot
 be read; 78 when the result has errors that you must correct.`,
 		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl\n  crontab -l -u postgres | crm import --user postgres - > jobs.hcl",
 		Args:    console.Takes(1, -1, "a file"),
@@ -72,11 +72,11 @@ be read; 78 when the result has errors that you must correct.`,
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
 	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
-	cmd.Flags().StringToStringVar(&opt.Variables, "var", nil, "values that a script takes from outside: NAME=VALUE, or 1=VALUE for $1")
+	cmd.Flags().StringToStringVar(&opt.Variables, "var", nil, "variables and arguments of an imported script: NAME=VALUE, or 1=VALUE for $1")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
-	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "whose crontab it is")
+	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "the user who owns the crontab")
 	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "each line of a crontab names its user, as in /etc/cron.d")
-	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the zone of a crontab's times (default: this machine's)")
+	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the time zone of the crontab (default: this machine's)")
 	cmd.MarkFlagsMutuallyExclusive("user", "system")
 	return cmd
 }
@@ -225,7 +225,7 @@ func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
 		return exit.Errorf(exit.Data, "%w", err)
 	}
 	for _, r := range foreign(slices.Concat(d.Policy.Templates, d.Policy.Resources)) {
-		a.Note("%s: the agent %s is a part of Holdfast: Pacemaker cannot run it", r.ID, r.Type)
+		a.Note("%s: the agent %s is built into Holdfast: Pacemaker cannot run it", r.ID, r.Type)
 	}
 	for _, j := range d.Jobs {
 		a.Note("%s: jobs exist in Holdfast only: left out", j.Name)

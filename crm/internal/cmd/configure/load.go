@@ -26,16 +26,16 @@ func newConfigureLoad(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "load replace|update|push FILE…",
 		Short: "Read configuration from files",
-		Long: `Read configuration from files ("-": standard input; a folder: its .hcl files).
-"update" replaces the objects of the same name where they stand, sets options one by
-one, adds what is new, and removes nothing. The exception is a file that has the name
-of a document, or is given one with --as: it replaces that whole document.
-"replace", or "push", leaves nothing but the files; what 'crm configure save' wrote goes
-back to its documents. The plan is shown, and asked about when it does something.
+		Long: `Read configuration from files ("-": standard input; a directory: its .hcl files).
+"update" replaces objects of the same name in place, sets options individually, adds
+new objects, and removes nothing. The exception is a file that has the name of a
+document, or is given one with --as: it replaces that whole document.
+"replace", or "push", replaces the entire configuration; a file from 'crm configure save' is
+split into its original documents. The plan is shown, and needs confirmation if it has actions.
 
 The files of a Pacemaker cluster are translated as by 'crm import'. With these,
 "update" replaces objects of the same name, adds the others, and removes nothing.
-"replace" keeps what a CIB cannot say: the cluster block, the addresses of the nodes,
+"replace" keeps what a CIB cannot express: the cluster block, the addresses of the nodes,
 and alerts other than scripts.`,
 		Example:   "  crm configure load update web.hcl\n  crm configure show web | sed s/10s/30s/ | crm -y configure load update -\n  crm configure load replace cluster/ -y",
 		Args:      console.Takes(2, -1, "replace, update or push, and files"),
@@ -65,7 +65,7 @@ and alerts other than scripts.`,
 		},
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
-	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
+	cmd.Flags().StringVar(&comment, "comment", "", "a comment to record in the history")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	takesName(app, cmd)
 	return cmd
@@ -106,7 +106,7 @@ func putDocuments(a *console.App, set config.Set, how string, docs []config.Docu
 			set = set.With(d)
 		}
 	default:
-		return set, nil, exit.Errorf(exit.Usage, "load how? say replace, update or push, not %q", how)
+		return set, nil, exit.Errorf(exit.Usage, "the load method must be replace, update or push, not %q", how)
 	}
 	set, err := config.FixVariables(set, vars)
 	return set, nil, err
@@ -160,7 +160,7 @@ func updateWith(a *console.App, set, base config.Set, present *config.Decoded, d
 			return set.With(d), nil // the validation refuses it, and shows the line
 		}
 		if nameless(a, d.Name) && d.Name == inputName && (known || len(bytes.TrimSpace(d.Text)) == 0) {
-			return set, exit.Errorf(exit.Data, "%s holds no object, and nothing was changed", source)
+			return set, exit.Errorf(exit.Data, "%s contains no objects; nothing was changed", source)
 		}
 		if known {
 			return set, nil
@@ -218,7 +218,7 @@ func readLoad(a *console.App, paths []string) (foreign *sources, docs []config.D
 func loadForeign(ctx context.Context, a *console.App, how, comment string, in *sources, opt importer.Options) error {
 	document := cmp.Or(a.As, config.CommandDocument)
 	if filepath.Base(document) != document {
-		return exit.Errorf(exit.Usage, "--as names a document: a name without a folder")
+		return exit.Errorf(exit.Usage, "--as takes a document name without a directory")
 	}
 	d, err := PresentDecoded(ctx, a)
 	if err != nil {

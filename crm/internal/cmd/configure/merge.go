@@ -29,11 +29,11 @@ func merge(ctx context.Context, a *console.App, base, mine, theirs config.Set, d
 	}
 	if a.Force {
 		for _, c := range conflicts {
-			a.Note("Your change of %s is dropped: theirs stays.", c.Object)
+			a.Note("Your change to %s is discarded: the other version is kept.", c.Object)
 		}
 		return merged, nil
 	}
-	return merged, exit.Refuse(exit.Stale, clicodes.EditConflict, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plain.Count(len(conflicts), "object"), drop)
+	return merged, exit.Refuse(exit.Stale, clicodes.EditConflict, "%s changed on both sides: %s discards all of your changes; 'commit -F' discards only those that conflict", plain.Count(len(conflicts), "object"), drop)
 }
 
 // showSides shows what each side has made of the objects that both have changed. It shows

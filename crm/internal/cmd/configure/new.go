@@ -38,13 +38,13 @@ func New(app *console.App) *cobra.Command {
 	vars, name := map[string]string{}, ""
 	cmd := &cobra.Command{
 		Use:   "new [TEMPLATE [FILE]]",
-		Short: "Write a configuration to start from",
-		Long: `Write a configuration to start from, to a file or to standard output. What has to be
-prepared on the nodes stands at its top; 'crm validate' then asks the nodes whether
-that was done. Without a name, list the templates and the values that they take.
+		Short: "Create a configuration from a template",
+		Long: `Write a configuration from a template to a file or to standard output. A comment at the top
+lists what to prepare on the nodes; 'crm validate' then checks that the nodes are ready.
+Without a name, list the templates and their variables.
 
-All documents of a cluster share one set of names. So the variables in the file begin
-with its name (db_address in db.hcl), and a second database needs --name.`,
+All documents of a cluster share one namespace. The variables are therefore prefixed
+with the file name (db_address in db.hcl), and a second database needs --name.`,
 		Example: "  crm new\n  crm new postgres-replica db.hcl --var address=192.0.2.7/24",
 		Args:    console.Takes(0, 2, "a template and a file"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
@@ -70,7 +70,7 @@ with its name (db_address in db.hcl), and a second database needs --name.`,
 		},
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of the template: NAME=VALUE")
-	cmd.Flags().StringVar(&name, "name", "", "for a database: the name of its resource, in place of db")
+	cmd.Flags().StringVar(&name, "name", "", "for a database template: the resource name to use instead of db")
 	_ = cmd.RegisterFlagCompletionFunc("name", cobra.NoFileCompletions) // the flag exists
 	return cmd
 }
@@ -98,7 +98,7 @@ func writeTemplate(a *console.App, t template, file, name string, vars map[strin
 	if err := a.WriteFile(file, []byte(text), 0o644); err != nil {
 		return err
 	}
-	a.Note("wrote %s: read its top before you apply it", file)
+	a.Note("wrote %s: read the comment at the top before you apply it", file)
 	return nil
 }
 

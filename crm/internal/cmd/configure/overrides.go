@@ -176,7 +176,7 @@ func weighSettings(ctx context.Context, a *console.App, c api.Candidate, changes
 			giveWay = append(giveWay, o)
 		case o.Kind == "property": // agents change these all the time
 		case o.written && (touched || len(changes) == 0 || a.Loads):
-			a.Note("note: %s overrides what the configuration says. To have that count: %s", o, o.command())
+			a.Note("note: %s overrides the configuration. To use the configured value: %s", o, o.command())
 		}
 	}
 	return giveWay, err
@@ -193,7 +193,7 @@ func nameInDraft(ctx context.Context, a *console.App, named []console.Attribute)
 	for _, o := range all {
 		if slices.Contains(named, o.Attribute) {
 			a.Draft.Dirty = true
-			a.Note("With the commit, %s gives way.", o)
+			a.Note("On commit, %s will be cleared.", o)
 		}
 	}
 	return err
@@ -209,13 +209,13 @@ func giveWay(ctx context.Context, a *console.App, list []override, printed bool)
 			own.Out = io.Discard
 		}
 		if o.Kind == "property" {
-			a.Note("note: %s gives way", o)
+			a.Note("note: %s is cleared", o)
 			if _, err := a.API().SetAttribute(ctx, api.Attribute{Name: o.Name}); err != nil {
 				return err
 			}
 			continue
 		}
-		a.Note("note: %s gives way, as by: %s", o, o.command())
+		a.Note("note: %s is cleared, equivalent to: %s", o, o.command())
 		var err error
 		switch o.Kind {
 		case "options":

@@ -19,13 +19,13 @@ func Plan(app *console.App) *cobra.Command {
 	vars := map[string]string{}
 	cmd := &cobra.Command{
 		Use:   "plan [FILE…]",
-		Short: "Show what files, or an imagined event, would change and lead to",
-		Long: `Show what configuration files would change, and every action that would follow,
-in order and with its reason; or, with --if, what the cluster would do when
-something happened: node-fail=NODE, node-standby=NODE, node-online=NODE,
-node-maintenance=NODE, link-fail=LINK, link-fail=NODE:LINK, resource-fail=NAME,
-resource-stop=NAME, resource-start=NAME, quorum-lost. Several happen at once.
-Nothing is carried out.
+		Short: "Preview the effects of configuration files or a simulated event",
+		Long: `Show what configuration files would change, and every resulting action, in order
+and with its reason. With --if, show how the cluster would react to an event:
+node-fail=NODE, node-standby=NODE, node-online=NODE, node-maintenance=NODE,
+link-fail=LINK, link-fail=NODE:LINK, resource-fail=NAME, resource-stop=NAME,
+resource-start=NAME, quorum-lost. Multiple events are treated as simultaneous.
+Nothing is executed.
 
 Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do.`,
 		Example: "  crm plan web.hcl\n  crm plan --if node-fail=n2\n  crm plan web.hcl --if node-standby=n1 --detailed-exitcode",
@@ -37,9 +37,9 @@ Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do
 			return err
 		},
 	}
-	cmd.Flags().StringArrayVar(&suppose, "if", nil, "imagine an event: node-fail=n2")
+	cmd.Flags().StringArrayVar(&suppose, "if", nil, "simulate an event: node-fail=n2")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when there is something to do")
-	cmd.Flags().BoolVar(&prune, "prune", false, "as if documents that are not among the files were removed")
+	cmd.Flags().BoolVar(&prune, "prune", false, "also plan the removal of documents that are not among the files")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	takesName(app, cmd)
 	return cmd
@@ -80,12 +80,13 @@ func Apply(app *console.App) *cobra.Command {
 	vars := map[string]string{}
 	cmd := &cobra.Command{
 		Use:   "apply FILE…",
-		Short: "Put configuration files into force",
-		Long: `Put configuration files into force: each takes the place of the document of the
-same name, or of the one that --as names. "-" is standard input: without a name it is
-cluster.hcl, unless that would remove most of it. With --prune documents that are
-not among the files are removed. The plan is shown, and asked about when it does something or gives rights; with -y only what is removed,
-granted, stopped, moved and restarted is said.`,
+		Short: "Apply configuration files",
+		Long: `Apply configuration files. Each file replaces the document of the same name, or the one
+given with --as. "-" is standard input, which by default replaces cluster.hcl, unless that
+would remove most of its objects. --prune removes documents that are not among the files.
+
+The plan is shown, and needs confirmation if it has actions or grants permissions. With -y,
+the output lists only what is removed, granted, stopped, moved and restarted.`,
 		Example: "  crm apply web.hcl\n  crm apply cluster/ --prune -y\n  crm apply --as web.hcl - <new.hcl",
 		Args:    console.Takes(1, -1, "files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -104,7 +105,7 @@ granted, stopped, moved and restarted is said.`,
 		},
 	}
 	cmd.Flags().BoolVar(&prune, "prune", false, "remove documents that are not among the files")
-	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
+	cmd.Flags().StringVar(&comment, "comment", "", "a comment to record in the history")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	takesName(app, cmd)
 	return cmd

@@ -49,9 +49,9 @@ func newConfigureGetProperty(app *console.App) *cobra.Command {
 		Use:     "get_property NAME…",
 		Aliases: []string{"get-property"},
 		Short:   "Print the value of cluster options, or their default",
-		Long: `Print the value of cluster options, one on a line, or their default if they are not
-set. Values behind a rule are not considered. maintenance-mode is also true after
-'crm maintenance on', and what an agent has set counts before the text.
+		Long: `Print the values of cluster options, one per line, or their defaults if they are not
+set. Values that depend on a rule are ignored. maintenance-mode is also true after
+'crm maintenance on', and a value set by an agent takes precedence over the configuration.
 The exit code is 105 for an option without a value or default.`,
 		Example: "  crm configure get_property no-quorum-policy\n  crm configure get_property --true stonith-enabled",
 		Args:    console.Takes(1, -1, "a cluster option"),

@@ -59,13 +59,13 @@ func parameterWords(a *console.App, cmd *cobra.Command, agent string, args []str
 
 // RA is "crm ra".
 func RA(app *console.App) *cobra.Command {
-	return console.Noun("ra", "Look at the agents of this node", newRAList(app), newRAInfo(app), newRAClasses(app))
+	return console.Noun("ra", "List and describe the agents on this node", newRAList(app), newRAInfo(app), newRAClasses(app))
 }
 
 func newRAList(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list [CLASS[:PROVIDER]]",
-		Short:   "List the agents that this node has",
+		Short:   "List the agents available on this node",
 		Example: "  crm ra list\n  crm ra list ocf:heartbeat\n  crm ra list stonith",
 		Args:    console.Takes(0, 2, "at most a class and a provider"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -94,7 +94,7 @@ func inClass(name, class string) bool {
 func newRAClasses(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "classes",
-		Short:   "List the classes of agents that this node has",
+		Short:   "List the agent classes available on this node",
 		Example: "  crm ra classes",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -177,7 +177,7 @@ func agentText(name string, m *agents.Metadata) string {
 		fmt.Fprintf(&b, "\n%s\n", long)
 	}
 	parametersText(&b, m)
-	b.WriteString("\nActions and the timing that the agent advises:\n")
+	b.WriteString("\nActions and their recommended timing:\n")
 	for _, a := range m.Actions {
 		line := "  " + a.Name
 		if a.Role != "" {
@@ -219,7 +219,7 @@ func parametersText(b *strings.Builder, m *agents.Metadata) {
 		fmt.Fprintf(b, "): %s\n", firstLine(p.Short))
 	}
 	if len(old) > 0 {
-		fmt.Fprintf(b, "\nTaken for compatibility, not advised: %s\n", strings.Join(old, ", "))
+		fmt.Fprintf(b, "\nAccepted for compatibility, not recommended: %s\n", strings.Join(old, ", "))
 	}
 }
 

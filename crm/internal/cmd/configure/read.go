@@ -40,17 +40,17 @@ func documentsIn(a *console.App, paths []string, texts map[string][]byte) ([]con
 			return nil, err
 		}
 		if a.As != "" && (len(paths)*len(found) != 1 || filepath.Base(a.As) != a.As) {
-			return nil, exit.Errorf(exit.Usage, "--as names the document of one file: a name without a folder, and no file that holds several documents")
+			return nil, exit.Errorf(exit.Usage, "--as takes a document name without a directory, and requires a single file that contains a single document")
 		}
 		for _, d := range found {
 			if isBackup(string(d.Text)) {
-				return nil, exit.Errorf(exit.Data, "%s is a backup; put it into force with: crm cluster restore %[1]s", path)
+				return nil, exit.Errorf(exit.Data, "%s is a backup; restore it with: crm cluster restore %[1]s", path)
 			}
 			if format := importer.Recognize(d.Text); format.Foreign() {
 				return nil, exit.Errorf(exit.Data, "%s looks like %s; translate it first: crm import %[1]s > cluster.hcl", path, format)
 			}
 			if slices.ContainsFunc(docs, func(o config.Document) bool { return o.Name == d.Name }) {
-				return nil, exit.Errorf(exit.Usage, "two of the files are named %s, and documents are told apart by their names", d.Name)
+				return nil, exit.Errorf(exit.Usage, "two of the files are named %s, but document names must be unique", d.Name)
 			}
 			a.Origins[d.Name] = cmp.Or(a.Origins[d.Name], path)
 			if d, err = attach(d, a.Origins[d.Name]); err != nil {
@@ -76,7 +76,7 @@ func readPath(a *console.App, path string, texts map[string][]byte) ([]config.Do
 	}
 	files, err := filepath.Glob(filepath.Join(path, "*.hcl"))
 	if err != nil || len(files) == 0 {
-		return nil, exit.Errorf(exit.NoInput, "the folder %s has no .hcl files", path)
+		return nil, exit.Errorf(exit.NoInput, "the directory %s has no .hcl files", path)
 	}
 	var docs []config.Document
 	for _, f := range files {
@@ -106,7 +106,7 @@ func notEmpty(a *console.App, set config.Set, docs []config.Document) error {
 	for _, d := range docs {
 		old, known := set.Document(d.Name)
 		if blank := len(bytes.TrimSpace(d.Text)) == 0; blank && !a.Force && (!known || len(bytes.TrimSpace(old.Text)) > 0) {
-			return exit.Refuse(exit.Data, clicodes.EmptyDocument, "%s is empty, and would remove what the document of that name holds: use 'crm configure delete', or say --force", d.Name)
+			return exit.Refuse(exit.Data, clicodes.EmptyDocument, "%s is empty, and would remove all objects in the document of that name: use 'crm configure delete', or --force", d.Name)
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func unmasked(set config.Set, text []byte) error {
 		return nil
 	}
 	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(text[:at], '\n')+1:at], []byte("="))
-	return exit.Refuse(exit.Data, clicodes.MaskedSecret, "the value of %s is the mask %s, as in a report or after 'show obscure:': put the real value back", bytes.TrimSpace(line), mask)
+	return exit.Refuse(exit.Data, clicodes.MaskedSecret, "the value of %s is the mask %s from a report or from 'show obscure:': replace it with the real value", bytes.TrimSpace(line), mask)
 }
 
 // Several documents in one file, as 'configure save' writes and an editor gets them: each

@@ -18,7 +18,7 @@ import (
 func ParseVersion(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 1 {
-		return 0, exit.Errorf(exit.Usage, "%q is no version number: see 'crm history versions'", text)
+		return 0, exit.Errorf(exit.Usage, "%q is not a version number: see 'crm history versions'", text)
 	}
 	return n, nil
 }
@@ -27,10 +27,10 @@ func ParseVersion(text string) (int64, error) {
 func Rollback(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rollback [VERSION]",
-		Short: "Put an earlier configuration into force again",
-		Long: `Put an earlier configuration into force again. Without a version it is the one before;
-said once more, it goes one further back. It becomes a new version; the plan is shown, and
-asked about when it does something. 'crm history versions' lists them all.`,
+		Short: "Restore an earlier configuration",
+		Long: `Restore an earlier configuration, by default the previous one. Repeating the command goes
+back one more version. The result is stored as a new version. The plan is shown, and needs
+confirmation if it has actions. 'crm history versions' lists all versions.`,
 		Example: "  crm rollback\n  crm rollback 41",
 		Args:    console.Takes(0, 1, "at most a version"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -69,13 +69,13 @@ func rollback(ctx context.Context, a *console.App, n int64) error {
 	if old.Comment != "" {
 		text += " (" + old.Comment + ")"
 	}
-	a.Note("Back to %s", text)
+	a.Note("Rolling back to %s", text)
 	if n != now.Version && reflect.DeepEqual(old.Documents, now.Documents) { // as after a restore
-		a.Note("It has the same text. A rollback changes no settings, such as stops and bans; to go further back, name a version of 'crm history versions'.")
+		a.Note("That version is identical. A rollback does not undo settings such as stops and bans; to go further back, specify a version from 'crm history versions'.")
 	}
 	err = commit(ctx, a, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
 	if err == nil && a.Output == console.Text {
-		return a.Print("In force again: %s\n", text)
+		return a.Print("Active again: %s\n", text)
 	}
 	return err
 }
@@ -84,7 +84,7 @@ func rollback(ctx context.Context, a *console.App, n int64) error {
 func noEarlier(versions []api.ConfigInfo, now int64) error {
 	for i, v := range versions {
 		if v.Version == now && strings.HasPrefix(v.Comment, api.RollbackComment) && i+1 < len(versions) {
-			return exit.Errorf(exit.NoSuchObject, "version %s is in force again, and there is none before it: 'crm rollback %d' takes that back",
+			return exit.Errorf(exit.NoSuchObject, "already rolled back to version %s, and there is none before it: 'crm rollback %d' undoes the rollback",
 				strings.TrimPrefix(v.Comment, api.RollbackComment), versions[i+1].Version)
 		}
 	}

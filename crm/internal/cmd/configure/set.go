@@ -79,7 +79,7 @@ func objectPath(set config.Set, text string) (object, path string, err error) {
 		}
 	}
 	if !ok || object == "" || path == "" {
-		return "", "", exit.Errorf(exit.Usage, "%q is no NAME.PATH such as web.meta.priority", text)
+		return "", "", exit.Errorf(exit.Usage, "%q is not a NAME.PATH such as web.meta.priority", text)
 	}
 	if op, _, deep := strings.Cut(path, "."); deep && object != "options" && slices.Contains(Operations, op) {
 		path = "op." + path // crmsh writes web.monitor.timeout
@@ -137,11 +137,11 @@ var Operations = []string{"monitor", "probe", "start", "stop", "promote", "demot
 func newConfigureRename(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rename OLD NEW",
-		Short: "Give an object another name, also where others refer to it",
-		Long: `Give a resource, fence device, constraint, template, tag or alert another name, also
-where other objects refer to it. For the cluster a renamed resource is a new one, so
-it must be stopped first. It stays stopped until 'crm resource start'; its failures,
-bans and preferences are forgotten.`,
+		Short: "Rename an object and update the references to it",
+		Long: `Rename a resource, fence device, constraint, template, tag or alert, and update the
+references to it. The cluster treats a renamed resource as a new one, so it must be
+stopped first. It stays stopped until 'crm resource start'; its failures, bans and
+preferences are cleared.`,
 		Example:           "  crm configure rename ip web_ip",
 		Args:              console.Takes(2, 2, "the old name and the new one"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteObjects),
@@ -160,7 +160,7 @@ bans and preferences are forgotten.`,
 			}
 			return EditConfig(cmd.Context(), app, "rename "+old+" "+name, func(set config.Set) (config.Set, []string, error) {
 				if _, _, err := config.Source(set, name); err == nil {
-					return set, nil, exit.Errorf(exit.Exists, "%q exists already", name)
+					return set, nil, exit.Errorf(exit.Exists, "%q already exists", name)
 				}
 				set, err := hclindex.Rename(set, old, name)
 				if err != nil || r == nil {

@@ -144,7 +144,7 @@ func noteSettings(ctx context.Context, a *console.App, blocks []ShownBlock) {
 		set := all.Settings.Resources[name]
 		for _, pair := range [][2]string{{"target-role", set.TargetRole}, {"is-managed", set.Managed}, {"maintenance", set.Maintenance}} {
 			if keys[name] && pair[1] != "" {
-				a.Note("%s: %s is %s by a command of %s, which overrides this text", name, pair[0], pair[1], set.By)
+				a.Note("%s: %s was set to %s by %s, which overrides this configuration", name, pair[0], pair[1], set.By)
 			}
 		}
 	}
@@ -244,7 +244,7 @@ func completeSelectors(a *console.App) console.Completer {
 func NamePatterns(given []string) (out []string, err error) {
 	for _, p := range given {
 		if _, err := path.Match(p, ""); err != nil || strings.ContainsAny(p, "|()^$+") {
-			return nil, exit.Errorf(exit.Usage, "%q is no shell pattern such as 'user*'", p)
+			return nil, exit.Errorf(exit.Usage, "%q is not a shell pattern such as 'user*'", p)
 		}
 		out = append(out, strings.ReplaceAll(p, ".*", "*"))
 	}

@@ -29,11 +29,11 @@ func Validate(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "validate FILE…",
 		Short: "Check configuration files",
-		Long: `Check configuration files: syntax, references, values, the parameters of agents,
-and what is likely a mistake. With a daemon on this machine, as if they were
-applied to its cluster: each node that may run what is new says whether it could.
-Without one, or with --alone, by themselves: the agents that are part of Holdfast
-look at their parameters, and for root the other agents of this machine do.
+		Long: `Check configuration files for errors in syntax, references, values and agent parameters,
+and for likely mistakes. If a daemon is running on this machine, the files are checked as if
+applied to its cluster, and each eligible node reports whether it could run the new resources.
+Without a daemon, or with --alone, the files are checked on their own: the built-in agents
+validate their parameters and, if you are root, so do the other agents on this machine.
 
 Exit codes: 0 valid, 78 invalid.`,
 		Example: "  crm validate web.hcl\n  crm validate --alone cluster/",
@@ -50,7 +50,7 @@ Exit codes: 0 valid, 78 invalid.`,
 			return hintAtCopies(cmd.Context(), app, docs, printVerdict(app, v))
 		},
 	}
-	cmd.Flags().BoolVar(&alone, "alone", false, "without the cluster of this machine")
+	cmd.Flags().BoolVar(&alone, "alone", false, "check the files on their own, without contacting the cluster")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	takesName(app, cmd)
 	return cmd
@@ -69,7 +69,7 @@ func validate(ctx context.Context, a *console.App, docs []config.Document, vars 
 		if exit.CodeOf(err) != exit.NotConnected && exit.CodeOf(err) != exit.NoPermission {
 			return nil, err
 		}
-		a.Note("no daemon answers here")
+		a.Note("cannot reach the local daemon")
 	}
 	return validateAlone(ctx, a, config.NewSet(docs...), vars)
 }
@@ -108,9 +108,9 @@ func validateAlone(ctx context.Context, a *console.App, set config.Set, vars map
 		}
 		found = append(found, precheck.Diagnostics(set, dec, said, precheck.Strictness{Force: a.Force})...)
 	}
-	a.Note("only this machine was asked, and no node")
+	a.Note("checked on this machine only, not on the cluster nodes")
 	if len(here.unasked) > 0 {
-		a.Note("not checked are the parameters of %s", strings.Join(here.unasked, ", "))
+		a.Note("did not check the parameters of %s", strings.Join(here.unasked, ", "))
 	}
 	return &api.Verdict{OK: !found.HasErrors(), Diagnostics: found}, nil
 }

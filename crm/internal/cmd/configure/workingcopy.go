@@ -17,7 +17,7 @@ import (
 
 // errNoDraft tells that a command belongs into the shell.
 func errNoDraft(name string) error {
-	return exit.Errorf(exit.Usage, "there is no working copy outside of the shell, where changes commit by themselves: start 'crm', then 'configure', for %q", name)
+	return exit.Errorf(exit.Usage, "there is no working copy outside of the shell, because changes are committed immediately: start 'crm', then 'configure', to use %q", name)
 }
 
 func newConfigureVerify(app *console.App) *cobra.Command {
@@ -64,7 +64,7 @@ func newConfigureDiff(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "diff [FILE…]",
 		Short:   "Show what files, or the working copy, would change",
-		Long:    "Show what files would change in the configuration, object by object; inside of the shell, without files, what the working copy would.",
+		Long:    "Show what files would change in the configuration, object by object. In the shell, without files, show the changes in the working copy.",
 		Example: "  crm configure diff web.hcl",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := candidateOf(cmd.Context(), app, args, false)
@@ -92,7 +92,7 @@ func ShowChanges(a *console.App, changes []config.Change) error {
 func candidateOf(ctx context.Context, a *console.App, files []string, prune bool) (api.Candidate, error) {
 	if len(files) == 0 {
 		if a.Draft == nil {
-			return api.Candidate{}, exit.Errorf(exit.Usage, "which files? name them, or - for standard input")
+			return api.Candidate{}, exit.Errorf(exit.Usage, "specify the files, or - for standard input")
 		}
 		return api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set)}, nil
 	}
@@ -116,7 +116,7 @@ func newConfigurePlan(app *console.App) *cobra.Command {
 	cmd := Plan(app)
 	cmd.Use = "plan [FILE…]"
 	cmd.Example = "  crm configure plan web.hcl"
-	cmd.Long = "Show what the working copy, or files, would change and lead to. " + cmd.Long
+	cmd.Long = "Preview the effects of the working copy or of files. " + cmd.Long
 	return cmd
 }
 
@@ -124,11 +124,11 @@ func newConfigureCommit(app *console.App) *cobra.Command {
 	var comment string
 	cmd := &cobra.Command{
 		Use:   "commit",
-		Short: "Put the working copy into force",
-		Long: `Put the working copy into force: the plan is shown, and asked about when it does
-something. When somebody else changed the configuration meanwhile, both changes
-are merged object by object; what both touched is shown. While a draft is in use,
-the changes go into that (see 'crm cib').`,
+		Short: "Apply the changes in the working copy",
+		Long: `Apply the changes in the working copy. The plan is shown, and needs confirmation if it has
+actions. If somebody else has changed the configuration in the meantime, the changes
+are merged object by object and conflicts are shown. While a draft is in use,
+the changes are saved to the draft (see 'crm cib').`,
 		Example: "  commit\n  commit --comment \"new address\"",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -141,7 +141,7 @@ the changes go into that (see 'crm cib').`,
 			return commitDraft(cmd.Context(), app, comment)
 		},
 	}
-	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
+	cmd.Flags().StringVar(&comment, "comment", "", "a comment to record in the history")
 	return cmd
 }
 
@@ -166,7 +166,7 @@ func commitOnNewest(ctx context.Context, a *console.App, comment string) error {
 
 // rebase puts the working copy on top of a newer version. Conflicts fail it, unless -F is given.
 func rebase(ctx context.Context, a *console.App, now *api.Configuration) error {
-	a.Note("Version %d by %s came in between (%s).", now.Version, now.Author, now.Comment)
+	a.Note("Version %d by %s was committed in the meantime (%s).", now.Version, now.Author, now.Comment)
 	drop := "'refresh'"
 	if a.Draft.Stored != nil {
 		drop = "'crm cib reset " + a.Draft.Stored.Name + "'"
@@ -176,15 +176,15 @@ func rebase(ctx context.Context, a *console.App, now *api.Configuration) error {
 		return err
 	}
 	a.Draft.Base, a.Draft.Set = now, merged
-	a.Note("Your changes were put on top of it.")
+	a.Note("Your changes were merged with that version.")
 	return nil
 }
 
 func newConfigureRefresh(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "refresh",
-		Short:   "Drop the changes of the working copy",
-		Long:    "Drop the changes of the working copy, after a question, and take the configuration in force.",
+		Short:   "Discard the changes in the working copy",
+		Long:    "Discard the changes in the working copy, after confirmation, and reload the active configuration.",
 		Example: "  refresh",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -192,7 +192,7 @@ func newConfigureRefresh(app *console.App) *cobra.Command {
 				return errNoDraft("refresh")
 			}
 			if app.Draft.Dirty && !app.InBatch {
-				if err := app.Confirm(clicodes.DropsChanges, "Drop the changes that are not committed?"); err != nil {
+				if err := app.Confirm(clicodes.DropsChanges, "Discard the uncommitted changes?"); err != nil {
 					return err
 				}
 			}

@@ -22,7 +22,7 @@ func (a *App) Confirm(why finding.Code, question string) error {
 		return nil
 	}
 	if !a.Interactive {
-		return exit.Refuse(exit.Usage, cmp.Or(why, clicodes.Unconfirmed), `nobody is here to answer "%s": say yes beforehand with -y`, question)
+		return exit.Refuse(exit.Usage, cmp.Or(why, clicodes.Unconfirmed), `there is no terminal to answer "%s": confirm in advance with -y`, question)
 	}
 	answer, err := a.Question(why, question+" [y/N] ")
 	if answer = strings.ToLower(answer); err == nil && answer != "y" && answer != "yes" {

@@ -107,7 +107,7 @@ func (a *App) ClientWith(timeout time.Duration) *api.Client {
 
 func (f remote) read() (r *api.Remote, problem string) {
 	if f.certificate == "" {
-		return nil, "--server needs --certificate FILE; 'crm access issue' on a node makes one"
+		return nil, "--server needs --certificate FILE; 'crm access issue' on a node creates one"
 	}
 	text, err := ReadFile(f.certificate)
 	if err != nil {
@@ -122,7 +122,7 @@ func (f remote) read() (r *api.Remote, problem string) {
 		}
 	}
 	if len(r.Servers) == 0 {
-		return nil, "no node is named: say --server ADDRESS"
+		return nil, "no node was specified: use --server ADDRESS"
 	}
 	return r, ""
 }

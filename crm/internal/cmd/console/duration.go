@@ -63,7 +63,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 	d, err := fencing.ParseDuration(rest)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no duration such as 90s, 2h, 1d or PT5M", text)
+		return 0, fmt.Errorf("%q is not a duration such as 90s, 2h, 1d or PT5M", text)
 	}
 	return days + d, nil
 }
@@ -114,8 +114,8 @@ func ParseSince(text string, now time.Time) (time.Time, error) {
 // PeriodFlags gives a command --since and --until, with the letters that crmsh's report has for them.
 func PeriodFlags(cmd *cobra.Command, since string) func() (nodelog.Period, error) {
 	var until string
-	cmd.Flags().StringVarP(&since, "since", "f", since, "how long ago, or since when, in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
-	cmd.Flags().StringVarP(&until, "until", "t", "", "the end of the period, written the same way")
+	cmd.Flags().StringVarP(&since, "since", "f", since, "start of the period, as an age or a time in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
+	cmd.Flags().StringVarP(&until, "until", "t", "", "end of the period, in the same format as --since")
 	return func() (p nodelog.Period, err error) {
 		now := time.Now()
 		if p.Since, err = ParseSince(since, now); err != nil {

@@ -69,9 +69,9 @@ func (a *App) WriteStream(path string, text func(io.Writer) error, mode fs.FileM
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
-		return exit.Errorf(exit.CannotCreate, "%s is a folder: name a file in it", path)
+		return exit.Errorf(exit.CannotCreate, "%s is a directory: specify a file", path)
 	case err == nil && info.Mode().Type() == fs.ModeDevice && !a.Force:
-		return exit.Refuse(exit.Exists, clicodes.FileExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
+		return exit.Refuse(exit.Exists, clicodes.FileExists, "%s is a disk: specify a file, or overwrite the disk with -F", path)
 	case err == nil && !info.Mode().IsRegular():
 		err = writeInto(path, os.O_WRONLY, text, mode)
 	case err == nil && !a.Force:

@@ -80,16 +80,16 @@ func (a *App) AddGlobalFlags(root *cobra.Command) {
 	f := root.PersistentFlags()
 	f.VarP(&a.Output, "output", "o", "print results as text or json")
 	f.BoolVarP(&a.Yes, "yes", "y", a.Yes, "answer every question with yes")
-	f.BoolVarP(&a.Force, "force", "F", a.Force, "make a change in spite of all findings that -F can lift")
-	f.VarP(&a.Wait, "wait", "w", "wait until a change has had its effect, at most this long: -w 90s")
+	f.BoolVarP(&a.Force, "force", "F", a.Force, "override all safety checks that can be overridden")
+	f.VarP(&a.Wait, "wait", "w", "wait until a change has taken effect, at most this long: -w 90s")
 	f.Lookup("wait").NoOptDefVal = "forever"
 	f.BoolVar(&a.NoWait, "no-wait", a.NoWait, "return as soon as a change is accepted")
-	f.BoolVar(&a.probe, "probe-first", a.probe, "with --no-wait: still probe the nodes before a maintenance ends")
+	f.BoolVar(&a.probe, "probe-first", a.probe, "with --no-wait: still probe the nodes before leaving maintenance")
 	_ = f.MarkHidden("probe-first") // it exists; Pacemaker's commands pass it
 	f.StringVar(&a.Socket, "socket", a.Socket, "the daemon's control socket (HOLDFAST_SOCKET)")
-	f.StringVar(&a.remote.servers, "server", a.remote.servers, "nodes to ask over the network: ADDRESS[,ADDRESS…] (HOLDFAST_SERVER)")
-	f.StringVar(&a.remote.certificate, "certificate", a.remote.certificate, "ask over the network, with this file of 'crm access issue' (HOLDFAST_CERTIFICATE)")
-	noColor := f.Bool("no-color", false, "no colours")
+	f.StringVar(&a.remote.servers, "server", a.remote.servers, "nodes to connect to over the network: ADDRESS[,ADDRESS…] (HOLDFAST_SERVER)")
+	f.StringVar(&a.remote.certificate, "certificate", a.remote.certificate, "connect over the network with this certificate from 'crm access issue' (HOLDFAST_CERTIFICATE)")
+	noColor := f.Bool("no-color", false, "disable colored output")
 	root.PersistentPreRun = func(*cobra.Command, []string) {
 		a.useWaitPreference(root)
 		a.preferSocket(root)
@@ -166,7 +166,7 @@ func Takes(least, most int, what string) cobra.PositionalArgs {
 		case len(args) < least:
 			return &exit.Misuse{Text: cmd.CommandPath() + " needs " + what, Hint: seeHelp(cmd)}
 		case most >= 0 && len(args) > most:
-			return &exit.Misuse{Text: fmt.Sprintf("%s takes %s, and %q is too much", cmd.CommandPath(), what, args[most]), Hint: seeHelp(cmd)}
+			return &exit.Misuse{Text: fmt.Sprintf("%s takes %s; unexpected argument %q", cmd.CommandPath(), what, args[most]), Hint: seeHelp(cmd)}
 		}
 		return nil
 	}
@@ -181,5 +181,5 @@ func WrongFlag(cmd *cobra.Command, err error) error {
 
 // WrongWords is the error for arguments that do not fit the command's form.
 func WrongWords(cmd *cobra.Command) error {
-	return exit.Errorf(exit.Usage, "it is written: %s %s", cmd.Parent().CommandPath(), cmd.Use)
+	return exit.Errorf(exit.Usage, "usage: %s %s", cmd.Parent().CommandPath(), cmd.Use)
 }

@@ -38,10 +38,10 @@ func preferences() []preference {
 	}
 	command := func(s string) bool { return strings.TrimSpace(s) != "" && !strings.ContainsAny(s, "\r\n") }
 	return []preference{
-		{"editor", "COMMAND", "the editor of 'crm configure edit', before VISUAL and EDITOR", command},
-		{"output", "color|plain|color-always", "whether text has colours; color is on terminals only", oneOf("color", "plain", "color-always")},
+		{"editor", "COMMAND", "the editor for 'crm configure edit'; overrides VISUAL and EDITOR", command},
+		{"output", "color|plain|color-always", "whether output is colored; color applies only to terminals", oneOf("color", "plain", "color-always")},
 		{"pager", "COMMAND", "the program that shows configurations and logs on a terminal", command},
-		{"wait", "yes|no|DURATION", "whether, or how long at most, a command follows its change", func(s string) bool {
+		{"wait", "yes|no|DURATION", "whether, or for how long, a command waits for its change to take effect", func(s string) bool {
 			return s == "yes" || s == "no" || new(WaitTime).Set(s) == nil
 		}},
 	}
@@ -52,7 +52,7 @@ func checkPreference(name string, value ...string) (string, error) {
 	name = strings.TrimPrefix(name, "core.")
 	for _, p := range preferences() {
 		if p.name == name && len(value) > 0 && !p.valid(value[0]) {
-			return "", exit.Errorf(exit.Usage, "%s is %s, not %q", name, p.values, value[0])
+			return "", exit.Errorf(exit.Usage, "%s must be %s, not %q", name, p.values, value[0])
 		} else if p.name == name {
 			return name, nil
 		}
@@ -157,14 +157,14 @@ func Options(app *App) *cobra.Command {
 		Use: "set NAME VALUE", Short: "Set a preference", Example: "  crm options set editor nano", Args: Takes(2, 2, "a name and a value"),
 		RunE: func(_ *cobra.Command, args []string) error { return app.prefer(args[0], args[1]) },
 	}, &cobra.Command{
-		Use: "save", Short: "Keep the preferences of this shell", Example: "  options save", Args: NoArguments,
+		Use: "save", Short: "Save the preferences of this shell", Example: "  options save", Args: NoArguments,
 		RunE: func(*cobra.Command, []string) error { return app.savePreferences() },
 	}, &cobra.Command{
-		Use: "reset", Short: "Forget all preferences, also the saved ones", Example: "  crm options reset", Args: NoArguments,
+		Use: "reset", Short: "Reset all preferences, including saved ones", Example: "  crm options reset", Args: NoArguments,
 		RunE: func(*cobra.Command, []string) error { clear(app.preferred); return app.savePreferences() },
 	})
-	cmd.Long = `Set your own preferences for this program. A single command saves them in
-~/.config/holdfast/options; in the shell and in batch files they last until its end, unless
+	cmd.Long = `Set your own preferences for this program. On the command line they are saved in
+~/.config/holdfast/options; in the shell and in batch files they last until exit, unless
 you type 'save'. Flags take precedence. Cluster options are set by 'crm configure property'.`
 	for _, p := range preferences() {
 		sub := &cobra.Command{

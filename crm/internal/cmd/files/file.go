@@ -21,7 +21,7 @@ import (
 
 // File is "crm file".
 func File(app *console.App) *cobra.Command {
-	cmd := console.Noun("file", "Look after the files of the configuration on the nodes", newStatus(app), newDiff(app), newTake(app), newRepair(app))
+	cmd := console.Noun("file", "Manage the files that the configuration distributes to the nodes", newStatus(app), newDiff(app), newTake(app), newRepair(app))
 	cmd.Example = "  crm file status\n  crm file diff /etc/chrony/chrony.conf"
 	return cmd
 }
@@ -30,8 +30,8 @@ func newStatus(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "status",
 		Aliases: []string{"list"},
-		Short:   "Compare each file on each node now",
-		Long:    "Compare each file on each node now. The exit code is 1 if a node that is online does not have one as it should.",
+		Short:   "Compare the files on each node with the configuration",
+		Long:    "Compare the files on each node with the configuration. The exit code is 1 if a file on an online node is not as configured.",
 		Example: "  crm file status",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -87,7 +87,7 @@ func aboutFile(app *console.App, cmd *cobra.Command, flag string, run func(ctx c
 		}
 		return run(cmd.Context(), args[0], nodes)
 	}
-	cmd.Flags().StringVar(&on, flag, "", "a set of nodes; by default those where the file is not right")
+	cmd.Flags().StringVar(&on, flag, "", "a set of nodes (default: those where the file is not as configured)")
 	_ = cmd.RegisterFlagCompletionFunc(flag, app.CompleteNodes) // the flag exists
 	return cmd
 }
@@ -112,7 +112,7 @@ func nodesOf(ctx context.Context, app *console.App, path, on string) ([]string, 
 	return lists.Map(lists.Filter(all[i].Nodes, apitypes.Copy.Faulty), func(c apitypes.Copy) string { return c.Node }), nil
 }
 
-const allRight = "The file is right on all nodes that are online.\n"
+const allRight = "The file matches the configuration on all online nodes.\n"
 
 func newDiff(app *console.App) *cobra.Command {
 	return aboutFile(app, &cobra.Command{
@@ -136,8 +136,8 @@ func newDiff(app *console.App) *cobra.Command {
 func newRepair(app *console.App) *cobra.Command {
 	return aboutFile(app, &cobra.Command{
 		Use:     "repair PATH",
-		Short:   "Undo a change by hand, or run a failed 'then' again",
-		Long:    "Undo a change by hand, or run a failed 'then' again. A node keeps the file that it\nreplaces below /var/lib/holdfast/replaced.",
+		Short:   "Undo a manual change to a file, or rerun its failed 'then' action",
+		Long:    "Undo a manual change to a file, or rerun its failed 'then' action. Each node saves the\nreplaced file under /var/lib/holdfast/replaced.",
 		Example: "  crm file repair /etc/chrony/chrony.conf",
 	}, "on", func(ctx context.Context, path string, nodes []string) error {
 		all := []apitypes.Copy{}
@@ -159,12 +159,12 @@ func newRepair(app *console.App) *cobra.Command {
 func newTake(app *console.App) *cobra.Command {
 	return aboutFile(app, &cobra.Command{
 		Use:     "take PATH",
-		Short:   "Make a node's file the one of the configuration",
-		Long:    "Make a node's file the one of the configuration, and so of all nodes. The plan is shown\nfirst. A template cannot be taken; mode and owner stay as configured.",
+		Short:   "Copy a node's version of a file into the configuration",
+		Long:    "Copy a node's version of a file into the configuration, and thus to all nodes. The plan is\nshown first. Templates are not supported; mode and owner stay as configured.",
 		Example: "  crm file take /etc/chrony/chrony.conf --from n3",
 	}, "from", func(ctx context.Context, path string, nodes []string) error {
 		if len(nodes) != 1 {
-			return exit.Errorf(exit.Usage, "the file differs on %d nodes: name one with --from", len(nodes))
+			return exit.Errorf(exit.Usage, "the file differs on %d nodes: select one with --from", len(nodes))
 		}
 		d, err := app.API().CompareFile(ctx, path, nodes[0])
 		if err != nil {
@@ -172,7 +172,7 @@ func newTake(app *console.App) *cobra.Command {
 		}
 		return configure.EditConfig(ctx, app, "taken from "+nodes[0], func(set config.Set) (config.Set, []string, error) {
 			set, source, err := config.WithContent(set, path, d.Content)
-			return set, []string{"Change " + cmp.Or(source, "your copy of the document") + " too, or its next apply undoes this."}, err
+			return set, []string{"Change " + cmp.Or(source, "your copy of the document") + " too, or the next apply will undo this change."}, err
 		})
 	})
 }

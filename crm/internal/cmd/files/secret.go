@@ -19,7 +19,7 @@ import (
 
 // Secret is "crm secret".
 func Secret(app *console.App) *cobra.Command {
-	cmd := console.Noun("secret", "Carry passwords and keys to all nodes", newSet(app), newList(app), newDelete(app))
+	cmd := console.Noun("secret", "Distribute passwords and keys to all nodes", newSet(app), newList(app), newDelete(app))
 	cmd.Example = "  crm secret set ipmi\n  crm secret list"
 	return cmd
 }
@@ -28,15 +28,15 @@ func newSet(app *console.App) *cobra.Command {
 	var req apitypes.SecretRequest
 	cmd := &cobra.Command{
 		Use:   "set NAME",
-		Short: "Give all nodes the value of secret(\"NAME\")",
-		Long: `Give all nodes the value of secret("NAME"), also those that return or join later. The
-value is asked for, or read from standard input. It enters neither the log nor a backup,
-so keep a copy. Nothing restarts; files that are made of it are written anew.`,
+		Short: "Set the value of secret(\"NAME\") on all nodes",
+		Long: `Set the value of secret("NAME") on all nodes, including those that return or join later. The
+value is read from a prompt or from standard input. It is not stored in the log or in backups,
+so keep a copy. Nothing restarts; files that use the secret are rewritten.`,
 		Example:           "  crm secret set ipmi\n  crm secret set tls-key < key.pem\n  crm secret set cookie --generate",
 		ValidArgsFunction: completeSecrets(app),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 { // the usual error would repeat the word
-				return exit.Errorf(exit.Usage, "the value is no argument, since all users could read it in the list of processes: type it when asked, or pipe it in")
+				return exit.Errorf(exit.Usage, "do not pass the value as an argument, since all users could read it in the process list: type it at the prompt, or pipe it in")
 			}
 			return console.Takes(1, 1, "the name of a secret")(cmd, args)
 		},
@@ -49,7 +49,7 @@ so keep a copy. Nothing restarts; files that are made of it are written anew.`,
 			return change(cmd.Context(), app, args[0], req)
 		},
 	}
-	cmd.Flags().BoolVar(&req.Generate, "generate", false, "make up a random value of 26 letters and digits")
+	cmd.Flags().BoolVar(&req.Generate, "generate", false, "generate a random value of 26 letters and digits")
 	return cmd
 }
 
@@ -90,7 +90,7 @@ func newDelete(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "delete NAME",
 		Short:             "Remove a secret from all nodes",
-		Long:              "Remove a secret that the cluster carries from all nodes. One that the configuration uses needs -F.",
+		Long:              "Remove a distributed secret from all nodes. A secret that the configuration uses requires -F.",
 		Example:           "  crm secret delete ipmi",
 		Args:              console.Takes(1, 1, "the name of a secret"),
 		ValidArgsFunction: completeSecrets(app),
@@ -104,9 +104,9 @@ func newList(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "Show which nodes have which secret",
-		Long: `Show which nodes have which secret, never a value. A node is ok, behind, or away. It may
-also have changed its copy by hand, have its own file of a secret that the cluster does not
-carry, or be missing one that the configuration uses.`,
+		Long: `Show which nodes have which secret. Values are never shown. A node is "ok", "behind" (outdated)
+or "away" (offline). A node may also have a manually changed copy, have a local file for a secret
+that the cluster does not distribute, or lack a secret that the configuration uses.`,
 		Example: "  crm secret list",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -125,7 +125,7 @@ func secretsText(all []apitypes.Secret) string {
 	}
 	rows := [][]string{{"SECRET", "USED", "SET", "NODES"}}
 	for _, s := range all {
-		set := "not carried"
+		set := "not distributed"
 		if s.Carried {
 			set = fmt.Sprintf("%s by %s", console.Stamp(s.At), s.By)
 		}

@@ -15,10 +15,10 @@ import (
 func Check(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check RESOURCE",
-		Short: "Run a resource's health checks once, and show what came back",
+		Short: "Run a resource's health checks once, and show the results",
 		Long: `Run each health check of a resource, a group or a clone once, on the nodes where it runs,
-or on this node if it runs nowhere. A virtual server checks each of its servers. The
-answers count for nothing. The exit code is 1 unless all checks pass.`,
+or on this node if it is not running. A virtual server checks each of its servers. The
+results do not affect the cluster. The exit code is 1 unless all checks pass.`,
 		Example:           "  crm check web\n  crm check web_lb -o json",
 		Args:              console.Takes(1, 1, "a resource"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteResources),

@@ -24,19 +24,22 @@ import (
 func Doctor(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
-		Short: "Check whether the cluster could do what it promises",
-		Long: `Check whether every node could be fenced: each member asks the devices that it would
-use, as 'crm fence test' does for one node, and whether the cluster has a device for it
-that works. Nothing is switched. Each node is also asked whether it could run what it may
-run, as 'crm configure verify' does: secrets and agents that are gone, units that systemd
-starts at boot as well. It tells of links that are down or degraded, of a disk under
-/var/lib/holdfast that is nearly full, and of a database where no replica may take over.
-It names the firewall rules that would stop the clients of a virtual server.
-It lists the dangers of the configuration, such as a service that was untied from its disk,
-and all that makes the status CRITICAL. It compares failure-timeout with the longest silence
-that the running daemons have seen.
-What is wrong is listed; the exit code is 1 if there is anything. What could not be
-judged, or may be intended, is a note and does not change the exit code.`,
+		Short: "Check the cluster for problems that could prevent a failover",
+		Long: `Check the cluster for problems, without fencing any node. The command reports:
+
+  - nodes without a working fence device; each member queries the devices that it would
+    use, as 'crm fence test' does for one node
+  - nodes that could not run their resources, as 'crm configure verify' does: missing
+    secrets and agents, and units that systemd also starts at boot
+  - links that are down or degraded, and a nearly full disk under /var/lib/holdfast
+  - databases in which no replica may take over
+  - firewall rules that would block the clients of a virtual server
+  - configuration risks, such as a service that is no longer tied to its disk
+  - everything that makes the status CRITICAL
+  - how failure-timeout compares with the longest silence that the running daemons have seen
+
+The exit code is 1 if there are problems. Anything that could not be checked, or that may be
+intentional, is reported as a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -125,7 +128,7 @@ func examine(ctx context.Context, a *console.App, c *api.Cluster) (finding.List,
 	}
 	v, err := a.API().Validate(ctx, api.Candidate{Documents: docs.Documents, CheckOptions: api.CheckOptions{All: true}})
 	if err != nil {
-		found = append(found, faults(fault.Other, fmt.Sprintf("the nodes could not be asked what they lack: %v", err))...)
+		found = append(found, faults(fault.Other, fmt.Sprintf("cannot check the nodes for missing prerequisites: %v", err))...)
 	} else {
 		found = append(found, lacking(v.Diagnostics)...)
 	}
@@ -172,7 +175,7 @@ func unsafeIn(st *api.Status) finding.List {
 		return append(found, faults(lint.FencingDisabled, "fencing is switched off")...)
 	}
 	if st.Options.NoMajority {
-		found = append(found, faults(lint.MajorityIgnored, "the majority is ignored")...)
+		found = append(found, faults(lint.MajorityIgnored, "loss of quorum is ignored")...)
 	}
 	return slices.Concat(found, faults(health.Unfenceable, st.Unprotected...), faults(health.DeviceWrong, stringsOf(st.FenceDoubts)...))
 }
@@ -222,7 +225,7 @@ func fenceFindings(t *api.FenceTest) []string {
 			out = append(out, from+p)
 		}
 		if !n.OK && len(n.Devices)+len(n.Problems) == 0 {
-			out = append(out, from+"only a person can do it")
+			out = append(out, from+"only manual fencing is possible")
 		}
 	}
 	return out

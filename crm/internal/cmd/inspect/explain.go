@@ -28,14 +28,14 @@ func Explain(app *console.App) *cobra.Command {
 	var file, now string
 	cmd := &cobra.Command{
 		Use:   "explain RESOURCE [NODE] | job:JOB | CODE | codes",
-		Short: "Say why a resource is where it is, or what the code of a finding means",
-		Long: `Say why a resource is where it is; for every other node what keeps it from
-there, or its score beside the winner's, and the smallest change that would let
-it run there. With --cib the answer is about the cluster of a CIB file.
-For a job, say what its runs wait for, and which nodes may take them.
+		Short: "Explain the placement of a resource, or the code of a finding",
+		Long: `Explain why a resource runs where it does. For every other node, show what prevents the
+resource from running there, or how its score compares with the chosen node, and the smallest
+change that would let it run there. With --cib, explain the cluster in a CIB file.
+For a job, show what its runs are waiting for, and which nodes may run them.
 
-Refusals, warnings and questions name a code in brackets. For such a code, say what
-it means and what to do; "codes" lists them all. That needs no daemon. A resource of
+Refusals, warnings and prompts include a code in brackets. For such a code, show what
+it means and what to do; "codes" lists them all. This needs no daemon. A resource of
 the same name takes precedence, and code:CODE always means the code.`,
 		Example:           "  crm explain web\n  crm explain web n2\n  crm explain --cib pe-input-42.bz2 web\n  crm explain job:backup\n  crm explain file-exists\n  crm explain codes",
 		Args:              console.Takes(1, 2, "a code, or a resource and optionally a node"),
@@ -71,7 +71,7 @@ the same name takes precedence, and code:CODE always means the code.`,
 func explainResource(ctx context.Context, a *console.App, file, now, resource, node string) (*api.Explanation, error) {
 	if file == "" {
 		if now != "" {
-			return nil, exit.Errorf(exit.Usage, "--now is for --cib: the cluster has its own time")
+			return nil, exit.Errorf(exit.Usage, "--now requires --cib: a live cluster uses the current time")
 		}
 		return a.API().Explain(ctx, resource, node)
 	}

@@ -30,7 +30,7 @@ func History(app *console.App) *cobra.Command {
 func newHistoryVersions(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "versions",
-		Short:   "List the configurations that are kept, newest first",
+		Short:   "List the stored configuration versions, newest first",
 		Example: "  crm history versions",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -115,8 +115,8 @@ func newHistoryLogs(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs [NODE…]",
 		Short: "Merge the logs of the daemons of all nodes",
-		Long: `Merge the logs of the daemons, of all nodes or of some, by the time on each node's clock.
-They come over the cluster's own connections. A node that does not answer is named.`,
+		Long: `Merge the daemon logs of all or some nodes, ordered by each node's own timestamps. The logs
+are fetched over the cluster's own connections. Nodes that do not respond are reported.`,
 		Example:           "  crm history logs\n  crm history logs n1 n2 --since 22:00 --until 22:10",
 		ValidArgsFunction: app.CompleteNodes,
 	}
@@ -148,7 +148,7 @@ func gapsOf(reports []api.NodeReport) []string {
 	var out []string
 	for _, r := range reports {
 		if r.Missing != "" {
-			out = append(out, "nothing from "+r.Node+": "+r.Missing)
+			out = append(out, "no log from "+r.Node+": "+r.Missing)
 		} else if r.Log.Note != "" {
 			out = append(out, "the log of "+r.Node+" is incomplete: "+r.Log.Note)
 		}

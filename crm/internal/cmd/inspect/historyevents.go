@@ -24,10 +24,10 @@ func newHistoryEvents(app *console.App) *cobra.Command {
 		Aliases: []string{"log"},
 		Short:   "List what happened and why, oldest first",
 		Long: `List failures, starts, stops, fencings and changes with their reasons, oldest first.
-Every node keeps them for a month. What happened again and again is told once.
+Every node keeps events for a month. Repeated events are shown once.
 
-With -f, each new event follows on a line of its own, also across a restart of the daemon.
-With --limit 0 it shows new events only. With -o json, each line is one object.`,
+With -f, each new event is printed on its own line, even across a restart of the daemon.
+With --limit 0, only new events are shown. With -o json, each line is one object.`,
 		Example: "  crm history events --since 3h\n  crm history events --since \"2026-03-01 22:00\" --node n1\n  crm history events --resource web --limit 200",
 		Args:    console.NoArguments,
 	}
@@ -38,11 +38,11 @@ With --limit 0 it shows new events only. With -o json, each line is one object.`
 // tellEvents gives a command the flags that select events, and what answers it.
 func tellEvents(a *console.App, cmd *cobra.Command) func(*cobra.Command, []string) error {
 	q, since, follow := api.HistoryQuery{}, "", false
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on to print each event as it happens, until interrupted")
-	cmd.Flags().IntVar(&q.Limit, "limit", 50, "how many at most; the newest ones")
-	cmd.Flags().StringVar(&since, "since", "", "how long ago, or since when, in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
-	cmd.Flags().StringVar(&q.Node, "node", "", "what happened on a node")
-	cmd.Flags().StringVar(&q.Resource, "resource", "", "what happened to a resource")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing events as they happen, until interrupted")
+	cmd.Flags().IntVar(&q.Limit, "limit", 50, "show at most this many of the newest events")
+	cmd.Flags().StringVar(&since, "since", "", "start of the period, as an age or a time in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
+	cmd.Flags().StringVar(&q.Node, "node", "", "only events on this node")
+	cmd.Flags().StringVar(&q.Resource, "resource", "", "only events of this resource")
 	_ = cmd.RegisterFlagCompletionFunc("node", a.CompleteNodes) // fails only for a flag that is not there
 	_ = cmd.RegisterFlagCompletionFunc("resource", a.CompleteResources)
 	return func(cmd *cobra.Command, _ []string) error {
@@ -68,10 +68,10 @@ func tellEvents(a *console.App, cmd *cobra.Command) func(*cobra.Command, []strin
 		if err != nil {
 			return err
 		}
-		nothing := "Nothing of that has happened.\n"
+		nothing := "No matching events.\n"
 		if c, err := a.API().Cluster(cmd.Context()); err == nil && !c.Quorum {
-			nothing = "Nothing of that is known here.\n"
-			defer a.Note("%s has no quorum, and learns of no events until that is back: 'crm status' says what happens now", c.Self)
+			nothing = "No matching events are known on this node.\n"
+			defer a.Note("%s has no quorum, and receives no events until quorum is restored: 'crm status' shows the current state", c.Self)
 		}
 		more := ""
 		if limit > 0 && len(events) > limit {

@@ -26,9 +26,9 @@ func newHistoryTransitions(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "transitions",
 		Aliases: []string{"peinputs"},
-		Short:   "List what the cluster reacted to, and how much it did",
-		Long: `List the transitions: each is a change, a failure, or a node that came or went, with the
-actions that followed until the next one. Their numbers are the same on every node.`,
+		Short:   "List the transitions: their causes and numbers of actions",
+		Long: `List the transitions. A transition is a change, a failure, or a node joining or leaving, with
+the actions that followed until the next one. Transition numbers are the same on every node.`,
 		Example: "  crm history transitions\n  crm history transitions --since 7d",
 		Args:    console.NoArguments,
 	}
@@ -187,7 +187,7 @@ func newHistoryOf(app *console.App, kind string, complete console.Completer) *co
 		events = slices.Compact(events) // of a group and of its member
 		return app.Show(events, func() string {
 			if len(events) == 0 {
-				return "Nothing of that has happened in that time: see --since.\n"
+				return "No matching events in that period: see --since.\n"
 			}
 			return eventsText(events)
 		})

@@ -20,12 +20,12 @@ func Metrics(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "metrics",
 		Short: "Print or serve the state of the cluster for Prometheus",
-		Long: `Print the state of the cluster in the text format of Prometheus: nodes, resources,
-links, fencing, replication, and whether all is well; and this node's own load,
-memory, disks and interfaces. Each node tells what it sees, also without quorum.
+		Long: `Print the state of the cluster in the Prometheus text format: nodes, resources, links,
+fencing, replication and overall health, plus this node's load, memory, disks and
+interfaces. Each node reports its own view, even without quorum.
 
-With --listen it is served at /metrics until the program is ended. With metrics-port
-in the cluster block, the daemons serve it themselves.`,
+With --listen, the metrics are served at /metrics until the program is stopped. With
+metrics-port in the cluster block, the daemons serve them directly.`,
 		Example: "  crm metrics\n  crm metrics --listen :9664",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -39,7 +39,7 @@ in the cluster block, the daemons serve it themselves.`,
 			return app.PrintAsIs("%s", text)
 		},
 	}
-	cmd.Flags().StringVar(&address, "listen", "", "serve them at this ADDRESS:PORT")
+	cmd.Flags().StringVar(&address, "listen", "", "serve the metrics at this ADDRESS:PORT")
 	return cmd
 }
 

@@ -36,17 +36,17 @@ func Report(app *console.App) *cobra.Command {
 		Use:   "report [FILE]",
 		Short: "Collect logs, history and configuration of all nodes in one archive",
 		Long: `Collect the status, the history, the configurations of the period, and each node's log and
-view of the cluster in one .tar.gz; "-" is standard output. It needs no ssh. A node that
-does not answer is named and left out. Without a daemon, it has this machine's part only.
+view of the cluster in one .tar.gz; "-" is standard output. ssh is not needed. Nodes that do
+not respond are reported and skipped. Without a daemon, only local data is collected.
 
-Passwords, tokens, keys, webhook addresses and the nodes' secrets are masked. A secret that
-nothing marks as one is not: add its name with --hide, and read the archive before you
-pass it on.`,
+Passwords, tokens, keys, webhook addresses and the nodes' secrets are masked. Values that are
+not recognizable as secrets are not: add their names with --hide, and review the archive
+before you share it.`,
 		Example: "  crm report\n  crm report --since 22:00 --until 22:30 outage\n  crm report --node n1 --hide 'user*'",
 		Args:    console.Takes(0, 1, "a file"),
 	}
 	period := console.PeriodFlags(cmd, "12h")
-	cmd.Flags().StringSliceVarP(&nodes, "node", "n", nil, "ask only these nodes")
+	cmd.Flags().StringSliceVarP(&nodes, "node", "n", nil, "collect only from these nodes")
 	cmd.Flags().StringArrayVarP(&hidden, "hide", "p", nil, "also mask the values of names that match this shell pattern")
 	_ = cmd.RegisterFlagCompletionFunc("node", app.CompleteNodes) // fails only for a flag that is not there
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -69,10 +69,10 @@ func writeReport(ctx context.Context, a *console.App, file string, q api.ReportQ
 		file = strings.TrimRight(file, "/") + ".tar.gz"
 	}
 	if file == "-" && a.Terminal {
-		return exit.Errorf(exit.Usage, "an archive is not for a terminal: name a file, or use a pipe")
+		return exit.Errorf(exit.Usage, "cannot write an archive to a terminal: specify a file, or use a pipe")
 	}
 	if a.Terminal {
-		a.Note("Asking the nodes…")
+		a.Note("Collecting data from the nodes…")
 	}
 	c := &collector{app: a, query: q, files: map[string][]byte{}}
 	if err := c.collect(ctx, hidden); err != nil {

@@ -45,9 +45,9 @@ func (s *silence) note(node string, ms int64) {
 
 func (s silence) String() string {
 	if s.MS == 0 {
-		return fmt.Sprintf("none of %v allowed", millis(s.LimitMS))
+		return fmt.Sprintf("none, limit %v", millis(s.LimitMS))
 	}
-	return fmt.Sprintf("%v (%s) of %v allowed", millis(s.MS), s.Node, millis(s.LimitMS))
+	return fmt.Sprintf("%v (%s), limit %v", millis(s.MS), s.Node, millis(s.LimitMS))
 }
 
 func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
@@ -63,12 +63,12 @@ func (m *margin) String() string {
 func timeoutNotes(c *api.Cluster) (out finding.List) {
 	m := marginOf(c)
 	if m != nil && 2*m.Machine.MS > m.TimeoutMS {
-		out = append(out, finding.New(health.TimeoutTight, finding.Note, "the machine of %s was silent for %v and came back; failure-timeout is %v, and %v would leave a margin",
+		out = append(out, finding.New(health.TimeoutTight, finding.Note, "the machine of %s was unresponsive for %v and then recovered; failure-timeout is %v, and %v would leave a margin",
 			m.Machine.Node, millis(m.Machine.MS), millis(m.TimeoutMS), millis(2*m.Machine.MS)))
 	}
 	for _, n := range c.Members {
 		if n.Unprobed {
-			out = append(out, finding.New(health.TimeoutNotQuick, finding.Note, "%s accepts no TCP connection from %s, so its loss takes %v to notice, not %v",
+			out = append(out, finding.New(health.TimeoutNotQuick, finding.Note, "%s does not accept TCP connections from %s, so detecting its failure takes %v instead of %v",
 				n.Name, c.Self, core.DaemonTimeout, millis(c.FailureTimeoutMS)))
 		}
 	}

@@ -15,10 +15,10 @@ import (
 
 // statusWords are the words that choose what a status shows.
 var statusWords = map[string]string{
-	"full": "everything", "bynode": "resources under their nodes", "inactive": "stopped resources too (the default)",
-	"active": "running resources only", "brief": "count resources by agent and node", "ops": "operations in flight and next",
-	"failcounts": "how often what failed", "fencing": "the whole fencing history", "attributes": "attributes of nodes",
-	"noheaders": "without titles", "simple": "one line for monitoring, exit code 0, 1 or 2", "verbose": "the same as full",
+	"full": "everything", "bynode": "group resources by node", "inactive": "stopped resources too (the default)",
+	"active": "running resources only", "brief": "count resources by agent and node", "ops": "running and upcoming operations",
+	"failcounts": "fail counts of resources", "fencing": "the whole fencing history", "attributes": "attributes of nodes",
+	"noheaders": "omit the headings", "simple": "one line for monitoring, exit code 0, 1 or 2", "verbose": "the same as full",
 	"quiet": "the same as brief",
 }
 
@@ -28,12 +28,12 @@ func Status(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status [WORD…] [NAME…]",
 		Short: "Show the state of the cluster",
-		Long: `Show the state of the cluster: nodes, resources, failures, fencing, what operators
-asked for, and what can not happen and why. Words choose what is shown; names of
-resources or nodes limit it to them. Words: ` + strings.Join(mapkeys.Sorted(statusWords), ", ") + `.
+		Long: `Show the state of the cluster: nodes, resources, failures, fencing, operator settings,
+and blocked actions with their reasons. Keywords select what is shown; resource or node
+names filter the output. Keywords: ` + strings.Join(mapkeys.Sorted(statusWords), ", ") + `.
 
-Exit codes: 0; 102 when no daemon answers; with "simple" 0 (OK), 1 (WARNING) or
-2 (CRITICAL), as monitoring systems want it.`,
+Exit codes: 0; 102 if the daemon is not reachable; with "simple" 0 (OK), 1 (WARNING) or
+2 (CRITICAL), as monitoring systems expect.`,
 		Example:           "  crm status\n  crm status bynode failcounts\n  crm status web\n  crm status simple\n  crm status --watch",
 		ValidArgsFunction: completeStatus(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,7 +47,7 @@ Exit codes: 0; 102 when no daemon answers; with "simple" 0 (OK), 1 (WARNING) or
 			return showStatus(cmd.Context(), app, v)
 		},
 	}
-	cmd.Flags().BoolVar(&watch, "watch", false, "show it again on each change, until interrupted")
+	cmd.Flags().BoolVar(&watch, "watch", false, "refresh the status on each change, until interrupted")
 	return cmd
 }
 
@@ -82,7 +82,7 @@ func newStatusView(args []string) (*statusView, error) {
 	v.words["full"] = v.words["full"] || v.words["verbose"]
 	v.words["brief"] = v.words["brief"] || v.words["quiet"]
 	if v.words["simple"] && len(v.names) > 0 {
-		return nil, exit.Errorf(exit.Usage, "a simple status is about the whole cluster, not about %s", v.names[0])
+		return nil, exit.Errorf(exit.Usage, "the simple status covers the whole cluster and cannot be limited to %s", v.names[0])
 	}
 	return v, nil
 }

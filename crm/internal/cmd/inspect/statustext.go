@@ -89,7 +89,7 @@ func rollLines(st *api.Status) []string {
 	case r == nil:
 		return nil
 	case r.State == apitypes.RollRunning && r.Why != "": // why one has stopped is among the warnings
-		return []string{rollview.Headline(r), "it waits: " + r.Why}
+		return []string{rollview.Headline(r), "waiting: " + r.Why}
 	}
 	return []string{rollview.Headline(st.Roll)}
 }
@@ -126,7 +126,7 @@ func FencingLines(st *api.Status) []string {
 		case !f.Retry.IsZero():
 			line += fmt.Sprintf("; next attempt %s", f.Retry.Local().Format("15:04:05"))
 		default:
-			line += "; no node is there to do it"
+			line += "; no node is available to perform the fencing"
 		}
 		if f.LastError != "" {
 			line += "; last attempt: " + f.LastError
@@ -152,7 +152,7 @@ func blockedLines(list []policy.Blocked) []string {
 func operationLines(st *api.Status) []string {
 	var out []string
 	for _, op := range st.Pending {
-		out = append(out, fmt.Sprintf("%s on %s for %s, at most until %s", op.Text, op.Node, console.Ago(st.Time.Sub(op.Since)), op.Deadline.Local().Format("15:04:05")))
+		out = append(out, fmt.Sprintf("%s on %s for %s, times out at %s", op.Text, op.Node, console.Ago(st.Time.Sub(op.Since)), op.Deadline.Local().Format("15:04:05")))
 	}
 	return out
 }
@@ -236,9 +236,9 @@ func cleanupLines(st *api.Status) []string {
 	for _, name := range mapkeys.Sorted(failed) {
 		what := fmt.Sprintf("%s has failed on %s", name, strings.Join(failed[name], ", "))
 		if len(barred[name]) > 0 {
-			what = fmt.Sprintf("the failures of %s bar it from %s", name, strings.Join(barred[name], ", "))
+			what = fmt.Sprintf("the failures of %s ban it from %s", name, strings.Join(barred[name], ", "))
 		}
-		out = append(out, fmt.Sprintf("%s: once the cause is mended, 'crm resource cleanup %s'", what, name))
+		out = append(out, fmt.Sprintf("%s: fix the cause, then run 'crm resource cleanup %s'", what, name))
 	}
 	return out
 }

@@ -51,7 +51,7 @@ func nodeNote(n api.Node) string {
 	case n.Leaving != "":
 		return "leaving: " + n.Leaving
 	case n.Phase == "":
-		return "no member"
+		return "not a member"
 	case n.Unprotected != "":
 		return n.Unprotected
 	}

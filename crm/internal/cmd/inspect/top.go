@@ -22,13 +22,13 @@ import (
 func Top(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "top [NODE|RESOURCE]",
-		Short: "Show how loaded the nodes and resources are, and were",
-		Long: `Show the processors, memory, pressure, disks and network of all nodes, and what each
-resource takes. With a name, show all that is measured of that node or resource. The graphs
-have the peaks of the last hour, or of any period within the last year.
+		Short: "Show the current and past load of nodes and resources",
+		Long: `Show the CPU, memory, pressure, disk and network usage of all nodes, and the usage of each
+resource. With a name, show all metrics of that node or resource. The graphs show the
+peaks of the last hour, or of any period within the last year.
 
-On a terminal it fills the screen and follows each measurement, ten seconds apart; q ends it.
-Into a pipe, with -o json and with --until it prints once.`,
+On a terminal, the display fills the screen and refreshes every ten seconds; q quits.
+In a pipe, with -o json or with --until, the output is printed once.`,
 		Example: "  crm top\n  crm top n2\n  crm top db --since 7d\n  crm top --since 02:00 --until 04:00",
 		Args:    console.Takes(0, 1, "at most one node or resource"),
 		ValidArgsFunction: console.CompleteOne(func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -57,7 +57,7 @@ Into a pipe, with -o json and with --until it prints once.`,
 		}
 		s, err := screen.Open(in, out)
 		if err != nil {
-			return fmt.Errorf("show the figures on this terminal: %w", err)
+			return fmt.Errorf("cannot show the metrics on this terminal: %w", err)
 		}
 		defer s.Close()
 		followTop(cmd.Context(), app, s, first)
@@ -132,7 +132,7 @@ func followTop(ctx context.Context, a *console.App, s *screen.Screen, last top) 
 			return
 		}
 		if next, err := askTop(ctx, a, last.query); err != nil {
-			text = fmt.Sprintf("%s: %v\n\nThese were the last figures:\n\n%s", console.Stamp(time.Now()), err, last.text())
+			text = fmt.Sprintf("%s: %v\n\nLast known metrics:\n\n%s", console.Stamp(time.Now()), err, last.text())
 		} else {
 			last, text = next, next.text()
 		}

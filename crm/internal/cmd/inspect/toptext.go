@@ -114,7 +114,7 @@ func (t top) graphs() string {
 		return slices.Contains([]metrics.Metric{metrics.CPUs, metrics.MemorySize, metrics.DiskSize}, s.Metric)
 	})
 	if len(series) == 0 {
-		return "Nothing was measured in this period. A resource needs a systemd unit or a main process for that.\n"
+		return "Nothing was measured in this period. Only resources with a systemd unit or a main process have metrics.\n"
 	}
 	slices.SortStableFunc(series, func(a, b metrics.Series) int {
 		x, y := a.Metric.Info(), b.Metric.Info()

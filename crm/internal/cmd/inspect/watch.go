@@ -21,12 +21,12 @@ import (
 func Watch(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "watch [WORD…]",
-		Short: "Show the state of the cluster again on each change",
-		Long: `Show the state of the cluster again on each change, what is wrong first. On a terminal it
-fills the screen; what has no room is counted in the last line. Keys: q or Ctrl-C ends;
+		Short: "Show the state of the cluster and refresh it on each change",
+		Long: `Show the state of the cluster, problems first, and refresh it on each change. On a terminal the
+display fills the screen, and the last line counts what does not fit. Keys: q or Ctrl-C quits;
 arrows, space, b, g and G scroll as in less.
 
-With -o json each state is one line. The words are those of 'crm status'.`,
+With -o json each state is one line. The keywords are those of 'crm status'.`,
 		Example:           "  crm watch\n  crm -o json watch",
 		ValidArgsFunction: completeStatus(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -35,7 +35,7 @@ With -o json each state is one line. The words are those of 'crm status'.`,
 				return err
 			}
 			if len(v.names) > 0 || v.words["simple"] {
-				return exit.Errorf(exit.Usage, "crm watch shows the whole cluster: its words are %v", mapkeys.Sorted(statusWords))
+				return exit.Errorf(exit.Usage, "crm watch shows the whole cluster: it accepts only the keywords %v", mapkeys.Sorted(statusWords))
 			}
 			return watchStatus(cmd.Context(), app, v)
 		},
@@ -65,7 +65,7 @@ func watchStatus(ctx context.Context, a *console.App, v *statusView) error {
 	}
 	s, err := screen.Open(in, out)
 	if err != nil {
-		return fmt.Errorf("show the status on this terminal: %w", err)
+		return fmt.Errorf("cannot show the status on this terminal: %w", err)
 	}
 	defer s.Close()
 	ctx, cancel := context.WithCancel(ctx)

@@ -16,7 +16,7 @@ import (
 
 // Job is "crm job".
 func Job(app *console.App) *cobra.Command {
-	return console.Noun("job", "See, start and stop the runs of jobs",
+	return console.Noun("job", "List, start and stop job runs",
 		list(app), show(app), log(app), next(app), run(app), submit(app), stop(app), pause(app), resume(app))
 }
 
@@ -35,7 +35,7 @@ func runNumber(args []string) (uint64, error) {
 	}
 	id, err := strconv.ParseUint(args[1], 10, 62)
 	if err != nil || id == 0 {
-		return 0, exit.Errorf(exit.Usage, "%.40q is no number of a run: see 'crm job show %s'", args[1], args[0])
+		return 0, exit.Errorf(exit.Usage, "%.40q is not a run number: see 'crm job show %s'", args[1], args[0])
 	}
 	return id, nil
 }
@@ -43,9 +43,9 @@ func runNumber(args []string) (uint64, error) {
 func stop(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "stop JOB [RUN]",
-		Short: "End a run, or all runs of a job",
-		Long: `End a run for good, or all runs of a job, also the queued ones. Their processes get
-SIGTERM, and SIGKILL 30 s later. The schedule goes on; "pause" holds that.`,
+		Short: "Stop one run, or all runs of a job",
+		Long: `Permanently stop one run, or all runs of a job, including queued ones. Their processes get
+SIGTERM, and SIGKILL 30 s later. The schedule stays active; use "pause" to suspend it.`,
 		Example: "  crm job stop backup\n  crm job stop thumbnail 412", Args: console.Takes(1, 2, "a job, and optionally a run"), ValidArgsFunction: completeJob(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
@@ -58,7 +58,7 @@ SIGTERM, and SIGKILL 30 s later. The schedule goes on; "pause" holds that.`,
 				return err
 			}
 			if id == 0 && before.Waiting > 1 {
-				if err := app.Confirm("", "Drop the "+plain.Count(before.Waiting, "run")+" that wait in the queue of "+args[0]+"?"); err != nil {
+				if err := app.Confirm("", "Discard the "+plain.Count(before.Waiting, "run")+" waiting in the queue of "+args[0]+"?"); err != nil {
 					return err
 				}
 			}
@@ -77,9 +77,9 @@ func pause(app *console.App) *cobra.Command {
 	var until, reason string
 	cmd := &cobra.Command{
 		Use:   "pause JOB",
-		Short: "Skip a job's firings, and hold its queue",
-		Long: `Skip a job's firings, and hold its queue and retries. What runs goes on, and
-"crm job run" still works.`,
+		Short: "Skip a job's scheduled runs, and hold its queue",
+		Long: `Skip a job's scheduled runs, and hold its queue and retries. Runs in progress continue,
+and "crm job run" still works.`,
 		Example: "  crm job pause backup --reason migration\n  crm job pause backup --until 2027-04-02\n  crm job pause backup --until 3h",
 		Args:    console.Takes(1, 1, "a job"), ValidArgsFunction: completeJob(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -91,8 +91,8 @@ func pause(app *console.App) *cobra.Command {
 			return app.ShowChange(app.API().ChangeJob(cmd.Context(), args[0], "pause", req))
 		},
 	}
-	cmd.Flags().StringVar(&until, "until", "", "resume by itself after this long, or at this time in UTC: 3h, 22:00, 2027-04-02")
-	cmd.Flags().StringVar(&reason, "reason", "", "what the status says of it")
+	cmd.Flags().StringVar(&until, "until", "", "resume automatically after this long, or at this time in UTC: 3h, 22:00, 2027-04-02")
+	cmd.Flags().StringVar(&reason, "reason", "", "the reason to show in the status")
 	return cmd
 }
 
@@ -110,7 +110,7 @@ func future(text string, now time.Time) (time.Time, error) {
 
 func resume(app *console.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "resume JOB", Short: "End the pause of a job", Example: "  crm job resume backup", Args: console.Takes(1, 1, "a job"), ValidArgsFunction: completeJob(app),
+		Use: "resume JOB", Short: "Resume a paused job", Example: "  crm job resume backup", Args: console.Takes(1, 1, "a job"), ValidArgsFunction: completeJob(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return app.ShowChange(app.API().ChangeJob(cmd.Context(), args[0], "resume", apitypes.JobRequest{}))
 		},

@@ -53,7 +53,7 @@ func listText(jobs []apitypes.Job, now time.Time) string {
 
 func staleness(j apitypes.Job) string {
 	if j.Stale {
-		return "this node has no majority: it starts nothing, and tells what it last heard\n"
+		return "this node has no quorum: it starts no jobs, and shows the last known state\n"
 	}
 	return ""
 }
@@ -114,7 +114,7 @@ func show(app *console.App) *cobra.Command {
 			return app.ShowAsIs(r, func() string { return runText(j.Job, r) })
 		},
 	}
-	cmd.Flags().UintVarP(&limit, "number", "n", 20, "how many runs")
+	cmd.Flags().UintVarP(&limit, "number", "n", 20, "number of runs to show")
 	return cmd
 }
 
@@ -145,14 +145,14 @@ func runText(j apitypes.Job, r *apitypes.Run) string {
 // runsText has a row for each attempt, the latest first, and one for a run that says more than its attempts.
 func runsText(j apitypes.Job, runs []apitypes.Run, more int) string {
 	if len(runs) == 0 {
-		return "it has no runs yet\n"
+		return "the job has no runs yet\n"
 	}
 	zone := zoneOf(j)
 	rows := [][]string{{"RUN", "DUE", "ATTEMPT", "ON", "BEGAN", "TOOK", "RESULT"}}
 	for _, r := range runs {
 		id, due, result := strconv.FormatUint(r.ID, 10), r.Due.In(zone).Format("2006-01-02 15:04:05 MST"), because(r.State, r.Why)
 		if r.Firings > 1 {
-			result += fmt.Sprintf(" (%s%d firings from %s on)", map[bool]string{true: "at least "}[r.Firings >= jobstate.MaxCount], r.Firings, r.FirstDue.In(zone).Format("2006-01-02 15:04:05"))
+			result += fmt.Sprintf(" (%s%d scheduled runs since %s)", map[bool]string{true: "at least "}[r.Firings >= jobstate.MaxCount], r.Firings, r.FirstDue.In(zone).Format("2006-01-02 15:04:05"))
 		}
 		if n := len(r.Attempts); n == 0 || r.Parts > 1 || r.Attempts[n-1].State != r.State {
 			rows = append(rows, []string{id, due, "-", "-", "-", "-", result})
@@ -166,7 +166,7 @@ func runsText(j apitypes.Job, runs []apitypes.Run, more int) string {
 		}
 	}
 	if more > 0 {
-		return console.Table(rows) + fmt.Sprintf("and %d more, which -n shows\n", more)
+		return console.Table(rows) + fmt.Sprintf("and %d more; use -n to show them\n", more)
 	}
 	return console.Table(rows)
 }
@@ -189,10 +189,10 @@ func Explain(ctx context.Context, app *console.App, name string) error {
 			text += why + "\n"
 		}
 		if !j.Next.IsZero() {
-			text += "next firing: " + j.Next.In(zoneOf(j.Job)).Format("Mon 2006-01-02 15:04:05 MST") + "\n"
+			text += "next scheduled run: " + j.Next.In(zoneOf(j.Job)).Format("Mon 2006-01-02 15:04:05 MST") + "\n"
 		}
 		for _, p := range j.Nodes {
-			text += "  " + p.Node + " " + cmp.Or(p.Closed, "may run it, with the score "+strings.Replace(strconv.Itoa(p.Score), strconv.Itoa(jobstate.Infinity), "INFINITY", 1)) + "\n"
+			text += "  " + p.Node + " " + cmp.Or(p.Closed, "may run the job, with score "+strings.Replace(strconv.Itoa(p.Score), strconv.Itoa(jobstate.Infinity), "INFINITY", 1)) + "\n"
 		}
 		return text
 	})

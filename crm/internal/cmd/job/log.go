@@ -38,8 +38,8 @@ func log(app *console.App) *cobra.Command {
 	v := &logView{app: app}
 	cmd := &cobra.Command{
 		Use: "log JOB [RUN]", Short: "Print the output of a run, from whichever node has it",
-		Long: `Print what a run has written to its standard output and error: that of its last attempt,
-for each shard. Without a number it is the run that has begun last.`,
+		Long: `Print the standard output and standard error of a run's last attempt, for each shard.
+Without a run number, use the most recently started run.`,
 		Example: "  crm job log backup\n  crm job log -f backup\n  crm job log backup 17 --attempt 1",
 		Args:    console.Takes(1, 2, "a job, and optionally a run"), ValidArgsFunction: completeJob(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -59,8 +59,8 @@ for each shard. Without a number it is the run that has begun last.`,
 			return err
 		},
 	}
-	cmd.Flags().BoolVarP(&v.follow, "follow", "f", false, "go on until the run has ended")
-	cmd.Flags().IntVar(&v.attempt, "attempt", 0, "this attempt, and not the last one")
+	cmd.Flags().BoolVarP(&v.follow, "follow", "f", false, "follow the output until the run has finished")
+	cmd.Flags().IntVar(&v.attempt, "attempt", 0, "show this attempt instead of the last one")
 	cmd.Flags().IntVar(&v.shard, "shard", -1, "only this shard")
 	return cmd
 }
@@ -73,7 +73,7 @@ func (v *logView) latest(ctx context.Context, job string) (uint64, error) {
 	}
 	runs := slices.DeleteFunc(j.Runs, func(r apitypes.Run) bool { return r.Began.IsZero() && (r.Over() || !v.follow || j.Active > 0) })
 	if len(runs) == 0 {
-		return 0, exit.Errorf(exit.NotApplicable, "no run of job %s has begun: see 'crm explain job:%[1]s'", job)
+		return 0, exit.Errorf(exit.NotApplicable, "no run of job %s has started: see 'crm explain job:%[1]s'", job)
 	}
 	if first := runs[0]; first.Began.IsZero() {
 		return first.ID, nil
@@ -112,7 +112,7 @@ func (v *logView) printAttempt(ctx context.Context, r *apitypes.Run, a apitypes.
 			return err
 		}
 		if out.Tail != "" {
-			v.app.Note("%s, so this is only the end that the record has", out.Tail)
+			v.app.Note("%s, so only the end of the output is shown, from the record of the run", out.Tail)
 		} else if out.Offset > offset && v.app.Output != console.JSON { // or the lines around the gap would read as one
 			fmt.Fprintf(v.app.Out, "\n==> %s of the output were not kept <==\n", bytesize.About(out.Offset-offset))
 		}

@@ -17,8 +17,8 @@ func next(app *console.App) *cobra.Command {
 	var count uint16
 	var zoneName, from string
 	cmd := &cobra.Command{
-		Use: "next JOB | SCHEDULE", Short: "List the next firings of a job, or of any schedule",
-		Long:    "List the next firings of a job, in its time zone and in UTC. A schedule in quotes\ncan stand in place of the job; that needs no daemon.",
+		Use: "next JOB | SCHEDULE", Short: "List the next run times of a job, or of any schedule",
+		Long:    "List the next run times of a job, in its time zone and in UTC. You can specify a quoted\nschedule instead of a job; that needs no daemon.",
 		Example: "  crm job next backup -n 10\n  crm job next '30 2 * * *' --timezone Europe/Berlin --from 2027-03-27",
 		Args:    console.Takes(1, 1, "a job, or a schedule in quotes"), ValidArgsFunction: completeJob(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -30,7 +30,7 @@ func next(app *console.App) *cobra.Command {
 				} else if j.Schedule == "" {
 					return exit.Errorf(exit.NotApplicable, "job %s has no schedule: it runs %s", j.Name, j.When())
 				} else if j.Paused != nil {
-					app.Note("job %s is paused, and skips its firings meanwhile", j.Name)
+					app.Note("job %s is paused, so its scheduled runs are skipped", j.Name)
 				}
 				text, zoneName = j.Schedule, cmp.Or(zoneName, j.Timezone)
 			}
@@ -45,8 +45,8 @@ func next(app *console.App) *cobra.Command {
 			return app.ShowAsIs(times, func() string { return firingsText(times) })
 		},
 	}
-	cmd.Flags().Uint16VarP(&count, "number", "n", 5, "how many firings")
-	cmd.Flags().StringVar(&zoneName, "timezone", "", "the zone of the schedule (default: the job's, or UTC)")
+	cmd.Flags().Uint16VarP(&count, "number", "n", 5, "number of run times to show")
+	cmd.Flags().StringVar(&zoneName, "timezone", "", "the time zone of the schedule (default: the job's, or UTC)")
 	cmd.Flags().StringVar(&from, "from", "", "begin at this time in UTC, not now")
 	return cmd
 }

@@ -17,16 +17,16 @@ import (
 
 const waitHelp = `
 
-With --wait it returns when the run has ended, with the command's exit code. An
-interrupt, or the end of the time of -w, leaves the run going.`
+With --wait, crm returns when the run has finished, with the exit code of the job's command.
+The run continues if crm is interrupted or the -w timeout expires.`
 
 func run(app *console.App) *cobra.Command {
 	req := &apitypes.RunRequest{Now: true}
 	cmd := asking(app, req)
 	cmd.Use, cmd.Short = "run JOB [-- ARGUMENT...]", "Run a job now"
-	cmd.Long = "Run a job now, before its queue and in spite of a pause. That is refused while as many\nruns are under way as its limit allows." + waitHelp
+	cmd.Long = "Run a job now, ahead of its queue and even if it is paused. The request is refused if the\njob has reached its limit of concurrent runs." + waitHelp
 	cmd.Example = "  crm job run backup\n  crm job run backup --on n3 --wait"
-	cmd.Flags().StringVar(&req.Node, "on", "", "run it on this node, or not at all")
+	cmd.Flags().StringVar(&req.Node, "on", "", "run the job only on this node")
 	_ = cmd.RegisterFlagCompletionFunc("on", app.CompleteNodes) // the flag exists
 	return cmd
 }
@@ -34,7 +34,7 @@ func run(app *console.App) *cobra.Command {
 func submit(app *console.App) *cobra.Command {
 	cmd := asking(app, &apitypes.RunRequest{})
 	cmd.Use, cmd.Short = "submit JOB [-- ARGUMENT...]", "Queue a run of a job"
-	cmd.Long = "Queue a run of a job. Free nodes take the runs in turn, up to the job's limit. The\narguments follow those of its command, and no shell reads them. A job with a shell\ngets them as $1, $2 and so on." + waitHelp
+	cmd.Long = "Queue a run of a job. Free nodes take the runs in turn, up to the job's limit. The\narguments are appended to the job's command without shell expansion. A job with a shell\nreceives them as $1, $2 and so on." + waitHelp
 	cmd.Example = "  crm job submit thumbnail -- /srv/photos/4711.jpg\n  crm job submit invoice --key order-4711 --wait -- 4711"
 	return cmd
 }
@@ -45,7 +45,7 @@ func asking(app *console.App, req *apitypes.RunRequest) *cobra.Command {
 			return console.WrongWords(cmd)
 		}
 		if req.Arguments = args[1:]; slices.ContainsFunc(args, func(a string) bool { return !utf8.ValidString(a) }) { // JSON would change it
-			return exit.Errorf(exit.Usage, "an argument is text in UTF-8; no run was made")
+			return exit.Errorf(exit.Usage, "arguments must be valid UTF-8 text; no run was created")
 		}
 		r, err := app.API().AskRun(cmd.Context(), args[0], *req)
 		if err != nil {
@@ -62,13 +62,13 @@ func asking(app *console.App, req *apitypes.RunRequest) *cobra.Command {
 		}
 		return &exit.Error{Code: exit.Code(max(r.ExitCode, 1))}
 	}}
-	cmd.Flags().StringVar(&req.Key, "key", "", "make no second run while one with this key is on record")
+	cmd.Flags().StringVar(&req.Key, "key", "", "idempotency key: do not create a run if one with this key is on record")
 	return cmd
 }
 
 func askedText(r *apitypes.Run) string {
 	if r.Repeated {
-		return "this key has made a run already: " + runLine(r)
+		return "a run with this key already exists: " + runLine(r)
 	}
 	return fmt.Sprintf("job %s: run %d is accepted; see 'crm job log -f %[1]s %[2]d'\n", r.Job, r.ID)
 }
@@ -122,20 +122,20 @@ func await(ctx context.Context, app *console.App, r *apitypes.Run, tell bool) (*
 			}
 			if tell && !ended[a.Token] && !r.Over() && a.State != "running" && a.State != "ok" {
 				ended[a.Token] = true
-				app.Note("run %d: attempt %d is over (%s); 'crm explain job:%s' says what follows", r.ID, a.Number, because(a.State, a.Why), r.Job)
+				app.Note("run %d: attempt %d has finished (%s); 'crm explain job:%s' shows what happens next", r.ID, a.Number, because(a.State, a.Why), r.Job)
 			}
 		}
 		if !explained && !r.Over() && time.Since(began) > 3*time.Second && (!tell || r.State == "waiting") {
 			explained = true
-			app.Note("run %d has not ended yet: 'crm explain job:%s' says why", r.ID, r.Job)
+			app.Note("run %d has not finished yet: 'crm explain job:%s' shows why", r.ID, r.Job)
 		}
 		return r.Over(), nil
 	})
 	switch {
 	case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return nil, exit.Errorf(exit.Timeout, "run %d of job %s has not ended in time, and goes on", r.ID, r.Job)
+		return nil, exit.Errorf(exit.Timeout, "run %d of job %s has not finished in time, and continues in the background", r.ID, r.Job)
 	case err != nil && ctx.Err() != nil:
-		return nil, exit.Errorf(exit.Failure, "interrupted: run %d goes on; 'crm job stop %s %[1]d' ends it", r.ID, r.Job)
+		return nil, exit.Errorf(exit.Failure, "interrupted: run %d continues; 'crm job stop %s %[1]d' stops it", r.ID, r.Job)
 	}
 	return r, err
 }

@@ -21,11 +21,11 @@ func newGet(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a key, or list keys",
-		Long: `Print the value of a key. A pipe or a file gets its exact bytes, without a line's end.
+		Long: `Print the value of a key. A pipe or a file receives the exact bytes, with no newline added.
 If there is no such key, the exit code is 105.
 
-With --prefix, list the keys that begin with KEY, all as of one revision and each on one
-line. What is not printable stands in quotes, with escapes.`,
+With --prefix, list the keys that begin with KEY, one per line and all at the same revision.
+Unprintable data is quoted and escaped.`,
 		Example:           "  crm kv get /shop/colour\n  crm kv get /shop/ --prefix\n  crm kv get --prefix --keys-only",
 		Args:              console.Takes(0, 1, "a key"),
 		ValidArgsFunction: completeKey(app),
@@ -56,7 +56,7 @@ func showKey(ctx context.Context, a *console.App, r *pb.RangeRequest) error {
 	if err != nil {
 		return err
 	} else if len(answer.Kvs) == 0 {
-		return exit.Errorf(exit.NoSuchObject, "there is no key %.60q; --prefix lists those that begin so", r.Key)
+		return exit.Errorf(exit.NoSuchObject, "there is no key %.60q; --prefix lists the keys with that prefix", r.Key)
 	}
 	k := answer.Kvs[0]
 	return a.ShowAsIs(entryOf(k, !r.KeysOnly), func() string {
@@ -101,7 +101,7 @@ func (revisionFlag) Type() string { return "revision" }
 func (f revisionFlag) Set(text string) error {
 	n, err := strconv.ParseUint(text, 10, 63)
 	if *f.to = int64(n); err != nil {
-		return errors.New("a revision is a whole number from 0 on")
+		return errors.New("a revision must be a non-negative integer")
 	}
 	return nil
 }

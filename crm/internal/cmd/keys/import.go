@@ -27,15 +27,15 @@ func newImport(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import ENDPOINT",
 		Short: "Copy the keys of a running etcd",
-		Long: `Copy the keys of a running etcd, all as of one revision. Stop its writers first: what they
-write later is not copied. Keys with a lease stay behind, since their owners make them anew.
+		Long: `Copy the keys of a running etcd, all at the same revision. Stop its writers first: later
+writes are not copied. Keys with a lease are skipped, since their owners recreate them.
 
-The keys appear together or not at all. Their revisions keep their order and lie above
-those of both stores, so fencing tokens go on growing. Watches of the store end once, as
-after a compaction. A key that exists here with another value is overwritten only with -F.`,
+The import is atomic. The new revisions keep their order and are higher than those of both
+stores, so fencing tokens keep increasing. Watches on the store are canceled once, as after
+a compaction. A key that exists here with another value is overwritten only with -F.`,
 		Example: "  crm kv import 10.0.0.21:2379\n" +
 			"  crm kv import https://etcd1:2379 --cacert ca.pem --cert me.pem --key me.key --prefix /service/",
-		Args:              console.Takes(1, 1, "the address of an etcd"),
+		Args:              console.Takes(1, 1, "the address of an etcd server"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, mode := cmd.Context(), kv.Add
@@ -53,7 +53,7 @@ after a compaction. A key that exists here with another value is overwritten onl
 			}
 			done, err := loadKeys(ctx, app, keys, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
-				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported, and -F overwrites", e)
+				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported; use -F to overwrite", e)
 			} else if err != nil {
 				return err
 			}
@@ -63,10 +63,10 @@ after a compaction. A key that exists here with another value is overwritten onl
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&prefix, "prefix", "", "copy only the keys that begin with this")
-	f.StringVar(&from.authority, "cacert", "", "check etcd's certificate by the authority in this file")
-	f.StringVar(&from.certificate, "cert", "", "show etcd the client certificate in this file")
-	f.StringVar(&from.key, "key", "", "the file with that certificate's key, if it is another one")
+	f.StringVar(&prefix, "prefix", "", "copy only the keys with this prefix")
+	f.StringVar(&from.authority, "cacert", "", "verify etcd's certificate with the CA in this file")
+	f.StringVar(&from.certificate, "cert", "", "authenticate to etcd with the client certificate in this file")
+	f.StringVar(&from.key, "key", "", "the private key of the client certificate, if it is in a separate file")
 	f.StringVar(&from.user, "user", "", "log in to etcd as NAME:PASSWORD, or as NAME with ETCDCTL_PASSWORD")
 	return cmd
 }

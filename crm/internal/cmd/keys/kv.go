@@ -31,7 +31,7 @@ func newStatus(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "status",
 		Short:             "Show the store's revision, size and clients",
-		Long:              "Show the store's revision, size and clients, as the node that answers has them. It works without quorum.",
+		Long:              "Show the store's revision, size and clients, as seen by the responding node. This works without quorum.",
 		Example:           "  crm kv status\n  crm kv status -o json",
 		Args:              console.NoArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -45,7 +45,7 @@ func newStatus(app *console.App) *cobra.Command {
 				together = "; with the znodes"
 			}
 			rows := [][]string{
-				{"revision", fmt.Sprintf("%d, with history from %d on", s.Revision, s.Oldest)},
+				{"revision", fmt.Sprintf("%d, with history since revision %d", s.Revision, s.Oldest)},
 				{"keys", fmt.Sprintf("%d%s %s", s.Keys, together, fill(s.Bytes, s.Quota))},
 				{"leases", strconv.Itoa(s.Sessions)},
 				{"watches", fmt.Sprintf("%d on this node", s.Watches)},
@@ -95,7 +95,7 @@ func ask[T proto.Message](ctx context.Context, a *console.App, method string, re
 		err = lenient.Unmarshal(text, answer)
 	}
 	if err != nil {
-		return answer, exit.Errorf(exit.Unavailable, "the daemon's answer can not be read: %w", err)
+		return answer, exit.Errorf(exit.Unavailable, "cannot read the response of the daemon: %w", err)
 	}
 	return answer, nil
 }

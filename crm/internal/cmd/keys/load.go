@@ -24,7 +24,7 @@ const progressEvery = 2 * time.Second
 // load brings keys and znodes into the store, and tells of its progress.
 func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
 	var sent atomic.Int64
-	stop := console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d of %s are copied", sent.Load(), Contents(keys.Keys, keys.Znodes)) })
+	stop := console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d of %s copied", sent.Load(), Contents(keys.Keys, keys.Znodes)) })
 	done, err := keys.Load(ctx, a.API().LoadStore, mode, func(n int) { sent.Store(int64(n)) })
 	stop()
 	if err != nil {
@@ -37,13 +37,13 @@ func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.Lo
 func loadKeys(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
 	done, err := load(ctx, a, keys, mode)
 	if err == nil && keys.Leased > 0 {
-		a.Note("Left out: %s with a lease. Their owners make such keys anew.", plain.Count(keys.Leased, "key"))
+		a.Note("Skipped: %s with a lease. Their owners recreate such keys.", plain.Count(keys.Leased, "key"))
 	}
 	if err == nil && done.Skipped > 0 {
-		a.Note("Left as they are: %s that sessions of this cluster hold.", plain.Count(done.Skipped, "key"))
+		a.Note("Not changed: %s held by sessions of this cluster.", plain.Count(done.Skipped, "key"))
 	}
 	if err == nil && done.KeptOut > 0 {
-		a.Note("Warning: %s NOT restored, at or below the paths of ephemeral ones. Restore again when their sessions have ended.", plain.Count(done.KeptOut, "znode"))
+		a.Note("Warning: %s NOT restored, at or below the paths of ephemeral znodes. Restore again when their sessions have closed.", plain.Count(done.KeptOut, "znode"))
 	}
 	return done, err
 }
@@ -65,15 +65,15 @@ func loadError(ctx context.Context, err error) error {
 	e, answered := errors.AsType[*api.Error](err)
 	switch unfinished := errors.As(err, new(transfer.Unfinished)); {
 	case unfinished && ctx.Err() != nil:
-		return errors.New("interrupted: the store is as before")
+		return errors.New("interrupted: the store is unchanged")
 	case errors.Is(err, transfer.ErrDamaged), answered && e.Kind == api.BadRequest:
 		code = exit.Data
 	case unfinished && answered && e.Kind == api.Unknown:
-		return exit.Errorf(code, "the daemon did not answer in time; the store is as before")
+		return exit.Errorf(code, "the daemon did not answer in time; the store is unchanged")
 	case !unfinished && slices.Contains([]exit.Code{exit.Timeout, exit.Unavailable, exit.NotConnected}, code):
 		return exit.Errorf(exit.Timeout, "the last step got no answer, so the store has either all new keys or none: repeat the command")
 	}
-	return exit.Errorf(code, "%w; the store is as before", err)
+	return exit.Errorf(code, "%w; the store is unchanged", err)
 }
 
 // Backup begins to read the store for a backup. The stream is nil if nothing was ever written to it.
@@ -82,7 +82,7 @@ func Backup(ctx context.Context, a *console.App) (_ *transfer.Stream, done func(
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch { // a daemon of an older version
 		return nil, func() {}, nil
 	} else if err != nil {
-		return nil, nil, fmt.Errorf("%w; --no-store leaves the store out", err)
+		return nil, nil, fmt.Errorf("%w; use --no-store to skip the store", err)
 	}
 	done = func() { _ = body.Close() } // it was only read
 	keys, err := transfer.Read(body)
@@ -102,7 +102,7 @@ func Backup(ctx context.Context, a *console.App) (_ *transfer.Stream, done func(
 func Write(w io.Writer, keys *transfer.Stream) error {
 	err := keys.Write(w)
 	if errors.Is(err, transfer.ErrDamaged) {
-		return exit.Errorf(exit.Unavailable, "the backup is not whole: %w", err)
+		return exit.Errorf(exit.Unavailable, "the backup is incomplete: %w", err)
 	}
 	return err
 }
@@ -119,11 +119,11 @@ func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (st
 	case keys == nil && (err != nil || lasting+znodes == 0): // a daemon of an older version has no store
 		return "", nil
 	case keys == nil:
-		return fmt.Sprintf("  the store: stays as it is, with its %s\n", Contents(lasting, znodes)), nil
+		return fmt.Sprintf("  the store: unchanged, keeps its %s\n", Contents(lasting, znodes)), nil
 	case err != nil:
-		return "", fmt.Errorf("%w; --no-store leaves the store out", err)
+		return "", fmt.Errorf("%w; use --no-store to skip the store", err)
 	}
-	return fmt.Sprintf("  the store: has %s, and GOES BACK to the backup's %s; sessions and locks stay (--no-store leaves it alone)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes)), nil
+	return fmt.Sprintf("  the store: has %s, and is ROLLED BACK to the backup's %s; sessions and locks are kept (--no-store skips the store)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes)), nil
 }
 
 // Restore replaces the keys of the store by those of a backup.

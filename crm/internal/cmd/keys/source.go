@@ -53,7 +53,7 @@ func (s source) open(ctx context.Context, endpoint string) (_ transfer.Ranger, h
 	}
 	conn, err := grpc.NewClient(target, grpc.WithTransportCredentials(transport), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxPage)))
 	if err != nil {
-		return nil, nil, exit.Errorf(exit.Usage, "%.60q is no address: %w", endpoint, err)
+		return nil, nil, exit.Errorf(exit.Usage, "%.60q is not a valid address: %w", endpoint, err)
 	}
 	login, err := s.logIn(ctx, conn)
 	if err != nil {
@@ -77,13 +77,13 @@ func (s source) parse(endpoint string) (target string, secure bool, err error) {
 	address = strings.TrimSuffix(address, "/")
 	switch {
 	case address == "" || strings.Contains(address, ","):
-		return "", false, exit.Errorf(exit.Usage, "name one member of etcd, as HOST:PORT")
+		return "", false, exit.Errorf(exit.Usage, "specify one etcd member, as HOST:PORT")
 	case scheme == "unix":
 		return "unix:" + address, secure, nil
 	case scheme == "http" && secure:
 		return "", false, exit.Errorf(exit.Usage, "--cacert, --cert and --key need https:// in place of http://")
 	case scheme != "" && scheme != "http" && scheme != "https" || strings.ContainsAny(address, "/@"):
-		return "", false, exit.Errorf(exit.Usage, "the address of an etcd is HOST:PORT, perhaps after http:// or https://, or unix://PATH")
+		return "", false, exit.Errorf(exit.Usage, "the etcd address must be HOST:PORT, optionally preceded by http:// or https://, or unix://PATH")
 	}
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		address = net.JoinHostPort(strings.Trim(address, "[]"), "2379")
@@ -99,7 +99,7 @@ func (s source) tls() (*tls.Config, error) {
 			return nil, err
 		}
 		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, exit.Errorf(exit.Data, "--cacert: %s holds no certificate in PEM", s.authority)
+			return nil, exit.Errorf(exit.Data, "--cacert: %s contains no PEM certificate", s.authority)
 		}
 	}
 	if s.certificate == "" && s.key != "" {
@@ -143,7 +143,7 @@ func sourceError(err error) error {
 	case errors.Is(err, rpctypes.ErrGRPCCompacted):
 		return exit.Errorf(exit.Stale, "etcd has compacted the revision that was being copied: stop its writers, and try again")
 	case s.Code() == codes.PermissionDenied, s.Code() == codes.Unauthenticated, errors.Is(err, rpctypes.ErrGRPCUserEmpty), errors.Is(err, rpctypes.ErrGRPCAuthFailed):
-		return exit.Errorf(exit.NoPermission, "etcd refuses (%.80s): check --user, or --cert and --prefix", why)
+		return exit.Errorf(exit.NoPermission, "etcd refused the request (%.80s): check --user, or --cert and --prefix", why)
 	}
 	return exit.Errorf(exit.Unavailable, "etcd does not answer: %.200s", why)
 }

@@ -24,9 +24,9 @@ func newWatch(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch [PREFIX]",
 		Short: "Print each change of the keys with a prefix",
-		Long: `Print each change of the keys with a prefix, once and in order, until Ctrl-C. If the daemon
-goes away, the watch waits for it and misses nothing. If the history no longer has the
-next change, as after a restore, the exit code is 113. With -o json each change is one line.`,
+		Long: `Print each change to the keys with a prefix, once and in order, until Ctrl-C. If the daemon
+becomes unavailable, the watch waits for it and misses nothing. If the next change is no longer
+in the history, as after a restore, the exit code is 113. With -o json each change is one line.`,
 		Example:           "  crm kv watch /service/\n  crm kv watch /service/ --from 48000\n  crm kv watch /shop/ready --count 1",
 		Args:              console.Takes(0, 1, "a prefix"),
 		ValidArgsFunction: completeKey(app),
@@ -39,8 +39,8 @@ next change, as after a restore, the exit code is 113. With -o json each change 
 		},
 	}
 	cmd.Flags().Var(revisionFlag{&from}, "from", "begin with the changes of this revision")
-	cmd.Flags().UintVar(&count, "count", 0, "end after so many changes")
-	cmd.Flags().Bool("prefix", true, "has no effect: the word is always a prefix")
+	cmd.Flags().UintVar(&count, "count", 0, "exit after this many changes")
+	cmd.Flags().Bool("prefix", true, "has no effect: the argument is always a prefix")
 	_ = cmd.Flags().MarkHidden("prefix") // it exists; get and del need it, so people type it
 	return cmd
 }
@@ -60,7 +60,7 @@ type event struct {
 	entry
 }
 
-var errEnough = errors.New("all changes that were asked for are printed")
+var errEnough = errors.New("all requested changes were printed")
 
 // run ends with an error only.
 func (w *watcher) run(ctx context.Context) error {
@@ -76,7 +76,7 @@ func (w *watcher) run(ctx context.Context) error {
 		}
 		if !w.away && ctx.Err() == nil {
 			w.away = true
-			w.Note("The daemon does not answer. The watch will go on at revision %d.", w.next)
+			w.Note("The daemon does not answer. The watch will resume at revision %d.", w.next)
 		}
 		if !console.Sleep(ctx, time.Second) {
 			return ctx.Err()
@@ -105,9 +105,9 @@ func (w *watcher) follow(ctx context.Context) error {
 func (w *watcher) take(news *pb.WatchResponse) error {
 	switch w.away = false; {
 	case news.CompactRevision != 0:
-		return exit.Errorf(exit.NotApplicable, "the history begins at revision %d, so changes from %d on are missing: read the keys anew", news.CompactRevision, w.next)
+		return exit.Errorf(exit.NotApplicable, "the history begins at revision %d, so changes since revision %d are missing: read the keys again", news.CompactRevision, w.next)
 	case news.Canceled:
-		return exit.Errorf(exit.Failure, "the daemon has ended the watch: %s", news.CancelReason)
+		return exit.Errorf(exit.Failure, "the daemon canceled the watch: %s", news.CancelReason)
 	case !news.Created && len(news.Events) == 0: // nothing has changed up to here
 		w.next = max(w.next, news.GetHeader().GetRevision()+1)
 	}

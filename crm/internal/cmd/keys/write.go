@@ -21,8 +21,8 @@ func newPut(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put KEY [VALUE]",
 		Short: "Write a key",
-		Long: `Write a key. The value is the second word, or the exact bytes of --file. With
---if-revision the key is written only if its last change still has that revision, which
+		Long: `Write a key. The value is the second argument, or the exact bytes of --file. With
+--if-revision the key is written only if it was last changed at that revision, which
 'crm kv get KEY -o json' shows; otherwise the exit code is 103.`,
 		Example:           "  crm kv put /shop/colour blue\n  crm kv put /shop/logo --file logo.png\n  crm kv put /shop/owner n1 --if-revision 0",
 		Args:              console.Takes(1, 2, "a key and its value"),
@@ -91,16 +91,16 @@ func newDel(app *console.App) *cobra.Command {
 	var prefix bool
 	cmd := &cobra.Command{
 		Use:   "del KEY",
-		Short: "Delete a key, or all with a prefix",
-		Long: `Delete a key. One that does not exist is no error. With --prefix, all keys that begin with
-KEY go in one revision, after a question. The keys of guarded locks stay.`,
+		Short: "Delete a key, or all keys with a prefix",
+		Long: `Delete a key. A missing key is not an error. With --prefix, all keys that begin with KEY are
+deleted in one revision, after confirmation. The keys of guarded locks are kept.`,
 		Example:           "  crm kv del /shop/colour\n  crm kv del /shop/ --prefix",
 		Args:              console.Takes(1, 1, "a key"),
 		ValidArgsFunction: completeKey(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			span, err := spanOf(args[0], prefix)
 			if err == nil && args[0] == "" && !app.Force { // as from a variable that is not set
-				err = exit.Refuse(exit.Unsafe, clicodes.DeletesKeys, "the prefix is empty, so all keys would go: say -F if that is meant")
+				err = exit.Refuse(exit.Unsafe, clicodes.DeletesKeys, "the prefix is empty, so all keys would be deleted: use -F if you intend that")
 			}
 			if err != nil {
 				return err
@@ -124,9 +124,9 @@ KEY go in one revision, after a question. The keys of guarded locks stay.`,
 				return err
 			}
 			if left := answer.Responses[1].GetResponseRange().GetCount(); left > 0 && !prefix {
-				return exit.Errorf(exit.NotApplicable, "%.60q is the key of a guarded lock, and goes only when its command has ended", span.Key)
+				return exit.Errorf(exit.NotApplicable, "%.60q is the key of a guarded lock, and is deleted only when its command has exited", span.Key)
 			} else if left > 0 {
-				app.Note("Left in place: %s of guarded locks", plain.Count(int(left), "key"))
+				app.Note("Not deleted: %s of guarded locks", plain.Count(int(left), "key"))
 			}
 			return showDeletion(app, deletion{answer.Header.Revision, answer.Responses[0].GetResponseDeleteRange().GetDeleted()})
 		},

@@ -20,10 +20,10 @@ import (
 
 // ZK is "crm zk".
 func ZK(app *console.App) *cobra.Command {
-	return console.Noun("zk", "Look at the tree of ZooKeeper's clients, or import one", newZKList(app), newZKGet(app), newZKDelete(app), newZKImport(app))
+	return console.Noun("zk", "Inspect or import the znodes of ZooKeeper clients", newZKList(app), newZKGet(app), newZKDelete(app), newZKImport(app))
 }
 
-const localHelp = "read this node's copy, which works without quorum and may be behind"
+const localHelp = "read this node's copy, which works without quorum but may be stale"
 
 // pathOf takes a path as a shell completes it, with a slash at its end.
 func pathOf(args []string) string {
@@ -38,7 +38,7 @@ func newZKList(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "ls [PATH]",
 		Short:             "List the children of a znode",
-		Long:              "List the children of a znode, or those of the root, whatever their ACLs. It needs the role all.",
+		Long:              "List the children of a znode, or of the root, regardless of their ACLs. This requires the role \"all\".",
 		Example:           "  crm zk ls /service\n  crm zk ls -R",
 		Args:              console.Takes(0, 1, "a path"),
 		ValidArgsFunction: completePath(app),
@@ -57,7 +57,7 @@ func newZKList(app *console.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "list the paths of all znodes below it")
+	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "list the paths of all descendant znodes")
 	cmd.Flags().BoolVar(&local, "local", false, localHelp)
 	return cmd
 }
@@ -74,8 +74,8 @@ func newZKGet(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get PATH",
 		Short: "Print the data of a znode",
-		Long: `Print the data of a znode, whatever its ACL. A pipe or a file gets the exact bytes, without
-a line's end. If there is no such znode, the exit code is 105.`,
+		Long: `Print the data of a znode, regardless of its ACL. A pipe or a file receives the exact bytes,
+with no newline added. If there is no such znode, the exit code is 105.`,
 		Example:           "  crm zk get /app/config\n  crm zk get /app/leader --stat",
 		Args:              console.Takes(1, 1, "a path"),
 		ValidArgsFunction: completePath(app),
@@ -99,7 +99,7 @@ a line's end. If there is no such znode, the exit code is 105.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&stat, "stat", "s", false, "print its versions, times, owner and ACL instead")
+	cmd.Flags().BoolVarP(&stat, "stat", "s", false, "print the znode's versions, times, owner and ACL instead of its data")
 	cmd.Flags().BoolVar(&local, "local", false, localHelp)
 	return cmd
 }
@@ -125,12 +125,12 @@ func newZKDelete(app *console.App) *cobra.Command {
 	var recursive bool
 	cmd := &cobra.Command{
 		Use:   "delete PATH",
-		Short: "Delete a znode, or all below it too",
-		Long: `Delete a znode, whatever its ACL. With --recursive all below it go in the same step, after a
-question. Watches fire as for a client's deletion.
+		Short: "Delete a znode or a subtree",
+		Long: `Delete a znode, regardless of its ACL. With --recursive, its descendants are deleted in the same
+step, after confirmation. Watches fire as if a client had deleted the znodes.
 
-An ephemeral znode belongs to a running program, and may be its lock. That program need not
-notice its loss, so the command asks first.`,
+An ephemeral znode belongs to a running program, and may be its lock. That program might not
+notice the deletion, so the command asks for confirmation.`,
 		Example:           "  crm zk delete /app/old\n  crm zk delete /app --recursive",
 		Args:              console.Takes(1, 1, "a path"),
 		ValidArgsFunction: completePath(app),
@@ -146,7 +146,7 @@ notice its loss, so the command asks first.`,
 			return app.Show(done, func() string { return fmt.Sprintf("deleted %s\n", plain.Count(done.Deleted, "znode")) })
 		},
 	}
-	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "delete all znodes below it too")
+	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "also delete all descendant znodes")
 	return cmd
 }
 
@@ -160,7 +160,7 @@ func confirmDeletion(ctx context.Context, a *console.App, d apitypes.ZnodeDeleti
 	case n.Stat.EphemeralOwner != 0:
 		return a.Confirm(clicodes.DeletesKeys, fmt.Sprintf("%.60q belongs to a running program, and may be its lock. Delete it?", d.Path))
 	case d.Recursive && len(n.Below) > 0:
-		return a.Confirm(clicodes.DeletesKeys, fmt.Sprintf("Delete %.60q and %s below it, also those of running programs?", d.Path, plain.Count(len(n.Below), "znode")))
+		return a.Confirm(clicodes.DeletesKeys, fmt.Sprintf("Delete %.60q and %s below it, including those of running programs?", d.Path, plain.Count(len(n.Below), "znode")))
 	}
 	return nil
 }

@@ -38,15 +38,15 @@ func newZKImport(app *console.App) *cobra.Command {
 		Use:   "import HOST:PORT[/PATH]",
 		Short: "Copy the tree of a running ZooKeeper",
 		Long: `Copy the tree of a running ZooKeeper with data, ACLs, stats and sequence counters; with a
-path, only that part. Stop the applications first: everything is read twice, and any
-difference ends the import. Ephemeral znodes and ZooKeeper's own stay behind. Its protocol
-does not reveal containers and TTL znodes, so they become persistent.
+path, copy only that subtree. Stop the applications first: everything is read twice, and any
+difference aborts the import. Ephemeral znodes and ZooKeeper's internal znodes are skipped. The
+protocol does not identify container and TTL znodes, so they become persistent.
 
-The znodes appear together or not at all. The tree here must have no session, and none begins
-while they are copied. It must be empty; -F replaces all that it has.
-Zxids go on above those of the source.`,
+The import is atomic. The destination tree must have no sessions, and none can be opened during
+the import. It must also be empty, unless -F is given to replace its contents.
+New zxids are higher than those of the source.`,
 		Example:           "  crm zk import 10.0.0.21:2181\n  crm zk import zk1:2181,zk2:2181/clickhouse --auth admin:secret",
-		Args:              console.Takes(1, 1, "the address of a ZooKeeper"),
+		Args:              console.Takes(1, 1, "the address of a ZooKeeper server"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, mode := cmd.Context(), kv.Add
@@ -56,7 +56,7 @@ Zxids go on above those of the source.`,
 			servers, path, _ := strings.Cut(args[0], "/")
 			top := pathOf([]string{"/" + path})
 			if servers == "" || !znode.ValidPath(top) || znode.IsReserved(top) {
-				return exit.Errorf(exit.Usage, "write the address as a connect string: HOST:PORT, several with commas, and perhaps /PATH")
+				return exit.Errorf(exit.Usage, "write the address as a connect string: HOST:PORT, or several separated by commas, optionally followed by /PATH")
 			}
 			conn, err := from.openZooKeeper(ctx, strings.Split(servers, ","), logins)
 			if err != nil {
@@ -70,12 +70,12 @@ Zxids go on above those of the source.`,
 			}
 			done, err := load(ctx, app, tree, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
-				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported, and -F replaces them all", e)
+				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported; use -F to replace all existing znodes", e)
 			} else if err != nil {
 				return err
 			}
 			if tree.Leased > 0 {
-				app.Note("Left out: %s. Their programs may still be running.", plain.Count(tree.Leased, "ephemeral znode"))
+				app.Note("Skipped: %s. Their owners may still be running.", plain.Count(tree.Leased, "ephemeral znode"))
 			}
 			return app.Show(importedTree{done.Znodes, tree.Leased}, func() string {
 				return fmt.Sprintf("imported %s; containers and TTL znodes among them are now persistent\n", plain.Count(done.Znodes, "znode"))
@@ -83,20 +83,20 @@ Zxids go on above those of the source.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&logins, "auth", nil, "log in by digest, as USER:PASSWORD or @FILE with that; may be repeated")
-	f.StringVar(&from.authority, "cacert", "", "use TLS, and check the server by the authority in this file")
-	f.StringVar(&from.certificate, "cert", "", "use TLS, and show the client certificate in this file")
-	f.StringVar(&from.key, "key", "", "the file with that certificate's key, if it is another one")
+	f.StringArrayVar(&logins, "auth", nil, "digest credentials, as USER:PASSWORD or an @FILE that contains them; may be repeated")
+	f.StringVar(&from.authority, "cacert", "", "use TLS, and verify the server with the CA in this file")
+	f.StringVar(&from.certificate, "cert", "", "use TLS, and authenticate with the client certificate in this file")
+	f.StringVar(&from.key, "key", "", "the private key of the client certificate, if it is in a separate file")
 	return cmd
 }
 
 // fetchTree makes the first reading, and words the errors of both.
 func fetchTree(ctx context.Context, a *console.App, conn *zk.Conn, top string) (*transfer.Stream, error) {
 	if found, _, err := conn.Exists(top); err == nil && !found {
-		return nil, exit.Errorf(exit.NoSuchObject, "that ZooKeeper has no znode %.60q", top)
+		return nil, exit.Errorf(exit.NoSuchObject, "the source ZooKeeper has no znode %.60q", top)
 	}
 	var read atomic.Int64
-	defer console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d znodes are read", read.Load()) })()
+	defer console.Meanwhile(ctx, progressEvery, func(context.Context) { a.Note("%d znodes read", read.Load()) })()
 	tree, err := transfer.FetchTree(conn, top, func(n int) { read.Store(int64(n)) })
 	each := tree.Each
 	tree.Each = func(take func(kv.Saved) error) error { return zooKeeperError(ctx, each(take)) }
@@ -109,9 +109,9 @@ func zooKeeperError(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return errors.New("interrupted")
 	case errors.Is(err, transfer.ErrChanged):
-		return exit.Errorf(exit.Stale, "%w: stop its applications, let their sessions end, and try again", err)
+		return exit.Errorf(exit.Stale, "%w: stop its applications, wait for their sessions to expire, and try again", err)
 	case errors.Is(err, transfer.ErrUnreadable):
-		return exit.Errorf(exit.NoPermission, "%w: log in with --auth as one who may read and administer it", err)
+		return exit.Errorf(exit.NoPermission, "%w: log in with --auth as a user with read and admin permissions", err)
 	case errors.Is(err, transfer.ErrUnfit):
 		return exit.Errorf(exit.Data, "%w", err)
 	case errors.Is(err, zk.ErrConnectionClosed), errors.Is(err, zk.ErrNoServer), errors.Is(err, zk.ErrSessionExpired):
@@ -130,7 +130,7 @@ func (s source) openZooKeeper(ctx context.Context, servers, logins []string) (*z
 		}
 		dial = (&tls.Dialer{Config: config}).DialContext
 	}
-	why := errors.New("it takes no session; is it a ZooKeeper with a quorum, and does it want TLS?")
+	why := errors.New("the server did not accept a session; check that it is a ZooKeeper with quorum, and whether it requires TLS")
 	var failure atomic.Pointer[error]
 	failure.Store(&why)
 	conn, _, err := zk.Connect(servers, sourceTimeout, zk.WithLogger(log.New(io.Discard, "", 0)), zk.WithHostProvider(&byName{}),

@@ -27,14 +27,14 @@ func Lock(app *console.App) *cobra.Command {
 	o := options{ttl: console.Duration(30 * time.Second)}
 	cmd := &cobra.Command{
 		Use:   "lock NAME -- COMMAND [ARGUMENT...]",
-		Short: "Run a command while no other one in the cluster has that lock",
-		Long: `Wait for a lock, and run a command with it, as flock(1) does on one machine. The lock
-passes on only when all processes of the command are gone, or their node is off.
-What the command leaves running is ended. HOLDFAST_LOCK_TOKEN has a number that is
-larger for each later holder.
+		Short: "Run a command while holding a cluster-wide lock",
+		Long: `Wait for a lock, and run a command while holding it, as flock(1) does on one machine. The lock
+is released only when all processes of the command have exited, or their node is off.
+Processes that the command leaves behind are killed. HOLDFAST_LOCK_TOKEN contains a number
+that increases with each new holder.
 
-The exit code is the command's. It is 75 if the lock is not had with --no-wait or within
-the time of -w, 69 if it was lost, and 126 or 127 if the command cannot be run.`,
+The exit code is the command's. It is 75 if the lock is not acquired with --no-wait or within
+the -w timeout, 69 if the lock was lost, and 126 or 127 if the command cannot be run.`,
 		Example: "  crm lock nightly -- /usr/local/bin/reindex --all\n  crm lock --no-wait -E 0 backup -- backup.sh\n  crm lock -w 5m schema -- sh -c 'migrate --token $HOLDFAST_LOCK_TOKEN'",
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
@@ -61,8 +61,8 @@ the time of -w, 69 if it was lost, and 126 or 127 if the command cannot be run.`
 			return run(app, o)
 		},
 	}
-	cmd.Flags().Var(&o.ttl, "ttl", "end the command if crm is stopped, or has no daemon or no majority, for this long")
-	cmd.Flags().Uint8VarP(&o.busy, "conflict-exit-code", "E", uint8(exit.Busy), "the exit code if the lock is not had with --no-wait or -w")
+	cmd.Flags().Var(&o.ttl, "ttl", "kill the command if crm is suspended, or has no daemon or no quorum, for this long")
+	cmd.Flags().Uint8VarP(&o.busy, "conflict-exit-code", "E", uint8(exit.Busy), "the exit code if the lock is not acquired with --no-wait or -w")
 	cmd.AddCommand(list(app))
 	return cmd
 }
@@ -79,8 +79,8 @@ func list(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the locks, who holds them, and who waits",
-		Long: `List the locks, who holds them, and who waits. Those of etcd's clients have no guard:
-they pass on when their lease ends. Only the role all sees these.`,
+		Long: `List the locks with their holders and waiters. Locks of etcd clients are not guarded: they
+are released when their lease expires. Only users with the role "all" see them.`,
 		Example:           "  crm lock list\n  crm lock list -o json",
 		Args:              console.NoArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,

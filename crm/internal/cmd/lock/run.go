@@ -33,11 +33,11 @@ func run(app *console.App, o options) error {
 	code, lost := hold(s, c, signals)
 	why, err := s.release()
 	if err != nil {
-		app.Note("the lock %s stays taken: %v", o.name, err)
+		app.Note("the lock %s was not released: %v", o.name, err)
 	}
 	switch lost = cmp.Or(lost, why); {
 	case lost != "":
-		return exit.Errorf(exit.Unavailable, "the lock %s was lost, which ends the command: %s", o.name, lost)
+		return exit.Errorf(exit.Unavailable, "the lock %s was lost, so the command is terminated: %s", o.name, lost)
 	case code == exit.OK:
 		return nil
 	}
@@ -75,9 +75,9 @@ func await(s *session, o options, signals *signals) (untag func(), err error) {
 	case errors.Is(err, errBusy) && s.claim.Holder != "" && !s.claim.Held:
 		return nil, exit.Errorf(exit.Code(o.busy), "the lock %s is held by %s", o.name, s.claim.Holder)
 	case errors.Is(err, errBusy):
-		return nil, exit.Errorf(exit.Code(o.busy), "the lock %s was not had in time", o.name)
+		return nil, exit.Errorf(exit.Code(o.busy), "the lock %s was not acquired in time", o.name)
 	case errors.As(err, new(lostError)):
-		return nil, exit.Errorf(exit.Unavailable, "the wait for the lock %s has ended: %v", o.name, err)
+		return nil, exit.Errorf(exit.Unavailable, "stopped waiting for the lock %s: %v", o.name, err)
 	}
 	return untag, err
 }

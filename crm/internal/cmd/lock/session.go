@@ -53,7 +53,7 @@ func (s *session) acquire(ctx context.Context, o options) (untag func(), err err
 		}
 	}
 	if untag, err = lock.Mark(s.claim.Session).Wear(); err != nil {
-		return nil, fmt.Errorf("the command cannot be marked, which needs 'ulimit -Hx' to be unlimited: %w", err)
+		return nil, fmt.Errorf("cannot mark the processes of the command for tracking; 'ulimit -Hx' must be unlimited: %w", err)
 	}
 	if err = s.ask(ctx, "renew"); err == nil && !s.claim.Held {
 		err = errBusy
@@ -77,7 +77,7 @@ func (s *session) keep(ctx context.Context) error {
 func (s *session) ask(ctx context.Context, verb string) error {
 	ctx, cancel := context.WithDeadline(ctx, s.ends)
 	defer cancel()
-	why := "crm was stopped, or the daemon hangs"
+	why := "crm was suspended, or the daemon is hung"
 	for ctx.Err() == nil {
 		sent := time.Now()
 		claim, err := s.api.UseLock(ctx, verb, s.claim)
@@ -102,9 +102,9 @@ func (s *session) ask(ctx context.Context, verb string) error {
 func reasonOf(err error) string {
 	switch exit.CodeOf(err) {
 	case exit.NotConnected:
-		return "no daemon answers"
+		return "cannot reach the daemon"
 	case exit.NoQuorum, exit.Timeout:
-		return "this node reaches no majority"
+		return "this node has no quorum"
 	}
 	return err.Error()
 }

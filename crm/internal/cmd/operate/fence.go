@@ -19,14 +19,14 @@ func Fence(app *console.App) *cobra.Command {
 	confirm := newNodeConfirmOff(app)
 	confirm.Use = "confirm NODE"
 	confirm.Example = "  crm fence confirm n3"
-	return console.Noun("fence", "Test and look at fencing; confirm by hand",
+	return console.Noun("fence", "Test, inspect and manually confirm fencing",
 		newFenceTest(app), newFenceLevels(app), newFenceDevices(app), newFenceHistory(app), newFenceCleanup(app), confirm)
 }
 
 func newFenceDevices(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "devices",
-		Short:   "List the fence devices, and which nodes nobody can fence",
+		Short:   "List the fence devices, and the nodes that cannot be fenced",
 		Example: "  crm fence devices",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -97,9 +97,9 @@ func newFenceHistory(app *console.App) *cobra.Command {
 func newFenceCleanup(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "cleanup [NODE]",
-		Short: "Forget failed fencings, so that the status does not show them any more",
-		Long: `Forget failed fencings of a node, or of all, so that the status does not show them
-any more. Fencings that succeeded stay in the history.`,
+		Short: "Clear failed fencing attempts from the status",
+		Long: `Clear the failed fencing attempts of one node, or of all nodes, from the status.
+Successful attempts remain in the history.`,
 		Example:           "  crm fence cleanup\n  crm fence cleanup n3",
 		Args:              console.Takes(0, 1, "at most a node"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
@@ -180,11 +180,11 @@ func fencingNews(st *api.Status, node, devices string) string {
 		}
 		one := *st
 		one.Fencing = st.Fencing[i : i+1]
-		text := "  still at it: " + inspect.FencingLines(&one)[0]
+		text := "  still in progress: " + inspect.FencingLines(&one)[0]
 		if devices != "" {
 			text += "; devices: " + devices
 		}
-		return text + fmt.Sprintf("\n  Ctrl-C ends the waiting, not the fencing. If no device answers and %s is surely off: crm node confirm-off %s", node, node)
+		return text + fmt.Sprintf("\n  Ctrl-C stops waiting, but fencing continues. If no device answers and you are sure that %s is off: crm node confirm-off %s", node, node)
 	}
 	return ""
 }

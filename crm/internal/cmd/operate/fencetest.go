@@ -22,13 +22,13 @@ func newFenceTest(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test NODE",
 		Short: "Test whether a node can be fenced, without doing it",
-		Long: `Test whether a node can be fenced: every other member asks each device that it
-would use whether it answers, and for the power of the node's plug. Nothing is
-switched. The last success is kept; 'crm status' warns when it is 30 days old.
+		Long: `Test whether a node can be fenced. Every other member checks that each device it would use
+responds, and queries the node's power state. The power is not switched. The last successful
+test is recorded; 'crm status' warns when it is 30 days old.
 
-With --shoot the node is then really fenced and comes back: the only full proof.
-Fence devices that are swapped are found only so: another node falls silent then.
-What it runs ends at once, so its name must be typed, or given with --typed.`,
+With --shoot the node is then really fenced and rejoins, which is the only complete test.
+Only this detects swapped fence devices, because a different node then goes down. The node's
+resources are killed immediately, so you must type its name or pass it with --typed.`,
 		Example:           "  crm fence test n3\n  crm fence test n3 --shoot",
 		Args:              console.Takes(1, 1, "a node"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
@@ -42,8 +42,8 @@ What it runs ends at once, so its name must be typed, or given with --typed.`,
 			return fenceForProof(cmd.Context(), app, args[0], typed)
 		},
 	}
-	cmd.Flags().BoolVar(&reallyFence, "shoot", false, "then really fence the node: what it runs ends at once")
-	cmd.Flags().StringVar(&typed, "typed", "", "the node's name once more, instead of the question")
+	cmd.Flags().BoolVar(&reallyFence, "shoot", false, "after the test, really fence the node, which kills its resources immediately")
+	cmd.Flags().StringVar(&typed, "typed", "", "repeat the node's name to confirm without a prompt")
 	return cmd
 }
 
@@ -56,7 +56,7 @@ func testFencing(ctx context.Context, a *console.App, node string) error {
 		return err
 	}
 	if !test.OK {
-		return exit.Errorf(exit.Failure, "node %s could not be fenced: mend what is said above, and test again", node)
+		return exit.Errorf(exit.Failure, "node %s could not be fenced: fix the problems above, and test again", node)
 	}
 	return nil
 }
@@ -65,9 +65,9 @@ func testFencing(ctx context.Context, a *console.App, node string) error {
 func fenceForProof(ctx context.Context, a *console.App, node, typed string) error {
 	if typed == "" {
 		if !a.Interactive {
-			return exit.Refuse(exit.Usage, clicodes.FencesNode, "a real fencing needs the node's name typed again: --typed %s", node)
+			return exit.Refuse(exit.Usage, clicodes.FencesNode, "to really fence the node, confirm its name: --typed %s", node)
 		}
-		answer, err := a.Question(clicodes.FencesNode, "Node "+node+" will lose its power at once, with all that it runs. Type its name to go on: ")
+		answer, err := a.Question(clicodes.FencesNode, "Node "+node+" will lose power immediately, which kills all its resources. Type its name to continue: ")
 		if err != nil {
 			return err
 		}
@@ -77,10 +77,10 @@ func fenceForProof(ctx context.Context, a *console.App, node, typed string) erro
 		return exit.Refuse(exit.Unsafe, clicodes.FencesNode, "%q is not the name of node %s: nothing was fenced", typed, node)
 	}
 	if all, err := a.API().StateAsAllowed(ctx); err == nil && all.Nodes[node] != nil && all.Nodes[node].Fenced && all.Nodes[node].Phase == state.PhaseDown {
-		return &api.Error{Kind: api.NotApplicable, Message: "node " + node + " counts as fenced, so no device would be tested: reboot it by hand, and try again when it is online"}
+		return &api.Error{Kind: api.NotApplicable, Message: "node " + node + " is already considered fenced, so no device would be tested: reboot it manually, and try again when it is online"}
 	}
 	end := tellFencing(ctx, a, node)
-	err := submit.Node(ctx, a, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)
+	err := submit.Node(ctx, a, node, "fence", api.NodeRequest{Reason: "a fencing test"}, false)
 	if end(); err != nil || a.NoWait {
 		return err
 	}
@@ -131,7 +131,7 @@ func fenceTestText(t *api.FenceTest) string {
 		text += fmt.Sprintf("Node %s can be fenced by %s.\n", t.Target, strings.Join(able, ", "))
 	}
 	if len(unable) > 0 {
-		text += fmt.Sprintf("Node %s can NOT be fenced by %s.\n", t.Target, strings.Join(unable, ", "))
+		text += fmt.Sprintf("Node %s CANNOT be fenced by %s.\n", t.Target, strings.Join(unable, ", "))
 	}
 	return text
 }
@@ -140,9 +140,9 @@ func newFenceLevels(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "levels NODE",
 		Short: "List the devices that would fence a node, in their order",
-		Long: `List the devices that would fence a node, as the node that answers would use them:
-all of a level, one after the other, and the next level when one of them fails.
-Each device that is in no level says why.`,
+		Long: `List the devices that would fence a node, in the order that the responding node would use:
+all devices of a level in sequence, then the next level if one of them fails.
+Unused devices are listed with the reason.`,
 		Example:           "  crm fence levels n3",
 		Args:              console.Takes(1, 1, "a node"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),

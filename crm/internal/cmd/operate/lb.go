@@ -22,7 +22,7 @@ import (
 
 // LB is "crm lb". Without a verb it shows the status.
 func LB(app *console.App) *cobra.Command {
-	cmd := console.Noun("lb", "Show and steer the servers of virtual servers", newLBStatus(app), newLBDrain(app), newLBReady(app), newLBWeight(app))
+	cmd := console.Noun("lb", "Show and manage the servers behind a load balancer", newLBStatus(app), newLBDrain(app), newLBReady(app), newLBWeight(app))
 	cmd.Args, cmd.ValidArgsFunction = verbOrVirtualServer, console.CompleteOne(app.Offer(serverNames))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := showVirtualServers(cmd.Context(), app, cmp.Or(args...))
@@ -69,7 +69,7 @@ func showVirtualServers(ctx context.Context, a *console.App, name string) error 
 func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	where, summary := "on "+vs.Director, serversSummary(vs.Status)
 	if vs.Director == "" {
-		where, summary = "stopped", "no connection is passed on"
+		where, summary = "stopped", "no connections are forwarded"
 	} else if vs.Silent != "" {
 		where = "last known on " + vs.Director + ", which does not confirm it"
 	}
@@ -89,10 +89,10 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	}
 	text += "\n" + console.Table(rows)
 	if vs.Takeover != nil {
-		text += "  " + uncounted(vs) + "; 'ss -tn' on a server shows all\n"
+		text += "  " + uncounted(vs) + "; 'ss -tn' on a server shows all its connections\n"
 	}
 	if vs.Displaced > 0 {
-		text += "  a change of director would reset " + plain.Count(vs.Displaced, "connection") + " from before a change of the servers or of the way back\n"
+		text += "  a change of director would reset " + plain.Count(vs.Displaced, "connection") + " opened before the servers or the return path changed\n"
 	}
 	for _, set := range vs.Settings {
 		text += "  " + serverSettingText(vs, set, now) + "\n"
@@ -101,30 +101,30 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 		text += "  no server is available: new connections " + vs.Fallback.Effect() + "\n"
 	}
 	if vs.Outdated {
-		text += "  the configuration has a change that is not in use yet; in maintenance it waits until that ends\n"
+		text += "  a configuration change has not taken effect yet; during maintenance, changes are deferred\n"
 	}
 	if vs.Deleted {
-		text += "  it was removed from the configuration and has not stopped yet; in maintenance it runs until that ends\n"
+		text += "  the virtual server was removed from the configuration but has not stopped yet; during maintenance, it keeps running\n"
 	}
 	if vs.Checks == 0 {
-		text += "  there is no check: a server counts as good whether it answers or not\n"
+		text += "  there is no check: servers are considered healthy whether or not they respond\n"
 	}
 	if vs.Damage != "" {
-		text += "  " + vs.Damage + ", and is left alone\n"
+		text += "  " + vs.Damage + ", and is not being repaired\n"
 	}
 	for _, fault := range vs.Faults {
 		text += "  " + fault + "\n"
 	}
 	if vs.Silent != "" {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
-		text += "  its kernel may still balance as before: the states, drains and weights above may not be in force\n"
+		text += "  the kernel of the director may still use the old settings: the states, drains and weights above may not be in effect\n"
 	}
 	return text
 }
 
 // uncounted says which connections a director that has taken over cannot know.
 func uncounted(vs api.VirtualServer) string {
-	return fmt.Sprintf("until %s the count may lack connections that have been silent since the start on %s at %s",
+	return fmt.Sprintf("until %s the count may miss connections that have been idle since the start on %s at %s",
 		console.Stamp(time.UnixMilli(vs.Takeover.Until)), vs.Director, console.Stamp(time.UnixMilli(vs.Takeover.At)))
 }
 
@@ -139,7 +139,7 @@ func serverSettingText(vs api.VirtualServer, set api.ManualRule, now time.Time) 
 		if vs.Clone != "" {
 			return text + "; " + vs.Clone + " does not run there now"
 		}
-		text += "; no server has that name now, and '" + set.Undo + "' ends it"
+		text += "; no server has that name now, and '" + set.Undo + "' clears the setting"
 	}
 	return text
 }
@@ -168,7 +168,7 @@ func connectionsText(vs api.VirtualServer, s balance.ServerStatus) string {
 
 func serverRemark(s balance.ServerStatus, now time.Time) string {
 	if s.State == balance.Failed && !strings.HasPrefix(s.Reason, s.Answer) {
-		s.Reason = s.Answer + "; at first " + s.Reason
+		s.Reason = s.Answer + "; initially " + s.Reason
 	}
 	switch {
 	case s.State == balance.Failed && s.Since != 0:

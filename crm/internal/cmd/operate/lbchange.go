@@ -32,8 +32,8 @@ func newLBReady(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "ready VIRTUAL-SERVER SERVER",
 		Aliases:           []string{"undrain"},
-		Short:             "End the drain of a server",
-		Long:              "End the drain of a server. With --wait the command returns when the server has passed its checks.",
+		Short:             "Return a drained server to service",
+		Long:              "Return a drained server to service. With --wait the command returns when the server has passed its checks.",
 		Example:           "  crm lb ready web_lb app2\n  crm lb ready web_lb app2 --wait=1min",
 		Args:              console.Takes(2, 2, "a virtual server and one of its servers"),
 		ValidArgsFunction: app.Offer(serverNames),
@@ -54,7 +54,7 @@ func newLBWeight(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "weight VIRTUAL-SERVER SERVER WEIGHT|default",
 		Short:             "Change a server's share of new connections",
-		Long:              "Override the configured weight of a server, until it is set to 'default'. Open connections go on.",
+		Long:              "Override the configured weight of a server, until it is set to 'default'. Open connections are not affected.",
 		Example:           "  crm lb weight web_lb app1 3\n  crm lb weight web_lb app1 default",
 		Args:              console.Takes(3, 3, "a virtual server, one of its servers and a weight"),
 		ValidArgsFunction: app.Offer(serverNames),
@@ -72,7 +72,7 @@ func newLBWeight(app *console.App) *cobra.Command {
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if negativeNumber().MatchString(err.Error()) {
-			return exit.Errorf(exit.Usage, "a weight is a number from 0 to %d, or 'default'", balance.MaxWeight)
+			return exit.Errorf(exit.Usage, "the weight must be a number from 0 to %d, or 'default'", balance.MaxWeight)
 		}
 		return cmd.Root().FlagErrorFunc()(cmd, err)
 	})
@@ -120,10 +120,10 @@ func setServer(ctx context.Context, a *console.App, resource, server, verb strin
 	vs, s, err := confirmation(ctx, a, resource, server)
 	why := notInForce(vs)
 	if err != nil {
-		why = "its director could not be asked"
+		why = "the director could not be queried"
 	}
 	if why != "" {
-		c.Text, c.Held = "the change of server "+server+" of "+resource+" is recorded, but not in force", append(c.Held, why)
+		c.Text, c.Held = "the change of server "+server+" of "+resource+" is recorded, but not in effect", append(c.Held, why)
 	}
 	if err := a.ShowChange(c, nil); err != nil {
 		return err
@@ -133,21 +133,21 @@ func setServer(ctx context.Context, a *console.App, resource, server, verb strin
 	case err != nil:
 		return err
 	case why != "" && verb == "ready":
-		return exit.Errorf(exit.Failure, "%s may still be drained: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
+		return exit.Errorf(exit.Failure, "%s may still be drained: %s; repeat the command when 'crm lb %s' no longer reports this", server, why, resource)
 	case why != "":
-		return exit.Errorf(exit.Failure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
+		return exit.Errorf(exit.Failure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer reports this", server, why, resource)
 	case verb == "drain" && undrainedGood(vs) < vs.Quorum:
-		a.Note("note: do NOT STOP the drained servers: %s would fall below its quorum of %d, and fail; lower that first", resource, vs.Quorum)
+		a.Note("note: do NOT STOP the drained servers: %s would fall below its quorum of %d, and fail; lower the quorum first", resource, vs.Quorum)
 	case req.Weight != nil && *req.Weight == 0 && s.State == balance.Good && s.Connections > 0:
-		a.Note("note: it still has %s; before you stop it: 'crm lb drain %s %s --wait'", plain.Count(s.Connections, "connection"), resource, server)
+		a.Note("note: the server still has %s; before you stop it: 'crm lb drain %s %s --wait'", plain.Count(s.Connections, "connection"), resource, server)
 	case verb == "ready" && s.State == balance.Failed:
-		a.Note("note: it gets no connections while it fails its checks: %s", s.Reason)
+		a.Note("note: the server gets no connections while it fails its checks: %s", s.Reason)
 	case verb == "ready" && s.Name == "" && vs.Clone != "":
-		a.Note("note: it gets no connections while %s does not run there", vs.Clone)
+		a.Note("note: the server gets no connections while %s does not run there", vs.Clone)
 	case verb == "ready" && s.Answer != "":
-		a.Note("note: its last check did not pass: %s", s.Answer)
+		a.Note("note: the last check of the server did not pass: %s", s.Answer)
 	case verb == "ready" && s.Name != "" && s.Weight == 0:
-		a.Note("note: it gets no connections while its weight is 0: see 'crm lb weight'")
+		a.Note("note: the server gets no connections while its weight is 0: see 'crm lb weight'")
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func undrainedGood(vs api.VirtualServer) int {
 // notInForce says why the director's kernel may not go by the settings, or is "".
 func notInForce(vs api.VirtualServer) string {
 	if vs.Silent != "" {
-		return "the director " + vs.Director + " does not confirm it (" + vs.Silent + ")"
+		return "the director " + vs.Director + " has not confirmed the change (" + vs.Silent + ")"
 	}
 	return vs.Damage
 }
@@ -205,17 +205,17 @@ func awaitGood(ctx context.Context, a *console.App, resource, server string) err
 		case err != nil:
 			return err
 		case s.State == balance.Good && !failsNow(ctx, a, vs, server):
-			a.Note("%s is good", server)
+			a.Note("%s is healthy", server)
 			return nil
 		case vs.Director == "":
-			return exit.Errorf(exit.Failure, "%s runs nowhere, so nobody checks %s", resource, server)
+			return exit.Errorf(exit.Failure, "%s is not running, so %s is not being checked", resource, server)
 		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
-			return exit.Errorf(exit.Timeout, "%s is not good after %s: see 'crm lb %s'", server, time.Duration(a.Wait), resource)
+			return exit.Errorf(exit.Timeout, "%s is not healthy after %s: see 'crm lb %s'", server, time.Duration(a.Wait), resource)
 		case !told:
 			a.Note("waiting until %s has passed its checks", server)
 		}
 		if !console.Sleep(ctx, drainPoll) {
-			return exit.Errorf(exit.Failure, "interrupted: %s is not good yet", server)
+			return exit.Errorf(exit.Failure, "interrupted: %s is not healthy yet", server)
 		}
 	}
 }

@@ -22,13 +22,13 @@ func newLBDrain(app *console.App) *cobra.Command {
 	var length time.Duration
 	cmd := &cobra.Command{
 		Use:   "drain VIRTUAL-SERVER SERVER",
-		Short: "Give a server no new connections, and let it finish the others",
-		Long: `Give a server no new connections. Those that it has go on. The drain lasts until
-'crm lb ready', or for the time of --for; no apply, restart or change of director ends it.
-With --wait the command returns when the last connection has ended. If the director
-cannot know all connections, as with return = "route" for five days after a change of
-director, the command says so and exits with 1; -y accepts its count.
-A server that was removed and still has connections goes by its address.`,
+		Short: "Stop sending new connections to a server, and let open ones finish",
+		Long: `Stop sending new connections to a server. Open connections continue. The drain lasts until
+'crm lb ready' or until --for expires, and survives an apply, a restart or a change of director.
+With --wait the command returns when the last connection has closed. If the director's count
+may be incomplete, as with return = "route" for five days after a change of director, the
+command reports this and exits with 1; -y accepts the count.
+Specify a removed server that still has connections by its address.`,
 		Example:           "  crm lb drain web_lb app2\n  crm lb drain web_lb app2 --for 30min --wait\n  crm lb drain web_lb app2 --wait=10min",
 		Args:              console.Takes(2, 2, "a virtual server and one of its servers"),
 		ValidArgsFunction: app.Offer(serverNames),
@@ -48,25 +48,25 @@ A server that was removed and still has connections goes by its address.`,
 			return awaitDrained(cmd.Context(), app, args[0], server)
 		},
 	}
-	cmd.Flags().Var((*console.Duration)(&length), "for", "end the drain after this time")
+	cmd.Flags().Var((*console.Duration)(&length), "for", "return the server to service after this time")
 	return cmd
 }
 
 // drainEnd says how a drained server gets connections again.
 func drainEnd(drain api.ManualRule) string {
 	if drain.Expires.IsZero() {
-		return "returns with '" + drain.Undo + "'"
+		return "returns to service with '" + drain.Undo + "'"
 	}
-	return "returns by itself at " + console.Stamp(drain.Expires)
+	return "returns to service automatically at " + console.Stamp(drain.Expires)
 }
 
 // drainDoubt says why a server may have connections although none is counted, or is "".
 func drainDoubt(vs api.VirtualServer, s balance.ServerStatus) string {
 	switch {
 	case vs.Director == "" && vs.Adopts:
-		return vs.Resource + " runs nowhere now, and its connections go on when it starts again"
+		return vs.Resource + " is not running now, and its connections resume when it starts again"
 	case s.Name == "" && vs.Clone == "" && len(vs.Removed) > 0:
-		return "it is no server any more, and 'crm lb " + vs.Resource + "' shows connections to removed ones"
+		return "the server was removed, and 'crm lb " + vs.Resource + "' shows connections to removed servers"
 	case vs.Takeover != nil && s.Uncounted:
 		return uncounted(vs)
 	}
@@ -86,7 +86,7 @@ func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus)
 	return commands
 }
 
-const otherUses = "Other virtual servers still use its address. Before you work on that machine: %s"
+const otherUses = "Other virtual servers still use the address of this server. Before you work on that machine: %s"
 
 // noteOtherUses names the drains that a server needs besides this one. The drain stands whether that is known or not.
 func noteOtherUses(ctx context.Context, a *console.App, resource, server string) {
@@ -109,12 +109,12 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 		return nil
 	}
 	if doubt == "" {
-		a.Note("no connection is left: %s can be worked on, and %s", server, drainEnd(drain))
+		a.Note("no connection is left: %s is ready for maintenance, and %s", server, drainEnd(drain))
 		if vs.Clone != "" && server == vs.Director {
 			a.Note("%s is still the director: before a reboot, run 'crm node standby %[1]s'", server)
 		}
 		if vs.Clone != "" {
-			a.Note("Stop %s there with 'crm resource ban %[1]s %s', and start it with 'crm resource clear %[1]s %[2]s': stopped by hand, it counts as failed", vs.Clone, server)
+			a.Note("Stop %s there with 'crm resource ban %[1]s %s', and start it with 'crm resource clear %[1]s %[2]s': a manual stop counts as a failure", vs.Clone, server)
 		}
 		return nil
 	}
@@ -140,7 +140,7 @@ func awaitDrained(ctx context.Context, a *console.App, resource, server string) 
 		case err != nil:
 			return err
 		case drain < 0:
-			return exit.Errorf(exit.Failure, "the drain of %s has ended before its connections did", server)
+			return exit.Errorf(exit.Failure, "the drain of %s was canceled or expired before its connections closed", server)
 		case vs.Damage != "":
 			return exit.Errorf(exit.Failure, "%s may still get connections: %s", server, vs.Damage)
 		case vs.Director == "" || vs.Counted && !s.InRotation && s.Connections == 0:
@@ -192,7 +192,7 @@ func drainRemoved(ctx context.Context, a *console.App, resource, word string, wa
 		return refusal
 	}
 	if remnantsAt(vs, word) == 0 {
-		a.Note("note: a removed server goes by its address, as in 'crm lb drain %s %s --wait'", resource, vs.Removed[0].Address)
+		a.Note("note: specify a removed server by its address, as in 'crm lb drain %s %s --wait'", resource, vs.Removed[0].Address)
 		return refusal
 	}
 	c := &api.Change{Object: resource, Text: word + " was removed from " + resource + ", and gets no new connections"}

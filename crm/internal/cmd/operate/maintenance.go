@@ -22,12 +22,12 @@ import (
 func Maintenance(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "maintenance on|off [RESOURCE]",
-		Short: "Leave the whole cluster alone, or take it back",
-		Long: `Leave the whole cluster alone: resources keep running, and nothing is started, stopped,
-watched, recovered or fenced. Only 'crm maintenance off' ends that, or a command that names
-the option maintenance-mode. Before it is taken back, all nodes are asked what runs there,
-so that what was moved by hand stays where it is, and what would happen then is shown.
-With a resource it is 'crm resource maintenance'.`,
+		Short: "Turn maintenance mode on or off for the whole cluster",
+		Long: `Put the whole cluster into maintenance: resources keep running, and nothing is started, stopped,
+monitored, recovered or fenced. Maintenance lasts until 'crm maintenance off', or a command that
+explicitly changes the option maintenance-mode. Before the cluster resumes, it probes all nodes,
+so that manually moved resources stay where they are, and shows the resulting actions.
+With a resource, this is the same as 'crm resource maintenance'.`,
 		Example:   "  crm maintenance on\n  crm maintenance off",
 		Args:      console.Takes(1, 2, "on or off"),
 		ValidArgs: []string{"on", "off"},
@@ -87,7 +87,7 @@ func maintenanceOff(ctx context.Context, a *console.App) error {
 func tellStillLeftAlone(a *console.App, st *api.Status) {
 	for _, m := range st.Manual {
 		if m.Kind != "cluster" && m.ID == "maintenance-"+m.Object {
-			a.Note("note: still in force: %s%s: %s", m.Text, console.ByWhom(m), m.Undo)
+			a.Note("note: still in effect: %s%s: %s", m.Text, console.ByWhom(m), m.Undo)
 		}
 	}
 }
@@ -153,6 +153,6 @@ func resourceMaintenance(ctx context.Context, a *console.App, name string, on bo
 				return set, nil, err
 			}
 		}
-		return set, []string{"The meta-attribute maintenance of " + strings.Join(written, ", ") + " is taken out of the configuration."}, nil
+		return set, []string{"The meta-attribute maintenance of " + strings.Join(written, ", ") + " is removed from the configuration."}, nil
 	}, named...)
 }

@@ -18,16 +18,16 @@ import (
 
 // Node is "crm node".
 func Node(app *console.App) *cobra.Command {
-	online := nodeVerb(app, "online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
-is lower than its preference. A node that was fenced three times within an hour is
-put into standby by the cluster, and waits there for this command.`, false)
+	online := nodeVerb(app, "online", "Let a node run resources again", `Let a node run resources again. A resource that moved away returns only if its stickiness
+is lower than its preference for the node. The cluster puts a node that was fenced three
+times within an hour into standby, where it stays until you run this command.`, false)
 	online.Aliases = []string{"release"} // as other cluster managers call the end of a quarantine
-	return console.Noun("node", "Drain, return, fence and look at nodes",
+	return console.Noun("node", "Inspect, drain and fence nodes, or bring them online",
 		newNodeStatus(app), newNodeStandby(app), newNodeFence(app), newNodeConfirmOff(app),
 		online,
 		newNodeMaintenance(app), newNodeValue(app, "attribute"), newNodeValue(app, "utilization"), newNodeValue(app, "status-attr"),
-		nodeVerb(app, "ready", "End the maintenance of a node", `End the maintenance of a node. All nodes are asked first what runs there, so
-that what was moved by hand stays where it is, and what would happen then is shown.`, true),
+		nodeVerb(app, "ready", "Take a node out of maintenance", `Take a node out of maintenance. All nodes are probed first, so that manually moved
+resources stay where they are, and the resulting actions are shown.`, true),
 	)
 }
 
@@ -47,7 +47,7 @@ func nodeVerb(a *console.App, verb, short, long string, shows bool) *cobra.Comma
 // same command empties. As in crmsh, no node means this one.
 func changeNodes(ctx context.Context, a *console.App, nodes []string, verb string, req api.NodeRequest, shows bool) error {
 	if len(nodes) == 0 && a.IsRemote() {
-		return exit.Errorf(exit.Usage, "name the node: over the network there is no local one")
+		return exit.Errorf(exit.Usage, "specify the node: a remote connection has no local node to default to")
 	}
 	if len(nodes) == 0 {
 		c, err := a.API().Cluster(ctx)
@@ -90,10 +90,10 @@ func inOneChange(ctx context.Context, a *console.App, nodes []string, verb strin
 }
 
 func newNodeMaintenance(app *console.App) *cobra.Command {
-	cmd := nodeVerb(app, "maintenance", "Leave a node alone: nothing is started, stopped or recovered there", `Leave a node alone: its resources keep running, and nothing is started, stopped, watched
-or recovered there until 'crm node ready', or 'crm node maintenance NODE off'. A node that the
-others do not hear any more is fenced all the same: before work on its network, 'crm maintenance
-on' leaves the whole cluster alone.`, false)
+	cmd := nodeVerb(app, "maintenance", "Put a node into maintenance: nothing is started or stopped there", `Put a node into maintenance: its resources keep running, and nothing is started, stopped,
+monitored or recovered there until 'crm node ready' or 'crm node maintenance NODE off'. The node
+is still fenced if it becomes unreachable. Before you work on its network, put the whole cluster
+into maintenance with 'crm maintenance on'.`, false)
 	cmd.Use = "maintenance [NODE…] [on|off]"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		nodes, on := switched(args)
@@ -118,10 +118,10 @@ func newNodeStandby(app *console.App) *cobra.Command {
 	req := api.NodeRequest{}
 	cmd := &cobra.Command{
 		Use:   "standby [NODE…] [on|off|reboot|forever]",
-		Short: "Move everything away from a node and keep it empty",
-		Long: `Move everything away from a node and keep it empty, until 'crm node online' or,
-with --until-reboot, its next boot. What moves and what ends is shown first. Without a
-name it is this node, as for online, maintenance and ready.`,
+		Short: "Move all resources off a node and keep it empty",
+		Long: `Move all resources off a node and keep it empty, until 'crm node online' or, with
+--until-reboot, its next boot. The resources that will move or stop are shown first. The
+default is the local node, as for online, maintenance and ready.`,
 		Example:           "  crm node standby n2\n  crm node standby n2 --until-reboot -y",
 		ValidArgsFunction: app.CompleteNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -136,7 +136,7 @@ name it is this node, as for online, maintenance and ready.`,
 			return changeNodes(cmd.Context(), app, nodes, "standby", req, true)
 		},
 	}
-	cmd.Flags().BoolVar(&req.UntilReboot, "until-reboot", false, "only until the node boots")
+	cmd.Flags().BoolVar(&req.UntilReboot, "until-reboot", false, "stay in standby only until the node reboots")
 	return cmd
 }
 
@@ -144,11 +144,11 @@ func newNodeFence(app *console.App) *cobra.Command {
 	req := api.NodeRequest{}
 	cmd := &cobra.Command{
 		Use:   "fence NODE",
-		Short: "Power a node off and on by its fence device",
-		Long: `Power a node off and on by its fence device, without stopping what it runs. A node
-that left can be fenced, too, while services wait because they may still run there.
-Refused where there would be no majority without it, because all services would stop
-until it is back; --force does it all the same.`,
+		Short: "Power-cycle a node with its fence device",
+		Long: `Power-cycle a node with its fence device, without stopping its resources first. A node that
+has left can also be fenced, if services are blocked because they may still be running there.
+The command is refused if the cluster would lose quorum, because all services would stop
+until the node returns; --force overrides this check.`,
 		Example:           "  crm node fence n3\n  crm node fence n3 --off --reason \"smoke\"",
 		Args:              console.Takes(1, 1, "a node"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
@@ -161,8 +161,8 @@ until it is back; --force does it all the same.`,
 			return submit.Node(cmd.Context(), app, args[0], "fence", req, false)
 		},
 	}
-	cmd.Flags().BoolVar(&req.Off, "off", false, "leave it off")
-	cmd.Flags().StringVar(&req.Reason, "reason", "", "why, for the history")
+	cmd.Flags().BoolVar(&req.Off, "off", false, "leave the node powered off")
+	cmd.Flags().StringVar(&req.Reason, "reason", "", "the reason to record in the history")
 	return cmd
 }
 
@@ -176,7 +176,7 @@ func confirmFence(ctx context.Context, a *console.App, node string, off bool) er
 		return err
 	}
 	if ends := console.ServicesOn(st, node); len(ends) > 0 {
-		a.Note("Runs on %s, and is cut off there: %s", node, strings.Join(ends, ", "))
+		a.Note("Running on %s, and will be killed: %s", node, strings.Join(ends, ", "))
 	} else {
 		a.Note("No service is known to run on %s.", node)
 	}
@@ -184,35 +184,35 @@ func confirmFence(ctx context.Context, a *console.App, node string, off bool) er
 	if off {
 		what = "switched off"
 	}
-	return a.Confirm(clicodes.FencesNode, fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
+	return a.Confirm(clicodes.FencesNode, fmt.Sprintf("Node %s will be %s immediately, without stopping its resources first. Continue?", node, what))
 }
 
 func newNodeConfirmOff(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "confirm-off NODE",
-		Short: "Confirm by your own word that a lost node is off",
-		Long: `Confirm by your own word that a lost node is off, when no fence device can.
-What it ran starts elsewhere at once. If it is not off, two nodes write the same
-data, and both copies are worth nothing. Look at the machine first: its power
-switch, its console. The name must be typed again, or given with --typed.
+		Short: "Manually confirm that a lost node is powered off",
+		Long: `Manually confirm that a lost node is powered off, when no fence device can. Its resources
+start elsewhere immediately. If the node is not off, two nodes write the same data and
+corrupt it. Check the machine's power switch and console first. You must type the
+node's name again, or pass it with --typed.
 
-Of two nodes, the one that is left may wait for the other one, because that one may
-have gone on alone. If it never comes back, --accept-loss lets this node go on with
-what it has.`,
+In a two-node cluster, the remaining node may wait for its peer, because the peer may
+have continued alone. If the peer will never return, --accept-loss lets this node
+continue with the state that it has.`,
 		Example:           "  crm node confirm-off n3\n  crm node confirm-off n3 --typed n3 -y",
 		Args:              console.Takes(1, 1, "a node"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
 	}
 	var typed string
-	loss := cmd.Flags().Bool("accept-loss", false, "of two nodes: go on though the other one may have known more")
-	forced := cmd.Flags().CountP("insist", "i", "confirm though it was heard a moment ago; needed twice")
-	cmd.Flags().StringVar(&typed, "typed", "", "the node's name once more, instead of the question")
+	loss := cmd.Flags().Bool("accept-loss", false, "in a two-node cluster: continue although the other node may have newer state")
+	forced := cmd.Flags().CountP("insist", "i", "confirm although the node responded a moment ago; must be given twice")
+	cmd.Flags().StringVar(&typed, "typed", "", "repeat the node's name to confirm without a prompt")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if typed == "" {
 			if !app.Interactive {
-				return exit.Refuse(exit.Usage, clicodes.UnprovenOff, "this needs the node's name typed again: --typed %s", args[0])
+				return exit.Refuse(exit.Usage, clicodes.UnprovenOff, "repeat the node's name to confirm: --typed %s", args[0])
 			}
-			answer, err := app.Question(clicodes.UnprovenOff, "Is "+args[0]+" really without power, seen with your own eyes? Type its name to confirm: ")
+			answer, err := app.Question(clicodes.UnprovenOff, "Have you personally verified that "+args[0]+" is powered off? Type its name to confirm: ")
 			if err != nil {
 				return err
 			}

@@ -25,7 +25,7 @@ func newNodeValue(app *console.App, word string) *cobra.Command {
 	about := map[string]struct{ kind, what, effect, example string }{
 		"attribute":   {"attributes", "a permanent attribute", edits, "rack a"},
 		"utilization": {"utilization", "a capacity", edits, "memory 65536"},
-		"status-attr": {"", "a transient attribute", "It is no part of the configuration, and does not survive a reboot.", "pingd 100"},
+		"status-attr": {"", "a transient attribute", "The attribute is not part of the configuration, and does not survive a reboot.", "pingd 100"},
 	}[word]
 	which := func(v configure.NamedValue) api.Attribute {
 		return api.Attribute{Node: v.Object, Name: v.Name, Lasting: word == "attribute", Utilization: word == "utilization"}
@@ -133,7 +133,7 @@ func dropHoldingAttribute(ctx context.Context, a *console.App, nodes []string, v
 		} else if err := editValue(ctx, &own, "attributes", configure.NamedValue{Object: node, Name: name}, ""); err != nil { // it ends a setting too
 			return nil, err
 		} else {
-			a.Note("note: the attribute %s of %s is taken out of the configuration; a file that has it brings it back", name, node)
+			a.Note("note: the attribute %s of %s is removed from the configuration; applying a file that contains it restores it", name, node)
 		}
 		if err := dropOverride(ctx, a, api.Attribute{Node: node, Name: name, Lasting: true}, nil); err != nil && exit.CodeOf(err) != exit.NoSuchObject {
 			return nil, err

@@ -14,17 +14,17 @@ import (
 
 // Resource is "crm resource".
 func Resource(app *console.App) *cobra.Command {
-	return console.Noun("resource", "Start, stop, move and look at resources",
+	return console.Noun("resource", "Start, stop, move and inspect resources",
 		newResourceStatus(app), newResourceStop(app), newResourceMove(app), newResourceRule(app, "ban"), newResourceRule(app, "prefer"),
 		newResourceCleanup(app), newResourceMaintenance(app),
-		resourceVerb(app, "start", "Let a resource run", "Let a resource run: takes back an earlier stop.", false),
+		resourceVerb(app, "start", "Start a resource", "Allow a resource to run, undoing an earlier stop.", false),
 		newResourceRestart(app),
 		resourceVerb(app, "promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
-		resourceVerb(app, "demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
+		resourceVerb(app, "demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them unpromoted until 'crm resource promote'.", true),
 		newResourceClear(app), newResourceTrace(app), newResourceUntrace(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
 		newResourceValue(app, "param"), newResourceValue(app, "meta"), newResourceValue(app, "utilization"),
-		resourceVerb(app, "manage", "Let the cluster act on a resource again", "Let the cluster act on a resource again, after 'unmanage'. All nodes are asked first whether it runs there.", false),
-		resourceVerb(app, "unmanage", "Watch a resource, but do not act on it", "Watch a resource, but neither start, stop nor recover it.", false),
+		resourceVerb(app, "manage", "Let the cluster manage a resource again", "Let the cluster manage a resource again, after 'unmanage'. The resource is first probed on all nodes.", false),
+		resourceVerb(app, "unmanage", "Monitor a resource, but do not manage it", "Monitor a resource, but do not start, stop or recover it.", false),
 	)
 }
 
@@ -46,8 +46,8 @@ func newResourceStop(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop NAME…",
 		Short: "Stop a resource and keep it stopped",
-		Long: `Stop a resource and keep it stopped until 'crm resource start'. What depends on
-it and would stop too is listed first, and asked about; with --safe the command
+		Long: `Stop a resource and keep it stopped until 'crm resource start'. If dependent resources
+would stop too, the command lists them and asks for confirmation; with --safe it
 refuses instead.`,
 		Example:           "  crm resource stop web\n  crm resource stop db --safe",
 		Args:              console.Takes(1, -1, "a resource"),
@@ -71,13 +71,13 @@ func newResourceCleanup(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "cleanup [NAME…] [NODE]",
 		Aliases: []string{"refresh"},
-		Short:   "Forget the failures of resources",
-		Long: `Forget the failures of resources (without a name: of all), so that banned nodes
-may be used again. What runs moves back to such a node if it prefers it by more than
-its stickiness; on a terminal you are asked first. With --probe the whole history is
-forgotten and each resource is looked at again.
+		Short:   "Clear the failures of resources",
+		Long: `Clear the failures of resources (default: all), so that banned nodes may be used again.
+A running resource moves back to such a node if its preference exceeds its stickiness;
+on a terminal you are asked first. With --probe the whole operation history is cleared
+and each resource is probed again.
 
-'refresh' is --probe. In maintenance it also takes over what was done by hand: a
+'refresh' is the same as --probe. In maintenance it also accepts manual changes: a
 changed resource that is found running with its new parameters is not restarted,
 and a deleted one is left running.`,
 		Example:           "  crm resource cleanup\n  crm resource cleanup web --node n2",
@@ -94,16 +94,16 @@ and a deleted one is left running.`,
 	}
 	cmd.Flags().StringVar(&req.Node, "node", "", "on this node only")
 	_ = cmd.RegisterFlagCompletionFunc("node", app.CompleteNodes) // the flag exists
-	cmd.Flags().StringVar(&req.Operation, "operation", "", "of this operation only: monitor_10000")
-	cmd.Flags().BoolVar(&req.Forget, "probe", false, "forget everything and look again")
+	cmd.Flags().StringVar(&req.Operation, "operation", "", "only failures of this operation, such as monitor_10000")
+	cmd.Flags().BoolVar(&req.Forget, "probe", false, "clear the whole operation history and probe again")
 	return cmd
 }
 
 func newResourceMaintenance(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "maintenance NAME [on|off]",
-		Short:             "Leave a resource alone",
-		Long:              "Leave a resource alone: it keeps running, and nothing starts, stops, watches or recovers it, until it is switched off again.",
+		Short:             "Turn maintenance mode on or off for a resource",
+		Long:              "Put a resource into maintenance: it keeps running, and is not started, stopped, monitored or recovered until maintenance is turned off.",
 		Example:           "  crm resource maintenance web on\n  crm resource maintenance web off",
 		Args:              console.Takes(1, 2, "a resource and on or off"),
 		ValidArgsFunction: app.CompleteResources,
@@ -127,7 +127,7 @@ func onOff(args []string) (bool, error) {
 	case "off", "false", "no":
 		return false, nil
 	}
-	return false, exit.Errorf(exit.Usage, "say on or off, not %q", args[0])
+	return false, exit.Errorf(exit.Usage, "specify on or off, not %q", args[0])
 }
 
 // takeNode reads "RESOURCE… [NODE]", as crmsh has it, and returns the resources. A last

@@ -41,14 +41,14 @@ func newResourceDebug(app *console.App) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "debug ACTION NAME",
-		Short: "Run a resource's agent by hand, and see what it prints",
-		Long: `Run the agent of a resource by hand on this node, past the cluster, with the
-parameters that the cluster would give it, and print all that it says. The exit
+		Short: "Run a resource's agent manually, and show its output",
+		Long: `Run the agent of a resource manually on this node, bypassing the cluster, with the
+parameters that the cluster would pass, and print all of its output. The exit
 code is the agent's. The actions are ` + strings.Join(debugActions, ", ") + `.
 
-What changes something is refused where the cluster acts on the resource (see
-'crm resource maintenance'), and where the resource runs, or may run, on another
-node; -F does it all the same, and can ruin data.`,
+Actions that change state are refused if the cluster manages the resource (see
+'crm resource maintenance'), or if the resource is or may be running on another
+node. -F overrides these checks, and can corrupt data.`,
 		Example: "  crm resource debug monitor web\n  crm resource maintenance web && crm resource debug start web",
 		Args:    console.Takes(2, 2, "an action and a resource"),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -64,13 +64,13 @@ node; -F does it all the same, and can ruin data.`,
 			return debugAgent(app, cmd, args[0], args[1], timeout)
 		},
 	}
-	cmd.Flags().Var((*console.Duration)(&timeout), "timeout", "how long the agent may take (default: what it advises)")
+	cmd.Flags().Var((*console.Duration)(&timeout), "timeout", "timeout for the action (default: the agent's recommendation)")
 	return cmd
 }
 
 func debugAgent(a *console.App, cmd *cobra.Command, action, name string, timeout time.Duration) error {
 	if !slices.Contains(debugActions, action) {
-		return exit.Errorf(exit.Usage, "no agent is asked to %q by hand: the actions are %s", action, strings.Join(debugActions, ", "))
+		return exit.Errorf(exit.Usage, "the action %q cannot be run manually: the actions are %s", action, strings.Join(debugActions, ", "))
 	}
 	ctx := cmd.Context()
 	st, err := a.API().Status(ctx)
@@ -86,10 +86,10 @@ func debugAgent(a *console.App, cmd *cobra.Command, action, name string, timeout
 	case rsc == nil:
 		return exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
 	case rsc.Kind != policy.Primitive:
-		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: name a resource inside of it", name)
+		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: specify one of its members", name)
 	}
 	if why := unsafeByHand(st, action, name); why != "" && !a.Force {
-		return exit.Refuse(exit.Unsafe, clicodes.UnsafeByHand, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
+		return exit.Refuse(exit.Unsafe, clicodes.UnsafeByHand, "%s of %s was not run: %s; 'crm -F resource debug' runs it anyway", action, name, why)
 	}
 	cfg := daemon.DefaultConfig()
 	cfg.StateDir, cfg.RunDir, cfg.Socket = console.StateDir(), console.RunDir(), a.Socket
@@ -126,22 +126,22 @@ func unsafeByHand(st *api.Status, action, name string) string {
 		elsewhere := p.Node != "" && p.Node != st.Node
 		if elsewhere && (action == "start" && !strings.Contains(p.Resource, ":") && p.Role != policy.RoleStopped || action == "promote" && p.Role == policy.RolePromoted) {
 			if p.Unmanaged {
-				return "it ran on " + p.Node + " when the cluster last looked, and both would write the same data. If you have stopped it there: crm resource refresh " + name
+				return "the resource was last seen running on " + p.Node + ", and both instances would write the same data. If you have stopped it there: crm resource refresh " + name
 			}
-			return "it runs on " + p.Node + ", and both would write the same data"
+			return "the resource is running on " + p.Node + ", and both instances would write the same data"
 		}
 	}
 	switch {
 	case !free:
-		return "the cluster acts on it, and would undo this: first 'crm resource maintenance " + name + "'"
+		return "the cluster manages the resource, and would undo this: first run 'crm resource maintenance " + name + "'"
 	case action == "stop" || action == "demote":
 		return ""
 	case !st.Cluster.Quorum:
-		return "there is no majority: another node may run it"
+		return "there is no quorum: another node may be running the resource"
 	}
 	for _, n := range st.Nodes {
 		if n.Unclean {
-			return "node " + n.Name + " was not seen to be off, and may run it"
+			return "node " + n.Name + " is not confirmed to be off, and may be running the resource"
 		}
 	}
 	return ""

@@ -22,13 +22,13 @@ func newResourceMove(app *console.App) *cobra.Command {
 		Use:     "move NAME [NODE] [LIFETIME]",
 		Aliases: []string{"migrate"},
 		Short:   "Move a resource to another node, once",
-		Long: `Move a resource to another node, once: to the one that is named, or to the best
-one where it is not. Of a promotable clone the promoted role moves. No rule is left
-behind; stickiness keeps it there, and without any the move itself does. It is refused, with the reason, when the resource
-can not run there, and when that node says so itself: -F moves it then all the same.
+		Long: `Move a resource once, to the specified node or to the best other node. For a promotable
+clone, the promoted role moves. No rule is left behind: stickiness keeps the resource there
+or, if it has none, the move itself does. The move is refused, with the reason, if the resource
+cannot run there. It is also refused if the target node reports a problem; -F overrides that.
 
-With a lifetime a rule holds it for that long, or until 'crm resource clear': a preference
-for the node with the score INFINITY, or without a node a ban from where it is.`,
+With a lifetime, a rule applies for that long or until 'crm resource clear': a preference for
+the node with the score INFINITY or, if no node is specified, a ban from the current node.`,
 		Example:           "  crm resource move web n2\n  crm resource move web\n  crm resource move web n2 PT30M",
 		Args:              console.Takes(1, 3, "a resource and, optionally, a node and a lifetime"),
 		ValidArgsFunction: app.CompleteResourceThenNode,
@@ -75,17 +75,17 @@ func newResourceRule(app *console.App, verb string) *cobra.Command {
 			return submit.Resources(cmd.Context(), app, args[:1], verb, req, true)
 		},
 	}
-	cmd.Flags().StringVar(&lasts, "for", "", "how long, for example 2h; without it until 'crm resource clear'")
+	cmd.Flags().StringVar(&lasts, "for", "", "lifetime of the rule, for example 2h (default: until 'crm resource clear')")
 	if verb == "ban" {
 		cmd.Short = "Keep a resource off a node"
-		cmd.Long = "Keep a resource off a node (without one: the one where it is), until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
+		cmd.Long = "Keep a resource off a node (default: its current node) until the rule expires or you run 'crm resource clear'. 'crm status' lists the rule."
 		cmd.Example = "  crm resource ban web n3\n  crm resource ban web n3 --for 2h"
 		return cmd
 	}
 	cmd.Short = "Prefer a node for a resource"
-	cmd.Long = "Prefer a node for a resource, with a score, until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
+	cmd.Long = "Prefer a node for a resource, with a score, until the rule expires or you run 'crm resource clear'. 'crm status' lists the rule."
 	cmd.Example = "  crm resource prefer web n1\n  crm resource prefer web n1 --score INFINITY --for 1h"
-	cmd.Flags().StringVar(&req.Score, "score", "", "how much (default 100, or less if that would outweigh a tracked script)")
+	cmd.Flags().StringVar(&req.Score, "score", "", "the preference score (default 100, or less if that would outweigh a tracked script)")
 	return cmd
 }
 
@@ -151,11 +151,11 @@ func moveFor(ctx context.Context, a *console.App, name string, req api.ResourceR
 func newResourceClear(app *console.App) *cobra.Command {
 	req := api.ResourceRequest{}
 	cmd := resourceVerb(app, "clear", "Remove the bans, preferences and moves of a resource",
-		`Remove what 'move', 'ban' and 'prefer' left for a resource; with --node, what is
-about that node. The constraints cli-ban-… and cli-prefer-… that came from
+		`Remove the rules that 'move', 'ban' and 'prefer' created for a resource; with --node, only
+those for that node. The constraints cli-ban-… and cli-prefer-… that came from
 Pacemaker are deleted from the configuration.`, false)
 	cmd.Aliases = []string{"unmove", "unmigrate", "unban"} // as crmsh calls it
-	cmd.Flags().StringVar(&req.Node, "node", "", "only what is about this node")
+	cmd.Flags().StringVar(&req.Node, "node", "", "only the rules for this node")
 	_ = cmd.RegisterFlagCompletionFunc("node", app.CompleteNodes) // the flag exists
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return clearResources(cmd.Context(), app, args, req) }
 	return cmd

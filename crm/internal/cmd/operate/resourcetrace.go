@@ -33,17 +33,17 @@ type traceRequest struct {
 
 func newResourceTrace(app *console.App) *cobra.Command {
 	return traceCommand(app, false, &cobra.Command{
-		Use:   "trace NAME [OPERATION [INTERVAL]] [FOLDER]",
+		Use:   "trace NAME [OPERATION [INTERVAL]] [DIRECTORY]",
 		Short: "Record each shell command of an OCF agent",
-		Long: `Have an OCF agent that is a shell script record each of its commands, one file a call,
+		Long: `Make an OCF shell agent record each of its commands, in one file per call,
 in ` + ocf.TraceFolder + `/TYPE on the node where it runs. Without an operation, the
-monitors are traced, which restarts nothing. Tracing "start" restarts the resource, and so
-does ending it; the plan says so and asks. It includes stops and demotions, which always
-get the parameters of the start.
+monitors are traced, which restarts nothing. Turning tracing of "start" on or off restarts
+the resource, after you confirm the plan. It also traces stops and demotions, which always
+use the parameters of the start.
 
-It sets the parameter trace_ra of the operations. Traces hold the resource's passwords and
-secrets. Only root can read them, unless FOLDER/TYPE exists already. Nothing removes them:
-end it with 'crm resource untrace', and delete the files.`,
+The command sets the parameter trace_ra of the operations. Traces contain the resource's passwords
+and secrets. Only root can read them, unless DIRECTORY/TYPE already exists. They are never removed
+automatically: run 'crm resource untrace', then delete the files.`,
 		Example: "  crm resource trace db\n  crm resource trace db monitor 10s /var/tmp/traces",
 	})
 }
@@ -51,7 +51,7 @@ end it with 'crm resource untrace', and delete the files.`,
 func newResourceUntrace(app *console.App) *cobra.Command {
 	return traceCommand(app, true, &cobra.Command{
 		Use:     "untrace NAME [OPERATION [INTERVAL]]",
-		Short:   "End the tracing of an agent; its files stay",
+		Short:   "Stop tracing an agent; the trace files are kept",
 		Example: "  crm resource untrace db",
 	})
 }
@@ -76,11 +76,11 @@ func traceCommand(a *console.App, off bool, cmd *cobra.Command) *cobra.Command {
 		case len(words) > 3 || wrongInterval != nil:
 			return console.WrongWords(cmd)
 		case r.op != "" && !slices.Contains(configure.Operations, r.op):
-			return exit.Errorf(exit.Usage, "%q is no operation; there are: %s", r.op, strings.Join(configure.Operations, ", "))
+			return exit.Errorf(exit.Usage, "%q is not an operation; valid operations: %s", r.op, strings.Join(configure.Operations, ", "))
 		case (r.op == "stop" || r.op == "demote") && !off:
-			return exit.Errorf(exit.NotApplicable, "a %s gets the parameters of the start; to trace both, which restarts the resource: crm resource trace %s start", r.op, r.resource)
+			return exit.Errorf(exit.NotApplicable, "a %s uses the parameters of the start; to trace both, which restarts the resource: crm resource trace %s start", r.op, r.resource)
 		case r.folder != "" && !plainFolder().MatchString(r.folder):
-			return exit.Errorf(exit.Usage, "the folder %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
+			return exit.Errorf(exit.Usage, "the directory %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
 		}
 		return traceAgent(cmd.Context(), a, cmd.Name()+" "+strings.Join(args, " "), r)
 	}
@@ -97,7 +97,7 @@ func traceAgent(ctx context.Context, a *console.App, comment string, r traceRequ
 	case rsc == nil:
 		return exit.Errorf(exit.NoSuchObject, "there is no resource %s", r.resource)
 	case rsc.Kind != policy.Primitive:
-		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: name a resource inside of it", r.resource)
+		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: specify one of its members", r.resource)
 	case rsc.Template != "" && !r.off:
 		return exit.Errorf(exit.NotApplicable, "%s takes its operations from a template; to trace all of them, which restarts it: crm resource param %[1]s set trace_ra 1", r.resource)
 	case rsc.Class != "ocf" && !r.off:

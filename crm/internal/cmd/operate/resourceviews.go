@@ -23,10 +23,10 @@ func newResourceStatus(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "status [NAME…]",
 		Aliases: []string{"show", "list", "locate"},
-		Short:   "Show where resources are",
-		Long: `Show where resources are. For resources that are named, crmsh's lines follow the
+		Short:   "Show where resources are running",
+		Long: `Show where resources are running. If you specify resources, crmsh-style lines follow the
 table: "resource web is running on: n1" or "resource web is NOT running".
-'crm resource list NAME' prints the table alone.`,
+'crm resource list NAME' prints only the table.`,
 		Example:           "  crm resource status\n  crm resource status web -o json",
 		Args:              console.Takes(0, -1, "resources"),
 		ValidArgsFunction: app.CompleteResources,
@@ -121,7 +121,7 @@ func newResourceScores(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "scores [NAME…]",
 		Short:             "Show the placement score of resources on each node",
-		Long:              "Show the placement score of resources (without a name: of all) on each node. 'crm explain' shows what a score is made of.",
+		Long:              "Show the placement score of resources (default: all) on each node. 'crm explain' shows how a score is calculated.",
 		Example:           "  crm resource scores\n  crm resource scores web -o json",
 		ValidArgsFunction: app.CompleteResources,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -162,8 +162,8 @@ func newResourceFailcount(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "failcount NAME [show [NODE] | delete [NODE] | set NODE 0]",
 		Short: "Show or reset how often a resource has failed",
-		Long: `Show or reset how often a resource and its members have failed, on one node or on
-each. A count cannot be raised by hand: 'crm resource ban' keeps a resource off a node.`,
+		Long: `Show or reset how often a resource and its members have failed, on one node or on all.
+A count cannot be raised manually: use 'crm resource ban' to keep a resource off a node.`,
 		Example:           "  crm resource failcount web show n1\n  crm resource failcount web delete n1",
 		Args:              console.Takes(1, 4, "a resource, show or delete, and a node"),
 		ValidArgsFunction: completeVerb(app.CompleteResources, func(cmd *cobra.Command, _ string) []string { return app.Names(cmd).Nodes }),

@@ -57,10 +57,10 @@ func restartRolling(ctx context.Context, a *console.App, name string, drainLimit
 	began := time.Now()
 	for _, t := range turns {
 		if err = r.restart(ctx, t.node); ctx.Err() != nil {
-			err = exit.Errorf(exit.Failure, "interrupted at the instance on %s: an operation that has begun goes on", t.node)
+			err = exit.Errorf(exit.Failure, "interrupted at the instance on %s: an operation in progress will continue", t.node)
 		}
 		if r.putBack(ctx); err != nil {
-			a.Note("%d of %d instances are done, and the rest is left alone", len(r.Restarted), len(turns))
+			a.Note("%d of %d instances are done, and the rest will not be restarted", len(r.Restarted), len(turns))
 			break
 		}
 		r.Restarted = append(r.Restarted, t.node)
@@ -93,7 +93,7 @@ func (r *rolling) restart(ctx context.Context, node string) error {
 		return err
 	}
 	if !r.putBack(ctx) {
-		return exit.Errorf(exit.Failure, "%s on %s has restarted, but is not in service again", r.Resource, node)
+		return exit.Errorf(exit.Failure, "%s on %s has restarted, but is not back in service", r.Resource, node)
 	}
 	for _, vs := range t.drains {
 		if err := r.awaitRotation(ctx, vs, node); err != nil {
@@ -167,17 +167,17 @@ func (r *rolling) drain(ctx context.Context, virtual []string, server string) er
 		case err != nil:
 			return err
 		case notInForce(vs) != "":
-			return exit.Errorf(exit.Failure, "the drain of %s in %s is not in force: %s", server, vs.Resource, notInForce(vs))
+			return exit.Errorf(exit.Failure, "the drain of %s in %s is not in effect: %s", server, vs.Resource, notInForce(vs))
 		case s.Connections == 0:
 			virtual = virtual[1:]
 			continue
 		case time.Now().After(end):
-			r.Note("note: the restart ends %s of %s to %s; --drain gives them more than %s", left, vs.Resource, server, r.drainLimit)
+			r.Note("note: the restart closes %s of %s to %s; use --drain to wait longer than %s", left, vs.Resource, server, r.drainLimit)
 			virtual = virtual[1:]
 			continue
 		case !told:
 			told = true
-			r.tell("  waiting for " + left + " to end")
+			r.tell("  waiting for " + left + " to close")
 		}
 		console.Sleep(ctx, rollingPoll)
 	}
@@ -206,10 +206,10 @@ func (r *rolling) whyNotBack(ctx context.Context, node string, virtual []string)
 		return err.Error()
 	}
 	if !slices.ContainsFunc(instancesOf(st, r.Resource), func(p policy.Placement) bool { return p.Node == node && lookup.Running(p) && !p.Failed }) {
-		return "it does not run"
+		return "the instance is not running"
 	}
 	if slices.ContainsFunc(virtual, func(vs string) bool { return failsNow(ctx, r.App, api.VirtualServer{Resource: vs}, node) }) {
-		return "it fails a check of its virtual server"
+		return "the instance fails a check of its virtual server"
 	}
 	return r.failedCheck(ctx, node)
 }
@@ -219,7 +219,7 @@ func (r *rolling) failedCheck(ctx context.Context, node string) string {
 	results, _ := r.API().RunChecks(ctx, r.Resource)
 	for _, c := range results {
 		if c.Node == node && c.Result == api.CheckFailed {
-			return "it fails its check (" + c.Asked + ": " + c.Answer + ")"
+			return "the instance fails its check (" + c.Asked + ": " + c.Answer + ")"
 		}
 	}
 	return ""
@@ -254,7 +254,7 @@ func (r *rolling) awaitRotation(ctx context.Context, vs, server string) error {
 		good := func(s balance.ServerStatus) bool { return s.Name == server && s.State == balance.Good }
 		logged := func(v api.VirtualServer) bool { return v.Resource == vs && slices.ContainsFunc(v.Servers, good) }
 		if !good(atDirector) || !slices.ContainsFunc(st.VirtualServers, logged) {
-			return "it has not passed its checks"
+			return "the server has not passed its checks"
 		}
 		return ""
 	})
@@ -268,7 +268,7 @@ func (r *rolling) await(ctx context.Context, what string, obstacle func() string
 		case why == "":
 			return nil
 		case time.Since(began) > limit:
-			return exit.Errorf(exit.Timeout, "%s is not back after %s: %s", what, limit, why)
+			return exit.Errorf(exit.Timeout, "%s is not ready after %s: %s", what, limit, why)
 		case !told && time.Since(began) > 2*time.Second:
 			told = true
 			r.tell("  waiting for " + what + ": " + why)

@@ -70,7 +70,7 @@ func (r *rolling) plan(ctx context.Context) (turns []turn, err error) {
 		if _, err := r.try(ctx, r.Resource, "restart", ""); err != nil { // it knows best why
 			return nil, err
 		}
-		return nil, exit.Errorf(exit.NotApplicable, "%s runs on one node only, so nothing could serve meanwhile: restart it without --rolling", r.Resource)
+		return nil, exit.Errorf(exit.NotApplicable, "%s runs on one node only, so no other instance could serve clients: restart it without --rolling", r.Resource)
 	}
 	for _, node := range nodes {
 		t, err := r.turnOf(ctx, st, node)

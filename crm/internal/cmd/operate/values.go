@@ -226,7 +226,7 @@ func settingOf(ctx context.Context, a *console.App, v configure.NamedValue) stri
 	set := st.ResourceSettings()[v.Object]
 	value := map[string]string{"target-role": set.TargetRole, "is-managed": set.Managed, "maintenance": set.Maintenance}[v.Name]
 	if value != "" && a.Interactive {
-		a.Note("This is a setting, which takes precedence over the configuration: see 'crm status'.")
+		a.Note("This value is an operator setting, which takes precedence over the configuration: see 'crm status'.")
 	}
 	return value
 }

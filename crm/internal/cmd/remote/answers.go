@@ -51,7 +51,7 @@ func (a answer) verdict() string {
 func (a answer) lines() []string {
 	lines := slices.Concat(visibleLines(a.Stdout), visibleLines(a.Stderr))
 	if a.Omitted > 0 {
-		lines = append(lines, "("+bytesize.About(a.Omitted)+" more are left out; --live shows all)")
+		lines = append(lines, "("+bytesize.About(a.Omitted)+" of output omitted; --live shows all)")
 	}
 	switch verdict := a.verdict(); {
 	case verdict == "":
@@ -171,7 +171,7 @@ func (all answers) worst() error {
 	if len(failed) == 0 {
 		return nil
 	}
-	text := "no success on " + plain.Line(nodeset.Fold(failed), 80)
+	text := "did not succeed on " + plain.Line(nodeset.Fold(failed), 80)
 	if len(failed) < len(all) {
 		text += fmt.Sprintf(" (%d of %d nodes); to try again only there: --on @failed", len(failed), len(all))
 	}

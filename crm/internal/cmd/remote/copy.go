@@ -27,14 +27,14 @@ func Copy(app *console.App) *cobra.Command {
 	c := &copying{}
 	cmd := &cobra.Command{
 		Use: "cp --on NODES FILE [PATH]", Short: "Copy a file to several nodes, once",
-		Long: `Copy a file of up to 4GiB to several nodes, once. Each has the old file or the whole
-new one. For a file that shall stay the same everywhere, use a file block.
+		Long: `Copy a file of up to 4GiB to several nodes, once. The file is replaced atomically on each
+node. To keep a file identical on all nodes, use a file block.
 
-Without PATH the file gets the path, mode and owner that it has here. With PATH, a file
-that is replaced keeps its mode and owner, and a new one belongs to root. A PATH that
-is a folder, or ends with a slash, gets the file inside. Folders that are missing are made.`,
+Without PATH the file gets the path, mode and owner that it has here. With PATH, a replaced
+file keeps its mode and owner, and a new one belongs to root. If PATH is a directory or ends
+with a slash, the file is copied into it. Missing directories are created.`,
 		Example: "  crm cp --on @all /etc/chrony/chrony.conf\n  crm cp --on @web --mode 0640 --owner root:www-data site.key /etc/nginx/",
-		Args:    console.Takes(1, 2, "a file, and perhaps its path on the nodes"),
+		Args:    console.Takes(1, 2, "a file, and optionally its path on the nodes"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.needNodes(); err != nil {
 				return err
@@ -48,7 +48,7 @@ is a folder, or ends with a slash, gets the file inside. Folders that are missin
 	}
 	c.addFlags(app, cmd, "")
 	cmd.Flags().StringVar(&c.mode, "mode", "", "the file's `MODE` on the nodes, such as 0640")
-	cmd.Flags().StringVar(&c.owner, "owner", "", "its owner there: `USER`, USER:GROUP or :GROUP")
+	cmd.Flags().StringVar(&c.owner, "owner", "", "the file's owner on the nodes: `USER`, USER:GROUP or :GROUP")
 	return cmd
 }
 

@@ -10,9 +10,9 @@ import (
 // ClusterRun is crmsh's "cluster run".
 func ClusterRun(app *console.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "run COMMAND [NODE...]", Short: "Run a shell's line on all nodes, or on some (see: crm run)",
+		Use: "run COMMAND [NODE...]", Short: "Run a shell command on all or some nodes (see: crm run)",
 		Example: "  crm cluster run 'cat /proc/uptime'\n  crm cluster run uptime n1 n2",
-		Args:    console.Takes(1, -1, "a command, and perhaps nodes"), ValidArgsFunction: thenNodes(app, console.WordsOnly),
+		Args:    console.Takes(1, -1, "a command, and optionally nodes"), ValidArgsFunction: thenNodes(app, console.WordsOnly),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return (&running{where: where{on: args[1:]}}).run(cmd.Context(), app, remoteexec.Shell(args[0]))
 		},
@@ -24,7 +24,7 @@ func ClusterCopy(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "copy FILE [NODE...]", Short: "Copy a file to the other nodes, or to some (see: crm cp)",
 		Example: "  crm cluster copy /etc/motd\n  crm cluster copy /etc/motd n2",
-		Args:    console.Takes(1, -1, "a file, and perhaps nodes"), ValidArgsFunction: thenNodes(app, cobra.ShellCompDirectiveDefault),
+		Args:    console.Takes(1, -1, "a file, and optionally nodes"), ValidArgsFunction: thenNodes(app, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c := &copying{where: where{on: args[1:]}}
 			if len(c.on) == 0 {
@@ -46,7 +46,7 @@ func ClusterDiff(app *console.App) *cobra.Command {
 		Use: "diff FILE [NODE...]", Short: "Compare a file between all nodes, or some (see: crm diff)",
 		Long:    "Compare a file between all nodes, or some. A single node is compared with this one.",
 		Example: "  crm cluster diff /etc/hosts\n  crm cluster diff --checksum /etc/hosts n2",
-		Args:    console.Takes(1, -1, "a file, and perhaps nodes"), ValidArgsFunction: thenNodes(app, cobra.ShellCompDirectiveDefault),
+		Args:    console.Takes(1, -1, "a file, and optionally nodes"), ValidArgsFunction: thenNodes(app, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.on = args[1:]; len(c.on) == 1 {
 				cluster, err := app.API().Cluster(cmd.Context())

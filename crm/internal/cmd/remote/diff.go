@@ -28,9 +28,9 @@ func Diff(app *console.App) *cobra.Command {
 	c := &comparing{}
 	cmd := &cobra.Command{
 		Use: "diff PATH", Short: "Compare a file between nodes",
-		Long: `Compare a file between nodes: the most common content is the measure for the others.
-Of a file that is no text, or larger than 1MiB, only checksums are compared. The exit
-code is 1 if it differs or is missing somewhere.`,
+		Long: `Compare a file between nodes, using the most common content as the reference.
+For binary files and files larger than 1MiB, only checksums are compared. The exit
+code is 1 if the file differs or is missing on any node.`,
 		Example: "  crm diff /etc/sysctl.conf\n  crm diff /usr/local/bin/crm --on @voters",
 		Args:    console.Takes(1, 1, "the path of a file"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.compare(cmd.Context(), app, args[0]) },
@@ -41,7 +41,7 @@ code is 1 if it differs or is missing somewhere.`,
 }
 
 func (c *comparing) addChecksum(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&c.checksum, "checksum", false, "show checksums, and no lines")
+	cmd.Flags().BoolVar(&c.checksum, "checksum", false, "show checksums instead of differing lines")
 }
 
 func (c *comparing) compare(ctx context.Context, app *console.App, path string) error {
@@ -97,7 +97,7 @@ func differences(all answers, full bool) []row {
 		case i == 0 && !full && g.Result == remoteexec.OK:
 			rows[0].lines = []string{"equal"}
 			if len(g.nodes) == 1 && len(groups) > 1 {
-				rows[0].lines = []string{"the measure"}
+				rows[0].lines = []string{"reference copy"}
 			}
 		case i > 0 && (g.Result == remoteexec.OK || len(output(g)) > 0):
 			changes := visibleLines(string(diff.Diff("", output(groups[0]), "", output(g))))

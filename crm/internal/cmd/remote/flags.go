@@ -17,8 +17,8 @@ import (
 const nodesHelp = `
 
 NODES are names and ranges such as n[1-3,7], or groups: @all, @up, @voters, @standby,
-@RESOURCE, @ATTRIBUTE=VALUE, and @failed for those of your last command. Join them
-with "," (or), "!" (but not), "&" (and) and "^" (exactly one).`
+@RESOURCE, @ATTRIBUTE=VALUE, and @failed for the nodes where your last command failed.
+Combine them with "," (or), "!" (but not), "&" (and) and "^" (exactly one).`
 
 // where are the flags that all these commands have.
 type where struct {
@@ -46,7 +46,7 @@ func (w *where) order() remoteexec.Order {
 // needNodes keeps a forgotten flag from changing all nodes.
 func (w *where) needNodes() error {
 	if len(w.on) == 0 {
-		return &exit.Misuse{Text: "on which nodes?", Hint: "say --on NODES, such as --on @all", Flag: true}
+		return &exit.Misuse{Text: "no nodes were specified", Hint: "use --on NODES, such as --on @all", Flag: true}
 	}
 	return nil
 }

@@ -17,12 +17,12 @@ import (
 func Get(app *console.App) *cobra.Command {
 	w := &where{}
 	cmd := &cobra.Command{
-		Use: "get PATH [FOLDER]", Short: "Fetch a file from several nodes",
-		Long: `Fetch a file of up to 4GiB from several nodes. Each node's copy goes into a folder with
-its name, below FOLDER or the current one, and only you can read it. Replacing a
+		Use: "get PATH [DIRECTORY]", Short: "Fetch a file from several nodes",
+		Long: `Fetch a file of up to 4GiB from several nodes. Each copy is saved in a directory named after
+its node, under DIRECTORY or the current directory, and only you can read it. Replacing a
 file needs -F.`,
 		Example: "  crm get /var/log/app.log logs\n  crm get --on @web /etc/nginx/nginx.conf",
-		Args:    console.Takes(1, 2, "the path of a file, and perhaps a folder"),
+		Args:    console.Takes(1, 2, "the path of a file, and optionally a directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return fetch(cmd.Context(), app, remoteexec.Get{Order: w.order(), Path: args[0]}, append(args, ".")[1])
 		},

@@ -26,12 +26,12 @@ func Run(app *console.App) *cobra.Command {
 	r := &running{}
 	cmd := &cobra.Command{
 		Use: "run --on NODES [--] COMMAND [ARGUMENT...]", Short: "Run a command on several nodes",
-		Long: `Run a command on several nodes at the same time, and show equal answers together.
-A single argument with blanks is read by /bin/sh. The deadline, Ctrl-C and a lost
-connection end the command, and what it leaves in the background ends with it.
+		Long: `Run a command on several nodes concurrently, and group identical output.
+A single argument that contains spaces is run by /bin/sh. A timeout, Ctrl-C or a lost
+connection kills the command. Its background processes are killed when it exits.
 
-The exit code is the worst one: 102 if a node gave no answer, else 124 if one was
-too slow, else the highest of the command.`,
+The exit code is the worst one: 102 if a node did not respond, otherwise 124 if a node
+timed out, otherwise the highest exit code of the command.`,
 		Example: `  crm run --on @all -- systemctl is-active nginx
   crm run --on 'n[1-3]' 'dmesg | tail -3'
   crm run --on @web --live -- journalctl -f -u nginx
@@ -55,8 +55,8 @@ too slow, else the highest of the command.`,
 	// The global -w finds its optional time by a look at all words, and would so change "ping -w 5".
 	f.VarP(&r.timeout, "wait", "w", "the same as --timeout")
 	f.Lookup("wait").DefValue = ""
-	f.StringVar(&r.user, "as", "", "run it as this `USER`, not as root")
-	f.BoolVar(&r.live, "live", false, "show each line at once, behind its node")
+	f.StringVar(&r.user, "as", "", "run the command as this `USER` instead of root")
+	f.BoolVar(&r.live, "live", false, "print each line immediately, prefixed with its node")
 	f.BoolVar(&r.diff, "diff", false, "show the most common output, and the others as differences from it")
 	f.BoolVar(&r.stdin, "stdin", false, "give standard input to the command on each node, up to 4MiB")
 	return cmd
@@ -66,9 +66,9 @@ func (r *running) run(ctx context.Context, app *console.App, command []string) (
 	run := remoteexec.Run{Order: r.order(), Command: command, User: r.user, Live: r.live}
 	switch {
 	case r.live && r.diff:
-		return exit.Errorf(exit.Usage, "--diff needs the whole output, so it does not go with --live")
+		return exit.Errorf(exit.Usage, "--diff needs the whole output, so it cannot be combined with --live")
 	case slices.ContainsFunc(command, func(word string) bool { return !utf8.ValidString(word) }): // JSON would change it
-		return exit.Errorf(exit.Usage, "a command is text in UTF-8; nothing was run")
+		return exit.Errorf(exit.Usage, "the command must be valid UTF-8 text; nothing was run")
 	case r.stdin:
 		if run.Input, err = io.ReadAll(io.LimitReader(app.In, remoteexec.MaxInput+1)); err != nil {
 			return console.FileError(err)

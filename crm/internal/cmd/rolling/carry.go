@@ -21,7 +21,7 @@ func placeFor(local string) (string, error) {
 	if info, err := os.Stat(local); err != nil {
 		return "", console.FileError(err)
 	} else if !info.Mode().IsRegular() {
-		return "", exit.Errorf(exit.NoInput, "%s is no regular file: pack a folder into an archive", local)
+		return "", exit.Errorf(exit.NoInput, "%s is not a regular file: to send a directory, pack it into an archive", local)
 	}
 	return filepath.Join(roll.Folders+rand.Text(), filepath.Base(local)), nil
 }
@@ -29,12 +29,12 @@ func placeFor(local string) (string, error) {
 // carry brings a file to all nodes of a roll, or takes it away again.
 func carry(ctx context.Context, app *console.App, local, path string, nodes []string) error {
 	on := remoteexec.Order{On: nodeset.Fold(nodes)}
-	app.Note("carrying %s to %s", filepath.Base(path), on.On)
+	app.Note("copying %s to %s", filepath.Base(path), on.On)
 	outcomes, err := app.API().CopyFile(ctx, local, remoteexec.Put{Order: on, Path: path}, nil)
 	for _, o := range outcomes {
 		if o.Result != remoteexec.OK {
 			takeAway(ctx, app, path, nodes)
-			return exit.Errorf(exit.Code(outcomes.Code()), "no roll has begun, since the file has not come to %s: %s", o.Node, o.Why)
+			return exit.Errorf(exit.Code(outcomes.Code()), "the roll was not started, because the file could not be copied to %s: %s", o.Node, o.Why)
 		}
 	}
 	return err

@@ -24,7 +24,7 @@ func planText(r *apitypes.RollStatus) string {
 		before = "is drained first"
 	}
 	if !r.NotBefore.IsZero() {
-		pace += ", from " + console.Stamp(r.NotBefore) + " on"
+		pace += ", starting at " + console.Stamp(r.NotBefore)
 	}
 	var rows [][]string
 	for _, n := range r.Nodes {
@@ -37,7 +37,7 @@ func planText(r *apitypes.RollStatus) string {
 		}
 		rows = append(rows, []string{"  " + n.Node, text})
 	}
-	return fmt.Sprintf("Roll: %s\nIt takes %s. Each %s, and must be well for %v afterwards. As things stand:\n%s",
+	return fmt.Sprintf("Roll: %s\nThe roll updates %s. Each %s, and must be healthy for %v afterwards. Current plan:\n%s",
 		r.What, pace, before, time.Duration(r.SettleMS)*time.Millisecond, console.Table(rows))
 }
 
@@ -48,9 +48,9 @@ func statusText(r *apitypes.RollStatus) string {
 	}
 	text := rollview.Headline(r) + "\n" + console.Table(rows)
 	if r.State == apitypes.RollStopped {
-		return text + "It has stopped: " + r.Why + "\n" + advice(r) + "\n"
+		return text + "The roll has stopped: " + r.Why + "\n" + advice(r) + "\n"
 	} else if r.State == apitypes.RollRunning && r.Why != "" {
-		return text + "It waits: " + r.Why + "\n"
+		return text + "The roll is waiting: " + r.Why + "\n"
 	}
 	return text
 }
@@ -59,10 +59,10 @@ func statusText(r *apitypes.RollStatus) string {
 func advice(r *apitypes.RollStatus) string {
 	for _, n := range r.Nodes {
 		if n.Failed != "" {
-			return fmt.Sprintf("See 'crm roll log %s'. Then: crm roll resume --again | resume (mended by hand) | skip %[1]s | abort", n.Node)
+			return fmt.Sprintf("See 'crm roll log %s'. Then: crm roll resume --again | resume (if fixed manually) | skip %[1]s | abort", n.Node)
 		}
 	}
-	return "When that is mended: crm roll resume | abort"
+	return "After fixing the problem: crm roll resume | abort"
 }
 
 // follower tells what is new in a roll.
@@ -83,7 +83,7 @@ func (f *follower) tell(r *apitypes.RollStatus) {
 		case step.Over() || n.Failed != "":
 			say(n.Node, rollview.Story(r, n), n.Node+"  "+rollview.Story(r, n))
 			if n.Failed != "" {
-				say("output of "+n.Node, n.LastLine, n.Node+"  its output ends: "+n.LastLine)
+				say("output of "+n.Node, n.LastLine, n.Node+"  last line of output: "+n.LastLine)
 			}
 		case step != roll.Queued && (step != roll.Draining || r.Drain):
 			say(n.Node, n.Step, n.Node+"  "+rollview.Doing(r, n))
@@ -112,9 +112,9 @@ func follow(ctx context.Context, app *console.App, r *apitypes.RollStatus) error
 		console.Sleep(ctx, 200*time.Millisecond)
 		switch now, err := app.API().Roll(ctx); {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
-			return exit.Errorf(exit.Timeout, "roll %d has not ended in time, and goes on: see 'crm roll status'", r.ID)
+			return exit.Errorf(exit.Timeout, "roll %d has not finished in time, and continues in the background: see 'crm roll status'", r.ID)
 		case ctx.Err() != nil:
-			return exit.Errorf(exit.Failure, "interrupted: roll %d goes on; 'crm roll status -f' follows it, and 'crm roll abort' ends it", r.ID)
+			return exit.Errorf(exit.Failure, "interrupted: roll %d continues; 'crm roll status -f' follows it, and 'crm roll abort' aborts it", r.ID)
 		case err == nil && now.ID > r.ID:
 			return exit.Errorf(exit.Failure, "roll %d is over, and another one has begun: see 'crm history'", r.ID)
 		case err == nil && now.ID == r.ID:

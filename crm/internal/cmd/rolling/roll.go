@@ -28,23 +28,24 @@ func Roll(app *console.App) *cobra.Command {
 	s := &starter{app: app}
 	cmd := &cobra.Command{
 		Use: "roll [flags] -- COMMAND [ARGUMENT...]", Short: "Run a command or reboot on one node after the other",
-		Long: `Run a command as root on one node after the other. A node goes only if the majority holds
-without it and its standby would be safe, and it must be well again before the next one.
-The roll stops at the first failure. The cluster drives it, so it goes on without this
-terminal, and the command may restart Holdfast itself.
+		Long: `Run a command as root on one node after the other. A node is updated only if the cluster keeps
+quorum without it and its standby would be safe. It must be healthy again before the next node
+starts. The roll stops at the first failure. The cluster runs the roll, so it continues without
+this terminal, and the command may restart Holdfast itself.
 
-One word with blanks goes to /bin/sh. With --with the command runs in the folder of that
-file, which is also $HOLDFAST_FILE. -F lifts what it lifts for a standby, and lets services
-stop that have no other node. It never gives up the majority.`,
+A single argument that contains spaces is run by /bin/sh. With --with, the command runs in the
+directory of that file, whose path is in $HOLDFAST_FILE. -F overrides the same checks as in
+'crm node standby', and allows stopping services that cannot run elsewhere. It never overrides
+the quorum check.`,
 		Example: "  crm roll --drain -- apt-get -y upgrade\n  crm roll --with holdfast.deb -- dpkg -i holdfast.deb\n  crm roll --on @web --at-once 2 -- /usr/local/bin/deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0:
-				return exit.Errorf(exit.Usage, "say what to roll: 'crm roll -- COMMAND' or 'crm roll reboot'; 'crm roll status' shows the latest roll")
+				return exit.Errorf(exit.Usage, "specify what to run: 'crm roll -- COMMAND' or 'crm roll reboot'; 'crm roll status' shows the latest roll")
 			case cmd.ArgsLenAtDash() != 0: // or a mistyped "status" would run on all nodes
-				return exit.Errorf(exit.Usage, "%.40q is none of reboot, status, log, resume, skip and abort; a command follows '--'", args[0])
+				return exit.Errorf(exit.Usage, "%.40q is not one of reboot, status, log, resume, skip and abort; to run a command, put it after '--'", args[0])
 			case slices.ContainsFunc(args, func(a string) bool { return !utf8.ValidString(a) }): // JSON would change it
-				return exit.Errorf(exit.Usage, "a command is text in UTF-8; nothing was done")
+				return exit.Errorf(exit.Usage, "the command must be valid UTF-8 text; nothing was done")
 			}
 			if line := strings.Join(args, " "); (line == "reboot" || line == "systemctl reboot") && s.with == "" {
 				s.req.Reboot = true // as a command it would drain nothing, and count as a lost node
@@ -57,8 +58,8 @@ stop that have no other node. It never gives up the majority.`,
 	s.addFlags(cmd)
 	s.timeout = time.Hour
 	cmd.Flags().BoolVar(&s.req.Drain, "drain", false, "move the services away from each node first")
-	cmd.Flags().StringVar(&s.with, "with", "", "carry this `file` to all the nodes first, and remove it in the end")
-	cmd.Flags().Var((*console.Duration)(&s.timeout), "timeout", "end the command on a node after so long")
+	cmd.Flags().StringVar(&s.with, "with", "", "copy this `file` to all the nodes first, and remove it afterwards")
+	cmd.Flags().Var((*console.Duration)(&s.timeout), "timeout", "kill the command on a node after this time")
 	cmd.AddCommand(reboot(app), status(app), log(app), resume(app), skip(app), abort(app))
 	return cmd
 }
@@ -67,13 +68,13 @@ func reboot(app *console.App) *cobra.Command {
 	s := &starter{app: app, req: apitypes.RollRequest{Reboot: true}}
 	cmd := &cobra.Command{
 		Use: "reboot", Short: "Drain and reboot one node after the other",
-		Long:    "Drain and reboot one node after the other. Each has 15 minutes to join again, and must be\nwell before the next one goes. The roll goes on while this node reboots.",
+		Long:    "Drain and reboot one node after the other. Each node has 15 minutes to rejoin, and must be\nhealthy before the next one reboots. The roll continues while this node reboots.",
 		Example: "  crm roll reboot\n  crm roll reboot --if-needed --at \"Sun 03:00\"",
 		Args:    console.NoArguments,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return s.start(cmd.Context()) },
 	}
 	s.addFlags(cmd)
-	cmd.Flags().BoolVar(&s.req.IfNeeded, "if-needed", false, "only nodes with /run/reboot-required, or where 'needs-restarting -r' says so")
+	cmd.Flags().BoolVar(&s.req.IfNeeded, "if-needed", false, "only nodes that need a reboot according to /run/reboot-required or 'needs-restarting -r'")
 	return cmd
 }
 
@@ -81,9 +82,9 @@ func (s *starter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	s.settle = 30 * time.Second
 	f.StringVar(&s.req.On, "on", "@all", "these `nodes`, such as n[1-3], @web or @all!n1")
-	f.IntVar(&s.req.AtOnce, "at-once", 1, "take up to so many nodes at a time")
+	f.IntVar(&s.req.AtOnce, "at-once", 1, "update up to this many nodes at a time")
 	f.StringVar(&s.at, "at", "", "begin at this `time`: 03:00, \"Sun 03:00\" or \"2030-01-31 03:00\"")
-	f.Var((*console.Duration)(&s.settle), "settle", "how long a node has to be well before the next one goes")
+	f.Var((*console.Duration)(&s.settle), "settle", "how long a node must be healthy before the next one starts")
 	f.BoolVarP(&s.dryRun, "dry-run", "n", false, "only show the plan")
 	_ = cmd.RegisterFlagCompletionFunc("on", s.app.CompleteNodes) // the flag exists
 }
@@ -92,7 +93,7 @@ func (s *starter) addFlags(cmd *cobra.Command) {
 func (s *starter) start(ctx context.Context) (err error) {
 	app, req := s.app, s.req
 	if req.AtOnce < 1 {
-		return exit.Errorf(exit.Usage, "--at-once is at least 1")
+		return exit.Errorf(exit.Usage, "--at-once must be at least 1")
 	}
 	if req.NotBefore, err = nextTime(s.at, time.Now()); err != nil {
 		return err
@@ -139,7 +140,7 @@ func nextTime(text string, now time.Time) (time.Time, error) {
 		if at, err := time.ParseInLocation(layout, text, now.Location()); err == nil && at.After(now) {
 			return at, nil
 		} else if err == nil {
-			return at, exit.Errorf(exit.Usage, "--at %s has passed", text)
+			return at, exit.Errorf(exit.Usage, "--at %s is in the past", text)
 		}
 	}
 	words := strings.Fields(strings.ToLower(text))

@@ -16,7 +16,7 @@ import (
 func status(app *console.App) *cobra.Command {
 	var follows bool
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show how the latest roll stands", Example: "  crm roll status\n  crm roll status -f", Args: console.NoArguments,
+		Use: "status", Short: "Show the progress of the latest roll", Example: "  crm roll status\n  crm roll status -f", Args: console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := app.API().Roll(cmd.Context())
 			if err != nil {
@@ -27,7 +27,7 @@ func status(app *console.App) *cobra.Command {
 			return app.Show(r, func() string { return statusText(r) })
 		},
 	}
-	cmd.Flags().BoolVarP(&follows, "follow", "f", false, "go on until it is over or has stopped; the exit code is 0 only if it is done")
+	cmd.Flags().BoolVarP(&follows, "follow", "f", false, "follow the roll until it finishes or stops; the exit code is 0 only if it completes")
 	return cmd
 }
 
@@ -42,21 +42,21 @@ func goOn(ctx context.Context, app *console.App, verb string, req apitypes.Steer
 func resume(app *console.App) *cobra.Command {
 	var req apitypes.SteerRequest
 	cmd := &cobra.Command{
-		Use: "resume", Short: "Let a stopped roll go on",
-		Long: `Let a stopped roll go on, with the cluster as it is now. A node on which the command has
-failed counts as mended by hand: it goes online, and must be well. Without --again a
-command runs a second time only if it certainly never began.`,
+		Use: "resume", Short: "Resume a stopped roll",
+		Long: `Resume a stopped roll from the current state of the cluster. A node on which the command
+failed is assumed to have been fixed manually: it is brought online, and must be healthy.
+Without --again, a command is retried only if it is certain that it never started.`,
 		Example: "  crm roll resume\n  crm roll resume --again", Args: console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error { return goOn(cmd.Context(), app, "resume", req) },
 	}
-	cmd.Flags().BoolVar(&req.Again, "again", false, "run the command, or reboot, once more where that has failed")
+	cmd.Flags().BoolVar(&req.Again, "again", false, "retry the command or reboot on the nodes where it failed")
 	return cmd
 }
 
 func skip(app *console.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "skip NODE", Short: "Leave a node out of a roll, and go on",
-		Long:    "Leave a node out of a roll, and go on. If its change has begun, a drained node stays in\nstandby until 'crm node online'.",
+		Use: "skip NODE", Short: "Skip a node and continue the roll",
+		Long:    "Skip a node and continue the roll. If its update has already started, a drained node stays in\nstandby until 'crm node online'.",
 		Example: "  crm roll skip n2", Args: console.Takes(1, 1, "a node"), ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return goOn(cmd.Context(), app, "skip", apitypes.SteerRequest{Node: args[0]})
@@ -66,8 +66,8 @@ func skip(app *console.App) *cobra.Command {
 
 func abort(app *console.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "abort", Short: "End a roll where it is",
-		Long:    "End a roll where it is. A command that is running is ended, after a question. A drained\nnode whose change has begun stays in standby until 'crm node online'.",
+		Use: "abort", Short: "Abort a roll",
+		Long:    "Abort a roll. A running command is killed, after confirmation. A drained node whose update\nhas already started stays in standby until 'crm node online'.",
 		Example: "  crm roll abort", Args: console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := app.API().Roll(cmd.Context())
@@ -76,7 +76,7 @@ func abort(app *console.App) *cobra.Command {
 			}
 			running := func(n apitypes.RollNode) bool { return n.Step == string(roll.Running) && n.Failed == "" }
 			if i := slices.IndexFunc(r.Nodes, running); i >= 0 && !r.Reboot && r.Ended.IsZero() {
-				if err := app.Confirm("", "The command is running on "+r.Nodes[i].Node+". End it?"); err != nil {
+				if err := app.Confirm("", "The command is running on "+r.Nodes[i].Node+". Kill it?"); err != nil {
 					return err
 				}
 			}

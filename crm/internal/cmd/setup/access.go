@@ -21,10 +21,10 @@ import (
 
 // Access is "crm access".
 func Access(app *console.App) *cobra.Command {
-	cmd := console.Noun("access", "See who may do what, and who has tried; give out credentials", newAccessWhoami(app), newAccessList(app), newAccessAudit(app))
+	cmd := console.Noun("access", "Show permissions and the audit log; issue credentials", newAccessWhoami(app), newAccessList(app), newAccessAudit(app))
 	cmd.AddCommand(credentialCommands(app)...)
-	cmd.Long = `See who may do what, and who has tried. The roles are look, operate, configure
-and all; each includes those before it. The configuration gives them to local
+	cmd.Long = `Show permissions and the audit log. The roles are look, operate, configure
+and all; each includes those before it. The configuration assigns them to local
 users and groups:
 
   options { enable-acl = true }
@@ -32,7 +32,7 @@ users and groups:
   acl_role "shop-team" { operate = [shop] }
   acl_user "alice" { roles = [shop-team] }
 
-Who may configure can run any program as root on the nodes.`
+A user with the role configure can run any program as root on the nodes.`
 	cmd.Example = "  crm access whoami\n  crm configure acl_group oncall operate\n  crm access audit --refused"
 	return cmd
 }
@@ -40,16 +40,16 @@ Who may configure can run any program as root on the nodes.`
 // roleTexts say what each built-in role is for.
 var roleTexts = map[api.Role]string{
 	"":                "nothing",
-	api.RoleLook:      "see status, history and explanations, and ask what would happen",
-	api.RoleOperate:   "look; start, stop, move and clean up resources; standby and maintenance",
-	api.RoleConfigure: "operate; read and change the configuration, except who may do what",
+	api.RoleLook:      "view status, history and explanations, and preview plans",
+	api.RoleOperate:   "view the cluster; start, stop, move and clean up resources; use standby and maintenance",
+	api.RoleConfigure: "operate the cluster; read and change the configuration, except for access control",
 	api.RoleAll:       "do everything",
 }
 
 func newAccessWhoami(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "whoami",
-		Short:   "Say who the cluster takes you for, and what you may do",
+		Short:   "Show your identity and permissions in the cluster",
 		Example: "  crm access whoami\n  crm access whoami -o json",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -105,7 +105,7 @@ func beyondRole(r *api.Rights) []string {
 func newAccessList(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Short:   "List users, groups, roles and valid certificates, with what they may do",
+		Short:   "List users, groups, roles and valid certificates, with their permissions",
 		Example: "  crm access list",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -132,7 +132,7 @@ func accessText(list *api.AccessList) string {
 	if list.Enforced {
 		return console.Table(rows)
 	}
-	return console.Table(rows) + "\nThe acl blocks are not in force: " + list.Note + ".\n"
+	return console.Table(rows) + "\nThe acl blocks are not in effect: " + list.Note + ".\n"
 }
 
 // try is one line of the audit.
@@ -154,7 +154,7 @@ func newAccessAudit(app *console.App) *cobra.Command {
 		Args:    console.NoArguments,
 	}
 	period := console.PeriodFlags(cmd, "24h")
-	refused := cmd.Flags().Bool("refused", false, "only what was refused")
+	refused := cmd.Flags().Bool("refused", false, "show only refused requests")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		p, err := period()
 		if err != nil {
@@ -176,7 +176,7 @@ func auditTries(ctx context.Context, a *console.App, p nodelog.Period, changes b
 		return nil, err
 	}
 	for _, node := range mapkeys.Sorted(all.Missing) {
-		fmt.Fprintf(a.Err, "warning: the refusals of %s are missing: %s\n", node, all.Missing[node])
+		fmt.Fprintf(a.Err, "warning: the list of requests refused by %s is missing: %s\n", node, all.Missing[node])
 	}
 	out := []try{}
 	if changes {
@@ -204,7 +204,7 @@ func auditTries(ctx context.Context, a *console.App, p nodelog.Period, changes b
 
 func triesText(tries []try) string {
 	if len(tries) == 0 {
-		return "nothing in this time\n"
+		return "no entries in this period\n"
 	}
 	rows := [][]string{{"AT", "WHO", "RESULT", "WHAT"}}
 	for _, t := range tries {

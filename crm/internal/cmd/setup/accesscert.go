@@ -36,10 +36,10 @@ func credentialCommands(app *console.App) []*cobra.Command {
 func newAccessCA(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ca",
-		Short: "Print the authority that browsers and curl should trust",
-		Long: `Print the certificate of the authority behind the nodes' HTTPS. It is valid only for the
-addresses of the present nodes and for remote-names of the cluster block, so it can not
-vouch for other sites. Import it again when a node or a name was added.`,
+		Short: "Print the CA certificate that browsers and curl should trust",
+		Long: `Print the certificate of the CA that signs the nodes' HTTPS certificates. It is valid only for
+the addresses of the current nodes and for remote-names in the cluster block, so it cannot
+vouch for other sites. Import it again after adding a node or a name.`,
 		Example: "  crm access ca > holdfast-ca.pem",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -77,11 +77,11 @@ func newAccessIssue(app *console.App) *cobra.Command {
 	f := issueFlags{lasts: api.DefaultCertificate}
 	cmd := &cobra.Command{
 		Use:   "issue NAME [--role ROLE[,ROLE…]]",
-		Short: "Make a client certificate",
-		Long: `Make a key and a client certificate, and write them to NAME.pem with the authority and the
-nodes' addresses. That file serves 'crm --certificate' and curl. A role is look, operate,
-configure, all, or the name of an acl_role block. Without a role it opens only the spaces
-of the coordination block that have NAME among their clients.
+		Short: "Issue a client certificate",
+		Long: `Create a key and a client certificate, and write them to NAME.pem with the CA certificate and the
+nodes' addresses. Use that file with 'crm --certificate' or curl. A role is look, operate,
+configure, all, or the name of an acl_role block. A certificate without a role can access only
+the spaces of the coordination block that list NAME among their clients.
 
 --browser also writes a PKCS #12 file and prints its password. With --csr the key stays
 with its owner, who appends it to the file; name and roles are not taken from the request.`,
@@ -102,9 +102,9 @@ with its owner, who appends it to the file; name and roles are not taken from th
 			return app.Show(out, out.text)
 		},
 	}
-	cmd.Flags().StringSliceVar(&f.roles, "role", nil, "what it grants")
-	cmd.Flags().Var((*console.Duration)(&f.lasts), "for", "how long it is valid")
-	cmd.Flags().StringVar(&f.file, "file", "", "write it here instead of to NAME.pem")
+	cmd.Flags().StringSliceVar(&f.roles, "role", nil, "the roles that the certificate grants")
+	cmd.Flags().Var((*console.Duration)(&f.lasts), "for", "how long the certificate is valid")
+	cmd.Flags().StringVar(&f.file, "file", "", "write to this file instead of NAME.pem")
 	cmd.Flags().StringVar(&f.request, "csr", "", "sign the key of this certificate request")
 	cmd.Flags().StringVar(&f.browser, "browser", "", "also write this PKCS #12 file, which browsers import")
 	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(roles, console.WordsOnly)) // the flag exists
@@ -117,7 +117,7 @@ func (f issueFlags) check(name string, replace bool) error {
 	case err != nil:
 		return exit.Errorf(exit.Usage, "%w", err)
 	case f.request != "" && f.browser != "":
-		return exit.Errorf(exit.Usage, "--browser needs the key, and with --csr only its owner has that")
+		return exit.Errorf(exit.Usage, "--browser needs the private key, which is not available with --csr")
 	case f.file == f.browser:
 		return exit.Errorf(exit.Usage, "--browser needs a file of its own")
 	}
@@ -155,7 +155,7 @@ func issueCertificate(ctx context.Context, a *console.App, name string, f issueF
 		err = writePKCS12(a, f.browser, text, out.Password)
 	}
 	if err != nil {
-		return nil, exit.Errorf(exit.CannotCreate, "%w; the certificate is registered all the same: crm access revoke %s", err, cert.ID)
+		return nil, exit.Errorf(exit.CannotCreate, "%w; the certificate was registered anyway; to revoke it: crm access revoke %s", err, cert.ID)
 	}
 	for _, c := range cert.Others {
 		a.Note("note: the earlier certificate of %s with the role %s stays valid until: crm access revoke %s", c.Name, cmp.Or(strings.Join(c.Roles, ", "), "none"), c.ID)
@@ -165,7 +165,7 @@ func issueCertificate(ctx context.Context, a *console.App, name string, f issueF
 
 func grants(roles []string) string {
 	if len(roles) == 0 {
-		return "for the store alone"
+		return "for store access only"
 	}
 	return "role " + strings.Join(roles, ", ")
 }
@@ -222,7 +222,7 @@ func newAccessCertificates(app *console.App) *cobra.Command {
 			}
 			return app.ShowAsIs(list, func() string {
 				if len(list) == 0 {
-					return "no client certificates: 'crm access issue' makes one\n"
+					return "no client certificates: 'crm access issue' creates one\n"
 				}
 				rows := [][]string{{"NAME", "ID", "ROLES", "STATE", "EXPIRES", "ISSUED BY"}}
 				for _, c := range list {
@@ -238,16 +238,16 @@ func newAccessRevoke(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke NAME|ID",
 		Short: "Revoke client certificates",
-		Long: `Revoke the certificate with an id, or all of a name, for good. Its open streams end, and so
-do the links, sessions and tokens that were made with it. Certificates that it has issued
-stay valid.`,
+		Long: `Permanently revoke one certificate by id, or all certificates with a name. Its open streams are
+closed, and the sign-in links, sessions and tokens created with it become invalid. Certificates
+that were issued with it stay valid.`,
 		Example:           "  crm access revoke alice\n  crm access revoke 3f9c01d27ab4",
 		Args:              console.Takes(1, 1, "a name or an id"),
 		ValidArgsFunction: console.CompleteOne(app.Offer(certificateNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			change, err := app.API().Revoke(cmd.Context(), args[0])
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch {
-				e.Message += "; 'crm access sign-out' ends the links and tokens of a name"
+				e.Message += "; 'crm access sign-out' revokes the sign-in links and tokens of a user"
 			}
 			return app.ShowChange(change, err)
 		},

@@ -22,10 +22,10 @@ import (
 // route's interface.
 func addresses(given, links []string, port int) ([]string, error) {
 	if port < 1 || port > 65535 {
-		return nil, exit.Errorf(exit.Usage, "--port %d is no port", port)
+		return nil, exit.Errorf(exit.Usage, "--port %d is not a valid port", port)
 	}
 	if len(given) > 0 && len(links) > 0 {
-		return nil, exit.Errorf(exit.Usage, "say either --address or --link, not both")
+		return nil, exit.Errorf(exit.Usage, "specify either --address or --link, not both")
 	}
 	var out []string
 	for _, text := range given {
@@ -60,12 +60,12 @@ func parseAddress(text string, port int) (string, error) {
 	if err != nil {
 		ip, err := netip.ParseAddr(strings.Trim(text, "[]"))
 		if err != nil {
-			return "", exit.Errorf(exit.Usage, "--address %q is no IP address such as 10.0.0.1 or 10.0.0.1:7413 (names are not looked up)", text)
+			return "", exit.Errorf(exit.Usage, "--address %q is not an IP address such as 10.0.0.1 or 10.0.0.1:7413 (names are not looked up)", text)
 		}
 		ap = netip.AddrPortFrom(ip, uint16(port))
 	}
 	if ip := ap.Addr(); ip.IsUnspecified() || ip.IsMulticast() || ap.Port() == 0 {
-		return "", exit.Errorf(exit.Usage, "--address %q cannot be reached by other machines: name one address of this machine, and a port if it is not %d", text, port)
+		return "", exit.Errorf(exit.Usage, "--address %q cannot be reached by other machines: specify one address of this machine, and a port if it is not %d", text, port)
 	}
 	return ap.String(), nil
 }
@@ -84,7 +84,7 @@ func defaultLink() (string, error) {
 			}
 		}
 	}
-	return "", exit.Errorf(exit.Usage, "this machine has no default route to tell its address by: name it with --address IP or --link INTERFACE")
+	return "", exit.Errorf(exit.Usage, "cannot determine the address of this machine, which has no default route: specify --address IP or --link INTERFACE")
 }
 
 // linkAddress is the first address of an interface that others can reach; IPv4
@@ -124,7 +124,7 @@ func haveAddresses(list []string) error {
 			return exit.Errorf(exit.Usage, "%w", err)
 		}
 		if ip := ap.Addr(); !isOwn(ip) {
-			return exit.Refuse(exit.Usage, clicodes.ForeignAddress, "%s is no address of this machine, which has %s; -F takes it all the same, for a machine that is prepared elsewhere or a link that is down", ip, ownAddresses())
+			return exit.Refuse(exit.Usage, clicodes.ForeignAddress, "%s is not an address of this machine, which has %s; use -F if you are preparing another machine or the link is down", ip, ownAddresses())
 		}
 	}
 	return nil

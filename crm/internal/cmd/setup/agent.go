@@ -32,8 +32,8 @@ func Agent(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "agent",
 		Short: "Run the daemon of this node",
-		Long: `Run the daemon of this node in the foreground, until SIGTERM or SIGINT. It then
-moves its resources away first. It is what the unit holdfast.service runs.`,
+		Long: `Run the daemon of this node in the foreground. On SIGTERM or SIGINT, the daemon moves its
+resources away and then exits. The unit holdfast.service runs this command.`,
 		Example: "  crm agent\n  crm agent --state-dir /tmp/n1/state --run-dir /tmp/n1/run",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -55,10 +55,10 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&cfg.StateDir, "state-dir", console.StateDir(), "folder of identity, log and secrets (HOLDFAST_STATE)")
-	f.StringVar(&cfg.RunDir, "run-dir", console.RunDir(), "folder of sockets and marks; it must not outlive a reboot (HOLDFAST_RUN)")
-	f.StringSliceVar(&cfg.FenceAgentPath, "fence-agent-path", nil, "folders that are searched for fence agents first")
-	f.Var((*console.Duration)(&cfg.DrainLimit), "drain-limit", "how long a stop waits until the resources have moved away")
+	f.StringVar(&cfg.StateDir, "state-dir", console.StateDir(), "directory for the node's identity, log and secrets (HOLDFAST_STATE)")
+	f.StringVar(&cfg.RunDir, "run-dir", console.RunDir(), "directory for sockets and marker files; it must not survive a reboot (HOLDFAST_RUN)")
+	f.StringSliceVar(&cfg.FenceAgentPath, "fence-agent-path", nil, "directories to search first for fence agents")
+	f.Var((*console.Duration)(&cfg.DrainLimit), "drain-limit", "how long a shutdown waits for resources to move away")
 	f.StringVar(&level, "log-level", console.EnvOr("HOLDFAST_LOG", "info"), "trace, debug, info, warn or error (HOLDFAST_LOG)")
 	return cmd
 }
@@ -86,7 +86,7 @@ func stopped(log hclog.Logger, err error) error {
 func tellReady(log hclog.Logger, socket, version string) {
 	log.Info("ready", "socket", socket, "version", version)
 	if _, err := sd.SdNotify(false, sd.SdNotifyReady); err != nil {
-		log.Warn("systemd was not told that this daemon is ready", "error", err)
+		log.Warn("cannot notify systemd that the daemon is ready", "error", err)
 	}
 }
 
@@ -140,7 +140,7 @@ func (j journal) Write(p []byte) (int, error) {
 func FenceAgent(*console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:                "fence-agent NAME",
-		Short:              "Run a fence agent that is part of this program",
+		Short:              "Run a built-in fence agent",
 		Example:            "  echo action=metadata | crm fence-agent fence_hosts",
 		Hidden:             true,
 		DisableFlagParsing: true,

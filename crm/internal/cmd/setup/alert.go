@@ -12,7 +12,7 @@ import (
 
 // Alert is "crm alert".
 func Alert(app *console.App) *cobra.Command {
-	return console.Noun("alert", "Test who is told of what happens", newAlertTest(app))
+	return console.Noun("alert", "Test the delivery of alerts", newAlertTest(app))
 }
 
 func newAlertTest(app *console.App) *cobra.Command {
@@ -36,7 +36,7 @@ alerts are sent by the leader, so test it from each node that may lead.`,
 			}
 			for _, t := range tests {
 				if t.Error != "" {
-					return exit.Errorf(exit.Failure, "alert %s does not reach everyone", t.Alert)
+					return exit.Errorf(exit.Failure, "alert %s did not reach all recipients", t.Alert)
 				}
 			}
 			return nil

@@ -46,12 +46,12 @@ func readBackup(in io.Reader, name string, withStore bool) (*backupFile, *state.
 	f, first := &backupFile{Backup: &api.Backup{}}, json.NewDecoder(io.LimitReader(in, limits.MaxRequest))
 	err := first.Decode(f)
 	if err == nil && !f.StoreFollows && first.More() {
-		err = errors.New("something follows its end")
+		err = errors.New("unexpected data after the end of the backup")
 	}
 	if errors.As(err, new(*fs.PathError)) {
 		return nil, nil, exit.Errorf(exit.NoInput, "reading %s: %w", name, err)
 	} else if err != nil {
-		return nil, nil, exit.Errorf(exit.Data, "%s is no backup of a cluster, or is damaged: %w", name, err)
+		return nil, nil, exit.Errorf(exit.Data, "%s is not a cluster backup, or is damaged: %w", name, err)
 	}
 	saved, err := f.Open()
 	if err == nil && f.StoreFollows && withStore {

@@ -17,7 +17,7 @@ import (
 
 // Cluster is "crm cluster".
 func Cluster(app *console.App) *cobra.Command {
-	cmd := console.Noun("cluster", "Make, join, look at and leave a cluster",
+	cmd := console.Noun("cluster", "Create, join, inspect and leave a cluster",
 		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
 		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app), newClusterStop(app),
 		remote.ClusterRun(app), remote.ClusterCopy(app), remote.ClusterDiff(app))
@@ -50,7 +50,7 @@ func clusterText(c *api.Cluster, now time.Time) string {
 	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, cmp.Or(c.Leader, "NONE"), c.Term)
 	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plain.Count(c.Voters, "voter"), c.Needed)
 	if off := resting(c); len(off) > 0 && len(c.Awaited) == 0 {
-		fmt.Fprintf(&b, "counted without %s until it is back and has been well for 10s\n", strings.Join(off, ", "))
+		fmt.Fprintf(&b, "%s not counted for quorum until back online and healthy for 10s\n", strings.Join(off, ", "))
 	}
 	switch {
 	case !c.Quorum:
@@ -114,7 +114,7 @@ func newClusterToken(app *console.App) *cobra.Command {
 	ttl := time.Hour
 	cmd := &cobra.Command{
 		Use:     "token",
-		Short:   "Make a token that lets one machine join",
+		Short:   "Create a token that lets one machine join",
 		Example: "  crm cluster token\n  crm cluster token --ttl 10m",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -130,14 +130,14 @@ func newClusterToken(app *console.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().Var((*console.Duration)(&ttl), "ttl", "how long the token lives, at most 720h")
+	cmd.Flags().Var((*console.Duration)(&ttl), "ttl", "how long the token is valid, at most 720h")
 	return cmd
 }
 
 func newClusterRemove(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove NODE",
-		Short:             "Take a node that is down out of the cluster for good",
+		Short:             "Permanently remove an offline node from the cluster",
 		Example:           "  crm cluster remove n3",
 		Args:              console.Takes(1, 1, "a node"),
 		ValidArgsFunction: app.CompleteNodes,
@@ -145,7 +145,7 @@ func newClusterRemove(app *console.App) *cobra.Command {
 			if err := console.KnownNode(cmd.Context(), app, args[0]); err != nil {
 				return err
 			}
-			if err := app.Confirm(clicodes.MemberLeaves, "Node "+args[0]+" will be no member any more. Continue?"); err != nil {
+			if err := app.Confirm(clicodes.MemberLeaves, "Node "+args[0]+" will be removed from the cluster. Continue?"); err != nil {
 				return err
 			}
 			change, err := app.API().Remove(cmd.Context(), args[0])
@@ -165,10 +165,10 @@ func showDeparture(a *console.App, c *api.Change) error {
 func newClusterRekey(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rekey",
-		Short: "Give this node new keys",
-		Long: `Give this node new keys and a new certificate, because the old ones may be known to
-somebody or have become old. The daemon begins again with them within a second or two; the
-services go on. Nodes that are off now learn of it when they return.`,
+		Short: "Replace the keys of this node",
+		Long: `Replace the keys and the certificate of this node, for example because they are old or may be
+compromised. The daemon restarts with the new keys within a second or two; services keep
+running. Offline nodes learn of the change when they return.`,
 		Example: "  crm cluster rekey",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -182,15 +182,14 @@ func newClusterLinks(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "links",
 		Short: "Show how this node reaches the other members, link by link",
-		Long: `Show how this node reaches the other members, link by link. A link is degraded
-while it loses 15 % of its packets, takes 100 ms for a round trip, or lets only small
-ones through; others are preferred to it. Each side sees what it receives, so look
-at both.
+		Long: `Show how this node reaches the other members, link by link. A link is degraded while it
+loses 15 % of its packets, has a round-trip time of 100 ms, or passes only small packets;
+other links are then preferred. Each node measures only the traffic that it receives, so
+check both sides.
 
-Messages to a member go over the link whose network has the highest priority in the
-configuration, among those that are well. If it fails, the next one takes over within
-a second; messages come back when it has been well for ten seconds. Heartbeats always go
-over all links.`,
+Messages to a member use the healthy link whose network has the highest priority in the
+configuration. If that link fails, the next one takes over within a second; messages switch
+back after it has been healthy for ten seconds. Heartbeats are always sent over all links.`,
 		Example: "  crm cluster links\n  crm -o json cluster links",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -233,7 +232,7 @@ func linksText(c *api.Cluster) string {
 		}
 	}
 	if len(rows) == 1 {
-		return "This node is alone.\n"
+		return "This node is the only member.\n"
 	}
 	return console.Table(rows) + reasons.String()
 }

@@ -49,7 +49,7 @@ Exit codes: 0 this node is done; 107 refused, with the reasons.`,
 			case len(args) > 0 && back:
 				return exit.Errorf(exit.Usage, "--back needs no token")
 			case len(args) > 0 && args[0] != "-" && !strings.HasPrefix(args[0], "@"):
-				return exit.Errorf(exit.Usage, "other users can read a token among the arguments: echo TOKEN | crm cluster adopt -")
+				return exit.Errorf(exit.Usage, "other users can read a token that is passed as an argument; use: echo TOKEN | crm cluster adopt -")
 			case len(args) > 0:
 				token, _, err := joinToken(app, "crm cluster adopt", args)
 				if err != nil {
@@ -64,7 +64,7 @@ Exit codes: 0 this node is done; 107 refused, with the reasons.`,
 	f.BoolVar(&back, "back", false, "return to Pacemaker")
 	f.BoolVar(&dry, "dry-run", false, "show what would be different, and change nothing")
 	f.StringSliceVar(&node.addresses, "address", nil, "address of this node, IP or IP:PORT, one per network (default: Corosync's)")
-	f.IntVar(&node.port, "port", 7413, "port, where an address has none")
+	f.IntVar(&node.port, "port", 7413, "port for addresses that do not specify one")
 	return cmd
 }
 
@@ -128,7 +128,7 @@ func adoptionFailed(ctx context.Context, a *console.App, out *adopt.Result, err 
 		}
 		return exit.Refuse(exit.Unsafe, clicodes.Adoption, "%w", err)
 	case changes:
-		a.Note("Remove the cause of the error and run '%s' here again: it continues where it ended.", command)
+		a.Note("Fix the cause of the error and run '%s' here again: it continues where it stopped.", command)
 	}
 	return err
 }
@@ -196,11 +196,11 @@ func adoptionText(r *adopt.Result, command string) string {
 			rows = append(rows, []string{p.Resource, string(p.Role), p.Node})
 		}
 		if r.Maintenance {
-			return console.Table(rows) + "\n" + r.Manager + " has the cluster, and is in maintenance as it was before.\n"
+			return console.Table(rows) + "\n" + r.Manager + " now controls the cluster, which remains in maintenance as before.\n"
 		}
 		return console.Table(rows) + "\n" + r.Manager + " manages the cluster.\n"
 	case r.DryRun && r.Survey != nil:
-		return surveyText(r.Survey) + "\nNothing is in the way on this node, and nothing was changed. Next: " + command + "\n"
+		return surveyText(r.Survey) + "\nNo obstacles were found on this node, and nothing was changed. Next: " + command + "\n"
 	case r.DryRun && remaining != "":
 		return "Pacemaker has yet to be replaced on " + remaining + ". Nothing was changed.\n"
 	case r.DryRun:
@@ -238,7 +238,7 @@ func (n *adoptedNode) Enter(ctx context.Context, cluster, node string, addresses
 	}
 	if n.token == nil {
 		if !n.app.Interactive {
-			return exit.Errorf(exit.Usage, "the adoption has begun on another node: run 'crm cluster token' on one that is done, and here: echo TOKEN | %s cluster adopt -", ownName())
+			return exit.Errorf(exit.Usage, "the adoption has begun on another node: run 'crm cluster token' on an adopted node, then run here: echo TOKEN | %s cluster adopt -", ownName())
 		}
 		token, _, err := joinToken(n.app, "crm cluster adopt", nil)
 		if err != nil {
@@ -247,7 +247,7 @@ func (n *adoptedNode) Enter(ctx context.Context, cluster, node string, addresses
 		n.token = &token
 	}
 	if n.token.Cluster != cluster {
-		return exit.Errorf(exit.Data, "the token is for the cluster %s, and this is %s", n.token.Cluster, cluster)
+		return exit.Errorf(exit.Data, "the token is for the cluster %s, but this cluster is %s", n.token.Cluster, cluster)
 	}
 	return n.join(ctx, *n.token)
 }

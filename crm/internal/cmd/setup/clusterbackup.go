@@ -21,11 +21,11 @@ func newClusterBackup(app *console.App) *cobra.Command {
 	var noStore bool
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write what was set in the cluster to a file",
-		Long: `Write what was set in the cluster to a file: the configuration, what was asked of
-nodes and resources, lasting attributes, who changed what, and the keys and znodes of applications.
-It lacks the values of 'crm secret', but may hold passwords, so only its owner can read it.
-"-" is the standard output. An existing file is replaced only with -F.`,
+		Short: "Back up the configuration, settings and store to a file",
+		Long: `Back up the cluster to a file: the configuration, operator settings for nodes and resources,
+permanent attributes, the audit log, and the keys and znodes of applications. The file excludes
+the values of 'crm secret', but may contain passwords, so only its owner can read it.
+"-" is standard output. An existing file is replaced only with -F.`,
 		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,7 +48,7 @@ It lacks the values of 'crm secret', but may hold passwords, so only its owner c
 				return err
 			}
 			if app.Interactive { // cron would mail it every night
-				app.Note("The backup has no secrets, also none that the cluster has made up: keep a copy of /var/lib/holdfast/secrets.")
+				app.Note("The backup has no secrets, not even those that the cluster generated: keep a copy of /var/lib/holdfast/secrets.")
 			}
 			if file.keys != nil {
 				what += " with " + keys.Contents(file.keys.Keys, file.keys.Znodes)
@@ -56,7 +56,7 @@ It lacks the values of 'crm secret', but may hold passwords, so only its owner c
 			return app.ShowChange(&api.Change{Index: b.Index, Text: "wrote " + what + " to " + args[0], Object: args[0]}, nil)
 		},
 	}
-	cmd.Flags().BoolVar(&noStore, "no-store", false, "leave the keys of applications out")
+	cmd.Flags().BoolVar(&noStore, "no-store", false, "do not back up the key-value store")
 	return cmd
 }
 
@@ -64,14 +64,14 @@ func newClusterRestore(app *console.App) *cobra.Command {
 	var noStore bool
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Put a backup into force, here or in a new cluster",
-		Long: `Put a backup into force, here or in a new cluster: its configuration takes the place
-of the present one, and so does what was asked of nodes and resources. What changes,
-and what the cluster will do, is shown first. Nodes do not come with a backup: let
-them join before. What still runs on a node that has not joined would run twice.
+		Short: "Restore a backup, in the same cluster or a new one",
+		Long: `Restore a backup, in the same cluster or a new one. It replaces the current configuration and
+the operator settings for nodes and resources. The changes and the resulting actions are shown
+first. A backup does not restore membership, so join the nodes beforehand. Resources that are
+still running on a node that has not joined would run twice.
 
-If the backup has the keys of applications, they take the place of the present ones, all
-together and with new revisions. Sessions, their keys and locks stay as they are.`,
+If the backup contains the keys of applications, they replace the current keys atomically and
+get new revisions. Sessions, their keys and locks are not changed.`,
 		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -107,7 +107,7 @@ together and with new revisions. Sessions, their keys and locks stay as they are
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)
 			}
-			if err := app.Confirm(clicodes.RestoresBackup, "Put it into force?"); err != nil {
+			if err := app.Confirm(clicodes.RestoresBackup, "Restore the backup?"); err != nil {
 				return err
 			}
 			if file.keys != nil { // first, since the configuration starts the applications that read them
@@ -120,16 +120,16 @@ together and with new revisions. Sessions, their keys and locks stay as they are
 				return err
 			}
 			if file.keys != nil && !change.Changed {
-				change.Changed, change.Text = true, "restored the keys of "+b.String()+"; all else was as in it"
+				change.Changed, change.Text = true, "restored the keys of "+b.String()+"; everything else already matched the backup"
 			}
 			err = submit.FollowTolerating(cmd.Context(), app, change, true)
 			if st, unknown := app.API().Status(cmd.Context()); unknown == nil && st.Options.Maintenance {
-				app.Note("Warning: the cluster is in maintenance, so nothing is watched, started or fenced: 'crm maintenance off' ends it")
+				app.Note("Warning: the cluster is in maintenance, so nothing is monitored, started or fenced until you run 'crm maintenance off'")
 			}
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&noStore, "no-store", false, "leave the keys of applications as they are")
+	cmd.Flags().BoolVar(&noStore, "no-store", false, "do not restore the key-value store")
 	return cmd
 }
 
@@ -144,7 +144,7 @@ func settingsText(saved *state.State, nodes []string) string {
 		for _, s := range []struct {
 			on   bool
 			name string
-		}{{set.Standby, "standby"}, {set.StandbyReboot, "standby until it boots"}, {set.Maintenance, "maintenance"}} {
+		}{{set.Standby, "standby"}, {set.StandbyReboot, "standby until reboot"}, {set.Maintenance, "maintenance"}} {
 			if s.on {
 				fmt.Fprintf(&b, "  node %s: %s\n", name, s.name)
 			}
@@ -167,7 +167,7 @@ func settingsText(saved *state.State, nodes []string) string {
 		case n > 0 && slices.Contains(nodes, name):
 			fmt.Fprintf(&b, "  node %s: %s\n", name, plain.Count(n, "attribute"))
 		case n > 0:
-			fmt.Fprintf(&b, "  left out: %s of node %s, which is no member yet\n", plain.Count(n, "attribute"), name)
+			fmt.Fprintf(&b, "  skipped: %s of node %s, which is not a member yet\n", plain.Count(n, "attribute"), name)
 		}
 	}
 	return b.String()

@@ -35,11 +35,11 @@ type member struct {
 
 func (m *member) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&m.stateDir, "state-dir", console.StateDir(), "folder of identity, log and secrets (HOLDFAST_STATE)")
+	f.StringVar(&m.stateDir, "state-dir", console.StateDir(), "directory for the node's identity, log and secrets (HOLDFAST_STATE)")
 	f.StringVar(&m.name, "name", "", "name of this node (default: the host's name)")
-	f.StringSliceVar(&m.addresses, "address", nil, "address of this node, IP or IP:PORT, one per network (default: of the default route)")
+	f.StringSliceVar(&m.addresses, "address", nil, "address of this node, IP or IP:PORT, one per network (default: that of the default route)")
 	f.StringSliceVar(&m.links, "link", nil, "network interfaces to use, instead of --address: eth0,eth1")
-	f.IntVar(&m.port, "port", 7413, "port, where an address has none")
+	f.IntVar(&m.port, "port", 7413, "port for addresses that do not specify one")
 	f.BoolVar(&m.noStart, "no-start", false, "do not start the daemon")
 }
 
@@ -53,7 +53,7 @@ func (m *member) complete(force bool) error {
 	if m.name == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			return exit.Errorf(exit.Unavailable, "this host's name: %w; name the node with --name", err)
+			return exit.Errorf(exit.Unavailable, "cannot get the host name: %w; name the node with --name", err)
 		}
 		m.name, _, _ = strings.Cut(host, ".")
 	}
@@ -77,7 +77,7 @@ func (m *member) vacant() error {
 	case err != nil:
 		return exit.Errorf(exit.Config, "%w", err)
 	}
-	return exit.Refuse(exit.Exists, clicodes.AlreadyMember, "this machine is node %s of cluster %s already: 'crm cluster leave' first, or 'crm cluster leave -F' if it never got in", id.Node(), id.ClusterName())
+	return exit.Refuse(exit.Exists, clicodes.AlreadyMember, "this machine is already node %s of cluster %s: run 'crm cluster leave' first, or 'crm cluster leave -F' if it never finished joining", id.Node(), id.ClusterName())
 }
 
 // writable makes the state folder, and says what is wrong when that fails.
@@ -85,7 +85,7 @@ func (m *member) writable() error {
 	err := os.MkdirAll(m.stateDir, 0o700)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return exit.Errorf(exit.NoPermission, "%w: run this as root, or choose another folder with --state-dir", err)
+		return exit.Errorf(exit.NoPermission, "%w: run this as root, or choose another directory with --state-dir", err)
 	case err != nil:
 		return exit.Errorf(exit.CannotCreate, "%w", err)
 	}
@@ -120,9 +120,9 @@ func newClusterInit(app *console.App) *cobra.Command {
 	m := &member{version: app.Version}
 	cmd := &cobra.Command{
 		Use:   "init [NAME]",
-		Short: "Make a new cluster with this machine as its first node",
-		Long: `Make a new cluster with this machine as its first node, start the daemon where
-systemd runs, and print the command with which each other machine joins.`,
+		Short: "Create a cluster with this machine as its first node",
+		Long: `Create a cluster with this machine as its first node, start the daemon if systemd
+is running, and print the command that other machines use to join.`,
 		Example: "  crm cluster init prod\n  crm cluster init prod --link eth0,eth1\n  crm cluster init lab --name n1 --address 127.0.0.1:7501 --state-dir /tmp/n1",
 		Args:    console.Takes(0, 1, "at most the cluster's name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -148,7 +148,7 @@ func clusterInit(ctx context.Context, a *console.App, name string, m *member) er
 		return err
 	}
 	if node, at := daemon.StillThere(ctx, m.stateDir, name); node != "" && !a.Force {
-		return exit.Refuse(exit.Unsafe, clicodes.ClusterExists, "this machine has left cluster %s, and node %s of it answers at %s: to return, see 'crm cluster token' there (-F makes it all the same)", name, node, at)
+		return exit.Refuse(exit.Unsafe, clicodes.ClusterExists, "this machine has left cluster %s, whose node %s still answers at %s: to rejoin, run 'crm cluster token' there (-F creates a new one anyway)", name, node, at)
 	}
 	if err := m.writable(); err != nil {
 		return err
@@ -174,10 +174,10 @@ func foundedText(f *Founded, m *member) string {
 	fmt.Fprintf(&b, "Links      %s\n", strings.Join(f.Addresses, "   "))
 	b.WriteString("Fencing    none yet: resources do not start before a fence device works (see 'crm configure')\n")
 	if !f.Started {
-		fmt.Fprintf(&b, "Cluster %q is made, with node %s. Start its daemon:\n  %s\nThen, for each other machine: crm cluster token\n", f.Cluster, f.Node, agentCommand(m))
+		fmt.Fprintf(&b, "Cluster %q was created, with node %s. Start its daemon:\n  %s\nThen, for each other machine: crm cluster token\n", f.Cluster, f.Node, agentCommand(m))
 		return b.String()
 	}
-	fmt.Fprintf(&b, "Cluster %q is up. On the next machine, within 1 h:\n  %s\nOne token for each: crm cluster token\n", f.Cluster, f.Token.Command)
+	fmt.Fprintf(&b, "Cluster %q is up. On the next machine, within 1 h:\n  %s\nEach machine needs its own token: crm cluster token\n", f.Cluster, f.Token.Command)
 	return b.String()
 }
 

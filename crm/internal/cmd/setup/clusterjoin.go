@@ -30,8 +30,8 @@ func newClusterJoin(app *console.App) *cobra.Command {
 	m := &member{version: app.Version}
 	cmd := &cobra.Command{
 		Use:   "join [-|@FILE|TOKEN]",
-		Short: "Make this machine a node of a cluster",
-		Long: `Make this machine a node of a cluster, and start the daemon where systemd runs.
+		Short: "Join this machine to a cluster",
+		Long: `Join this machine to a cluster, and start the daemon if systemd is running.
 
 ` + tokenHelp,
 		Example: "  echo 1-prod-8f3k… | crm cluster join -\n  crm cluster join @/run/token --name n2 --link eth0,eth1\n  ssh n1 crm cluster token | crm cluster join -",
@@ -44,7 +44,7 @@ func newClusterJoin(app *console.App) *cobra.Command {
 		},
 	}
 	m.flags(cmd)
-	cmd.Flags().BoolVar(&m.observer, "observer", false, "this node never votes: it may be far away, or come and go")
+	cmd.Flags().BoolVar(&m.observer, "observer", false, "join as a non-voting node, for a distant or intermittently connected machine")
 	return cmd
 }
 

@@ -23,15 +23,15 @@ func newClusterLeave(app *console.App) *cobra.Command {
 	var state, run string
 	cmd := &cobra.Command{
 		Use:   "leave",
-		Short: "Move everything away from this node and leave the cluster for good",
-		Long: `Move everything away from this node and leave the cluster for good. Its
-membership files are kept aside under the state folder; to return it must join
-as a new member. To stop the node for a while, stop its daemon instead.
+		Short: "Move all resources off this node and leave the cluster permanently",
+		Long: `Move all resources off this node and leave the cluster permanently. The node's
+membership files are archived in the state directory; to return, it must join
+as a new member. To stop the node temporarily, stop its daemon instead.
 
-A majority has to let the node go. Where there is none, because this machine never
-got into the cluster or the cluster is gone, -F gives it up: what runs here ends, the
-files are set aside, and the machine can join or make a cluster. That works without a
-daemon, too. Other members, if there are any, learn of it by 'crm cluster remove'.`,
+Leaving requires quorum. If this machine never finished joining or the cluster no longer
+exists, -F abandons the cluster: local resources stop, the files are archived, and the
+machine can join or create a cluster. -F also works without a daemon. If other members
+remain, run 'crm cluster remove' on one of them.`,
 		Example: "  crm cluster leave\n  crm cluster leave -F",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -47,16 +47,16 @@ daemon, too. Other members, if there are any, learn of it by 'crm cluster remove
 			return leaveCluster(cmd.Context(), app, c)
 		},
 	}
-	cmd.Flags().StringVar(&state, "state-dir", console.StateDir(), "where no daemon runs: its folder of identity and log (HOLDFAST_STATE)")
-	cmd.Flags().StringVar(&run, "run-dir", console.RunDir(), "where no daemon runs: its folder of sockets and marks (HOLDFAST_RUN)")
+	cmd.Flags().StringVar(&state, "state-dir", console.StateDir(), "if the daemon is not running: its state directory (HOLDFAST_STATE)")
+	cmd.Flags().StringVar(&run, "run-dir", console.RunDir(), "if the daemon is not running: its runtime directory (HOLDFAST_RUN)")
 	return cmd
 }
 
 // leaveCluster has a majority let this node go.
 func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
-	question := fmt.Sprintf("Node %s leaves cluster %s for good. Continue?", c.Self, c.Name)
+	question := fmt.Sprintf("Node %s will leave cluster %s permanently. Continue?", c.Self, c.Name)
 	if !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Name != c.Self && !m.Witness }) {
-		question = fmt.Sprintf("Node %s is the last one: cluster %s ends, and its configuration with it. Continue?", c.Self, c.Name)
+		question = fmt.Sprintf("Node %s is the last one: cluster %s and its configuration will cease to exist. Continue?", c.Self, c.Name)
 	}
 	if err := a.Confirm(clicodes.MemberLeaves, question); err != nil {
 		return err
@@ -67,14 +67,14 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 // giveUp ends a membership without a majority, by the daemon.
 func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if !a.Force {
-		return exit.Refuse(exit.NoQuorum, clicodes.LeaveUnagreed, "node %s has no contact with a majority of cluster %s, which would have to let it go; if that is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
+		return exit.Refuse(exit.NoQuorum, clicodes.LeaveUnagreed, "node %s cannot leave cluster %s without quorum; if quorum is permanently lost, 'crm cluster leave -F' abandons the cluster", c.Self, c.Name)
 	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return err
 	}
 	if ends := console.ServicesOn(st, c.Self); len(ends) > 0 {
-		a.Note("Ends here: %s", strings.Join(ends, ", "))
+		a.Note("Will stop on this node: %s", strings.Join(ends, ", "))
 	}
 	if err := confirmGivingUp(a, c.Self, c.Name); err != nil {
 		return err
@@ -85,7 +85,7 @@ func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 // confirmGivingUp says what it means that the other members are not told, and asks.
 func confirmGivingUp(a *console.App, node, cluster string) error {
 	a.Note("If other nodes of %s are running, they still count %s as a member and may fence this machine. Run on one of them: crm cluster remove %s", cluster, node, node)
-	return a.Confirm(clicodes.LeaveUnagreed, fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
+	return a.Confirm(clicodes.LeaveUnagreed, fmt.Sprintf("Node %s will abandon cluster %s. Continue?", node, cluster))
 }
 
 // abandon sets the files of a node aside whose daemon does not run. silence is the
@@ -102,25 +102,25 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	case err != nil:
 		return &exit.Error{Code: placeCode(err), Err: err}
 	case !a.Force:
-		return exit.Refuse(exit.NotConnected, clicodes.LeaveUnagreed, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'); if the cluster is gone, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.NotConnected, clicodes.LeaveUnagreed, "the daemon of node %s of cluster %s is not running: start it ('systemctl start holdfast'); if the cluster is gone, use 'crm cluster leave -F'", id.Node(), id.ClusterName())
 	}
 	left, err := daemon.LeftRunning(runDir)
 	if err != nil {
-		a.Note("What still runs here is not known for certain: %v", err)
+		a.Note("Cannot determine which resources are still running here: %v", err)
 	}
 	if len(left) > 0 {
-		a.Note("Goes on running here, and nobody looks after it: %s. To have it stopped, start the daemon first.", strings.Join(left, ", "))
+		a.Note("Will keep running here, unmanaged: %s. To have these resources stopped, start the daemon first.", strings.Join(left, ", "))
 	}
 	if err := confirmGivingUp(a, id.Node(), id.ClusterName()); err != nil {
 		return err
 	}
 	if err := daemon.Abandon(stateDir); err != nil {
 		if errors.Is(err, daemon.ErrRuns) {
-			return exit.Refuse(exit.Unsafe, clicodes.LeaveUnagreed, "%w, but does not answer at %s: name its socket with --socket, or stop it first", err, a.Socket)
+			return exit.Refuse(exit.Unsafe, clicodes.LeaveUnagreed, "%w, but does not answer at %s: specify its socket with --socket, or stop it first", err, a.Socket)
 		}
 		return &exit.Error{Code: placeCode(err), Err: err}
 	}
-	out := &api.Change{Changed: true, Text: fmt.Sprintf("node %s gave up cluster %s", id.Node(), id.ClusterName()), Object: id.Node()}
+	out := &api.Change{Changed: true, Text: fmt.Sprintf("node %s abandoned cluster %s", id.Node(), id.ClusterName()), Object: id.Node()}
 	return a.ShowChange(out, nil)
 }
 
@@ -152,7 +152,7 @@ func leavingText(st *api.Status, node string) string {
 	if len(left) == 0 {
 		return ""
 	}
-	text := "Waiting until these have ended here: " + strings.Join(left, ", ")
+	text := "Waiting for these resources to stop here: " + strings.Join(left, ", ")
 	for _, f := range st.Failures {
 		if f.Node == node && f.Operation == "stop" && slices.Contains(left, f.Resource) {
 			text += fmt.Sprintf("\n  the stop of %s failed: %s", f.Resource, f.Result)

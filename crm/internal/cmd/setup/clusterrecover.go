@@ -20,22 +20,22 @@ func newClusterRecover(app *console.App) *cobra.Command {
 	var minority bool
 	cmd := &cobra.Command{
 		Use:   "recover --from-minority",
-		Short: "Go on with this node alone after the majority was lost for good",
-		Long: `Go on with this node alone after the majority was lost for good. Without a majority
-nobody can know what was acknowledged last: this node goes on with what it has, and
-what only the others knew is lost. Choose the node whose log is the longest; what is
-known about the others is shown first.
+		Short: "Continue with this node alone after a permanent loss of quorum",
+		Long: `Continue with this node alone after a permanent loss of quorum. Without quorum, the last
+acknowledged change cannot be determined: this node continues with its own log, and changes
+that only the other nodes have are lost. Choose the node with the longest log; the last
+known state of the others is shown first.
 
-All other nodes must be without power, seen with your own eyes, and their names typed
-or given with --off. A machine that is on and runs the same services destroys their
-data. Nodes that are well can be switched on again afterwards: they begin with an
-empty log, and are brought up to date. Those that can not reach this node must stay
-off, for together they may still be a majority of the old cluster.`,
+Personally verify that all other nodes are powered off, then type their names or pass them
+with --off. A machine that is on and runs the same services destroys their data. Healthy
+nodes can be switched on again afterwards: they start with an empty log, and are brought up
+to date. Nodes that cannot reach this node must stay off, because together they may still
+be a majority of the old cluster.`,
 		Example: "  crm cluster recover --from-minority\n  crm cluster recover --from-minority --off n2,n3 -y",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !minority {
-				return exit.Errorf(exit.Usage, "this gives up what only the lost nodes know: say so with --from-minority")
+				return exit.Errorf(exit.Usage, "recovery discards changes that only the lost nodes have: confirm with --from-minority")
 			}
 			r, err := app.API().Recover(cmd.Context(), api.RecoverRequest{}, true)
 			if err != nil {
@@ -49,12 +49,12 @@ off, for together they may still be a majority of the old cluster.`,
 				return err
 			}
 			return app.Show(r, func() string {
-				return fmt.Sprintf("Node %s is the cluster now. Switch the others on when they can reach it; who never comes back: 'crm cluster remove'.\n", r.Node)
+				return fmt.Sprintf("Node %s now runs the cluster alone. Switch the others on when they can reach it; remove lost nodes with 'crm cluster remove'.\n", r.Node)
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&minority, "from-minority", false, "accept the loss of what only the others know")
-	cmd.Flags().StringSliceVar(&off, "off", nil, "all other nodes, which are without power, instead of the question")
+	cmd.Flags().BoolVar(&minority, "from-minority", false, "accept the loss of changes that only the other nodes have")
+	cmd.Flags().StringSliceVar(&off, "off", nil, "the names of all other nodes, to confirm without a prompt that they are off")
 	_ = cmd.RegisterFlagCompletionFunc("off", app.CompleteNodes) // fails only for a flag that is not there
 	return cmd
 }
@@ -64,19 +64,19 @@ func whoIsOff(a *console.App, off []string, r *api.Recovery) ([]string, error) {
 	names := r.Names()
 	if len(off) == 0 && len(names) > 0 {
 		if !a.Interactive {
-			return nil, exit.Refuse(exit.Usage, clicodes.MinorityRecovery, "this needs the names of all other nodes, which must be off: --off %s", strings.Join(names, ","))
+			return nil, exit.Refuse(exit.Usage, clicodes.MinorityRecovery, "recovery needs the names of all other nodes, which must be off: --off %s", strings.Join(names, ","))
 		}
-		answer, err := a.Question(clicodes.MinorityRecovery, "Which of them are without power, seen with your own eyes? Type their names: ")
+		answer, err := a.Question(clicodes.MinorityRecovery, "Which nodes have you personally verified to be powered off? Type their names: ")
 		if err != nil {
 			return nil, err
 		}
 		off = strings.FieldsFunc(answer, func(r rune) bool { return r == ' ' || r == ',' || r == '\n' })
-	} else if err := a.Confirm(clicodes.MinorityRecovery, fmt.Sprintf("Node %s goes on alone. Continue?", r.Node)); err != nil {
+	} else if err := a.Confirm(clicodes.MinorityRecovery, fmt.Sprintf("Node %s will run the cluster alone. Continue?", r.Node)); err != nil {
 		return nil, err
 	}
 	for _, name := range off {
 		if !slices.Contains(names, name) {
-			return nil, exit.Errorf(exit.NoSuchObject, "%s is no other member: they are %s", name, strings.Join(names, ", "))
+			return nil, exit.Errorf(exit.NoSuchObject, "%s is not one of the other members: they are %s", name, strings.Join(names, ", "))
 		}
 	}
 	return off, nil
@@ -85,19 +85,19 @@ func whoIsOff(a *console.App, off []string, r *api.Recovery) ([]string, error) {
 // recoveryText is the account of what may be lost.
 func recoveryText(r *api.Recovery, now time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Node %s would go on with what it has:\n", r.Node)
-	fmt.Fprintf(&b, "  log      up to entry %d of term %d, known as acknowledged up to %d\n", r.Last, r.Term, r.Committed)
+	fmt.Fprintf(&b, "Node %s would continue with this state:\n", r.Node)
+	fmt.Fprintf(&b, "  log      up to entry %d of term %d, known to be committed up to %d\n", r.Last, r.Term, r.Committed)
 	if !r.Changed.IsZero() {
 		fmt.Fprintf(&b, "  changed  %s, %s ago\n", console.Stamp(r.Changed), console.Ago(now.Sub(r.Changed)))
 	}
 	fmt.Fprintf(&b, "  config   version %d\n", r.Config)
 	if !r.Voter {
-		b.WriteString("It has NO VOTE, so it may be far behind: recover on a node that has one, if there is any.\n")
+		b.WriteString("This node has NO VOTE, so it may be far behind: recover on a voting node if possible.\n")
 	}
 	if len(r.Others) == 0 {
 		return b.String()
 	}
-	b.WriteString("\nWhat the others know beyond that is lost:\n")
+	b.WriteString("\nAny later changes on the other nodes will be lost:\n")
 	rows := [][]string{{"  NODE", "VOTE", "HEARD", "LOG", "LOST"}}
 	for _, m := range r.Others {
 		vote, heard, log, lost := "no", "never", "unknown", "unknown"
@@ -111,7 +111,7 @@ func recoveryText(r *api.Recovery, now time.Time) string {
 			log = fmt.Sprintf("entry %d of term %d", m.Last, m.Term)
 			lost = "at least " + plain.Count(int(m.Lost(r)), "change")
 			if m.Lost(r) == 0 {
-				lost = "nothing that is known here"
+				lost = "no known changes"
 			}
 		}
 		rows = append(rows, []string{"  " + m.Name, vote, heard, log, lost})

@@ -23,13 +23,13 @@ func newClusterStop(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop",
 		Short: "Stop this node's daemon, or the whole cluster",
-		Long: `Move everything away from this node and end its daemon, as 'systemctl stop holdfast'
+		Long: `Move all resources off this node and stop its daemon, as 'systemctl stop holdfast'
 does.
 
-With --all every resource stops where it is, in order, and then all daemons end. The
-machines stay on. Nobody is fenced when they boot again, in any order and however late.
-Services start as soon as a majority is back: after a boot, or after
-'systemctl start holdfast' on each node. Ctrl-C does not take the stop back; --cancel does.`,
+With --all, every resource stops in place, in order, and then all daemons exit. The
+machines stay on. No node is fenced when they boot again, in any order and however late.
+Services start as soon as quorum is restored: after a boot, or after
+'systemctl start holdfast' on each node. Ctrl-C does not cancel the stop; --cancel does.`,
 		Example: "  crm cluster stop\n  crm cluster stop --all",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,8 +42,8 @@ Services start as soon as a majority is back: after a boot, or after
 			return stopNode(cmd.Context(), app)
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "all resources and all nodes")
-	cmd.Flags().BoolVar(&cancel, "cancel", false, "take back a stop of all nodes that is under way")
+	cmd.Flags().BoolVar(&all, "all", false, "stop all resources and all nodes")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel a cluster-wide stop that is in progress")
 	return cmd
 }
 
@@ -55,7 +55,7 @@ func stopCluster(ctx context.Context, a *console.App) error {
 		return err
 	}
 	a.Tell(dry.Findings...)
-	if err := a.Confirm(clicodes.StopsCluster, "All services stop, and the daemons of all nodes end. Continue?"); err != nil {
+	if err := a.Confirm(clicodes.StopsCluster, "All services and the daemons of all nodes will stop. Continue?"); err != nil {
 		return err
 	}
 	wait := ctx
@@ -66,7 +66,7 @@ func stopCluster(ctx context.Context, a *console.App) error {
 	}
 	stop := tellWaits(wait, a, stoppingText)
 	c, err := a.API().Shutdown(wait, req, false)
-	const goesOn = "the cluster goes on stopping; see 'crm status', or take it back with 'crm cluster stop --cancel'"
+	const goesOn = "the cluster is still stopping; see 'crm status', or cancel with 'crm cluster stop --cancel'"
 	switch stop(); {
 	case err != nil && ctx.Err() != nil:
 		return exit.Errorf(exit.Failure, "interrupted: "+goesOn)
@@ -93,7 +93,7 @@ func stoppingText(st *api.Status) string {
 	}
 	switch {
 	case !st.Cluster.Quorum:
-		return "Waiting for a majority"
+		return "Waiting for quorum"
 	case len(waits) == 0:
 		return "Waiting for jobs, lock holders or a node: see 'crm status'"
 	}
@@ -116,13 +116,13 @@ func tellWaits(ctx context.Context, a *console.App, text func(*api.Status) strin
 // stopNode has systemd stop this machine's daemon, which drains its node.
 func stopNode(ctx context.Context, a *console.App) error {
 	if own := daemon.DefaultConfig(); a.IsRemote() || a.Socket != own.SocketPath() || !startsUnits() {
-		return exit.Errorf(exit.NotApplicable, "one node is stopped by its systemd: run this there as root, or stop all nodes with --all")
+		return exit.Errorf(exit.NotApplicable, "a single node is stopped through systemd: run this as root on that node, or stop all nodes with --all")
 	}
 	c, err := a.API().Cluster(ctx)
 	if err != nil {
 		return err
 	}
-	if err := a.Confirm(clicodes.StopsCluster, "The services of "+c.Self+" move away or stop, and its daemon ends. Continue?"); err != nil {
+	if err := a.Confirm(clicodes.StopsCluster, "The services of "+c.Self+" will move away or stop, and its daemon will exit. Continue?"); err != nil {
 		return err
 	}
 	conn, err := systemd.NewSystemConnectionContext(ctx)
@@ -138,10 +138,10 @@ func stopNode(ctx context.Context, a *console.App) error {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		return exit.Errorf(exit.Failure, "interrupted: node %s goes on stopping", c.Self)
+		return exit.Errorf(exit.Failure, "interrupted: node %s is still stopping", c.Self)
 	}
 	if left, _ := daemon.LeftRunning(console.RunDir()); len(left) > 0 {
 		a.Note("note: left running here: %s", strings.Join(left, ", "))
 	}
-	return a.ShowChange(&api.Change{Changed: true, Object: c.Self, Text: "the daemon of " + c.Self + " has ended; 'systemctl start holdfast' starts it"}, nil)
+	return a.ShowChange(&api.Change{Changed: true, Object: c.Self, Text: "the daemon of " + c.Self + " has stopped; 'systemctl start holdfast' starts it"}, nil)
 }

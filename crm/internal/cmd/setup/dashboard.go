@@ -27,7 +27,7 @@ func (s *sessionFlags) add(cmd *cobra.Command) {
 	s.lasts = api.DefaultSession
 	cmd.Flags().Var((*console.Duration)(&s.lasts), "for", "how long the session lasts, at most 30d")
 	cmd.Flags().StringVar(&s.role, "role", "", "grant at most this role: look, operate or configure")
-	cmd.Flags().StringVar(&s.as, "as", "", "the name of the person it is for, in the audit (needs the role all)")
+	cmd.Flags().StringVar(&s.as, "as", "", "the user name to record in the audit log (requires the role \"all\")")
 	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(roles, console.WordsOnly)) // the flag exists
 }
 
@@ -56,12 +56,12 @@ func Dashboard(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dashboard",
 		Short: "Print a link that signs a browser in to the dashboard",
-		Long: `Print a link to the dashboard, which every node serves at the cluster's port. Whoever
-opens it within ten minutes has your rights until the session ends, or less with --role.
-It works without quorum. The browser warns until it trusts what 'crm access ca' prints.
+		Long: `Print a link to the dashboard, which every node serves on the cluster port. Whoever opens the
+link within ten minutes has your permissions, or fewer with --role, until the session expires.
+This works without quorum. The browser warns until it trusts the CA from 'crm access ca'.
 
-With --listen this program serves the pages on a loopback address until it is ended. It
-uses the control socket or --certificate, and the browser needs to trust nothing.`,
+With --listen, this program serves the dashboard on a loopback address until it is stopped. It
+uses the control socket or --certificate, and the browser does not need to trust the CA.`,
 		Example: "  crm dashboard\n  crm dashboard --role look --as night-shift --for 7d\n  crm --certificate alice.pem dashboard --listen 127.0.0.1:8413",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -76,13 +76,13 @@ uses the control socket or --certificate, and the browser needs to trust nothing
 				return err
 			}
 			if r, err := app.API().Whoami(cmd.Context()); err == nil && session.role == "" && app.Output == console.Text && len(beyondRole(r)) > 0 {
-				app.Note("It also has your rights on single objects (see 'crm access whoami'); with --role look it can only look.")
+				app.Note("The session also has your permissions on individual objects (see 'crm access whoami'); with --role look it is read-only.")
 			}
 			return nil
 		},
 	}
 	session.add(cmd)
-	cmd.Flags().StringVar(&listen, "listen", "", "serve the pages at this loopback ADDRESS:PORT")
+	cmd.Flags().StringVar(&listen, "listen", "", "serve the dashboard at this loopback ADDRESS:PORT")
 	return cmd
 }
 
@@ -97,7 +97,7 @@ func printLink(a *console.App, in *api.SignIn) error {
 	if err := a.PrintAsIs("%s\n", in.Links[0]); err != nil {
 		return err
 	}
-	a.Note("\nOpen it by %s. It signs in %s with the role %s, until %s.", in.OpenUntil.Local().Format("15:04"), in.Name, in.Role, in.Expires.Local().Format("2006-01-02 15:04 MST"))
+	a.Note("\nOpen the link by %s. It signs in %s with the role %s, until %s.", in.OpenUntil.Local().Format("15:04"), in.Name, in.Role, in.Expires.Local().Format("2006-01-02 15:04 MST"))
 	const shown = 6
 	var others []string
 	for _, link := range in.Links[1:min(len(in.Links), 1+shown)] {
@@ -108,7 +108,7 @@ func printLink(a *console.App, in *api.SignIn) error {
 		others = append(others, fmt.Sprintf("and %d more (-o json)", more))
 	}
 	if len(others) > 0 {
-		a.Note("It also works with these addresses: %s", strings.Join(others, ", "))
+		a.Note("The link also works with these addresses: %s", strings.Join(others, ", "))
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func serveDashboard(ctx context.Context, a *console.App, address string, s *sess
 	case err != nil || !at.Addr().IsLoopback():
 		return exit.Errorf(exit.Usage, "--listen takes a loopback address such as 127.0.0.1:8413, since it serves without TLS; for other machines, use the link of 'crm dashboard'")
 	case s.role != "" || s.as != "":
-		return exit.Errorf(exit.Usage, "--listen serves the pages with your own name and rights: leave out --role and --as")
+		return exit.Errorf(exit.Usage, "--listen serves the dashboard with your own name and permissions: omit --role and --as")
 	}
 	if _, err := wholeSeconds(s.lasts); err != nil {
 		return err
@@ -129,7 +129,7 @@ func serveDashboard(ctx context.Context, a *console.App, address string, s *sess
 		return err
 	}
 	if !who.Has(api.RoleLook) {
-		return exit.Errorf(exit.NoPermission, "%s has no role in this cluster, so the pages would show nothing", who.Name)
+		return exit.Errorf(exit.NoPermission, "%s has no role in this cluster, so the dashboard would show nothing", who.Name)
 	}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", at.String())
 	if err != nil {
@@ -143,7 +143,7 @@ func serveDashboard(ctx context.Context, a *console.App, address string, s *sess
 	if err := printLink(a, &api.SignIn{Name: who.Name, Role: who.Role, Links: []string{link}, OpenUntil: openUntil, Expires: expires}); err != nil {
 		return err
 	}
-	a.Note("The pages are served until then, or until you sign out or press Ctrl-C.")
+	a.Note("The dashboard is served until then, or until you sign out or press Ctrl-C.")
 	return server.Run(ctx)
 }
 
@@ -153,9 +153,9 @@ func newAccessToken(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "token",
 		Short: "Print a bearer token for the API",
-		Long: `Print a session's token, for tools that can not show a client certificate. They send it
-as "Authorization: Bearer TOKEN" to any node. It has your rights, or less with --role, and
-ends when this node is removed or gets new keys. 'crm access sign-out' ends it early.`,
+		Long: `Print a session token, for tools that cannot present a client certificate. They send it as
+"Authorization: Bearer TOKEN" to any node. The token has your permissions, or fewer with --role.
+It becomes invalid when this node is removed or gets new keys, or after 'crm access sign-out'.`,
 		Example: "  crm access token --role look --as grafana --for 30d",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -178,10 +178,10 @@ func newAccessSignOut(app *console.App) *cobra.Command {
 	var req api.SignOutRequest
 	cmd := &cobra.Command{
 		Use:   "sign-out [NAME]",
-		Short: "End sessions, links and tokens",
-		Long: `End your sessions, links and bearer tokens, or those of NAME: a local user, the name of a
-certificate, or what was given with --as. Open pages stop at once. Certificates stay
-valid; 'crm access revoke' ends them.`,
+		Short: "Revoke sessions, sign-in links and tokens",
+		Long: `Revoke your sessions, sign-in links and bearer tokens, or those of NAME: a local user, the name
+of a certificate, or a name given with --as. Open dashboards stop working immediately.
+Certificates stay valid; use 'crm access revoke' for them.`,
 		Example:           "  crm access sign-out\n  crm access sign-out night-shift\n  crm access sign-out --all",
 		Args:              console.Takes(0, 1, "at most one name"),
 		ValidArgsFunction: console.CompleteOne(app.Offer(certificateNames)),
@@ -192,6 +192,6 @@ valid; 'crm access revoke' ends them.`,
 			return app.ShowChange(app.API().SignOut(cmd.Context(), req))
 		},
 	}
-	cmd.Flags().BoolVar(&req.Everybody, "all", false, "those of everybody")
+	cmd.Flags().BoolVar(&req.Everybody, "all", false, "sign out all users")
 	return cmd
 }

@@ -24,7 +24,7 @@ const diskLimit = 5 * time.Second
 
 // SBD is "crm sbd".
 func SBD(app *console.App) *cobra.Command {
-	return console.Noun("sbd", "Look at and prepare disks with message slots (SBD)", newSBDList(app), newSBDMessage(app), newSBDCreate(app))
+	return console.Noun("sbd", "Inspect and prepare disks with message slots (SBD)", newSBDList(app), newSBDMessage(app), newSBDCreate(app))
 }
 
 // sbdDisk is what is on one disk.
@@ -107,7 +107,7 @@ func sbdText(disks []sbdDisk) string {
 	var b strings.Builder
 	for _, d := range disks {
 		if d.Error != "" {
-			fmt.Fprintf(&b, "%s: can not be used\n", d.Disk)
+			fmt.Fprintf(&b, "%s: cannot be used\n", d.Disk)
 			continue
 		}
 		t := d.Timeouts
@@ -133,10 +133,10 @@ func newSBDMessage(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "message NODE WORD DISK…",
 		Short: "Write a message into a node's slot, on a majority of the disks",
-		Long: `Write a message into a node's slot: test, reset, off, crashdump, exit or clear. It
-is written when a majority of the disks has it. It is obeyed if the node is watched:
-by its daemon, if a fence device "sbd" has these disks, or by the sbd service of its
-distribution. 'crm sbd list' shows the former. A test leaves a line in the log there.`,
+		Long: `Write a message into a node's slot: test, reset, off, crashdump, exit or clear. The write
+succeeds when a majority of the disks has it. The node acts on the message if its slot is
+monitored: by its daemon, if an "sbd" fence device uses these disks, or by its distribution's
+sbd service. 'crm sbd list' shows the former. A test message adds a line to the node's log.`,
 		Example: "  crm sbd message n3 test /dev/disk/by-id/a\n  crm sbd message n3 clear /dev/disk/by-id/a",
 		Args:    console.Takes(3, 5, "a node, a message and one to three disks"),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -146,10 +146,10 @@ distribution. 'crm sbd list' shows the former. A test leaves a line in the log t
 			}
 			host, err := os.Hostname()
 			if err != nil {
-				return exit.Errorf(exit.Failure, "this machine's name: %w", err)
+				return exit.Errorf(exit.Failure, "cannot get the host name: %w", err)
 			}
 			if kind != sbd.Test && kind != sbd.Clear {
-				if err := app.Confirm(clicodes.FencesNode, fmt.Sprintf("Node %s will obey %q at once, and what it runs ends with it. Continue?", args[0], kind)); err != nil {
+				if err := app.Confirm(clicodes.FencesNode, fmt.Sprintf("Node %s will act on %q immediately, which kills its resources. Continue?", args[0], kind)); err != nil {
 					return err
 				}
 			}
@@ -164,7 +164,7 @@ distribution. 'crm sbd list' shows the former. A test leaves a line in the log t
 			if err := set.Send(args[0], sbd.Message{Kind: kind, From: host}); err != nil {
 				return exit.Errorf(exit.Unavailable, "%w", err)
 			}
-			return app.Print("%s is in the slot of %s\n", kind, args[0])
+			return app.Print("wrote %s to the slot of %s\n", kind, args[0])
 		},
 	}
 }
@@ -173,7 +173,7 @@ func newSBDCreate(app *console.App) *cobra.Command {
 	h := sbd.DefaultHeader()
 	cmd := &cobra.Command{
 		Use:   "create DISK…",
-		Short: "Write empty slots over the beginning of disks",
+		Short: "Initialize disks with empty SBD message slots",
 		Long: `Write a header and 255 empty slots over the beginning of each disk. Everything that
 was there is lost, and no node may be watching it. A disk that holds a file system, a
 partition table, LVM, RAID, LUKS or swap, or is the device of a filesystem resource, is
@@ -181,7 +181,7 @@ refused without -F.`,
 		Example: "  crm sbd create /dev/disk/by-id/a --watchdog 15s",
 		Args:    console.Takes(1, 3, "one to three disks"),
 	}
-	cmd.Flags().Var((*console.Duration)(&h.Watchdog), "watchdog", "a node that reads no majority for this long is reset; msgwait is twice that")
+	cmd.Flags().Var((*console.Duration)(&h.Watchdog), "watchdog", "reset a node that cannot read a majority of the disks for this long; msgwait is twice that")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		h.MessageWait = 2 * h.Watchdog
 		if err := h.Validate(); err != nil {
@@ -199,7 +199,7 @@ refused without -F.`,
 			return err
 		}
 		if len(uses) > 0 && !app.Force {
-			return exit.Refuse(exit.Unsafe, clicodes.OverwritesDisk, "%s: slots would destroy what is there, so no disk was written (-F overwrites it all the same)", strings.Join(uses, "; "))
+			return exit.Refuse(exit.Unsafe, clicodes.OverwritesDisk, "%s: creating slots would destroy existing data, so no disk was written (-F overwrites it anyway)", strings.Join(uses, "; "))
 		}
 		for _, use := range uses {
 			app.Note("warning: %s", use)
@@ -211,7 +211,7 @@ refused without -F.`,
 			if err := d.Initialize(h); err != nil {
 				return exit.Errorf(exit.CannotCreate, "%w", err)
 			}
-			if err := app.Print("%s has empty slots\n", d.Path()); err != nil {
+			if err := app.Print("%s was initialized with empty slots\n", d.Path()); err != nil {
 				return err
 			}
 		}
@@ -252,7 +252,7 @@ func usesOf(ctx context.Context, a *console.App, set sbd.Set) ([]string, error) 
 func configuredDisks(ctx context.Context, a *console.App) []config.Disk {
 	d, err := configure.PresentDecoded(ctx, a)
 	if err != nil && exit.CodeOf(err) != exit.NotConnected {
-		a.Note("warning: it is not known which disks the resources have: %v", err)
+		a.Note("warning: cannot determine which disks the resources use: %v", err)
 	}
 	if d == nil {
 		return nil

@@ -27,10 +27,10 @@ func Unit(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unit",
 		Short: "Print or install the systemd unit of a daemon",
-		Long: `Print the systemd unit of the daemon, for this program where it is now. With
---install it is written to /etc/systemd/system, unless the machine has one. The
-first 'crm cluster init', 'crm cluster join' or 'crm witness join' does that by
-itself.`,
+		Long: `Print the systemd unit of the daemon, using the current path of this program. With
+--install, write it to /etc/systemd/system, unless the unit already exists. The
+first 'crm cluster init', 'crm cluster join' or 'crm witness join' does that
+automatically.`,
 		Example: "  crm unit\n  crm unit --witness\n  crm unit --install",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,7 +46,7 @@ itself.`,
 			}
 			program, err := os.Executable()
 			if err != nil {
-				return exit.Errorf(exit.Unavailable, "this program's own path: %w", err)
+				return exit.Errorf(exit.Unavailable, "cannot determine the path of this program: %w", err)
 			}
 			if !install {
 				return app.PrintAsIs("%s", packaging.UnitHere(unit, program))
@@ -63,7 +63,7 @@ itself.`,
 			return app.Show(wrote, func() string { return "wrote " + wrote[0] + "; now: systemctl daemon-reload\n" })
 		},
 	}
-	cmd.Flags().BoolVar(&install, "install", false, "write it to /etc/systemd/system")
+	cmd.Flags().BoolVar(&install, "install", false, "write the unit to /etc/systemd/system")
 	cmd.Flags().BoolVar(&witness, "witness", false, "the unit of a witness, not of a node")
 	cmd.Flags().BoolVar(&retire, "retire", false, "for packages: remove the units that this program wrote earlier")
 	cmd.Flags().BoolVar(&idle, "idle", false, "for packages: fail if resources run on this node")
@@ -75,7 +75,7 @@ itself.`,
 func retireUnits(a *console.App) error {
 	for _, unit := range []string{packaging.Node, packaging.Witness} {
 		if _, err := os.Stat(filepath.Join(packaging.UnitDir, unit)); err != nil {
-			return exit.Errorf(exit.NotApplicable, "no package has a unit to take its place: %w", err)
+			return exit.Errorf(exit.NotApplicable, "no packaged unit is installed to replace the generated one: %w", err)
 		}
 		switch path, err := packaging.Retire("/", unit); {
 		case errors.Is(err, packaging.ErrChanged):
@@ -83,7 +83,7 @@ func retireUnits(a *console.App) error {
 		case err != nil:
 			return exit.Errorf(exit.CannotCreate, "%w", err)
 		case path != "":
-			a.Note("holdfast: removed %s; the package has that unit", path)
+			a.Note("holdfast: removed %s; the package provides that unit", path)
 		}
 	}
 	return nil
@@ -151,7 +151,7 @@ func startUnit(ctx context.Context, a *console.App, unit string) error {
 func installUnit(ctx context.Context, a *console.App, conn *systemd.Conn, unit string) error {
 	program, err := os.Executable()
 	if err != nil {
-		return exit.Errorf(exit.Unavailable, "this program's own path: %w", err)
+		return exit.Errorf(exit.Unavailable, "cannot determine the path of this program: %w", err)
 	}
 	wrote, err := packaging.Install("/", unit, program)
 	if err != nil {
@@ -162,7 +162,7 @@ func installUnit(ctx context.Context, a *console.App, conn *systemd.Conn, unit s
 	}
 	if len(wrote) > 0 {
 		if err := conn.ReloadContext(ctx); err != nil {
-			return exit.Errorf(exit.Unavailable, "systemd did not read its units again: %w", err)
+			return exit.Errorf(exit.Unavailable, "systemd did not reload its units: %w", err)
 		}
 	}
 	_, links, err := conn.EnableUnitFilesContext(ctx, []string{unit}, false, false)

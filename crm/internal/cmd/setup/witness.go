@@ -23,12 +23,12 @@ const witnessPort = 7414
 
 // Witness is "crm witness".
 func Witness(app *console.App) *cobra.Command {
-	cmd := console.Noun("witness", "Let this machine vote in clusters that run elsewhere",
+	cmd := console.Noun("witness", "Use this machine as a quorum witness for other clusters",
 		newWitnessJoin(app), newWitnessList(app), newWitnessLeave(app), newWitnessRun(app))
-	cmd.Long = `Let this machine vote in clusters that run elsewhere. Two nodes, or four, that lose
-sight of each other need a third place to tell which half goes on. A witness runs no
+	cmd.Long = `Use this machine as a quorum witness for other clusters. When a cluster of two or four nodes
+splits in half, it needs a tie-breaker to decide which half continues. A witness runs no
 resources; it needs a few megabytes for each cluster, and an address that all nodes
-of the cluster reach.`
+of the cluster can reach.`
 	cmd.Example = "  echo 1-prod-8f3k… | crm witness join -\n  crm witness list"
 	return cmd
 }
@@ -50,8 +50,8 @@ func newWitnessRun(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run the daemon of a witness",
-		Long: `Run the daemon of a witness in the foreground, until SIGTERM or SIGINT. It is what
-the unit holdfast-witness.service runs.`,
+		Long: `Run the daemon of a witness in the foreground, until SIGTERM or SIGINT. The unit
+holdfast-witness.service runs this command.`,
 		Example: "  crm witness run\n  crm witness run --state-dir /tmp/w/state --run-dir /tmp/w/run",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -71,8 +71,8 @@ the unit holdfast-witness.service runs.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&cfg.StateDir, "state-dir", cfg.StateDir, "folder of the clusters' identities and logs")
-	f.StringVar(&cfg.RunDir, "run-dir", cfg.RunDir, "folder of socket and marks; it must not outlive a reboot")
+	f.StringVar(&cfg.StateDir, "state-dir", cfg.StateDir, "directory for the clusters' identities and logs")
+	f.StringVar(&cfg.RunDir, "run-dir", cfg.RunDir, "directory for the socket and marker files; it must not survive a reboot")
 	f.StringVar(&level, "log-level", console.EnvOr("HOLDFAST_LOG", "info"), "trace, debug, info, warn or error (HOLDFAST_LOG)")
 	return cmd
 }
@@ -81,10 +81,10 @@ func newWitnessJoin(app *console.App) *cobra.Command {
 	m := &member{stateDir: console.StateDir()}
 	cmd := &cobra.Command{
 		Use:   "join [-|@FILE|TOKEN]",
-		Short: "Make this machine the witness of one more cluster",
-		Long: `Make this machine the witness of a cluster, and start the witness's daemon where
-systemd runs. A cluster has at most one witness. It votes while the number of nodes
-that vote is even.
+		Short: "Join a cluster as its witness",
+		Long: `Make this machine the witness of a cluster, and start the witness daemon if systemd
+is running. A cluster has at most one witness. It votes while the number of voting
+nodes is even.
 
 ` + tokenHelp,
 		Example: "  echo 1-prod-8f3k… | crm witness join -\n  crm witness join @/run/token --name w1 --address 10.9.0.5",
@@ -92,9 +92,9 @@ that vote is even.
 	}
 	f := cmd.Flags()
 	f.StringVar(&m.name, "name", "", "name of this witness in the cluster (default: the host's name)")
-	f.StringSliceVar(&m.addresses, "address", nil, "address of this witness, IP or IP:PORT, one per network (default: of the default route)")
+	f.StringSliceVar(&m.addresses, "address", nil, "address of this witness, IP or IP:PORT, one per network (default: that of the default route)")
 	f.StringSliceVar(&m.links, "link", nil, "network interfaces to use, instead of --address: eth0,eth1")
-	f.IntVar(&m.port, "port", witnessPort, "port, where an address has none; all clusters share it")
+	f.IntVar(&m.port, "port", witnessPort, "port for addresses that do not specify one; all clusters share it")
 	return cmd
 }
 
@@ -107,7 +107,7 @@ func witnessJoin(a *console.App, cmd *cobra.Command, args []string, m *member) e
 		return err
 	}
 	if id, err := identity.Load(m.stateDir); err == nil && token.Admits(id) && !a.Force {
-		return exit.Refuse(exit.Unsafe, clicodes.AlreadyMember, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.Unsafe, clicodes.AlreadyMember, "this machine is node %s of cluster %s: if it failed, the cluster would lose two votes; use another machine (or --force)", id.Node(), id.ClusterName())
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), joinLimit)
 	defer cancel()
@@ -147,7 +147,7 @@ func newWitnessList(app *console.App) *cobra.Command {
 
 func votesText(votes []api.Vote) string {
 	if len(votes) == 0 {
-		return "This machine is a witness of no cluster yet.\n"
+		return "This machine is not a witness of any cluster yet.\n"
 	}
 	rows := [][]string{{"CLUSTER", "ID", "AS", "NODES UP", "DC", "VOTE", "ADDRESS"}}
 	var problems strings.Builder
@@ -171,10 +171,10 @@ func votesText(votes []api.Vote) string {
 func newWitnessLeave(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "leave CLUSTER",
-		Short: "Let a cluster go on without this witness",
-		Long: `Let a cluster go on without this witness, for good. CLUSTER is its name, or the
-beginning of its id where names are equal. With --force the witness gives up a
-cluster that does not answer any more.`,
+		Short: "Remove this witness from a cluster",
+		Long: `Permanently remove this witness from a cluster. CLUSTER is the cluster's name or, if
+names are ambiguous, a prefix of its id. With --force the witness abandons a
+cluster that no longer responds.`,
 		Example:           "  crm witness leave prod",
 		Args:              console.Takes(1, 1, "a cluster"),
 		ValidArgsFunction: console.CompleteOne(completeVotes(app)),

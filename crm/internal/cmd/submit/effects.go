@@ -60,7 +60,7 @@ func effects(p *api.Plan) []string {
 	out = slices.Concat(out, listed("Will have no promoted instance", demoting(p)),
 		listed("Stopped until an instance is promoted, which its agent decides after the start", p.AfterPromotion), listed("Moves", moving(p)))
 	if len(moving(p)) > 0 && balancing(p) {
-		out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps what runs where it is")
+		out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps running resources in place")
 	}
 	if p.Later != nil {
 		out = append(out, p.LaterText())
@@ -71,7 +71,7 @@ func effects(p *api.Plan) []string {
 	}
 	out = slices.Concat(out, listed("Stops and starts again", restarting(p, nil)), listed("Stops, and starts under a new name", renamed))
 	for _, m := range p.Ends {
-		out = append(out, fmt.Sprintf("Ends this setting, because %s is removed: %s%s", m.Object, m.Text, console.ByWhom(m)))
+		out = append(out, fmt.Sprintf("Clears this setting, because %s is removed: %s%s", m.Object, m.Text, console.ByWhom(m)))
 	}
 	return out
 }
@@ -86,7 +86,7 @@ func allMoves(p *api.Plan) (out []string) {
 	}
 	out = append(out, listed("  stops and starts again", restarting(p, nil))...)
 	if len(p.Blocked) > 0 {
-		out = append(out, "  can not happen: "+console.BlockedText(p.Blocked))
+		out = append(out, "  cannot happen: "+console.BlockedText(p.Blocked))
 	}
 	if p.Later != nil {
 		out = append(out, p.LaterText())

@@ -26,7 +26,7 @@ func Follow(ctx context.Context, a *console.App, c *api.Change) error {
 func FollowTolerating(ctx context.Context, a *console.App, c *api.Change, tolerant bool) error {
 	held := len(c.Held) > 0 && !c.Partly
 	if tolerant = tolerant || c.Partly; c.Partly {
-		defer a.Note("note: only A PART of this takes effect now: %s", strings.Join(c.Held, "; "))
+		defer a.Note("note: only PART of this change takes effect now: %s", strings.Join(c.Held, "; "))
 	}
 	if a.NoWait || c.Index == 0 || held {
 		if err := a.ShowChange(c, nil); err != nil || !held {
@@ -44,7 +44,7 @@ func FollowTolerating(ctx context.Context, a *console.App, c *api.Change, tolera
 	var events []*api.Event
 	final, err := a.API().Wait(ctx, c, time.Duration(a.Wait), collect(a, &events))
 	if ctx.Err() != nil {
-		return exit.Errorf(exit.Failure, "interrupted: the change is accepted and goes on; see 'crm status'")
+		return exit.Errorf(exit.Failure, "interrupted: the change was accepted and is still being applied; see 'crm status'")
 	}
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func tellVerdict(a *console.App, f *api.Final, busy bool, took time.Duration) er
 	case api.HeldBack:
 		return &exit.Error{Code: exit.Failure, Err: &heldBack{console.BlockedText(f.Blocked)}}
 	case api.StillWorking:
-		return exit.Errorf(exit.Timeout, "not done after %s: %s; it goes on, see 'crm status'", time.Duration(a.Wait), orNothing(f.Waiting))
+		return exit.Errorf(exit.Timeout, "not done after %s: %s; the change is still being applied, see 'crm status'", time.Duration(a.Wait), orNothing(f.Waiting))
 	}
 	failed := "accepted, but " + plain.Count(len(f.Failed), "operation") + " failed: "
 	if a.Output == console.Text {
@@ -130,11 +130,11 @@ func tellVerdict(a *console.App, f *api.Final, busy bool, took time.Duration) er
 type heldBack struct{ why string }
 
 // Error names what, and why.
-func (h *heldBack) Error() string { return "accepted, but not all of it can happen now: " + h.why }
+func (h *heldBack) Error() string { return "accepted, but part of the change is blocked: " + h.why }
 
 func orNothing(list []string) string {
 	if len(list) == 0 {
-		return "waiting for the next decision"
+		return "waiting for the next scheduling decision"
 	}
 	return strings.Join(list, ", ")
 }
@@ -182,9 +182,9 @@ func TellAnswers(ctx context.Context, a *console.App, names []string) {
 			switch {
 			case told[r.Resource]: // an address answers for its virtual servers too
 			case r.Server != "":
-				a.Note("note: no server of %s passes its checks from %s yet (%s: %s). To ask again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
+				a.Note("note: no server of %s passes its checks from %s yet (%s: %s). To check again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
 			default:
-				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and counts as failed unless it does in time. To ask again: crm check %[1]s",
+				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and fails unless it passes in time. To check again: crm check %[1]s",
 					r.Resource, r.Node, r.Asked, r.Answer)
 			}
 			told[r.Resource] = true
@@ -232,7 +232,7 @@ func afterProbing(a *console.App, change func() (*api.Change, error)) (*api.Chan
 		defer late.Stop()
 		select {
 		case <-late.C:
-			a.Note("Asking the nodes what runs there…")
+			a.Note("Probing resources on the nodes…")
 		case <-answered:
 		}
 	}()

@@ -55,7 +55,7 @@ func findingsOf(plans ...*api.Plan) (out finding.List) {
 			out = append(out, finding.Finding{Level: finding.Warn, Text: text})
 		}
 		if given := p.Grants(); len(given) > 0 {
-			out = append(out, finding.New("", finding.Ask, "this changes who may do what: %s", strings.Join(given, ", ")))
+			out = append(out, finding.New("", finding.Ask, "this changes access permissions: %s", strings.Join(given, ", ")))
 		}
 		if text := p.ExposedText(); text != "" {
 			out = append(out, finding.Finding{Level: finding.Ask, Text: text})
@@ -77,7 +77,7 @@ func ReviewCommit(a *console.App, p *api.Plan) error {
 	switch {
 	case len(grave) > 0:
 		q.always = a.Interactive || len(p.Actions)+len(p.Exposed) > 0
-		q.text, q.why = "The warnings above are serious. Commit all the same?", grave[0].Code
+		q.text, q.why = "The warnings above are serious. Commit anyway?", grave[0].Code
 	case len(stopping(p)) > 0:
 		q.text = "Commit, and stop " + strings.Join(stopping(p), ", ") + "?"
 	case a.Loads && a.Interactive && len(gone) > 0: // in maintenance nothing stops yet

@@ -13,12 +13,12 @@ func Demo(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Show a cluster of three nodes, a failure and a failover on this machine",
-		Long: `Show a cluster of three nodes on this machine: they run a small web service, the
-node that serves is killed, another one takes over, and the first comes back.
-It needs no privileges, takes a few seconds, and leaves nothing behind.
+		Long: `Demonstrate a cluster of three nodes on this machine. The nodes run a small web service;
+the active node is killed, another one takes over, and the first one rejoins.
+The demo needs no privileges, takes a few seconds, and leaves nothing behind.
 
-With --hosts the nodes are network namespaces with a real service address that
-a client outside asks; that needs root.`,
+With --hosts the nodes are network namespaces with a real service address, which
+an external client queries; that needs root.`,
 		Example: "  crm demo\n  crm demo --keep\n  crm demo -o json\n  sudo crm demo --hosts",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

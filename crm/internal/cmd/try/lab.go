@@ -21,21 +21,21 @@ import (
 // Lab is "crm lab".
 func Lab(app *console.App) *cobra.Command {
 	name := new(string)
-	cmd := console.Noun("lab", "Try things on a cluster of whole machines, all on this one",
+	cmd := console.Noun("lab", "Run a test cluster of containers or virtual machines on this machine",
 		newLabUp(app, name), newLabStatus(app, name), newLabExec(app, name), newLabApply(app, name), newLabCopy(app, name),
 		newLabKill(app, name), newLabBoot(app, name), newLabCut(app, name), newLabHeal(app, name), newLabFencing(app, name),
 		newLabPanic(app, name), newLabPause(app, name), newLabResume(app, name), newLabDisk(app, name), newLabClock(app, name),
 		newLabSnapshot(app, name), newLabRevert(app, name), newLabWriter(), newLabRecords(app, name), newLabImage(app), newLabGuestAgent(),
 		newLabProbe(app, name), newLabForward(app, name), newLabDown(app, name), newLabKeep(app))
-	cmd.Long = `Try things on a cluster of whole machines, all on this one: a configuration before
-production gets it, a failure, an upgrade. Each host has this machine's programs
-and a systemd, a disk and a network of its own. Nothing that happens there reaches
-this machine, and 'crm lab down' leaves nothing behind. Needs root.
+	cmd.Long = `Run a test cluster on this machine, to try a configuration, a failure or an upgrade before
+production. Each host has this machine's programs, and its own systemd, disk and
+network. The hosts are isolated from this machine, and 'crm lab down' leaves nothing
+behind. Needs root.
 
 With 'crm lab up --vm' the hosts are virtual machines with their own kernels. Use them
 to rehearse power cuts, panics, pauses, disk failures, wrong clocks and snapshots.`
 	cmd.Example = "  crm lab up\n  crm lab exec n1 -- crm status\n  crm lab kill n1\n  crm lab down"
-	cmd.PersistentFlags().StringVar(name, "name", console.EnvOr("HOLDFAST_LAB", lab.DefaultName), "which lab, where there are several (HOLDFAST_LAB)")
+	cmd.PersistentFlags().StringVar(name, "name", console.EnvOr("HOLDFAST_LAB", lab.DefaultName), "the name of the lab, if there are several (HOLDFAST_LAB)")
 	// A flag without completion is no reason to fail.
 	_ = cmd.RegisterFlagCompletionFunc("name", func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		names, _ := lab.Names()
@@ -47,9 +47,9 @@ to rehearse power cuts, panics, pauses, disk failures, wrong clocks and snapshot
 func newLabStatus(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show the hosts of a lab, their cluster, and what is cut",
-		Long: `Show the hosts of a lab, their cluster as each of them sees it, and what is cut. Links
-are numbered from 0, as 'crm cluster links' does: eth0, eth1 and so on.`,
+		Short: "Show the hosts of a lab, their cluster, and the network cuts",
+		Long: `Show the hosts of a lab, each host's view of the cluster, and the network cuts. Links
+are numbered from 0, as in 'crm cluster links': eth0, eth1 and so on.`,
 		Example: "  crm lab status\n  crm -o json lab status",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -114,9 +114,9 @@ func labText(s *lab.Status) string {
 func newLabDown(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "down",
-		Short: "End a lab and remove all of it",
-		Long: `End a lab and remove all of it, also after a crash. What was written on its hosts
-is gone.`,
+		Short: "Stop a lab and remove it completely",
+		Long: `Stop a lab and remove it completely, even after a crash. All data written on its hosts
+is lost.`,
 		Example: "  crm lab down\n  crm lab down --name upgrade",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -133,7 +133,7 @@ is gone.`,
 func newLabKeep(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "keep NAME",
-		Short:   "Keep a lab",
+		Short:   "Run the background process that supervises a lab",
 		Example: "  crm lab keep lab",
 		Hidden:  true,
 		Args:    console.Takes(1, 1, "a name"),
@@ -161,10 +161,10 @@ func labHost(ctx context.Context, name, host string) (*lab.Host, error) {
 func newLabExec(app *console.App, name *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "exec HOST [--] [COMMAND…]",
-		Short: "Run a command on a host, or a shell",
-		Long: `Run a command on a host, or a shell. It gets your standard input, and a terminal if
-you have one; its exit code is that of this command. The host "client" is outside
-of the cluster and sees only what the network shows.`,
+		Short: "Run a command or a shell on a host",
+		Long: `Run a command or a shell on a host. It gets your standard input, and a terminal if
+you have one; crm exits with its exit code. The host "client" is outside the cluster
+and can reach it only over the network.`,
 		Example:           "  crm lab exec n1\n  crm lab exec n1 -- crm status\n  crm lab exec client -- curl http://10.77.0.100/",
 		Args:              console.Takes(1, -1, "a host"),
 		ValidArgsFunction: console.CompleteOne(completeLabHosts(name, hosts.Client)),
@@ -204,11 +204,11 @@ func newLabCopy(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "copy FROM… TO",
 		Short: "Copy files to hosts, from hosts and between them",
-		Long: `Copy files and folders to hosts, from hosts and between them. HOST:PATH is a path on a
-host, and begins in /root if it is relative; other paths are on this machine, where an
+		Long: `Copy files and directories to hosts, from hosts and between them. HOST:PATH is a path on a
+host, where relative paths start in /root. Other paths are on this machine, where an
 existing file is replaced only with -F.`,
 		Example: "  crm lab copy site.conf n1:/etc/nginx/conf.d/\n  crm lab copy n1:/var/log/syslog .",
-		Args:    console.Takes(2, -1, "what to copy, and where to"),
+		Args:    console.Takes(2, -1, "a source and a destination"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := lab.NewClient(*name)
 			if err != nil {

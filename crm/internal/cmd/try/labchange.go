@@ -31,7 +31,7 @@ func changeLab(ctx context.Context, a *console.App, name string, change lab.Chan
 func changeText(s *lab.Status, c lab.Change) string {
 	switch c.Verb {
 	case lab.Cut, lab.Heal:
-		return linesOr(s.Cuts, "nothing is cut")
+		return linesOr(s.Cuts, "no links are cut")
 	case lab.Fence:
 		return linesOr(s.Fencing, "the fence device works")
 	case lab.DiskFault:
@@ -61,8 +61,8 @@ func newLabKill(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "kill HOST…",
 		Short: "Cut the power of hosts",
-		Long: `Cut the power of hosts: all that runs there ends at once, as in a crash. The disk
-stays as it is; a virtual machine loses the data that it has not synced.
+		Long: `Cut the power of hosts: all their processes die immediately, as in a crash. The disk
+is kept; a virtual machine loses the data that it has not synced.
 For a shutdown: crm lab exec HOST -- systemctl poweroff`,
 		Example:           "  crm lab kill n2",
 		Args:              console.Takes(1, -1, "hosts"),
@@ -77,7 +77,7 @@ func newLabBoot(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:               "boot [HOST…]",
 		Short:             "Switch hosts on, and wait until they are up",
-		Long:              "Switch hosts on, and wait until they are up: those that are named, or all that are off.",
+		Long:              "Switch hosts on, and wait until they are up. The default is all hosts that are off.",
 		Example:           "  crm lab boot n2\n  crm lab boot",
 		ValidArgsFunction: completeLabHosts(name),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -90,9 +90,9 @@ func newLabCut(app *console.App, name *string) *cobra.Command {
 	change := lab.Change{Verb: lab.Cut}
 	cmd := &cobra.Command{
 		Use:   "cut HOST…",
-		Short: "Let the network drop what goes to and from hosts",
-		Long: `Let the network drop what goes to and from hosts. Their interfaces stay up, as when a
-switch fails behind them. The fence device is reached all the same.`,
+		Short: "Drop all network traffic to and from hosts",
+		Long: `Drop all network traffic to and from hosts. Their interfaces stay up, as when an
+upstream switch fails. The fence device remains reachable.`,
 		Example: `  crm lab cut n2
   crm lab cut n2 --from n3 --link 1
   crm lab cut n1 --loss 20
@@ -105,8 +105,8 @@ switch fails behind them. The fence device is reached all the same.`,
 		},
 	}
 	wireFlags(cmd, &change, name)
-	cmd.Flags().IntVar(&change.Loss, "loss", 100, "drop so many of a hundred packets, by chance")
-	cmd.Flags().BoolVar(&change.OneWay, "one-way", false, "drop only what the hosts send")
+	cmd.Flags().IntVar(&change.Loss, "loss", 100, "drop this percentage of packets at random")
+	cmd.Flags().BoolVar(&change.OneWay, "one-way", false, "drop only outgoing traffic")
 	return cmd
 }
 
@@ -114,8 +114,8 @@ func newLabHeal(app *console.App, name *string) *cobra.Command {
 	change := lab.Change{Verb: lab.Heal}
 	cmd := &cobra.Command{
 		Use:               "heal [HOST…]",
-		Short:             "Take cuts back",
-		Long:              "Take cuts back: all, or only those between the hosts that are named.",
+		Short:             "Restore network links that were cut",
+		Long:              "Restore network links that were cut: all of them, or only those between the specified hosts.",
 		Example:           "  crm lab heal\n  crm lab heal n2 --from n3",
 		ValidArgsFunction: completeLabHosts(name, hosts.Client),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -128,7 +128,7 @@ func newLabHeal(app *console.App, name *string) *cobra.Command {
 }
 
 func wireFlags(cmd *cobra.Command, change *lab.Change, name *string) {
-	cmd.Flags().StringSliceVar(&change.From, "from", nil, "only between them and these hosts")
+	cmd.Flags().StringSliceVar(&change.From, "from", nil, "only traffic to and from these hosts")
 	cmd.Flags().IntSliceVar(&change.Links, "link", nil, "only on this link, numbered from 0")
 	// A flag without completion is no reason to fail.
 	_ = cmd.RegisterFlagCompletionFunc("from", completeLabHosts(name, hosts.Client))
@@ -137,11 +137,11 @@ func wireFlags(cmd *cobra.Command, change *lab.Change, name *string) {
 func newLabFencing(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "fencing works|refuses|hangs|slow|lies|stays-off [HOST…]",
-		Short: "Let the fence device misbehave",
-		Long: `Let the fence device misbehave when it is about these hosts, or about any: it refuses,
-hangs, is slow (ten seconds), or lies, which means that it says "done" and does
+		Short: "Simulate faults of the fence device",
+		Long: `Simulate a fault of the fence device, for the specified hosts or for all. The device refuses,
+hangs, is slow (ten seconds), or lies, which means that it reports success but does
 nothing. With "stays-off" fencing succeeds, but the host stays off until 'crm lab boot'.
-With "works" it is good again.`,
+"works" restores normal behavior.`,
 		Example: "  crm lab fencing refuses n2\n  crm lab fencing works",
 		Args:    console.Takes(1, -1, "works, refuses, hangs, slow, lies or stays-off"),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {

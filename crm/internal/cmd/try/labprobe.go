@@ -21,17 +21,17 @@ func newLabProbe(app *console.App, name *string) *cobra.Command {
 	var limit console.WaitTime
 	cmd := &cobra.Command{
 		Use:   "probe ADDRESS:PORT | http://ADDRESS[:PORT]/",
-		Short: "Ask a service every 10 ms, and tell how long it was away for a client",
-		Long: `Ask a service every 10 ms from the client host, and tell how long it was away for a
-client: until Ctrl-C, or for a time. With an address alone an answer is a connection;
-with http:// it is a page.`,
+		Short: "Probe a service every 10 ms, and report the downtime that a client sees",
+		Long: `Probe a service every 10 ms from the client host, and report its downtime. The probe runs
+until Ctrl-C, or for the time given with --for. With a plain address it opens a connection;
+with http:// it requests a page.`,
 		Example: "  crm lab probe 10.77.0.100:80\n  crm lab probe http://10.77.0.100/ --for 30s",
 		Args:    console.Takes(1, 1, "an address"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return probeLab(cmd.Context(), app, *name, args[0], time.Duration(limit))
 		},
 	}
-	cmd.Flags().Var(&limit, "for", "how long (default: until Ctrl-C)")
+	cmd.Flags().Var(&limit, "for", "how long to probe (default: until Ctrl-C)")
 	return cmd
 }
 
@@ -50,7 +50,7 @@ func probeLab(ctx context.Context, a *console.App, name, text string, limit time
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	} else if a.Interactive {
-		a.Note("asking %s every 10 ms, until Ctrl-C", p.Target)
+		a.Note("probing %s every 10 ms, until Ctrl-C", p.Target)
 	}
 	if a.Output == console.Text {
 		p.Away = func(g lab.Gap) { _ = a.Print("%s", gapText(g)) } // the report tells of it again
@@ -70,16 +70,16 @@ func probeTarget(text string) (target netip.AddrPort, http bool, err error) {
 	}
 	target, err = netip.ParseAddrPort(rest)
 	if err != nil || !target.IsValid() {
-		return target, http, exit.Errorf(exit.Usage, "%q is no address to ask, such as 10.77.0.100:80 or http://10.77.0.100/", text)
+		return target, http, exit.Errorf(exit.Usage, "%q is not an address such as 10.77.0.100:80 or http://10.77.0.100/", text)
 	}
 	return target, http, nil
 }
 
 func gapText(g lab.Gap) string {
 	if g.Open {
-		return fmt.Sprintf("away since %s\n", g.From.Local().Format("15:04:05.000"))
+		return fmt.Sprintf("down since %s\n", g.From.Local().Format("15:04:05.000"))
 	}
-	return fmt.Sprintf("away for %.2f s at %s\n", float64(g.MS)/1000, g.From.Local().Format("15:04:05.000"))
+	return fmt.Sprintf("down for %.2f s at %s\n", float64(g.MS)/1000, g.From.Local().Format("15:04:05.000"))
 }
 
 func probeText(r *lab.Report) string {
@@ -88,13 +88,13 @@ func probeText(r *lab.Report) string {
 	case r.Answers == 0:
 		return fmt.Sprintf("%s did not answer once in %.0f s (an HTTP error counts as no answer)\n", r.Target, float64(r.MS)/1000)
 	case n == 0 && r.Unanswered > 0:
-		return text + fmt.Sprintf("and was never away, but left %s unanswered\n", plain.Count(r.Unanswered, "question"))
+		return text + fmt.Sprintf("and was never down, but left %s unanswered\n", plain.Count(r.Unanswered, "request"))
 	case n == 0:
-		return text + "and was never away\n"
+		return text + "and was never down\n"
 	case r.Gaps[n-1].Open:
 		return text + "and does not answer now: " + gapText(r.Gaps[n-1])
 	default:
-		return text + fmt.Sprintf("and was away %s, for %.2f s at most\n", times(n), float64(r.Longest)/1000)
+		return text + fmt.Sprintf("and was down %s, for %.2f s at most\n", times(n), float64(r.Longest)/1000)
 	}
 }
 
@@ -109,10 +109,10 @@ func newLabForward(app *console.App, name *string) *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
 		Use:   "forward ADDRESS:PORT",
-		Short: "Let programs of this machine, such as a browser, reach a service",
-		Long: `Let programs of this machine, such as a browser, reach a service on a lab's hosts:
-what connects to the --listen address here is connected to the service, from the
-client host, until Ctrl-C.`,
+		Short: "Forward a local port to a service in the lab",
+		Long: `Forward a local port to a service in the lab, for example for a browser. Connections
+to the --listen address are forwarded to the service through the client host,
+until Ctrl-C.`,
 		Example: "  crm lab forward 10.77.0.100:80\n  crm lab forward 10.77.0.100:80 --listen 127.0.0.1:8080",
 		Args:    console.Takes(1, 1, "an address"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -136,7 +136,7 @@ func forwardLab(ctx context.Context, a *console.App, name, text, listen string) 
 	if err != nil {
 		return exit.Errorf(exit.Unavailable, "--listen %s: %w", listen, err)
 	}
-	if err := a.Print("%s is %s in lab %s, until Ctrl-C\n", l.Addr(), target, name); err != nil {
+	if err := a.Print("%s forwards to %s in lab %s, until Ctrl-C\n", l.Addr(), target, name); err != nil {
 		return err
 	}
 	return lab.Forward(ctx, l, h.Init, target)

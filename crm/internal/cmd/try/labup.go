@@ -33,11 +33,11 @@ func newLabUp(app *console.App, name *string) *cobra.Command {
 		Use:   "up [FILE…]",
 		Short: "Boot hosts with a network, a shared disk, a fence device and a cluster",
 		Long: `Boot hosts with a network, a shared disk, a fence device and a cluster on them. They
-go on in the background until 'crm lab down'.
+keep running in the background until 'crm lab down'.
 
-With configuration files the hosts are made for them: with the names and addresses
-of their nodes, and with networks, disks and folders for their resources. Then the
-files are applied, as 'crm lab apply' does.
+If you pass configuration files, the hosts are created to match: with the names and
+addresses of the nodes, and with networks, disks and directories for the resources. The
+files are then applied, as by 'crm lab apply'.
 
 With --vm the hosts are QEMU virtual machines with Debian's kernel, a watchdog and a
 blank disk /dev/local. Their image is built on first use; see 'crm lab image'.`,
@@ -55,10 +55,10 @@ blank disk /dev/local. Their image is built on first use; see 'crm lab image'.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&up.nodes, "nodes", "3", "how many hosts, or their names: db1,db2")
-	f.IntVar(&up.options.Links, "links", up.options.Links, "how many networks between them")
+	f.IntVar(&up.options.Links, "links", up.options.Links, "number of networks between the hosts")
 	f.StringArrayVar(&up.disks, "disk", nil, "a disk that all nodes share, PATH[:MIB[:TYPE]], or none (default /dev/shared:64:ext4)")
-	f.BoolVar(&up.options.Witness, "witness", false, "one more host, which only votes")
-	f.BoolVar(&up.bare, "no-cluster", false, "leave it to you to make the cluster")
+	f.BoolVar(&up.options.Witness, "witness", false, "add a witness host, which only votes")
+	f.BoolVar(&up.bare, "no-cluster", false, "boot the hosts without creating a cluster")
 	up.files.flags(cmd)
 	up.vm.register(cmd)
 	return cmd
@@ -72,7 +72,7 @@ func upLab(ctx context.Context, a *console.App, up *labUp, paths []string) error
 	}
 	if len(docs) > 0 {
 		if up.bare {
-			return exit.Errorf(exit.Usage, "without a cluster there is nobody to apply the files: leave out --no-cluster, or the files")
+			return exit.Errorf(exit.Usage, "the files cannot be applied without a cluster: omit either --no-cluster or the files")
 		}
 		wanted, found := config.Decode(config.NewSet(docs...), config.Options{NoLints: true, Variables: up.files.vars, ToRun: true, Force: true})
 		if found.HasErrors() {
@@ -164,10 +164,10 @@ func newLabApply(app *console.App, name *string) *cobra.Command {
 	files := &labFiles{}
 	cmd := &cobra.Command{
 		Use:   "apply FILE…",
-		Short: "Put configuration files into force in a lab's cluster",
-		Long: `Put configuration files into force in a lab's cluster: they are copied to a host, into
-/root, and 'crm apply' reads them there. Where they have fence devices, the lab's
-power switch takes their place: the hosts have no management boards.`,
+		Short: "Apply configuration files to a lab's cluster",
+		Long: `Apply configuration files to a lab's cluster. The files are copied to /root on a host,
+where 'crm apply' reads them. Their fence devices are replaced with the lab's
+power switch, because the hosts have no BMCs.`,
 		Example: "  crm lab apply web.hcl\n  crm lab apply -y cluster/ web.hcl",
 		Args:    console.Takes(1, -1, "files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -208,7 +208,7 @@ func applyInLab(ctx context.Context, a *console.App, name string, docs []config.
 		if !files.asIs {
 			var swapped []string
 			if d, swapped = lab.SwapFencing(d); len(swapped) > 0 {
-				a.Note("%s: the lab's power switch is in the place of %s", d.Name, strings.Join(swapped, ", "))
+				a.Note("%s: the lab's power switch replaces %s", d.Name, strings.Join(swapped, ", "))
 			}
 		}
 		if err := lab.Write(ctx, h, lab.Home+"/"+d.Name, d.Text); err != nil {

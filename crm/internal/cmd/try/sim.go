@@ -29,13 +29,13 @@ func Sim(app *console.App) *cobra.Command {
 	o, seeds, trace, jobs := sim.Options{}, uint64(0), false, 0
 	cmd := &cobra.Command{
 		Use:   "sim",
-		Short: "Break simulated clusters at random and check that the promises hold",
-		Long: `Break simulated clusters at random and check that the promises hold: no service
-runs twice, nothing acknowledged is lost, everything comes back by itself, and a
-person's mistake costs no more than what it was made with. The code is the
-daemon's; time, network, disks, machines and people are simulated.
+		Short: "Inject random faults into simulated clusters and check the guarantees",
+		Long: `Inject random faults into simulated clusters and check the guarantees: no service
+runs twice, no acknowledged change is lost, everything recovers automatically, and an
+operator's mistake affects only the objects involved. The simulation runs the daemon's
+real code; time, network, disks, machines and operators are simulated.
 
-A seed decides everything: the same seed gives the same run, on every machine.
+Runs are deterministic: the same seed gives the same run on every machine.
 Nothing outside of this process is touched.`,
 		Example: "  crm sim --seed 7 --trace\n  crm sim --seeds 1000 --start 5000 --nodes 3\n  crm sim --nodes 2 --witness",
 		Args:    console.NoArguments,
@@ -43,19 +43,19 @@ Nothing outside of this process is touched.`,
 			single := cmd.Flags().Changed("seed")
 			switch {
 			case single && cmd.Flags().Changed("seeds"), seeds == 0:
-				return exit.Errorf(exit.Usage, "say either --seed N for one run or --seeds N for many")
+				return exit.Errorf(exit.Usage, "specify either --seed N for one run or --seeds N for many")
 			case trace && !single:
-				return exit.Errorf(exit.Usage, "--trace shows one run: say which with --seed N")
+				return exit.Errorf(exit.Usage, "--trace shows one run: select it with --seed N")
 			case o.Nodes != 0 && (o.Nodes < 2 || o.Nodes > 7):
 				return exit.Errorf(exit.Usage, "--nodes %d: a simulated cluster has 2 to 7 nodes", o.Nodes)
 			case o.Watchdogs && o.Nodes == 2:
-				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: of two, the one that is left has no majority either")
+				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: with two, the surviving node also loses quorum")
 			case o.Watchdogs && o.Disks:
-				return exit.Errorf(exit.Usage, "say either --watchdogs or --disks")
+				return exit.Errorf(exit.Usage, "specify either --watchdogs or --disks")
 			case o.SBD && (o.Watchdogs || o.Disks):
 				return exit.Errorf(exit.Usage, "--sbd cannot be combined with --watchdogs or --disks")
 			case o.FailureTimeout != 0 && o.FailureTimeout < config.ShortestFailureTimeout:
-				return exit.Errorf(exit.Usage, "--failure-timeout %v: the shortest is %v", o.FailureTimeout, config.ShortestFailureTimeout)
+				return exit.Errorf(exit.Usage, "--failure-timeout %v: the minimum is %v", o.FailureTimeout, config.ShortestFailureTimeout)
 			case single:
 				seeds = 1
 			}
@@ -74,17 +74,17 @@ Nothing outside of this process is touched.`,
 	f.Uint64Var(&o.Seed, "start", 1, "begin with this seed")
 	f.IntVar(&o.Nodes, "nodes", 0, "members of each cluster (default: the seed chooses 3 to 5)")
 	o.Duration = 2 * time.Minute
-	f.Var((*console.Duration)(&o.Duration), "duration", "how long things go wrong in each run")
-	f.Var((*console.Duration)(&o.FailureTimeout), "failure-timeout", "of the clusters, from 200ms; daemons then also pause and restart for moments (default: 3s)")
-	f.IntVar(&jobs, "jobs", 0, "run so many clusters at the same time (default: one for each processor)")
-	f.BoolVar(&o.Witness, "witness", false, "one more member only votes")
+	f.Var((*console.Duration)(&o.Duration), "duration", "how long faults are injected in each run")
+	f.Var((*console.Duration)(&o.FailureTimeout), "failure-timeout", "failure timeout of the clusters, at least 200ms; also injects brief daemon pauses and restarts (default: 3s)")
+	f.IntVar(&jobs, "jobs", 0, "number of clusters to run in parallel (default: one per CPU)")
+	f.BoolVar(&o.Witness, "witness", false, "add a witness, which only votes")
 	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
 	f.BoolVar(&o.SBD, "sbd", false, "nodes are fenced by messages on one to three SBD disks")
-	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced by reservations of their shared disks alone, and run on")
+	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced only by reservations on their shared disks, and keep running")
 	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&o.Jobs, "with-jobs", false, "the clusters run jobs of every kind, and the seed chooses 2 to 5 nodes")
-	f.BoolVar(&o.Rolls, "with-rolls", false, "an operator rolls commands and reboots, and the seed chooses 2 to 5 nodes")
-	f.BoolVar(&trace, "trace", false, "show all that happens")
+	f.BoolVar(&o.Rolls, "with-rolls", false, "an operator runs rolling commands and reboots, and the seed chooses 2 to 5 nodes")
+	f.BoolVar(&trace, "trace", false, "print every simulated event")
 	return cmd
 }
 
@@ -129,7 +129,7 @@ func simulateSeeds(ctx context.Context, a *console.App, o sim.Options, seeds uin
 	}
 	switch {
 	case len(s.Failed) > 0:
-		return exit.Errorf(exit.Software, "%d of %d seeds broke a promise", len(s.Failed), s.Seeds)
+		return exit.Errorf(exit.Software, "%d of %d seeds violated a guarantee", len(s.Failed), s.Seeds)
 	case s.Interrupted:
 		return exit.Errorf(exit.Failure, "interrupted after %d of %d seeds", s.Seeds, seeds)
 	}
@@ -147,9 +147,9 @@ func runSeeds(ctx context.Context, a *console.App, o sim.Options, seeds uint64, 
 		}
 		one := simSummary{Seeds: 1, Stats: r.Stats}
 		if r.Violation != nil {
-			a.Note("seed %d, %d nodes: %s\nlooking for a shorter story", r.Seed, r.Nodes, r.Violation)
+			a.Note("seed %d, %d nodes: %s\nminimizing the failing scenario", r.Seed, r.Nodes, r.Violation)
 			if r, err = sim.Shrink(ctx, o, r); err != nil {
-				a.Note("interrupted: it may be longer than it has to be")
+				a.Note("interrupted: the failing scenario may not be minimal")
 			}
 			one.Failed = append(one.Failed, r)
 		}
@@ -176,13 +176,13 @@ func simText(s simSummary) string {
 	text := fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d takeovers by one of two, %d services moved\n",
 		s.Seeds, len(s.Failed), s.Stats.Virtual.Round(time.Second), s.Seconds, s.Stats.Acked, s.Stats.Leaders, s.Stats.Fencings, s.Stats.Takeovers, s.Stats.Moves)
 	if s.Stats.NodeSeconds > 0 {
-		text += fmt.Sprintf("a recent fault would have excused a node's fencing for %d%% of the time\n", 100*s.Stats.Excused/s.Stats.NodeSeconds)
+		text += fmt.Sprintf("fencing a node would have been justified by a recent fault for %d%% of the time\n", 100*s.Stats.Excused/s.Stats.NodeSeconds)
 	}
 	if s.Stats.Calls > 0 {
-		text += fmt.Sprintf("%d calls of applications answered, %d events watched, %d guarded locks taken\n", s.Stats.Calls, s.Stats.Watched, s.Stats.Locks)
+		text += fmt.Sprintf("%d application requests answered, %d events watched, %d guarded locks taken\n", s.Stats.Calls, s.Stats.Watched, s.Stats.Locks)
 	}
 	if s.Stats.Attempts > 0 {
-		text += fmt.Sprintf("%d commands of jobs started\n", s.Stats.Attempts)
+		text += fmt.Sprintf("%d job commands started\n", s.Stats.Attempts)
 	}
 	if s.Stats.Turns > 0 {
 		text += fmt.Sprintf("%d rolls done, %d commands and reboots of rolls started\n", s.Stats.Rolls, s.Stats.Turns)
@@ -199,7 +199,7 @@ const simBatch = 50
 func spreadSeeds(ctx context.Context, o sim.Options, seeds uint64, jobs int, tell func(simSummary)) error {
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program, to run it %d times: %w", jobs, err)
+		return fmt.Errorf("cannot find this program to start %d worker processes: %w", jobs, err)
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -245,7 +245,7 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	cmd.WaitDelay = 5 * time.Second
 	failed := cmd.Run()
 	if err := json.Unmarshal(out.Bytes(), &s); err != nil && ctx.Err() == nil {
-		return s, fmt.Errorf("seeds from %d on: %v: %s", o.Seed, failed, bytes.TrimSpace(complaint.Bytes()))
+		return s, fmt.Errorf("seeds starting at %d: %v: %s", o.Seed, failed, bytes.TrimSpace(complaint.Bytes()))
 	}
 	return s, nil
 }

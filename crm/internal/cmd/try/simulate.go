@@ -31,7 +31,7 @@ func Simulate(app *console.App) *cobra.Command {
 		Long: `Show what a cluster in the state of a Pacemaker CIB file would do, in which
 order and why, and how it would look afterwards. Nothing is executed.
 
-With --if the cluster is first imagined to be different; it may be repeated:
+--if simulates an event first, and may be repeated:
   node-fail=NODE, node-up=NODE, node-standby=NODE, node-online=NODE
   op=RESOURCE_OPERATION_INTERVAL@NODE=RC   (the interval in milliseconds)
   quorum=yes, quorum=no
@@ -60,9 +60,9 @@ With --if the cluster is first imagined to be different; it may be repeated:
 	cmd.Flags().StringVar(&file, "cib", "", "the CIB to read, \"-\" for standard input (required)")
 	cmd.Flags().Var(&app.Output, "format", "the same as --output")
 	cmd.Flags().StringVar(&now, "now", "", "the time of the decision, RFC 3339 (default: when the CIB was recorded, else the present)")
-	cmd.Flags().StringArrayVar(&events, "if", nil, "imagine an event first: node-fail=n2")
+	cmd.Flags().StringArrayVar(&events, "if", nil, "simulate an event first: node-fail=n2")
 	cmd.Flags().StringVar(&svg, "svg", "", "draw the plan's graph into a file, \"-\" for standard output, and print nothing else")
-	cmd.Flags().StringVar(&dot, "dot", "", "the same, as text for Graphviz")
+	cmd.Flags().StringVar(&dot, "dot", "", "like --svg, but in Graphviz DOT format")
 	return cmd
 }
 
@@ -76,7 +76,7 @@ type simulation struct {
 
 func simulate(app *console.App, file, now string, events []string) (*simulation, error) {
 	if file == "" {
-		return nil, exit.Errorf(exit.Usage, "which cluster? name a CIB file with --cib FILE; for the running one there are 'crm plan' and 'crm configure plan'")
+		return nil, exit.Errorf(exit.Usage, "specify a CIB file with --cib FILE; for the running cluster, use 'crm plan' or 'crm configure plan'")
 	}
 	doc, err := inspect.ReadCIB(app, file)
 	if err != nil {
@@ -89,7 +89,7 @@ func simulate(app *console.App, file, now string, events []string) (*simulation,
 	g := &imagining{in: policy.Input{Now: at, Config: doc.Config, Status: doc.Status}}
 	before, err := policy.Decide(g.in)
 	if err != nil {
-		return nil, exit.Errorf(exit.Config, "deciding on %s: %w", file, err)
+		return nil, exit.Errorf(exit.Config, "computing the plan for %s: %w", file, err)
 	}
 	s := &simulation{doc: doc, before: before, plan: before}
 	if len(events) > 0 {
@@ -99,7 +99,7 @@ func simulate(app *console.App, file, now string, events []string) (*simulation,
 			}
 		}
 		if s.plan, err = policy.Decide(g.in); err != nil {
-			return nil, exit.Errorf(exit.Config, "deciding on %s with %s: %w", file, strings.Join(events, ", "), err)
+			return nil, exit.Errorf(exit.Config, "computing the plan for %s with %s: %w", file, strings.Join(events, ", "), err)
 		}
 		s.events = g.texts
 	}
@@ -185,7 +185,7 @@ func writeProblems(b *bufio.Writer, problems []policy.Problem) {
 	if len(problems) == 0 {
 		return
 	}
-	b.WriteString("\nProblems of the configuration:\n")
+	b.WriteString("\nConfiguration problems:\n")
 	for _, p := range problems {
 		word := "warning"
 		if p.Error {

@@ -33,7 +33,7 @@ func (g *imagining) event(text string) error {
 		return g.operation(object)
 	case "quorum":
 		if object != "yes" && object != "no" {
-			return exit.Errorf(exit.Usage, "--if quorum=%s: say yes or no", object)
+			return exit.Errorf(exit.Usage, "--if quorum=%s: specify yes or no", object)
 		}
 		g.in.Status.Quorum = object == "yes"
 		g.say("quorum: %s", object)
@@ -46,7 +46,7 @@ func (g *imagining) event(text string) error {
 			return exit.Errorf(exit.Usage, "--if now=%s: not an RFC 3339 time such as 2026-07-01T00:00:00Z", object)
 		}
 		g.in.Now = at
-		g.say("it is %s", at.UTC().Format(time.RFC3339))
+		g.say("the time is %s", at.UTC().Format(time.RFC3339))
 		return nil
 	}
 	return exit.Errorf(exit.Usage, "there is no event %q: use one of those in 'crm simulate --help', such as node-fail=NODE", text)
@@ -64,7 +64,7 @@ func (g *imagining) node(name string) (*policy.Node, *policy.NodeState, error) {
 		for _, n := range g.in.Config.Nodes {
 			known = append(known, n.Name)
 		}
-		return nil, nil, exit.Errorf(exit.NoSuchObject, "there is no node %s: the file knows %s", name, strings.Join(known, ", "))
+		return nil, nil, exit.Errorf(exit.NoSuchObject, "there is no node %s: the file contains %s", name, strings.Join(known, ", "))
 	}
 	n := &g.in.Config.Nodes[i]
 	list := &g.in.Status.Nodes
@@ -180,7 +180,7 @@ func (g *imagining) operation(text string) error {
 		return exit.Errorf(exit.NoSuchObject, "there is no primitive %s in the file", base)
 	}
 	g.record(s, rsc, name, policy.OpRecord{Operation: task, IntervalMS: interval, RC: rc, OnNode: n.Name})
-	g.say("%s of %s on %s ends with %d", task, name, n.Name, rc)
+	g.say("%s of %s on %s exits with %d", task, name, n.Name, rc)
 	return nil
 }
 
