@@ -47,7 +47,7 @@ func Of(before, after *state.State, out state.Outcome) []Event {
 			events = append(events, wrong(f)...)
 			e := fenced(f)
 			if why := after.Settings.Nodes[f.Target].Quarantine; why != "" && before.Settings.Nodes[f.Target].Quarantine == "" {
-				e.Text += "; it stays in standby, for it was " + why
+				e.Text += "; it stays in standby because it was " + why
 			}
 			events = append(events, e)
 		}
@@ -65,9 +65,9 @@ func membership(old, now *state.Node) []Event {
 	case old.Phase != state.PhaseMember && now.Phase == state.PhaseMember:
 		e.State, e.Text = "member", "node "+now.Name+" joined the cluster"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot && old.Leaving: // as the last node of a shutdown
-		e.State, e.Text = "member", "node "+now.Name+" has booted again: it was leaving, and went off before that was recorded"
+		e.State, e.Text = "member", "node "+now.Name+" has rebooted: it was leaving the cluster, and powered off before its departure was recorded"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot: // as after a power failure of all nodes
-		e.State, e.Text = "member", "node "+now.Name+" is back from a crash or power loss: what it ran was interrupted"
+		e.State, e.Text = "member", "node "+now.Name+" is back from a crash or power loss: its resources were interrupted"
 	case old.Phase == state.PhaseMember && (now.Phase == state.PhaseLost || now.Fenced): // a takeover records loss and fencing at once
 		e.Text = "node " + now.Name + " is lost"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseDown:
@@ -98,7 +98,7 @@ func attributes(old, now *state.Node) []Event {
 		}
 		text := fmt.Sprintf("attribute %s of node %s is %q", name, now.Name, value)
 		if !has {
-			text = fmt.Sprintf("attribute %s of node %s is gone", name, now.Name)
+			text = fmt.Sprintf("attribute %s of node %s was removed", name, now.Name)
 		}
 		events = append(events, Event{Kind: Attribute, Node: now.Name, Attribute: name, Value: value, Text: text})
 	}
@@ -214,14 +214,14 @@ func operation(node, resource string, r policy.OpRecord) Event {
 	}
 	switch {
 	case r.Degraded():
-		e.Text = fmt.Sprintf("%s on %s runs, and is degraded", resource, node)
+		e.Text = fmt.Sprintf("%s on %s is running but degraded", resource, node)
 		if r.ExitReason != "" {
 			e.Text += ": " + plain.OneLine(r.ExitReason)
 		}
 	case r.Status != policy.OpDone || r.RC != r.ExpectedRC:
 		e.Text = fmt.Sprintf("%s of %s on %s failed: %s", task, resource, node, failure(r))
 	case task == policy.TaskMonitor && r.ExitReason != "":
-		e.Text = fmt.Sprintf("%s on %s is well: %s", resource, node, plain.OneLine(r.ExitReason))
+		e.Text = fmt.Sprintf("%s on %s is healthy: %s", resource, node, plain.OneLine(r.ExitReason))
 	}
 	return e
 }

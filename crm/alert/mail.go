@@ -106,7 +106,7 @@ func mechanism(offered, user, password, host string, encrypted bool) (smtp.Auth,
 	case has("CRAM-MD5"):
 		return smtp.CRAMMD5Auth(user, password), nil
 	}
-	return nil, fmt.Errorf("%s offers the logins %s, but none of PLAIN, LOGIN, SCRAM-SHA-256 and CRAM-MD5", host, offered)
+	return nil, fmt.Errorf("%s offers the authentication methods %s, but none of PLAIN, LOGIN, SCRAM-SHA-256 and CRAM-MD5", host, offered)
 }
 
 // encryption returns the TLS configuration for a mail server. The certificate is verified
@@ -170,13 +170,13 @@ func (s Sender) message(c Call, e Event) *message {
 	id := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s\n%d\n%d\n%s", s.Cluster, c.Alert.Name, c.Recipient, e.Index, e.At.UnixNano(), e.Text))
 	output := ""
 	if e.Output != "" {
-		output = fmt.Sprintf("The end of its output (all of it: crm job log %s %d):\n\n%s\n\n", e.Job, e.Run, strings.TrimRight(plain.Text(e.Output), "\n"))
+		output = fmt.Sprintf("Last lines of output (full output: crm job log %s %d):\n\n%s\n\n", e.Job, e.Run, strings.TrimRight(plain.Text(e.Output), "\n"))
 	}
 	return &message{
 		from: address(from), to: address(c.Recipient), date: e.At,
 		subject: plain.Line(fmt.Sprintf("[%s] %s", s.Cluster, e.Text), 200),
 		id:      fmt.Sprintf("<%x@%s.holdfast>", id[:16], s.Cluster),
-		text: fmt.Sprintf("%s\n\n%sTold by node %s of cluster %s. What happened around it: crm history\n",
+		text: fmt.Sprintf("%s\n\n%sSent by node %s of cluster %s. For related events, run: crm history\n",
 			plain.OneLine(e.String()), output, s.Node, s.Cluster),
 	}
 }

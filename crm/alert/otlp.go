@@ -114,13 +114,13 @@ func verdict(res *http.Response) error {
 	some := func(n json.Number) bool { return n != "" && n != "0" }
 	switch {
 	case res.StatusCode == http.StatusNotFound:
-		return errors.New("answered " + res.Status + ": it does not take this signal, or url is not the address without /v1/traces")
+		return errors.New("answered " + res.Status + ": the collector does not accept this signal, or url is not the base address without /v1/traces")
 	case res.StatusCode/100 != 2 && said.Message != "":
 		return fmt.Errorf("answered %s: %s", res.Status, said.Message)
 	case res.StatusCode/100 != 2:
 		return errors.New("answered " + res.Status)
 	case some(part.RejectedSpans) || some(part.RejectedLogRecords):
-		return errors.New("rejected a part: " + part.ErrorMessage)
+		return errors.New("rejected part of the data: " + part.ErrorMessage)
 	}
 	return nil
 }

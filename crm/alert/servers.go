@@ -52,9 +52,9 @@ func serversEvent(name string, old, now map[string]state.Verdict, served, serves
 		v, first := now[server], len(served) == 0 && slices.Contains(serves, server)
 		switch failedBefore := known && hasFailed(was); {
 		case v.Good && (failedBefore || first && known && !was.Good):
-			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" is good again")
+			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" is healthy again")
 		case first && goodBefore < allBefore:
-			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" takes connections")
+			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" accepts connections")
 		case hasFailed(v) && !failedBefore:
 			e.Task, e.RC = ServerFailed, 1
 			e.Failed, news = strings.TrimSpace(e.Failed+" "+server), append(news, server+" failed: "+v.Why)
@@ -66,7 +66,7 @@ func serversEvent(name string, old, now map[string]state.Verdict, served, serves
 		e.Task = ServersLost
 	}
 	if len(news) > 0 && len(serves) == 0 && good > 0 {
-		news = append(news, "the good ones are drained or have the weight 0")
+		news = append(news, "the healthy servers are drained or have weight 0")
 	}
 	if len(news) > 0 && all == 0 {
 		e.Text = fmt.Sprintf("%s has no server: %s", name, strings.Join(news, "; "))

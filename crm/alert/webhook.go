@@ -53,7 +53,7 @@ func (s Sender) webhook(ctx context.Context, c Call, e Event) error {
 	defer res.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10)) // so that the connection can be used again
 	if res.StatusCode/100 == 3 {
-		return fmt.Errorf("%s answered %s: the webhook has another address now", req.URL.Host, res.Status)
+		return fmt.Errorf("%s answered %s: the webhook has moved to another address", req.URL.Host, res.Status)
 	}
 	if res.StatusCode/100 != 2 {
 		return fmt.Errorf("%s answered %s", req.URL.Host, res.Status)

@@ -145,7 +145,7 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 	p, ok := PersonOf(req.Context())
 	if !ok {
 		if who := s.caller(req.Context()); !r.members || who != NodeCaller && who != ObserverCaller {
-			return need{}, apitypes.Errorf(Privilege, "%s is not open to this %s", r.pattern, who)
+			return need{}, apitypes.Errorf(Privilege, "%s is not available to this %s", r.pattern, who)
 		}
 		return need{}, nil
 	}
@@ -254,7 +254,7 @@ func (r *rations) take(who string, now time.Time) error {
 		r.since, r.used = now, map[string]int{}
 	}
 	if r.used[who]++; r.used[who] > rationPerMinute {
-		return apitypes.Errorf(Unavailable, "who may only look can begin or end %d sessions a minute: try again in a minute", rationPerMinute)
+		return apitypes.Errorf(Unavailable, "read-only users can open or close at most %d sessions a minute: try again in a minute", rationPerMinute)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ type Client struct {
 
 // NewClient makes a client for a socket. It does not connect yet.
 func NewClient(socket string) *Client {
-	return &Client{socket: socket, advice: "no cluster runs on this machine (nobody answers at %s): 'systemctl start holdfast', or make one with 'crm cluster init' or 'crm cluster join'", http: &http.Client{Transport: &http.Transport{
+	return &Client{socket: socket, advice: "no cluster runs on this machine (no answer at %s): run 'systemctl start holdfast', or set one up with 'crm cluster init' or 'crm cluster join'", http: &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "unix", socket)
 		},
@@ -44,7 +44,7 @@ func NewClient(socket string) *Client {
 // OfMember is for the socket of a machine that belongs to a cluster. If nobody answers there, the
 // cluster may well run, and the advice is not to make another one.
 func (c *Client) OfMember() *Client {
-	c.advice = "the daemon of this node does not run (nobody answers at %s): 'systemctl start holdfast' starts it, and 'journalctl -u holdfast' says why it ended"
+	c.advice = "the daemon of this node is not running (no answer at %s): 'systemctl start holdfast' starts it, and 'journalctl -u holdfast' shows why it exited"
 	return c
 }
 
@@ -63,7 +63,7 @@ func (c *Client) answered(answer any) {
 
 // NewNodeClient makes a client for another member, which dial connects to.
 func NewNodeClient(node string, dial func(context.Context) (net.Conn, error)) *Client {
-	return &Client{socket: node, advice: "nobody answers on node %s", http: &http.Client{Transport: &http.Transport{
+	return &Client{socket: node, advice: "no answer from node %s", http: &http.Client{Transport: &http.Transport{
 		DialContext:        func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 		DisableCompression: true,
 	}}}
@@ -83,7 +83,7 @@ func call[T any](ctx context.Context, c *Client, method, path string, body any) 
 	if err := json.NewDecoder(resp.Body).Decode(out); errors.Is(ctx.Err(), context.Canceled) {
 		return nil, interrupted(method != http.MethodGet && !asksOnly(path))
 	} else if err != nil {
-		return nil, apitypes.Errorf(Unavailable, "the daemon's answer to %s can not be read: %v", path, err)
+		return nil, apitypes.Errorf(Unavailable, "cannot read the daemon's response to %s: %v", path, err)
 	}
 	c.answered(out)
 	return out, nil
@@ -112,7 +112,7 @@ func each[T any](ctx context.Context, c *Client, path string, tell func(*T) erro
 			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || ctx.Err() != nil {
 				return nil
 			}
-			return apitypes.Errorf(Unavailable, "the daemon's stream broke: %v", err)
+			return apitypes.Errorf(Unavailable, "the stream from the daemon was interrupted: %v", err)
 		}
 		c.answered(item)
 		if err := tell(item); err != nil {
@@ -178,7 +178,7 @@ func asksOnly(path string) bool {
 // of it before it has passed a change on.
 func interrupted(changes bool) *Error {
 	if changes {
-		return apitypes.Errorf(Unknown, "interrupted: what the daemon has accepted goes on; see 'crm status'")
+		return apitypes.Errorf(Unknown, "interrupted: changes that the daemon has already accepted will continue; see 'crm status'")
 	}
 	return apitypes.Errorf(Unknown, "interrupted")
 }
@@ -187,7 +187,7 @@ func interrupted(changes bool) *Error {
 func (c *Client) unreachable(ctx context.Context, err error, changes bool) *Error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return apitypes.Errorf(Privilege, "the control socket %s is for root until enable-acl is true: run this as root, or ask root for a role (see 'crm access --help')", c.socket)
+		return apitypes.Errorf(Privilege, "the control socket %s is for root only unless enable-acl is true: run this as root, or ask root for a role (see 'crm access --help')", c.socket)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
 		if why, _ := os.ReadFile(apitypes.StartFailureFile(c.socket)); len(why) > 0 {
 			return apitypes.Errorf(NotConnected, "the daemon of this node cannot start: %s", why)

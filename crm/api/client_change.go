@@ -116,7 +116,7 @@ func (c *Client) Wait(ctx context.Context, change *Change, limit time.Duration, 
 		return nil, interrupted(true)
 	}
 	if err == nil && final == nil {
-		err = apitypes.Errorf(Unavailable, "the daemon ended while the change was under way: see 'crm status'")
+		err = apitypes.Errorf(Unavailable, "the daemon exited while the change was in progress: see 'crm status'")
 	}
 	return final, err
 }

@@ -36,7 +36,7 @@ func (c *Client) CopyFile(ctx context.Context, local string, put remoteexec.Put,
 	case err != nil:
 		return nil, apitypes.Errorf(BadRequest, "%v", err)
 	case !info.Mode().IsRegular():
-		return nil, apitypes.Errorf(BadRequest, "%s is no regular file", local)
+		return nil, apitypes.Errorf(BadRequest, "%s is not a regular file", local)
 	}
 	if put.Size = info.Size(); put.TimeoutMS == 0 {
 		put.TimeoutMS = (remoteexec.DefaultTimeout + time.Duration(put.Size>>20)*time.Second).Milliseconds()

@@ -21,8 +21,8 @@ func (s *Server) execNeed(r *http.Request) need {
 		return n
 	}
 	run, ok := peek[remoteexec.Run](r)
-	if n.because = "the fleet block does not allow you this command"; run.User != "" || len(run.Input) > 0 {
-		n.because = "the fleet block allows no command with input or as another user"
+	if n.because = "the fleet block does not allow you to run this command"; run.User != "" || len(run.Input) > 0 {
+		n.because = "the fleet block does not allow running commands with input or as another user"
 	} else if ok {
 		n.or = func(has Rights) bool {
 			return has.Has(RoleLook) && s.backend.State().Config.Cluster.Fleet.Allows(has.Groups, run.Command)
@@ -77,7 +77,7 @@ func (s *Server) postErrand(w http.ResponseWriter, r *http.Request, e remoteexec
 	go func() {
 		select {
 		case <-s.ended:
-			cancel(remoteexec.Ended(remoteexec.Unknown, "the daemon of %s has stopped meanwhile", s.self))
+			cancel(remoteexec.Ended(remoteexec.Unknown, "the daemon of %s stopped during the request", s.self))
 		case <-ctx.Done():
 		}
 	}()

@@ -15,7 +15,7 @@ import (
 // call's context (see [WithPerson]) and with that person's rights. It hands over a stream only
 // once that has ended.
 func (s *Server) InProcess() *Client {
-	return &Client{socket: s.self, advice: "nobody answers on node %s", http: &http.Client{Transport: inProcess{s.Handler()}}}
+	return &Client{socket: s.self, advice: "no answer from node %s", http: &http.Client{Transport: inProcess{s.Handler()}}}
 }
 
 type inProcess struct{ handler http.Handler }

@@ -56,7 +56,7 @@ func number(r *http.Request, name, otherwise string) (uint64, error) {
 	text := cmp.Or(r.PathValue(name), r.URL.Query().Get(name), otherwise)
 	n, err := strconv.ParseUint(text, 10, 62)
 	if err != nil {
-		return 0, apitypes.Errorf(BadRequest, "%s is a number, not %.40q", name, text)
+		return 0, apitypes.Errorf(BadRequest, "%s must be a number, not %.40q", name, text)
 	}
 	return n, nil
 }

@@ -39,7 +39,7 @@ func (n need) metBy(r Rights) bool {
 func (n need) refusal(p Person, has Rights) *Error {
 	text := "this needs the role " + string(n.role)
 	if n.resource != "" {
-		text += " (or the right to operate " + plain.Line(n.resource, 80) + ")"
+		text += " (or permission to operate " + plain.Line(n.resource, 80) + ")"
 	}
 	if n.named != "" {
 		text += " (or an acl_role with operate = [" + plain.Line(n.named, 80) + "])"
@@ -92,7 +92,7 @@ func namedNeed(r *http.Request) need {
 func (s *Server) resourceNeed(r *http.Request) need {
 	name, verb := r.PathValue("rsc"), r.PathValue("verb")
 	if name == "-" {
-		return need{role: RoleOperate, because: "it is about all resources"}
+		return need{role: RoleOperate, because: "the request affects all resources"}
 	}
 	n := need{role: RoleOperate, resource: name, verb: "resource " + verb, object: name}
 	if slices.Contains(rights.PlacingVerbs, verb) {
@@ -151,7 +151,7 @@ func (s *Server) configNeed(r *http.Request) need {
 		now = s.backend.State().Config
 	}
 	if c.Base > now.Version {
-		return need{role: RoleAll, because: "this node does not have the version that the change is based on, and cannot tell whether it grants rights"}
+		return need{role: RoleAll, because: "this node does not have the configuration version that the change is based on, so it cannot check whether the change grants permissions"}
 	}
 	set, err := config.FixVariables(apitypes.SetOf(c.Documents), c.Variables)
 	if err != nil {

@@ -32,7 +32,7 @@ func (s *Server) answerOnce(r *http.Request, h handler) (any, error) {
 		return h(r)
 	}
 	if len(key) > longestKey {
-		return nil, apitypes.Errorf(BadRequest, "an %s has at most %d bytes", keyHeader, longestKey)
+		return nil, apitypes.Errorf(BadRequest, "an %s must not exceed %d bytes", keyHeader, longestKey)
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -68,7 +68,7 @@ func (s *Server) Confirm(ctx context.Context, c Confirmation, idempotent bool, a
 	mark := state.Once{Key: digest("(confirmation)", c.Key), Request: digest("", c.Request)}
 	if keyed := (state.Command{Once: &mark}); keyed.TooNew(s.backend.Cluster().Format) != nil {
 		if !idempotent {
-			return nil, apitypes.Errorf(NotApplicable, "until all nodes are upgraded, the cluster can not make sure that a page does this only once: use the shell")
+			return nil, apitypes.Errorf(NotApplicable, "until all nodes are upgraded, the cluster cannot ensure that a dashboard action runs only once: use the shell")
 		}
 		return nil, act(ctx)
 	}

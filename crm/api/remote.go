@@ -42,7 +42,7 @@ func NewRemoteClient(r *Remote, timeout time.Duration) *Client {
 		DialTLSContext: t.dial, ForceAttemptHTTP2: true, DisableCompression: true,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: timeout / 3, PingTimeout: timeout - timeout/3},
 	}
-	return &Client{socket: strings.Join(r.Servers, ", "), advice: "nobody answers at %s", http: &http.Client{Transport: t}}
+	return &Client{socket: strings.Join(r.Servers, ", "), advice: "no answer at %s", http: &http.Client{Transport: t}}
 }
 
 // NewFailingClient makes a client that answers every call with an error: that of its set-up.
@@ -90,7 +90,7 @@ func (t *remoteTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		case !connected.Load():
 			return errorResponse(req, apitypes.Errorf(NotConnected, "no node answers: %v", err)), nil
 		case changes:
-			return errorResponse(req, apitypes.Errorf(Unknown, "the connection to the node broke, and the change may have got through: look at 'crm status' before trying again (%v)", err)), nil
+			return errorResponse(req, apitypes.Errorf(Unknown, "the connection to the node broke, and the change may have been applied: check 'crm status' before trying again (%v)", err)), nil
 		case try == readTries || req.Body != nil && req.GetBody == nil:
 			return errorResponse(req, apitypes.Errorf(Unavailable, "the connection to the node broke: %v", err)), nil
 		}
@@ -179,9 +179,9 @@ func explainDial(err error) string {
 	var op *net.OpError
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "it belongs to another cluster than the certificate"
+		return "the node and the certificate belong to different clusters"
 	case errors.As(err, &op) && op.Op == "remote error":
-		return "it serves no HTTPS for people: it is starting, runs an older version, or has remote-access = false"
+		return "the node does not accept remote clients over HTTPS: it is starting, runs an older version, or has remote-access = false"
 	case op != nil:
 		return op.Err.Error()
 	}

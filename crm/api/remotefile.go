@@ -47,13 +47,13 @@ func ParseRemote(text []byte) (*Remote, error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		switch {
 		case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
-			return nil, errors.New("its key is encrypted: decrypt it with 'openssl pkey'")
+			return nil, errors.New("the private key is encrypted: decrypt it with 'openssl pkey'")
 		case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 			key = pem.EncodeToMemory(block)
 		case block.Type == "CERTIFICATE":
 			cert, err := x509.ParseCertificate(block.Bytes)
 			if err != nil {
-				return nil, fmt.Errorf("a certificate in it is damaged: %w", err)
+				return nil, fmt.Errorf("a certificate in the file is damaged: %w", err)
 			}
 			if cert.IsCA {
 				r.Authority = cert
@@ -65,11 +65,11 @@ func ParseRemote(text []byte) (*Remote, error) {
 	var err error
 	switch {
 	case own == nil:
-		return nil, errors.New("it holds no client certificate in PEM; 'crm access issue' makes such a file")
+		return nil, errors.New("the file contains no client certificate in PEM format; create one with 'crm access issue'")
 	case key == nil:
-		return nil, errors.New("it holds no private key: append the key that the certificate was requested with")
+		return nil, errors.New("the file contains no private key: append the key that the certificate was requested with")
 	case r.Authority == nil:
-		return nil, errors.New("it lacks the cluster's authority: append what 'crm access ca' prints")
+		return nil, errors.New("the file lacks the cluster's CA certificate: append the output of 'crm access ca'")
 	}
 	if r.Certificate, err = tls.X509KeyPair(own, key); err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func ParseServers(list string) ([]string, error) {
 		}
 		_, notIP := netip.ParseAddr(host)
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || host == "" || notIP != nil && strings.ContainsAny(host, ":/@?#") {
-			return nil, fmt.Errorf("%.80q is no address of a node: write HOST or HOST:PORT", word)
+			return nil, fmt.Errorf("%.80q is not a node address: use HOST or HOST:PORT", word)
 		}
 		out = append(out, net.JoinHostPort(host, port))
 	}

@@ -32,7 +32,7 @@ func decode(r *http.Request, into any) error {
 		if e := apitypes.AsError(err); e.Kind != Internal {
 			return e
 		}
-		return apitypes.Errorf(BadRequest, "the request: %v", err)
+		return apitypes.Errorf(BadRequest, "invalid request: %v", err)
 	}
 	if d.More() {
 		return apitypes.Errorf(BadRequest, "the request has more than one JSON value")
@@ -98,17 +98,17 @@ func parseHistoryQuery(v url.Values) (HistoryQuery, error) {
 	var err error
 	if text := v.Get("since"); text != "" {
 		if q.Since, err = time.Parse(time.RFC3339Nano, text); err != nil {
-			return q, apitypes.Errorf(BadRequest, "since=%s is no time such as 2026-03-01T14:00:00Z", text)
+			return q, apitypes.Errorf(BadRequest, "since=%s is not a time such as 2026-03-01T14:00:00Z", text)
 		}
 	}
 	if text := v.Get("limit"); text != "" {
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 0 {
-			return q, apitypes.Errorf(BadRequest, "limit=%s is no number", text)
+			return q, apitypes.Errorf(BadRequest, "limit=%s is not a number", text)
 		}
 	}
 	for name, place := range map[string]*history.Place{"after": &q.After, "until": &q.Until} {
 		if text := v.Get(name); text != "" && json.Unmarshal([]byte(text), place) != nil {
-			return q, apitypes.Errorf(BadRequest, `%s=%s is no place in the log such as {"term":2,"index":41}`, name, text)
+			return q, apitypes.Errorf(BadRequest, `%s=%s is not a log position such as {"term":2,"index":41}`, name, text)
 		}
 	}
 	return q, nil
@@ -119,7 +119,7 @@ func parseReportQuery(v url.Values) (q ReportQuery, err error) {
 	for name, at := range map[string]*time.Time{"since": &q.Since, "until": &q.Until} {
 		if text := v.Get(name); text != "" {
 			if *at, err = time.Parse(time.RFC3339Nano, text); err != nil {
-				return q, apitypes.Errorf(BadRequest, "%s=%s is no time such as 2026-03-01T14:00:00Z", name, text)
+				return q, apitypes.Errorf(BadRequest, "%s=%s is not a time such as 2026-03-01T14:00:00Z", name, text)
 			}
 		}
 	}

@@ -144,8 +144,8 @@ func (s *service) guard(most int64, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		defer func() {
 			if p := recover(); p != nil {
-				s.log.Error("a request of the API failed: this is a bug", "request", r.Method+" "+r.URL.Path, "panic", p, "stack", string(debug.Stack()))
-				send(w, http.StatusInternalServerError, apitypes.Errorf(Internal, "the daemon failed on this request: %v; its log has more", p))
+				s.log.Error("an API request failed: this is a bug", "request", r.Method+" "+r.URL.Path, "panic", p, "stack", string(debug.Stack()))
+				send(w, http.StatusInternalServerError, apitypes.Errorf(Internal, "the daemon failed on this request: %v; see its log for details", p))
 			}
 		}()
 		// The server must keep its own body. Only then does it let a client that still sends read an early answer.
@@ -159,7 +159,7 @@ func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 	e := apitypes.AsError(err)
 	s.noteFailure(r, e)
 	if e.Kind == Internal {
-		s.log.Warn("a request of the API failed", "request", r.Method+" "+r.URL.Path, "author", author(r.Context()), "error", err)
+		s.log.Warn("an API request failed", "request", r.Method+" "+r.URL.Path, "author", author(r.Context()), "error", err)
 	}
 	send(w, e.Kind.Status(), e)
 }

@@ -22,13 +22,13 @@ func (s *Server) getWait(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	index, err := strconv.ParseUint(q.Get("index"), 10, 64)
 	if err != nil {
-		s.fail(w, r, apitypes.Errorf(BadRequest, "which change? /v1/wait?index=N"))
+		s.fail(w, r, apitypes.Errorf(BadRequest, "specify the change to wait for: /v1/wait?index=N"))
 		return
 	}
 	limit := maxWait
 	if text := q.Get("timeout"); text != "" {
 		if limit, err = time.ParseDuration(text); err != nil || limit <= 0 || limit > maxWait {
-			s.fail(w, r, apitypes.Errorf(BadRequest, "timeout=%s is no duration such as 90s", text))
+			s.fail(w, r, apitypes.Errorf(BadRequest, "timeout=%s is not a duration such as 90s", text))
 			return
 		}
 	}

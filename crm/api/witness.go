@@ -102,17 +102,17 @@ func findVote(votes []Vote, which string) (Vote, error) {
 	}
 	switch len(found) {
 	case 0:
-		return Vote{}, apitypes.Errorf(NoSuch, "this machine is no witness of a cluster %s", which)
+		return Vote{}, apitypes.Errorf(NoSuch, "this machine is not a witness of cluster %s", which)
 	case 1:
 		return found[0], nil
 	}
-	return Vote{}, apitypes.Errorf(BadRequest, "%s is the name of %d clusters: say which by its id, such as %s", which, len(found), found[0].ID)
+	return Vote{}, apitypes.Errorf(BadRequest, "%s is the name of %d clusters: specify one by its id, such as %s", which, len(found), found[0].ID)
 }
 
 // NewWitnessClient makes a client for the socket of a witness's daemon.
 func NewWitnessClient(socket string) *Client {
 	c := NewClient(socket)
-	c.advice = "no witness runs on this machine (nobody answers at %s): 'systemctl start holdfast-witness', or make it one with 'crm witness join'"
+	c.advice = "no witness runs on this machine (no answer at %s): run 'systemctl start holdfast-witness', or set one up with 'crm witness join'"
 	return c
 }
 

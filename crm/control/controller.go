@@ -290,7 +290,7 @@ func (c *Controller) act(now time.Time) []Effect {
 	c.standing = nil
 	d, err := c.decide(now.Add(c.clockOffset))
 	if err != nil {
-		t.note("no decision: %v", err)
+		t.note("the policy engine failed: %v", err)
 		t.wake(now.Add(10 * time.Second))
 		return append(t.effects, WakeAt{At: t.next})
 	}

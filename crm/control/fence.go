@@ -75,7 +75,7 @@ func (t *turn) fenceOne(d *decide.Decision, a policy.Action) {
 	}
 	executor := t.executor(d, a.Node, attempt)
 	if executor == "" {
-		t.note("node %s must be fenced, and no other node is here to do it", a.Node)
+		t.note("node %s must be fenced, but no other node is available to fence it", a.Node)
 		return
 	}
 	begin := &state.FenceBegin{
@@ -148,7 +148,7 @@ func (t *turn) bootedAgain(f *state.Fencing) bool {
 		end.Wakes = false
 	}
 	if t.propose(fmt.Sprintf("rebooted %s %d", f.Target, f.Boot), cmd) {
-		t.note("node %s needs no fencing any more: it runs boot %d", f.Target, m.Boot)
+		t.note("node %s no longer needs fencing: it has rebooted (boot %d)", f.Target, m.Boot)
 	}
 	return true
 }

@@ -47,7 +47,7 @@ func (t *turn) testFencing() {
 		t.wake(at)
 	case t.propose("test fencing of "+target, state.Command{TestFencing: &state.TestFencing{Target: target}}):
 		t.c.testedAt = t.now
-		t.note("the fencing of %s is tested, as it is every %v", target, every)
+		t.note("testing the fencing of %s (scheduled every %v)", target, every)
 	}
 }
 

@@ -30,9 +30,9 @@ func (t *turn) finishLeaving(d *decide.Decision, moved *search) {
 			continue
 		}
 		if len(left.Kept) > 0 {
-			t.note("node %s may go; it could not stop %s", name, strings.Join(d.Remaining(name), "; "))
+			t.note("node %s may leave; it could not stop %s", name, strings.Join(d.Remaining(name), "; "))
 		} else {
-			t.note("node %s is drained and may go", name)
+			t.note("node %s is drained and may leave", name)
 		}
 	}
 }

@@ -45,15 +45,15 @@ func (t *turn) gone(n *state.Node) string {
 	}
 	switch {
 	case !known:
-		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "it was taken out of the membership while it was at work")
+		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "it was removed from the membership while it was active")
 	case p.Boot > n.Boot && p.Lost:
-		return "it booted again and fell silent before it joined"
+		return "it rebooted and stopped responding before it joined"
 	case p.Boot > n.Boot:
-		return t.afterwards(mismatchKey(n), c.cfg.JoinLimit, "it has booted again and does not join")
+		return t.afterwards(mismatchKey(n), c.cfg.JoinLimit, "it has rebooted but has not joined")
 	case !p.Lost:
 		return ""
 	case p.Stalled:
-		return "it sends heartbeats, but takes no part in the log"
+		return "it sends heartbeats, but does not replicate the cluster log"
 	case mismatch:
 		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "silent on all links since its last boot")
 	}

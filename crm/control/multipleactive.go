@@ -18,7 +18,7 @@ func (t *turn) keepStopped(d *decide.Decision) {
 		}
 		stopped := string(policy.RoleStopped)
 		if t.propose("keep stopped "+name, state.Command{SetResource: &state.SetResource{Resource: name, TargetRole: &stopped}}) {
-			t.note("%s was active on several nodes: it stays stopped until somebody starts it (multiple-active = stop_only)", name)
+			t.note("%s was active on several nodes: it stays stopped until an operator starts it (multiple-active = stop_only)", name)
 		}
 	}
 }

@@ -255,7 +255,7 @@ func describe(a policy.Action) string {
 
 func reasons(list []policy.Reason) string {
 	if len(list) == 0 {
-		return "wanted by the configuration"
+		return "required by the configuration"
 	}
 	texts := make([]string, len(list))
 	for i, r := range list {

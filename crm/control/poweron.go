@@ -41,7 +41,7 @@ func (t *turn) assignPowerOn(d *decide.Decision) {
 		if t.propose(fmt.Sprintf("wake %s %d %d", target, w.Boot, wake.Attempt), state.Command{Wake: wake}) {
 			found := "is still off"
 			if w.LastError == "" && !w.Running {
-				found = "has not come since it was switched on"
+				found = "has not joined since it was switched on"
 			}
 			t.note("node %s was fenced and %s: %s switches it on, attempt %d", target, found, executor, wake.Attempt)
 		}

@@ -93,7 +93,7 @@ func (t *turn) tryOne(d *decide.Decision, name string, all, barring []decide.Fai
 	if t.propose(fmt.Sprintf("try %s again after %d", name, last.At), state.Command{Cleanup: again}) {
 		t.c.tries[name]++
 		t.c.triedIn[name], t.c.triedFor[name] = t.c.state.Config.Version, t.lastProof()
-		t.note("%s is tried again: no node could start it", name)
+		t.note("retrying %s: no node could start it", name)
 	}
 }
 

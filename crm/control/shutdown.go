@@ -30,6 +30,6 @@ func (t *turn) finishShutdown(d *decide.Decision, moved *search) {
 		all = append(all, *t.leftOf(d, n))
 	}
 	if len(all) > 0 && t.propose("shutdown", state.Command{SetShutdown: &state.SetShutdown{Left: all}}) {
-		t.note("nothing is left to stop: all nodes may go")
+		t.note("nothing is left to stop: all nodes may leave")
 	}
 }

@@ -66,7 +66,7 @@ func (t *turn) unfenceOne(a policy.Action) {
 		return // some member runs an older version: what needs it waits until that is upgraded
 	}
 	if t.propose(fmt.Sprintf("unfence %s %d %d", a.Node, n.Boot, u.Attempt+1), cmd) {
-		t.note("node %s lets itself in, attempt %d: %s", a.Node, u.Attempt+1, reasons(a.Reasons))
+		t.note("node %s is unfencing itself, attempt %d: %s", a.Node, u.Attempt+1, reasons(a.Reasons))
 	}
 }
 

@@ -203,13 +203,13 @@ func (t *turn) search(strays map[string]map[string]string) *search {
 		return doubted(instance, node) && !flight.here[node+" "+instance]
 	})
 	if err != nil { // the decision has just been made on the same configuration
-		t.note("no probes: %v", err)
+		t.note("cannot schedule probes: %v", err)
 		for name := range x.released {
 			owes(name, "")
 		}
 	}
 	for _, a := range probes {
-		a.Reasons = []policy.Reason{{Rule: "by-hand", Object: a.Resource, Text: "somebody may have started or stopped it by hand"}}
+		a.Reasons = []policy.Reason{{Rule: "by-hand", Object: a.Resource, Text: "the resource may have been started or stopped manually"}}
 		out.probes = append(out.probes, a)
 		owes(decide.HistoryName(a), a.Node)
 	}

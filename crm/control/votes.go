@@ -29,7 +29,7 @@ func (t *turn) suspendVotes() {
 		tag := fmt.Sprintf("%s%s %d", suspendVoteTag, name, last)
 		if t.begin(tag) {
 			t.effects = append(t.effects, SuspendVote{Tag: tag, Node: name, Incarnation: last})
-			t.note("node %s is off: the majority is counted without it until it is back", name)
+			t.note("node %s is off: quorum is calculated without it until it returns", name)
 		}
 	}
 }

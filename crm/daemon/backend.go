@@ -205,7 +205,7 @@ func (d *Daemon) ProbeHost(ctx context.Context, node string) string {
 func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, time.Time, error) {
 	addresses := joinAddresses(d.member.View(), d.id.CanAdmit())
 	if len(addresses) == 0 {
-		return "", time.Time{}, &api.Error{Kind: api.NotApplicable, Message: "an observer admits nobody, and no node with the key of the cluster's authority is up"}
+		return "", time.Time{}, &api.Error{Kind: api.NotApplicable, Message: "an observer cannot admit nodes, and no node with the cluster's CA key is up"}
 	}
 	token, err := d.id.NewToken(addresses)
 	if err != nil {
@@ -260,7 +260,7 @@ func (d *Daemon) admit(ctx context.Context, r identity.JoinRequest) (identity.Jo
 	}
 	token := roster.Token(r.TokenID)
 	if token == nil || !r.Verify(token.Hash) {
-		return identity.JoinAnswer{}, &identity.Refusal{Code: identity.WrongToken, Reason: "the cluster knows no such token"}
+		return identity.JoinAnswer{}, &identity.Refusal{Code: identity.WrongToken, Reason: "the cluster does not recognize this token"}
 	}
 	if err := d.forgetNamesake(ctx, roster, r.Name); err != nil {
 		return identity.JoinAnswer{}, err

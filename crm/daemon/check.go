@@ -73,7 +73,7 @@ func (d *Daemon) disk() api.Disk {
 func (d *Daemon) peer(node string) (*api.Client, error) {
 	member := d.member.View().Named(node)
 	if member.Name == "" {
-		return nil, fmt.Errorf("%s is no member now", node)
+		return nil, fmt.Errorf("%s is not currently a member", node)
 	}
 	return d.clientFor(node, member.ID), nil
 }
@@ -92,7 +92,7 @@ func CheckHere(ctx context.Context, cfg Config, c *policy.Config) (found finding
 	defer func() { err = errors.Join(err, set.Close()) }()
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("this host's name: %w", err)
+		return nil, fmt.Errorf("cannot get the host name: %w", err)
 	}
 	st := state.New()
 	st.Nodes[host] = &state.Node{Name: host, Phase: state.PhaseMember}
@@ -126,7 +126,7 @@ func (c Config) secretsDir() string { return filepath.Join(c.StateDir, "secrets"
 
 // ErrNotHere means that a node may not run a resource, so the agent's parameters for that node
 // are not defined.
-var ErrNotHere = errors.New("this node may not run it: it is in standby or leaving, or a location forbids it")
+var ErrNotHere = errors.New("this node may not run the resource: the node is in standby or leaving, or a location constraint forbids it")
 
 // ByHand runs a resource's agent on this machine, bypassing the cluster, with the parameters
 // that the cluster would use. The caller must ensure that this is safe.

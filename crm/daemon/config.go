@@ -67,16 +67,16 @@ func (c Config) SocketPath() string {
 // Validate reports all problems at once.
 func (c Config) Validate() error {
 	var errs []error
-	for _, p := range []struct{ name, path string }{{"state folder", c.StateDir}, {"run-time folder", c.RunDir}} {
+	for _, p := range []struct{ name, path string }{{"state directory", c.StateDir}, {"runtime directory", c.RunDir}} {
 		if !filepath.IsAbs(p.path) {
 			errs = append(errs, fmt.Errorf("the %s %q must be an absolute path", p.name, p.path))
 		}
 	}
 	if c.DrainLimit <= 0 {
-		errs = append(errs, fmt.Errorf("the limit for draining %v must be above 0", c.DrainLimit))
+		errs = append(errs, fmt.Errorf("the drain timeout %v must be greater than 0", c.DrainLimit))
 	}
 	if c.Machine == nil {
-		errs = append(errs, errors.New("the machine is missing"))
+		errs = append(errs, errors.New("the daemon's configuration has no Machine"))
 	}
 	if c.Logger == nil {
 		errs = append(errs, errors.New("the logger is missing"))

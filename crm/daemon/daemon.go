@@ -102,7 +102,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 		if ctx.Err() != nil || !errors.As(err, &s) {
 			return err
 		}
-		cfg.Logger.Warn("this node begins anew with an empty log", "reason", s.Why)
+		cfg.Logger.Warn("this node is starting over with an empty log", "reason", s.Why)
 	}
 }
 
@@ -112,21 +112,21 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 		return nil, err
 	}
 	if err := lockMemory(); err != nil {
-		cfg.Logger.Info("this daemon can be swapped out", "reason", err)
+		cfg.Logger.Info("cannot lock the daemon's memory, so it may be swapped out", "reason", err)
 	}
 	if err := os.MkdirAll(cfg.RunDir, 0o755); err != nil {
-		return nil, fmt.Errorf("run-time folder: %w", err)
+		return nil, fmt.Errorf("runtime directory: %w", err)
 	}
 	id, newKeys, err := loadKeys(cfg.StateDir, newKeys)
 	if err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
-		return nil, fmt.Errorf("folder for secrets: %w", err)
+		return nil, fmt.Errorf("secrets directory: %w", err)
 	}
 	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), secret: cfg.secret, dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
-		d.log.Debug("the state folder is not watched", "error", err)
+		d.log.Debug("cannot watch the state directory", "error", err)
 	}
 	member, err := d.startHeartbeats()
 	if err != nil {
@@ -143,14 +143,14 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 func installCallbacks(cfg Config) error {
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("this program's own path: %w", err)
+		return fmt.Errorf("cannot find the path of this executable: %w", err)
 	}
 	if err := callback.Install(cfg.callbacks(), program); err != nil {
 		return err
 	}
 	if cfg.RunDir == DefaultConfig().RunDir { // the machine's own daemon, and no lab or test
 		if err := callback.InstallFixed("/", program); err != nil {
-			cfg.Logger.Info("an agent that calls a command by its whole path does not find it", "error", err)
+			cfg.Logger.Info("agents that call cluster commands by absolute path will not find them", "error", err)
 		}
 	}
 	return nil
@@ -208,10 +208,10 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 func (d *Daemon) endOrphans(ctx context.Context) error {
 	ended, err := d.agents.ocf.EndOrphans(ctx, d.name)
 	if err != nil {
-		return fmt.Errorf("an agent that an earlier daemon started does not end: end it, or reboot this machine: %w", err)
+		return fmt.Errorf("an agent started by a previous daemon has not exited: kill it, or reboot this machine: %w", err)
 	}
 	for _, what := range ended {
-		d.log.Warn("ended what an earlier daemon left half done", "agent", what)
+		d.log.Warn("killed unfinished operations of a previous daemon", "agent", what)
 	}
 	return nil
 }
@@ -362,7 +362,7 @@ func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	for _, l := range []net.Listener{local, d.remote} {
 		d.work.Go(func() {
 			if err := server.Serve(l); err != nil && ctx.Err() == nil {
-				d.log.Error("the API does not answer any more", "error", err)
+				d.log.Error("the API server has stopped", "error", err)
 			}
 		})
 	}

@@ -123,7 +123,7 @@ func (s *fileService) reportDelivery(ctx context.Context, index uint64, faults f
 	case me == nil || me.Receipt.Index > index || me.Receipt.Index == index && me.Receipt.Boot == view.Boot && slices.Equal(me.Receipt.Faults, faults):
 		return nil
 	case !view.Quorum:
-		return errors.New("there is no majority")
+		return errors.New("there is no quorum")
 	}
 	return s.proposeOnce(ctx, state.Command{Delivered: &state.Delivered{Node: s.name, Incarnation: view.Incarnation, Receipt: receipt}})
 }
@@ -145,7 +145,7 @@ func (s *fileService) fetchSecret(ctx context.Context, id string) ([]byte, error
 			return a.Value, nil
 		}
 	}
-	return nil, errors.New("no node that is up has its value")
+	return nil, errors.New("no online node has the secret's value")
 }
 
 // Deliver asks a member about its files and secrets.
@@ -186,7 +186,7 @@ func (s *fileService) answerDelivery(ctx context.Context, req apitypes.DeliveryR
 		order := s.deliveryOrder(st)
 		i := slices.IndexFunc(order.Files, func(f file.Spec) bool { return f.Path == req.Name })
 		if i < 0 {
-			return errors.New("this node does not get that file")
+			return errors.New("that file is not deployed to this node")
 		}
 		a.Difference, a.Value, err = here.Compare(ctx, order.Files[i], order.Facts)
 	case apitypes.DeliveryLook:
@@ -195,7 +195,7 @@ func (s *fileService) answerDelivery(ctx context.Context, req apitypes.DeliveryR
 		}
 		a.Secrets = here.Holdings(st.Deliveries.Secrets)
 	default:
-		return errors.New("there is no such verb")
+		return errors.New("unknown request type")
 	}
 	return err
 }

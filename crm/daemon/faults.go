@@ -106,7 +106,7 @@ func (d *Daemon) publish(ctx context.Context, update func(s *state.State, told f
 	}
 	for _, cmd := range due {
 		if err := d.proposeOnce(ctx, cmd); err != nil {
-			d.log.Debug("this node's faults did not reach the log", "error", err)
+			d.log.Debug("cannot record this node's faults in the cluster log", "error", err)
 		}
 	}
 }

@@ -156,7 +156,7 @@ func (f *fenceDriver) stopResource(ctx context.Context, r fenceloop.StopResource
 func (f *fenceDriver) stopFencedBoot(ctx context.Context) {
 	results := f.exec.EndAll(ctx)
 	for _, name := range slices.Sorted(maps.Keys(results)) {
-		f.log.Error("this boot was fenced and goes on: ended what runs here; boot this machine again", "resource", name, "result", results[name].String())
+		f.log.Error("this node was fenced but is still running: its resources were stopped; reboot this machine", "resource", name, "result", results[name].String())
 	}
 }
 
@@ -177,7 +177,7 @@ func (d *Daemon) takeoverFailed(since time.Time) string {
 // TakeOver makes this node a majority after an operator has confirmed that the other node is
 // off.
 func (d *Daemon) TakeOver(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error {
-	d.log.Warn("a person says that the other node is off: taking over", "target", r.Target, "who", who, "accept-loss", acceptLoss)
+	d.log.Warn("an operator confirmed that the other node is off: taking over", "target", r.Target, "who", who, "accept-loss", acceptLoss)
 	cmd := state.Command{By: who, TakeOver: &state.TakeOver{Reason: "confirmed by " + who, Receipt: r}}
 	awaited := d.member.View().Named(r.Target).Awaited
 	if err := d.takeOver(ctx, r, cmd, acceptLoss); err != nil || !awaited {
@@ -185,7 +185,7 @@ func (d *Daemon) TakeOver(ctx context.Context, r fencing.Receipt, who string, ac
 	}
 	cmd.TakeOver.Record = true
 	if err := d.proposeOnce(ctx, cmd); err != nil { // the membership has only ended its wait, and may await others
-		d.log.Warn("the history will lack this confirmation", "error", err)
+		d.log.Warn("cannot record this confirmation in the history", "error", err)
 	}
 	return nil
 }

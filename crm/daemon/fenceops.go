@@ -190,7 +190,7 @@ func (d *Daemon) awaitOldAgents(ctx context.Context) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return fmt.Errorf("a fence agent that an earlier daemon started does not end: 'fuser %s' names it; end it, or reboot this machine", d.fenceLock.Name())
+			return fmt.Errorf("a fence agent started by a previous daemon has not exited: find it with 'fuser %s' and kill it, or reboot this machine", d.fenceLock.Name())
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (d *Daemon) tryFenceLogins(ctx context.Context, st *state.State, known map[
 			l.tried(d.tryFenceLogin(ctx, dev), time.Now())
 		}
 		if next[dev.Name] = l; l.failure != "" {
-			text := "the device fails since its secret has changed on this node, which cannot fence with it: " + l.failure
+			text := "the device has been failing since its secret changed on this node, so this node cannot fence with it: " + l.failure
 			failed = append(failed, fault.Fault{Code: fault.FenceLogin, Resource: dev.Name, Text: text})
 		}
 	}
@@ -102,7 +102,7 @@ func (d *Daemon) tryFenceLogin(ctx context.Context, dev fencing.Device) string {
 	}
 	if me := d.machine.State().Nodes[d.name]; me != nil && me.HasFailures(dev.Name) {
 		if err := d.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: dev.Name, Node: d.name, Operation: "start_0"}}); err != nil {
-			d.log.Debug("the failed start of a fence device is not forgotten", "device", dev.Name, "error", err)
+			d.log.Debug("cannot clear the failed start of a fence device", "device", dev.Name, "error", err)
 		}
 	}
 	return ""

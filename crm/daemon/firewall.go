@@ -215,7 +215,7 @@ func (s *firewallService) shutOut(v core.View) (warnings []string) {
 	shut := s.net.Shut()
 	for _, m := range v.Members {
 		if slices.Contains(shut, m.ID) {
-			warnings = append(warnings, m.Name+" can not be reached by new TCP connections to the cluster's port: open the port in the firewall of "+m.Name+", and let the answers into "+v.SelfName)
+			warnings = append(warnings, m.Name+" cannot be reached by new TCP connections to the cluster's port: open the port in the firewall of "+m.Name+", and allow replies into "+v.SelfName)
 		}
 	}
 	return warnings

@@ -65,5 +65,5 @@ func (s *portService) portNotOpen(u unopened[httpPort]) fault.Fault {
 	if u.first {
 		s.log.Error("a port can not be opened", "which", u.at.argument, "error", u.err)
 	}
-	return fault.Fault{Code: fault.PortUnopened, Object: u.at.argument, Text: fmt.Sprintf("its %s can not be opened (%v): configure another one", u.at.argument, u.err)}
+	return fault.Fault{Code: fault.PortUnopened, Object: u.at.argument, Text: fmt.Sprintf("its %s cannot be opened (%v): configure another port", u.at.argument, u.err)}
 }

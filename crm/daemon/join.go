@@ -96,7 +96,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 		d.log.Info("this node is a member", "boot", v.Boot, "incarnation", v.Incarnation)
 		return ""
 	case out.Refused.Text != told:
-		d.log.Info("not taken in yet", "reason", out.Refused.Text)
+		d.log.Info("the cluster has not accepted this node yet", "reason", out.Refused.Text)
 		return out.Refused.Text
 	}
 	return told
@@ -109,6 +109,6 @@ func (d *Daemon) tellSurvived(ctx context.Context, boot uint64) {
 		return
 	}
 	if err := d.proposeOnce(ctx, cmd); err != nil {
-		d.log.Debug("the cluster does not know yet that this boot has survived its fencing", "error", err)
+		d.log.Debug("cannot report to the cluster yet that this node survived its fencing", "error", err)
 	}
 }

@@ -24,7 +24,7 @@ func (d *Daemon) restarts() bool {
 	if !d.agents.systemd.Restarting(ctx) {
 		return false
 	}
-	d.log.Info("this daemon begins again: what runs here goes on")
+	d.log.Info("the daemon is restarting: resources on this node keep running")
 	d.handOver(ctx)
 	return true
 }
@@ -35,7 +35,7 @@ func (d *Daemon) handOver(ctx context.Context) {
 		return
 	}
 	if err := d.member.TransferLeadership(ctx); err != nil {
-		d.log.Info("leadership stays here", "reason", err)
+		d.log.Info("cannot transfer leadership to another node", "reason", err)
 	}
 }
 
@@ -83,7 +83,7 @@ func (d *Daemon) drain() (idle bool) {
 		case alone.IsZero():
 			alone = time.Now()
 		case time.Since(alone) >= fenceloop.IsolationLimit(v):
-			d.log.Warn("no majority to hand the resources to: stopping them here")
+			d.log.Warn("cannot move resources without quorum: stopping them on this node")
 			return d.stopAll(ctx)
 		}
 		select {
@@ -92,7 +92,7 @@ func (d *Daemon) drain() (idle bool) {
 		case <-d.member.Done():
 			return false
 		case <-ctx.Done():
-			d.log.Error("the node is not drained within the limit: the others will fence it if something still runs")
+			d.log.Error("timed out draining this node: the other nodes will fence it if resources are still running")
 			return false
 		}
 	}
@@ -178,7 +178,7 @@ func (d *Daemon) logKept() {
 	if n == nil || len(n.Kept) == 0 {
 		return
 	}
-	d.log.Warn("left without stopping " + keptNames(n) + ": nothing of it starts elsewhere before this node is back or was fenced")
+	d.log.Warn("left without stopping " + keptNames(n) + ": these resources cannot start elsewhere until this node returns or is fenced")
 }
 
 func keptNames(n *state.Node) string {
@@ -197,7 +197,7 @@ func (d *Daemon) giveVoteBack(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, giveBackLimit)
 	defer cancel()
 	if err := d.member.SuspendVote(ctx); err != nil {
-		d.log.Warn("this node could not give its vote back: the other one may fence it to go on", "error", err)
+		d.log.Warn("this node could not give up its vote: the other node may fence it in order to continue", "error", err)
 	}
 }
 
@@ -221,7 +221,7 @@ func (d *Daemon) askToLeave(ctx context.Context) {
 		err = out.Refused
 	}
 	if err != nil {
-		d.log.Debug("asking to leave", "error", err)
+		d.log.Debug("the request to leave the cluster failed", "error", err)
 	}
 }
 
@@ -288,5 +288,5 @@ func (d *Daemon) logEnded(a policy.Action, result agents.Result) {
 	if result.Status != agents.Done || result.Code != agents.OK {
 		log = d.log.Warn
 	}
-	log("ended without a majority", "resource", a.Resource, "action", strings.TrimSpace(a.Task+" "+a.Detail), "result", result.String())
+	log("stopped or demoted a resource after losing quorum", "resource", a.Resource, "action", strings.TrimSpace(a.Task+" "+a.Detail), "result", result.String())
 }

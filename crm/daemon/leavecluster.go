@@ -34,7 +34,7 @@ func (d *Daemon) Leave(ctx context.Context) error {
 	}
 	if !d.locks.EndAll() { // a removal would free their locks
 		d.leaving.Store(false)
-		return errors.New("processes that hold a lock do not end, so this node stays a member: see 'crm lock list'")
+		return errors.New("processes that hold a lock have not exited, so this node stays a member: see 'crm lock list'")
 	}
 	if last, err := d.isLast(ctx, v); err != nil {
 		d.leaving.Store(false)
@@ -45,11 +45,11 @@ func (d *Daemon) Leave(ctx context.Context) error {
 	}
 	if n := d.machine.State().Nodes[d.name]; n != nil && len(n.Kept) > 0 {
 		d.leaving.Store(false)
-		return fmt.Errorf("this node still runs what the cluster may not stop (%s), so it stays a member: end that by hand, or use 'crm resource manage' or 'crm maintenance off'", keptNames(n))
+		return fmt.Errorf("this node still runs unmanaged resources (%s), so it stays a member: stop them manually, or use 'crm resource manage' or 'crm maintenance off'", keptNames(n))
 	}
 	if d.fencesAnother.Load() {
 		d.leaving.Store(false)
-		return errors.New("this node is fencing another, so it stays a member: leave when that has ended")
+		return errors.New("this node is fencing another node, so it stays a member: try again when the fencing has finished")
 	}
 	if err := departingVoters(d.member.View(), d.machine.State(), d.name); err != nil {
 		d.leaving.Store(false)
@@ -89,7 +89,7 @@ func departingVoters(v core.View, st *state.State, removed string) error {
 	if len(departing) == 0 || 2*staying > rest {
 		return nil
 	}
-	return fmt.Errorf("without %s the majority would need nodes that are shutting down (%s); %w", removed, strings.Join(departing, ", "), core.ErrVotersDown)
+	return fmt.Errorf("without %s, quorum would depend on nodes that are shutting down (%s); %w", removed, strings.Join(departing, ", "), core.ErrVotersDown)
 }
 
 // isLast says whether no other node is a member. A witness is let go then: without
@@ -125,7 +125,7 @@ func (d *Daemon) GiveUp(ctx context.Context) error {
 	}
 	if !idle && !d.startedNothing() {
 		d.leaving.Store(false)
-		return errors.New("this node can not tell that all services have ended here, so it stays a member: stop its daemon and what still runs, and repeat 'crm cluster leave -F'")
+		return errors.New("cannot verify that all services on this node have stopped, so it stays a member: stop the daemon and the services, then repeat 'crm cluster leave -F'")
 	}
 	d.dissolved <- struct{}{}
 	return nil
@@ -140,7 +140,7 @@ func (d *Daemon) startedNothing() bool {
 }
 
 // ErrRuns is returned by [Abandon] while a daemon works with the files.
-var ErrRuns = errors.New("a daemon works with these files")
+var ErrRuns = errors.New("a running daemon is using these files")
 
 // Abandon is [Daemon.GiveUp] where no daemon runs: it sets the node's files aside.
 func Abandon(stateDir string) error {

@@ -24,7 +24,7 @@ const (
 )
 
 var errObserverRekey = &api.Error{
-	Kind: api.NotApplicable, Message: "an observer can not sign new keys: run 'crm cluster leave' here, and join again with --observer",
+	Kind: api.NotApplicable, Message: "an observer cannot sign new keys: run 'crm cluster leave' here, and join again with --observer",
 }
 
 // getsAuthority says whether a member of that kind is given the authority's key.

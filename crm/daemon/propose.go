@@ -63,7 +63,7 @@ func (d *Daemon) proposeWithRetry(ctx context.Context, cmd state.Command) error 
 func (d *Daemon) regained(ctx context.Context, resource, operation string) {
 	err := d.proposeWithRetry(ctx, state.Command{By: d.name, Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Operation: operation, Regained: true}})
 	if err != nil {
-		d.log.Info("a failure is not forgotten", "resource", resource, "operation", operation, "error", err)
+		d.log.Info("cannot clear a resource failure", "resource", resource, "operation", operation, "error", err)
 	}
 }
 

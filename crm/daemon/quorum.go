@@ -86,7 +86,7 @@ func unheard(v core.View) string {
 	if len(names) == 0 {
 		return "the voters had no leader"
 	}
-	return fmt.Sprintf("it did not hear %s of %d voters", strings.Join(names, ", "), v.Voters())
+	return fmt.Sprintf("it had no contact with %s of %d voters", strings.Join(names, ", "), v.Voters())
 }
 
 // lastHeard is when a node's last heartbeat came, in Unix milliseconds, or 0.

@@ -21,7 +21,7 @@ import (
 // old ones, until the roster says which are in force. With refused keys it is silent to the others
 // and would be fenced, so it acts on a refusal and does not wait for a time limit.
 
-var errOtherKeys = errors.New("this daemon begins again with other keys")
+var errOtherKeys = errors.New("the daemon is restarting with different keys")
 
 const (
 	// rekeyLimit is how long Rekey waits for an answer or a refusal.
@@ -119,7 +119,7 @@ func (d *Daemon) lockedOutMember(roster *core.Roster) error {
 			return m.Name != d.name && seen.State == core.Up && seen.Voter && m.Keyed == 0
 		}) {
 			return &api.Error{Kind: api.NotApplicable, Message: fmt.Sprintf(
-				"%s is away, and would find nobody whose keys it knows: wait until it is back, or remove it first", away.Name)}
+				"%s is offline and would not recognize any member's keys afterwards: wait until it is back, or remove it first", away.Name)}
 		}
 	}
 	return nil
@@ -144,10 +144,10 @@ func (d *Daemon) runKeys(ctx context.Context) {
 			err = identity.Remove(beside)
 		}
 		if err != nil {
-			d.log.Error("this node's new keys are in force, and can not be stored in their place", "error", err)
+			d.log.Error("this node's new keys are active, but cannot be saved to their final location", "error", err)
 			return
 		}
-		d.log.Info("this node's keys are in force", "new", d.newKeys)
+		d.log.Info("this node's keys are active", "new", d.newKeys)
 	}
 	d.newKeys, d.keySwitches = false, 0 // these are the old keys of the next change
 	d.keysSettled <- struct{}{}

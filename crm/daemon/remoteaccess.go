@@ -28,7 +28,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		ObtainedFile: filepath.Join(d.cfg.StateDir, "observer-certificates.json"),
 	})
 	if err != nil {
-		d.log.Warn("this node serves no HTTPS for people", "reason", err)
+		d.log.Warn("remote access over HTTPS is unavailable on this node", "reason", err)
 		return pages.Close
 	}
 	d.coordination.https = d.https
@@ -42,7 +42,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 // Issuer makes links, tokens and client certificates for the API.
 func (d *Daemon) Issuer() (api.Issuer, error) {
 	if d.https == nil {
-		return nil, errors.New("this node serves no HTTPS for people; its log says why")
+		return nil, errors.New("remote access over HTTPS is unavailable on this node; see its log for the reason")
 	}
 	return d.https, nil
 }

@@ -137,7 +137,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	if r.File != "" {
 		own["HOLDFAST_FILE"], o.Directory = r.File, filepath.Dir(r.File)
 		if _, err := os.Stat(r.File); err != nil || !isOurs(o.Directory) {
-			return o, fmt.Errorf("%s is missing, or its folder is another user's", r.File)
+			return o, fmt.Errorf("%s is missing, or its directory belongs to another user", r.File)
 		}
 	}
 	for _, name := range mapkeys.Sorted(own) {

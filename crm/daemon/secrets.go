@@ -17,7 +17,7 @@ type secretReader func(name string) (string, error)
 // the file secrets/NAME in the state folder. The value never enters the replicated state.
 func (c Config) secret(name string) (string, error) {
 	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") {
-		return "", fmt.Errorf("%q is no name of a secret", name)
+		return "", fmt.Errorf("%q is not a valid secret name", name)
 	}
 	var dirs []string
 	if dir := os.Getenv("CREDENTIALS_DIRECTORY"); dir != "" {

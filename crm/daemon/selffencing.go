@@ -135,7 +135,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 				d.unwatched.Store(&selfFencingFault{want, err.Error(), time.Now()})
 				if said != err.Error() {
 					said = err.Error()
-					d.log.Error("this node is not watched: neither a hang nor a message on the disks ends it", "error", err)
+					d.log.Error("the watchdog is not armed: neither a hang nor an SBD message will reset this node", "error", err)
 				}
 			}
 			continue
@@ -152,7 +152,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 	}
 }
 
-var errReconfigured = errors.New("the watchdog was released for another configuration")
+var errReconfigured = errors.New("the watchdog was released because its configuration changed")
 
 // selfFenceWith runs self-fencing until its configuration changes. over means that the daemon is
 // ending.
@@ -221,12 +221,12 @@ func (d *Daemon) confirmMembership(ctx context.Context) error {
 		return errRebootOrdered
 	}
 	if !s.MayFeedWatchdog(d.name) {
-		return errors.New("this node is no member now, or is being fenced")
+		return errors.New("this node is not currently a member, or is being fenced")
 	}
 	return nil
 }
 
-var errRebootOrdered = errors.New("a majority wants this machine rebooted")
+var errRebootOrdered = errors.New("a majority of the cluster requested a reboot of this machine")
 
 // rebootIfFenced is confirmMembership for watchdog-only fencing, and resets the machine at once if the
 // log orders its reboot. A node without a promise could otherwise be neither fenced nor
@@ -234,7 +234,7 @@ var errRebootOrdered = errors.New("a majority wants this machine rebooted")
 func (d *Daemon) rebootIfFenced(ctx context.Context) error {
 	err := d.confirmMembership(ctx)
 	if errors.Is(err, errRebootOrdered) {
-		d.log.Error("this machine ends now", "reason", err)
+		d.log.Error("this machine is fencing itself now", "reason", err)
 		err = errors.Join(err, d.cfg.Machine.End(sbd.Reset))
 	}
 	return err

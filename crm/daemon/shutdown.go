@@ -25,7 +25,7 @@ func (d *Daemon) followShutdown(ctx context.Context) <-chan struct{} {
 				since = time.Time{}
 			case since.IsZero():
 				since = time.Now()
-				d.log.Info("the whole cluster stops")
+				d.log.Info("the whole cluster is stopping")
 				continue
 			default:
 				if time.Since(since) >= d.runLimit() {

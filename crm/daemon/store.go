@@ -124,7 +124,7 @@ func (s *storeService) withStore(server *api.Server, pages http.Handler) http.Ha
 		caller, credential := etcd.Caller{Remote: r.TLS != nil}, api.CredentialOf(r.Context())
 		switch p, known := api.PersonOf(r.Context()); {
 		case !known:
-			etcd.Refuse(w, r, status.Error(codes.Unauthenticated, "show a client certificate of 'crm access issue'"))
+			etcd.Refuse(w, r, status.Error(codes.Unauthenticated, "present a client certificate created with 'crm access issue'"))
 			return
 		case server.RightsOf(p).Has(api.RoleAll):
 		case credential.Certificate != "":

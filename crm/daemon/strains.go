@@ -24,7 +24,7 @@ var strainKinds = []struct {
 	attribute, what string
 }{
 	{metrics.DiskFull, "holdfast-disk-filling", ""},
-	{metrics.CPUPressure, "holdfast-cpu-pressure", "a processor"},
+	{metrics.CPUPressure, "holdfast-cpu-pressure", "CPU"},
 	{metrics.MemoryPressure, "holdfast-memory-pressure", "memory"},
 	{metrics.IOPressure, "holdfast-io-pressure", "disks"},
 }

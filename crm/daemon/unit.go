@@ -28,7 +28,7 @@ func Notify(ctx context.Context, log hclog.Logger, summary func() string, turns 
 	}
 	tell := func(text string) {
 		if _, err := sd.SdNotify(false, text); err != nil {
-			log.Debug("systemd was not told", "error", err)
+			log.Debug("cannot notify systemd", "error", err)
 		}
 	}
 	every := time.Second
@@ -82,7 +82,7 @@ func (d *Daemon) markRunning() (unmark func()) {
 	_, err := os.Stat(path)
 	d.afterCrash.Store(err == nil)
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
-		d.log.Warn("the history will not tell a crash of this daemon from a restart", "error", err)
+		d.log.Warn("the history will not distinguish a crash of this daemon from a restart", "error", err)
 	}
 	return func() { _ = os.Remove(path) }
 }

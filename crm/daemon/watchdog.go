@@ -32,9 +32,9 @@ func (d *Daemon) promiseOf(node string) (boot uint64, timeout time.Duration, err
 	case n == nil:
 		return 0, 0, fmt.Errorf("%s is not in the cluster", node)
 	case len(s.Nodes) < minWatchdogNodes:
-		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone, as who is left resets itself too: add a node, disks (sbd), or a device that switches power", len(s.Nodes))
+		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone, because the survivor also resets itself: add a node, disks (sbd), or a power fence device", len(s.Nodes))
 	case n.Watchdog.TimeoutMS == 0:
-		return 0, 0, fmt.Errorf("%s is not watched by its watchdog: see the log of its daemon", node)
+		return 0, 0, fmt.Errorf("the watchdog of %s is not armed: see the log of its daemon", node)
 	}
 	return n.Boot, time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond, nil
 }
@@ -119,7 +119,7 @@ func (d *Daemon) proposePromise(ctx context.Context, timeout time.Duration) {
 	d.promises++
 	word := &state.Watched{Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Count: d.promises, TimeoutMS: timeout.Milliseconds()}
 	if err := d.proposeWithRetry(ctx, state.Command{By: d.name, Watched: word}); err != nil && ctx.Err() == nil {
-		d.log.Warn("the cluster does not know what this node's watchdog does", "error", err)
+		d.log.Warn("cannot report this node's watchdog state to the cluster", "error", err)
 	}
 }
 

@@ -55,7 +55,7 @@ func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() 
 	e.interrupt(op)
 	e.enqueue(e.lanes, name, func() {
 		if !wanted() {
-			done <- agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: "it is not wanted any more"}
+			done <- agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: "the operation is no longer needed"}
 			return
 		}
 		done <- e.endAlone(op)
@@ -67,7 +67,7 @@ func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() 
 	case <-ctx.Done():
 		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: ctx.Err().Error()}
 	case <-e.ctx.Done():
-		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: "the executor ended"}
+		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: "the executor stopped"}
 	}
 }
 
@@ -115,7 +115,7 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 		// A daemon that is stopped after it has lost quorum plans from a state that lacks these
 		// stops. Some agents start a stopped service when they are asked to demote it.
 		e.mu.Unlock()
-		return agents.Result{Status: agents.Done, Code: agents.OK, Reason: "it is stopped already"}
+		return agents.Result{Status: agents.Done, Code: agents.OK, Reason: "the resource is already stopped"}
 	}
 	if op.Action.Task == policy.TaskNotify { // it changes nothing, so the log is not told
 		e.mu.Unlock()

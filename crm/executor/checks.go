@@ -15,7 +15,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 	s := checkedService{health: check.Health{Good: true}, began: time.Now()}
 	checks, err := check.Parse(r.Op.Action.Params[policy.CheckParameter])
 	if err != nil || len(checks) != 1 { // only a parameter that was written by hand can be wrong
-		a := check.Answer{Unable: true, Asked: policy.CheckParameter, Text: "it does not describe one check; write a check block"}
+		a := check.Answer{Unable: true, Asked: policy.CheckParameter, Text: "the value must describe exactly one check; write a check block"}
 		e.judgeCheck(ctx, name, r, &s, a)
 		return
 	}
@@ -27,7 +27,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 			return
 		}
 		if a.OK && !s.answered {
-			e.cfg.Logger.Info("a check has passed, which ends its grace", "resource", name, "check", a.String())
+			e.cfg.Logger.Info("a check has passed, which ends its grace period", "resource", name, "check", a.String())
 		}
 		e.judgeCheck(ctx, name, r, &s, a)
 		select {
@@ -113,7 +113,7 @@ func withAnswer(res agents.Result, a check.Answer) agents.Result {
 	res.Code, res.Reason = res.Code.Healthy(), "check "+a.String()
 	switch {
 	case a.Unable:
-		res.Code, res.Reason = degraded(res.Code), "a check can not be made: "+a.String()
+		res.Code, res.Reason = degraded(res.Code), "a check cannot be run: "+a.String()
 	case !a.OK:
 		res.Code, res.Reason = degraded(res.Code), policy.CheckNotPassed+a.String()
 	}

@@ -89,7 +89,7 @@ func New(cfg Config) *Executor {
 	}
 	var err error
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
-		cfg.Logger.Warn("what earlier daemons of this boot have started is taken from the cluster's history alone", "error", err)
+		cfg.Logger.Warn("using only the cluster history to determine which resources were started before the daemon restarted", "error", err)
 	}
 	e.held, e.inherited = readSecrets(cfg.RunDir, e.runs), e.runs.Orders()
 	return e
@@ -189,11 +189,11 @@ func (e *Executor) carryOut(op *state.Operation) {
 	a := &op.Action
 	log := e.cfg.Logger.With("resource", a.Resource, "action", a.Task, "op", op.ID)
 	if !e.owed(op.ID) {
-		log.Info("not carried out: the order became void while it waited")
+		log.Info("operation skipped: it became obsolete while queued")
 		return
 	}
 	if e.outdated(op) {
-		log.Info("not carried out: it was ordered before the cluster knew what this node has ended without a majority")
+		log.Info("operation skipped: it was scheduled before the cluster knew which resources this node had stopped without quorum")
 		e.send(a.HistoryID, state.Result{Op: op.ID, Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: a.HistoryID, Void: true}, nil)
 		return
 	}
@@ -214,7 +214,7 @@ func (e *Executor) carryOut(op *state.Operation) {
 	if e.missesNothing(a, rec) {
 		rec.Status, rec.RC, rec.ExitReason = policy.OpDone, int64(agents.NotRunning), ""
 	} else if rec.RC != int64(res.Code) {
-		log.Info("nothing of this resource was ever started since this machine has booted, so there is nothing to stop")
+		log.Info("the resource has not been started since this machine booted, so there is nothing to stop")
 	}
 	e.report(op, a.HistoryID, rec)
 	if op.Refresh == nil {
@@ -369,7 +369,7 @@ func (e *Executor) send(name string, r state.Result, heard func(index uint64)) {
 				e.mu.Unlock()
 				return
 			}
-			e.cfg.Logger.Debug("a result is not in the log yet", "resource", name, "error", err)
+			e.cfg.Logger.Debug("an operation result is not yet recorded in the cluster log", "resource", name, "error", err)
 			select {
 			case <-time.After(pause):
 			case <-e.ctx.Done():

@@ -184,7 +184,7 @@ func (e *Executor) watch(name string, c *monitorSet) {
 			e.look(c, name, ev.Reason)
 		})
 		if err != nil && c.ctx.Err() == nil {
-			e.cfg.Logger.Warn("a resource can not be watched: its monitors still look after it", "resource", name, "error", err)
+			e.cfg.Logger.Warn("cannot watch a resource for events: its periodic monitors still run", "resource", name, "error", err)
 		}
 	})
 }

@@ -51,7 +51,7 @@ func (e *Executor) runNamed(ctx context.Context, op *state.Operation) (res agent
 	if res.Reason == "" {
 		res.Reason = res.Code.String()
 	}
-	res.Reason += fmt.Sprintf(" (the cluster adds: %s reached no name server meanwhile, which may be the cause)", e.cfg.Node)
+	res.Reason += fmt.Sprintf(" (note: %s could not reach any name server at the time, which may be the cause)", e.cfg.Node)
 	return res, true
 }
 
@@ -98,7 +98,7 @@ func (e *Executor) await(name string, l *lack) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		if ctx.Err() == nil {
-			e.cfg.Logger.Info("this node has again what was lacking", "resource", name, "it was", l.Reason)
+			e.cfg.Logger.Info("a missing prerequisite is available again on this node", "resource", name, "reason", l.Reason)
 			e.clearLackFailures(name)
 		}
 	})
@@ -167,7 +167,7 @@ func (e *Executor) keepLack(name string) {
 		what = l
 	}
 	if err := writeKept(e.cfg.RunDir, name, lackFile, what); err != nil {
-		e.cfg.Logger.Warn("the next daemon will not know what this resource waits for", "resource", name, "error", err)
+		e.cfg.Logger.Warn("cannot save this resource's missing prerequisite for the next daemon start", "resource", name, "error", err)
 	}
 }
 
@@ -185,7 +185,7 @@ func (e *Executor) resume(me *state.Node) {
 			err = json.Unmarshal(b, l)
 		}
 		if err != nil || l.Op == nil {
-			e.cfg.Logger.Warn("what a resource waits for is forgotten: clean it up if it does not start", "file", file, "error", err)
+			e.cfg.Logger.Warn("the record of a resource's missing prerequisite was lost: clean up the resource if it does not start", "file", file, "error", err)
 			continue
 		}
 		name := l.Op.Action.HistoryID

@@ -189,7 +189,7 @@ func mayRun(res agents.Result) policy.OpRecord {
 	if res.Status != agents.Done {
 		what = string(res.Status)
 	}
-	res.Reason = strings.TrimSuffix("it was started here and may run, but its agent says "+what+": "+res.Reason, ": ")
+	res.Reason = strings.TrimSuffix("the resource was started here and may be running, but its agent reports "+what+": "+res.Reason, ": ")
 	res.Status, res.Code = agents.Done, agents.ErrGeneric
 	return Record(res)
 }

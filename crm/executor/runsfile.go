@@ -58,7 +58,7 @@ func Started(dir string) ([]string, error) {
 	return slices.Sorted(maps.Keys(runs)), err
 }
 
-var errNoRun = errors.New("it does not say how a resource was started")
+var errNoRun = errors.New("the file does not record how a resource was started")
 
 // keepRun brings a resource's file in step with Runs. A machine whose /run is full
 // goes on: then only a restart of the daemon forgets. e.mu is held.
@@ -72,7 +72,7 @@ func (e *Executor) keepRun(name string) {
 		return
 	}
 	if err := writeRun(e.cfg.RunDir, name, run, known); err != nil {
-		e.cfg.Logger.Warn("the next daemon will not know how this resource was started", "resource", name, "error", err)
+		e.cfg.Logger.Warn("cannot save this resource's start parameters for the next daemon start", "resource", name, "error", err)
 		return
 	}
 	e.kept[name] = keptState{known, run.Unfinished, run.Params}

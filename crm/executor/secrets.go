@@ -155,7 +155,7 @@ func (e *Executor) askRunning(ctx context.Context, agent agents.Agent, op *state
 		if a.Task == policy.TaskMonitor {
 			code = degraded(agents.Code(a.ExpectedRC))
 		}
-		return agents.Result{Status: agents.Done, Code: code, Reason: "its agent can not be asked: " + missing.Error()}
+		return agents.Result{Status: agents.Done, Code: code, Reason: "cannot run the resource's agent: " + missing.Error()}
 	}
 	req, began := e.request(op, first), time.Now()
 	res := agent.Run(ctx, req)
@@ -247,7 +247,7 @@ func (e *Executor) keepSecrets(name string, values secretValues) {
 		return
 	}
 	if err := writeKept(e.cfg.RunDir, name, secretsKind, content); err != nil {
-		e.cfg.Logger.Warn("the next daemon will not know the secrets that this resource runs with", "resource", name, "error", err)
+		e.cfg.Logger.Warn("cannot save this resource's current secrets for the next daemon start", "resource", name, "error", err)
 	}
 }
 

@@ -64,6 +64,6 @@ func Suspect(spec *fencing.Spec, s *state.State, v core.View, own Findings, now 
 		fell = append(slices.Clip(fell), state.Fell{Node: e.Name, Boot: e.Boot}) // during a takeover the log can not record that the executor was lost
 	}
 	for _, x := range fell {
-		spec.Doubts = append(spec.Doubts, fencing.Doubt{Hit: x.Node, HitBoot: x.Boot, Unsure: true, Text: x.Node + " was to fence " + spec.Target + ", and fell silent"})
+		spec.Doubts = append(spec.Doubts, fencing.Doubt{Hit: x.Node, HitBoot: x.Boot, Unsure: true, Text: x.Node + " was assigned to fence " + spec.Target + ", but stopped responding"})
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // BlindPowerOn is [Resume] for a fencing that has no receipt.
 func BlindPowerOn(target string, boot uint64, attempt int, levels []fencing.Level) fencing.Spec {
-	r := fencing.Receipt{Action: fencing.Reboot, Target: target, Boot: boot, Class: fencing.Power, Proof: "fenced earlier, if at all"}
+	r := fencing.Receipt{Action: fencing.Reboot, Target: target, Boot: boot, Class: fencing.Power, Proof: "no record of the earlier fencing"}
 	return Resume(&state.Waking{Target: target, Boot: boot, Attempt: attempt, Receipt: r}, levels)
 }
 

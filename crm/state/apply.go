@@ -66,7 +66,7 @@ func Apply(s *State, e Entry) (*State, Outcome) {
 	next.advanceClock(c)
 	if c.Term != 0 && c.Term != e.Term {
 		return &next, Outcome{
-			Refused: refuse(Stale, "decided in term %d, committed in term %d", c.Term, e.Term),
+			Refused: refuse(Stale, "the command was decided in Raft term %d, but committed in term %d", c.Term, e.Term),
 			Index:   e.Index, Version: s.Config.Version,
 		}
 	}
@@ -111,7 +111,7 @@ func (s *State) Overtakes(weighed uint64) bool {
 
 func (t *transition) runWeighed() *Refusal {
 	if t.s.Overtakes(t.c.Weighed) {
-		return refuse(Stale, "another change came first, and this one was judged without it")
+		return refuse(Stale, "another change was applied after this change was validated")
 	}
 	if t.c.Weighed != 0 {
 		t.touch(weighedTopic)

@@ -112,7 +112,7 @@ type SetAttribute struct {
 // measure again.
 func (t *transition) setUtilization(c *SetAttribute) *Refusal {
 	if amount, err := strconv.Atoi(c.Value); !c.Delete && (err != nil || amount < 0) {
-		return refuse(Invalid, "%s = %q is no amount: a whole number is", c.Name, c.Value)
+		return refuse(Invalid, "%s = %q is not a valid amount: use a whole number", c.Name, c.Value)
 	}
 	if c.Node != "" {
 		if t.s.Nodes[c.Node] == nil {

@@ -74,9 +74,9 @@ func (t *transition) addCertificate(issued *Certificate) *Refusal {
 	case c.Key == "" || c.Name == "":
 		return refuse(Invalid, "a certificate needs a key and a name")
 	case old.Revoked != 0:
-		return refuse(Conflict, "this key was revoked with the certificate %s of %s: make a new key", old.ID(), old.Name)
+		return refuse(Conflict, "this key was revoked with the certificate %s of %s: generate a new key", old.ID(), old.Name)
 	case renewed && old.Name != c.Name:
-		return refuse(Conflict, "this key belongs to the certificate %s of %s: make a new key", old.ID(), old.Name)
+		return refuse(Conflict, "this key belongs to the certificate %s of %s: generate a new key", old.ID(), old.Name)
 	case !renewed && len(all) >= MaxCertificates:
 		return refuse(Conflict, "a cluster keeps at most %d certificates, including revoked ones until they expire", MaxCertificates)
 	}
@@ -130,7 +130,7 @@ func (t *transition) putCertificate(c Certificate) {
 // single sign-outs is signed out everywhere.
 func (t *transition) endSessions(e *EndSessions) *Refusal {
 	if e.Session != "" && e.Who == "" {
-		return refuse(Invalid, "a session belongs to somebody")
+		return refuse(Invalid, "a session requires a user name")
 	}
 	next, singles := SignOut{EndSessions: *e, Index: t.s.Index, Term: t.s.Term, At: t.c.clusterTime()}, 0
 	for _, o := range t.s.SignOuts {

@@ -57,7 +57,7 @@ func (t *transition) setDraft(c *SetDraft) *Refusal {
 	old, exists := t.s.Drafts[c.Name]
 	switch {
 	case c.Name == LiveDraft || len(c.Name) > 64 || !draftName.MatchString(c.Name):
-		return refuse(Invalid, "%.80q can not name a draft: use up to 64 letters, digits, dots, dashes and underscores, and not %q", c.Name, LiveDraft)
+		return refuse(Invalid, "%.80q is not a valid draft name: use up to 64 letters, digits, dots, dashes and underscores, and not %q", c.Name, LiveDraft)
 	case !exists && (c.Seen != 0 || c.Delete):
 		return refuse(NoSuch, "there is no draft %s", c.Name)
 	case old.Revision != c.Seen:

@@ -60,7 +60,7 @@ func (t *transition) testFencing(c *TestFencing) *Refusal {
 	}
 	test := FenceTest{ID: fmt.Sprintf("t%d", t.s.Index), Target: c.Target, At: t.c.clusterTime(), By: t.c.By, Asked: t.s.OthersAtWork(c.Target)}
 	if len(test.Asked) == 0 {
-		return refuse(Conflict, "no other node is here to fence %s, and none can confirm its own end", c.Target)
+		return refuse(Conflict, "no other node is available to fence %s, and a node cannot confirm its own fencing", c.Target)
 	}
 	t.s.FenceTests = bounded(t.s.FenceTests, keepTests, test)
 	return nil
@@ -70,7 +70,7 @@ func (t *transition) testFencing(c *TestFencing) *Refusal {
 func (t *transition) fenceTested(c *FenceTested) *Refusal {
 	i := slices.IndexFunc(t.s.FenceTests, func(f FenceTest) bool { return f.ID == c.ID })
 	if i < 0 || !t.s.FenceTests[i].Awaits(c.Node, t.s.Clock) {
-		return refuse(Stale, "nobody waits for the answer of %s to test %q", c.Node, c.ID)
+		return refuse(Stale, "no result is expected from %s for fencing test %q", c.Node, c.ID)
 	}
 	t.s.FenceTests = slices.Clone(t.s.FenceTests)
 	test := &t.s.FenceTests[i]

@@ -32,9 +32,9 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 	case n.Phase == PhaseDown && !(f.Left && len(n.Kept) > 0):
 		return refuse(Stale, "node %s is down", f.Target)
 	case n.Phase == PhaseMember && f.Reason == "":
-		return refuse(Invalid, "a member is fenced only for a reason")
+		return refuse(Invalid, "a reason is required to fence a member")
 	case f.Executor == f.Target:
-		return refuse(Invalid, "node %s can not confirm its own fencing", f.Target)
+		return refuse(Invalid, "node %s cannot confirm its own fencing", f.Target)
 	}
 	if r := t.mayFenceFor(f); r != nil {
 		return r
@@ -43,7 +43,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 	op := Fencing{ID: fmt.Sprintf("f%d", t.s.Index), Begun: t.c.clusterTime(), Requested: f.Requested, Manual: f.Manual}
 	if running != nil {
 		if f.Attempt != running.Attempt+1 {
-			return refuse(Stale, "attempt %d on node %s is not the next one", f.Attempt, f.Target)
+			return refuse(Stale, "fencing attempt %d on node %s is out of sequence", f.Attempt, f.Target)
 		}
 		op = *running
 		if e := t.s.Nodes[running.Executor]; f.Fell && e != nil {
@@ -79,7 +79,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	f := t.s.Fencing[e.Target]
 	if f == nil || f.ID != e.ID || f.Boot != e.Boot {
-		return refuse(Stale, "fencing %s of %s is over", e.ID, e.Target)
+		return refuse(Stale, "fencing %s of %s has already finished", e.ID, e.Target)
 	}
 	crossed := t.crossed(f, e)
 	t.updateDoubts(e)
@@ -90,7 +90,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	}
 	if e.Receipt == nil {
 		if f.Attempt != e.Attempt {
-			return refuse(Stale, "attempt %d on %s was given up", e.Attempt, e.Target)
+			return refuse(Stale, "fencing attempt %d on %s was abandoned", e.Attempt, e.Target)
 		}
 		t.s.FenceLog = bounded(t.s.FenceLog, keepFencings, rec)
 		next := *f
@@ -100,7 +100,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 		return nil
 	}
 	if e.Receipt.Target != f.Target || e.Receipt.Boot != f.Boot {
-		return refuse(Invalid, "the receipt is for boot %d of %s, not for boot %d of %s", e.Receipt.Boot, e.Receipt.Target, f.Boot, f.Target)
+		return refuse(Invalid, "the fencing confirmation is for boot %d of %s, not for boot %d of %s", e.Receipt.Boot, e.Receipt.Target, f.Boot, f.Target)
 	}
 	rec.OK, rec.Receipt = true, e.Receipt
 	t.fenced(rec, f.Manual)
@@ -126,7 +126,7 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 	case n.Phase != PhaseLost && len(n.Kept) == 0:
 		return refuse(Conflict, "node %s is %s: only a lost node can be confirmed off", c.Target, n.Phase)
 	case c.Receipt.Target != c.Target || c.Receipt.Boot != c.Boot:
-		return refuse(Invalid, "the receipt is for boot %d of %s", c.Receipt.Boot, c.Receipt.Target)
+		return refuse(Invalid, "the fencing confirmation is for boot %d of %s", c.Receipt.Boot, c.Receipt.Target)
 	}
 	receipt := c.Receipt
 	t.fenced(FenceRecord{

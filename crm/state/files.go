@@ -130,11 +130,11 @@ func (t *transition) setSecret(c *SetSecret) *Refusal {
 	old, known := t.s.Deliveries.Secrets[c.Name]
 	switch {
 	case len(c.Name) > 200 || !secretName.MatchString(c.Name):
-		return refuse(Invalid, "%.80q can not name a secret: use letters, digits, _ - and ., and begin with a letter", c.Name)
+		return refuse(Invalid, "%.80q is not a valid secret name: use letters, digits, _ - and ., and begin with a letter", c.Name)
 	case c.ID == "" && old.ID == "":
-		return refuse(NoSuch, "the cluster carries no secret %s: see 'crm secret list'", c.Name)
+		return refuse(NoSuch, "the cluster has no secret %s: see 'crm secret list'", c.Name)
 	case !known && len(t.s.Deliveries.Secrets) >= MaxSecrets:
-		return refuse(Conflict, "a cluster keeps at most %d names of secrets: use one of them again", MaxSecrets)
+		return refuse(Conflict, "a cluster keeps at most %d secret names: reuse an existing name", MaxSecrets)
 	}
 	d := &t.s.Deliveries
 	d.Index, d.Secrets = t.s.Index, clone(d.Secrets)
@@ -152,7 +152,7 @@ func (t *transition) setSecret(c *SetSecret) *Refusal {
 // Invariant: only its present daemon is believed, and a report that was delayed does not replace a later one.
 func (t *transition) delivered(c *Delivered) *Refusal {
 	if n := t.s.Nodes[c.Node]; n == nil || n.Incarnation != c.Incarnation || c.Index < n.Receipt.Index {
-		return refuse(Stale, "node %s has another daemon, or has reported on its files since", c.Node)
+		return refuse(Stale, "the daemon of node %s has restarted, or has sent a newer file report", c.Node)
 	}
 	if n := t.node(c.Node); !slices.Equal(n.Receipt.Faults, c.Faults) {
 		t.touch("nodes") // placement avoids a node that lacks a file

@@ -74,7 +74,7 @@ func (c *Command) TooNew(inForce uint64) *Refusal {
 	if c.Format() <= inForce {
 		return nil
 	}
-	return refuse(Conflict, "not every node runs a version that knows this: upgrade the others, or remove nodes that are away for good")
+	return refuse(Conflict, "not every node runs a version that supports this: upgrade the others, or remove nodes that are permanently offline")
 }
 
 // Fit leaves out what members with an older program would not understand and can do without,

@@ -131,7 +131,7 @@ func (t *transition) orderRuns(o *jobstate.Orders) *Refusal {
 // Invariant: only its present daemon is believed. An earlier one may have said "it never started", and the next one have started it.
 func (t *transition) runEnded(r *jobstate.Report) *Refusal {
 	if n := t.s.Nodes[r.Node]; n == nil || n.Incarnation != r.Incarnation || !t.jobs().Report(*r) {
-		return refuse(Stale, "attempt %d is over, or node %s has another daemon", r.Token, r.Node)
+		return refuse(Stale, "attempt %d has already finished, or the daemon of node %s has restarted", r.Token, r.Node)
 	}
 	return nil
 }

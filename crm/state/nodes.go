@@ -34,7 +34,7 @@ func (t *transition) join(j *Join) *Refusal {
 		return refuse(Invalid, "a join needs node, boot and incarnation")
 	}
 	if f := t.s.Fencing[j.Node]; f != nil && (f.Running || f.Requested != "" && j.Boot <= f.Boot) {
-		return refuse(Conflict, "node %s is being fenced (%s): it may join when that has ended", j.Node, f.Reason)
+		return refuse(Conflict, "node %s is being fenced (%s): it may join when the fencing has finished", j.Node, f.Reason)
 	}
 	if n := t.s.Nodes[j.Node]; n != nil {
 		if j.Boot < n.Boot || j.Boot == n.Boot && j.Incarnation < n.Incarnation {
@@ -49,7 +49,7 @@ func (t *transition) join(j *Join) *Refusal {
 		}
 	}
 	if t.s.Shutdown.Ends(j.Node, j.Incarnation) {
-		return refuse(Conflict, "the cluster has stopped, and this daemon of node %s ends with it", j.Node)
+		return refuse(Conflict, "the cluster has stopped, so this daemon of node %s must exit", j.Node)
 	}
 	if j.Cold || !t.s.Shutdown.UnderWay() {
 		t.s.Shutdown = nil
@@ -173,7 +173,7 @@ func (t *transition) mayGo(l *Left) *Refusal {
 	}
 	for _, topic := range mapkeys.Sorted(t.s.Changed) {
 		if l.Seen != 0 && t.s.Changed[topic] > l.Seen {
-			return refuse(Stale, "leave of %s: found empty at index %d, but %s changed at %d", l.Node, l.Seen, topic, t.s.Changed[topic])
+			return refuse(Stale, "node %s cannot leave yet: it was drained at log index %d, but %s changed at %d", l.Node, l.Seen, topic, t.s.Changed[topic])
 		}
 	}
 	return nil
@@ -204,9 +204,9 @@ func (t *transition) watched(w *Watched) *Refusal {
 	case n == nil:
 		return refuse(NoSuch, "there is no node %s", w.Node)
 	case w.TimeoutMS < 0:
-		return refuse(Invalid, "a watchdog of %d ms", w.TimeoutMS)
+		return refuse(Invalid, "invalid watchdog timeout of %d ms", w.TimeoutMS)
 	case n.Phase != PhaseMember || n.Boot != w.Boot || n.Incarnation != w.Incarnation || w.Count <= n.Watchdog.Count:
-		return refuse(Stale, "the watchdog of node %s: boot %d, daemon %d has said something newer, or is no member", w.Node, n.Boot, n.Incarnation)
+		return refuse(Stale, "outdated watchdog report from node %s: boot %d, daemon %d has sent a newer report, or is not a member", w.Node, n.Boot, n.Incarnation)
 	}
 	t.node(w.Node).Watchdog = Watchdog{TimeoutMS: w.TimeoutMS, Count: w.Count}
 	return nil
@@ -247,7 +247,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 		return refuse(Conflict, "node %s is %s: stop it first, or fence it", f.Node, n.Phase)
 	}
 	if t.s.Fencing[f.Node] != nil {
-		return refuse(Conflict, "node %s is being fenced: it can be removed when that has ended", f.Node)
+		return refuse(Conflict, "node %s is being fenced: it can be removed when the fencing has finished", f.Node)
 	}
 	if f.Idle && len(n.Kept) > 0 {
 		return stillRuns(n)
@@ -255,7 +255,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 	// Without this node the target may be the whole cluster, and nobody would switch it on again.
 	for _, target := range mapkeys.Sorted(t.s.Fencing) {
 		if by := t.s.Fencing[target]; f.Idle && !n.Fenced && by.Running && by.Executor == f.Node {
-			return refuse(Conflict, "node %s is fencing %s: it can be removed when that has ended", f.Node, target)
+			return refuse(Conflict, "node %s is fencing %s: it can be removed when the fencing has finished", f.Node, target)
 		}
 	}
 	if t.once("nodes") {

@@ -65,7 +65,7 @@ func (t *transition) endPowerOn(node string) {
 func (t *transition) pendingPowerOn(target string, boot uint64) (*Waking, *Refusal) {
 	w := t.s.Waking[target]
 	if w == nil || w.Boot != boot {
-		return nil, refuse(Stale, "node %s is not to be switched on after the fencing of boot %d any more", target, boot)
+		return nil, refuse(Stale, "node %s no longer needs to be switched on after the fencing of boot %d", target, boot)
 	}
 	own := *w
 	return &own, nil
@@ -78,9 +78,9 @@ func (t *transition) powerOn(c *Wake) *Refusal {
 	case refused != nil:
 		return refused
 	case c.Attempt != w.Attempt+1:
-		return refuse(Stale, "attempt %d to switch node %s on is not the next one", c.Attempt, c.Target)
+		return refuse(Stale, "attempt %d to switch node %s on is out of sequence", c.Attempt, c.Target)
 	case e == nil || e.Phase != PhaseMember:
-		return refuse(Stale, "node %s is no member and can not switch %s on", c.Executor, c.Target)
+		return refuse(Stale, "node %s is not a member and cannot switch %s on", c.Executor, c.Target)
 	}
 	w.Executor, w.Incarnation, w.Attempt = c.Executor, e.Incarnation, c.Attempt
 	w.Running, w.Since, w.Retry = true, t.c.At, 0
@@ -96,7 +96,7 @@ func (t *transition) poweredOn(c *Woken) *Refusal {
 	case c.Error == "" && !c.looksAgain():
 		t.endPowerOn(c.Target)
 	case c.Attempt != w.Attempt:
-		return refuse(Stale, "attempt %d to switch node %s on was given up", c.Attempt, c.Target)
+		return refuse(Stale, "attempt %d to switch node %s on was abandoned", c.Attempt, c.Target)
 	default:
 		w.Running, w.Since, w.Retry, w.LastError = false, t.c.At, c.Retry, c.Error
 		t.powerOns()[c.Target] = w

@@ -99,7 +99,7 @@ func (t *transition) result(r *Result) *Refusal {
 func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 	h := n.History[r.Resource]
 	if h == nil || n.Phase == PhaseDown {
-		return refuse(Stale, "notice of %s on %s: nothing is known of it there", r.Resource, r.Node)
+		return refuse(Stale, "status report for %s on %s: the resource has no history on that node", r.Resource, r.Node)
 	}
 	if rec.IntervalMS == 0 {
 		rec.Operation = Noticed
@@ -114,7 +114,7 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 		basis = h.Records[recordID(r.Resource, rec)]
 	}
 	if basis.TransitionID == 0 || basis.TransitionID != rec.TransitionID || basis.Ended {
-		return refuse(Stale, "notice of %s on %s: an operation came between", r.Resource, r.Node)
+		return refuse(Stale, "status report for %s on %s: superseded by a later operation", r.Resource, r.Node)
 	}
 	if rec.IntervalMS > 0 { // keep the digest: a different one would count as a redefinition and clear the failures
 		rec.Digest = basis.Digest

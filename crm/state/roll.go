@@ -73,11 +73,11 @@ func (t *transition) startRoll(c *StartRoll) *Refusal {
 	last := cmp.Or(t.s.Roll, &roll.Roll{})
 	switch {
 	case t.s.Roll.Open():
-		return refuse(Conflict, "roll %d is not over: see 'crm roll status', or end it with 'crm roll abort'", last.ID)
+		return refuse(Conflict, "roll %d has not finished: see 'crm roll status', or cancel it with 'crm roll abort'", last.ID)
 	case t.s.WhyNoRoll() != "":
 		return refuse(Conflict, "%s", t.s.WhyNoRoll())
 	case len(c.Nodes) == 0 || c.AtOnce < 1:
-		return refuse(Invalid, "a roll needs nodes, and takes at least one at a time")
+		return refuse(Invalid, "a roll requires a list of nodes, and must change at least one at a time")
 	}
 	r := &roll.Roll{ID: last.ID + 1, By: t.c.By, Spec: c.Spec, Began: t.c.At, Moved: t.s.Index, Token: last.Token}
 	for _, node := range c.Nodes {
@@ -203,7 +203,7 @@ func (t *transition) concludeRoll() {
 func (t *transition) reportRoll(c *ReportRoll) *Refusal {
 	n := t.s.Nodes[c.Node]
 	if n == nil || n.Incarnation != c.Incarnation || t.s.Roll.Order(c.Node, n.Boot) == nil || t.s.Roll.Turn(c.Node).Token != c.Token {
-		return refuse(Stale, "order %d of a roll is over, or node %s has another daemon", c.Token, c.Node)
+		return refuse(Stale, "step %d of the roll has already finished, or the daemon of node %s has restarted", c.Token, c.Node)
 	}
 	turn := t.roll().Turn(c.Node)
 	if turn.End = c.End; turn.Step == roll.Asking && c.Result == jobstate.Failed && c.Code == 1 {
@@ -215,7 +215,7 @@ func (t *transition) reportRoll(c *ReportRoll) *Refusal {
 func (t *transition) steerRoll(c *SteerRoll) *Refusal {
 	switch r := t.s.Roll; {
 	case !r.Open() || r.ID != c.Roll:
-		return refuse(Conflict, "no roll is under way, or another one than was meant: see 'crm roll status'")
+		return refuse(Conflict, "no roll is in progress, or it is not the specified roll: see 'crm roll status'")
 	case c.Abort:
 		t.abortRoll()
 		return nil
@@ -253,7 +253,7 @@ func (t *transition) skipTurn(node string) *Refusal {
 	case turn == nil || turn.Step.Over():
 		return refuse(NoSuch, "roll %d has nothing left to do on %.80s", t.s.Roll.ID, node)
 	case t.underWay(turn) && (turn.Failed == "" || t.s.Nodes[node].Phase == PhaseMember):
-		return refuse(Conflict, "the change of %s is under way: wait for its end, or end the roll with 'crm roll abort'", node)
+		return refuse(Conflict, "the change of %s is in progress: wait for it to finish, or cancel the roll with 'crm roll abort'", node)
 	}
 	r := t.roll()
 	t.spare(r.Turn(node))

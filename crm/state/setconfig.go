@@ -18,7 +18,7 @@ import (
 func (t *transition) setConfig(c *SetConfig) *Refusal {
 	cur := t.s.Config
 	if c.Base != cur.Version {
-		return refuse(Stale, "the configuration was made on version %d, but version %d by %s is in force",
+		return refuse(Stale, "the configuration is based on version %d, but version %d by %s is active",
 			c.Base, cur.Version, cmp.Or(cur.Author, "somebody"))
 	}
 	if c.Policy == nil {

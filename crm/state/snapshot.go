@@ -61,7 +61,7 @@ func Restore(b []byte) (*State, error) {
 		Format int `json:"format"`
 	}
 	if err := json.Unmarshal(b, &head); err != nil {
-		return nil, fmt.Errorf("the snapshot of the state can not be read: %w", err)
+		return nil, fmt.Errorf("the snapshot of the state cannot be read: %w", err)
 	}
 	if head.Format < 1 || head.Format > Format {
 		return nil, fmt.Errorf("the snapshot has format %d, and this binary reads up to %d: use the newer binary that wrote it", head.Format, Format)
@@ -70,7 +70,7 @@ func Restore(b []byte) (*State, error) {
 	d.DisallowUnknownFields()
 	snap := snapshot{State: New()}
 	if err := d.Decode(&snap); err != nil {
-		return nil, fmt.Errorf("the snapshot of the state can not be read: %w", err)
+		return nil, fmt.Errorf("the snapshot of the state cannot be read: %w", err)
 	}
 	if snap.State == nil || snap.State.Config.Policy == nil {
 		return nil, errors.New("the snapshot of the state has no configuration: it is damaged")

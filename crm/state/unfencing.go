@@ -64,20 +64,20 @@ func (t *transition) unfence(c *Unfence) *Refusal {
 	case t.s.Fencing[c.Node] != nil:
 		return refuse(Conflict, "node %s is being fenced", c.Node)
 	case u.Running && u.Incarnation == c.Incarnation:
-		return refuse(Conflict, "node %s is already letting itself in", c.Node)
+		return refuse(Conflict, "node %s is already being unfenced", c.Node)
 	case c.Attempt != u.Attempt+1:
-		return refuse(Stale, "attempt %d to let node %s in is not the next one", c.Attempt, c.Node)
+		return refuse(Stale, "attempt %d to unfence node %s is out of sequence", c.Attempt, c.Node)
 	case t.s.Changed["config"] > c.Seen || n.Joined > c.Seen:
-		return refuse(Stale, "letting node %s in was decided at index %d, and the configuration changed, or the node joined, since", c.Node, c.Seen)
+		return refuse(Stale, "unfencing of node %s was decided at index %d, but the configuration has changed or the node has joined since", c.Node, c.Seen)
 	}
 	for _, id := range mapkeys.Sorted(t.s.Pending) {
 		if op := t.s.Pending[id]; op.Node == c.Node && Changes(op.Action.Task) {
-			return refuse(Conflict, "node %s can not be let in while operation %s is in flight there", c.Node, op.Key)
+			return refuse(Conflict, "node %s cannot be unfenced while operation %s is in flight there", c.Node, op.Key)
 		}
 	}
 	for _, name := range mapkeys.Sorted(n.History) {
 		if at := t.s.Changed["rsc:"+name]; at > c.Seen {
-			return refuse(Stale, "letting node %s in was decided at index %d, and %s changed at %d", c.Node, c.Seen, name, at)
+			return refuse(Stale, "unfencing of node %s was decided at index %d, but %s changed at %d", c.Node, c.Seen, name, at)
 		}
 	}
 	t.node(c.Node).Unfencing = Unfencing{
@@ -101,7 +101,7 @@ func (s *State) Unsettled(node string) bool {
 // node is a member.
 func present(n *Node, name string, boot, incarnation uint64) *Refusal {
 	if n == nil || n.Phase != PhaseMember || n.Boot != boot || n.Incarnation != incarnation {
-		return refuse(Stale, "boot %d, daemon %d of node %s is no member", boot, incarnation, name)
+		return refuse(Stale, "boot %d, daemon %d of node %s is not a member", boot, incarnation, name)
 	}
 	return nil
 }
@@ -112,11 +112,11 @@ func present(n *Node, name string, boot, incarnation uint64) *Refusal {
 func (t *transition) unfenced(c *Unfenced) *Refusal {
 	n := t.s.Nodes[c.Node]
 	if n == nil || n.Boot != c.Boot {
-		return refuse(Stale, "boot %d of node %s is over", c.Boot, c.Node)
+		return refuse(Stale, "boot %d of node %s is no longer current", c.Boot, c.Node)
 	}
 	u := n.Unfencing
 	if !u.Running || u.Attempt != c.Attempt || u.Incarnation != c.Incarnation {
-		return refuse(Stale, "attempt %d to let node %s in is over", c.Attempt, c.Node)
+		return refuse(Stale, "attempt %d to unfence node %s has already finished", c.Attempt, c.Node)
 	}
 	u.Running, u.Since, u.Retry, u.LastError = false, t.c.At, c.Retry, c.Error
 	if c.Error == "" {

@@ -76,7 +76,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		return fmt.Errorf("witness: this host's name: %w", err)
+		return fmt.Errorf("witness: cannot get the host name: %w", err)
 	}
 	life, end := context.WithCancel(ctx)
 	d := &Daemon{cfg: cfg, log: cfg.Logger, mux: wire.NewMux(cfg.Logger.Named("wire")), life: life, clusters: map[string]*clusterMember{}}
@@ -89,7 +89,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 	server := api.NewWitnessServer(host, d, cfg.Logger.Named("api"))
 	d.work.Go(func() {
 		if err := server.Serve(socket); err != nil {
-			d.log.Error("the witness takes no commands any more", "error", err)
+			d.log.Error("the witness no longer accepts commands", "error", err)
 		}
 	})
 	defer func() {
@@ -109,7 +109,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 func listen(ctx context.Context, path string) (net.Listener, error) {
 	if c, err := (&net.Dialer{}).DialContext(ctx, "unix", path); err == nil {
 		c.Close()
-		return nil, fmt.Errorf("witness: another one runs already, and answers at %s", path)
+		return nil, fmt.Errorf("witness: another instance is already running at %s", path)
 	}
 	l, err := api.ListenLocal(path)
 	if err != nil {
@@ -132,7 +132,7 @@ func (d *Daemon) openAll() error {
 		dir := filepath.Join(d.cfg.StateDir, e.Name())
 		id, err := identity.Load(dir)
 		if err != nil {
-			d.log.Error("a cluster's files can not be read, and it has no witness now", "folder", dir, "error", err)
+			d.log.Error("cannot read a cluster's files, so that cluster has no witness now", "directory", dir, "error", err)
 			continue
 		}
 		d.open(id, dir)
@@ -168,7 +168,7 @@ func (d *Daemon) forget(s *clusterMember) {
 	if err := errors.Join(os.RemoveAll(s.dir), os.RemoveAll(s.runDir)); err != nil {
 		s.log.Error("files of a cluster that this witness left are still there", "error", err)
 	}
-	s.log.Info("this is no witness of that cluster any more", "id", s.id.ClusterID())
+	s.log.Info("this machine is no longer a witness of the cluster", "id", s.id.ClusterID())
 }
 
 func (d *Daemon) all() []*clusterMember {
@@ -214,7 +214,7 @@ func (d *Daemon) Join(ctx context.Context, req api.WitnessJoin) (*api.Vote, erro
 		return nil, fmt.Errorf("witness: %w", err)
 	}
 	s := d.open(id, dir)
-	s.log.Info("this is a witness now", "id", id.ClusterID(), "name", id.Node())
+	s.log.Info("this machine is now a witness", "id", id.ClusterID(), "name", id.Node())
 	select {
 	case <-s.begun:
 	case <-s.ended:
@@ -256,7 +256,7 @@ func (d *Daemon) Leave(ctx context.Context, id string, force bool) error {
 	s := d.clusters[id]
 	d.mu.Unlock()
 	if s == nil {
-		return &api.Error{Kind: api.NoSuch, Message: "this machine is no witness of cluster " + id}
+		return &api.Error{Kind: api.NoSuch, Message: "this machine is not a witness of cluster " + id}
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaveLimit)
 	defer cancel()
@@ -273,7 +273,7 @@ func (d *Daemon) Leave(ctx context.Context, id string, force bool) error {
 		return nil
 	case !force:
 		return &api.Error{Kind: api.Unsafe, Message: fmt.Sprintf(
-			"cluster %s did not let its witness go: %v; if there is no such cluster any more, or it has removed this witness, give it up with --force", s.id.ClusterName(), err)}
+			"cluster %s did not release its witness: %v; if the cluster no longer exists, or has already removed this witness, use --force", s.id.ClusterName(), err)}
 	}
 	d.end(id)
 	d.forget(s)

@@ -9,7 +9,7 @@ import (
 func (d *Daemon) turns(ctx context.Context) bool {
 	for _, s := range d.all() {
 		if err := s.turns(ctx); err != nil {
-			d.log.Error("a membership hangs", "error", err)
+			d.log.Error("the membership service of a cluster is not responding", "error", err)
 			return false
 		}
 	}

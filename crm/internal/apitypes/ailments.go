@@ -33,7 +33,7 @@ func (d Disk) Fault() string {
 	if d.Size == 0 || d.Free >= noSpace && (d.Free >= littleSpace || d.Free >= d.Size/littleShare) {
 		return ""
 	}
-	return fmt.Sprintf("the disk under %s is nearly full, %d of %d MiB are free: make room before this node can not follow the cluster any more", d.Path, d.Free>>20, d.Size>>20)
+	return fmt.Sprintf("the disk under %s is nearly full, %d of %d MiB are free: free up space, or this node will be unable to store cluster updates", d.Path, d.Free>>20, d.Size>>20)
 }
 
 // Ailments are what is wrong with this node and its links although the cluster still works.
@@ -66,7 +66,7 @@ func Ailments(c Cluster) finding.List {
 
 // Stall is the warning for [Cluster.Stalled].
 func (c Cluster) Stall() string {
-	return c.Self + " has quorum but gets nothing into the cluster's log, so its failures are not recovered: check all nodes' disks, and TCP to the cluster's port"
+	return c.Self + " has quorum but cannot write to the cluster's log, so its failures are not recovered: check all nodes' disks, and TCP to the cluster's port"
 }
 
 // stateFault says that the state folder has gone, if it has.
@@ -74,7 +74,7 @@ func (c Cluster) stateFault() []string {
 	if c.StateGone == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("the keys or the log of %s are gone from %s: do not restart its daemon, which could not come back; run 'crm cluster leave' there, then join it again", c.Self, c.StateGone)}
+	return []string{fmt.Sprintf("the keys or the log of %s are missing from %s: do not restart its daemon, which would fail; run 'crm cluster leave' there, then join it again", c.Self, c.StateGone)}
 }
 
 // AilmentsAttribute is the attribute in which a node reports its faults before log format 9.
@@ -85,7 +85,7 @@ const AilmentsAttribute = "holdfast-ailments"
 func (c Cluster) ForOthers() string {
 	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.Unmended, c.ShutOut, c.LostAlerts)
 	if c.Disk.Fault() != "" {
-		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
+		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: free up space, or this node will be unable to store cluster updates", c.Disk.Path))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -116,7 +116,7 @@ func (c Cluster) linkFaults() (out finding.List) {
 		}
 	}
 	for _, l := range faults {
-		code, what := fault.LinkDown, "down: look at its cables, switches and interfaces before the next one fails"
+		code, what := fault.LinkDown, "down: check its cables, switches and interfaces before another link fails"
 		if l.Degraded != "" {
 			code, what = fault.LinkDegraded, "degraded: "+l.Degraded
 		}

@@ -48,16 +48,16 @@ func Checksum(content []byte) (string, error) {
 func (b *Backup) Open() (*state.State, error) {
 	switch {
 	case b.Format == 0:
-		return nil, Errorf(BadRequest, "this is no backup of a cluster")
+		return nil, Errorf(BadRequest, "this is not a cluster backup")
 	case b.Format > BackupFormat:
 		return nil, Errorf(BadRequest, "the backup has format %d, and this version reads up to %d: use the newer version that wrote it", b.Format, BackupFormat)
 	}
 	if sum, err := Checksum(b.Content); err != nil || sum != b.Sum {
-		return nil, Errorf(BadRequest, "the backup is damaged: its checksum does not fit")
+		return nil, Errorf(BadRequest, "the backup is damaged: its checksum does not match")
 	}
 	s, err := state.Restore(b.Content)
 	if err != nil {
-		return nil, Errorf(BadRequest, "the backup can not be used: %v", err)
+		return nil, Errorf(BadRequest, "the backup cannot be used: %v", err)
 	}
 	return s, nil
 }

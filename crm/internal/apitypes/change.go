@@ -79,8 +79,8 @@ func (p *Plan) ExposedText() string {
 	if len(p.Exposed) == 0 || p.Diagnostics.FencingOff() {
 		return ""
 	}
-	return "no fence device protects " + strings.Join(p.Exposed, ", ") + ": nothing starts there any more, not even after a crash, " +
-		"and what runs there may stay down after the loss of its node"
+	return "no fence device protects " + strings.Join(p.Exposed, ", ") + ": no resource can start there, even after a crash, " +
+		"and resources running there may stay down if their node is lost"
 }
 
 // Text is the plan for people: the actions with reasons.
@@ -129,5 +129,5 @@ func (p *Plan) UnservedError() error {
 	if len(p.Unserved) == 0 {
 		return nil
 	}
-	return Errorf(Unsafe, "with this change %s (-F does it all the same)", strings.Join(p.Unserved, "; "))
+	return Errorf(Unsafe, "with this change %s (use -F to override)", strings.Join(p.Unserved, "; "))
 }

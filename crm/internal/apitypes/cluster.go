@@ -77,7 +77,7 @@ func (c Cluster) Takeover() string {
 			}
 		}
 	}
-	confirm := fmt.Sprintf("switch it off by hand, then 'crm node confirm-off %s'", other)
+	confirm := fmt.Sprintf("switch it off manually, then run 'crm node confirm-off %s'", other)
 	switch {
 	case c.Starting && c.Alone == AloneWaiting:
 		return justStarted
@@ -88,11 +88,11 @@ func (c Cluster) Takeover() string {
 		}
 		return fmt.Sprintf("%s may have continued without this node, and %s: start its daemon, or switch it off and run 'crm node confirm-off %[1]s'", c.Awaited[0], fate)
 	case c.Alone == AloneReady && c.ByHand != "":
-		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
+		return fmt.Sprintf("this node does not take over automatically, because %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":
-		return fmt.Sprintf("a voter is silent or its disk hangs, and it is not fenced, for %s: wait until it is back, or %s", c.ByHand, confirm)
+		return fmt.Sprintf("a voter is unresponsive or its disk hangs, and it is not fenced, because %s: wait until it is back, or %s", c.ByHand, confirm)
 	case c.Alone == AloneFencing && c.FenceError != "":
-		return fmt.Sprintf("%s is lost, and there is no quorum until it is known to be off, but %s; mend the fence device, or %s on %s", other, c.FenceError, confirm, c.Self)
+		return fmt.Sprintf("%s is lost, and there is no quorum until it is known to be off, but %s; fix the fence device, or %s on %s", other, c.FenceError, confirm, c.Self)
 	case c.Alone == AloneFencing:
 		return fmt.Sprintf("%s; if that fails, %s", c.Alone, confirm)
 	}
@@ -100,7 +100,7 @@ func (c Cluster) Takeover() string {
 }
 
 // justStarted takes the place of all advice while [Cluster.Starting] holds.
-const justStarted = "the daemon has just started and has not heard a majority yet: look again in a few seconds"
+const justStarted = "the daemon has just started and has not reached quorum yet: check again in a few seconds"
 
 // WithoutQuorum says in a sentence how a node without quorum gets it back.
 func (c Cluster) WithoutQuorum() string {
@@ -116,11 +116,11 @@ func (c Cluster) WithoutQuorum() string {
 			voters = append(voters, m.Name)
 		}
 	}
-	const last = "if the others are lost for good: crm cluster recover --from-minority"
+	const last = "if the other nodes are permanently lost: crm cluster recover --from-minority"
 	if len(voters) == 0 {
-		return "nothing is decided before a majority is back; " + last
+		return "the cluster takes no action until quorum is restored; " + last
 	}
-	return fmt.Sprintf("nothing is decided before a majority is back; first see 'crm cluster status' on %s, which may know more and be able to take over; %s", strings.Join(voters, " or "), last)
+	return fmt.Sprintf("the cluster takes no action until quorum is restored; first see 'crm cluster status' on %s, which may know more and be able to take over; %s", strings.Join(voters, " or "), last)
 }
 
 // Alone says whether one of two voters may go on without the other one, and why a node of
@@ -145,13 +145,13 @@ func (a Alone) Refused() bool { return a == AloneRemoved || a == AloneUnknown }
 func (a Alone) String() string {
 	switch a {
 	case AloneReady:
-		return "this node may take over: if the other one is lost, it is fenced, and this one goes on alone"
+		return "this node may take over: if the other node is lost, this node fences it and continues alone"
 	case AloneNotYet:
-		return "this node may not take over now: if the other one is lost, this one waits for it"
+		return "this node may not take over now: if the other node is lost, this node waits for it"
 	case AloneFencing:
-		return "a voter is silent or its disk hangs: it is being fenced, and then this side goes on without it"
+		return "a voter is unresponsive or its disk hangs: it is being fenced, after which this partition continues without it"
 	case AloneWaiting:
-		return "this node has started and waits for the other one, which may have gone on without it; if that one never comes back: 'crm node confirm-off' with --accept-loss"
+		return "this node has started and waits for the other node, which may have continued alone; if that node never returns: 'crm node confirm-off' with --accept-loss"
 	case AloneRemoved:
 		return "this node was removed from the cluster: 'crm cluster leave -F', then join again"
 	case AloneUnknown:

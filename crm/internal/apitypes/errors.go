@@ -81,7 +81,7 @@ func Errorf(k Kind, format string, args ...any) *Error {
 func Refuse(k Kind, found ...finding.Finding) *Error {
 	e := &Error{Kind: k, Message: found[0].Text, Code: found[0].Code, Findings: found}
 	if found[0].Level == finding.NeedsForce {
-		e.Message += " (-F does it all the same)"
+		e.Message += " (use -F to override)"
 	}
 	return e
 }
@@ -100,13 +100,13 @@ func AsError(err error) *Error {
 	case errors.As(err, &tooLarge):
 		return Errorf(BadRequest, "the request is larger than %d bytes", tooLarge.Limit)
 	case errors.As(err, &syntax):
-		return Errorf(BadRequest, "the request is no JSON: %v", err)
+		return Errorf(BadRequest, "the request is not valid JSON: %v", err)
 	case errors.Is(err, core.ErrNoQuorum):
 		return Errorf(NoQuorum, "%v", err)
 	case errors.Is(err, core.ErrOutcomeUnknown), errors.Is(err, context.Canceled):
 		return Errorf(Unknown, "%v", err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return Errorf(Timeout, "no answer in time: the change may still take effect; look at 'crm status' before trying again")
+		return Errorf(Timeout, "the request timed out: the change may still take effect; check 'crm status' before trying again")
 	case errors.Is(err, core.ErrBusy):
 		return Errorf(Unavailable, "%v", err)
 	case errors.Is(err, core.ErrNoMember):
@@ -134,7 +134,7 @@ func (e *Error) HTTPStatus() int { return e.Kind.Status() }
 func WhySilent(err error) string {
 	switch e := AsError(err); e.Kind {
 	case NoSuch:
-		return "it runs an older version, which can not be asked"
+		return "it runs an older version that does not support this query"
 	case NotConnected, Timeout:
 		return "it did not answer in time"
 	default:

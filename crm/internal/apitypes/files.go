@@ -97,7 +97,7 @@ func (c Copy) Faulty() bool { return c.State != CopyOK && c.State != CopyAway }
 
 // FoldCopies has a line for each state, with its nodes: "n[1-2] ok".
 func FoldCopies(all []Copy) (lines []string) {
-	words := map[finding.Code]string{fault.FileNotPlaced: "not in place: ", fault.FileChanged: "", fault.ThenFailed: "in place, but then failed: "}
+	words := map[finding.Code]string{fault.FileNotPlaced: "not in place: ", fault.FileChanged: "", fault.ThenFailed: "in place, but its 'then' command failed: "}
 	nodes := map[string][]string{}
 	for _, c := range all {
 		text := strings.TrimSuffix(c.State+": "+c.Why, ": ")

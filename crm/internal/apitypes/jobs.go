@@ -135,13 +135,13 @@ func (m *exposition) jobs(all []Job) {
 			add(value(j), "name", j.Name) // Prometheus has the label job for itself
 		}
 	}
-	each("job_running", "Attempts of a job that run now.", func(j Job) float64 { return float64(len(j.Running)) })
-	each("job_waiting", "Runs of a job that have not begun.", func(j Job) float64 { return float64(j.Waiting) })
+	each("job_running", "Number of running attempts of a job.", func(j Job) float64 { return float64(len(j.Running)) })
+	each("job_waiting", "Number of queued runs of a job.", func(j Job) float64 { return float64(j.Waiting) })
 	each("job_paused", "Whether a job is paused.", func(j Job) float64 { return truth(j.Paused != nil) })
 	each("job_failed", "Whether the latest run of a job has failed or was missed.", func(j Job) float64 {
 		return truth(j.Last != nil && (j.Last.State == "failed" || j.Last.State == "missed"))
 	})
-	each("job_last_success_timestamp_seconds", "When a run of a job last ended well; 0 if none has.", func(j Job) float64 { return max(seconds(j.LastOK), 0) })
+	each("job_last_success_timestamp_seconds", "Time of a job's last successful run; 0 if there is none.", func(j Job) float64 { return max(seconds(j.LastOK), 0) })
 	each("job_last_duration_seconds", "How long the latest run of a job took.", func(j Job) float64 {
 		if j.Last == nil {
 			return 0

@@ -73,15 +73,15 @@ func truth(b bool) float64 {
 func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
 
 func (m *exposition) cluster(st *Status) {
-	m.family("info", "The program that answers.")(1, "cluster", st.Cluster.Name, "node", st.Node, "version", st.Version)
+	m.family("info", "Build information of the daemon.")(1, "cluster", st.Cluster.Name, "node", st.Node, "version", st.Version)
 	m.family("health", "0 is OK, 1 WARNING, 2 CRITICAL.")(map[Health]float64{OK: 0, Warning: 1, Failed: 2}[st.Health])
-	m.family("quorum", "Whether a leader with a majority is known here.")(truth(st.Cluster.Quorum))
+	m.family("quorum", "Whether this node is in contact with a leader that has quorum.")(truth(st.Cluster.Quorum))
 	m.family("fencing_enabled", "Whether lost nodes are fenced.")(truth(st.Options.Fencing))
-	m.family("majority_ignored", "Whether a node without a majority goes on with what it runs (no-quorum-policy=ignore).")(truth(st.Options.NoMajority))
-	m.family("maintenance", "Whether the whole cluster is left alone.")(truth(st.Options.Maintenance))
-	m.family("config_version", "Version of the configuration in force.")(float64(st.Config.Version))
-	m.family("disk_age_seconds", "Age of the oldest write that is still on its way to this node's disk.")(float64(st.Cluster.DiskAge) / 1000)
-	m.family("blocked_actions", "What should happen and can not.")(float64(len(st.Blocked)))
+	m.family("majority_ignored", "Whether a node without quorum keeps its resources running (no-quorum-policy=ignore).")(truth(st.Options.NoMajority))
+	m.family("maintenance", "Whether the whole cluster is in maintenance.")(truth(st.Options.Maintenance))
+	m.family("config_version", "Version of the active configuration.")(float64(st.Config.Version))
+	m.family("disk_age_seconds", "Age of the oldest pending write to this node's disk.")(float64(st.Cluster.DiskAge) / 1000)
+	m.family("blocked_actions", "Number of blocked actions.")(float64(len(st.Blocked)))
 	m.family("pending_operations", "Operations in flight.")(float64(len(st.Pending)))
 }
 
@@ -97,12 +97,12 @@ func (m *exposition) nodes(st *Status) {
 	flag := func(name, help string, value func(Node) bool) {
 		per(name, help, func(n Node) (float64, bool) { return truth(value(n)), true })
 	}
-	flag("node_online", "Whether the node is a member that follows orders.", func(n Node) bool { return n.Online })
+	flag("node_online", "Whether the node is an online member of the cluster.", func(n Node) bool { return n.Online })
 	flag("node_leader", "Whether the node is the designated controller.", func(n Node) bool { return n.DC })
-	flag("node_standby", "Whether the node is kept empty.", func(n Node) bool { return n.KeptEmpty() })
-	flag("node_maintenance", "Whether the node is left alone.", func(n Node) bool { return n.Maintenance })
+	flag("node_standby", "Whether the node is in standby.", func(n Node) bool { return n.KeptEmpty() })
+	flag("node_maintenance", "Whether the node is in maintenance.", func(n Node) bool { return n.Maintenance })
 	flag("node_unclean", "Whether the node is lost and not yet fenced.", func(n Node) bool { return n.Unclean })
-	flag("node_protected", "Whether a fence device works that could fence the node.", func(n Node) bool {
+	flag("node_protected", "Whether a working fence device can fence the node.", func(n Node) bool {
 		return st.Options.Fencing && n.Unprotected == ""
 	})
 	fenced := map[string]time.Time{}
@@ -115,7 +115,7 @@ func (m *exposition) nodes(st *Status) {
 		at, ok := fenced[n.Name]
 		return seconds(at), ok
 	})
-	per("node_fencing_proven_timestamp_seconds", "When it was last seen that the node can be fenced.", func(n Node) (float64, bool) {
+	per("node_fencing_proven_timestamp_seconds", "When fencing of the node was last verified.", func(n Node) (float64, bool) {
 		if n.Proven == nil {
 			return 0, !n.Remote
 		}
@@ -125,7 +125,7 @@ func (m *exposition) nodes(st *Status) {
 
 // doubts are fence devices that were wrong.
 func (m *exposition) doubts(st *Status) {
-	add := m.family("fence_device_wrong", "The device said that a node is off, and was wrong: see the status.")
+	add := m.family("fence_device_wrong", "A fence device wrongly reported a node as off: see the status.")
 	for _, d := range st.FenceDoubts {
 		add(1, "device", d.Device, "node", d.Target)
 	}
@@ -140,13 +140,13 @@ func (m *exposition) spared(st *Status) {
 }
 
 func (m *exposition) links(st *Status) {
-	up := m.family("link_up", "Whether a member is heard over an address.")
+	up := m.family("link_up", "Whether heartbeats are received from a member's address.")
 	for _, n := range st.Cluster.Members {
 		for _, l := range n.Links {
 			up(truth(l.Up), "node", n.Name, "address", l.Address)
 		}
 	}
-	rtt := m.family("link_rtt_seconds", "Round trip to a member over an address.")
+	rtt := m.family("link_rtt_seconds", "Round-trip time to a member's address.")
 	for _, n := range st.Cluster.Members {
 		for _, l := range n.Links {
 			if l.Up {
@@ -165,13 +165,13 @@ func (m *exposition) resources(st *Status) {
 			instances[state.BaseName(p.Resource)]++
 		}
 	}
-	pending := m.family("resource_pending", "An instance on which an operation is under way.")
+	pending := m.family("resource_pending", "An instance with an operation in progress.")
 	for _, p := range st.Placement {
 		if p.Pending != "" {
 			pending(1, "resource", p.Resource, "node", p.Node, "operation", p.Pending)
 		}
 	}
-	on := m.family("resource_running", "On how many nodes a resource runs.")
+	on := m.family("resource_running", "Number of nodes on which a resource runs.")
 	blocked := map[string]float64{}
 	for _, r := range leaves(st.Resources, nil) {
 		on(float64(instances[r.ID]), "resource", r.ID, "agent", r.Agent)
@@ -183,7 +183,7 @@ func (m *exposition) resources(st *Status) {
 			blocked[f.Resource] = 1
 		}
 	}
-	troubled := m.family("resource_failed", "Whether a resource is not as it should be.")
+	troubled := m.family("resource_failed", "Whether a resource differs from its desired state.")
 	for _, id := range slices.Sorted(maps.Keys(blocked)) {
 		troubled(blocked[id], "resource", id)
 	}
@@ -207,14 +207,14 @@ func (m *exposition) servers(st *Status) {
 			}
 		}
 	}
-	per("server_failed", "Whether a server of a virtual server fails its checks.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) {
+	per("server_failed", "Whether a backend server of a virtual server fails its checks.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) {
 		return truth(s.State == balance.Failed), true
 	})
-	per("server_in_rotation", "Whether it gets new connections.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
+	per("server_in_rotation", "Whether the backend server receives new connections.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
 		return truth(s.InRotation && vs.Director != ""), true
 	})
-	per("server_weight", "Its weight in effect.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) { return float64(s.Weight), true })
-	per("server_connections", "Its open TCP connections and UDP flows.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
+	per("server_weight", "Effective weight of the backend server.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) { return float64(s.Weight), true })
+	per("server_connections", "Open TCP connections and UDP flows of the backend server.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
 		return float64(s.Connections), vs.Counted
 	})
 }

@@ -49,10 +49,10 @@ func (m *exposition) replication(databases []Database) {
 			return of(*i.Lag), nil, true
 		}
 	}
-	per("replication_role", "The role of an instance that runs.", func(i Instance) (float64, []string, bool) {
+	per("replication_role", "The role of a running instance.", func(i Instance) (float64, []string, bool) {
 		return 1, []string{"role", string(i.Role)}, i.Role != ""
 	})
-	per("replication_state", "How an instance is doing.", func(i Instance) (float64, []string, bool) {
+	per("replication_state", "The health of an instance.", func(i Instance) (float64, []string, bool) {
 		return 1, []string{"state", string(i.State)}, true
 	})
 	per("replication_can_take_over", "Whether a replica could be promoted if the primary were lost now.", func(i Instance) (float64, []string, bool) {

@@ -51,7 +51,7 @@ func (r *Recovery) Names() []string {
 
 // Account is one line for the audit.
 func (r *Recovery) Account() string {
-	parts := []string{fmt.Sprintf("went on from entry %d of term %d, of which %d were known as committed", r.Last, r.Term, r.Committed)}
+	parts := []string{fmt.Sprintf("continued from log entry %d of term %d, with %d entries known to be committed", r.Last, r.Term, r.Committed)}
 	for _, m := range r.Others {
 		known := "nothing known"
 		if m.Last != 0 {

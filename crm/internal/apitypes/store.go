@@ -41,13 +41,13 @@ var storeKinds = map[codes.Code]Kind{
 func StoreError(err error) *Error {
 	switch {
 	case errors.Is(err, rpctypes.ErrGRPCNoLeader):
-		return Errorf(NoQuorum, "this node has no quorum, so the store takes no writes and may lack the latest ones")
+		return Errorf(NoQuorum, "this node has no quorum, so the store accepts no writes and may be out of date")
 	case errors.Is(err, rpctypes.ErrGRPCTimeout), errors.Is(err, rpctypes.ErrGRPCStopped):
 		return Errorf(Unknown, "the store did not answer in time: a write may still take effect")
 	case errors.Is(err, rpctypes.ErrGRPCCompacted):
 		return Errorf(NotApplicable, "the history does not reach back to that revision: 'crm kv status' shows the oldest one")
 	case errors.Is(err, rpctypes.ErrGRPCFutureRev):
-		return Errorf(NotApplicable, "the store has not come to that revision yet")
+		return Errorf(NotApplicable, "the store has not reached that revision yet")
 	case errors.Is(err, rpctypes.ErrGRPCPermissionDenied):
 		return Errorf(Privilege, "these keys need the role all, or a space that names this certificate among its clients")
 	}
@@ -66,16 +66,16 @@ func (m *exposition) store(s *Store) {
 	m.family("store_revision", "Revision of the applications' store. It grows with each write.")(float64(s.Revision))
 	m.family("store_keys", "Keys in the store.")(float64(s.Keys))
 	m.family("store_bytes", "The size of keys and znodes, as the quota counts it.")(float64(s.Bytes))
-	m.family("store_quota_bytes", "The size at which writes that grow are refused.")(float64(s.Quota))
+	m.family("store_quota_bytes", "The size at which writes that add data are refused.")(float64(s.Quota))
 	m.family("store_sessions", "Sessions, which etcd calls leases.")(float64(s.Sessions))
 	m.family("store_watches", "Watches on this node.")(float64(s.Watches))
-	m.family("store_broken", "Whether this node's copy answers no client.")(truth(s.Broken != ""))
+	m.family("store_broken", "Whether this node's copy of the store is broken and serves no clients.")(truth(s.Broken != ""))
 	m.tree(s.Tree)
 	used := m.family("store_space_bytes", "Size of the keys in a space.")
 	for _, space := range s.Spaces {
 		used(float64(space.Bytes), "space", space.Prefix)
 	}
-	quota := m.family("store_space_quota_bytes", "Quota of a space that has one.")
+	quota := m.family("store_space_quota_bytes", "Quota of a key space, if set.")
 	for _, space := range s.Spaces {
 		if space.Quota > 0 {
 			quota(float64(space.Quota), "space", space.Prefix)

@@ -38,7 +38,7 @@ func (st *Status) View() render.View {
 		if !f.OK {
 			e.Outcome, e.Reason = render.FenceFailed, f.Error
 		} else if f.ByBoot() {
-			e.Reason = "it has booted again; no device confirmed it"
+			e.Reason = "it has rebooted; no fence device confirmed the fencing"
 		}
 		v.Fencing = append(v.Fencing, e)
 	}

@@ -40,9 +40,9 @@ func (m *exposition) tree(t *StoreTree) {
 		return
 	}
 	m.family("zookeeper_zxid", "The zxid of ZooKeeper's tree. It grows with each change.")(float64(t.Zxid))
-	m.family("zookeeper_znodes", "Znodes that clients have made.")(float64(t.Znodes))
-	m.family("zookeeper_bytes", "Their share of holdfast_store_bytes.")(float64(t.Bytes))
+	m.family("zookeeper_znodes", "Znodes created by clients.")(float64(t.Znodes))
+	m.family("zookeeper_bytes", "The part of holdfast_store_bytes used by znodes.")(float64(t.Bytes))
 	m.family("zookeeper_sessions", "Sessions of ZooKeeper's clients.")(float64(t.Sessions))
-	m.family("zookeeper_connections", "Their connections to this node.")(float64(t.Connections))
-	m.family("zookeeper_watches", "Their watches on this node.")(float64(t.Watches))
+	m.family("zookeeper_connections", "ZooKeeper client connections to this node.")(float64(t.Connections))
+	m.family("zookeeper_watches", "ZooKeeper watches on this node.")(float64(t.Watches))
 }

@@ -128,7 +128,7 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, places []policy.Placement) string {
 	nodes := strings.Join(e.Nodes, ", ")
 	if len(e.Devices) == 0 && e.named {
-		return fmt.Sprintf("no fence device can fence %s, for the devices or levels are configured wrongly: 'crm fence levels %s' says how", nodes, e.Nodes[0])
+		return fmt.Sprintf("no fence device can fence %s, because the devices or levels are misconfigured: see 'crm fence levels %s'", nodes, e.Nodes[0])
 	}
 	if len(e.Devices) == 0 {
 		return fmt.Sprintf("no fence device can fence %s: add a fence block with targets = [%s]", nodes, nodes)
@@ -139,31 +139,31 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 	}
 	for _, d := range known.doubts {
 		if slices.Contains(e.Nodes, d.Target) && slices.Contains(e.Devices, d.Device) {
-			return none + fmt.Sprintf(" protects %s, for %s was wrong: mend it, then 'crm fence test %s --shoot'", nodes, d.Device, d.Target)
+			return none + fmt.Sprintf(" protects %s, because %s reported a wrong power state: fix it, then run 'crm fence test %s --shoot'", nodes, d.Device, d.Target)
 		}
 	}
 	for _, device := range e.Devices {
 		if known.lackedByOthers(device, e.Nodes[0]) {
-			return none + fmt.Sprintf(" protects %s, for every other node lacks the secret or agent of %s: see 'crm status' for their failures", nodes, device)
+			return none + fmt.Sprintf(" protects %s, because every other node lacks the secret or agent of %s: see 'crm status' for their failures", nodes, device)
 		}
 	}
 	for _, p := range places {
 		if p.Disabled && slices.Contains(e.Devices, p.Resource) {
-			return none + fmt.Sprintf(" for %s works, for %s is stopped: 'crm resource start %s'", nodes, p.Resource, p.Resource)
+			return none + fmt.Sprintf(" for %s works, because %s is stopped: 'crm resource start %s'", nodes, p.Resource, p.Resource)
 		}
 	}
 	if idle := allAre(plan, func(n policy.NodeView) bool { return n.Standby }); idle != "" {
-		return none + fmt.Sprintf(" for %s runs, for all nodes are in standby: 'crm node online %s'", nodes, idle)
+		return none + fmt.Sprintf(" for %s runs, because all nodes are in standby: 'crm node online %s'", nodes, idle)
 	}
 	if why := e.leftAlone(c, plan, places); why != "" {
-		return none + fmt.Sprintf(" for %s runs, for %s", nodes, why)
+		return none + fmt.Sprintf(" for %s runs, because %s", nodes, why)
 	}
 	if !slices.ContainsFunc(e.Devices, func(device string) bool { return known.hasFailed(device) || !hasNoNode(plan, device) }) {
-		return none + fmt.Sprintf(" for %s is known to work, for %s may run on none of the available nodes: try 'crm fence test %s', or let the device run somewhere",
+		return none + fmt.Sprintf(" for %s is known to work, because %s may run on none of the available nodes: try 'crm fence test %s', or let the device run somewhere",
 			nodes, e.Devices[0], e.Nodes[0])
 	}
 	if !slices.ContainsFunc(e.Devices, known.hasFailed) {
-		return none + fmt.Sprintf(" for %s works yet (%s): 'crm explain %s' says what its start waits for", nodes, strings.Join(e.Devices, ", "), e.Devices[0])
+		return none + fmt.Sprintf(" for %s works yet (%s): 'crm explain %s' shows what its start waits for", nodes, strings.Join(e.Devices, ", "), e.Devices[0])
 	}
 	return none + fmt.Sprintf(" for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
 		nodes, strings.Join(e.Devices, ", "), e.Devices[0])

@@ -32,7 +32,7 @@ func lackingFiles(s *state.State, n *state.Node) (out []Unfit) {
 		for _, resource := range s.Deliveries.Files[i].On {
 			for _, name := range mapkeys.Sorted(state.Descendants(state.FindResource(s.Config.Policy, resource))) {
 				if state.FindResource(s.Config.Policy, name).Kind == policy.Primitive {
-					out = append(out, Unfit{n.Name, name, fault.CannotStart, n.Name + " lacks the present " + f.Object + ": " + f.Text})
+					out = append(out, Unfit{n.Name, name, fault.CannotStart, n.Name + " lacks the current version of " + f.Object + ": " + f.Text})
 				}
 			}
 		}

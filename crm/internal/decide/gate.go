@@ -123,7 +123,7 @@ func FencingSuspended(s *state.State) string {
 // Unprotected says why no working fence device could fence a node, or "".
 func (d *Decision) Unprotected(node string) string {
 	if d.Input.Config == nil {
-		return "nothing is decided, so nobody knows what could fence " + node
+		return "the policy engine has no result, so it is unknown which device could fence " + node
 	}
 	return unprotectedNode(d.Input.Config, d.evidence(), d.Plan, node)
 }
@@ -152,7 +152,7 @@ func holdUnfencing(s *state.State, plan *policy.Plan, held map[string]bool, bloc
 			*blocked = append(*blocked, policy.Blocked{Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{Rule: "unfencing", Object: object, Text: why}}})
 		}
 		if n := s.Nodes[a.Node]; n != nil && n.Unfencing.LastError != "" {
-			say(a.Node, "its fence devices do not let it in: "+n.Unfencing.LastError)
+			say(a.Node, "unfencing of the node failed: "+n.Unfencing.LastError)
 		}
 		for _, p := range plan.Current {
 			if p.Node != a.Node || p.Role == policy.RoleStopped || !p.Unfencing {
@@ -190,7 +190,7 @@ func holdMountedAside(s *state.State, plan *policy.Plan, held map[string]bool, b
 // AsideText tells of such a mount, or of a program such as fsck if dir is no path.
 func AsideText(resource, node, dir string) string {
 	if !strings.HasPrefix(dir, "/") {
-		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s starts nowhere until that has ended", resource, node, dir)
+		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s starts nowhere until the disk is released", resource, node, dir)
 	}
 	return fmt.Sprintf("the disk of %s is mounted for writing on %s of %s, outside the cluster; %[1]s starts nowhere until it is unmounted there", resource, dir, node)
 }

@@ -117,7 +117,7 @@ func holdForUnseen(c *policy.Config, s *state.State, plan *policy.Plan, held map
 				held[a.ID], more = true, true
 				if s.Nodes[node].Phase == state.PhaseDown {
 					*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
-						Rule: "kept", Object: node, Text: "it keeps running, for what it needs still ran on " + node + " when that node left",
+						Rule: "kept", Object: node, Text: "it keeps running, because a dependency still ran on " + node + " when that node left",
 					}}})
 				}
 			}

@@ -28,7 +28,7 @@ func notEmptied(plan *policy.Plan) []Spared {
 	first := map[string]string{} // node, by resource
 	byTime := func(a, b policy.StandbyCause) int { return cmp.Compare(a.At, b.At) }
 	for _, c := range slices.SortedStableFunc(slices.Values(plan.StandbyCauses), byTime) {
-		x := Spared{Resource: c.Resource, Node: c.Node, WayOut: "when it is mended: crm resource cleanup " + c.Resource}
+		x := Spared{Resource: c.Resource, Node: c.Node, WayOut: "after fixing the cause: crm resource cleanup " + c.Resource}
 		switch before := first[c.Resource]; {
 		case !left[c.Node]:
 		case before != "" && !c.Cloned:

@@ -118,7 +118,7 @@ func TellPassedOver(s *state.State, actions []policy.Action) {
 		}
 		why := policy.Reason{Rule: "promotion", Object: a.Resource, Text: "its promotion has failed too often on " + strings.Join(nodes, ", ")}
 		if slices.Contains(nodes, a.Node) {
-			why.Text += ", and it is the turn of " + a.Node
+			why.Text += ", and the next attempt is on " + a.Node
 		}
 		a.Reasons = append(slices.DeleteFunc(slices.Clone(a.Reasons), func(r policy.Reason) bool { return r.Rule == why.Rule }), why)
 	}
@@ -138,7 +138,7 @@ func PassedOver(s *state.State, resource, node string) []policy.Reason {
 func passedOver(n *state.Node, name string) policy.Reason {
 	return policy.Reason{
 		Rule: ruleFailedTooOften, Object: name,
-		Text: fmt.Sprintf("the promotion of %s failed %d times on %s, so other nodes go first: 'crm resource cleanup %[1]s' ends that", name, failedPromotions(n, name).Count, n.Name),
+		Text: fmt.Sprintf("the promotion of %s failed %d times on %s, so other nodes are preferred: 'crm resource cleanup %[1]s' resets this", name, failedPromotions(n, name).Count, n.Name),
 	}
 }
 

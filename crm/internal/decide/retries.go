@@ -60,9 +60,9 @@ func tellRetried(plan *policy.Plan, s *state.State) {
 	retried, related := AwaitingRetry(plan, s), &Relations{Positive: true}
 	for i := range plan.Blocked {
 		if b := &plan.Blocked[i]; b.Task == policy.TaskStart && retried[state.BaseName(b.Resource)] != nil {
-			text := fmt.Sprintf("a failed start is also tried again by itself, after %d to %d minutes", FirstTry/time.Minute, LongestTry/time.Minute)
+			text := fmt.Sprintf("a failed start is also retried automatically, after %d to %d minutes", FirstTry/time.Minute, LongestTry/time.Minute)
 			if node := TiedTo(plan, s, related, b.Resource); node != "" {
-				text += fmt.Sprintf(" (in the end only on %s, where a related resource runs)", node)
+				text += fmt.Sprintf(" (eventually only on %s, where a related resource runs)", node)
 			}
 			b.Reasons = append(slices.Clip(b.Reasons), policy.Reason{Rule: RuleRetried, Object: b.Resource, Text: text})
 		}

@@ -74,7 +74,7 @@ func (p *sparing) spare(plan *policy.Plan) []Spared {
 	for _, node := range mapkeys.Sorted(may) {
 		for _, f := range may[node] {
 			if node != first {
-				out = append(out, Spared{Resource: f.Resource, Node: node, Why: "node " + first + " comes first", WayOut: "it follows when that is back"})
+				out = append(out, Spared{Resource: f.Resource, Node: node, Why: "node " + first + " is fenced first", WayOut: "it will be fenced when that node is back"})
 			}
 		}
 	}
@@ -109,14 +109,14 @@ func (p *sparing) first(plan *policy.Plan, nodes []string) string {
 // nothing speaks against it.
 func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause) (why, wayOut string) {
 	cause := state.CauseOf(p.c, f.Resource)
-	mended := fmt.Sprintf("end %s there yourself, then 'crm resource cleanup %s'", f.Resource, cause)
+	mended := fmt.Sprintf("stop %s there manually, then run 'crm resource cleanup %s'", f.Resource, cause)
 	needed := !p.quorum || slices.Contains(p.needed, n.Name)
 	byHand := "; or 'crm node fence " + n.Name + map[bool]string{true: " --force'", false: "'"}[needed]
 	if neverRan(n, f.Resource) {
-		return "nothing of it was started there since the node has booted", "see to it that none of it runs there, then 'crm resource cleanup " + cause + "'" + byHand
+		return "the resource has not been started there since the node booted", "make sure that the resource is not running there, then run 'crm resource cleanup " + cause + "'" + byHand
 	}
 	if p.s.NeverStarted(state.BaseName(f.Resource), n) {
-		return "it has never started with these parameters", "correct them, see to it that none of it runs there, then 'crm resource cleanup " + cause + "'" + byHand
+		return "it has never started with these parameters", "correct the parameters, make sure that the resource is not running there, then run 'crm resource cleanup " + cause + "'" + byHand
 	}
 	if before := p.s.FencedBefore(cause, n, f.At); before != nil {
 		return fmt.Sprintf("fencing node %s for %s did not help", before.Node, cause), mended + byHand
@@ -125,10 +125,10 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 		return fmt.Sprintf("fencing node %s has not brought %s back", fenced, storage), "repair the shared storage" + byHand
 	}
 	if other := p.s.Away(n.Name); other != nil {
-		return fmt.Sprintf("node %s was lost or fenced and is not back", other.Name), "it follows when " + other.Name + " is back; or " + mended + byHand
+		return fmt.Sprintf("node %s was lost or fenced and is not back", other.Name), "it will be fenced when " + other.Name + " is back; or " + mended + byHand
 	}
 	if needed {
-		return "there is no majority without it", mended + byHand
+		return "there is no quorum without it", mended + byHand
 	}
 	if usable, _ := usableLevels(p.c, p.s.Nodes, n.Name); len(usable) == 0 {
 		return "no fence device can fence it", mended
@@ -136,13 +136,13 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 	if !f.Refused {
 		return "", ""
 	}
-	const refused = "the agent refused the stop for a fault in its set-up, and "
-	mend := "mend what the agent names, then 'crm resource cleanup " + cause + "'" + byHand
+	const refused = "the agent refused the stop because of a setup error, and "
+	mend := "fix the error that the agent reports, then run 'crm resource cleanup " + cause + "'" + byHand
 	if slices.ContainsFunc(plan.Nodes, func(v policy.NodeView) bool { return v.Name == n.Name && v.Standby }) {
 		return refused + "the node is in standby", mend
 	}
 	if other := p.bystander(plan, f); other != "" {
-		return refused + "a fencing would interrupt " + other, mend
+		return refused + "fencing would interrupt " + other, mend
 	}
 	if other := p.stoppedSince(n, f); other != "" {
 		return refused + other + " ran there when that happened", mend

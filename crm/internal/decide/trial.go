@@ -49,7 +49,7 @@ func tellUntried(plan *policy.Plan, s *state.State) {
 		if b := &plan.Blocked[i]; b.Task == policy.TaskStart && onTrial[state.BaseName(b.Resource)] {
 			b.Reasons = append(slices.Clip(b.Reasons), policy.Reason{
 				Rule: RuleUntried, Object: b.Resource,
-				Text: "it has not run for a minute since it was added or changed, so it does not move what it runs with ('crm resource move' does)",
+				Text: "it has not run for a minute since it was added or changed, so it does not move colocated resources ('crm resource move' does)",
 			})
 		}
 	}

@@ -28,11 +28,11 @@ const (
 
 // Codes explains them.
 var Codes = []finding.Explanation{
-	{Code: NotReached, Meaning: "A node gets no answer to its pings of an address in reaches. The resource leaves it if a node that reaches more can take it. If no node reaches the address, nothing moves.", Remedy: "Check that node's network. If no node reaches the address, check that its machine is up and that no firewall drops ICMP echo."},
-	{Code: reachUnproven, Meaning: "A node is not known to reach an address in reaches. A healthy resource does not move there of its own accord.", Remedy: "Wait for its first pings, or check that the address answers."},
-	{Code: Flaps, Meaning: "A resource lost its link or disk on a node three times in a row. It avoids that node for an hour, if another one can take it.", Remedy: "Mend the link or disk, then run 'crm resource cleanup'."},
-	{Code: PromotionFails, Meaning: "A promotion failed three times on a node, so other nodes go first. If it has failed on all, they take turns.", Remedy: "Mend the cause, then run 'crm resource cleanup'."},
-	{Code: Displaces, Meaning: "A new or changed resource has failed, so it takes no node from a resource that it is kept apart from.", Remedy: "Correct the resource. The rule ends when it has run for a minute."},
+	{Code: NotReached, Meaning: "A node cannot ping an address in a resource's 'reaches' list. The resource moves if a node that reaches more addresses can run it. If no node reaches the address, nothing moves.", Remedy: "Check that node's network. If no node reaches the address, check that its machine is up and that no firewall drops ICMP echo."},
+	{Code: reachUnproven, Meaning: "A node is not known to reach an address in a resource's 'reaches' list. A healthy resource does not move there automatically.", Remedy: "Wait for the node's first ping results, or check that the address responds."},
+	{Code: Flaps, Meaning: "A resource lost its link or disk on a node three times in a row. It avoids that node for an hour, if another one can take it.", Remedy: "Repair the link or disk, then run 'crm resource cleanup'."},
+	{Code: PromotionFails, Meaning: "A promotion failed three times on a node, so other nodes are preferred. If it has failed on all nodes, they are tried in turn.", Remedy: "Fix the cause, then run 'crm resource cleanup'."},
+	{Code: Displaces, Meaning: "A new or changed resource has failed, so it may not displace a resource that must run on a different node.", Remedy: "Correct the resource. The restriction ends when the resource has run for a minute."},
 }
 
 // UnfitNodes lists which nodes are unfit for which resources, by node.
@@ -51,12 +51,12 @@ func UnfitNodes(s *state.State, now time.Time) (out []Unfit) {
 			case fault.SecretMissing, fault.CannotStart:
 				out = append(out, Unfit{node, f.Resource, f.Code, f.Resource + " would fail to start on " + node + ": " + f.Text})
 			case fault.DropsClients, fault.ServesNobody:
-				out = append(out, Unfit{node, f.Resource, f.Code, f.Resource + " would not serve on " + node + ": " + f.Text})
+				out = append(out, Unfit{node, f.Resource, f.Code, f.Resource + " would not work on " + node + ": " + f.Text})
 			}
 		}
 		for _, name := range mapkeys.Sorted(n.Flaps) {
 			if f := n.Flaps[name]; now.Before(f.Until()) {
-				text := fmt.Sprintf("%s lost what it needs on %s %d times in a row: 'crm resource cleanup %[1]s' lets it run there again", name, node, f.Losses)
+				text := fmt.Sprintf("%s lost a prerequisite on %s %d times in a row: 'crm resource cleanup %[1]s' lets it run there again", name, node, f.Losses)
 				out = append(out, Unfit{node, name, Flaps, text})
 			}
 		}

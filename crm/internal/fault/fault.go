@@ -77,10 +77,10 @@ const (
 
 // DeliveryCodes explains them.
 var DeliveryCodes = []finding.Explanation{
-	{Code: FileNotPlaced, Meaning: "A node cannot write a file of the configuration, or the file fails its check there. A commit with such a file is refused. A node that finds it later keeps its old file, and the resources in the file's 'on' start elsewhere if they can.", Remedy: "Mend the file or the node. The node tries again each minute, and at 'crm file status'."},
-	{Code: FileChanged, Meaning: "A file on a node differs from what the cluster has put there. The next version of the file replaces it, and the node keeps a copy.", Remedy: "See it with 'crm file diff'. Adopt it with 'crm file take', or undo it with 'crm file repair'."},
-	{Code: ThenFailed, Meaning: "A new file is in place, and its command 'then' has failed. The service may still use the old one.", Remedy: "Mend the cause; 'crm file repair' runs the command again."},
-	{Code: SecretNotCarried, Meaning: "A node has not got the present value of a secret, and goes on with what it had.", Remedy: "Bring a node back that has it, or run 'crm secret set' again."},
+	{Code: FileNotPlaced, Meaning: "A node cannot write a managed file, or the file fails its check there. A commit with such a file is refused. If the problem appears later, the node keeps its old file, and the resources in the file's 'on' list start elsewhere if they can.", Remedy: "Fix the file or the node. The node retries every minute, and when you run 'crm file status'."},
+	{Code: FileChanged, Meaning: "A file on a node differs from what the cluster has put there. The next version of the file replaces it, and the node keeps a copy.", Remedy: "View the change with 'crm file diff'. Adopt it with 'crm file take', or undo it with 'crm file repair'."},
+	{Code: ThenFailed, Meaning: "A new file was installed, but its 'then' command failed. The service may still use the old version.", Remedy: "Fix the cause; 'crm file repair' runs the command again."},
+	{Code: SecretNotCarried, Meaning: "A node has not received the current value of a secret, and keeps using the previous value.", Remedy: "Start a node that has the current value, or run 'crm secret set' again."},
 }
 
 // Groups of codes, for [List.Of].
@@ -100,34 +100,34 @@ var (
 // Codes explains them.
 var Codes = []finding.Explanation{
 	{Code: SecretMissing, Meaning: "A node lacks a secret of a resource. The resource starts on another node if one can take it.", Remedy: "Run 'crm secret set NAME', or put its file into /var/lib/holdfast/secrets on that node."},
-	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when its unit is masked, or a program, user, device or mount point is missing. The resource starts on another node if one can take it.", Remedy: "Mend what the message names. The node notices that within 15 seconds, and tries a start again that has failed for it."},
-	{Code: FenceLogin, Meaning: "A fence device refuses a node since the device's secret changed there, so that node cannot fence with it.", Remedy: "Correct the secret on that node, then run 'crm fence test'."},
+	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when its unit is masked, or a program, user, device or mount point is missing. The resource starts on another node if one can take it.", Remedy: "Fix the problem in the message. The node detects the fix within 15 seconds, and retries any start that failed because of the problem."},
+	{Code: FenceLogin, Meaning: "A fence device has rejected a node's requests since the device's secret changed on that node, so the node cannot fence with it.", Remedy: "Correct the secret on that node, then run 'crm fence test'."},
 	{Code: Balancing, Meaning: "A node's firewall or kernel keeps it from balancing as configured.", Remedy: "Change the rule or setting that the message names."},
-	{Code: DropsClients, Meaning: "Clients of a virtual server would hang with this node as the director. A director stays, but no virtual server moves there if another node can take it.", Remedy: "Change the rule or setting that the message names."},
-	{Code: ServesNobody, Meaning: "A node drops all clients of a virtual server. The virtual server leaves if another node can take it.", Remedy: "Change the rule or setting that the message names."},
+	{Code: DropsClients, Meaning: "Clients of a virtual server would hang with this node as the director. A virtual server that already runs there stays, but none moves there if another node can run it.", Remedy: "Change the rule or setting that the message names."},
+	{Code: ServesNobody, Meaning: "A node drops all client traffic of a virtual server. The virtual server moves if another node can run it.", Remedy: "Change the rule or setting that the message names."},
 	{Code: SilentServer, Meaning: "A server answers none of the clients that the director sends to it.", Remedy: "Check the server's route back to the clients, and the director's firewall."},
 	{Code: Stray, Meaning: "A resource runs on a node where the cluster did not start it. The cluster does not stop that copy.", Remedy: "Stop the copy with the command that the status shows."},
-	{Code: MountedAside, Meaning: "A resource's disk is in use on a node outside the cluster, so the resource starts nowhere.", Remedy: "Unmount the disk there, or let the program end."},
-	{Code: StartsAtBoot, Meaning: "A unit, a line in fstab or keepalived would start a resource when the node boots, beside the cluster's copy.", Remedy: "Disable the unit, or remove the line."},
-	{Code: StateGone, Meaning: "The keys or the log of a node are gone from its disk. Its daemon could not start again.", Remedy: "Run 'crm cluster leave' there, then join it again."},
-	{Code: NoWatchdog, Meaning: "A node cannot use the watchdog that the configuration asks for.", Remedy: "Load the watchdog's driver, or end the program that holds the device."},
+	{Code: MountedAside, Meaning: "A resource's disk is in use on a node outside the cluster, so the resource starts nowhere.", Remedy: "Unmount the disk on that node, or wait for the program that uses it to exit."},
+	{Code: StartsAtBoot, Meaning: "A unit, a line in fstab or keepalived would start a resource when the node boots, beside the cluster's copy.", Remedy: "Disable the unit, or remove the line from fstab."},
+	{Code: StateGone, Meaning: "The keys or the log of a node are gone from its disk. Its daemon could not start again.", Remedy: "Run 'crm cluster leave' on that node, then join it again."},
+	{Code: NoWatchdog, Meaning: "A node cannot use the watchdog that the configuration asks for.", Remedy: "Load the watchdog's driver, or stop the program that holds the device."},
 	{Code: SBDDiskLost, Meaning: "A node cannot read its slot on an SBD disk. Without a majority of the disks, it resets itself if it also loses quorum.", Remedy: "Restore that node's access to the disk. 'journalctl -u holdfast' there has the error."},
 	{Code: TableDamaged, Meaning: "The kernel's table of a virtual server was changed during maintenance, when nothing repairs it.", Remedy: "End the maintenance."},
 	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
-	{Code: PortUnopened, Meaning: "A node cannot open the health-port or the metrics-port, mostly because a program has it. The daemon takes the port as soon as it is free, and that program could not start again.", Remedy: "Configure another port, or end that program."},
+	{Code: PortUnopened, Meaning: "A node cannot open the health-port or the metrics-port, usually because another program uses it. The daemon takes the port as soon as it is free, which would prevent that program from restarting.", Remedy: "Configure another port, or stop the other program."},
 	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the recipient. The message has its last error."},
 	{Code: DiskFull, Meaning: "The disk under a node's state directory is nearly full.", Remedy: "Free space on that disk."},
 	{Code: NoSpace, Meaning: "The disk under a node's state directory is full. The node manages resources from reserved space, starts no jobs, and refuses writes that add to the store. If half of the nodes are full, all nodes refuse them.", Remedy: "Free at least 100 MB on that disk. Do not remove files from the state directory."},
 	{Code: ClockWrong, Meaning: "A node's clock is far from the median of all clocks. Events, timed rules and moves keep the right time, but ages and periods such as --since are wrong on that node.", Remedy: "Repair the time synchronization of that node."},
-	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the applications' store. It answers no client of the store and does not shorten its log. Resources are managed as before.", Remedy: "Let clients use other nodes. Bring the node to the others' version; if the fault stays, let it leave the cluster and join again."},
-	{Code: StoreUnserved, Meaning: "A node cannot open an address of the coordination block, mostly because an etcd still runs there. Its applications get no answer, or that of the other program.", Remedy: "End that program, or change the address. The node tries again every 5 seconds."},
-	{Code: DiskFilling, Meaning: "For a minute, more of a file system's space or inodes has been in use than disk-warning allows, by default 90%. The node has the attribute holdfast-disk-filling meanwhile.", Remedy: "Make room; 'crm top NODE' lists the disks. If it is meant to be full, raise disk-warning in the cluster block."},
-	{Code: Pressure, Meaning: "For ten minutes, programs on a node have waited for a processor, memory or disks for more of the time than pressure-warning allows, by default half. The node has the attribute holdfast-cpu-pressure, holdfast-memory-pressure or holdfast-io-pressure meanwhile.", Remedy: "Find the cause with 'crm top NODE', and move or limit it. If that load is meant, raise pressure-warning in the cluster block."},
-	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the message."},
-	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check its cables, switches and interfaces before the next link fails."},
-	{Code: LinkDegraded, Meaning: "A link to a member loses heartbeats or is slow, so other links are preferred.", Remedy: "Check its cables, switches and load."},
-	{Code: Stalled, Meaning: "A node is heard, but takes no part in the cluster's log, so its failures are not recovered. If the others can go on without it, they fence it.", Remedy: "Check that every node accepts new TCP connections to the cluster's port, and that their disks work."},
-	{Code: Unheard, Meaning: "A voter does not hear another one on any link. The loss of a third node may leave no majority.", Remedy: "Repair the network between them."},
+	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the coordination store. It serves no store clients and does not compact its log. Resources are managed as before.", Remedy: "Point clients to other nodes. Install the same version as on the other nodes; if the fault persists, remove the node from the cluster and join it again."},
+	{Code: StoreUnserved, Meaning: "A node cannot listen on an address in the coordination block, usually because etcd still runs there. Applications get no response, or reach the other program.", Remedy: "Stop the other program, or change the address. The node retries every 5 seconds."},
+	{Code: DiskFilling, Meaning: "A file system's space or inode usage has exceeded disk-warning (default 90%) for a minute. While this lasts, the node has the attribute holdfast-disk-filling.", Remedy: "Free up space; 'crm top NODE' lists the disks. If the usage is expected, raise disk-warning in the cluster block."},
+	{Code: Pressure, Meaning: "CPU, memory or I/O pressure on a node has exceeded pressure-warning (default 50%) for ten minutes. While this lasts, the node has the attribute holdfast-cpu-pressure, holdfast-memory-pressure or holdfast-io-pressure.", Remedy: "Find the cause with 'crm top NODE', and move or limit it. If the load is expected, raise pressure-warning in the cluster block."},
+	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the instructions in the message."},
+	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check the link's cables, switches and interfaces before another link fails."},
+	{Code: LinkDegraded, Meaning: "A link to a member loses heartbeats or is slow, so other links are preferred.", Remedy: "Check the link's cables, switches and load."},
+	{Code: Stalled, Meaning: "A node sends heartbeats but does not replicate the cluster log, so its failures are not recovered. If the other nodes can continue without it, they fence it.", Remedy: "Check that every node accepts new TCP connections to the cluster's port, and that their disks work."},
+	{Code: Unheard, Meaning: "A voter receives no heartbeats from another voter on any link. If a third node fails, the cluster may lose quorum.", Remedy: "Repair the network between the two nodes."},
 }
 
 // List is the faults of one node.

@@ -26,7 +26,7 @@ func OfPeer(c *net.UnixConn) (ids IDs, err error) {
 		err = errors.Join(err, asking)
 	}
 	if err != nil {
-		return IDs{}, fmt.Errorf("peer of a socket: %w", err)
+		return IDs{}, fmt.Errorf("cannot identify the socket's peer: %w", err)
 	}
 	return ids, nil
 }

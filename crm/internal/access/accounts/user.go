@@ -26,7 +26,7 @@ func (n *Names) GroupsOf(ctx context.Context, user string) ([]string, error) {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 && len(out) == 0 {
 		return nil, ErrNoUser
 	} else if err != nil {
-		return nil, fmt.Errorf("the groups of %s: %w", user, err)
+		return nil, fmt.Errorf("cannot look up the groups of %s: %w", user, err)
 	}
 	var gids []uint32
 	for word := range strings.FieldsSeq(string(out)) {

@@ -140,5 +140,5 @@ const Lacking finding.Code = "right-lacking"
 
 // Codes explains the findings of this package.
 var Codes = []finding.Explanation{
-	{Code: Lacking, Meaning: "The request needs a higher role than the caller has.", Remedy: "Root, or anybody with the role all, grants it in an acl block or with a new certificate or link. 'crm access whoami' shows your rights."},
+	{Code: Lacking, Meaning: "The request needs a higher role than the caller has.", Remedy: "Root, or any user with the role all, can grant the role in an acl block or with a new certificate or link. 'crm access whoami' shows your permissions."},
 }

@@ -76,13 +76,13 @@ func Translate(list []Permission, c *policy.Config) (g Grant, problems []string)
 		switch {
 		case p.Kind == "deny":
 			denies = true
-			problems[i] = "roles only add rights, so nothing can be denied; remove it and grant less: roles = [look] hides all parameters, operate = [NAME] allows only these resources"
+			problems[i] = "roles only add permissions, so nothing can be denied; remove it and grant less: roles = [look] hides all parameters, operate = [NAME] limits the resources"
 		case whole("write"):
 			g.Add(Grant{Role: Configure})
 		case p.Kind == "read" && whole("read"):
 			g.Add(Grant{Role: Look})
 		case p.Kind == "read":
-			problems[i] = `who may look sees the whole cluster, without parameters, and never just a part; write permission "read" { xpath = "/cib" }, or roles = [look]`
+			problems[i] = `read access always covers the whole cluster, without parameters; write permission "read" { xpath = "/cib" }, or roles = [look]`
 		default:
 			verbs := written(p.path(), c)
 			if g.Add(verbs); verbs.Verbs == nil {

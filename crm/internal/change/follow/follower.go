@@ -286,7 +286,7 @@ func (f *Follower) waiting(s *state.State) []string {
 			out = append(out, "files and secrets on "+name)
 		}
 		if u := s.Nodes[name].Unfencing; u.Running && u.LastError == "" {
-			out = append(out, "letting "+name+" in by its fence devices")
+			out = append(out, "unfencing of "+name)
 		}
 	}
 	return out

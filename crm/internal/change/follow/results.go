@@ -169,11 +169,11 @@ func WentBack(s *state.State, d *decide.Decision, m state.Move) []policy.Blocked
 	}
 	what, task := m.Resource, policy.TaskStart
 	if lookup.Promotable(s.Config.Policy, m.Resource) {
-		what, task = "the role", policy.TaskPromote
+		what, task = "the promoted role", policy.TaskPromote
 	}
-	why := "the move has ended with " + what + " on " + strings.Join(at, ", ")
+	why := "the move finished with " + what + " on " + strings.Join(at, ", ")
 	if n := s.Nodes[m.Node]; n != nil && (n.Phase != state.PhaseMember || n.Since > m.At) {
-		why += ", because " + m.Node + " has dropped out meanwhile: see 'crm history'"
+		why += ", because " + m.Node + " became unavailable: see 'crm history'"
 	} else if failed := decide.PassedOver(s, m.Resource, m.Node); len(failed) > 0 {
 		why += ": " + failed[0].Text
 	} else {

@@ -26,7 +26,7 @@ const (
 )
 
 // ErrNotAsked stands for the answer to an open question.
-var ErrNotAsked = errors.New("it was not asked")
+var ErrNotAsked = errors.New("the node was not queried")
 
 // Question is for one node: either some prechecks, or what it counts as the director of a virtual server.
 type Question struct {

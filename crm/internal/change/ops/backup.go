@@ -56,7 +56,7 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 	}
 	change, err := r.Submit(Change{
 		Intent: guard.Intent{Verb: guard.Restore}, Commands: []state.Command{{RestoreBackup: restore}},
-		Text: "restored " + b.String(), Already: "all is as in " + b.String() + nothingChanges,
+		Text: "restored " + b.String(), Already: "the cluster already matches " + b.String() + nothingChanges,
 		Describe: func(p *preview.Preview) {
 			p.Plan.Changes, p.Plan.Diagnostics = config.Diff(r.decodeInForce(), dec), diags
 		},
@@ -87,7 +87,7 @@ func restoredAttributes(restore *state.RestoreBackup, saved, now *state.State) [
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{"these attributes of the cluster get their values of that time: " + strings.Join(names, ", ")}
+	return []string{"these cluster attributes are reset to their values in the backup: " + strings.Join(names, ", ")}
 }
 
 // notJoinedYet warns of the backup's nodes that a rebuilt cluster lacks. It neither probes nor fences them.
@@ -96,7 +96,7 @@ func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
 	if !rebuilt || len(absent) == 0 {
 		return nil
 	}
-	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start without them, so WHAT STILL RUNS ON THE OTHERS THEN RUNS TWICE: join them first, or switch them off"}
+	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start without them, so ANY RESOURCE STILL ACTIVE THERE RUNS TWICE: join them first, or switch them off"}
 }
 
 // unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
@@ -134,7 +134,7 @@ func endedByRestore(saved, current *state.State, now time.Time) (notes []string)
 	}
 	for _, m := range health.ManualRules(current, now) {
 		if !kept[m.Text] && m.Kind != "move" && m.Kind != "cluster" {
-			notes = append(notes, "the restore ends this setting, and no rollback brings it back: "+m.Text)
+			notes = append(notes, "the restore removes this setting, and a rollback does not bring it back: "+m.Text)
 		}
 	}
 	return notes

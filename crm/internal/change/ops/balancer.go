@@ -45,7 +45,7 @@ func (r *Request) SetServer(name, server, verb string, req apitypes.ServerReques
 		case set.Drain.Until == 0 && old.Until != 0:
 			effect += ", now without a time limit"
 		case set.Drain.Until != 0 && old.Until == 0:
-			effect += "; its earlier drain had no time limit, and now ends then too"
+			effect += "; this time limit also applies to its earlier, unlimited drain"
 		}
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
@@ -61,7 +61,7 @@ func fill(req apitypes.ServerRequest, set *state.SetServer, verb string, now tim
 	const year = 365 * 24 * 3600
 	switch {
 	case req.For < 0 || req.For > year:
-		return "", apitypes.Errorf(apitypes.BadRequest, "a drain lasts at most a year, or until it is ended")
+		return "", apitypes.Errorf(apitypes.BadRequest, "a drain must last at most a year, or have no time limit")
 	case verb == "drain" && req.For > 0:
 		until := now.Add(time.Duration(req.For) * time.Second)
 		set.Drain = &state.ServerDrain{On: true, Until: until.UnixMilli()}
@@ -78,7 +78,7 @@ func fill(req apitypes.ServerRequest, set *state.SetServer, verb string, now tim
 		set.Weight = &state.ServerWeight{}
 		return "has its configured weight", nil
 	case *req.Weight < 0 || *req.Weight > balance.MaxWeight:
-		return "", apitypes.Errorf(apitypes.BadRequest, "a weight is a number from 0 to %d", balance.MaxWeight)
+		return "", apitypes.Errorf(apitypes.BadRequest, "a weight must be a number from 0 to %d", balance.MaxWeight)
 	}
 	set.Weight = &state.ServerWeight{On: true, Value: *req.Weight}
 	return fmt.Sprintf("has weight %d", *req.Weight), nil
@@ -148,7 +148,7 @@ func (r *Request) VirtualServers(name string) ([]apitypes.VirtualServer, error) 
 func (s *Service) noVirtualServer(st *state.State, name string) error {
 	if state.FindResource(st.Config.Policy, name) == nil {
 		if names := (lb.View{State: st}).At(name); len(names) > 0 {
-			return apitypes.Errorf(apitypes.NoSuch, "a virtual server goes by its name; at %s: %s", name, strings.Join(names, ", "))
+			return apitypes.Errorf(apitypes.NoSuch, "specify a virtual server by name; virtual servers at %s: %s", name, strings.Join(names, ", "))
 		}
 		return backend.NoResource(s.backend.State(), name)
 	}
@@ -157,16 +157,16 @@ func (s *Service) noVirtualServer(st *state.State, name string) error {
 		return part == name || lb.Params(state.FindResource(st.Config.Policy, part)) == nil
 	})
 	if len(parts) > 0 {
-		return apitypes.Errorf(apitypes.NotApplicable, "%s is no virtual server; give the command for each one that has the server: %s", name, strings.Join(parts, ", "))
+		return apitypes.Errorf(apitypes.NotApplicable, "%s is not a virtual server; run the command for each virtual server that uses this server: %s", name, strings.Join(parts, ", "))
 	}
-	return apitypes.Errorf(apitypes.NotApplicable, "%s is no virtual server; 'crm lb status' lists them", name)
+	return apitypes.Errorf(apitypes.NotApplicable, "%s is not a virtual server; 'crm lb status' lists them", name)
 }
 
 // Directed answers another member about a virtual server that runs here.
 func (r *Request) Directed(name, atIndex string) (*balance.Status, error) {
 	index, err := strconv.ParseUint(cmp.Or(atIndex, "0"), 10, 64)
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "index must be a number of the log")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "index must be a numeric log index")
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, inquiry.ShortLimit)
 	defer cancel()

@@ -90,14 +90,14 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	}
 	if req.For < 0 || req.For > int64(maxCertificate/time.Second) {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate lasts at most ten years")
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate can be valid for at most ten years")
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
 	if len(roles) == 0 && !s.backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "say what the certificate grants: a role (look, operate, configure, all, an acl_role), a space that has %q among its clients, or ZooKeeper's tls-port", req.Name)
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "specify what the certificate grants: a role (look, operate, configure, all, an acl_role), a space with %q among its clients, or ZooKeeper's tls-port", req.Name)
 	}
 	if len(roles) > 16 {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate has at most 16 roles")
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate can have at most 16 roles")
 	}
 	for _, role := range roles {
 		if !s.RightsOf(apitypes.Person{Roles: []string{role}}).Has(apitypes.RoleLook) {
@@ -135,7 +135,7 @@ func requestedKey(text string) (any, error) {
 		usable = true
 	}
 	if !usable {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "the request's key can not be used: take ECDSA P-256, P-384 or P-521, Ed25519, or RSA of 2048 to 8192 bits")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the request's key is not supported: use ECDSA P-256, P-384 or P-521, Ed25519, or RSA of 2048 to 8192 bits")
 	}
 	return request.PublicKey, nil
 }

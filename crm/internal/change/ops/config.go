@@ -48,7 +48,7 @@ func (r *Request) Versions() ([]apitypes.ConfigInfo, error) {
 func (r *Request) Version(number string) (*apitypes.Configuration, error) {
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is no version number", number)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is not a version number", number)
 	}
 	st := r.backend.State()
 	if n == st.Config.Version {
@@ -106,7 +106,7 @@ func (r *Request) applying(c *candidate) (Change, error) {
 	}
 	return Change{
 		Intent: guard.Intent{Verb: guard.Apply, Force: c.Force}, Commands: []state.Command{cmd},
-		Text: "the configuration", Already: "the configuration is in force already" + nothingChanges,
+		Text: "the configuration", Already: "the configuration is already active" + nothingChanges,
 		Carry: func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) {
 			for _, name := range r.toMakeUp(c, dec) {
 				if err := r.makeUp(name); err != nil {

@@ -111,11 +111,11 @@ func checkDelay(a apitypes.Attribute) error {
 	case a.DelayMS == 0:
 		return nil
 	case a.DelayMS < 0 || a.DelayMS > maxDelay.Milliseconds():
-		return apitypes.Errorf(apitypes.BadRequest, "a delay is between 0 and %.0f hours", maxDelay.Hours())
+		return apitypes.Errorf(apitypes.BadRequest, "a delay must be between 0 and %.0f hours", maxDelay.Hours())
 	case a.Node == "" || a.Name == "" || a.Lasting || a.Utilization || a.Resource != "":
-		return apitypes.Errorf(apitypes.BadRequest, "a delay needs a node and the name of an attribute that it keeps until it boots")
+		return apitypes.Errorf(apitypes.BadRequest, "a delay requires a node and the name of a transient attribute, which lasts until reboot")
 	case a.Value != nil && len(a.Name)+len(*a.Value) > maxDelayedSize || len(a.Name) > maxDelayedSize:
-		return apitypes.Errorf(apitypes.BadRequest, "an attribute with a delay has at most %d bytes", maxDelayedSize)
+		return apitypes.Errorf(apitypes.BadRequest, "a delayed attribute must not exceed %d bytes", maxDelayedSize)
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (s *Service) postpone(a apitypes.Attribute, by string) (*apitypes.Change, e
 	case d.writing[key] == nil && sameValue(attribute(st, a), a.Value):
 		return &apitypes.Change{Index: st.Index, Text: "nothing changes"}, nil
 	case len(d.pending) >= maxDelayed:
-		return nil, apitypes.Errorf(apitypes.Unavailable, "%d attributes wait for their delay on this node already: try again later, or without a delay", maxDelayed)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "%d delayed attribute changes are already pending on this node: try again later, or without a delay", maxDelayed)
 	default:
 		ctx, cancel := context.WithCancel(context.Background())
 		w = &delayedWrite{latest: a, by: by, boot: n.Boot, cancel: cancel}

@@ -43,7 +43,9 @@ func distribute(content io.Reader, outlets []outlet) {
 // write passes on the result of a read, and drops the pipe when nothing more goes through it.
 func (o *outlet) write(piece []byte, end error) {
 	cancel := o.cancel
-	defer time.AfterFunc(StallLimit, func() { cancel(remoteexec.Ended(remoteexec.Unknown, "it has taken no data for %v", StallLimit)) }).Stop()
+	defer time.AfterFunc(StallLimit, func() {
+		cancel(remoteexec.Ended(remoteexec.Unknown, "the node has accepted no data for %v", StallLimit))
+	}).Stop()
 	var err error
 	if len(piece) > 0 {
 		_, err = o.pipe.Write(piece)

@@ -61,7 +61,7 @@ func (x *Errands) Spread(r *Request, e remoteexec.Errand, content io.Reader, tel
 	}
 	from := groups.Source{State: x.backend.State(), Cluster: x.backend.Cluster()}
 	if from.State.Config.Cluster.Fleet.Off {
-		return apitypes.Errorf(apitypes.NotApplicable, "no node runs commands or copies files: %s", switchedOff)
+		return apitypes.Errorf(apitypes.NotApplicable, "running commands and copying files is disabled: %s", switchedOff)
 	}
 	if failed, has := x.failed.Load(r.By); has {
 		from.Failed = failed.([]string)
@@ -96,13 +96,13 @@ func (x *Errands) Serve(r *Request, e remoteexec.Errand, content io.Reader, tell
 // note puts an errand into the cluster's audit.
 func (x *Errands) note(ctx context.Context, e remoteexec.Errand, nodes []string, quorum bool) error {
 	if !quorum {
-		return errors.New("there is no majority")
+		return errors.New("there is no quorum")
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
 	switch out, err := x.backend.Propose(ctx, state.Command{By: e.Head().By, RecordExec: &state.RecordExec{What: e.Summary(), Nodes: nodeset.Fold(nodes)}}); {
 	case err != nil:
-		return errors.New("the majority does not answer")
+		return errors.New("a majority of the nodes is not responding")
 	case out.Refused != nil:
 		return errors.New("some members run an older version")
 	}
@@ -127,7 +127,7 @@ func (x *Errands) awaitLosses(ctx context.Context, cancels map[string]context.Ca
 		case <-look.C:
 			for _, m := range x.backend.Cluster().Members {
 				if cancel := cancels[m.Name]; cancel != nil && m.State == "lost" {
-					cancel(remoteexec.Ended(remoteexec.Unknown, "%s was lost meanwhile", m.Name))
+					cancel(remoteexec.Ended(remoteexec.Unknown, "%s was lost during the request", m.Name))
 				}
 			}
 		}
@@ -245,9 +245,9 @@ func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, te
 	case refusal != nil && refusal.Kind == apitypes.NoSuch:
 		return remoteexec.Ended(remoteexec.Unreached, "it runs an older version of Holdfast, which cannot do this")
 	case refusal != nil && (refusal.Kind == apitypes.Privilege || refusal.Kind == apitypes.BadRequest):
-		return remoteexec.Ended(remoteexec.Unreached, "it refuses: %v", refusal)
+		return remoteexec.Ended(remoteexec.Unreached, "the node refused the request: %v", refusal)
 	}
-	return remoteexec.Ended(remoteexec.Unknown, "the connection to it broke")
+	return remoteexec.Ended(remoteexec.Unknown, "the connection to the node broke")
 }
 
 func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
@@ -270,7 +270,7 @@ func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 	defer cancel()
 	switch conn, err := members.DialMember(ctx, node); {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return nil, errors.New("its daemon does not run")
+		return nil, errors.New("its daemon is not running")
 	case errors.Is(err, context.DeadlineExceeded), err != nil && ctx.Err() != nil:
 		return nil, errors.New("it does not answer")
 	default:

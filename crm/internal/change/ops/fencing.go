@@ -35,7 +35,7 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 	}
 	left := n.Phase == state.PhaseDown
 	if left && n.Fenced && slices.ContainsFunc(r.backend.Cluster().Members, func(m apitypes.Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is recorded as fenced, but still runs: reboot it manually, and try again when it is online", name)
 	}
 	if left && n.Fenced {
 		return &apitypes.Change{
@@ -44,7 +44,7 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 		}, nil
 	}
 	if left && len(n.Kept) == 0 {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is down: there is nothing to fence; if the machine is on, check 'journalctl -u holdfast' there, or reboot it so that it rejoins", name)
 	}
 	if err := canFence(st, name); err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 	who := r.By
 	begin := &state.FenceBegin{
 		Target: name, Boot: n.Boot, Action: policy.TaskReboot, Requested: who,
-		Reason: "asked for by " + who, Left: left, Manual: true,
+		Reason: "requested by " + who, Left: left, Manual: true,
 	}
 	if req.Off {
 		begin.Action = policy.TaskOff
@@ -66,7 +66,7 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 // canFence refuses what can not work: nobody to do it, or nothing to do it with.
 func canFence(st *state.State, name string) error {
 	if len(st.OthersAtWork(name)) == 0 {
-		return apitypes.Errorf(apitypes.NotApplicable, "no other node is here to fence %s, and none can confirm its own end", name)
+		return apitypes.Errorf(apitypes.NotApplicable, "no other node is available to fence %s, and a node cannot confirm its own fencing", name)
 	}
 	if !st.HasDeviceFor(name) {
 		return apitypes.Errorf(apitypes.NotApplicable, "no fence device can fence %s: add a fence block with targets = [%s]", name, name)
@@ -81,7 +81,7 @@ func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Clu
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself", name)
 	}
 	if (c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet) && !req.AcceptLoss && !slices.Contains(c.Awaited, name) {
-		return nil, unsafe(MayLoseChanges, name, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
+		return nil, unsafe(MayLoseChanges, name, "node %s may have continued alone and committed changes missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
 	}
 	who := r.By
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: r.newestBoot(name), Action: fencing.Off}
@@ -93,14 +93,14 @@ func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Clu
 	if err := r.silent(r.Ctx, name, word); err != nil {
 		return nil, err
 	}
-	done := &apitypes.Change{Changed: true, Text: "node " + name + " is off, on the word of " + who + ", and node " + c.Self + " goes on alone", Object: name, DryRun: r.DryRun}
+	done := &apitypes.Change{Changed: true, Text: "node " + name + " is off, as confirmed by " + who + ", and node " + c.Self + " continues alone", Object: name, DryRun: r.DryRun}
 	if done.DryRun {
 		return done, nil
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
 	if err := r.backend.TakeOver(ctx, receipt, who, req.AcceptLoss); err != nil {
-		return nil, unsafe(MayLoseChanges, name, "node %s does not go on alone: %v", c.Self, err)
+		return nil, unsafe(MayLoseChanges, name, "node %s cannot continue alone: %v", c.Self, err)
 	}
 	done.Index = r.backend.State().Index
 	return done, nil
@@ -133,11 +133,11 @@ func (r *Request) confirmOff(name string, req apitypes.NodeRequest) (*apitypes.C
 		if n.Phase == state.PhaseMember && name != r.backend.Self() && !r.backend.Cluster().Quorum {
 			return nil, apitypes.Errorf(apitypes.NotApplicable, "this node has no quorum, so it cannot record that %s is off: %s", name, r.backend.Cluster().WithoutQuorum())
 		}
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not lost (it is: %s), so nothing waits for a confirmation", name, n.Phase)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not lost (state: %s), so no confirmation is needed", name, n.Phase)
 	}
 	// Invariant: nobody's word makes a machine off that is answering this very request.
 	if name == r.backend.Self() {
-		return nil, unsafe(MayBeOn, name, "this is node %s, and it is on: what runs here would be started a second time elsewhere", name)
+		return nil, unsafe(MayBeOn, name, "this is node %s, and it is on: its resources would be started a second time elsewhere", name)
 	}
 	who := r.By
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: n.Boot, Action: fencing.Off}
@@ -153,7 +153,7 @@ func (r *Request) confirmOff(name string, req apitypes.NodeRequest) (*apitypes.C
 		return nil, err
 	}
 	cmd := state.Command{FenceConfirm: &state.FenceConfirm{Target: name, Boot: n.Boot, Receipt: receipt, Manual: true}}
-	return r.Submit(ofNodes(guard.Fence, name, false, "node "+name+" is off, on the word of "+who, cmd))
+	return r.Submit(ofNodes(guard.Fence, name, false, "node "+name+" is off, as confirmed by "+who, cmd))
 }
 
 // A person may say that a machine is off, and what ran there starts elsewhere. Invariant: a
@@ -180,7 +180,7 @@ func (s *Service) allSilent(ctx context.Context, others []string) error {
 	if a := s.backend.Cluster().Alone; a.Refused() {
 		return unsafe(MayBeOn, "", "%sNothing was recovered; %s", text, a)
 	}
-	return unsafe(MayBeOn, "", "%sNothing was recovered: switch off what is on, or find out why this node has no majority with it", text)
+	return unsafe(MayBeOn, "", "%sNothing was recovered: switch off the running nodes, or find out why this node cannot form a quorum with them", text)
 }
 
 // silent refuses a person's word that one node is off while it answers, unless the person
@@ -191,7 +191,7 @@ func (s *Service) silent(ctx context.Context, name string, word fencing.ManualCo
 		return nil
 	}
 	if how := s.backend.ProbeHost(ctx, name); how != "" {
-		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; insist twice (--insist --insist) if that can not be its own answer", name, how)
+		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; use --insist --insist if the response must have come from another machine", name, how)
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (r *Request) TestFencing(node string) (*apitypes.FenceTest, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, testLimit)
 	defer cancel()
-	change, err := r.record(node, "fencing of "+node+" is tested", state.Command{TestFencing: &state.TestFencing{Target: node}})
+	change, err := r.record(node, "testing the fencing of "+node, state.Command{TestFencing: &state.TestFencing{Target: node}})
 	if err != nil {
 		return nil, err
 	}
@@ -227,7 +227,7 @@ func (r *Request) TestFencing(node string) (*apitypes.FenceTest, error) {
 		st := r.backend.State()
 		i := slices.IndexFunc(st.FenceTests, func(t state.FenceTest) bool { return t.ID == id })
 		if i < 0 {
-			return nil, apitypes.Errorf(apitypes.Stale, "the test of %s gave way to newer ones: test it again", node)
+			return nil, apitypes.Errorf(apitypes.Stale, "the fencing test of %s was superseded by newer tests: run it again", node)
 		}
 		test := st.FenceTests[i]
 		if !health.AwaitsAnswers(st, test) || ctx.Err() != nil {
@@ -237,7 +237,7 @@ func (r *Request) TestFencing(node string) (*apitypes.FenceTest, error) {
 		case <-changed:
 		case <-ctx.Done():
 		case <-r.ended:
-			return nil, apitypes.Errorf(apitypes.Unavailable, "the daemon ends: test it again")
+			return nil, apitypes.Errorf(apitypes.Unavailable, "the daemon is stopping: run the test again")
 		}
 	}
 }
@@ -250,7 +250,7 @@ func (r *Request) CleanupFencing(node string) (*apitypes.Change, error) {
 	} else {
 		of = node
 	}
-	ch := ofNodes(guard.Cleanup, node, false, "failed fencings of "+of+" are forgotten", state.Command{ForgetFencings: &state.ForgetFencings{Target: node}})
-	ch.Already = "no failed fencings of " + cmp.Or(node, "any node") + " are left to be forgotten" + nothingChanges
+	ch := ofNodes(guard.Cleanup, node, false, "failed fencing attempts of "+of+" were cleared", state.Command{ForgetFencings: &state.ForgetFencings{Target: node}})
+	ch.Already = "no failed fencing attempts of " + cmp.Or(node, "any node") + " are left to clear" + nothingChanges
 	return r.Submit(ch)
 }

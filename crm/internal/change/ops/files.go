@@ -87,7 +87,7 @@ func (r *Request) askAbout(req apitypes.FileRequest, verb apitypes.DeliveryVerb)
 	case st.Nodes[req.Node] == nil:
 		return delivered{}, backend.NoNode(r.backend, req.Node)
 	case !st.GetsFile(time.Now())(st.Deliveries.Files[i].Spec, req.Node):
-		return delivered{}, apitypes.Errorf(apitypes.NotApplicable, "%s does not get %s", req.Node, req.Path)
+		return delivered{}, apitypes.Errorf(apitypes.NotApplicable, "%s is not a target of the file %s", req.Node, req.Path)
 	}
 	d := r.deliver(st, []string{req.Node}, apitypes.DeliveryRequest{Verb: verb, Name: req.Path})[0]
 	if d.err != nil {

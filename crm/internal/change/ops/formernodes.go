@@ -95,5 +95,5 @@ func (s *Service) stillNamed(node string) []string {
 	if len(objects) == 0 {
 		return nil
 	}
-	return []string{"the configuration still names " + node + ", without effect, in " + strings.Join(objects, ", ") + ": 'crm configure edit' takes it out"}
+	return []string{"the configuration still names " + node + ", without effect, in " + strings.Join(objects, ", ") + ": remove it with 'crm configure edit'"}
 }

@@ -70,7 +70,7 @@ func (r *Request) Run(name string, id uint64) (*apitypes.Run, error) {
 // AskRun makes a run. It changes no placement, and is not judged.
 func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, error) {
 	if body.Node != "" && !body.Now {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "a queued run goes to a free node; only one with now can name its node")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a queued run starts on any free node; a node can be specified only together with now")
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
@@ -78,7 +78,7 @@ func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, 
 	case r.asking <- struct{}{}:
 		defer func() { <-r.asking }()
 	case <-ctx.Done():
-		return nil, apitypes.Errorf(apitypes.Unavailable, "too many runs are being asked for through this node, and this one was not made: try again")
+		return nil, apitypes.Errorf(apitypes.Unavailable, "too many run requests are pending on this node, so the run was not created: try again")
 	}
 	cmd := state.Command{By: r.By, AskRun: &jobstate.Request{Job: name, Queue: !body.Now, Key: body.Key, Arguments: body.Arguments, Node: body.Node}}
 	if state.Rehearse(r.backend.State(), cmd) != nil { // what is refused must not fill the log, but this node may lag
@@ -113,18 +113,18 @@ func (r *Request) ChangeJob(name, verb string, body apitypes.JobRequest) (*apity
 	ch := Change{Object: name}
 	switch {
 	case verb == "stop" && body.Run != 0:
-		ch.Text, ch.Already = fmt.Sprintf("run %d of job %s is stopped", body.Run, name), fmt.Sprintf("run %d of job %s has ended already", body.Run, name)
+		ch.Text, ch.Already = fmt.Sprintf("run %d of job %s is stopped", body.Run, name), fmt.Sprintf("run %d of job %s has already finished", body.Run, name)
 	case verb == "stop":
 		ch.Text, ch.Already = fmt.Sprintf("job %s: %s stopped", name, plain.Count(len(j.Active)+len(j.Waiting), "run")), "job "+name+" has no run to stop"
 	case verb == "resume":
-		return r.record(name, "job "+name+" fires and starts its runs", state.Command{SetJob: &state.SetJob{Job: name}})
+		return r.record(name, "job "+name+" is resumed", state.Command{SetJob: &state.SetJob{Job: name}})
 	case verb != "pause":
-		return nil, apitypes.Errorf(apitypes.NoSuch, "a job knows stop, pause and resume, not %.40q", verb)
+		return nil, apitypes.Errorf(apitypes.NoSuch, "the action for a job must be stop, pause or resume, not %.40q", verb)
 	case !body.Until.IsZero() && body.Until.Before(time.Now()):
-		return nil, apitypes.Errorf(apitypes.BadRequest, "%s has passed, so nothing was paused", body.Until.UTC().Format(time.RFC3339))
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%s is in the past, so nothing was paused", body.Until.UTC().Format(time.RFC3339))
 	default:
 		set := &state.SetJob{Job: name, Pause: true, Until: max(body.Until.Unix(), 0), Reason: plain.Line(body.Reason, 200)}
-		return r.record(name, "job "+name+" is paused; what runs goes on", state.Command{SetJob: set})
+		return r.record(name, "job "+name+" is paused; active runs continue", state.Command{SetJob: set})
 	}
 	ch.Verb, ch.Commands = guard.Record, []state.Command{{StopRuns: &state.StopRuns{Job: name, Run: body.Run}}}
 	return r.Submit(ch)
@@ -142,7 +142,7 @@ func (r *Request) RunOutput(name string, token uint64, offset int64) (*apitypes.
 		return nil, apitypes.Errorf(apitypes.NoSuch, "job %s has no record of an attempt with the token %d", name, token)
 	}
 	out, err := nodes.RunOutput(r.Ctx, a.Node, name, token, offset)
-	why := a.Node + " no longer has it"
+	why := a.Node + " no longer has the output"
 	switch {
 	case err != nil && a.Result == "":
 		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is on %s, which does not answer", a.Node)

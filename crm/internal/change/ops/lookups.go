@@ -32,7 +32,7 @@ func (r *Request) Explain(name, node string) (*apitypes.Explanation, error) {
 	}
 	d, err := r.backend.Decision(now)
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
 	x, err := explain.Resource(st, r.backend.Cluster(), d, rsc, name, node, now)
 	if err != nil {

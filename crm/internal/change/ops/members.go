@@ -36,7 +36,7 @@ func (r *Request) AllAilments() ([]string, error) {
 		asked.Go(func() {
 			list, err := r.backend.Ailments(ctx, m.Name)
 			if e := (*apitypes.Error)(nil); err != nil && !(errors.As(err, &e) && e.Kind == apitypes.NoSuch) {
-				list = []string{fmt.Sprintf("it could not be asked: %v", err)}
+				list = []string{fmt.Sprintf("the node could not be queried: %v", err)}
 			}
 			for _, text := range list {
 				found[i] = append(found[i], m.Name+": "+text)

@@ -28,7 +28,7 @@ func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
 		ttl = defaultTokenTTL
 	}
 	if ttl <= 0 || ttl > maxTokenTTL {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "a token lives between a second and 30 days, not %v", ttl)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a token's lifetime must be between one second and 30 days, not %v", ttl)
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
@@ -36,7 +36,7 @@ func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.log.Info("a join token was made", "author", r.By, "expires", expires)
+	r.log.Info("a join token was created", "author", r.By, "expires", expires)
 	return &apitypes.Token{Token: token, Expires: expires.UTC(), Command: "echo " + token + " | crm cluster join -"}, nil
 }
 
@@ -52,7 +52,7 @@ func (r *Request) Rekey() (*apitypes.Change, error) {
 // Remove takes a member that is down out of the cluster.
 func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 	if req.Node == r.backend.Self() {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself: 'crm cluster leave'", req.Node)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s cannot remove itself: use 'crm cluster leave'", req.Node)
 	}
 	known := false
 	for _, m := range r.backend.Cluster().Members {
@@ -75,7 +75,7 @@ func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 	if err := r.backend.RemoveMember(ctx, req.Node); err != nil {
 		return nil, err
 	}
-	return &apitypes.Change{Changed: true, Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: r.stillNamed(req.Node)}, nil
+	return &apitypes.Change{Changed: true, Text: "node " + req.Node + " is no longer a member", Object: req.Node, Notes: r.stillNamed(req.Node)}, nil
 }
 
 // Recover makes this node a majority by itself. A dry run only gives the account.
@@ -89,7 +89,7 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 	st := r.backend.State()
 	out.Changed, out.Config = lookup.Time(st.Clock), st.Config.Version
 	if out.Majority {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster has a majority: nothing has to be recovered")
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster has quorum: no recovery is needed")
 	}
 	if err := r.allSilent(ctx, out.Names()); err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 	cmd := state.Recovered{Node: out.Node, Account: out.Account()}
 	for _, m := range out.Others {
 		if !slices.Contains(req.Off, m.Name) {
-			return nil, unsafe(MayBeOn, m.Name, "nobody says that %s is off: recovering needs all other members to be without power", m.Name)
+			return nil, unsafe(MayBeOn, m.Name, "%s was not confirmed as off: recovery requires all other members to be powered off", m.Name)
 		}
 		if !m.Witness {
 			receipt, err := r.confirmedOff(m, who, now)
@@ -111,7 +111,7 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 			cmd.Receipts = append(cmd.Receipts, receipt)
 		}
 	}
-	r.log.Warn("recovering without the majority", "author", who, "account", cmd.Account)
+	r.log.Warn("recovering the cluster without quorum", "author", who, "account", cmd.Account)
 	if err := r.backend.Recover(ctx, req.Off, state.Command{By: who, Recovered: &cmd}); err != nil {
 		return nil, unsafe(MayLoseChanges, "", "nothing was recovered: %v", err)
 	}
@@ -124,7 +124,7 @@ func (s *Service) confirmedOff(m apitypes.Missing, who string, now time.Time) (f
 	spec := fencing.Spec{ID: fencing.OpID("recover-" + m.Name), Target: m.Name, Boot: s.newestBoot(m.Name), Action: fencing.Off}
 	receipt, err := fencing.ManualReceipt(spec, fencing.ManualConfirm{Who: who, Typed: m.Name}, m.Heard, now)
 	if err != nil {
-		return receipt, unsafe(MayBeOn, m.Name, "%s may be on: it was heard %v ago; switch it off, and wait until it is silent", m.Name, now.Sub(m.Heard).Round(time.Millisecond))
+		return receipt, unsafe(MayBeOn, m.Name, "%s may be on: its last heartbeat was %v ago; switch it off, and wait until its heartbeats stop", m.Name, now.Sub(m.Heard).Round(time.Millisecond))
 	}
 	return receipt, nil
 }
@@ -148,7 +148,7 @@ func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
 		if _, _, err := r.judge(st, standby, &inquiry.Answers{}); err != nil {
 			refusal := apitypes.AsError(err)
 			if len(refusal.Findings) > 0 {
-				refusal.Message = refusal.Findings[0].Text + " (to leave all the same, first: crm node standby -F " + self + ")"
+				refusal.Message = refusal.Findings[0].Text + " (to leave anyway, first run: crm node standby -F " + self + ")"
 			}
 			return nil, refusal
 		}

@@ -55,7 +55,7 @@ func (r *Request) Node(nodes, verb string, req apitypes.NodeRequest) (*apitypes.
 	case "confirm-off":
 		return r.confirmOff(nodes, req)
 	}
-	return nil, apitypes.Errorf(apitypes.NoSuch, "nobody knows how to %q a node", verb)
+	return nil, apitypes.Errorf(apitypes.NoSuch, "unknown action %q for a node", verb)
 }
 
 func ofNodes(verb guard.Verbs, nodes string, force bool, text string, cmd state.Command) Change {
@@ -89,7 +89,7 @@ func (s *Service) leaves(node string, standby bool) string {
 	case byCommand:
 		return "node " + node + " leaves " + what
 	case is:
-		return "nobody has put node " + node + " into " + what + " by a command: the configuration keeps it there"
+		return "node " + node + " is in " + what + " because of the configuration, not because of a command"
 	case standby && view.StandbyOnFail:
 		return "node " + node + " is in standby because a resource failed there (on-fail = standby): 'crm resource cleanup --node " + node + "' ends it"
 	}
@@ -102,9 +102,9 @@ func (r *Request) Maintenance(req apitypes.MaintenanceRequest) (*apitypes.Change
 	ch := Change{Commands: []state.Command{{SetCluster: &state.SetCluster{Maintenance: new(!req.Off)}}}}
 	ch.Verb, ch.Text, ch.Already = guard.Hold, "the cluster goes to maintenance", "the cluster is in maintenance already"
 	if req.Off {
-		ch.Verb, ch.Text, ch.Already = guard.Release, "the cluster leaves maintenance", "no command keeps the cluster in maintenance"
+		ch.Verb, ch.Text, ch.Already = guard.Release, "the cluster leaves maintenance", "the cluster was not put into maintenance by a command"
 		if policy.IsTrue(state.Option(r.backend.State().Config.Policy, "maintenance-mode")) {
-			ch.Already = "no command has put the cluster into maintenance, the configuration keeps it there"
+			ch.Already = "the cluster is in maintenance because of the configuration, not because of a command"
 		}
 	}
 	ch.Already += nothingChanges

@@ -30,7 +30,7 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 	name = cmp.Or(clone, name) // the instances of a clone have no places of their own
 	d, err := r.backend.Decision(w.Now)
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
 	from, promotable := lookup.Homes(st, d.Plan.Current, name), lookup.Promotable(st.Config.Policy, name)
 	if req.Node == "" {
@@ -46,7 +46,7 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 	case promotable && slices.Contains(from, req.Node):
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is promoted on %s already", name, req.Node)
 	case clone != "" && slices.Contains(from, req.Node):
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "an instance of %s runs on %s already: 'crm resource ban %[1]s NODE' takes one away from another node", name, req.Node)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "an instance of %s runs on %s already: use 'crm resource ban %[1]s NODE' to remove an instance from another node", name, req.Node)
 	case slices.Equal(from, []string{req.Node}):
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is on %s already", name, req.Node)
 	}
@@ -55,7 +55,7 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 	mayReplace := (&state.Command{StartMove: &state.Move{Replaces: true}}).TooNew(w.Cluster.Format) == nil
 	for _, pin := range st.Settings.Rules { // a move replaces earlier moves with a lifetime
 		if mayReplace && pin.Pins(name) && pin.Node != m.Node && pin.Expires > w.Now.Unix() {
-			m.Replaces, ch.Text = true, ch.Text+", and its earlier move to "+pin.Node+" ends"
+			m.Replaces, ch.Text = true, ch.Text+", and its earlier move to "+pin.Node+" is cancelled"
 		}
 	}
 	if len(from) > 0 { // without a primary nobody becomes synchronous
@@ -96,15 +96,15 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 	if req.Node == "" {
 		where := r.activeOn(name)
 		if len(where) != 1 || verb != "ban" {
-			return nil, apitypes.Errorf(apitypes.BadRequest, "which node? 'crm resource %s %s NODE'", verb, name)
+			return nil, apitypes.Errorf(apitypes.BadRequest, "specify a node: 'crm resource %s %s NODE'", verb, name)
 		}
 		req.Node = where[0]
 	}
 	if req.For < 0 {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "a rule can not end in the past")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a rule cannot expire in the past")
 	}
 	if req.Score != "" && !static.IsScore(req.Score) {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is no score: give a whole number, INFINITY or -INFINITY", req.Score)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is not a score: specify an integer, INFINITY or -INFINITY", req.Score)
 	}
 	st := r.backend.State()
 	m := &state.ManualRule{ID: verb + "-" + name + "-" + req.Node, Resource: name, Node: req.Node, Score: "-INFINITY"}
@@ -190,7 +190,7 @@ func (r *Request) clear(name string, req apitypes.ResourceRequest) (*apitypes.Ch
 func relatedRules(st *state.State, name, node string) (notes []string) {
 	related := decide.Related(st, name)
 	for _, rule := range st.Settings.Rules {
-		if note := rule.Resource + " has one: crm resource clear " + rule.Resource; related[rule.Resource] && (node == "" || rule.Node == node) && !slices.Contains(notes, note) {
+		if note := rule.Resource + " has a manual rule: crm resource clear " + rule.Resource; related[rule.Resource] && (node == "" || rule.Node == node) && !slices.Contains(notes, note) {
 			notes = append(notes, note)
 		}
 	}
@@ -250,7 +250,7 @@ func (s *Service) makeSynchronous(ctx context.Context, n db.Successor) error {
 		select {
 		case <-changed:
 		case <-wait.Done():
-			return apitypes.Errorf(apitypes.NotApplicable, "%s can not be promoted on %s: its replica has not become synchronous within %s; see 'crm status', and pg_stat_replication on the primary",
+			return apitypes.Errorf(apitypes.NotApplicable, "%s cannot be promoted on %s: its replica has not become synchronous within %s; see 'crm status', and pg_stat_replication on the primary",
 				n.Database.ID, n.Node, successorLimit)
 		}
 	}

@@ -78,7 +78,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 		}
 	}
 	if joining := s.backend.Cluster().Joining(st); len(joining) > 0 && len(round.Questions) > 0 {
-		findings = append(findings, precheck.NotAsked("not asked, because it has yet to join: 'crm status' shows when it is online", joining...))
+		findings = append(findings, precheck.NotAsked("not checked, because the node has not joined yet: 'crm status' shows when it is online", joining...))
 	}
 	found := precheck.Diagnostics(set, dec, findings, precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
 	if !found.HasErrors() {

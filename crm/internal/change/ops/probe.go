@@ -79,7 +79,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 		return l.wanted(resource, node) && !l.asked[node+" "+resource]
 	})
 	if err != nil {
-		return false, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
+		return false, apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
 	if len(ops) == 0 {
 		return len(l.open) == 0, nil
@@ -94,7 +94,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 		_, at, _ := strings.Cut(id, ".")
 		i, err := strconv.Atoi(at)
 		if err != nil || i >= len(ops) {
-			return false, apitypes.Errorf(apitypes.Internal, "operation %s is none of those that were proposed", id)
+			return false, apitypes.Errorf(apitypes.Internal, "operation %s is not among the proposed operations", id)
 		}
 		l.open[id] = true
 		l.asked[ops[i].Node+" "+ops[i].Action.HistoryID] = true
@@ -124,7 +124,7 @@ func (l *looking) silent() []string {
 	var out []string
 	for _, node := range mapkeys.Sorted(st.Nodes) {
 		if st.Nodes[node].Phase == state.PhaseLost {
-			out = append(out, fmt.Sprintf("node %s does not answer: what runs there is not known", node))
+			out = append(out, fmt.Sprintf("node %s does not answer: the state of its resources is unknown", node))
 			continue
 		}
 		var names []string
@@ -134,7 +134,7 @@ func (l *looking) silent() []string {
 			}
 		}
 		if slices.Sort(names); len(names) > 0 {
-			out = append(out, fmt.Sprintf("node %s has not said within %v whether it runs %s: what was known of that stands", node, lookLimit, strings.Join(names, ", ")))
+			out = append(out, fmt.Sprintf("node %s did not report within %v whether it runs %s: the last known state is used", node, lookLimit, strings.Join(names, ", ")))
 		}
 	}
 	return out
@@ -154,7 +154,7 @@ func (r *Request) probeReleased(ch Change, p *preview.Preview, verdict guard.Ver
 	}
 	notes, err = r.look(r.Ctx, r.By, wanted, r.survey)
 	if err != nil && r.DryRun {
-		return []string{"the nodes can not be asked what runs there: " + err.Error()}, false, nil
+		return []string{"cannot probe the resources on the nodes: " + err.Error()}, false, nil
 	}
 	return notes, err == nil, err
 }

@@ -42,7 +42,7 @@ func (r *Request) refresh(c *state.Cleanup, propose func() (*apitypes.Change, er
 		return nil, err
 	}
 	if st := r.backend.State(); c.Resource != "" && len(x.notes) > 0 && state.FindResource(st.Config.Policy, c.Resource) == nil {
-		return &apitypes.Change{Changed: true, Index: st.Index, Version: st.Config.Version, Text: c.Resource + " was looked at again", Notes: x.notes}, nil
+		return &apitypes.Change{Changed: true, Index: st.Index, Version: st.Config.Version, Text: c.Resource + " was probed again", Notes: x.notes}, nil
 	}
 	answer, err := propose()
 	if err == nil {
@@ -58,7 +58,7 @@ func (x *refreshing) takeOver(ctx context.Context) (err error) {
 		return nil // the cleanup is refused, or forgets everything
 	}
 	if x.now, err = decide.DecideNeeding(x.from, time.Now(), cluster.Leader, true, cluster.NeededNodes()...); err != nil {
-		return apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
+		return apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
 	x.named = state.Descendants(state.FindResource(x.from.InForce(), x.asked.Resource))
 	maps.Copy(x.named, state.Descendants(state.FindResource(x.from.Config.Policy, x.asked.Resource)))
@@ -170,7 +170,7 @@ func (x *refreshing) tellChanged(op state.Operation) {
 	}
 	text := fmt.Sprintf("%s runs on %s and now counts as started with its new parameters: it will NOT be restarted for them", name, op.Node)
 	if former := formerMarks(x.from.Nodes[op.Node].History[name].Last.Params, op.Action.Params); len(former) > 0 {
-		text += fmt.Sprintf(". It was started with %s: if that is still there, remove it by hand", strings.Join(former, ", "))
+		text += fmt.Sprintf(". It was started with %s: if that is still present, remove it manually", strings.Join(former, ", "))
 	}
 	x.note("%s", text)
 }
@@ -221,7 +221,7 @@ func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 			}
 			blind, err := x.blindSuccessor(ctx, instance, node)
 			if blind != "" {
-				x.note("%s will still be stopped: the new %s does not find what %s runs on %s, and could start it a second time", strings.Join(meant, ", "), blind, instance, node)
+				x.note("%s will still be stopped: the new %s does not detect the service that %s runs on %s, and could start it a second time", strings.Join(meant, ", "), blind, instance, node)
 			}
 			if err != nil || blind != "" {
 				return err
@@ -284,9 +284,9 @@ func (x *refreshing) leaveRunning(ctx context.Context, ops []state.Operation) er
 		name := op.Action.HistoryID
 		switch successors := x.from.Successors(state.BaseName(name)); {
 		case !slices.Contains(out.Ops, fmt.Sprintf("%d.%d", out.Index, i)):
-			x.note("%s will still be stopped, because something else was under way on %s: run the refresh again", name, op.Node)
+			x.note("%s will still be stopped, because another operation was in progress on %s: run the refresh again", name, op.Node)
 		case len(successors) > 0:
-			x.note("what %s runs on %s is taken over by the new %s", name, op.Node, strings.Join(successors, ", "))
+			x.note("the service that %s runs on %s is taken over by the new %s", name, op.Node, strings.Join(successors, ", "))
 		default:
 			x.note("%s was deleted and is LEFT RUNNING on %s: the cluster no longer watches or stops it", name, op.Node)
 		}

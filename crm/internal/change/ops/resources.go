@@ -45,20 +45,20 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	switch verb {
 	case "start":
 		role := override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
-		answer, err := set(guard.Start, "shall run", "", state.SetResource{TargetRole: role})
+		answer, err := set(guard.Start, "will run", "", state.SetResource{TargetRole: role})
 		if err == nil {
 			answer.StillStopped = health.StoppedAround(r.backend.State(), rsc)
 		}
 		return answer, err
 	case "stop":
-		return set(guard.Stop, "shall stop", "", state.SetResource{TargetRole: new("Stopped")})
+		return set(guard.Stop, "will stop", "", state.SetResource{TargetRole: new("Stopped")})
 	case "promote":
-		return set(guard.Promote, "shall be promoted", "", state.SetResource{TargetRole: new("Promoted")})
+		return set(guard.Promote, "will be promoted", "", state.SetResource{TargetRole: new("Promoted")})
 	case "demote":
-		return set(guard.Promote, "shall be demoted", "", state.SetResource{TargetRole: new("Unpromoted")})
+		return set(guard.Promote, "will be demoted", "", state.SetResource{TargetRole: new("Unpromoted")})
 	case "maintenance":
 		if req.Off {
-			return set(guard.Release, "leaves maintenance", "no command keeps "+name+" in maintenance"+nothingChanges, state.SetResource{Maintenance: new("")})
+			return set(guard.Release, "leaves maintenance", name+" was not put into maintenance by a command"+nothingChanges, state.SetResource{Maintenance: new("")})
 		}
 		return set(guard.Hold, "goes to maintenance", name+" is in maintenance already"+nothingChanges, state.SetResource{Maintenance: new("true")})
 	case "manage":
@@ -74,7 +74,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	case "clear":
 		return r.clear(name, req)
 	}
-	return nil, apitypes.Errorf(apitypes.NoSuch, "nobody knows how to %q a resource", verb)
+	return nil, apitypes.Errorf(apitypes.NoSuch, "unknown action %q for a resource", verb)
 }
 
 func ofResource(verb guard.Verbs, name string, req apitypes.ResourceRequest, text string, commands ...state.Command) Change {
@@ -113,21 +113,21 @@ func (r *Request) cleanup(name string, req apitypes.ResourceRequest) (*apitypes.
 	if req.Node != "" {
 		where = " on " + req.Node
 	}
-	text := "the failures of " + name + where + " are forgotten"
+	text := "the failures of " + name + where + " were cleared"
 	switch all := name == "-"; {
 	case all && req.Forget:
-		text = "the history of all resources" + where + " is forgotten: they are looked at again"
+		text = "the history of all resources" + where + " was cleared: they will be probed again"
 	case all:
-		text = "all failures" + where + " are forgotten"
+		text = "all failures" + where + " were cleared"
 	case req.Forget:
-		text = "the history of " + name + where + " is forgotten: it is looked at again"
+		text = "the history of " + name + where + " was cleared: it will be probed again"
 	}
 	if name == "-" {
 		name = ""
 	}
 	c := &state.Cleanup{Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true}
 	ch := ofResource(guard.Cleanup, name, req, text, state.Command{Cleanup: c})
-	ch.Already = "no failures of " + cmp.Or(name, "any resource") + " on " + cmp.Or(req.Node, "any node") + " are left to be forgotten" + nothingChanges
+	ch.Already = "no failures of " + cmp.Or(name, "any resource") + " on " + cmp.Or(req.Node, "any node") + " are left to clear" + nothingChanges
 	if req.Forget {
 		ch.Verb, ch.Carry = guard.Refresh, func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.refresh(c, propose) }
 	}
@@ -137,7 +137,7 @@ func (r *Request) cleanup(name string, req apitypes.ResourceRequest) (*apitypes.
 // restart has a resource stopped and started again where it is.
 func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
 	if !r.backend.Cluster().Quorum {
-		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s can not be restarted now: this node has no quorum", name)
+		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s cannot be restarted now: this node has no quorum", name)
 	}
 	switch where := r.activeOn(name); {
 	case len(where) == 0:
@@ -167,7 +167,7 @@ func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
 	stop := state.Command{By: r.By, SetResource: &state.SetResource{Resource: name, TargetRole: &stopped}}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
 	defer cancel()
-	first, err := r.propose(ctx, stop, nil, name, name+" stops, to start again")
+	first, err := r.propose(ctx, stop, nil, name, name+" is stopping for a restart")
 	if err != nil {
 		return nil, err
 	}

@@ -23,17 +23,17 @@ func rollSpec(q apitypes.RollRequest) (roll.Spec, error) {
 	settle, wrong := *cmp.Or(q.SettleMS, new(int64(30_000))), ""
 	switch words := strings.Join(q.Command, " "); {
 	case q.Reboot == (len(q.Command) > 0) || len(q.Command) > 0 && q.Command[0] == "":
-		wrong = "a roll has either a command or a reboot"
+		wrong = "a roll requires either a command or a reboot"
 	case len(words) > maxRollCommand || strings.Contains(words, "\x00"):
-		wrong = "a roll's command has at most 16 KiB, and no zero byte: bring a script along as its file"
+		wrong = "a roll's command must not exceed 16 KiB or contain a NUL byte: send a script as the roll's file instead"
 	case q.IfNeeded && !q.Reboot || q.File != "" && q.Reboot:
-		wrong = "only a reboot can be left out where it is not needed, and only a command can have a file"
+		wrong = "skipping nodes that need no reboot applies only to reboots, and a file can be sent only with a command"
 	case q.File != "" && !roll.IsFile(q.File):
-		wrong = "a roll's file has a path such as " + roll.Folders + "RANDOM/NAME"
+		wrong = "a roll's file must have a path such as " + roll.Folders + "RANDOM/NAME"
 	case q.AtOnce < 0 || q.TimeoutMS < 0 || q.TimeoutMS > 7*24*time.Hour.Milliseconds():
-		wrong = "a roll takes at least one node at a time, and its command has up to a week"
+		wrong = "a roll must change at least one node at a time, and its command timeout must not exceed a week"
 	case settle < 0 || settle > 24*time.Hour.Milliseconds():
-		wrong = "a roll's settle time is between none and a day"
+		wrong = "a roll's settle time must be between zero and one day"
 	}
 	if wrong != "" {
 		return roll.Spec{}, apitypes.Errorf(apitypes.BadRequest, "%s", wrong)
@@ -97,7 +97,7 @@ func (r *Request) Roll() (*apitypes.RollStatus, error) {
 	}
 	out := rollview.Of(st, time.Now(), r.RightsOf(r.Person).Has(apitypes.RoleConfigure))
 	if out.State == apitypes.RollRunning && !r.backend.Cluster().Quorum {
-		out.Why = "this node has no majority, and may not know the latest"
+		out.Why = "this node has no quorum, so its information may be out of date"
 	}
 	return out, nil
 }
@@ -105,9 +105,9 @@ func (r *Request) Roll() (*apitypes.RollStatus, error) {
 // SteerRoll is "resume", "skip" or "abort".
 func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.RollStatus, error) {
 	if verb != "resume" && verb != "skip" && verb != "abort" {
-		return nil, apitypes.Errorf(apitypes.NoSuch, "a roll knows resume, skip and abort, not %.40q", verb)
+		return nil, apitypes.Errorf(apitypes.NoSuch, "the action for a roll must be resume, skip or abort, not %.40q", verb)
 	} else if (q.Node != "") != (verb == "skip") || q.Again && verb != "resume" {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "skip needs a node, and only resume takes again")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "skip requires a node, and the field 'again' is valid only for resume")
 	}
 	st, err := r.latestRoll()
 	if err != nil {

@@ -73,15 +73,15 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 	value := bytes.TrimRight(bytes.TrimPrefix(req.Value, []byte("\ufeff")), "\r\n")
 	switch {
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
-		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: take it out there first", name))
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: remove it from the configuration first", name))
 	case req.Generate && !req.Force && r.backend.State().Deliveries.Secrets[name].ID != "" && slices.Contains(usedSecrets(r.decodeInForce()), name):
-		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: its value would be gone, and no service knows the new one", name))
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: its value would be lost, and no service knows the new value", name))
 	case req.Delete:
 		return r.carrySecret(name, nil, "deleted the secret "+name)
 	case req.Generate:
 		value = []byte(rand.Text())
 	case len(value) == 0 || len(value) > delivery.MaxSecret || bytes.Contains(value, []byte{0}):
-		return nil, apitypes.Errorf(apitypes.BadRequest, "the value of a secret is text of 1 to %d bytes, without NUL; encode other data", delivery.MaxSecret)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the value of a secret must be text of 1 to %d bytes, without NUL; encode other data", delivery.MaxSecret)
 	}
 	return r.carrySecret(name, value, "set the secret "+name)
 }
@@ -114,7 +114,7 @@ func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes
 				}
 				for _, f := range st.Deliveries.Files {
 					if c := d.copyOf(f.Path); c.Faulty() && slices.Contains(f.Secrets, name) {
-						answer.Notes = append(answer.Notes, d.node+": "+f.Path+" does not have the new value in use: "+c.Why)
+						answer.Notes = append(answer.Notes, d.node+": "+f.Path+" is not using the new value: "+c.Why)
 					}
 				}
 			}
@@ -132,11 +132,11 @@ func (r *Request) offer(id string, value []byte) error {
 		if d.err == nil {
 			holders++
 		} else if d.err != errAway {
-			return apitypes.Errorf(apitypes.Unavailable, "%s has not taken the value, so nothing changes: %v", d.node, d.err)
+			return apitypes.Errorf(apitypes.Unavailable, "%s did not accept the value, so nothing changes: %v", d.node, d.err)
 		}
 	}
 	if holders == 0 {
-		return apitypes.Errorf(apitypes.Unavailable, "no node is online to keep the value")
+		return apitypes.Errorf(apitypes.Unavailable, "no node is online to store the value")
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func (r *Request) makeUp(name string) error {
 	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
 		switch {
 		case d.err != nil && d.err != errAway:
-			return apitypes.Errorf(apitypes.Unavailable, "%s does not say whether it has the secret %s: %v", d.node, name, d.err)
+			return apitypes.Errorf(apitypes.Unavailable, "%s did not report whether it has the secret %s: %v", d.node, name, d.err)
 		case len(d.Value) == 0:
 		case value != nil && !bytes.Equal(value, d.Value):
 			return apitypes.Errorf(apitypes.NotApplicable, "the nodes have different files for the secret %s: choose its value with 'crm secret set %[1]s'", name)
@@ -173,6 +173,6 @@ func (r *Request) makeUp(name string) error {
 	}
 	own := *r
 	own.Ctx = context.WithValue(r.Ctx, onceKey{}, nil) // an idempotency key belongs to the commit
-	_, err := own.carrySecret(name, value, "made up the secret "+name)
+	_, err := own.carrySecret(name, value, "generated the secret "+name)
 	return err
 }

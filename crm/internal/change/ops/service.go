@@ -117,9 +117,9 @@ const (
 // Codes explains them.
 var Codes = []finding.Explanation{
 	{Code: UnknownAccount, Meaning: "An acl_user or acl_group block names an account that this node does not know, so it grants nothing there.", Remedy: "Check the spelling, or create the account on all nodes."},
-	{Code: SecretInUse, Meaning: "The configuration names the secret. Without it a resource does not start, or a node cannot be fenced.", Remedy: "Take it out of the configuration first. For a new password, set a value that you know, and give the service the same."},
-	{Code: MayBeOn, Meaning: "Somebody says that a node is off, but it was just heard, answers now, or was not named. What runs there would be started a second time.", Remedy: "Switch the machine off, wait until it is silent, and repeat the command."},
-	{Code: MayLoseChanges, Meaning: "This node would go on without others that may have acknowledged changes which it lacks.", Remedy: "Switch the other node on. If it never comes back: 'crm node confirm-off NODE --accept-loss'."},
+	{Code: SecretInUse, Meaning: "The configuration names the secret. Without it a resource does not start, or a node cannot be fenced.", Remedy: "Remove the secret from the configuration first. To change a password, set a known value and configure the service with the same value."},
+	{Code: MayBeOn, Meaning: "A node that must be off responded recently, responds now, or was not confirmed as off. Its resources would be started a second time.", Remedy: "Switch the machine off, wait until it stops responding, and repeat the command."},
+	{Code: MayLoseChanges, Meaning: "This node would continue without other nodes that may have committed changes it does not have.", Remedy: "Switch the other node on. If it never comes back: 'crm node confirm-off NODE --accept-loss'."},
 }
 
 // unsafe refuses a person's word about a node. -F does not lift that: the commands have their own ways to insist.

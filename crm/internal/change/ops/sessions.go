@@ -57,7 +57,7 @@ func (r *Request) SignIn(req apitypes.LinkRequest) (*apitypes.SignIn, error) {
 		return nil, err
 	}
 	out := &apitypes.SignIn{Name: p.Name, Role: r.RightsOf(p).Role, Expires: cred.Expires}
-	r.log.Info("a session begins", "for", p.Name, "role", out.Role, "until", cred.Expires)
+	r.log.Info("session started", "for", p.Name, "role", out.Role, "until", cred.Expires)
 	if req.Bearer {
 		if out.Token, err = issuer.SignSession(p, cred); err == nil {
 			r.noteSession("token", out, r.RightsOf(p))
@@ -87,11 +87,11 @@ func (r *Request) Session(req apitypes.LinkRequest) (apitypes.Person, apitypes.C
 	case req.For < 0 || req.For > int64(state.MaxSession/time.Second):
 		return p, maker, apitypes.Errorf(apitypes.BadRequest, "a session lasts at most 30 days; for longer, use a certificate: crm access issue")
 	case req.Role != "" && !slices.Contains(builtInRoles, req.Role):
-		return p, maker, apitypes.Errorf(apitypes.BadRequest, "%.40q is no role for a session: use look, operate, configure or all", req.Role)
+		return p, maker, apitypes.Errorf(apitypes.BadRequest, "%.40q is not a valid role for a session: use look, operate, configure or all", req.Role)
 	case !rights.Has(apitypes.RoleLook):
 		return p, maker, apitypes.Errorf(apitypes.Privilege, "%s has no role in this cluster, so a session would show nothing", p.Name)
 	case req.As != "" && !rights.Has(apitypes.RoleAll):
-		return p, maker, apitypes.Errorf(apitypes.Privilege, "a session in another name needs the role all")
+		return p, maker, apitypes.Errorf(apitypes.Privilege, "creating a session for another user needs the role all")
 	}
 	lasts := cmp.Or(time.Duration(req.For)*time.Second, DefaultSession)
 	cred := apitypes.Credential{Who: cmp.Or(req.As, sessionOwner(p, maker)), Certificate: maker.Certificate, Expires: time.Now().Add(lasts).Truncate(time.Second)}
@@ -107,7 +107,7 @@ func (r *Request) Session(req apitypes.LinkRequest) (apitypes.Person, apitypes.C
 	}
 	p.AtMost = cmp.Or(req.Role, p.AtMost)
 	if p.Groups = r.groupsThatCount(p.Groups); len(p.Groups) > 0 && lasts > maxGroupSession {
-		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the rights of the group %s lasts at most 24h; for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
+		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the permissions of the group %s lasts at most 24h; for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
 	}
 	return p, cred, nil
 }
@@ -118,7 +118,7 @@ const maxGroupSession = 24 * time.Hour
 
 var (
 	builtInRoles = []apitypes.Role{apitypes.RoleLook, apitypes.RoleOperate, apitypes.RoleConfigure, apitypes.RoleAll}
-	errNoMinting = apitypes.Errorf(apitypes.Privilege, "a session can not make links, tokens or certificates: use the control socket or a client certificate")
+	errNoMinting = apitypes.Errorf(apitypes.Privilege, "a session cannot create links, tokens or certificates: use the control socket or a client certificate")
 )
 
 // groupsThatCount drops groups that grant nothing. A directory's hundreds would not fit a cookie.
@@ -151,11 +151,11 @@ func (r *Request) SignOut(req apitypes.SignOutRequest) (*apitypes.Change, error)
 	end, text := &state.EndSessions{Who: who}, "ended the sessions of "+who
 	switch {
 	case req.Everybody && req.Name != "":
-		return nil, apitypes.Errorf(apitypes.BadRequest, "name one person or everybody, not both")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "specify one user or all users, not both")
 	case len(who) > 256:
 		return nil, apitypes.Errorf(apitypes.BadRequest, "the name is too long")
 	case who == "": // to the log that means everybody
-		return nil, apitypes.Errorf(apitypes.BadRequest, "%.80q names nobody: give a local user, the name of a certificate, or what was given with --as", req.Name)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%.80q does not name a user: specify a local user, a certificate name, or the name given with --as", req.Name)
 	case !rights.Has(apitypes.RoleLook):
 		return nil, apitypes.Errorf(apitypes.Privilege, "%s has no role in this cluster", p.Name)
 	case (req.Everybody || who != own) && !rights.Has(apitypes.RoleAll):
@@ -185,18 +185,18 @@ func (s *Service) ownerIn(name string) string {
 // signedOutText says what a sign-out of somebody else did. Sessions begin without an entry in the
 // log, so no node knows whether a name has any.
 func (s *Service) signedOutText(who string) string {
-	text := fmt.Sprintf("any session, link or token made so far for %q is refused from now on", who)
+	text := fmt.Sprintf("all existing sessions, links and tokens for %q are now invalid", who)
 	for _, c := range s.backend.State().Certificates {
 		if c.Name == who && grant.CertificateInfo(c).State == "valid" {
 			return text + "; the certificate stays valid until 'crm access revoke " + who + "'"
 		}
 	}
-	return text + "; the cluster keeps no list of them and can not tell whether there were any, so check the spelling"
+	return text + "; the cluster does not track sessions and cannot verify that any existed, so check the spelling"
 }
 
 // noteSession puts a link or token into this node's audit.
 func (r *Request) noteSession(kind string, made *apitypes.SignIn, has apitypes.Rights) {
-	what := fmt.Sprintf("made a %s for %s with the role %s, until %s", kind, made.Name, made.Role, made.Expires.UTC().Format(lookup.TimeFormat))
+	what := fmt.Sprintf("created a %s for %s with the role %s, until %s", kind, made.Name, made.Role, made.Expires.UTC().Format(lookup.TimeFormat))
 	if len(has.Resources) > 0 {
 		what += "; it may operate " + strings.Join(has.Resources, ", ")
 	}

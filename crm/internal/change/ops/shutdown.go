@@ -19,7 +19,7 @@ func (r *Request) Shutdown(req apitypes.ShutdownRequest) (*apitypes.Change, erro
 		Commands: []state.Command{{SetShutdown: &state.SetShutdown{Cancel: req.Cancel}}},
 	}
 	if req.Cancel {
-		ch.Verb, ch.Text = guard.Record, name+" goes on"
+		ch.Verb, ch.Text = guard.Record, name+" keeps running"
 	}
 	before := r.backend.State()
 	answer, err := r.Submit(ch)
@@ -30,7 +30,7 @@ func (r *Request) Shutdown(req apitypes.ShutdownRequest) (*apitypes.Change, erro
 		changed := r.backend.Changed()
 		switch st := r.backend.State(); {
 		case st.Shutdown == nil:
-			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s goes on: its stop was taken back", name)
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s keeps running: its stop was cancelled", name)
 		case st.Shutdown.Over:
 			answer.Text = name + " has stopped"
 			tellOfShutdown(answer, before, st)

@@ -221,7 +221,7 @@ func (s *Service) propose(ctx context.Context, cmd state.Command, foreseen *foll
 	case s.changing <- struct{}{}:
 		defer func() { <-s.changing }()
 	default:
-		return nil, apitypes.Errorf(apitypes.Unavailable, "%d changes are on their way through this node already: try again in a moment", maxChanges)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "%d changes are already pending on this node: try again in a moment", maxChanges)
 	}
 	wait, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
@@ -266,14 +266,14 @@ func (s *Service) UnlessDone(ctx context.Context, mark state.Once, act func(cont
 	case !found:
 		return nil, cmp.Or(err, error(ErrForgotten))
 	case first.Request != mark.Request:
-		return nil, apitypes.Errorf(apitypes.BadRequest, "this Idempotency-Key was used for another request, and nothing was done: take a new key for each change")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "this Idempotency-Key was used for another request, and nothing was done: use a new key for each change")
 	default:
 		return &apitypes.Change{Index: first.Index, Version: st.Config.Version, Object: first.Object, Text: first.Text}, nil
 	}
 }
 
 // ErrForgotten is the answer to a repetition that comes after the cluster has forgotten its key.
-var ErrForgotten = apitypes.Errorf(apitypes.Gone, "the cluster no longer knows whether this was carried out, so it is not done now: look at the timeline, and open the plan again if it is still to be done")
+var ErrForgotten = apitypes.Errorf(apitypes.Gone, "the cluster no longer knows whether this change was applied, so it is not applied now: check the timeline, and open the plan again if necessary")
 
 // markOnce gives a command the idempotency key of its request.
 func markOnce(ctx context.Context, cmd *state.Command, object, text string) {

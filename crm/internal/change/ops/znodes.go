@@ -18,7 +18,7 @@ func (r *Request) treeFor(path string) (*replica.Service, error) {
 	case s == nil:
 		return nil, errNoStore
 	case !znode.ValidPath(path):
-		return nil, apitypes.Errorf(apitypes.BadRequest, "%.60q is no path of a znode, such as / or /app/config", path)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%.60q is not a znode path such as / or /app/config", path)
 	}
 	return s, nil
 }
@@ -52,7 +52,7 @@ func (r *Request) Znode(path, below string, local bool) (*apitypes.Znode, error)
 		listed = store.Tree.Below(n)
 	case "children":
 	default:
-		return nil, apitypes.Errorf(apitypes.BadRequest, "below is children or all, not %.20q", below)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the parameter 'below' must be children or all, not %.20q", below)
 	}
 	for lower := range listed {
 		out.Below = append(out.Below, lower.Path)

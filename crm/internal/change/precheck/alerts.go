@@ -65,7 +65,7 @@ func alertLacks(name string, a Answer) string {
 	if len(lacks) == 0 {
 		return ""
 	}
-	return "the alert " + name + " is lost while the DC is there: " + strings.Join(lacks, "; ")
+	return "the alert " + name + " cannot be sent while that node is the DC: " + strings.Join(lacks, "; ")
 }
 
 // alertNeeds answers with the secrets and the script that are missing.

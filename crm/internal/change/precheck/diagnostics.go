@@ -18,7 +18,7 @@ type Strictness struct {
 	Lenient bool // none: the cluster has had this configuration before
 }
 
-const runsBut = "Runs, but"
+const runsBut = "Runs with risks"
 
 // titles are the headings of diagnostics. A code that has none gets that of its level.
 var (
@@ -29,7 +29,7 @@ var (
 		DiskAlias: "Two owners of a disk", UnitAlias: "Two owners of a unit", PortInUse: "The port is in use", FirewallDoubt: "Check the firewall",
 		fault.FileNotPlaced: "File refused", FileReplaced: "File replaced", FileStays: "File stays",
 	}
-	levelTitles = map[finding.Level]string{finding.Warn: "May not run", finding.NeedsForce: "Can not run", finding.Refuse: "Wrong parameter"}
+	levelTitles = map[finding.Level]string{finding.Warn: "May not run", finding.NeedsForce: "Cannot run", finding.Refuse: "Wrong parameter"}
 )
 
 // Diagnostics weighs findings, and puts them at the lines that they are about.
@@ -101,26 +101,26 @@ var sharedCodes = []finding.Code{fault.FileNotPlaced, fault.SecretMissing, fault
 
 // Codes explains the others.
 var Codes = []finding.Explanation{
-	{Code: NodeNotAsked, Meaning: "A node was silent, too slow or not yet a member, so it is not known whether it could run the changed resources.", Remedy: "Run 'crm doctor' when the node is online."},
-	{Code: AgentNotOnNode, Meaning: "A node lacks the agent or the unit of a resource. The change is refused if no node could run the resource.", Remedy: "Install it, correct its name, or keep the resource off that node."},
-	{Code: ParameterRejected, Meaning: "The agent says that a parameter is wrong on any node.", Remedy: "Correct the parameter; -F does not help."},
-	{Code: ValidationFailed, Meaning: "The agent says that a node lacks something for a resource, such as a program, user, interface or device. That is only a warning if another node can run it, or if a resource that starts earlier may bring it.", Remedy: "Mend the node or the parameter. Use -F if it will be there by the start."},
-	{Code: AgentRemark, Meaning: "A node could run the resource, but something there may cost data or a service, such as a unit that also starts at boot.", Remedy: "Do what the message says on the named nodes."},
-	{Code: AddressInUse, Meaning: "Another machine has the address that a resource is to bring.", Remedy: "Take a free address. If keepalived has it, run 'systemctl disable --now keepalived' on every node."},
-	{Code: DiskAlias, Meaning: "Two resources name one device differently. If two machines mount it, its file system is destroyed.", Remedy: "Give the device to one resource, or put both into one group. To hand it over, use the same name or stop the former owner first."},
-	{Code: UnitAlias, Meaning: "Two resources name one systemd unit differently, so the stop of one stops the other.", Remedy: "Keep one resource for the unit."},
-	{Code: UnitStartsOther, Meaning: "A unit also starts the unit or mount of another resource (by Requires=, Wants=, BindsTo= or RequiresMountsFor=), which may run on another node.", Remedy: "Put both into one group, or tie them with an order and a colocation."},
-	{Code: UnitsConflict, Meaning: "Two units stop each other (Conflicts=), and may run on the same node.", Remedy: "Keep them apart by a colocation with the score -INFINITY."},
-	{Code: UnitActiveTwice, Meaning: "The unit of a new resource is active on several nodes. The cluster stops it on all of them, and then starts it on one.", Remedy: "First stop it on the nodes that shall not have it, or make it a clone."},
+	{Code: NodeNotAsked, Meaning: "A node was unreachable, too slow or not yet a member, so it is not known whether it could run the changed resources.", Remedy: "Run 'crm doctor' when the node is online."},
+	{Code: AgentNotOnNode, Meaning: "A node lacks the agent or the unit of a resource. The change is refused if no node could run the resource.", Remedy: "Install the agent or unit, correct its name, or keep the resource off that node."},
+	{Code: ParameterRejected, Meaning: "The agent reports that a parameter is invalid, regardless of the node.", Remedy: "Correct the parameter; -F does not help."},
+	{Code: ValidationFailed, Meaning: "The agent reports that a node lacks a prerequisite of a resource, such as a program, user, interface or device. This is only a warning if another node can run the resource, or if a resource that starts earlier may provide the prerequisite.", Remedy: "Fix the node or the parameter. Use -F if the prerequisite will exist when the resource starts."},
+	{Code: AgentRemark, Meaning: "A node can run the resource, but its setup risks data loss or an outage, for example because the unit also starts at boot.", Remedy: "Do what the message says on the named nodes."},
+	{Code: AddressInUse, Meaning: "Another machine already uses the address that a resource would configure.", Remedy: "Choose a free address. If keepalived holds the address, run 'systemctl disable --now keepalived' on every node."},
+	{Code: DiskAlias, Meaning: "Two resources refer to the same device by different names. If two machines mount it, its file system is destroyed.", Remedy: "Give the device to one resource, or put both into one group. To hand it over, use the same name or stop the former owner first."},
+	{Code: UnitAlias, Meaning: "Two resources refer to the same systemd unit by different names, so stopping one also stops the other.", Remedy: "Keep one resource for the unit."},
+	{Code: UnitStartsOther, Meaning: "A unit also starts the unit or mount of another resource (by Requires=, Wants=, BindsTo= or RequiresMountsFor=), which may run on another node.", Remedy: "Put both resources into one group, or link them with order and colocation constraints."},
+	{Code: UnitsConflict, Meaning: "Two units stop each other (Conflicts=), and may run on the same node.", Remedy: "Keep the resources apart with a colocation constraint with the score -INFINITY."},
+	{Code: UnitActiveTwice, Meaning: "The unit of a new resource is active on several nodes. The cluster stops it on all of them, and then starts it on one.", Remedy: "First stop the unit on the nodes that should not run it, or make the resource a clone."},
 	{Code: UnitStopsSlowly, Meaning: "On some nodes systemd waits longer for a unit than the resource's stop timeout, so a hung service gets the node fenced.", Remedy: "Give the unit the same TimeoutStopSec on all nodes, and run 'systemctl daemon-reload'."},
-	{Code: CheckFails, Meaning: "A new check fails where its resource runs, so a healthy service would be restarted. That is only a warning if other resources change too.", Remedy: "Correct the check, or mend the service first."},
-	{Code: CheckProgramMissing, Meaning: "A node lacks the program, user or ca-file of a check. The service would go unchecked there.", Remedy: "Install it on every node that may run the resource."},
-	{Code: ScriptFails, Meaning: "A new or changed tracked script fails where the resources that go by it run. It is tried if its timeout is at most 8 s. The change is refused if it passes on no node, and only scripts and virtual servers change.", Remedy: "Correct the script, or mend what it tests first."},
-	{Code: FileStays, Meaning: "A file block is removed, also by a rollback. The file stays on the nodes with its present content, and nothing puts an earlier one back.", Remedy: "Remove or replace it with 'crm run'. Each node has the file from before the block below /var/lib/holdfast/replaced."},
-	{Code: FileReplaced, Meaning: "A file of the configuration replaces one that came with a package or was changed by hand. The node keeps the first and the last such file of each path.", Remedy: "Compare them first, with 'crm file diff' or 'crm get', and carry over what matters."},
-	{Code: JobUnstartable, Meaning: "A node lacks the user, the program or a secret of a job. A run that comes there goes on to another node, and fails if none has them.", Remedy: "Install them, or add the node to the job's avoids."},
-	{Code: AlertUndeliverable, Meaning: "A node lacks a secret or the script of an alert, so alerts are lost while that node is the DC.", Remedy: "Install them on every node."},
-	{Code: ServersFail, Meaning: "Servers of a changed virtual server do not pass from its director or a backup. The change is refused if it would leave no good server, or lose the quorum.", Remedy: "Correct the check, the port or the server, or open the way to it."},
+	{Code: CheckFails, Meaning: "A new check fails where its resource runs, so a healthy service would be restarted. That is only a warning if other resources change too.", Remedy: "Correct the check, or fix the service first."},
+	{Code: CheckProgramMissing, Meaning: "A node lacks the program, user or ca-file of a check. The service would go unchecked there.", Remedy: "Install the missing item on every node that may run the resource."},
+	{Code: ScriptFails, Meaning: "A new or changed tracked script fails on a node that runs resources which track it. The script is tested only if its timeout is at most 8 s. The change is refused if the script passes on no node, and only scripts and virtual servers change.", Remedy: "Correct the script, or first fix the service that it tests."},
+	{Code: FileStays, Meaning: "A change or rollback removes a file block. The file stays on the nodes with its current content; the earlier version is not restored.", Remedy: "Remove or replace the file with 'crm run'. Each node keeps the original file under /var/lib/holdfast/replaced."},
+	{Code: FileReplaced, Meaning: "A managed file replaces a file that came with a package or was changed manually. The node keeps the first and the last replaced version of each path.", Remedy: "Compare the files first with 'crm file diff' or 'crm get', and copy any changes that you need."},
+	{Code: JobUnstartable, Meaning: "A node lacks the user, the program or a secret of a job. A run assigned to that node moves to another node, and fails if no node has them.", Remedy: "Install the missing items, or add the node to the job's 'avoids' list."},
+	{Code: AlertUndeliverable, Meaning: "A node lacks a secret or the script of an alert, so alerts are lost while that node is the DC.", Remedy: "Install the alert's secrets and script on every node."},
+	{Code: ServersFail, Meaning: "Backend servers of a changed virtual server fail their checks from the director or a backup director. The change is refused if it would leave no healthy server, or fewer than the virtual server's quorum.", Remedy: "Correct the check, the port or the server, or allow network access to the server."},
 	{Code: PortInUse, Meaning: "A program listens on a port that a virtual server would take, and would get no new clients. Or the daemon would take the port, as metrics-port or health-port, when the program stops.", Remedy: "Choose another port, move the program, or make it one of the servers."},
-	{Code: FirewallDoubt, Meaning: "A firewall rule may affect a virtual server, perhaps on purpose, or could not be judged.", Remedy: "Read the named rule. Nothing needs doing if it is meant."},
+	{Code: FirewallDoubt, Meaning: "A firewall rule may affect a virtual server, perhaps on purpose, or could not be analyzed.", Remedy: "Review the named rule. No action is needed if it is intentional."},
 }

@@ -164,7 +164,7 @@ func (d *disks) findings() finding.List {
 		if pair.first >= len(d.all) {
 			a := d.former[pair.first-len(d.all)]
 			if d.fresh[pair.second] && a.Resource != b.Resource && a.Top != b.Top {
-				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q has until this change, so a start would not wait for its stop; write %s, or stop %q first",
+				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q uses until this change, so a start would not wait for its stop; write %s, or stop %q first",
 					b.Name, kindOf(a, b), a.Name, a.Resource, a.Name, a.Resource)))
 			}
 			continue
@@ -176,7 +176,7 @@ func (d *disks) findings() finding.List {
 		if !d.fresh[pair.second] {
 			a, b = b, a // what is new is to blame
 		}
-		out = append(out, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q has already (%s): %s", b.Name, kindOf(a, b), a.Name, a.Resource, a.Pos, harm(a, b))))
+		out = append(out, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q already uses (%s): %s", b.Name, kindOf(a, b), a.Name, a.Resource, a.Pos, harm(a, b))))
 	}
 	return append(out, handedOver...)
 }
@@ -208,7 +208,7 @@ func harm(a, b config.Disk) string {
 		return config.SlotsHarm
 	}
 	if kindOf(a, b) == "unit" {
-		return "the stop of one would take it from the other, and it could run on two nodes"
+		return "stopping one resource would also stop the other, and the unit could run on two nodes"
 	}
 	return "when two machines mount it, its file system is destroyed"
 }

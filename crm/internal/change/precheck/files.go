@@ -51,7 +51,7 @@ func (r *Round) fileTrials(c *policy.Config, files []file.Spec, addresses map[st
 func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses map[string][]string) {
 	for _, f := range before {
 		if !slices.ContainsFunc(after, func(o config.File) bool { return o.Path == f.Path }) {
-			stays := finding.New(FileStays, finding.Warn, "%s stays on the nodes as it is now; a file that it replaced is /var/lib/holdfast/replaced%[1]s", f.Path)
+			stays := finding.New(FileStays, finding.Warn, "%s stays on the nodes unchanged; any file that it replaced is saved as /var/lib/holdfast/replaced%[1]s", f.Path)
 			r.judges = append(r.judges, func() finding.List { return finding.List{stays} })
 		}
 	}
@@ -67,7 +67,7 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 				continue
 			}
 			if r.state.Nodes[node].Phase == state.PhaseMember {
-				answers[node] = Answer{Finding: fault.FileNotPlaced, Reason: "the node has not checked it in time"}
+				answers[node] = Answer{Finding: fault.FileNotPlaced, Reason: "the node did not check the file in time"}
 				r.ask(node, t.question(), func(a Answer) { answers[node] = a })
 			} else if _, err := config.RenderFile(t.Spec, t.Facts, nil); err != nil {
 				answers[node] = Answer{Finding: fault.FileNotPlaced, Reason: err.Error()}
@@ -94,7 +94,7 @@ func (r *Round) beforeFiles(found finding.List) (out finding.List) {
 		case f.Code == AgentRemark:
 			continue
 		case f.Level == finding.NeedsForce && slices.Contains([]finding.Code{ValidationFailed, AgentNotOnNode, CheckProgramMissing}, f.Code):
-			f.Level, f.Text = finding.Warn, f.Text+"; its new files may bring that"
+			f.Level, f.Text = finding.Warn, f.Text+"; the new managed files may fix this"
 		}
 		out = append(out, f)
 	}
@@ -139,7 +139,7 @@ func (m Machine) tryFile(ctx context.Context, q Question) Answer {
 	case err != nil:
 		return Answer{Reason: err.Error()}
 	case foreign:
-		reason := fmt.Sprintf("it replaces a file that the cluster has not written; a copy stays below %s", here.ReplacedPath(""))
+		reason := fmt.Sprintf("it replaces a file that the cluster has not written; a copy is kept under %s", here.ReplacedPath(""))
 		if removed := here.Removed(ctx, t.Spec, t.Facts); removed != "" {
 			reason += "; it removes " + removed
 		}

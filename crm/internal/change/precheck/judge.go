@@ -132,7 +132,7 @@ func (c *Case) judge(a Answer, alone bool) (out finding.List) {
 
 // said is the agent's reason, or else its code.
 func (c *Case) said(a Answer) string {
-	return cmp.Or(a.Reason, fmt.Sprintf("%s says to validate-all: %s", c.Agent, a.Code))
+	return cmp.Or(a.Reason, fmt.Sprintf("validate-all of %s reports: %s", c.Agent, a.Code))
 }
 
 // ours says whether the agent is one of Holdfast's own, which knows what its codes mean.
@@ -212,7 +212,7 @@ func (c *Case) excuse(a Answer, alone bool) string {
 	case a.Absent != "" && a.namedPath() == nil && slices.Contains(slices.Collect(maps.Values(c.Params)), a.Absent):
 		return fmt.Sprintf(" (%s does not exist there now)", a.Absent)
 	case !alone:
-		return " (as long as what it needs is not active there)"
+		return " (while its dependencies are not active there)"
 	}
 	return ""
 }

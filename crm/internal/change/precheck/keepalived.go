@@ -36,7 +36,7 @@ func remarkOnNotify(agent agents.Spec, params map[string]string) string {
 	if len(lacks) == 0 {
 		return ""
 	}
-	return "a notify script can not be run: " + strings.Join(lacks, "; ")
+	return "a notify script cannot be run: " + strings.Join(lacks, "; ")
 }
 
 // keepalivedHolds are the addresses and the names of the scripts in the configuration of a keepalived.

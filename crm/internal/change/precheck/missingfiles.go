@@ -142,7 +142,7 @@ func checksWithFiles(res *policy.Resource, mounts []string) []check.Check {
 }
 
 func uncheckedText(resource string) string {
-	return "a check of " + resource + " could not be made there: "
+	return "a check of " + resource + " could not be run there: "
 }
 
 // askForChecks asks about the checks that are new, or belong to a resource that is.

@@ -40,7 +40,7 @@ func remarkOnRedis(path string) string {
 	if keeps, err := redisKeeps(path); err != nil || keeps {
 		return ""
 	}
-	return path + " does not say 'appendonly yes': a primary that is started again lacks what it was told, and its replicas lose it, too"
+	return path + " does not set 'appendonly yes': a restarted primary loses recent writes, and so do its replicas"
 }
 
 // redisKeeps says whether a configuration has each write in a file. The last line of a name counts.

@@ -45,7 +45,7 @@ func Scripts(st *state.State, now time.Time) map[string]map[string]Script {
 func (m Machine) lacksTrackedScript(resource string, agent agents.Spec, params map[string]string) (a Answer, found bool) {
 	if script, _ := track.Read(state.BaseName(resource), agent, params); script.Kind != "" {
 		if err := script.WithSecrets(m.Secret).Lacks(); err != nil {
-			return Answer{Status: agents.Done, Code: agents.ErrInstalled, Lasting: true, Reason: "the tracked script can not be run, and would count as failed: " + err.Error()}, true
+			return Answer{Status: agents.Done, Code: agents.ErrInstalled, Lasting: true, Reason: "the tracked script cannot be run, and would count as failed: " + err.Error()}, true
 		}
 	}
 	return Answer{}, false
@@ -134,7 +134,7 @@ func (r *Round) failedScript(t *scriptTrial) finding.List {
 	nowhere := len(failing) == len(r.places[f.Resource])
 	switch {
 	case t.weighted && nowhere:
-		f.Text += " would run on its preferred node, whether that serves or not"
+		f.Text += " would run on its preferred node, even if the service there is down"
 	case t.weighted:
 		f.Text += " may leave " + t.on
 	case nowhere:

@@ -67,7 +67,7 @@ func (t unitTies) judge(name string, a Answer) (out finding.List) {
 	for _, u := range slices.Sorted(slices.Values(a.Pulls)) {
 		if other := t.owners[u]; other != "" && other != name && t.apart(name, other) {
 			out = append(out, finding.New(UnitStartsOther, finding.NeedsForce,
-				"its unit also starts %s, which is the resource %q, and is not tied to that: put both into one group, %[2]q first", u, other).About(name, ""))
+				"its unit also starts %s, which is the resource %q, but no constraint links them: put both into one group, %[2]q first", u, other).About(name, ""))
 		}
 	}
 	for _, u := range slices.Sorted(slices.Values(a.Conflicts)) {
@@ -100,7 +100,7 @@ func (r *Round) unitTies() finding.List {
 
 // askForActiveUnits asks about the units of new resources that are no part of a clone.
 func (r *Round) askForActiveUnits(after *policy.Config) {
-	const warning = " is active on each of them, and would be stopped on all before it starts; to keep %s running, first stop the unit on the nodes that shall not have it"
+	const warning = " is active on each of these nodes, and would be stopped on all before it starts; to keep %s running, first stop the unit where it should not run"
 	active := remarks{}
 	r.judges = append(r.judges, func() finding.List { // one node alone is no fault
 		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool { return f.Node != "" })

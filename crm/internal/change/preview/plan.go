@@ -85,7 +85,7 @@ func tellObstacles(p *apitypes.Plan) {
 		reasons = slices.Clone(reasons)
 		for i, r := range reasons {
 			if strings.HasPrefix(r.Object, imaginedBan) {
-				reasons[i] = policy.Reason{Rule: "obstacle", Text: "a node that may run it lacks something for it"}
+				reasons[i] = policy.Reason{Rule: "obstacle", Text: "an eligible node lacks a prerequisite of the resource"}
 			}
 		}
 		return slices.Compact(reasons)

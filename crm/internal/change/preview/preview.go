@@ -23,7 +23,7 @@ type World struct {
 func (w World) Decide(st *state.State) (*decide.Decision, error) {
 	d, err := decide.DecideNeeding(st, w.Now, w.Cluster.Leader, w.Cluster.Quorum, w.Cluster.NeededNodes()...)
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
 	return d, nil
 }
@@ -101,7 +101,7 @@ func (w World) compare(from *state.State, before *decide.Decision, to *state.Sta
 		}
 	}
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.Invalid, "no decision on the changed state: %v", err)
+		return nil, apitypes.Errorf(apitypes.Invalid, "the policy engine failed on the changed state: %v", err)
 	}
 	p := &Preview{World: w, From: from, To: to, Before: before, First: steps[0], After: steps[len(steps)-1], Running: before.Plan.Current, steps: steps}
 	p.Actions = newActions(before, steps, to.Removed)

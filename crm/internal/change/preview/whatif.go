@@ -79,7 +79,7 @@ func (p *Supposition) event(text string) error {
 	case "resource-start":
 		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &started}
 	default:
-		return apitypes.Errorf(apitypes.BadRequest, "nobody knows how to imagine %q: use one of the events in 'crm plan --help', such as node-fail=NODE", text)
+		return apitypes.Errorf(apitypes.BadRequest, "cannot simulate %q: use one of the events in 'crm plan --help', such as node-fail=NODE", text)
 	}
 	p.Asked = append(p.Asked, Asked{what, object})
 	return p.apply(cmd)
@@ -156,11 +156,11 @@ func (p *Supposition) isolate() error {
 		p.note("another link carries the cluster's messages, so no node is lost; resources whose own address uses the failed network are not considered")
 		return nil
 	case len(alone)+len(reached) == 2 && p.cluster.Voters == 2:
-		p.note("the two nodes do not hear each other, and the more important one fences the other if it still reaches a fence device; shown here is the loss of %s", alone[len(alone)-1])
+		p.note("the two nodes lose contact, and the one with higher priority fences the other if it still reaches a fence device; shown here is the loss of %s", alone[len(alone)-1])
 		return p.nodeFails(alone[len(alone)-1])
 	case len(reached) == 0:
 		p.Quorum = false
-		p.note("no node hears another one, so none has a majority")
+		p.note("no node can reach another node, so none has quorum")
 		return nil
 	}
 	for _, name := range alone {
@@ -201,7 +201,7 @@ func (p *Supposition) countVotes() {
 	}
 	for _, b := range health.BrokenPaths(p.State) { // a node at one end has not counted the other as up anyway
 		if left < up && !slices.Contains(p.Lost, b.Node) && !slices.Contains(p.Lost, b.DeafTo) && p.cluster.Self != b.Node && p.cluster.Self != b.DeafTo {
-			p.note("%s does not hear %s, so only one of them counts", b.Node, b.DeafTo)
+			p.note("%s cannot reach %s, so only one of them remains in the cluster", b.Node, b.DeafTo)
 			left--
 			break
 		}
@@ -209,10 +209,10 @@ func (p *Supposition) countVotes() {
 	switch {
 	case !p.Quorum || left == up || 2*left > voters:
 	case 2*left == voters && up == voters:
-		p.note("half of the voters are left: they go on only after a fence device has switched the others off")
+		p.note("half of the voters are left: they continue only after a fence device has switched the others off")
 	default:
 		p.Quorum = false
-		p.note("%d of %d voters are left, which is no majority: nobody is fenced, and nothing is recovered", left, voters)
+		p.note("%d of %d voters are left, which is not a quorum: no node is fenced, and nothing is recovered", left, voters)
 	}
 }
 
@@ -222,7 +222,7 @@ func (p *Supposition) noteFencing() {
 	for _, node := range p.Lost {
 		n := p.State.Nodes[node]
 		if last := health.LastTrial(p.State, node); n != nil && p.Quorum && last.Fault != "" && last.At > n.Proven.At && decide.FencingEnabled(p.State.Config.Policy) {
-			p.note("fencing of %s failed its last %s (%s): unless that is mended, NOTHING that runs there starts elsewhere", node, last.Kind, last.Fault)
+			p.note("fencing of %s failed its last %s (%s): unless that is fixed, NOTHING that runs there starts elsewhere", node, last.Kind, last.Fault)
 		} else if c := p.State.Config.Policy; decide.FencingEnabled(c) && health.RestsOnUnarmed(p.State, fencejob.Devices(c), node) {
 			p.note("%s", health.UnarmedText(node))
 		}
@@ -258,7 +258,7 @@ func (p *Supposition) resourceFails(name string) error {
 		}
 	}
 	if victim == nil {
-		p.note("%s runs nowhere, so it can not fail", name)
+		p.note("%s is not running, so it cannot fail", name)
 		return nil
 	}
 	p.note("%s crashes on %s", r.ID, victim.Node)
@@ -269,7 +269,7 @@ func (p *Supposition) resourceFails(name string) error {
 func (p *Supposition) noteStrays() {
 	for _, node := range mapkeys.Sorted(p.State.Nodes) {
 		if n := p.State.Nodes[node]; n.Phase == state.PhaseMember && len(n.Strays()) > 0 {
-			p.note("%s runs %s, started by hand: instead of starting a second copy, the cluster takes that one over, or stops it first",
+			p.note("%s runs %s, started manually: instead of starting a second copy, the cluster adopts that copy, or stops it first",
 				node, strings.Join(mapkeys.Sorted(n.Strays()), ", "))
 		}
 	}

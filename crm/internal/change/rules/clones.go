@@ -16,8 +16,8 @@ import (
 // CloneRestarts finds a clone that is there to keep serving, and has no instance for a while.
 var CloneRestarts = guard.Rule{
 	Code: "clone-restarts", Level: finding.Ask, On: guard.Restart | guard.Apply | guard.Move | guard.Evict,
-	Meaning: "All instances of a clone stop before the first one starts again, so none of them serves meanwhile.",
-	Remedy:  "'crm resource restart NAME --rolling' restarts one instance at a time. For new parameters there is no such way.",
+	Meaning: "All instances of a clone stop before the first one starts again, so the service is unavailable in between.",
+	Remedy:  "'crm resource restart NAME --rolling' restarts one instance at a time. Parameter changes cannot be applied this way.",
 	Judge: func(c *guard.Case) {
 		stopped, starts := map[lookup.Arrival]bool{}, map[string]bool{}
 		for _, a := range c.Actions {
@@ -36,7 +36,7 @@ var CloneRestarts = guard.Rule{
 				continue
 			}
 			if r := state.FindResource(c.To.Config.Policy, name); r != nil && r.Class != "stonith" && !track.DeletesAttribute(r) && nodetest.TestedAttributes(c.To.Config.Policy)[name] == nil { // a test serves nobody
-				c.Report(name, "", "all %d instances of %s stop together, and none serves until they have started again%s", len(all), name, rollingAdvice(c, name))
+				c.Report(name, "", "all %d instances of %s stop together, and the service is unavailable until they have started again%s", len(all), name, rollingAdvice(c, name))
 			}
 		}
 	},

@@ -14,11 +14,11 @@ import (
 // DocumentOmitted protects from a request with only the file that was edited, or with what a failed download has left.
 var DocumentOmitted = guard.Rule{
 	Code: "document-omitted", Level: finding.Refuse, On: guard.Apply, AtCommit: true,
-	Meaning: "A request over HTTP leaves out or empties a document that is in force. All that is defined there would be stopped and removed.",
-	Remedy:  "Send all documents of GET /v1/config, or add ?prune=1 if this is meant.",
+	Meaning: "An HTTP request omits or empties a document of the active configuration. Everything defined in it would be stopped and removed.",
+	Remedy:  "Send all documents of GET /v1/config, or add ?prune=1 if this is intended.",
 	Judge: func(c *guard.Case) {
 		if what := omitted(c); what != "" && !c.Root {
-			c.Report("", "", "the request %s, so all that is defined there would be stopped and removed: send all documents, or add ?prune=1 if this is meant", what)
+			c.Report("", "", "the request %s, so everything defined there would be stopped and removed: send all documents, or add ?prune=1 if this is intended", what)
 		}
 	},
 }
@@ -26,11 +26,11 @@ var DocumentOmitted = guard.Rule{
 // ResourcesRemoved is for a caller who may not have seen the plan.
 var ResourcesRemoved = guard.Rule{
 	Code: "resources-removed", Level: finding.Warn, On: guard.Apply,
-	Meaning: "A request over HTTP removes resources or documents, and does not say that it knows.",
-	Remedy:  "'crm rollback' brings them back.",
+	Meaning: "An HTTP request removes resources or documents without confirming that this is intended.",
+	Remedy:  "Run 'crm rollback' to restore the removed objects.",
 	Judge: func(c *guard.Case) {
 		if what := omitted(c); what != "" && c.Root { // the first release let root remove a document in this way
-			c.Report("", "", "the request %s, so all that is defined there is stopped and removed; 'crm rollback' brings it back", what)
+			c.Report("", "", "the request %s, so everything defined there is stopped and removed; 'crm rollback' restores it", what)
 		}
 		change := c.Command.SetConfig
 		gone := slices.DeleteFunc(slices.Clone(change.Ends), func(name string) bool { return state.FindResource(change.Policy, name) != nil })
@@ -81,11 +81,11 @@ var ClusterBlockRemoved = guard.Rule{
 // GrantsRights finds a change of the access rules, which no action of a plan shows.
 var GrantsRights = guard.Rule{
 	Code: "grants-rights", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
-	Meaning: "Somebody may get a right by this change. A file that is older than the cluster's copy brings back what was taken away since.",
+	Meaning: "This change may grant permissions. Applying a file that is older than the cluster's copy restores permissions that were revoked since.",
 	Remedy:  "Compare with 'crm access list'.",
 	Judge: func(c *guard.Case) {
 		if given := c.Plan.Grants(); len(given) > 0 {
-			c.Report("", "", "this changes who may do what: %s", strings.Join(given, ", "))
+			c.Report("", "", "this changes access permissions: %s", strings.Join(given, ", "))
 		}
 	},
 }
@@ -93,12 +93,12 @@ var GrantsRights = guard.Rule{
 // RegroupEndsSettings finds settings that end while their resources stay.
 var RegroupEndsSettings = guard.Rule{
 	Code: "regroup-ends-settings", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
-	Meaning: "A group or clone goes, as in a rename, and its bans or its maintenance go with it. Its members run on without them.",
-	Remedy:  "Set them again on the new group or clone.",
+	Meaning: "A group or clone is removed or renamed, which also removes its bans and maintenance setting. Its members keep running without them.",
+	Remedy:  "Apply the settings again to the new group or clone.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Plan.Ends {
 			if m.ID != "target-role-"+m.Object && removes(c, "group", "clone") && !removes(c, "resource") {
-				c.Report(m.Object, m.Node, "the settings of %s end, and its members run on without them", m.Object)
+				c.Report(m.Object, m.Node, "the settings of %s are removed, and its members keep running without them", m.Object)
 			}
 		}
 	},
@@ -107,12 +107,12 @@ var RegroupEndsSettings = guard.Rule{
 // StopPostponed finds a configuration that does nothing now, and stops something later.
 var StopPostponed = guard.Rule{
 	Code: "stop-postponed", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
-	Meaning: "A stop cannot happen now. It follows as soon as it can, without another question.",
-	Remedy:  "Wait with the change until the stop is no longer blocked.",
+	Meaning: "A stop is currently blocked. It will run as soon as possible, without further confirmation.",
+	Remedy:  "Postpone the change until the stop is no longer blocked.",
 	Judge: func(c *guard.Case) {
 		for _, b := range c.Plan.Blocked {
 			if b.Task == policy.TaskStop && len(c.Plan.Actions) == 0 {
-				c.Report(state.BaseName(b.Resource), b.Node, "the stop of %s cannot happen now, and follows as soon as it can, without another question", b.Resource)
+				c.Report(state.BaseName(b.Resource), b.Node, "the stop of %s is currently blocked, and will run as soon as possible, without further confirmation", b.Resource)
 			}
 		}
 	},

@@ -23,7 +23,7 @@ import (
 var BarredByFailures = guard.Rule{
 	Code: "barred-by-failures", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Apply | guard.Leave, Later: true,
 	Meaning: "A running resource would stop, because it or its tracked script has failed on all other nodes.",
-	Remedy:  "Mend the cause there, and run 'crm resource cleanup' if the failure stays.",
+	Remedy:  "Fix the cause on those nodes, and run 'crm resource cleanup' if the failure remains.",
 	Judge: func(c *guard.Case) {
 		for _, name := range endedByFailures(c, guard.Shared(c, FindObstacles).Detour) {
 			if why := failuresOf(c, name); why != "" {
@@ -49,7 +49,7 @@ func failuresOf(c *guard.Case, name string) string {
 	if len(said) == 0 {
 		return ""
 	}
-	return said.Text(c.To) + "; mend that, and run 'crm resource cleanup' if the failure stays"
+	return said.Text(c.To) + "; fix the cause, and run 'crm resource cleanup' if the failure remains"
 }
 
 func failures(c *guard.Case) []render.Failure {
@@ -81,8 +81,8 @@ func endedByFailures(c *guard.Case, p *preview.Preview) []string {
 // to recover, so it moves there as to any other node.
 var TargetInstanceFails = guard.Rule{
 	Code: "target-instance-fails", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit | guard.Stop, Lists: guard.Doubts, Later: true,
-	Meaning: "A resource that must run with a clone would move from a good instance to one that fails its check or monitor.",
-	Remedy:  "Mend the instance on that node first.",
+	Meaning: "A resource that must run with a clone would move from a healthy instance to one that fails its check or monitor.",
+	Remedy:  "Fix the instance on that node first.",
 	Judge: func(c *guard.Case) {
 		config, clones := c.To.Config.Policy, map[string]map[string]bool{}
 		for i, top := range config.Resources {
@@ -101,7 +101,7 @@ var TargetInstanceFails = guard.Rule{
 					continue
 				}
 				if why := lookup.WhyFailing(c.To.Nodes[m.To[0].Node], clone); why != "" {
-					c.Report(tie.Resource, m.To[0].Node, "%s may not serve on %s: %s", tie.Resource, m.To[0].Node, why)
+					c.Report(tie.Resource, m.To[0].Node, "%s may not work on %s: %s", tie.Resource, m.To[0].Node, why)
 					break
 				}
 			}
@@ -112,13 +112,13 @@ var TargetInstanceFails = guard.Rule{
 // NoNodeLeft tells of the services that a standby or ban stops for lack of another node.
 var NoNodeLeft = guard.Rule{
 	Code: "no-node-left", Level: finding.Warn, On: guard.Evict,
-	Meaning: "The change leaves a resource no node, so it stops. That is allowed, as when a whole cluster is shut down.",
-	Remedy:  "'crm node online' or 'crm resource clear' takes it back.",
+	Meaning: "The change leaves a resource with no node to run on, so it stops. This is allowed, for example to shut down a whole cluster.",
+	Remedy:  "Undo the change with 'crm node online' or 'crm resource clear'.",
 	Judge: func(c *guard.Case) {
 		if c.Verb != guard.Standby {
 			had := slices.Contains(lookup.ActiveNodes(c.From, c.Before.Plan.Placement, c.Resource), c.Nodes[0])
 			if had && len(lookup.ActiveNodes(c.From, c.After.Plan.Placement, c.Resource)) == 0 {
-				c.Report(c.Resource, c.Nodes[0], "this leaves %s no node to run on, so it stops: 'crm resource clear %[1]s %s' takes it back", c.Resource, c.Nodes[0])
+				c.Report(c.Resource, c.Nodes[0], "this leaves %s no node to run on, so it stops: 'crm resource clear %[1]s %s' undoes this", c.Resource, c.Nodes[0])
 			}
 			return
 		}

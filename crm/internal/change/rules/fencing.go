@@ -18,7 +18,7 @@ import (
 // LastFenceDevice tells of the nodes that can be fenced now, and could not be any more.
 var LastFenceDevice = guard.Rule{
 	Code: "last-fence-device", Level: finding.Ask,
-	Meaning: "After the change no fence device protects a node. Nothing starts there any more, and what runs there stays down if the node is lost.",
+	Meaning: "After the change, no fence device protects a node. No resource can start there, and its running resources stay down if the node is lost.",
 	Remedy:  "Add or start another device for that node first.",
 	Judge: func(c *guard.Case) {
 		if text := c.Plan.ExposedText(); text != "" && c.Cluster.Quorum { // without quorum the devices stop with all else
@@ -33,8 +33,8 @@ var LastFenceDevice = guard.Rule{
 // UnprovenDevice finds the change of a fence device that has no node to run on, while a node depends on it.
 var UnprovenDevice = guard.Rule{
 	Code: "device-unproven", Level: finding.NeedsForce, On: guard.Apply, AtCommit: true,
-	Meaning: "A fence device that runs nowhere counts only because it has answered before. Once changed it has not, and no rollback makes up for that.",
-	Remedy:  "First let it run on a node ('crm explain DEVICE'). Or change it with -F, and then run 'crm fence test NODE'.",
+	Meaning: "A fence device that is not running is trusted only because it responded earlier. Changing the device discards that result, and a rollback does not restore it.",
+	Remedy:  "First allow the device to run on a node ('crm explain DEVICE'). Or change it with -F, and then run 'crm fence test NODE'.",
 	Judge: func(c *guard.Case) {
 		if c.Plan.ExposedText() == "" {
 			return
@@ -43,7 +43,7 @@ var UnprovenDevice = guard.Rule{
 		for _, change := range c.Plan.Changes {
 			wanted := func(p policy.Placement) bool { return p.Resource == change.ID && (lookup.Active(p) || p.Disabled) }
 			if change.Sign == config.Changed && devices[change.ID] && !slices.ContainsFunc(c.Running, wanted) {
-				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition could not be tried, and nothing would start or restart on %s until it has: see 'crm explain %[1]s'",
+				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition cannot be tested, and nothing would start or restart on %s until it is: see 'crm explain %[1]s'",
 					change.ID, strings.Join(c.Plan.Exposed, ", "))
 			}
 		}
@@ -53,8 +53,8 @@ var UnprovenDevice = guard.Rule{
 // UnprotectedStop finds a service that is driven off a node to which it could not come back.
 var UnprotectedStop = guard.Rule{
 	Code: "stop-unprotected", Level: finding.NeedsForce, On: guard.Evict | guard.Move | guard.Leave, Refuses: guard.Evict,
-	Meaning: "A service would stop on a node that no fence device protects, and no protected node takes it. Nothing starts on such a node, so it could not even come back.",
-	Remedy:  "Mend the fencing first: 'crm doctor'.",
+	Meaning: "A service would stop on a node that no fence device protects, and no protected node can run it. Resources do not start on unprotected nodes, so it would stay down.",
+	Remedy:  "Fix fencing first: see 'crm doctor'.",
 	Judge: func(c *guard.Case) {
 		devices := lookup.FenceDevices(c.From)
 		for _, m := range c.Moves {
@@ -73,7 +73,7 @@ var UnprotectedStop = guard.Rule{
 var MayNotStartAgain = guard.Rule{
 	Code: "may-not-start-again", Level: finding.Warn, On: guard.Stop, Lists: guard.Notes,
 	Meaning: "The resource runs on a node that no fence device protects. Once stopped it does not start there again.",
-	Remedy:  "Mend the fencing: 'crm doctor'.",
+	Remedy:  "Fix fencing: see 'crm doctor'.",
 	Judge: func(c *guard.Case) {
 		exposed := c.Before.Exposed(lookup.ActiveNodes(c.From, c.Running, c.Resource))
 		if len(exposed) > 0 && !lookup.FenceDevices(c.From)[c.Resource] {
@@ -85,8 +85,8 @@ var MayNotStartAgain = guard.Rule{
 // DeviceReleases tells of the interruptions that have waited for the start of a fence device.
 var DeviceReleases = guard.Rule{
 	Code: "device-releases-change", Level: finding.Warn, On: guard.Start, Lists: guard.Notes,
-	Meaning: "An earlier change has waited for a fence device. With its start, that change interrupts services.",
-	Remedy:  "Start the device at a time when that suits.",
+	Meaning: "An earlier change is waiting for a fence device. When the device starts, that change interrupts services.",
+	Remedy:  "Start the device when an interruption is acceptable.",
 	Judge: func(c *guard.Case) {
 		if lookup.FenceDevices(c.From)[c.Resource] && slices.ContainsFunc(c.Plan.Actions, health.Interrupts) {
 			c.Report(c.Resource, "", "an earlier change has waited for a fence device: the cluster now %s", health.Deeds(c.Plan.Actions))
@@ -97,8 +97,8 @@ var DeviceReleases = guard.Rule{
 // FencingUntested names the nodes whose fencing a configuration changes.
 var FencingUntested = guard.Rule{
 	Code: "fencing-not-tried", Level: finding.Note, On: guard.Apply,
-	Meaning: "The change gives a node other fence devices. That a device answers says nothing of its plugs.",
-	Remedy:  "'crm doctor' tests them, and switches nothing off.",
+	Meaning: "The change assigns different fence devices to a node. A device can respond even if its plug assignments are wrong.",
+	Remedy:  "Run 'crm doctor' to test the devices without switching anything off.",
 	Judge: func(c *guard.Case) {
 		if nodes := c.Command.SetConfig.Unproven; len(nodes) > 0 {
 			c.Report("", nodes[0], "the fencing of %s is not tested with this change: 'crm doctor' does that, and switches nothing off", strings.Join(nodes, ", "))
@@ -109,11 +109,11 @@ var FencingUntested = guard.Rule{
 // MajorityNeeded refuses to fence a node without which nothing can be decided.
 var MajorityNeeded = guard.Rule{
 	Code: "majority-needed", Level: finding.NeedsForce, On: guard.Fence, Refuses: guard.Fence,
-	Meaning: "Without that node there is no majority. All services would stop until it is back, and nobody could try again if it stays off.",
+	Meaning: "Without that node there is no quorum. All services would stop until it is back, and the cluster could not retry if it stays off.",
 	Remedy:  "Wait until the other nodes are back.",
 	Judge: func(c *guard.Case) {
 		if name := c.Nodes[0]; c.Command.FenceBegin != nil && (slices.Contains(c.Cluster.NeededNodes(), name) || soonNeeds(c.Cluster, c.From, name)) {
-			c.Report("", name, "without node %s there is no majority: all services would stop until it is back; wait for the others, or insist with --force", name)
+			c.Report("", name, "without node %s there is no quorum: all services would stop until it is back; wait for the other nodes, or override with --force", name)
 		}
 	},
 }
@@ -139,11 +139,11 @@ func soonNeeds(c apitypes.Cluster, st *state.State, name string) bool {
 // KeepRunning warns of the reboot that often follows a standby.
 var KeepRunning = guard.Rule{
 	Code: "node-needed", Level: finding.Warn, On: guard.Standby, Lists: guard.Notes,
-	Meaning: "The node is emptied, but its vote is needed while another node is away.",
-	Remedy:  "Do not stop or reboot it until the other node is back.",
+	Meaning: "The node is drained, but its vote is needed while another node is offline.",
+	Remedy:  "Do not stop or reboot this node until the other node is back.",
 	Judge: func(c *guard.Case) {
 		if name := c.Nodes[0]; c.Cluster.Voters > 2 && slices.Contains(c.Cluster.NeededNodes(), name) {
-			c.Report("", name, "do not stop or reboot %s yet: while another node is away there is no majority without it, and all services would end", name)
+			c.Report("", name, "do not stop or reboot %s yet: while another node is offline there is no quorum without it, and all services would stop", name)
 		}
 	},
 }

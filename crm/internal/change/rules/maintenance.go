@@ -23,7 +23,7 @@ import (
 var NoEffect = guard.Rule{
 	Code: "no-effect", Level: finding.Warn, On: guard.Evict | guard.Start | guard.Stop | guard.Promote | guard.Manage | guard.Move, Lists: guard.Held | guard.Always,
 	Meaning: "The change is accepted, but its object is unmanaged or in maintenance, so nothing happens until that ends.",
-	Remedy:  "The message names the command that ends it. Do not rely on the effect before that.",
+	Remedy:  "Run the command in the message to resume management. The change has no effect until then.",
 	Judge: func(c *guard.Case) {
 		nodes := []string{""}
 		if c.Resource == "" {
@@ -40,14 +40,14 @@ var NoEffect = guard.Rule{
 // StillHeld says what goes on when the maintenance of a resource ends.
 var StillHeld = guard.Rule{
 	Code: "still-in-maintenance", Level: finding.Note, On: guard.Release, Lists: guard.Always,
-	Meaning: "A resource's own maintenance ends, but that of the cluster, its node, its group or a member goes on.",
-	Remedy:  "The message names the command that ends it.",
+	Meaning: "A resource leaves maintenance, but the cluster, its node, its group or a member is still in maintenance.",
+	Remedy:  "Run the command in the message to end the remaining maintenance.",
 	Judge: func(c *guard.Case) {
 		if c.Resource == "" {
 			return
 		}
 		for _, why := range explain.Held(c.To, c.Before, c.Resource, "", c.Now) {
-			c.Report(c.Resource, "", "still in force: %s", why)
+			c.Report(c.Resource, "", "still in effect: %s", why)
 		}
 	},
 }
@@ -56,7 +56,7 @@ var StillHeld = guard.Rule{
 var ServicesStay = guard.Rule{
 	Code: "services-stay", Level: finding.Note, On: guard.Hold, Lists: guard.Notes,
 	Meaning: "Maintenance leaves the services where they are, and nothing recovers them meanwhile.",
-	Remedy:  "To empty a node before a reboot, use 'crm node standby'.",
+	Remedy:  "To drain a node before a reboot, use 'crm node standby'.",
 	Judge: func(c *guard.Case) {
 		devices := lookup.FenceDevices(c.From)
 		for _, p := range c.Running {
@@ -71,11 +71,11 @@ var ServicesStay = guard.Rule{
 // ReleaseInterrupts says what the end of a maintenance does, if that stops or demotes anything.
 var ReleaseInterrupts = guard.Rule{
 	Code: "release-interrupts", Level: finding.Ask, On: guard.Release | guard.Manage | guard.Attribute,
-	Meaning: "When the cluster is in charge again it stops or demotes services, mostly for a change that was made meanwhile.",
-	Remedy:  "If the change was also made by hand, 'crm resource refresh' before the end of the maintenance spares the restart.",
+	Meaning: "When the cluster resumes management it will stop or demote services, usually because of a change made during maintenance.",
+	Remedy:  "If the change was also applied manually, run 'crm resource refresh' before ending maintenance to avoid the restart.",
 	Judge: func(c *guard.Case) {
 		if slices.ContainsFunc(c.Plan.Actions, health.Interrupts) && c.Released() != nil {
-			c.Report(c.Resource, "", "now that it is in charge again, the cluster %s", health.Deeds(c.Plan.Actions))
+			c.Report(c.Resource, "", "now that management resumes, the cluster %s", health.Deeds(c.Plan.Actions))
 		}
 	},
 }
@@ -104,8 +104,8 @@ var ChangeWaits = guard.Rule{
 // DiskInUse refuses to take charge of a disk on which somebody works. No answer counts as no objection.
 var DiskInUse = guard.Rule{
 	Code: "disk-in-use", Level: finding.Refuse, On: guard.Resume, Refuses: guard.Resume, AtCommit: true,
-	Meaning: "Somebody checks a file system, or has it mounted on another directory. The probe at the end of the maintenance would take that for a failure, and its recovery would end that work or have the node fenced.",
-	Remedy:  "Finish the work and unmount the disk. 'crm --no-wait' does not ask.",
+	Meaning: "A file system is being checked, or is mounted on another directory. The probe at the end of maintenance would treat this as a failure, and recovery would interrupt that work or fence the node.",
+	Remedy:  "Finish the work and unmount the disk. 'crm --no-wait' skips this check.",
 	Judge: func(c *guard.Case) {
 		if c.Hurried || c.DryRun && !c.From.InMaintenance() { // nothing is probed then
 			return
@@ -127,7 +127,7 @@ var DiskInUse = guard.Rule{
 			}
 			for i, a := range c.Answers.Ask(inquiry.Question{Node: node, Checks: questions, Limit: inquiry.ShortLimit}).Checks {
 				if a.Aside {
-					c.Report(questions[i].Resource, node, "%s stays left alone, since its recovery would end the work on its disk, or have %s fenced: %s ('crm --no-wait' does not ask)",
+					c.Report(questions[i].Resource, node, "%s stays unmanaged, since its recovery would interrupt the work on its disk, or have %s fenced: %s ('crm --no-wait' skips this check)",
 						questions[i].Resource, node, inquiry.Discreet(c.From, a.Reason))
 				}
 			}

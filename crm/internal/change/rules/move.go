@@ -24,13 +24,13 @@ import (
 var MoveImpossible = guard.Rule{
 	Code: "move-impossible", Level: finding.Refuse, On: guard.Move, Kind: apitypes.NotApplicable,
 	Meaning: "The resource, or its promoted role, would not go to that node.",
-	Remedy:  "The message names what keeps it away; 'crm explain RESOURCE NODE' has the details.",
+	Remedy:  "The message gives the reason; 'crm explain RESOURCE NODE' shows the details.",
 	Judge: func(c *guard.Case) {
 		name, node := c.Resource, c.Nodes[0]
 		switch placed := c.After.Plan.Placement; {
 		case slices.Contains(lookup.Homes(c.From, placed, name), node):
 		case lookup.CloneOf(c.From.Config.Policy, name) != "" && slices.Contains(lookup.ActiveNodes(c.From, placed, name), node):
-			c.Report(name, node, "%s can not be promoted on %s: %s", name, node, whyNotPromoted(c.From, name, node))
+			c.Report(name, node, "%s cannot be promoted on %s: %s", name, node, whyNotPromoted(c.From, name, node))
 		default:
 			c.Report(name, node, "%s", whyNotMoved(c, name, node))
 		}
@@ -43,7 +43,7 @@ func whyNotPromoted(st *state.State, clone, node string) string {
 	}
 	why := db.WhoMayTakeOver(st, clone, node)
 	if why == "" {
-		return fmt.Sprintf("see 'crm explain %s %s'; 'crm resource move %[1]s' without a node chooses one that can", clone, node)
+		return fmt.Sprintf("see 'crm explain %s %s'; 'crm resource move %[1]s' without a node chooses an eligible one", clone, node)
 	}
 	if degraded := lookup.DegradedOn(st, clone, node); degraded != "" {
 		return "it is degraded there: " + degraded
@@ -54,17 +54,17 @@ func whyNotPromoted(st *state.State, clone, node string) string {
 func whyNotMoved(c *guard.Case, name, node string) string {
 	for _, r := range c.To.Settings.Rules {
 		if r.Pins(name) && r.InForce(c.Now) && slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), r.Node) {
-			return fmt.Sprintf("%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, node, r.Node)
+			return fmt.Sprintf("%s cannot move to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' removes it", name, node, r.Node)
 		}
 	}
 	if fails := nodetest.Barred(c.From, decide.Related(c.From, name))[node]; fails != "" {
-		return fmt.Sprintf("%s can not go to %s: %s; mend what it tests there", name, node, fails)
+		return fmt.Sprintf("%s cannot move to %s: %s; fix the tested service there", name, node, fails)
 	}
 	why := explain.WhyNot(c.From, c.Cluster, c.After, name, node, c.Now)
 	if leader := lookup.FollowsPromoted(c.From.Config.Policy, name); leader != "" && !slices.Contains(lookup.Homes(c.From, c.Running, leader), node) {
 		why += "; " + moveTheRole(leader, node)
 	}
-	return fmt.Sprintf("%s can not go to %s: %s", name, node, why)
+	return fmt.Sprintf("%s cannot move to %s: %s", name, node, why)
 }
 
 func moveTheRole(clone, node string) string {
@@ -74,8 +74,8 @@ func moveTheRole(clone, node string) string {
 // MoveReturns finds a move that would be undone as soon as it has arrived.
 var MoveReturns = guard.Rule{
 	Code: "move-returns", Level: finding.NeedsForce, On: guard.Move,
-	Meaning: "A move leaves no rule behind, and the resource prefers another node by more than its stickiness. It would be interrupted twice.",
-	Remedy:  "Say where it is to live with 'crm resource prefer', or set resource-stickiness.",
+	Meaning: "A move creates no permanent constraint, and the resource prefers another node by more than its stickiness. It would move back and be interrupted twice.",
+	Remedy:  "Set the preferred node with 'crm resource prefer', or set resource-stickiness.",
 	Judge: func(c *guard.Case) {
 		name, node := c.Resource, c.Nodes[0]
 		arrives := slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), node)
@@ -110,7 +110,7 @@ func whyBack(d *decide.Decision, name, back, node string) string {
 func earlierPreference(c *guard.Case, node string) string {
 	for _, r := range c.To.Settings.Rules {
 		if r.Resource == c.Resource && r.Node == node && static.Score(r.Score) > 0 && r.InForce(c.Now) {
-			return fmt.Sprintf("an earlier 'crm resource prefer' gives %s the score %s, and 'crm resource clear %s %[1]s' ends that", node, r.Score, c.Resource)
+			return fmt.Sprintf("an earlier 'crm resource prefer' gives %s the score %s, and 'crm resource clear %s %[1]s' removes it", node, r.Score, c.Resource)
 		}
 	}
 	return ""
@@ -119,12 +119,12 @@ func earlierPreference(c *guard.Case, node string) string {
 // SecondCopy finds a command whose probes would find a copy that was started by hand.
 var SecondCopy = guard.Rule{
 	Code: "second-copy", Level: finding.NeedsForce, On: guard.Move | guard.Refresh,
-	Meaning: "A copy of the resource runs that the cluster did not start. The command would find it, and by default restart the copy that serves too.",
+	Meaning: "A copy of the resource is running outside the cluster's control. The command would detect it, and by default also restart the managed copy.",
 	Remedy:  "Stop that copy first, as the message says.",
 	Judge: func(c *guard.Case) {
 		if c.Verb == guard.Refresh {
 			if why := health.FindsSecondCopy(c.From, c.Command.Cleanup); why != "" {
-				c.Report(c.Resource, "", "%s; do that first, or multiple-active applies, which by default also restarts the copy that serves", why)
+				c.Report(c.Resource, "", "%s; do that first, or multiple-active applies, which by default also restarts the managed copy", why)
 			}
 		} else if why := health.SecondCopies(c.From, c.Resource); why != "" {
 			c.Report(c.Resource, "", "%s does not move while a copy runs that the cluster did not start: %s; otherwise the cluster stops that copy too, or takes it over", c.Resource, why)
@@ -136,15 +136,15 @@ var SecondCopy = guard.Rule{
 var PreferenceTooWeak = guard.Rule{
 	Code: "preference-too-weak", Level: finding.Note, On: guard.Prefer, Lists: guard.Notes,
 	Meaning: "The preference is recorded, but the resource has a higher score on another node, or cannot run on this one.",
-	Remedy:  "'crm explain RESOURCE' shows the scores, and --score gives another.",
+	Remedy:  "'crm explain RESOURCE' shows the scores; use --score to set a different one.",
 	Judge: func(c *guard.Case) {
 		at := lookup.Homes(c.To, c.After.Plan.Placement, c.Resource)
 		if !strings.HasPrefix(c.Command.AddRule.Score, "-") && len(at) == 1 && at[0] != c.Nodes[0] {
-			remedy := fmt.Sprintf("'crm explain %s' shows the scores, and --score gives another", c.Resource)
+			remedy := fmt.Sprintf("'crm explain %s' shows the scores; use --score to set a different one", c.Resource)
 			pinned := *c.Command.AddRule
 			pinned.Score = static.Infinity
 			if c.Home(c.With(c.To, state.Command{AddRule: &pinned}), c.Resource) != pinned.Node {
-				remedy = fmt.Sprintf("no score takes it to %s, and 'crm explain %s %[1]s' says why", pinned.Node, c.Resource)
+				remedy = fmt.Sprintf("no score can move it to %s, and 'crm explain %s %[1]s' shows why", pinned.Node, c.Resource)
 			}
 			c.Report(c.Resource, at[0], "%s stays on %s for now: %s", c.Resource, at[0], cmp.Or(earlierPreference(c, at[0]), remedy))
 		}

@@ -27,7 +27,7 @@ import (
 var StartImpossible = guard.Rule{
 	Code: "start-impossible", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart, Later: true,
 	Meaning: "A running resource would stop, and the nodes that could take it lack something that it needs: a program, a user, a secret, a device.",
-	Remedy:  "Put on that node what the message names, then repeat the change.",
+	Remedy:  "Install the missing prerequisite on that node, then repeat the change.",
 	Judge: func(c *guard.Case) {
 		found := guard.Shared(c, FindObstacles)
 		if len(found.Against) == 0 {
@@ -54,8 +54,8 @@ var StartImpossible = guard.Rule{
 // StartDoubtful tells of the starts that would fail or may fail.
 var StartDoubtful = guard.Rule{
 	Code: "start-doubtful", Level: finding.Warn, Lists: guard.Notes | guard.Doubts,
-	Meaning: "A node on which a resource is to start lacks something for it, or has not said whether it does. After a failed start the cluster tries the next node.",
-	Remedy:  "'crm doctor' asks all nodes about all resources.",
+	Meaning: "The node chosen for a resource lacks a prerequisite, or did not respond to the check. After a failed start the cluster tries the next node.",
+	Remedy:  "'crm doctor' checks all resources on all nodes.",
 	Judge: func(c *guard.Case) {
 		found := guard.Shared(c, FindObstacles)
 		for _, name := range mapkeys.Sorted(found.Against) {
@@ -71,7 +71,7 @@ var StartDoubtful = guard.Rule{
 var NodeLacks = guard.Rule{
 	Code: "node-lacks", Level: finding.Warn, Lists: guard.Doubts,
 	Meaning: "A resource moves to a node which has reported that it could not run it.",
-	Remedy:  "'crm status' says what the node lacks.",
+	Remedy:  "'crm status' shows what the node lacks.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Moves {
 			for _, to := range m.To {
@@ -195,7 +195,7 @@ func (o *Obstacles) askNode(c *guard.Case, node string, resources map[string]boo
 		limit = inquiry.LongLimit
 	}
 	if why, n := c.Answers.Put(round, limit)[node], c.From.Nodes[node]; why != "" && n != nil && n.Phase == state.PhaseMember {
-		o.doubt("", node, "it is not known whether %s has what would start there: %s", node, why)
+		o.doubt("", node, "it is not known whether %s can run the resources that would start there: %s", node, why)
 	}
 	for _, text := range round.Unchecked() {
 		o.doubt("", node, "%s", inquiry.Discreet(c.To, text))

@@ -16,7 +16,7 @@ import (
 var PromotionDegraded = guard.Rule{
 	Code: "promotion-degraded", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move, Lists: guard.Doubts,
 	Meaning: "The promoted role would go to an instance that was degraded at its last monitor, so its promotion may fail.",
-	Remedy:  "Mend what 'crm status' says of that instance first.",
+	Remedy:  "First fix the problem that 'crm status' reports for that instance.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Moves {
 			before := lookup.PromotedNodes(m.From)
@@ -55,7 +55,7 @@ var PromotionUnnotified = guard.Rule{
 var PromotionUncertain = guard.Rule{
 	Code: "promotion-uncertain", Level: finding.Note, Lists: guard.Doubts,
 	Meaning: "The promoted instance restarts. Most agents drop their score at the stop and set a new one at the start, which no plan can foresee.",
-	Remedy:  "'crm resource move' brings the role back afterwards.",
+	Remedy:  "Use 'crm resource move' to move the promoted role back afterwards.",
 	Judge: func(c *guard.Case) {
 		stopped := map[lookup.Arrival]bool{}
 		for _, a := range c.Actions {
@@ -64,7 +64,7 @@ var PromotionUncertain = guard.Rule{
 			case a.Task == policy.TaskStop:
 				stopped[at] = true
 			case a.Task == policy.TaskPromote && stopped[at]:
-				c.Report(at.Resource, a.Node, "%s may be promoted on another node than %s: its agent can change the scores when it restarts", at.Resource, a.Node)
+				c.Report(at.Resource, a.Node, "%s may be promoted on a node other than %s: its agent can change the scores when it restarts", at.Resource, a.Node)
 			}
 		}
 	},
@@ -89,7 +89,7 @@ var FollowerUnmanaged = guard.Rule{
 				case followers[name] && p.Node == from[0]:
 					c.Report(name, p.Node, "%s is unmanaged or in maintenance, and would stay on %s while %s is promoted on %s", name, p.Node, m.Resource, to[0])
 				case name == m.Resource && lookup.Notifies(state.FindResource(config, lookup.CloneOf(config, name))) && !db.KeepsRecord(state.FindResource(config, name)):
-					c.Report(name, p.Node, "%s is in maintenance on %s, and would not be told of the promotion on %s: it may follow %s until it restarts", name, p.Node, to[0], from[0])
+					c.Report(name, p.Node, "%s is in maintenance on %s, and would not be notified of the promotion on %s: it may follow %s until it restarts", name, p.Node, to[0], from[0])
 				}
 			}
 		}

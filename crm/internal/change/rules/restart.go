@@ -18,13 +18,13 @@ import (
 // RestartImpossible refuses a restart that cannot be carried out now.
 var RestartImpossible = guard.Rule{
 	Code: "restart-impossible", Level: finding.Refuse, On: guard.Restart, Kind: apitypes.NotApplicable,
-	Meaning: "The cluster may not stop the resource now, or could not start it again. An accepted restart would come later, by surprise.",
-	Remedy:  "End what the message names, and try again.",
+	Meaning: "The cluster may not stop the resource now, or could not start it again. If accepted, the restart would happen later, at an unexpected time.",
+	Remedy:  "Resolve the condition in the message, and try again.",
 	Judge: func(c *guard.Case) {
 		name, parts := c.Resource, state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))
 		for _, node := range mapkeys.Sorted(c.From.Nodes) {
 			if c.From.Nodes[node].Phase == state.PhaseMember && (len(c.Nodes) == 0 || node == c.Nodes[0]) && lookup.CannotRestartOn(c.From, name, node) {
-				c.Report(name, node, "%s is not restarted, as its last monitor on %s said: %s; try again when 'crm status' no longer warns of that", name, node, lookup.DegradedOn(c.From, name, node))
+				c.Report(name, node, "%s is not restarted, because its last monitor on %s reported: %s; try again when 'crm status' no longer shows this warning", name, node, lookup.DegradedOn(c.From, name, node))
 				return
 			}
 		}
@@ -35,9 +35,9 @@ var RestartImpossible = guard.Rule{
 		stuck := slices.IndexFunc(blocked, func(b policy.Blocked) bool { return parts[state.BaseName(b.Resource)] && len(b.Reasons) > 0 })
 		switch held := explain.Held(c.From, c.Before, name, "", c.Now); {
 		case len(held) > 0:
-			c.Report(name, "", "%s can not be restarted now: %s", name, strings.Join(held, "; "))
+			c.Report(name, "", "%s cannot be restarted now: %s", name, strings.Join(held, "; "))
 		case !stops:
-			c.Report(name, "", "%s can not be stopped now: see 'crm explain %[1]s'", name)
+			c.Report(name, "", "%s cannot be stopped now: see 'crm explain %[1]s'", name)
 		case stuck >= 0:
 			c.Report(name, "", "%s would not start again now, so it is not stopped: %s", name, blocked[stuck].Reasons[0].Text)
 		}
@@ -47,8 +47,8 @@ var RestartImpossible = guard.Rule{
 // StartHeldBack finds a stop or demotion whose undoing is held back.
 var StartHeldBack = guard.Rule{
 	Code: "start-held-back", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart, Later: true,
-	Meaning: "The change stops or demotes a service whose next start or promotion would wait: for a fencing that fails, a fence device, or a disk that is mounted by hand.",
-	Remedy:  "Mend what the start waits for, then repeat the change.",
+	Meaning: "The change stops or demotes a service whose next start or promotion would be blocked by failed fencing, a fence device, or a manually mounted disk.",
+	Remedy:  "Fix the problem that blocks the start, then repeat the change.",
 	Judge: func(c *guard.Case) {
 		waiting := lookup.BehindFailedFencing(c.To, c.After)
 		held := slices.Clone(c.After.Gated)
@@ -103,13 +103,13 @@ func agentOf(r *policy.Resource) string {
 // StartRetried tells of what a change leaves stopped while nodes are barred by its failed starts.
 var StartRetried = guard.Rule{
 	Code: "start-retried", Level: finding.Note, Lists: guard.Doubts,
-	Meaning: "The resource stays stopped in the plan because its starts have failed. The cluster tries them again, and cannot know whether their cause is mended.",
-	Remedy:  "To keep it stopped: 'crm resource stop'.",
+	Meaning: "The plan shows the resource as stopped because it failed to start. The cluster will retry, and cannot know whether the cause has been fixed.",
+	Remedy:  "To keep the resource stopped, run 'crm resource stop'.",
 	Judge: func(c *guard.Case) {
 		retried := decide.RetriedOn(c.After.Plan, c.To)
 		for _, m := range c.Moves {
 			if nodes := retried[m.Resource]; len(nodes) > 0 {
-				c.Report(m.Resource, "", "%s may come back by itself: its start has failed on %s, and is tried again when it runs nowhere", m.Resource, strings.Join(nodes, ", "))
+				c.Report(m.Resource, "", "%s may start again automatically: its start has failed on %s, and is retried while it runs nowhere", m.Resource, strings.Join(nodes, ", "))
 			}
 		}
 	},
@@ -119,7 +119,7 @@ var StartRetried = guard.Rule{
 var MemberStaysStopped = guard.Rule{
 	Code: "member-stays-stopped", Level: finding.Note, On: guard.Start, Lists: guard.Always,
 	Meaning: "A group or clone is started, but the configuration keeps one of its members stopped.",
-	Remedy:  "'crm resource start MEMBER' starts it.",
+	Remedy:  "Start the member with 'crm resource start MEMBER'.",
 	Judge: func(c *guard.Case) {
 		state.EachResource(&policy.Config{Resources: state.FindResource(c.To.Config.Policy, c.Resource).Children}, func(member *policy.Resource) {
 			if c.To.Settings.Resources[member.ID].TargetRole == "" && state.StoppedByText(c.To.Config.Policy, member) {

@@ -14,12 +14,12 @@ import (
 // ShutdownUnclean finds a node that cannot leave with the others.
 var ShutdownUnclean = guard.Rule{
 	Code: "shutdown-unclean", Level: finding.NeedsForce, On: guard.Shutdown,
-	Meaning: "A node is lost and not fenced, so nobody knows what it runs. The cluster would stop half-way and wait for its fencing; in maintenance it would be fenced after the next start.",
+	Meaning: "A node is lost and not fenced, so the state of its resources is unknown. The cluster would stop halfway and wait for its fencing; in maintenance the node would be fenced after the next start.",
 	Remedy:  "Wait for the fencing. Or switch the machine off, and run 'crm node confirm-off NODE'.",
 	Judge: func(c *guard.Case) {
 		for _, name := range mapkeys.Sorted(c.From.Nodes) {
 			if c.From.Nodes[name].Phase == state.PhaseLost {
-				c.Report("", name, "%s is lost and not fenced, so it can not leave with the others; once it is off: crm node confirm-off %[1]s", name)
+				c.Report("", name, "%s is lost and not fenced, so it cannot stop with the other nodes; once it is off: crm node confirm-off %[1]s", name)
 			}
 		}
 	},
@@ -28,11 +28,11 @@ var ShutdownUnclean = guard.Rule{
 // ShutdownBreaksRoll finds a command of a roll that would be cut off.
 var ShutdownBreaksRoll = guard.Rule{
 	Code: "shutdown-breaks-roll", Level: finding.NeedsForce, On: guard.Shutdown,
-	Meaning: "A roll is changing a node. The stop would end its command half-way, such as an upgrade of packages.",
-	Remedy:  "Wait for the roll, or end it with 'crm roll abort'.",
+	Meaning: "A rolling change is running on a node. Stopping the cluster would interrupt its command, such as a package upgrade.",
+	Remedy:  "Wait for the rolling change to finish, or cancel it with 'crm roll abort'.",
 	Judge: func(c *guard.Case) {
 		if r := c.From.Roll; r.Open() && r.Stopped == "" && len(r.In(roll.Out...)) > 0 {
-			c.Report("", "", "roll %d is changing %s, and would be broken off: see 'crm roll status'", r.ID, strings.Join(r.In(roll.Out...), ", "))
+			c.Report("", "", "roll %d is changing %s, and would be interrupted: see 'crm roll status'", r.ID, strings.Join(r.In(roll.Out...), ", "))
 		}
 	},
 }

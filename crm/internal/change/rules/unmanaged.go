@@ -22,7 +22,7 @@ import (
 // UnmountsUnmanaged finds a stop that ends an unmanaged resource, or whose start has to wait for one.
 var UnmountsUnmanaged = guard.Rule{
 	Code: "harms-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart | guard.Stop,
-	Meaning: "The change unmounts the file system under an unmanaged resource, which ends its processes; or it stops a resource whose start has to wait for an unmanaged one.",
+	Meaning: "The change unmounts the file system under an unmanaged resource, which kills its processes; or it stops a resource whose start has to wait for an unmanaged one.",
 	Remedy:  "Let the cluster manage that resource first.",
 	Judge: func(c *guard.Case) {
 		if !slices.ContainsFunc(c.Running, runsAlone) {
@@ -41,8 +41,8 @@ var UnmountsUnmanaged = guard.Rule{
 // StopsUnderUnmanaged tells of each stop under an unmanaged resource.
 var StopsUnderUnmanaged = guard.Rule{
 	Code: "stops-under-unmanaged", Level: finding.Warn, Lists: guard.Doubts,
-	Meaning: "The change stops something that an unmanaged resource needs. That one is neither stopped nor restarted.",
-	Remedy:  "Restart it by hand if it needs that.",
+	Meaning: "The change stops a dependency of an unmanaged resource. The unmanaged resource is neither stopped nor restarted.",
+	Remedy:  "Restart the unmanaged resource manually if necessary.",
 	Judge: func(c *guard.Case) {
 		for _, u := range guard.Shared(c, undercuts) {
 			c.Report(state.BaseName(u.skipped.Resource), u.stop.Node, "%s", u)
@@ -64,7 +64,7 @@ func (u undercut) kills() bool {
 func (u undercut) String() string {
 	text := fmt.Sprintf("%s stops on %s, and %s, which needs it, is unmanaged or in maintenance", state.BaseName(u.stop.Resource), u.stop.Node, state.BaseName(u.skipped.Resource))
 	if u.kills() {
-		return text + ": the unmount ends its processes, and nothing starts them again"
+		return text + ": the unmount kills its processes, and they are not restarted"
 	}
 	return text + ": it is neither stopped nor restarted"
 }

@@ -26,7 +26,7 @@ type folder struct {
 // else could point it at a file that only root may read or write.
 func walk(path string, last bool) (_ *folder, err error) {
 	if !filepath.IsAbs(path) || strings.HasSuffix(path, "/") {
-		return nil, errors.New("the path of a file begins with a slash, and does not end with one")
+		return nil, errors.New("a file path must begin with a slash and must not end with one")
 	}
 	f := &folder{fd: -1, rest: names(path)}
 	defer func() {
@@ -95,7 +95,7 @@ func (f *folder) follow(user uint32, last bool) error {
 	trusted := func(uid uint32) bool { return uid == 0 || int(uid) == os.Geteuid() }
 	switch target := string(buffer[:n]); {
 	case !trusted(user) || !trusted(st.Uid):
-		return fmt.Errorf("%s is a symbolic link that another user than root can change: name the real path", link)
+		return fmt.Errorf("%s is a symbolic link that a user other than root can change: specify the real path", link)
 	case len(f.rest) == 1 && !last:
 		return fmt.Errorf("it is a symbolic link to %q: name that file, or remove the link", target)
 	default:

@@ -46,7 +46,7 @@ type disk struct {
 func (n Node) disk(ctx context.Context, spec file.Spec, facts file.Facts) (d *disk, err error) {
 	d = &disk{Node: n, Spec: spec, ctx: ctx, secrets: map[string]string{}}
 	if file.Within(spec.Path, n.StateDir) {
-		return d, errors.New("it lies in the cluster's own folder")
+		return d, errors.New("the path is inside the cluster's own directory")
 	}
 	if text, err := os.ReadFile(n.recordPath(spec.Path)); err == nil {
 		_ = json.Unmarshal(text, &d.record) // without a record the file counts as new
@@ -204,9 +204,9 @@ func (n Node) Compare(ctx context.Context, spec file.Spec, facts file.Facts) (di
 	switch {
 	case bytes.Equal(content, d.content):
 	case len(content) > file.MaxSize || bytes.Contains(content, []byte{0}) || bytes.Contains(d.content, []byte{0}):
-		difference += "the contents differ, and are long or no text\n"
+		difference += "the contents differ (not shown: too long or binary)\n"
 	case len(d.secrets) > 0: // the file in place may have an earlier value
-		difference += "the contents differ, and have secrets\n"
+		difference += "the contents differ (not shown: they contain secrets)\n"
 	default:
 		difference += linediff.Unified(string(d.content), string(content))
 	}

@@ -78,7 +78,7 @@ func (p *Pass) note(code finding.Code, object string, err error) {
 	}
 }
 
-var errUnderWay = errors.New("it takes long, and is still under way")
+var errUnderWay = errors.New("installing the file is slow and still in progress")
 
 // Start begins the pass. The channel is closed at its end.
 func (p *Pass) Start(ctx context.Context) <-chan struct{} {

@@ -41,7 +41,7 @@ func (n Node) secretPath(name string) string { return filepath.Join(n.StateDir, 
 // Offer stores a value, without using it.
 func (n Node) Offer(id string, value []byte) error {
 	if !valueID().MatchString(id) || len(value) > MaxSecret {
-		return errors.New("that is no value of a secret")
+		return errors.New("invalid secret value")
 	}
 	return atomicfile.Write(n.carried(id), bytes.NewReader(value), 0o600, "")
 }

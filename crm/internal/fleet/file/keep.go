@@ -28,7 +28,7 @@ type Staged interface {
 }
 
 // ErrChanged says that somebody has changed the file since it was placed.
-var ErrChanged = errors.New("changed by hand")
+var ErrChanged = errors.New("changed manually")
 
 // Keep brings the wanted file into its place. A change by hand stays, unless it is to be repaired or a new version comes.
 //

@@ -51,11 +51,11 @@ type Facts struct {
 // CheckPath says why no block may have a path.
 func CheckPath(p string) error {
 	if !path.IsAbs(p) || p != path.Clean(p) || p == "/" || strings.ContainsFunc(p, unicode.IsControl) {
-		return fmt.Errorf("%.80q is no plain path of a file, such as \"/etc/motd\"", p)
+		return fmt.Errorf("%.80q is not a plain file path such as \"/etc/motd\"", p)
 	}
 	for _, folder := range []string{"/proc", "/sys", "/dev", "/var/lib/holdfast", "/run/holdfast"} {
 		if Within(p, folder) {
-			return fmt.Errorf("%s is not for files of the configuration", folder)
+			return fmt.Errorf("%s cannot contain managed files", folder)
 		}
 	}
 	return nil

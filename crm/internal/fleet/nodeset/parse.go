@@ -30,7 +30,7 @@ func Parse(expr string, meaning func(word string) ([]string, error)) ([]string, 
 		rest = rest[1+len(term):]
 		words, err := expand(strings.TrimSpace(term), room)
 		if err != nil {
-			return nil, fmt.Errorf("%.60q is no node set: %w", expr, err)
+			return nil, fmt.Errorf("%.60q is not a node set: %w", expr, err)
 		}
 		room -= len(words)
 		operand := map[string]bool{}
@@ -126,7 +126,7 @@ func expandRanges(ranges string, room int) ([]string, error) {
 		first, last, step := value(low), value(high), value(stride)
 		switch {
 		case first < 0 || last < first || step < 1 || hasStride && !hasHigh:
-			return nil, fmt.Errorf("%.30q is no range such as 1-3", text)
+			return nil, fmt.Errorf("%.30q is not a range such as 1-3", text)
 		case (padded(low) || padded(high)) && len(low) != len(high):
 			return nil, fmt.Errorf("with leading zeros, both ends of %.30q need the same length", text)
 		case (last-first)/step >= int64(room-len(numbers)):

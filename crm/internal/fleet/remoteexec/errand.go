@@ -58,7 +58,7 @@ func (o *Order) Timeout() time.Duration {
 
 func (o *Order) check() error {
 	if o.TimeoutMS < 0 || o.TimeoutMS > MaxTimeout.Milliseconds() {
-		return errors.New("a timeout is at most 24 hours")
+		return errors.New("the timeout must be at most 24 hours")
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (r *Run) Check() error {
 	case slices.ContainsFunc(r.Command, func(word string) bool { return strings.Contains(word, "\x00") }):
 		return errors.New("a command cannot hold a NUL character")
 	case len(r.Input) > MaxInput:
-		return fmt.Errorf("the input is larger than %s: bring it there with 'crm cp'", bytesize.Text(MaxInput))
+		return fmt.Errorf("the input is larger than %s: copy it to the nodes with 'crm cp'", bytesize.Text(MaxInput))
 	}
 	return r.check()
 }
@@ -121,11 +121,11 @@ type Put struct {
 // Check implements Errand.
 func (p *Put) Check() error {
 	if p.Size < 0 || p.Size > MaxFile {
-		return fmt.Errorf("a file may have at most %s", bytesize.Text(MaxFile))
+		return fmt.Errorf("the file size must be at most %s", bytesize.Text(MaxFile))
 	}
 	for _, mode := range []string{p.Mode, p.NewMode} {
 		if mode != "" && modeBits(mode) == 0 {
-			return fmt.Errorf("%.20q is no mode such as 0640", mode)
+			return fmt.Errorf("%.20q is not a file mode such as 0640", mode)
 		}
 	}
 	return cmp.Or(checkPath(p.Path), p.check())
@@ -158,7 +158,7 @@ type Get struct {
 // Check implements Errand.
 func (g *Get) Check() error {
 	if g.Most < 0 || g.Most > MaxFile {
-		return fmt.Errorf("a file may have at most %s", bytesize.Text(MaxFile))
+		return fmt.Errorf("the file size must be at most %s", bytesize.Text(MaxFile))
 	}
 	return cmp.Or(checkPath(g.Path), g.check())
 }
@@ -171,7 +171,7 @@ func (g *Get) String() string { return "read " + g.Path }
 
 func checkPath(p string) error {
 	if !path.IsAbs(p) || strings.HasSuffix(p, "/") || len(p) > 4096 || strings.Contains(p, "\x00") {
-		return fmt.Errorf("%.80q is no absolute path of a file", p)
+		return fmt.Errorf("%.80q is not an absolute file path", p)
 	}
 	return nil
 }

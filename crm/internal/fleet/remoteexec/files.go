@@ -57,7 +57,7 @@ func (v *verified) Read(b []byte) (int, error) {
 	n, err := v.content.Read(b)
 	v.sum.Write(b[:n])
 	if err == io.EOF && hex.EncodeToString(v.sum.Sum(nil)) != v.want {
-		err = errors.New("what has arrived has another checksum: the source may have changed meanwhile")
+		err = errors.New("checksum mismatch: the source may have changed during the transfer")
 	}
 	return n, cmp.Or(v.ctx.Err(), err)
 }

@@ -38,7 +38,7 @@ func NewHost(node, cluster string, log hclog.Logger) *Host {
 // Close ends all errands, and waits for them while ctx lasts.
 func (h *Host) Close(ctx context.Context) {
 	h.mu.Lock()
-	h.stop(Ended(Unknown, "the node's daemon has stopped meanwhile"))
+	h.stop(Ended(Unknown, "the node's daemon stopped during the request"))
 	h.mu.Unlock()
 	select {
 	case <-whenDone(h.work.Wait):
@@ -66,13 +66,13 @@ func (h *Host) Do(ctx context.Context, e Errand, via string, content io.Reader, 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(h.life, func() { cancel(context.Cause(h.life)) })()
-	defer time.AfterFunc(limit, func() { cancel(Ended(TimedOut, "it was ended after %v", limit)) }).Stop()
+	defer time.AfterFunc(limit, func() { cancel(Ended(TimedOut, "it was killed after %v", limit)) }).Stop()
 
 	log := h.log.With("author", plain.Line(e.Head().By, 200), "via", via)
-	log.Info("an errand begins", "what", plain.Escaped(e.String()))
+	log.Info("remote request started", "what", plain.Escaped(e.String()))
 	out := e.do(ctx, h, content, tell)
 	out.TookMS = time.Since(began).Milliseconds()
-	log.Info("an errand has ended", "what", e.Summary(), "result", out.Result, "code", out.Code)
+	log.Info("remote request finished", "what", e.Summary(), "result", out.Result, "code", out.Code)
 	return out
 }
 

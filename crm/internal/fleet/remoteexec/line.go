@@ -28,7 +28,7 @@ func RunLine(ctx context.Context, node, stateDir, line, path string, limit time.
 	case out.Result == OK:
 		return string(said), nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return string(said), fmt.Errorf("no end within %v", limit)
+		return string(said), fmt.Errorf("did not finish within %v", limit)
 	}
 	return string(said) + out.Why, fmt.Errorf("exit %d", out.Code)
 }

@@ -40,7 +40,7 @@ func (h *Host) mark() program.Mark {
 // EndOrphans ends the commands that an earlier daemon has left when it died. Call it before the first errand.
 func (h *Host) EndOrphans() {
 	if left, err := h.end(proc.Family{Mark: h.mark()}, shortGrace); left > 0 {
-		h.log.Warn("ended commands of 'crm run' that an earlier daemon has left", "processes", left, "error", err)
+		h.log.Warn("killed 'crm run' commands left over from a previous daemon", "processes", left, "error", err)
 	}
 }
 
@@ -83,7 +83,7 @@ func (r *Run) do(ctx context.Context, h *Host, _ io.Reader, tell func(Progress))
 	case err != nil:
 		out.Why += "; " + err.Error()
 	case left > 0 && (out.Result == OK || out.Result == Failed):
-		out.Why += "; what it left in the background was ended"
+		out.Why += "; its background processes were killed"
 	}
 	out.Why, out.Omitted = strings.TrimPrefix(out.Why, "; "), output.finish()
 	return out
@@ -146,7 +146,7 @@ func unstartable(err error) Outcome {
 func exited(status syscall.WaitStatus) Outcome {
 	switch {
 	case status.Signaled():
-		return Outcome{Result: Failed, Code: 128 + int(status.Signal()), Why: "it was ended by " + unix.SignalName(status.Signal())}
+		return Outcome{Result: Failed, Code: 128 + int(status.Signal()), Why: "it was killed by " + unix.SignalName(status.Signal())}
 	case status.ExitStatus() != 0:
 		return Outcome{Result: Failed, Code: status.ExitStatus()}
 	}

@@ -57,7 +57,7 @@ func (j *judge) whyBusy() string {
 }
 
 func underWay(a policy.Action) string {
-	return "the " + a.Task + " of " + cmp.Or(state.BaseName(a.Resource), "the node") + " on " + a.Node + " has not ended"
+	return "the " + a.Task + " of " + cmp.Or(state.BaseName(a.Resource), "the node") + " on " + a.Node + " has not finished"
 }
 
 // whyAway says why a node takes no orders.
@@ -86,9 +86,9 @@ func (j *judge) whyNeeded(nodes []string) string {
 	case 2*left > votes || votes == 2 && left == 1 && j.Cluster.Alone == apitypes.AloneReady:
 		return ""
 	case votes == 2 && left == 1:
-		return "the other one of two nodes could not go on alone yet"
+		return "the other node of this two-node cluster cannot continue alone yet"
 	}
-	return "there is no majority without " + strings.Join(nodes, " and ")
+	return "there is no quorum without " + strings.Join(nodes, " and ")
 }
 
 // mayGo previews the standby of some nodes, and says what speaks against it.

@@ -114,7 +114,7 @@ func (l *look) trouble() state.StepRoll {
 		case n.Phase == state.PhaseLost || n.Fenced:
 			return fail(name+" was lost", own...)
 		case !changing && (n.Phase == state.PhaseDown || n.Leaving || n.Boot != l.r.Before.Boots[name]):
-			return fail(name+" has left the cluster or booted", own...)
+			return fail(name+" has left the cluster or rebooted", own...)
 		}
 		if n == nil {
 			continue
@@ -139,7 +139,7 @@ func (l *look) follow(t roll.Turn) state.StepRoll {
 	case t.Step == roll.Asking:
 		return asked(t, n)
 	case t.Step == roll.Draining && l.r.Drain && !l.st.InStandby(t.Node):
-		return fail("somebody has ended the standby of " + t.Node)
+		return fail("an operator ended the standby of " + t.Node)
 	case t.Step == roll.Draining:
 		return l.unless(l.whyNotReady(t.Node), roll.Running, t.Node)
 	case t.Step == roll.Running && l.r.Reboots():
@@ -182,7 +182,7 @@ func ran(t roll.Turn, n *state.Node) state.StepRoll {
 	case t.End.Result != "":
 		return fail("the command has failed on "+t.Node+": "+t.End.Why, t.Node)
 	case n.Boot != t.Boot || n.Fenced:
-		return fail(t.Node+" went down, and it is not known how far the command has come", t.Node)
+		return fail(t.Node+" went down, and it is not known whether the command finished", t.Node)
 	}
 	return state.StepRoll{}
 }
@@ -193,9 +193,9 @@ func (l *look) rebooted(t roll.Turn, n *state.Node) state.StepRoll {
 	case n.Boot != t.Boot:
 		return advance(roll.Returning, t.Node)
 	case t.End.Result == jobstate.Unstartable || t.End.Result == jobstate.Failed && t.End.Code < 128: // not by a signal
-		return fail(t.Node+" does not reboot: "+ending(t.End), t.Node)
+		return fail(t.Node+" failed to reboot: "+ending(t.End), t.Node)
 	}
-	return l.unless(t.Node+" has not joined in a new boot", roll.Returning, t.Node)
+	return l.unless(t.Node+" has not rebooted and rejoined", roll.Returning, t.Node)
 }
 
 // ending is for Holdfast's own commands, whose output everybody may read.
@@ -244,7 +244,7 @@ func (l *look) begin() state.StepRoll {
 	size := 0
 	for ; size < min(l.r.AtOnce, len(queue)); size++ {
 		if _, why := l.mayGo(queue[:size+1]); why != "" && size == 0 {
-			return state.StepRoll{Waits: queue[0] + " may not go: " + why}
+			return state.StepRoll{Waits: queue[0] + " cannot be taken out of service: " + why}
 		} else if why != "" {
 			break
 		}

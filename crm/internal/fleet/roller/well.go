@@ -38,10 +38,10 @@ func (j *judge) whyNotWell(wave []string, before roll.Baseline) string {
 	for _, name := range mapkeys.Sorted(ran) {
 		for _, node := range within(wave, ran[name]) {
 			if why := lookup.WhyFailing(j.st.Nodes[node], map[string]bool{name: true}); why != "" {
-				return node + " is not well: " + why
+				return node + " is not healthy: " + why
 			}
 			if why := lookup.DegradedOn(j.st, name, node); why != "" && db.KeepsRecord(state.FindResource(j.st.Config.Policy, name)) {
-				return name + " on " + node + " is not well: " + why
+				return name + " on " + node + " is not healthy: " + why
 			}
 		}
 	}
@@ -70,7 +70,7 @@ func (j *judge) whyMissing(before roll.Baseline, back []string) string {
 		case slices.Contains(before.Promoted, name) && !slices.Contains(promoted, name):
 			return name + " is promoted nowhere"
 		case len(is) < len(was) && len(within(back, is)) < len(within(back, was)):
-			return name + " does not run again on " + within(back, was)[0] + "; a failed start needs 'crm resource cleanup'"
+			return name + " has not restarted on " + within(back, was)[0] + "; a failed start needs 'crm resource cleanup'"
 		}
 	}
 	return ""

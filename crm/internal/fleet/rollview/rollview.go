@@ -90,7 +90,7 @@ func Doing(r *apitypes.RollStatus, n apitypes.RollNode) string {
 	case step == roll.Queued || step == roll.Draining && !r.Drain:
 		return "waits for its turn"
 	case step == roll.Asking:
-		return "is asked whether it needs a reboot"
+		return "checks whether it needs a reboot"
 	case step == roll.Draining:
 		return "drains"
 	case step == roll.Running && r.Reboot:
@@ -100,7 +100,7 @@ func Doing(r *apitypes.RollStatus, n apitypes.RollNode) string {
 	case step == roll.Returning:
 		return "comes back"
 	}
-	return "has to stay well"
+	return "has to stay healthy"
 }
 
 // Story tells what a node has been through, and what it is at.
@@ -122,7 +122,7 @@ func Story(r *apitypes.RollStatus, n apitypes.RollNode) string {
 	default:
 		add(fmt.Sprintf("exit code %d after", *n.ExitCode), n.ChangeMS)
 	}
-	add("well", n.WellMS)
+	add("healthy", n.WellMS)
 	switch {
 	case n.Failed != "":
 		parts = append(parts, "failed")

@@ -22,8 +22,8 @@ type Request struct {
 // Why a request is refused. The errors wrap these.
 var (
 	ErrNoSuch  = errors.New("there is no")
-	ErrInvalid = errors.New("no run was made")
-	ErrBusy    = errors.New("no run was made yet")
+	ErrInvalid = errors.New("no run was created")
+	ErrBusy    = errors.New("no run was created yet")
 )
 
 // Ask adds a run and returns its number. If a run has the request's key, it returns that one.
@@ -39,16 +39,16 @@ func (e *Edit) Ask(q Request, by string) (id uint64, repeated bool, err error) {
 		if q.Key == "" {
 			break
 		} else if r.Key == q.Key && !slices.Equal(r.Arguments, q.Arguments) {
-			return 0, false, fmt.Errorf("%w: run %d has this key with other arguments; take a new key for each run", ErrInvalid, r.ID)
+			return 0, false, fmt.Errorf("%w: run %d has this key with different arguments; use a new key for each run", ErrInvalid, r.ID)
 		} else if r.Key == q.Key {
 			return r.ID, true, nil
 		}
 	}
 	switch {
 	case q.Queue && e.book.Waiting() >= MaxWaiting:
-		return 0, false, fmt.Errorf("%w: the queue is full with %d runs; try again when some have ended", ErrBusy, MaxWaiting)
+		return 0, false, fmt.Errorf("%w: the queue is full with %d runs; try again when some have finished", ErrBusy, MaxWaiting)
 	case !q.Queue && len(j.Active) >= j.AtOnce():
-		return 0, false, fmt.Errorf("%w: run %d has not ended; 'crm job submit %s' queues another", ErrBusy, j.Active[0].ID, j.Name)
+		return 0, false, fmt.Errorf("%w: run %d has not finished; 'crm job submit %s' queues another", ErrBusy, j.Active[0].ID, j.Name)
 	}
 	j = e.job(q.Job)
 	r := e.newRun(j, ByHand)
@@ -68,11 +68,11 @@ func (q *Request) check(j *Job) error {
 	all := strings.Join(q.Arguments, " ")
 	switch {
 	case len(all) > MaxArguments:
-		return fmt.Errorf("the arguments have %d bytes, and %d are possible; pass the name of a file or key instead", len(all), MaxArguments)
+		return fmt.Errorf("the arguments have %d bytes, and the limit is %d; pass the name of a file or key instead", len(all), MaxArguments)
 	case strings.ContainsRune(all, 0) || !utf8.ValidString(all):
-		return errors.New("an argument is text in UTF-8, without NUL")
+		return errors.New("an argument must be text in UTF-8, without NUL")
 	case len(q.Key) > MaxKey:
-		return fmt.Errorf("a key has at most %d bytes", MaxKey)
+		return fmt.Errorf("a key can have at most %d bytes", MaxKey)
 	case q.Node != "" && j.Shards > 0:
 		return errors.New("shards are placed by the cluster")
 	}

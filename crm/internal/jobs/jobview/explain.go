@@ -50,7 +50,7 @@ func standing(s *state.State, j *jobstate.Job, r *jobstate.Run, p *jobstate.Part
 	case p.Running() && s.Nodes[a.Node] != nil && s.Nodes[a.Node].Phase == state.PhaseLost:
 		return fmt.Sprintf("may still run on %s, which is lost: it waits until %[1]s is back, fenced or confirmed off", a.Node)
 	case p.Running() && a.Halt != "":
-		return fmt.Sprintf("is being ended on %s: %s", a.Node, a.Halt)
+		return fmt.Sprintf("is being stopped on %s: %s", a.Node, a.Halt)
 	case p.Running():
 		return fmt.Sprintf("runs on %s, in attempt %d", a.Node, a.Number)
 	case paused && r.Cause != jobstate.ByHand:
@@ -58,7 +58,7 @@ func standing(s *state.State, j *jobstate.Job, r *jobstate.Run, p *jobstate.Part
 	case p.Due > now.UnixMilli():
 		return fmt.Sprintf("has failed (%s), and is tried again in %v", a.Why, time.UnixMilli(p.Due).Sub(now).Round(time.Second))
 	case r.Began() == 0 && len(j.Active) >= j.AtOnce():
-		return fmt.Sprintf("waits for the end of another run: the job's limit is %d", j.AtOnce())
+		return fmt.Sprintf("waits for another run to finish: the job's limit is %d", j.AtOnce())
 	}
 	return "waits: " + cmp.Or(scheduler.Obstacle(s, places, p), "it starts in a moment, if the cluster has a leader")
 }

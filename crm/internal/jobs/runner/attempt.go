@@ -69,7 +69,7 @@ func (r *Runner) family(token uint64) proc.Family {
 func (r *Runner) see(a *attempt, d *Task) {
 	end, err := r.carryOut(a, d)
 	for ; err != nil && r.life.Err() == nil; end, err = r.carryOut(a, d) {
-		r.Log.Error("it is not known how an attempt stands", "token", a.token, "error", err)
+		r.Log.Error("cannot determine the state of a job attempt", "token", a.token, "error", err)
 		select {
 		case <-time.After(time.Second):
 		case <-r.life.Done():
@@ -124,9 +124,9 @@ func (r *Runner) carryOut(a *attempt, d *Task) (jobstate.End, error) {
 	case n.PID != 0:
 		return jobstate.End{Result: jobstate.Failed, Code: 137, Why: "its supervisor was killed"}, r.family(a.token).End(r.life, syscall.SIGTERM, Grace)
 	case a.halted.Err() == nil && d != nil:
-		return unstartable(errors.New("its supervisor has ended before the command began")), nil
+		return unstartable(errors.New("its supervisor exited before the command started")), nil
 	}
-	return jobstate.End{Result: jobstate.Interrupted, Why: cmp.Or(context.Cause(a.halted), errors.New("it has not begun")).Error()}, nil
+	return jobstate.End{Result: jobstate.Interrupted, Why: cmp.Or(context.Cause(a.halted), errors.New("the attempt has not started")).Error()}, nil
 }
 
 // await returns when no supervisor has the file. For a child of this daemon exited tells that; for another, the lock.

@@ -89,7 +89,7 @@ func (r *Runner) Carry(tasks []Task, gone func(token uint64) bool) {
 	r.adopt()
 	for token, a := range r.attempts {
 		if !wanted[token] {
-			a.halt("the cluster has given it up")
+			a.halt("the cluster abandoned the attempt")
 			a.release()
 		}
 	}

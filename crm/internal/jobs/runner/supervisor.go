@@ -81,7 +81,7 @@ func (o Order) run(asked <-chan os.Signal, halt func() string) (end jobstate.End
 	result, code, why := judge(<-exited)
 	if end.Code = code; end.Result == "" {
 		if end.Result, end.Why = result, why; left > 0 {
-			end.Why = strings.TrimPrefix(fmt.Sprintf("%s; what it left in the background was ended (%s)", why, plain.Count(left, "program")), "; ")
+			end.Why = strings.TrimPrefix(fmt.Sprintf("%s; its background processes were killed (%s)", why, plain.Count(left, "program")), "; ")
 		}
 	}
 	end.TookMS = time.Since(began).Milliseconds()
@@ -100,7 +100,7 @@ func unstartable(err error) jobstate.End {
 // start starts the command as a child. Orphans among its descendants become children too.
 func (o Order) start(out *output) (pid int, err error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return 0, fmt.Errorf("its descendants could not be kept track of: %w", err)
+		return 0, fmt.Errorf("cannot track child processes: %w", err)
 	}
 	who, credential, err := program.Account(o.User)
 	if err != nil {
@@ -132,7 +132,7 @@ func (o Order) start(out *output) (pid int, err error) {
 	defer pipe.Close()
 	cmd.Stdout, cmd.Stderr = pipe, pipe
 	if err := cmd.Start(); errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
-		return 0, fmt.Errorf("there is no program %s on this node, or not its interpreter", o.Words[0])
+		return 0, fmt.Errorf("there is no program %s on this node, or its interpreter is missing", o.Words[0])
 	} else if err != nil {
 		return 0, fmt.Errorf("%s cannot be started as %s: %w", o.Words[0], who.Username, cmp.Or(errors.Unwrap(err), err))
 	}
@@ -173,7 +173,7 @@ func endDescendants(reaped <-chan struct{}, wait time.Duration) (asked int) {
 func judge(status syscall.WaitStatus) (result jobstate.Result, code int, why string) {
 	switch {
 	case status.Signaled():
-		return jobstate.Failed, 128 + int(status.Signal()), "it was ended by " + unix.SignalName(status.Signal())
+		return jobstate.Failed, 128 + int(status.Signal()), "it was killed by " + unix.SignalName(status.Signal())
 	case status.ExitStatus() != 0:
 		return jobstate.Failed, status.ExitStatus(), fmt.Sprintf("exit code %d", status.ExitStatus())
 	}

@@ -38,7 +38,7 @@ func (c column) spelled(field string) (string, error) {
 		}
 		first, last, step, ok := c.span(item)
 		if !ok {
-			return "", fmt.Errorf("%.20q is no %s: write numbers or rising ranges from %d to %d, with a step as in */5", item, c.name, c.low, c.high)
+			return "", fmt.Errorf("%.20q is not a valid %s: use numbers or ascending ranges from %d to %d, optionally with a step as in */5", item, c.name, c.low, c.high)
 		}
 		for n := first; n <= last; n += step {
 			out = append(out, strconv.Itoa(n))

@@ -19,7 +19,7 @@ import (
 const MinEvery = 10 * time.Second
 
 // ErrNever is the error for a schedule such as the 31st of February.
-var ErrNever = errors.New("that day never comes")
+var ErrNever = errors.New("the schedule specifies a date that never occurs")
 
 // Schedule is immutable, but for a cache in the library: use it from one goroutine.
 type Schedule struct {
@@ -58,7 +58,7 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 		}
 		return s, nil
 	case text == "@reboot":
-		return nil, errors.New("a cluster has no boot: what shall run whenever it can is a resource")
+		return nil, errors.New("@reboot is not supported in a cluster: use a resource for a program that should always run")
 	case len(fields) != 5:
 		return nil, errors.New(`write minute, hour, day, month and weekday, as in "30 2 * * *"; or "@daily", or "@every 10m"`)
 	}

@@ -64,13 +64,13 @@ func Places(job *jobstate.Spec, s *state.State, plan *policy.Plan) []Place {
 func (p *Place) tie(t jobstate.Tie, now, then bool) {
 	switch always, never := t.Score >= jobstate.Infinity, t.Score <= -jobstate.Infinity; {
 	case always && !then:
-		p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("is without %v", t))
+		p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("does not run %v", t))
 	case always && !now:
 		p.Closed = fmt.Sprintf("waits for %v", t)
 	case never && then:
 		p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("has %v", t))
 	case never && now:
-		p.Closed = fmt.Sprintf("still has %v", t)
+		p.Closed = fmt.Sprintf("still runs %v", t)
 	case then:
 		p.Score += t.Score
 	}

@@ -136,7 +136,7 @@ func (a *attempt) ended(d Done) {
 	l, f := a.loop, a.fencing
 	delete(l.attempts, a.id)
 	if d.Err != nil || a.receipt == nil {
-		a.fail(cmp.Or(d.Err, errors.New("the operation ended without a receipt")))
+		a.fail(cmp.Or(d.Err, errors.New("the fencing operation finished without a confirmation")))
 		return
 	}
 	a.log(Warn, "fencing ended", "receipt", a.receipt.String())

@@ -47,7 +47,7 @@ func (l *Loop) checkIsolation() {
 		l.request(StopAll{}, func(Done) { l.isolation = isolation{} })
 	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && n != nil && n.Boot == v.Boot && n.Phase != state.PhaseDown, s.Index, limit):
 		l.isolation.stopping = true
-		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", limit)
+		l.log(Warn, "no quorum: applying no-quorum-policy to the resources on this node", "for", limit)
 		stops := control.NewLocalStops(s, l.self, false)
 		stops.IncludeUnprobed(l.in.MayRun(), l.in.Now)
 		l.isolation.stops = stops
@@ -89,7 +89,7 @@ func (l *Loop) stopIsolated(stops *control.LocalStops) {
 	}
 	actions, err := stops.Next(l.in.Now)
 	if err != nil {
-		l.log(Error, "no decision without a majority", "error", err)
+		l.log(Error, "cannot determine which resources to stop after losing quorum", "error", err)
 	}
 	if !stops.Busy() {
 		l.sleep(isolationPeriod, func() { l.stopIsolated(stops) })

@@ -22,7 +22,7 @@ func (l *Loop) writeNote(f state.Fencing, then func()) {
 		l.request(WriteNote{f}, func(d Done) {
 			l.files.unlock(f.Target)
 			if d.Err != nil {
-				l.log(Error, "the fencing note can not be written: if this daemon ends now, switch the target on by hand", "target", f.Target, "error", d.Err)
+				l.log(Error, "cannot write the fencing record: if this daemon exits now, switch the target on manually", "target", f.Target, "error", d.Err)
 			}
 			l.followNote(n, 1)
 			then()
@@ -40,7 +40,7 @@ func (l *Loop) removeNote(n *note) {
 		l.request(RemoveNote{n.Target}, func(d Done) {
 			l.files.unlock(n.Target)
 			if d.Err != nil {
-				l.log(Warn, "the fencing note can not be removed: the target is switched on at the next start", "target", n.Target, "error", d.Err)
+				l.log(Warn, "cannot remove the fencing record: the target will be switched on at the next daemon start", "target", n.Target, "error", d.Err)
 			}
 		})
 	})

@@ -82,7 +82,7 @@ func (l *Loop) proposeReceipt(a *attempt, cmd state.Command) {
 		case a.job.cancelled:
 			a.proceed(errCancelled)
 		default:
-			a.log(Warn, "no majority to record a fencing: the target is switched on before that")
+			a.log(Warn, "cannot record the fencing without quorum: switching the target on first")
 			a.proceed(nil)
 		}
 	})

@@ -91,7 +91,7 @@ func (l *Loop) reportPowerOn(fencingID string, w *state.Waking, stillOff string,
 		report := fencejob.PowerOnReport(w.Target, w.Boot, w.Attempt, stillOff, l.in.Now, l.in.View.Format)
 		l.request(Propose{state.Command{By: l.self, Woken: report}}, func(d Done) {
 			if d.Err != nil {
-				l.log(Debug, "the log no longer waits for this node to be switched on", "target", w.Target, "reason", d.Err)
+				l.log(Debug, "the cluster no longer needs the fenced node to be switched on", "target", w.Target, "reason", d.Err)
 			}
 			then()
 		})

@@ -101,7 +101,7 @@ func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
 		ended = true
 		delete(l.recovering, f.Target)
 		if stillOff != "" && !j.cancelled {
-			l.log(Error, "the node can not be switched on", "target", f.Target, "error", stillOff)
+			l.log(Error, "cannot switch the node on", "target", f.Target, "error", stillOff)
 		}
 		then()
 	})

@@ -133,7 +133,7 @@ func takeoverLevels(s *state.State, self, target string, boot uint64, all []fenc
 	}
 	levels := fencing.PowerLevels(all)
 	if len(levels) == 0 {
-		return nil, fmt.Errorf("no device switches the power of %s off, and one that only cuts it off its disks is not enough to take over", target)
+		return nil, fmt.Errorf("no device can power off %s, and storage fencing alone is not enough to take over", target)
 	}
 	return levels, nil
 }
@@ -162,6 +162,6 @@ func (t *takeover) record(a *attempt) {
 func (t *takeover) failed(a *attempt, err error) {
 	t.failure = err
 	backoff := fencejob.Backoff(t.attempts)
-	a.log(Error, "fencing failed: nobody takes over, and what runs goes on", "error", err, "next", backoff)
+	a.log(Error, "fencing failed: no takeover happens, and running resources keep running", "error", err, "next", backoff)
 	t.attemptAfter(backoff)
 }

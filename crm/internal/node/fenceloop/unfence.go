@@ -62,7 +62,7 @@ func (u *unfencing) catchUp(learnt Done) {
 
 func (u *unfencing) run(barrier Done) {
 	if barrier.Err != nil {
-		u.report(fmt.Errorf("ask whether this node still is a member: %w", barrier.Err))
+		u.report(fmt.Errorf("cannot check whether this node is still a member: %w", barrier.Err))
 		return
 	}
 	o := u.order
@@ -90,13 +90,13 @@ func (u *unfencing) report(err error) {
 	l.targets.unlock(l.self)
 	if err != nil {
 		failure = err.Error()
-		l.log(Error, "this node is not let in by its fence devices, so what they protect does not start here", "attempt", u.order.Attempt, "error", err)
+		l.log(Error, "unfencing of this node failed, so resources that require unfencing cannot start here", "attempt", u.order.Attempt, "error", err)
 	} else {
-		l.log(Info, "this node is let in by its fence devices", "attempt", u.order.Attempt)
+		l.log(Info, "this node was unfenced", "attempt", u.order.Attempt)
 	}
 	l.request(Propose{state.Command{By: l.self, Unfenced: fencejob.Unfenced(u.order, failure, l.in.Now)}}, func(d Done) {
 		if d.Err != nil {
-			l.log(Warn, "the log no longer waits for this unfencing", "reason", d.Err)
+			l.log(Warn, "the cluster no longer needs this unfencing", "reason", d.Err)
 		}
 	})
 }

@@ -24,7 +24,7 @@ func (l *Loop) sleep(d time.Duration, then func()) {
 	l.request(Sleep{d}, func(Done) { then() })
 }
 
-var errCancelled = errors.New("it is not wanted any more")
+var errCancelled = errors.New("the operation is no longer needed")
 
 // job is a sequence of requests that can be cancelled.
 type job struct {

@@ -60,7 +60,7 @@ func Handler(n Node) http.Handler {
 
 func answer(n Node, r *http.Request) (int, Answer) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions {
-		return http.StatusMethodNotAllowed, Answer{Error: "only GET, HEAD and OPTIONS are answered"}
+		return http.StatusMethodNotAllowed, Answer{Error: "only GET, HEAD and OPTIONS are supported"}
 	}
 	all, promotable := n.Names()
 	name, kind, named := strings.Cut(strings.Trim(r.URL.Path, "/"), "/")
@@ -75,9 +75,9 @@ func answer(n Node, r *http.Request) (int, Answer) {
 	}
 	switch {
 	case !slices.Contains(kinds, kind):
-		return http.StatusNotFound, Answer{Error: "there are /primary, /replica, /read-only and /health, and the same below /RESOURCE"}
+		return http.StatusNotFound, Answer{Error: "valid paths are /primary, /replica, /read-only and /health, optionally prefixed with /RESOURCE"}
 	case name == "" && len(promotable) != 1:
-		return http.StatusNotFound, Answer{Error: "which resource? /RESOURCE/" + kind}
+		return http.StatusNotFound, Answer{Error: "specify a resource: /RESOURCE/" + kind}
 	case name == "":
 		name = promotable[0]
 	case !slices.Contains(all, name):
@@ -87,7 +87,7 @@ func answer(n Node, r *http.Request) (int, Answer) {
 	role := n.Role(name)
 	switch {
 	case !n.Connected():
-		a.Error = "this node belongs to no majority"
+		a.Error = "this node has no quorum"
 	case role == agents.RunningMaster:
 		a.Role = "primary"
 	case role != agents.OK:
@@ -124,9 +124,9 @@ func near(n Node, a *Answer, limit string) bool {
 	most, ok := bytesize.Parse(limit)
 	switch {
 	case !ok:
-		a.Error = "lag is a size such as 16MB"
+		a.Error = "lag must be a size such as 16MB"
 	case !known:
-		a.Error = "how far it is behind is not known"
+		a.Error = "the replication lag is unknown"
 	}
 	return ok && known && lack <= most
 }

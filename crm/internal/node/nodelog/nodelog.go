@@ -69,7 +69,7 @@ func (t *Tail) excerpt(p Period) Excerpt {
 	defer t.mu.Unlock()
 	e := Excerpt{Lines: slices.DeleteFunc(slices.Clone(t.lines), func(l Line) bool { return !p.Has(l.At) })}
 	if t.cut.After(p.Since) {
-		e.Note = "the daemon has only its last lines in memory"
+		e.Note = "the daemon keeps only its most recent log lines in memory"
 	}
 	return e
 }

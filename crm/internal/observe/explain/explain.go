@@ -86,7 +86,7 @@ func awaitColdStart(x *Explanation, waits finding.List) {
 	for _, f := range waits {
 		x.Caveats = append(x.Caveats, f.Text)
 		if slices.ContainsFunc(x.Now, func(p policy.Placement) bool { return p.Node == f.Node }) {
-			x.Caveats = append(x.Caveats, x.Resource+" ran on "+f.Node+" before the cluster went down. Nobody knows whether it runs there now.")
+			x.Caveats = append(x.Caveats, x.Resource+" ran on "+f.Node+" before the cluster went down. Its current state there is unknown.")
 		}
 	}
 }
@@ -95,18 +95,18 @@ func awaitColdStart(x *Explanation, waits finding.List) {
 // fencing on which the actions wait keeps failing.
 func caveats(st *state.State, c apitypes.Cluster, x *policy.Explanation, parts map[string]bool) []string {
 	if !c.Quorum {
-		here := "Nothing of it runs on " + c.Self + " now."
+		here := "It is not running on " + c.Self + " now."
 		for name := range c.MayRun {
 			if parts[state.BaseName(name)] {
 				here = "It may still run on " + c.Self + "."
 			}
 		}
-		return []string{c.Self + " has no quorum. What follows is the last state that it heard of, and the others may have moved on. " + here}
+		return []string{c.Self + " has no quorum. The following is its last known state, which may be out of date. " + here}
 	}
 	var out []string
 	for _, target := range mapkeys.Sorted(st.Fencing) {
 		if f := st.Fencing[target]; f.LastError != "" && len(x.Actions) > 0 {
-			out = append(out, fmt.Sprintf("Fencing of %s keeps failing (%s). What may run there waits for it, or until you switch %s off and run 'crm node confirm-off %s'.", target, f.LastError, target, target))
+			out = append(out, fmt.Sprintf("Fencing of %s keeps failing (%s). Its resources wait until it succeeds, or you switch %s off and run 'crm node confirm-off %s'.", target, f.LastError, target, target))
 		}
 	}
 	return out
@@ -222,7 +222,7 @@ func heedObjections(x *Explanation, st *state.State, parts map[string]bool) {
 		case lookup.RunsOn(st, o.Stops[i], o.Node):
 			x.Caveats = append(x.Caveats, o.Stops[i]+" loses clients on "+o.String())
 		case len(x.Advice[o.Node]) > 0:
-			x.Advice[o.Node] = slices.Insert(x.Advice[o.Node], 0, advice.Change{Text: "first mend " + o.String()})
+			x.Advice[o.Node] = slices.Insert(x.Advice[o.Node], 0, advice.Change{Text: "first fix " + o.String()})
 		}
 	}
 }

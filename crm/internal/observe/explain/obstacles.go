@@ -65,7 +65,7 @@ func heldByText(st *state.State, settings map[string]state.ResourceSetting, list
 				out = append(out, fmt.Sprintf("the configuration keeps %s in maintenance: 'crm configure unset %s.meta.maintenance' ends it", r.ID, r.ID))
 			}
 			if text := lookup.Meta(r, "is-managed"); text != "" && !policy.IsTrue(text) && set.Managed == "" {
-				out = append(out, fmt.Sprintf("by the configuration %s is not managed: 'crm resource manage %s' ends it", r.ID, r.ID))
+				out = append(out, fmt.Sprintf("%s is configured as unmanaged: 'crm resource manage %s' overrides this", r.ID, r.ID))
 			}
 		}
 		out = append(out, heldByText(st, settings, r.Children, parts)...)
@@ -124,12 +124,12 @@ func pinned(st *state.State, placement []policy.Placement, name, node string, no
 	}
 	for _, k := range c.Constraints {
 		if l := k.Location; l != nil && strings.HasPrefix(l.ID, "cli-prefer-") && holds(l.Resource, l.Node) {
-			return fmt.Sprintf("location %s%s is left of a move under Pacemaker, and holds it: 'crm resource clear %s' deletes that", l.ID, inBrackets(l.Pos), l.Resource)
+			return fmt.Sprintf("location %s%s is left over from a move under Pacemaker, and pins the resource: 'crm resource clear %s' deletes it", l.ID, inBrackets(l.Pos), l.Resource)
 		}
 	}
 	for _, r := range st.Settings.Rules {
 		if r.Resource != name && r.Pins(r.Resource) && r.InForce(now) && holds(r.Resource, r.Node) {
-			return fmt.Sprintf("a setting holds %s on %s with the score INFINITY: 'crm resource clear %[1]s %[2]s' ends that", r.Resource, r.Node)
+			return fmt.Sprintf("a setting holds %s on %s with the score INFINITY: 'crm resource clear %[1]s %[2]s' removes it", r.Resource, r.Node)
 		}
 	}
 	return ""

@@ -29,7 +29,7 @@ func heedUnfit(x *Explanation, st *state.State, now time.Time) {
 			return lookup.Touches(c, moved, map[string]bool{u.Resource: true}) || lookup.Colocated(c, moved, u.Resource)
 		}
 		if (u.Why == fault.CannotStart || u.Why == fault.SecretMissing) && slices.ContainsFunc(x.Advice[u.Node], brings) {
-			x.Advice[u.Node] = slices.Insert(x.Advice[u.Node], 0, advice.Change{Text: "first mend what " + u.Resource + " lacks on " + u.Node + " (see crm status)"})
+			x.Advice[u.Node] = slices.Insert(x.Advice[u.Node], 0, advice.Change{Text: "first provide what " + u.Resource + " lacks on " + u.Node + " (see crm status)"})
 		}
 	}
 }
@@ -71,12 +71,12 @@ func tellAvoided(x *policy.Explanation, d *decide.Decision, asked string) {
 		at := slices.IndexFunc(without.Nodes, func(o policy.NodeVerdict) bool { return o.Node == n.Node })
 		for j, r := range n.Why {
 			if r.Rule == "only-node" && at >= 0 && !slices.Contains(without.Nodes[at].Why, r) {
-				n.Why[j].Text = "no other node is fit to take it now"
+				n.Why[j].Text = "no other node can run the resource now"
 			}
 		}
 		if n.Word == policy.Impossible && len(n.Why) > 0 && !slices.ContainsFunc(n.Why, func(r policy.Reason) bool { return !aboutReaches(r) }) {
 			n.Word, n.Scores = policy.Beaten, nil // the ban has hidden its score
-			n.Why = append(n.Why, policy.Reason{Rule: "last-choice", Object: n.Node, Text: "it goes there only if no better node is left"})
+			n.Why = append(n.Why, policy.Reason{Rule: "last-choice", Object: n.Node, Text: "the resource moves there only if no better node is left"})
 		}
 	}
 }

@@ -136,11 +136,11 @@ const (
 )
 
 var balancerCodes = []finding.Explanation{
-	{Code: AddressUnserved, Meaning: "An address is on a node where its virtual server does not run, so its clients reach no server.", Remedy: "End the maintenance of the one that stayed behind, or move the other one back."},
-	{Code: AddressWithoutVIP, Meaning: "A virtual server runs with a vip, and balances an address that no resource configures. That is mostly a typo.", Remedy: "Correct the address of the virtual server or of the vip."},
-	{Code: NoGoodServer, Meaning: "All servers of a virtual server have failed or are drained.", Remedy: "Mend a server, or end a drain. 'crm lb status' has the reason of each."},
-	{Code: ServerFailed, Meaning: "A server fails its checks and gets no new connections.", Remedy: "Mend the server. It returns by itself when its checks pass."},
-	{Code: Untied, Meaning: "Nothing ties a virtual server to the vip with its address, and they run on different nodes.", Remedy: "Give the virtual server 'with = [VIP]', or put both into a group."},
+	{Code: AddressUnserved, Meaning: "An address is on a node where its virtual server does not run, so its clients reach no server.", Remedy: "End the maintenance of the resource that did not move, or move the other resource back."},
+	{Code: AddressWithoutVIP, Meaning: "A virtual server runs with a vip, but balances an address that no resource configures. This is usually a typo.", Remedy: "Correct the address of the virtual server or of the vip."},
+	{Code: NoGoodServer, Meaning: "All servers of a virtual server have failed or are drained.", Remedy: "Fix a server, or end a drain. 'crm lb status' shows the reason for each server."},
+	{Code: ServerFailed, Meaning: "A server fails its checks and gets no new connections.", Remedy: "Fix the server. It returns automatically when its checks pass."},
+	{Code: Untied, Meaning: "No constraint keeps a virtual server with the vip that holds its address, and they run on different nodes.", Remedy: "Give the virtual server 'with = [VIP]', or put both into a group."},
 }
 
 // unservedAddresses finds the virtual servers that could not follow their address, and those that failures have left
@@ -156,7 +156,7 @@ func (b *builder) unservedAddresses() {
 		}
 		if failed := failedOf(vs); vs.Fallback != "" && len(failed) > 0 {
 			last := slices.MaxFunc(failed, func(x, y balance.ServerStatus) int { return cmp.Compare(x.Since, y.Since) })
-			b.critical(NoGoodServer, "%s has no good server: new connections %s", vs.Resource, vs.Fallback.Effect()).
+			b.critical(NoGoodServer, "%s has no healthy server: new connections %s", vs.Resource, vs.Fallback.Effect()).
 				about(vs.Resource, vs.Director).since(lookup.Time(last.Since)).detail(last.Name + " failed last: " + last.Reason)
 		}
 	}
@@ -218,7 +218,7 @@ func (b *builder) addressesWithoutVIP() {
 			continue
 		}
 		if i := slices.IndexFunc(vips, func(r *policy.Resource) bool { return lb.WithVirtualServers(c, r.ID)[vs.Resource] }); i >= 0 {
-			b.warn(AddressWithoutVIP, "%s balances %s, which no vip brings, so clients may not reach it; %s has %s",
+			b.warn(AddressWithoutVIP, "%s balances %s, which no vip provides, so clients may not reach it; %s has %s",
 				vs.Resource, vs.Address, vips[i].ID, strings.Join(lb.AddressesOf(vips[i]), ", ")).about(vs.Resource, "")
 		}
 	}

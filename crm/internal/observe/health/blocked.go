@@ -26,7 +26,7 @@ func (b *builder) listStranded() {
 			if p.Node != n.Name || !lookup.Active(p) {
 				continue
 			}
-			task, text := policy.TaskStart, fmt.Sprintf("last run on %s, which is lost since %s and not fenced yet", n.Name, n.Since.Format(lookup.TimeFormat))
+			task, text := policy.TaskStart, fmt.Sprintf("last ran on %s, which has been lost since %s and is not fenced yet", n.Name, n.Since.Format(lookup.TimeFormat))
 			if p.Role == policy.RolePromoted {
 				task = policy.TaskPromote
 			}
@@ -74,7 +74,7 @@ func (b *builder) behindFailedFencing() {
 			}
 		}
 		if len(names) > 0 {
-			b.warn(AwaitsFencing, "it is not certain that %s does not run %s: until it is fenced, nothing of that starts again after a stop or a failure", node, plain.Few(names, 5)).on(node)
+			b.warn(AwaitsFencing, "%s may still be running %s: until the node is fenced, these resources cannot restart after a stop or a failure", node, plain.Few(names, 5)).on(node)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func (b *builder) addDownSince() {
 	for i, x := range b.out.Blocked {
 		if at := downSince(b.state, x.Resource); x.Task == policy.TaskStart && at > 0 {
 			b.out.Blocked[i].Reasons = append(slices.Clip(x.Reasons), policy.Reason{ // the decision is shared
-				Rule: RuleDownSince, Object: x.Resource, Text: "it does not run since " + time.Unix(at, 0).UTC().Format(lookup.TimeFormat),
+				Rule: RuleDownSince, Object: x.Resource, Text: "it has not been running since " + time.Unix(at, 0).UTC().Format(lookup.TimeFormat),
 			})
 		}
 	}

@@ -19,14 +19,14 @@ func (b *builder) noDecision() {
 
 func (b *builder) riskyOptions() {
 	if !b.out.Options.Fencing {
-		b.warn(lint.FencingDisabled, "fencing is switched off (fencing-enabled=false): after the loss of a node its data may be written twice").
+		b.warn(lint.FencingDisabled, "fencing is switched off (fencing-enabled=false): after the loss of a node, two nodes may write to the same data").
 			fix("crm configure property fencing-enabled=true")
 		if b.cluster.Alone == apitypes.AloneReady && b.cluster.Quorum {
 			b.warn(TakeoverByHand, "%s", b.cluster.Takeover())
 		}
 	}
 	if b.out.Options.NoMajority {
-		b.warn(lint.MajorityIgnored, "the majority is ignored (no-quorum-policy=ignore): a node that is cut off goes on with what it runs, and only fencing keeps that from running twice").
+		b.warn(lint.MajorityIgnored, "quorum is ignored (no-quorum-policy=ignore): an isolated node keeps its resources running, and only fencing prevents them from running twice").
 			fix("crm configure property no-quorum-policy=stop")
 	}
 }

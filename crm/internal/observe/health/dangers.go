@@ -72,7 +72,7 @@ func (b *builder) dangerousConfiguration() {
 	for _, f := range b.dangers {
 		if node := RunsWithout(f, b.out.Placement); node != "" {
 			f.Level, f.Node = finding.Critical, node
-			f.Text = fmt.Sprintf("%s runs on %s without %s, to which nothing ties it: put both into one group", f.Resource, node, f.Object)
+			f.Text = fmt.Sprintf("%s runs on %s without %s, and no constraint keeps them together: put both into one group", f.Resource, node, f.Object)
 		}
 		b.found = append(b.found, f)
 	}

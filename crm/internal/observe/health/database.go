@@ -20,7 +20,7 @@ import (
 const NoTakeover finding.Code = "no-takeover"
 
 var databaseCodes = []finding.Explanation{
-	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Mend what the message names for each replica. A replica that has just started needs some seconds. If the last primary never comes back, see \"The only promotable node is gone for good\" in the manual."},
+	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Fix the problem that the message reports for each replica. A replica that has just started needs a few seconds. If the last primary never comes back, see \"The only promotable node is gone for good\" in the manual."},
 }
 
 // listDatabases describes every instance of each replicated database. Only the primary of the record is

@@ -84,7 +84,7 @@ func (b *builder) flapping() {
 		if b.keptOn(f.Resource, f.Node) {
 			outcome = "it stays there, because no other node is better"
 		}
-		b.warn(decide.Flaps, "%s is flapping on %s: it failed %d times since %s (%s); %s; when that is mended: crm resource cleanup %[1]s",
+		b.warn(decide.Flaps, "%s is flapping on %s: it failed %d times since %s (%s); %s; after fixing the cause: crm resource cleanup %[1]s",
 			f.Resource, f.Node, f.Losses, lookup.Time(f.Since).Format(lookup.TimeFormat), f.Reason, outcome).about(f.Resource, f.Node).fix("crm resource cleanup " + f.Resource)
 	}
 }

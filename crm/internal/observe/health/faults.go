@@ -16,7 +16,7 @@ import (
 // slowDisk finds a write to this node's log that hangs.
 func (b *builder) slowDisk() {
 	if c := b.cluster; c.DiskAge > 5000 {
-		b.warn(DiskSlow, "a write to the disk of %s has been under way for %.1f s", c.Self, float64(c.DiskAge)/1000).on(c.Self)
+		b.warn(DiskSlow, "a write to the disk of %s has been pending for %.1f s", c.Self, float64(c.DiskAge)/1000).on(c.Self)
 	}
 }
 
@@ -92,7 +92,7 @@ func (b *builder) brokenPaths() {
 type brokenPath struct{ Node, DeafTo string }
 
 func (p brokenPath) String() string {
-	return p.Node + ": it does not hear " + p.DeafTo + ", which is a member: repair the network between them, or the loss of another node may leave no majority"
+	return p.Node + ": it receives no heartbeats from " + p.DeafTo + ", which is a member: repair the network between them, or the loss of another node may break quorum"
 }
 
 // BrokenPaths are those that members report.
@@ -133,7 +133,7 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 	maintenance := st.Settings.Nodes[there.Name].Maintenance
 	switch {
 	case there.Phase != state.PhaseMember:
-		return fmt.Sprintf("%s; %s had it last and is away, so this may be the only copy: the cluster takes it over once %s is back or fenced", here, there.Name, there.Name), false
+		return fmt.Sprintf("%s; %s ran it last and is offline, so this may be the only copy: the cluster takes it over once %s is back or fenced", here, there.Name, there.Name), false
 	case maintenance || st.Settings.Cluster.Maintenance || st.Unwatched[name]:
 		end := "ending the maintenance or 'crm resource manage'"
 		if st.Settings.Cluster.Maintenance {

@@ -72,12 +72,12 @@ func (b *builder) notBackFromFencing() {
 		if w := b.state.Waking[name]; w.LastError != "" && b.state.Shutdown != nil {
 			b.warn(StillOff, "%s was fenced, and will be switched on when the cluster starts again or its stop is cancelled", name).on(name)
 		} else if w.LastError != "" {
-			b.warn(StillOff, "%s was fenced and is still off: %s could not switch it on (%s); if that lasts, do it by hand", name, w.Executor, w.LastError).on(name)
+			b.warn(StillOff, "%s was fenced and is still off: %s could not switch it on (%s); if this persists, switch it on manually", name, w.Executor, w.LastError).on(name)
 		}
 	}
 	for _, name := range mapkeys.Sorted(b.state.Nodes) {
 		if n := b.state.Nodes[name]; n.Phase == state.PhaseMember && n.Unfencing.LastError != "" {
-			b.warn(UnfencingFailed, "%s is not let in by its fence devices, so nothing that they protect starts there: %s", name, n.Unfencing.LastError).on(name)
+			b.warn(UnfencingFailed, "%s has not been unfenced, so resources that its fence devices protect cannot start there: %s", name, n.Unfencing.LastError).on(name)
 		}
 	}
 }
@@ -191,12 +191,12 @@ func (b *builder) fenceTrials() {
 			continue
 		}
 		if last := LastTrial(b.state, n.Name); last.Fault != "" && last.At > st.Proven.At && b.state.Fencing[n.Name] == nil {
-			next := "mend that, then"
+			next := "fix the cause, then run"
 			if b.state.Config.At > last.At {
 				next = "the configuration has changed since, so try again"
 			}
 			n.Unprotected = fmt.Sprintf("fencing of %s failed its last %s", n.Name, last.Kind)
-			b.warn(TrialFailed, "fencing of %s failed its last %s at %s (%s): if it is lost, what it runs may not start elsewhere; %s: crm fence test %s",
+			b.warn(TrialFailed, "fencing of %s failed its last %s at %s (%s): if it is lost, its resources may not start elsewhere; %s: crm fence test %s",
 				n.Name, last.Kind, lookup.Time(last.At).Format(lookup.TimeFormat), last.Fault, next, n.Name).on(n.Name).fix("crm fence test " + n.Name)
 			continue
 		}
@@ -213,7 +213,7 @@ func (b *builder) fenceTrials() {
 	}
 	for _, what := range mapkeys.Sorted(late) {
 		test := "crm fence test " + late[what][0]
-		b.warn(Untested, "fencing of %s %s: %s (that asks the devices, and switches nothing off)", strings.Join(late[what], ", "), what, test).on(only(late[what])).fix(test)
+		b.warn(Untested, "fencing of %s %s: %s (this queries the devices, and switches nothing off)", strings.Join(late[what], ", "), what, test).on(only(late[what])).fix(test)
 	}
 }
 

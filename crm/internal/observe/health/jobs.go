@@ -25,14 +25,14 @@ const (
 )
 
 var jobCodes = []finding.Explanation{
-	{Code: JobFailed, Meaning: "The latest run of a job that has a schedule, or follows other jobs, has failed or was missed.", Remedy: "See 'crm job log', mend the cause, and run it with 'crm job run'. The finding ends with the next success."},
-	{Code: JobLate, Meaning: "A run has waited for a node for over a minute.", Remedy: "'crm explain job:NAME' says what keeps it from each node."},
-	{Code: JobOverruns, Meaning: "A run has lasted through three firings, which were skipped.", Remedy: "If it hangs, end it with 'crm job stop', and give the job a timeout."},
-	{Code: JobOnLost, Meaning: "A run may still go on on a lost node. It starts elsewhere only once that node is certainly off.", Remedy: "Wait for the fencing. If no device can do it, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
-	{Code: JobPaused, Meaning: "A job's firings are skipped, and its queue waits.", Remedy: "Run 'crm job resume NAME'."},
-	{Code: JobAhead, Meaning: "The clocks have gone back since a job last fired. No time fires twice, so it waits until they have caught up.", Remedy: "If the clocks are right now, 'crm job resume NAME' lets the schedule count from now on."},
-	{Code: QueueFills, Meaning: "Nine tenths of the queue for submitted runs are taken. When it is full, 'crm job submit' is refused.", Remedy: "Raise the job's limit and the option job-limit, or drop its runs with 'crm job stop'."},
-	{Code: ClockSkewed, Meaning: "A node's clock is more than five seconds from the middle one of the members. Jobs fire by that middle one.", Remedy: "Run a time service such as chrony on all nodes."},
+	{Code: JobFailed, Meaning: "The latest run of a job that has a schedule, or follows other jobs, has failed or was missed.", Remedy: "See 'crm job log', fix the cause, and rerun the job with 'crm job run'. The finding clears after the next successful run."},
+	{Code: JobLate, Meaning: "A run has waited for a node for over a minute.", Remedy: "'crm explain job:NAME' shows why each node cannot run the job."},
+	{Code: JobOverruns, Meaning: "A run has lasted so long that three scheduled runs were skipped.", Remedy: "If the run hangs, stop it with 'crm job stop', and give the job a timeout."},
+	{Code: JobOnLost, Meaning: "A run may still be active on a lost node. It starts elsewhere only after that node is confirmed off.", Remedy: "Wait for the fencing. If no device can do it, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
+	{Code: JobPaused, Meaning: "A job is paused: scheduled runs are skipped, and queued runs wait.", Remedy: "Run 'crm job resume NAME'."},
+	{Code: JobAhead, Meaning: "The clocks were set back after a job's last scheduled run. A scheduled time never triggers twice, so the job waits until the clocks catch up.", Remedy: "If the clocks are now correct, run 'crm job resume NAME' to restart the schedule from the current time."},
+	{Code: QueueFills, Meaning: "The queue for submitted runs is 90% full. When it is full, 'crm job submit' is refused.", Remedy: "Raise the job's limit and the option job-limit, or drop its runs with 'crm job stop'."},
+	{Code: ClockSkewed, Meaning: "A node's clock differs from the median of the members' clocks by more than five seconds. Jobs are scheduled by the median.", Remedy: "Run a time service such as chrony on all nodes."},
 }
 
 // overrun is after how many skipped firings a run may be hanging.
@@ -50,21 +50,21 @@ func (b *builder) jobs() {
 		if first[f.Code]++; first[f.Code] <= 3 {
 			b.found = append(b.found, f)
 		} else if first[f.Code] == 4 {
-			b.add(f.Code, f.Level, "the same holds for %s: see 'crm job list'", plain.Count(len(all.Of(f.Code))-3, "more job"))
+			b.add(f.Code, f.Level, "the same applies to %s: see 'crm job list'", plain.Count(len(all.Of(f.Code))-3, "more job"))
 		}
 	}
 	if n := b.state.Jobs.Waiting(); 10*n >= 9*jobstate.MaxWaiting {
-		b.warn(QueueFills, "%d runs wait, and from %d on none is accepted: see 'crm job list'", n, jobstate.MaxWaiting)
+		b.warn(QueueFills, "%d runs are queued, and the limit is %d: see 'crm job list'", n, jobstate.MaxWaiting)
 	}
 	if skewed := b.state.Jobs.Skewed; len(skewed) > 0 && len(b.out.Jobs) > 0 {
-		b.warn(ClockSkewed, "the clock of %s is over %v from that of the others, by which jobs fire: set it", plain.Few(skewed, 4), scheduler.MaxSkew)
+		b.warn(ClockSkewed, "the clock of %s differs by over %v from the cluster time used to schedule jobs: synchronize it", plain.Few(skewed, 4), scheduler.MaxSkew)
 	}
 }
 
 func (b *builder) job(j *jobstate.Job, told apitypes.Job) {
 	explain := "crm explain job:" + j.Name
 	if len(told.Lost) > 0 {
-		b.warn(JobOnLost, "job %s may still run on %s, and waits until that is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
+		b.warn(JobOnLost, "job %s may still run on %s, and waits until that node is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
 	}
 	if p := told.Paused; p != nil {
 		b.add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).fix("crm job resume " + j.Name)
@@ -80,9 +80,9 @@ func (b *builder) job(j *jobstate.Job, told apitypes.Job) {
 		}
 	}
 	if n := len(j.Records); n > 0 && len(j.Active) > 0 && j.Records[n-1].Result == jobstate.Skipped && j.Records[n-1].Count >= overrun && j.Records[n-1].ID > j.Active[0].ID {
-		b.warn(JobOverruns, "job %s: run %d has lasted through %d firings, which were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
+		b.warn(JobOverruns, "job %s: run %d has lasted through %d scheduled runs, which were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
 	}
 	if j.Ahead(b.now.UnixMilli()) && !slices.Contains(b.state.Jobs.Skewed, b.out.Node) {
-		b.warn(JobAhead, "job %s last fired at %s, and does not before then: 'crm job resume %[1]s' ends that", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
+		b.warn(JobAhead, "job %s was last triggered at %s, and will not run before that time: 'crm job resume %[1]s' resets the schedule", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
 	}
 }

@@ -41,7 +41,7 @@ func (b *builder) unmanagedAndStopped() {
 	for _, r := range b.out.Resources {
 		tell := func(role policy.Role, word string) {
 			if names := unmanagedAs(r, role); len(names) > 0 {
-				b.warn(UnmanagedStopped, "%s: %s, and left so while unmanaged or in maintenance", strings.Join(names, ", "), word).about(r.ID, "")
+				b.warn(UnmanagedStopped, "%s: %s, which will not change while unmanaged or in maintenance", strings.Join(names, ", "), word).about(r.ID, "")
 			}
 		}
 		tell(policy.RoleStopped, "stopped")

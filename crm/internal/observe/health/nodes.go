@@ -101,10 +101,10 @@ func (b *builder) nodeStates() {
 		case n.Online && n.Standby:
 			e := b.warn(NodeStandby, "node %s is in standby", n.Name).on(n.Name).since(b.setAt("standby-" + n.Name)).fix(online)
 			if why := b.state.Settings.Nodes[n.Name].Quarantine; why != "" {
-				e.Text += ": it was " + why + "; when it is mended: " + online
+				e.Text += ": it was " + why + "; after fixing the cause: " + online
 			}
 		case n.Online && n.StandbyOnFail:
-			b.warn(StandbyAfterFailure, "node %s runs nothing, because a resource failed there (on-fail = standby); when it is mended: crm resource cleanup", n.Name).
+			b.warn(StandbyAfterFailure, "node %s runs nothing, because a resource failed there (on-fail = standby); after fixing the cause: crm resource cleanup", n.Name).
 				on(n.Name).fix("crm resource cleanup --node " + n.Name)
 		case n.Online && n.Maintenance:
 			b.warn(NodeMaintenance, "node %s is in maintenance", n.Name).on(n.Name).since(b.setAt("maintenance-" + n.Name)).fix("crm node ready " + n.Name)
@@ -143,12 +143,12 @@ func (b *builder) whyOffline(n apitypes.Node) string {
 			return "it was fenced (" + x.Action + "): " + x.Reason
 		}
 	}
-	return "it left the cluster in order"
+	return "it left the cluster cleanly"
 }
 
 // NotJoined tells of a node that only the configuration knows: it is still to come, or has left.
 func NotJoined(name string) string {
-	return "node " + name + " is no member: have it join (crm cluster join there), or, if it is gone for good, take it out of the configuration (crm configure delete " + name + ")"
+	return "node " + name + " is not a member: join it (crm cluster join there), or, if it is permanently gone, remove it (crm configure delete " + name + ")"
 }
 
 // lostAndLeaving says what the resources of such nodes wait for.
@@ -158,10 +158,10 @@ func (b *builder) lostAndLeaving() {
 		switch {
 		case b.coldStartWaitsFor(n.NodeView, unseen):
 		case n.Unclean && n.Phase == string(state.PhaseLost) && n.Membership == "up" && b.state.Fencing[n.Name] != nil:
-			b.warn(AwaitsFencing, "%s is heard again, but counts as lost until its fencing has ended: only what it has reported as stopped starts elsewhere before that", n.Name).on(n.Name)
+			b.warn(AwaitsFencing, "%s is responding again, but counts as lost until its fencing finishes: until then, only resources that it reported as stopped start elsewhere", n.Name).on(n.Name)
 		case b.state.Fencing[n.Name] != nil && b.state.Fencing[n.Name].LastError == "": // BeingFenced tells of it
 		case n.Unclean && !b.unheard(n.NodeView, n.Membership):
-			b.warn(AwaitsFencing, "what runs on %s is not known (%s), and starts elsewhere only after its fencing; only if the machine is OFF: crm node confirm-off %[1]s",
+			b.warn(AwaitsFencing, "the state of resources on %s is unknown (%s); they start elsewhere only after fencing; only if the machine is OFF: crm node confirm-off %[1]s",
 				n.Name, n.Reason).on(n.Name)
 		}
 		if n.Leaving != "" {
@@ -187,9 +187,9 @@ func ColdStartWaits(st *state.State, c apitypes.Cluster, d *decide.Decision, now
 func (b *builder) coldStartWaitsFor(n policy.NodeView, unseen []string) bool {
 	switch until := b.awaitedUntil(n); {
 	case slices.Contains(unseen, n.Name):
-		b.warn(ColdStart, "the cluster has started cold, and %s has not joined yet: what the status shows there ran before", n.Name).on(n.Name)
+		b.warn(ColdStart, "after a cold start of the cluster, %s has not joined yet: the status shows the resources that it ran before", n.Name).on(n.Name)
 	case !until.IsZero():
-		b.warn(ColdStart, "the cluster has started cold, and waits for %s until %s before it fences it and starts what ran there; to go on now: crm node fence %[1]s",
+		b.warn(ColdStart, "after a cold start, the cluster waits for %s until %s before fencing it and recovering its resources; to continue now: crm node fence %[1]s",
 			n.Name, until.Format("15:04:05 MST")).on(n.Name).fix("crm node fence " + n.Name)
 	default:
 		return false
@@ -245,9 +245,9 @@ func (b *builder) nodeTests() {
 		}
 		for _, node := range mapkeys.Sorted(failing) {
 			if lookup.RunsOn(st, t.Resource, node) {
-				b.critical(NodeTestFails, "%s runs on %s, and may not serve: %s", t.Resource, node, failing[node]).about(t.Resource, node)
+				b.critical(NodeTestFails, "%s runs on %s, and may not work: %s", t.Resource, node, failing[node]).about(t.Resource, node)
 			} else if !ruledOut(t.Resource, node) {
-				b.warn(NodeTestFails, "%s, so %s may not serve there after a failover", failing[node], t.Resource).about(t.Resource, node)
+				b.warn(NodeTestFails, "%s, so %s may not work there after a failover", failing[node], t.Resource).about(t.Resource, node)
 			}
 		}
 	}
@@ -264,7 +264,7 @@ func (b *builder) unmanagedAndUnserved() {
 	for _, t := range nodetest.Services(st, b.now) {
 		for _, node := range lookup.ActiveNodes(st, held, t.Resource) {
 			if !lookup.RunsOn(st, t.Script, node) && !lookup.RunsOn(st, t.Service, node) {
-				b.critical(UnmanagedUnserved, "%s is unmanaged or in maintenance on %s, and may not serve: %s does not run there, and %s seems to test it", t.Resource, node, t.Service, t.Script).
+				b.critical(UnmanagedUnserved, "%s is unmanaged or in maintenance on %s, and may not work: %s does not run there, and %s seems to test it", t.Resource, node, t.Service, t.Script).
 					about(t.Resource, node)
 			}
 		}

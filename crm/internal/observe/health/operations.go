@@ -76,7 +76,7 @@ func (b *builder) slowOperations() {
 		if b.out.Options.Fencing && op.Action.Task == policy.TaskStop {
 			risk = ", which can get " + op.Node + " fenced"
 		}
-		b.warn(OperationSlow, "the %s of %s on %s is under way since %s, and fails at %s%s: 'journalctl -u holdfast' there may tell what it waits for",
+		b.warn(OperationSlow, "the %s of %s on %s has been running since %s, and times out at %s%s: see 'journalctl -u holdfast' on that node",
 			what, state.BaseName(op.Action.Resource), op.Node, began.Format(lookup.TimeFormat), began.Add(limit).Format("15:04:05"), risk).
 			about(state.BaseName(op.Action.Resource), op.Node).since(began)
 	}
@@ -103,7 +103,7 @@ func (b *builder) waitingPromotions() {
 		name := state.BaseName(op.Action.Resource)
 		if op.Action.Task == policy.TaskStart && name != op.Action.Resource && b.now.Sub(lookup.Time(op.At)) >= slowStop && !told[name] && b.awaitsPromotion(name) {
 			told[name] = true
-			b.critical(PromotionWaits, "%s has no promoted instance until its start on %s has ended", name, op.Node).about(name, op.Node)
+			b.critical(PromotionWaits, "%s has no promoted instance until its start on %s has finished", name, op.Node).about(name, op.Node)
 		}
 	}
 }

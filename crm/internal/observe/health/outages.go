@@ -88,7 +88,7 @@ func (b *builder) outageOf(name string, failures []apitypes.Failure) {
 	}
 	switch held, node := b.withFailedInstance(name, failing); {
 	case served && !promoted && held != "":
-		b.critical(InstanceFailed, "%s has failed on %s, and %s may serve nobody until it is recovered", name, node, held).about(name, node).since(last.At)
+		b.critical(InstanceFailed, "%s has failed on %s, and %s may be unavailable until it is recovered", name, node, held).about(name, node).since(last.At)
 	case served: // degraded tells of an instance within its grace
 		b.found = append(b.found, failing.Of(Failing)...)
 	case len(failing) > 0:

@@ -43,12 +43,12 @@ func (b *builder) unheard(v policy.NodeView, membership string) bool {
 
 func (b *builder) markUnheard(v *policy.NodeView, m apitypes.Member) {
 	if b.cluster.Starting && !v.Unclean {
-		v.Online, v.Pending, v.Reason = false, true, "it is not heard yet"
+		v.Online, v.Pending, v.Reason = false, true, "no heartbeat received yet"
 		return
 	}
-	v.Online, v.Pending, v.Unclean, v.Reason = false, false, true, "it is not heard"
+	v.Online, v.Pending, v.Unclean, v.Reason = false, false, true, "no heartbeat received"
 	if !m.LastHeard.IsZero() {
-		v.Reason = "it was last heard at " + m.LastHeard.UTC().Format("15:04:05 MST")
+		v.Reason = "its last heartbeat was at " + m.LastHeard.UTC().Format("15:04:05 MST")
 	}
 }
 
@@ -88,7 +88,7 @@ func (b *builder) stalledMembers() {
 			named[m.Name] = true
 		}
 		if m.DiskHangs {
-			b.warn(DiskSlow, "a write to the disk of %s hangs, so it takes no orders; if that lasts, it is fenced", m.Name).on(m.Name)
+			b.warn(DiskSlow, "a write to the disk of %s hangs, so the node cannot run operations; if this persists, it is fenced", m.Name).on(m.Name)
 		}
 	}
 }
@@ -133,6 +133,6 @@ func (b *builder) noSpareVote() {
 		}
 	}
 	if b.cluster.Quorum && b.cluster.Voters > 2 && len(needed) > 0 && len(away) > 0 {
-		b.warn(NoSpareVote, "without %s the cluster needs all of %s: if one more stops, all services end; start %[1]s first", strings.Join(away, ", "), strings.Join(needed, ", "))
+		b.warn(NoSpareVote, "without %s the cluster needs all of %s: if one more node stops, all services stop; start %[1]s first", strings.Join(away, ", "), strings.Join(needed, ", "))
 	}
 }

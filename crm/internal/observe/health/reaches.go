@@ -48,7 +48,7 @@ func (b *builder) unreached(address string, needing []reach.Need, nodes []string
 		for _, node := range nodes {
 			reached := func(other string) bool { return reach.Of(b.state.Nodes[node].Attributes, other) == reach.Yes }
 			if b.servesFrom(need.Top, node) && !(all && slices.ContainsFunc(need.Addresses, reached)) {
-				b.critical(decide.NotReached, "%s%s, so %s on %s may serve nobody", who, address, need.Top.ID, node).about(need.Top.ID, node)
+				b.critical(decide.NotReached, "%s%s, so %s on %s may be unavailable", who, address, need.Top.ID, node).about(need.Top.ID, node)
 				return
 			}
 		}

@@ -11,8 +11,8 @@ const RollStopped finding.Code = "roll-stopped"
 
 var rollCodes = []finding.Explanation{{
 	Code:    RollStopped,
-	Meaning: "A rolling change has met a failure, on its node or another one, and takes no further node out. A node whose change has failed stays in standby.",
-	Remedy:  "See 'crm roll status' and 'crm roll log', and mend the cause. Then 'crm roll resume', 'crm roll skip NODE' or 'crm roll abort'.",
+	Meaning: "A rolling change has stopped because of a failure on the current node or another node. A node whose change has failed stays in standby.",
+	Remedy:  "See 'crm roll status' and 'crm roll log', and fix the cause. Then run 'crm roll resume', 'crm roll skip NODE' or 'crm roll abort'.",
 }}
 
 func (b *builder) stoppedRoll() {

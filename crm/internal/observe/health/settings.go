@@ -87,7 +87,7 @@ func (b *builder) listSettings() {
 		case m.Returns:
 			text = name + " restarts, and is promoted on " + m.Node + " again"
 		case m.Holds && !lookup.Promotable(b.state.Config.Policy, name):
-			text, expires = name+" stays on "+m.Node+", where it was moved, and does not leave to even out the nodes", time.Time{}
+			text, expires = name+" stays on "+m.Node+", where it was moved, and is excluded from rebalancing", time.Time{}
 		case m.Holds:
 			text, expires = name+" stays promoted on "+m.Node+", though the scores favour another node", time.Time{}
 		}
@@ -113,9 +113,9 @@ func (b *builder) resourceSetting(name string, set state.ResourceSetting) {
 		b.rule(apitypes.ManualRule{Kind: "resource", ID: id + "-" + name, Object: name, Text: text, Undo: undo, Author: by, At: at})
 	}
 	if set.TargetRole != "" {
-		text := name + " shall be " + set.TargetRole
+		text := name + " has the target role " + set.TargetRole
 		if set.TargetRole == "Stopped" {
-			text = name + " is stopped by hand"
+			text = name + " was stopped manually"
 		}
 		add("target-role", text, b.undo(name, "target-role", set.TargetRole == "Started", "crm resource start "+name))
 	}

@@ -223,7 +223,7 @@ func WaitsFor(st *state.State, name string) string {
 			for _, gone := range mapkeys.Sorted(r.On) {
 				what = append(what, gone+" on "+strings.Join(r.On[gone], ", "))
 			}
-			return name + " starts when what was removed has stopped: " + strings.Join(what, "; ")
+			return name + " starts when the removed resources have stopped: " + strings.Join(what, "; ")
 		}
 	}
 	return ""

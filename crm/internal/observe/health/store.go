@@ -10,8 +10,8 @@ import (
 const StoreFills finding.Code = "store-nearly-full"
 
 var storeCodes = []finding.Explanation{{
-	Code: StoreFills, Meaning: "The applications' store, or one of its spaces, has used nine tenths of its quota. At the quota, writes that add something are refused.",
-	Remedy: "Delete keys with 'crm kv del' or znodes with 'crm zk delete', or raise the quota in the coordination block. Either has its effect at once.",
+	Code: StoreFills, Meaning: "The coordination store, or one of its spaces, has used 90% of its quota. At the quota, writes that add data are refused.",
+	Remedy: "Delete keys with 'crm kv del' or znodes with 'crm zk delete', or raise the quota in the coordination block. Both take effect immediately.",
 }}
 
 // describeStore says nothing in a cluster without applications.

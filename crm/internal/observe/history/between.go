@@ -76,7 +76,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 				e.Ordered, e.TookMS = milli(attempt.Since), max(f.Ended-attempt.Since, 0)
 			}
 			if f.Receipt != nil && f.Receipt.Class == fencing.Rebooted && before.Settings.Nodes[f.Target].Quarantine != after.Settings.Nodes[f.Target].Quarantine {
-				e.What += ", which counts as a fencing for its standby"
+				e.What += ", which counts towards automatic standby after repeated fencing"
 			}
 			add(e)
 		}
@@ -97,7 +97,7 @@ func foundStopped(before, after *state.State) (out []Event) {
 		name, was, is := op.Action.HistoryID, before.Nodes[op.Node], after.Nodes[op.Node]
 		if after.Pending[id] == nil && op.Action.Task == policy.TaskMonitor && op.Action.IntervalMS == 0 &&
 			was != nil && is != nil && was.MayRun(name) && is.History[name] != nil && !is.MayRun(name) {
-			add(name, op.Node, "it ended while the cluster left it alone")
+			add(name, op.Node, "it stopped while it was unmanaged or in maintenance")
 		}
 	}
 	for node, was := range before.Nodes {
@@ -217,7 +217,7 @@ func operation(before *state.State, orders []*state.Operation, e alert.Event) Ev
 	case out.Failed && e.Task == policy.TaskMonitor:
 		out.What, out.Why = fmt.Sprintf("%s failed on %s: %s", e.Resource, e.Node, result), ""
 	case e.Task == policy.TaskMonitor && e.Reason != "":
-		out.What, out.Why = fmt.Sprintf("%s on %s is well: %s", e.Resource, e.Node, e.Reason), ""
+		out.What, out.Why = fmt.Sprintf("%s on %s is healthy: %s", e.Resource, e.Node, e.Reason), ""
 	case e.Task == policy.TaskDemote && e.Status == policy.OpDone && agents.Code(e.RC) == agents.NotRunning && failedBefore(before, e):
 		out.Failed, out.What, out.Why = false, fmt.Sprintf("%s on %s needed no demotion", e.Resource, e.Node), "it was not running any more"
 	case out.Failed:
@@ -282,11 +282,11 @@ func done(task string) string {
 	case policy.TaskStop:
 		return "stopped"
 	case policy.TaskMigrateTo:
-		return "sent away"
+		return "migrated out"
 	case policy.TaskMigrateFrom:
-		return "took over"
+		return "migrated in"
 	case policy.TaskMonitor:
-		return "looked at"
+		return "checked"
 	case "reload-agent":
 		return "reloaded"
 	}
@@ -302,7 +302,7 @@ func fenced(f state.FenceRecord) Event {
 		e.Turn = Fenced
 	}
 	if f.OK && f.Receipt != nil && f.Receipt.Class == fencing.Rebooted {
-		e.What = fmt.Sprintf("node %s has booted again, so it need not be fenced any more", f.Target)
+		e.What = fmt.Sprintf("node %s has rebooted, so it no longer needs to be fenced", f.Target)
 	}
 	return e
 }

@@ -61,7 +61,7 @@ func brokenOff(before, after *state.State) (out []Event) {
 		if a := op.Action; slices.Contains(nodes, op.Node) && state.Changes(a.Task) {
 			out = append(out, Event{
 				Kind: Resource, By: op.Node, Node: op.Node, Resource: a.HistoryID, Task: a.Task, Failed: true, Ordered: milli(op.At),
-				What: fmt.Sprintf("%s of %s on %s has no result: the daemon there ended meanwhile", a.Task, a.HistoryID, op.Node),
+				What: fmt.Sprintf("%s of %s on %s has no result: the node's daemon exited during the operation", a.Task, a.HistoryID, op.Node),
 			})
 		}
 	}

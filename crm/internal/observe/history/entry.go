@@ -58,7 +58,7 @@ func takeOver(events []Event, before *state.State, cmd *state.Command) {
 		e.Part = i
 		switch {
 		case e.Turn == Lost && o.Heard != 0:
-			e.Ordered, e.Why = milli(o.Begun), "it was last heard at "+milli(o.Heard).Format("15:04:05 MST")
+			e.Ordered, e.Why = milli(o.Begun), "its last heartbeat was at "+milli(o.Heard).Format("15:04:05 MST")
 		case e.Kind == Change && e.Turn == "":
 			if e.Task = TaskTakeOver; before.Nodes[cmd.By] != nil && len(before.Nodes) > 2 {
 				e.Why = "only these two nodes had a vote at that time"
@@ -85,13 +85,13 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 	case e.Kind == Change && cmd.Cleanup != nil:
 		e.Why = whyCleaned(before, cmd)
 	case e.Turn == StandbyOff && cmd.Term != 0:
-		e.Why = "automatic: it was in standby for its fencings, and a service has no other node"
+		e.Why = "automatic: the node was in standby after repeated fencing, and a service has no other node"
 	case e.Kind == Node && cmd.Join != nil && cmd.Join.Crashed:
-		e.Why = "the daemon before it had crashed or was killed"
+		e.Why = "the previous daemon crashed or was killed"
 	case e.Turn == Joined && before.Nodes[e.Node] != nil && after.Nodes[e.Node] != nil:
 		e.Why = "its machine has booted"
 		if before.Nodes[e.Node].Boot == after.Nodes[e.Node].Boot {
-			e.Why = "its machine has not booted meanwhile"
+			e.Why = "its machine has not rebooted"
 		}
 	case cmd.TakeOver != nil:
 	case e.Kind == Fencing:
@@ -115,13 +115,13 @@ func whyCleaned(before *state.State, cmd *state.Command) string {
 	c := cmd.Cleanup
 	switch {
 	case cmd.Term == 0 && cmd.By == c.Node && c.Operation != "" && before.Nodes[cmd.By] != nil:
-		return "automatic: what it lacked there is back"
+		return "automatic: a missing prerequisite is available again"
 	case cmd.Term == 0 && cmd.By == c.Node && c.Forget && before.Nodes[cmd.By] != nil:
 		return "automatic: a link or secret that it needs there is gone"
 	case cmd.Term == 0:
 		return ""
 	case c.Forget:
-		return "automatic: what is known of it there is out of date"
+		return "automatic: its recorded state on that node is out of date"
 	case c.Operation == "" && milli(cmd.At).Sub(milli(before.Config.At)).Abs() < justNow:
 		return "automatic: the configuration has changed"
 	case c.Operation == "":
@@ -145,7 +145,7 @@ func unaudited(before, after *state.State, cmd *state.Command) (Event, bool) {
 		return Event{Kind: Change, Action: state.AuditDraft, By: cmd.By, What: "changed the draft " + cmd.SetDraft.Name}, existed && !cmd.SetDraft.Delete
 	case cmd.EndMove != nil:
 		m := before.Settings.Moves[cmd.EndMove.Resource]
-		e := Event{Kind: Change, Action: state.AuditOther, By: cmd.By, Node: m.Node, Resource: m.Resource, What: "the move of " + m.Resource + " to " + m.Node + " is taken back"}
+		e := Event{Kind: Change, Action: state.AuditOther, By: cmd.By, Node: m.Node, Resource: m.Resource, What: "the move of " + m.Resource + " to " + m.Node + " was cancelled"}
 		return e, byPerson && len(after.Settings.Moves) < len(before.Settings.Moves)
 	case cmd.Unfenced != nil:
 		u := cmd.Unfenced
@@ -159,7 +159,7 @@ func unaudited(before, after *state.State, cmd *state.Command) (Event, bool) {
 
 func regained(r *state.Regained) Event {
 	without := time.Duration(r.WithoutMS) * time.Millisecond
-	why := fmt.Sprintf("it had none for %v from %s", without.Round(100*time.Millisecond), milli(r.Since).Format("2006-01-02 15:04:05 MST"))
+	why := fmt.Sprintf("it had no quorum for %v from %s", without.Round(100*time.Millisecond), milli(r.Since).Format("2006-01-02 15:04:05 MST"))
 	if r.Why != "" {
 		why += ", when " + r.Why
 	}

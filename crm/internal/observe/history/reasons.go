@@ -34,7 +34,7 @@ func reasons(s *state.State, a *policy.Action) string {
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && awaited(s, a):
 			text = "it had to stop there, and can run again"
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && banJustEnded(s, a):
-			text = "the ban from " + a.Node + " has run out"
+			text = "the ban from " + a.Node + " has expired"
 		case move.Node != "" && (slices.Contains(outweighed, r.Rule) || r.Rule == "location" && begins(a.Task)):
 			if text = move.Resource + " is being moved to " + move.Node; move.By != "" {
 				text += " by " + move.By
@@ -83,7 +83,7 @@ func begins(task string) bool {
 	return task == policy.TaskStart || task == policy.TaskPromote || task == policy.TaskMigrateFrom
 }
 
-const wasNotRunning = "it is to run, and was not running"
+const wasNotRunning = "it should run, and was not running"
 
 // inPastTense words a reason for the history. The engine gives it for the plan, in which the node is still
 // to be fenced and the other resource still to be started.
@@ -111,7 +111,7 @@ func inPastTense(s *state.State, task string, r policy.Reason) string {
 		return "it waited for " + r.Object + ", which has started"
 	case begins:
 	case r.Case == policy.CasePromote:
-		return "it needs the promoted instance of " + r.Object + ", and that is promoted anew"
+		return "it needs the promoted instance of " + r.Object + ", which is being promoted again"
 	case r.Case == policy.CaseDemote:
 		return "it needs the promoted instance of " + r.Object + ", which has to be demoted"
 	case r.Case == policy.CaseStart:

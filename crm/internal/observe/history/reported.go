@@ -43,7 +43,7 @@ func paths(before, after *state.Node, s *state.State) (out []Event) {
 	}
 	for _, other := range was {
 		if n := s.Nodes[other]; !slices.Contains(is, other) && n != nil && n.Phase == state.PhaseMember {
-			out = append(out, Event{Kind: Link, By: after.Name, Node: after.Name, What: "node " + after.Name + " hears " + other + " again"})
+			out = append(out, Event{Kind: Link, By: after.Name, Node: after.Name, What: "node " + after.Name + " receives heartbeats from " + other + " again"})
 		}
 	}
 	return out

@@ -82,13 +82,13 @@ type Info struct {
 
 // All are the metrics, by kind. A metric's place in its kind is its place on the disk, so a new one goes last there.
 var All = []Info{
-	{CPU, Node, Cores, "node_cpu_busy_cores", "Processors in use"},
-	{CPUs, Node, Cores, "node_cpu_cores", "Processors"},
-	{Load1, Node, Number, "node_load1", "Load average of one minute"},
+	{CPU, Node, Cores, "node_cpu_busy_cores", "CPU in use"},
+	{CPUs, Node, Cores, "node_cpu_cores", "CPUs"},
+	{Load1, Node, Number, "node_load1", "One-minute load average"},
 	{Memory, Node, Bytes, "node_memory_used_bytes", "Memory in use"},
 	{MemorySize, Node, Bytes, "node_memory_size_bytes", "Memory"},
 	{Swap, Node, Bytes, "node_swap_used_bytes", "Swap in use"},
-	{CPUPressure, Node, Ratio, "node_cpu_pressure_ratio", "Time spent waiting for a processor"},
+	{CPUPressure, Node, Ratio, "node_cpu_pressure_ratio", "Time spent waiting for CPU"},
 	{MemoryPressure, Node, Ratio, "node_memory_pressure_ratio", "Time spent waiting for memory"},
 	{IOPressure, Node, Ratio, "node_io_pressure_ratio", "Time spent waiting for disks"},
 	{Read, Node, BytesPerSecond, "node_read_bytes_per_second", "Read from all disks"},
@@ -103,17 +103,17 @@ var All = []Info{
 	{DiskInodes, Disk, Ratio, "disk_inodes_ratio", "Share of the inodes in use"},
 	{DiskRead, Disk, BytesPerSecond, "disk_read_bytes_per_second", "Read from the device"},
 	{DiskWritten, Disk, BytesPerSecond, "disk_written_bytes_per_second", "Written to the device"},
-	{DiskBusy, Disk, Ratio, "disk_busy_ratio", "Time in which the device had work"},
+	{DiskBusy, Disk, Ratio, "disk_busy_ratio", "Time the device was busy"},
 
 	{InterfaceReceived, Interface, BytesPerSecond, "interface_received_bytes_per_second", "Received"},
 	{InterfaceSent, Interface, BytesPerSecond, "interface_sent_bytes_per_second", "Sent"},
 	{InterfaceErrors, Interface, PerSecond, "interface_errors_per_second", "Packets with errors"},
 
-	{ResourceCPU, Resource, Cores, "resource_cpu_busy_cores", "Processors in use"},
+	{ResourceCPU, Resource, Cores, "resource_cpu_busy_cores", "CPU in use"},
 	{ResourceMemory, Resource, Bytes, "resource_memory_used_bytes", "Memory in use"},
 	{ResourceRead, Resource, BytesPerSecond, "resource_read_bytes_per_second", "Read from disks"},
 	{ResourceWritten, Resource, BytesPerSecond, "resource_written_bytes_per_second", "Written to disks"},
-	{ResourceCPUPressure, Resource, Ratio, "resource_cpu_pressure_ratio", "Time spent waiting for a processor"},
+	{ResourceCPUPressure, Resource, Ratio, "resource_cpu_pressure_ratio", "Time spent waiting for CPU"},
 	{ResourceMemoryPressure, Resource, Ratio, "resource_memory_pressure_ratio", "Time spent waiting for memory"},
 	{ResourceIOPressure, Resource, Ratio, "resource_io_pressure_ratio", "Time spent waiting for disks"},
 }

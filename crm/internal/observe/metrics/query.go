@@ -49,17 +49,17 @@ func ParseQuery(v url.Values) (q Query, err error) {
 	q = Query{Nodes: v["node"], Resource: v.Get("resource"), Sum: v.Get("sum") != ""}
 	if text := v.Get("span"); text != "" {
 		if q.Span, err = time.ParseDuration(text); err != nil || q.Span < Shortest || q.Span > Longest {
-			return q, fmt.Errorf("span=%.40q is no duration between 1m and 8784h, which is a year", text)
+			return q, fmt.Errorf("span=%.40q is not a duration between 1m and 8784h (one year)", text)
 		}
 	}
 	if text := v.Get("until"); text != "" {
 		if q.Until, err = time.Parse(time.RFC3339, text); err != nil || q.Until.Year() < 1972 {
-			return q, fmt.Errorf("until=%.40q is no time such as 2026-03-01T14:00:00Z", text)
+			return q, fmt.Errorf("until=%.40q is not a time such as 2026-03-01T14:00:00Z", text)
 		}
 	}
 	if text := v.Get("points"); text != "" {
 		if q.Points, err = strconv.Atoi(text); err != nil || q.Points < 2 {
-			return q, fmt.Errorf("points=%.40q is no number from 2 up", text)
+			return q, fmt.Errorf("points=%.40q must be a number of at least 2", text)
 		}
 	}
 	for _, name := range v["metric"] {

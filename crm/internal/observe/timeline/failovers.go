@@ -196,7 +196,7 @@ func (f Failover) Headline() string {
 		parts = append(parts, plain.Few(down, 3)+" went down")
 	}
 	if len(away) > 0 {
-		parts = append(parts, fmt.Sprintf("%s %s away for %s", plain.Few(away, 3), was(away), Seconds(longest)))
+		parts = append(parts, fmt.Sprintf("%s %s down for %s", plain.Few(away, 3), was(away), Seconds(longest)))
 	}
 	return cmp.Or(strings.Join(parts, "; "), f.Cause())
 }

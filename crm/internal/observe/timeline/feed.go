@@ -33,7 +33,7 @@ func (t *Teller) Follow(ctx context.Context, q apitypes.EventsQuery) (*Feed, err
 	if q.After != "" {
 		var ok bool
 		if f.cursor, ok = history.ParseCursor(q.After); !ok {
-			return nil, apitypes.Errorf(apitypes.BadRequest, "%.40q is no cursor: use one that /v1/events has sent, or 0 for the oldest event that is kept", q.After)
+			return nil, apitypes.Errorf(apitypes.BadRequest, "%.40q is not a cursor: use one that /v1/events has sent, or 0 for the oldest event that is kept", q.After)
 		}
 		if err := f.checkCursor(ctx); err != nil {
 			return nil, err
@@ -107,10 +107,10 @@ func (f *Feed) checkCursor(ctx context.Context) error {
 	}
 	switch _, err := f.past.Next(f.cursor); {
 	case errors.Is(err, history.ErrForgotten):
-		return apitypes.Errorf(apitypes.Gone, "the cursor %v is older than the history of node %s, which begins at %s: read the status anew, and go on with after=0 or without a cursor",
+		return apitypes.Errorf(apitypes.Gone, "the cursor %v is older than the history of node %s, which begins at %s: read the status again, and continue with after=0 or no cursor",
 			f.cursor, f.backend.Self(), f.past.Begun().Format(time.RFC3339))
 	case err != nil:
-		return apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
+		return apitypes.Errorf(apitypes.Unavailable, "cannot read the history of this node: %v", err)
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func (f *Feed) cross(page history.Page) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events of the log entries %d to %d, and goes on after them: another node may have them after the cursor %v",
+	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events of the log entries %d to %d, and continues after them: another node may have them after the cursor %v",
 		f.backend.Self(), max(page.Gap.After.Index, f.cursor.Index)+1, page.Gap.Until.Index, f.cursor))
 	f.add(events)
 	f.cursor, f.gapSince = next, time.Time{}
@@ -171,7 +171,7 @@ func (f *Feed) tellQuorum() {
 	since := f.past.CutOff()
 	switch self := f.backend.Self(); {
 	case !since.IsZero() && !f.cutOff:
-		f.notice(apitypes.NoticeNoQuorum, "node "+self+" has had no quorum since "+since.UTC().Format("2006-01-02 15:04:05 MST")+": it learns of no events until that is back")
+		f.notice(apitypes.NoticeNoQuorum, "node "+self+" has had no quorum since "+since.UTC().Format("2006-01-02 15:04:05 MST")+": it receives no events until quorum is restored")
 	case since.IsZero() && f.cutOff:
 		f.notice(apitypes.NoticeQuorum, "node "+self+" has quorum again")
 	}
@@ -187,7 +187,7 @@ func Events(b backend.Extended, q apitypes.HistoryQuery) ([]history.Event, error
 	which := selects(q, st)
 	events, err := past.Select(history.Query{After: q.After, Until: q.Until, Since: q.Since, Limit: q.Limit, Which: which})
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "cannot read the history of this node: %v", err)
 	}
 	if (q.Limit == 0 || len(events) < q.Limit) && q.After == (history.Place{}) && q.Until == (history.Place{}) {
 		earlier := slices.DeleteFunc(history.Earlier(st, past.Begun()), func(e history.Event) bool { return e.At.Before(q.Since) || !which(&e) })

@@ -146,7 +146,7 @@ func OlderVersions(b backend.Extended) ([]state.Version, error) {
 	st := b.State()
 	events, err := b.Past().Select(history.Query{Which: func(e *history.Event) bool { return e.Version != nil }})
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "cannot read the history of this node: %v", err)
 	}
 	known := map[int64]state.Version{}
 	for _, e := range events {

@@ -105,7 +105,7 @@ func (d describer) keptOut(n policy.NodeView, p policy.Placement) string {
 	case n.Unclean || !n.Online:
 		return n.Name + " is not online"
 	case n.KeptEmpty() || n.Shutdown:
-		return n.Name + " is being emptied"
+		return n.Name + " is being drained"
 	case p.Unmanaged:
 		return "the replica on " + n.Name + " is in maintenance"
 	case p.Failed:

@@ -37,10 +37,10 @@ func AllUnfit(st *state.State, resource string, nodes []string) bool {
 
 // CatchUpAdvice is for a replica in which its agent finds no fault.
 var CatchUpAdvice = map[string]string{
-	"postgres": "if that lasts, see pg_stat_replication on the primary; a primary that was started by hand waits for no replica",
-	"mariadb":  "if that lasts, see SHOW SLAVE STATUS there; an idle primary may need one write",
-	"mysql":    "if that lasts, see SHOW REPLICA STATUS there",
-	"redis":    "if that lasts, see INFO replication there",
+	"postgres": "if this persists, see pg_stat_replication on the primary; a manually started primary does not wait for replicas",
+	"mariadb":  "if this persists, see SHOW SLAVE STATUS there; an idle primary may need one write",
+	"mysql":    "if this persists, see SHOW REPLICA STATUS there",
+	"redis":    "if this persists, see INFO replication there",
 }
 
 // ReadReplication reads the record that the built-in agents keep in an attribute of the cluster.
@@ -106,7 +106,7 @@ func WhoMayTakeOver(st *state.State, clone, node string) string {
 	case r.Primary == "" || r.Primary == node || slices.Contains(r.Replicas, node):
 		return ""
 	case len(r.Replicas) == 0:
-		return "no replica may take over yet. After a promotion that takes some seconds: try again when 'crm status' names one under Replication, and otherwise see its warning"
+		return "no replica may take over yet, which is normal just after a promotion: try again when 'crm status' names one under Replication, or see its warning"
 	default:
 		return fmt.Sprintf("only %s may take over from %s; see 'crm status' for what is wrong on %s", strings.Join(r.Replicas, " or "), r.Primary, node)
 	}

@@ -81,7 +81,7 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 			e.Unserved = append(e.Unserved, why)
 		}
 		if !with.Unmanaged[r.ID] && without.brings(old) && !with.brings(s) {
-			e.Unserved = append(e.Unserved, fmt.Sprintf("%s balances %s, which no vip brings: change its address and the vip together", r.ID, s.Address))
+			e.Unserved = append(e.Unserved, fmt.Sprintf("%s balances %s, which no vip provides: change its address and the vip together", r.ID, s.Address))
 		}
 		stops := func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == id }
 		if stopped := slices.ContainsFunc(actions, stops); stopped && id != r.ID {
@@ -95,7 +95,7 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 			if old.Adopts() {
 				e.Adopted = true
 				if with.addressFirst(id, s, actions) {
-					e.Resets = append(e.Resets, id+" is not ordered before its address, so the connections that send between their starts are reset")
+					e.Resets = append(e.Resets, id+" is not ordered before its address, so connections that send data between the two starts are reset")
 				}
 				if c.movesSlots(s) {
 					e.Resets = append(e.Resets, id+" stops and starts again with other servers, weights or slots, which resets some of its connections")
@@ -106,10 +106,10 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 			}
 		}
 		if gone := c.waysBackGone(); old.Adopts() && s.Adopts() && gone != "" {
-			e.Resets = append(e.Resets, fmt.Sprintf("%s leaves the group of %s: a server whose route to the clients leads there stops serving them, perhaps only at the next move", gone, r.ID))
+			e.Resets = append(e.Resets, fmt.Sprintf("%s leaves the group of %s: servers that use it as their gateway to the clients stop serving them, perhaps only at the next move", gone, r.ID))
 		}
 		if down := c.waysBackStopped(); s.Adopts() && down != "" {
-			e.Resets = append(e.Resets, fmt.Sprintf("%s runs without %s: a server whose route to the clients leads there stops serving them, at the latest after a move", r.ID, down))
+			e.Resets = append(e.Resets, fmt.Sprintf("%s runs without %s: servers that use that address as their gateway to the clients stop serving them, at the latest after a move", r.ID, down))
 		}
 		if text := c.gatewayStops(s, actions, slices.ContainsFunc(actions, stops)); text != "" {
 			e.Resets = append(e.Resets, text)
@@ -123,13 +123,13 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 		}
 		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
 		if configured, ok := Service(r); ok && edited && with.Unmanaged[r.ID] && with.Outdated(r) {
-			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: its change waits until that ends, and it goes on with the servers and checks that it has")
+			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: its change waits until that ends, and it keeps its current servers and checks")
 			e.add("after the maintenance ", c, configured)
 		}
 	})
 	for _, r := range with.VirtualServers() {
 		if with.Deleted(r.ID) && !without.Deleted(r.ID) && with.Unmanaged[r.ID] {
-			all = append(all, Effects{Resource: r.ID, Deferred: []string{r.ID + " is in maintenance or unmanaged: it goes on balancing until that ends, and stops then"}})
+			all = append(all, Effects{Resource: r.ID, Deferred: []string{r.ID + " is in maintenance or unmanaged: it keeps balancing until that ends, and then stops"}})
 		}
 	}
 	return all
@@ -199,7 +199,7 @@ func (c change) unstartedClone(s balance.Service) string {
 	case c.old.Clone != "" && len(c.with.members(c.old)) == 0:
 		return fmt.Sprintf("%s has no server from the stop of %s until %s has started; to avoid that, start %[3]s in an earlier change", c.id, c.old.Clone, s.Clone)
 	case len(s.Checks) > 0:
-		return fmt.Sprintf("%s keeps its servers until %s passes the checks or the reload's time is nearly over; to be sure, start %[2]s in an earlier change", c.id, s.Clone)
+		return fmt.Sprintf("%s keeps its servers until %s passes the checks or the reload nearly times out; to be safe, start %[2]s in an earlier change", c.id, s.Clone)
 	}
 	return fmt.Sprintf("%s sends all clients to %s as soon as that counts as started, and they are refused until it listens; start %[2]s in an earlier change", c.id, s.Clone)
 }
@@ -241,7 +241,7 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d, and it can reach %d", when, c.id, s.Quorum, notFailed(after)))
 	}
 	if s.Adopts() && len(members) > 0 && (!c.old.Adopts() || onlyNewMachines(before, after)) {
-		e.Undrained = append(e.Undrained, when+c.id+" has only servers whose way back to the clients is untried, and checks do not test it: try it from a client at once")
+		e.Undrained = append(e.Undrained, when+c.id+" has only servers whose return path to the clients is untested, and checks do not test it: try it from a client immediately")
 	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
@@ -252,9 +252,9 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s fails its checks now, and gets connections again", when, server.Name, c.id))
 		case !server.InRotation || was == server.Name && c.oldID == c.id:
 		case settings[was].Drained:
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain applies to a server name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
 		case settings[was].Weight != nil && *settings[was].Weight != server.Weight:
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s was given weight %d as %s of %s, but has %d as %s of %s: a weight goes by name",
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s was given weight %d as %s of %s, but has %d as %s of %s: a weight applies to a server name",
 				when, server.Endpoint(), *settings[was].Weight, was, c.oldID, server.Weight, server.Name, c.id))
 		}
 	}
@@ -324,13 +324,13 @@ func (c change) cloneStops(actions []policy.Action) string {
 	case now.Fallback != "" || len(stopping) == 0:
 		return ""
 	case all:
-		text := fmt.Sprintf("%s has no server until %s has started again: it stops at once on all nodes that serve, which ends their connections", c.id, c.old.Clone)
+		text := fmt.Sprintf("%s has no server until %s has started again: it stops on all serving nodes simultaneously, which closes their connections", c.id, c.old.Clone)
 		if now.Quorum > 0 && now.Good >= now.Quorum {
-			text += "; " + c.id + " loses its quorum by that, so it fails and is recovered like any resource"
+			text += "; " + c.id + " then loses its quorum, so it fails and is recovered like any resource"
 		}
 		return text
 	}
-	return fmt.Sprintf("%s stops on %s, which ends the connections of %s there; 'crm lb drain %[3]s %[4]s --wait' lets them finish first", c.old.Clone, strings.Join(stopping, ", "), c.oldID, stopping[0])
+	return fmt.Sprintf("%s stops on %s, which closes the connections of %s there; 'crm lb drain %[3]s %[4]s --wait' lets them finish first", c.old.Clone, strings.Join(stopping, ", "), c.oldID, stopping[0])
 }
 
 // overridden tells of new weights in the text that do not count, because an operator has set others.
@@ -340,7 +340,7 @@ func (e *Effects) overridden(when string, c change, members []balance.Server) {
 		set := c.with.Settings(c.id)[m.Name].Weight
 		unchanged := slices.ContainsFunc(old, func(o balance.Server) bool { return o.Name == m.Name && o.Weight == m.Weight })
 		if set != nil && *set != m.Weight && !unchanged {
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s keeps the weight %d that was set by hand, not %d: 'crm lb weight %s %s default' makes the text count",
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s keeps the weight %d that was set manually, not %d: 'crm lb weight %s %s default' applies the configured one",
 				when, m.Name, c.id, *set, m.Weight, c.id, m.Name))
 		}
 	}
@@ -379,7 +379,7 @@ func resets(resource string, old, s balance.Service) string {
 			gone = append(gone, server.Endpoint())
 		}
 	}
-	const which = "that have been silent since its last change of director, if there are any; 'ss -tn' on a server shows its connections"
+	const which = "that have been idle since its last change of director, if there are any; 'ss -tn' on a server shows its connections"
 	switch {
 	case !old.Adopts():
 	case old.Sticky != s.Sticky || old.Slots != s.Slots || !s.Adopts():

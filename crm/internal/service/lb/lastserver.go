@@ -72,7 +72,7 @@ func unserved(resource string, s balance.Service, st balance.Status) string {
 	for _, server := range st.Servers[:min(len(st.Servers), most)] {
 		switch {
 		case server.Address.Is4() != s.Address.Is4():
-			reasons = append(reasons, fmt.Sprintf("%s has the address %s, of another family than %s", server.Name, server.Address, s.Address))
+			reasons = append(reasons, fmt.Sprintf("%s has the address %s, in a different address family from %s", server.Name, server.Address, s.Address))
 		case server.State == balance.Failed:
 			reasons = append(reasons, server.Name+" has failed")
 		case server.State == balance.Unchecked && server.Weight > 0:
@@ -89,7 +89,7 @@ func unserved(resource string, s balance.Service, st balance.Status) string {
 		reasons = append(reasons, s.Clone+" runs nowhere")
 	}
 	if st.Fallback == "" {
-		return fmt.Sprintf("%s is left without a server that is known to serve (%s)", resource, strings.Join(reasons, ", "))
+		return fmt.Sprintf("%s is left without a server that is known to work (%s)", resource, strings.Join(reasons, ", "))
 	}
-	return fmt.Sprintf("%s is left without a server that serves (%s): new connections %s", resource, strings.Join(reasons, ", "), st.Fallback.Effect())
+	return fmt.Sprintf("%s is left without a working server (%s): new connections %s", resource, strings.Join(reasons, ", "), st.Fallback.Effect())
 }

@@ -285,7 +285,7 @@ func (v View) Absence(director string) string {
 	case n.Phase == state.PhaseLost:
 		return "it is lost and has not been fenced"
 	}
-	return "its daemon has ended and left the virtual server running"
+	return "its daemon has exited and left the virtual server running"
 }
 
 // At names the virtual servers that listen at IP or IP:PORT.

@@ -35,14 +35,14 @@ func (e *Effects) ownServers(c change, s balance.Service, actions []policy.Actio
 			continue
 		}
 		what := fmt.Sprintf("%s stops on %s", resource, node)
-		e.Resets = append(e.Resets, fmt.Sprintf("%s, which ends the connections of %s to %s and refuses new ones until a check notices; 'crm lb drain %[2]s %[3]s --wait' avoids that", what, c.oldID, server.Name))
+		e.Resets = append(e.Resets, fmt.Sprintf("%s, which closes the connections of %s to %s and refuses new ones until a check fails; 'crm lb drain %[2]s %[3]s --wait' avoids that", what, c.oldID, server.Name))
 		gone = append(gone, what+", where it serves as "+server.Name)
 	}
 	comes := func(server balance.ServerStatus) bool { // by a restart or a move
 		return server.State != balance.Drained && c.with.serving(actions, policy.TaskStart, c.with.nodeAt(server.Server), s.Target(server.Server).Port) != ""
 	}
 	if len(gone) > 0 && left == 0 && !slices.ContainsFunc(now.Servers, comes) {
-		e.Unserved = append(e.Unserved, fmt.Sprintf("%s is left without a server that serves: %s", c.id, strings.Join(gone, "; ")))
+		e.Unserved = append(e.Unserved, fmt.Sprintf("%s is left without a working server: %s", c.id, strings.Join(gone, "; ")))
 	} else if now.Good >= s.Quorum && c.staying(s, now, actions) < s.Quorum {
 		e.Unserved = append(e.Unserved, belowQuorum(c.id, s, true))
 	}

@@ -25,7 +25,7 @@ func Parse(text string) (addresses []string, err error) {
 		ip, err := netip.ParseAddr(word)
 		switch ip = ip.Unmap(); {
 		case err != nil:
-			return nil, fmt.Errorf("%q is no IP address such as 10.0.0.1 or 2001:db8::1", word)
+			return nil, fmt.Errorf("%q is not an IP address such as 10.0.0.1 or 2001:db8::1", word)
 		case ip.IsMulticast() || ip.IsUnspecified() || ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
 			return nil, fmt.Errorf("%s is not the address of one machine", word)
 		case ip.Is6() && ip.IsLinkLocalUnicast() && ip.Zone() == "":

@@ -115,7 +115,7 @@ func (s Script) LoopFault(tested []string) string {
 		return "no rule would get the script's results; write ATTRIBUTE=" + l.name
 	}
 	if ready := l.params["ready"]; ready != "" && l.env["RESULT"] != ready {
-		return "the start waits for the file of ready; write RESULT=" + ready
+		return "the start waits for the file named in 'ready'; write RESULT=" + ready
 	}
 	for _, name := range []string{"INTERVAL", "TIMEOUT"} {
 		if secondsIn(l.env[name]) <= 0 {

@@ -72,8 +72,8 @@ type Server struct {
 func NewServer(copy func() Copy) *Server { return &Server{copy: copy, resolvConf: "/etc/resolv.conf"} }
 
 var (
-	errStale  = errors.New("this node has no contact with a leader, so its names may be out of date; ask another node")
-	errBroken = errors.New("this node's copy of the store is broken; ask another node")
+	errStale  = errors.New("this node has no contact with a leader, so its DNS records may be out of date; query another node")
+	errBroken = errors.New("this node's copy of the store is broken; query another node")
 )
 
 // zone is the names at this moment. The caller holds mu for as long as it uses them.
@@ -136,7 +136,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	refuse := func(code int, why string) { send(code, map[string]string{"error": why}) }
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
-		refuse(http.StatusMethodNotAllowed, "names are only read here; to register, put the key /names/NAME/ID with a lease")
+		refuse(http.StatusMethodNotAllowed, "this DNS server is read-only; to register a name, put the key /names/NAME/ID with a lease")
 		return
 	}
 	switch service, exists, err := s.lookup(strings.ToLower(strings.TrimPrefix(r.URL.Path, names.Prefix))); {

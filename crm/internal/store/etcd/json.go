@@ -145,7 +145,7 @@ func (j *jsonStream) RecvMsg(m any) error {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return status.Error(codes.DeadlineExceeded, "the rest of the request has not arrived in time")
 	}
-	return status.Errorf(codes.InvalidArgument, "the request can not be read (keys and values are in base64): %.200v", err)
+	return status.Errorf(codes.InvalidArgument, "cannot parse the request (keys and values are in base64): %.200v", err)
 }
 
 // only reads the one request of a method that is no stream. No body is an empty request.

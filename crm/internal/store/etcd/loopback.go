@@ -82,7 +82,7 @@ func (c peekedConn) Read(b []byte) (int, error) { return c.r.Read(b) }
 // answerLocal refuses browsers: any page that is open on this machine could post here.
 func (s *Server) answerLocal(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Origin") != "" {
-		Refuse(w, r, status.Error(codes.PermissionDenied, "this address does not answer web pages"))
+		Refuse(w, r, status.Error(codes.PermissionDenied, "this address does not accept requests from web pages"))
 		return
 	}
 	s.Answer(w, r, Caller{})

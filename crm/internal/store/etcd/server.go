@@ -97,7 +97,7 @@ var byPath = sync.OnceValue(func() map[string]*grpc.ServiceDesc {
 })
 
 func notServed(what string) error {
-	return status.Errorf(codes.Unimplemented, "Holdfast does not serve %.80s: it has keys, watches and leases, and 'crm' manages members, rights and backups", strings.TrimPrefix(what, "/"))
+	return status.Errorf(codes.Unimplemented, "Holdfast does not serve %.80s: it supports keys, watches and leases; use 'crm' to manage members, permissions and backups", strings.TrimPrefix(what, "/"))
 }
 
 // maxMessage leaves room above a request's limit, so that one a little too large gets etcd's error.

@@ -146,7 +146,7 @@ func (ws *watchStream) refusal(w *watch) string {
 	case !w.Span.Has(w.Span.Key):
 		return "mvcc: watcher range is empty"
 	case len(w.Span.Key) > kv.MaxKey || len(w.Span.End) > kv.MaxKey+1:
-		return fmt.Sprintf("a key has at most %d bytes", kv.MaxKey)
+		return fmt.Sprintf("a key can have at most %d bytes", kv.MaxKey)
 	case w.From < 0:
 		return rpctypes.ErrCompacted.Error()
 	case w.id != 0 && ws.watches[w.id] != nil:

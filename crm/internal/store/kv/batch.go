@@ -59,7 +59,7 @@ func EncodeBatch(at int64, ops ...[]byte) []byte {
 	return bytes.Join(append([][]byte{protowire.AppendVarint(nil, uint64(at))}, ops...), nil)
 }
 
-var errCutShort = errors.New("it is cut short")
+var errCutShort = errors.New("the data is truncated")
 
 // DecodeBatch reads an entry. It refuses what it does not know, which must not be half understood.
 func DecodeBatch(b []byte) (Batch, error) {

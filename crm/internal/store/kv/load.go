@@ -107,7 +107,7 @@ func CheckLoad(l *Load) error {
 			return status.Errorf(codes.InvalidArgument, "the znode %.60q %v", k.Znode.Path, k.Znode.Check())
 		case k.Znode != nil:
 		case len(k.Key) == 0 || len(k.Key) > MaxKey:
-			return status.Errorf(codes.InvalidArgument, "the key %.60q has %d bytes, and a key has 1 to %d", k.Key, len(k.Key), MaxKey)
+			return status.Errorf(codes.InvalidArgument, "the key %.60q has %d bytes, but must have 1 to %d", k.Key, len(k.Key), MaxKey)
 		case len(k.Key)+len(k.Value) > MaxRequest:
 			return status.Errorf(codes.InvalidArgument, "the value of %.60q has %d bytes, and the limit is 1 MiB", k.Key, len(k.Value))
 		case k.Version < 1 || k.Version > maxSourceRev || k.Create > k.Mod:
@@ -115,13 +115,13 @@ func CheckLoad(l *Load) error {
 		}
 	}
 	if size > MaxRequest+keyCost {
-		return status.Error(codes.InvalidArgument, "a piece of a load has at most 1 MiB")
+		return status.Error(codes.InvalidArgument, "each chunk of an import or restore must be at most 1 MiB")
 	}
 	if f := l.Finish; f != nil && (f.Revision < 0 || f.Revision > maxSourceRev || f.At <= 0) {
 		return status.Error(codes.InvalidArgument, "the source has an impossible revision or time")
 	}
 	if !l.Cancel && !slices.Contains([]LoadMode{Add, Overwrite, Replace}, l.Mode) {
-		return status.Errorf(codes.InvalidArgument, "the mode of a load is add, overwrite or replace, not %.20q", l.Mode)
+		return status.Errorf(codes.InvalidArgument, "the import mode must be add, overwrite or replace, not %.20q", l.Mode)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
 	switch {
 	case l.Cancel:
 	case !own || s.loading.Count+s.loading.Znodes != l.Before:
-		err = status.Error(codes.Aborted, "the earlier keys are gone, because another import or restore has begun or this one has paused too long")
+		err = status.Error(codes.Aborted, "the keys sent so far were discarded, because another import or restore has begun or this one has paused too long")
 	default:
 		if err = s.stage(l, at); err == nil && l.Finish == nil {
 			return done, nil

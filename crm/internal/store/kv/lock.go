@@ -50,9 +50,9 @@ func (s *Store) enqueue(session *Session, at int64, c Cluster) error {
 	key := LockKey(g.Lock, session.ID)
 	switch {
 	case g.Lock == "" || len(key) > MaxKey || len(g.Holder) > MaxKey:
-		return status.Errorf(codes.InvalidArgument, "the name of a lock has 1 to %d bytes", MaxKey-len(LockKey("", 1<<62)))
+		return status.Errorf(codes.InvalidArgument, "a lock name must have 1 to %d bytes", MaxKey-len(LockKey("", 1<<62)))
 	case !c.Member(g.Node, g.Boot): // the entry that would free the lock may lie behind us
-		return status.Errorf(codes.Unavailable, "node %s is no member of the cluster at present", g.Node)
+		return status.Errorf(codes.Unavailable, "node %s is not currently a member of the cluster", g.Node)
 	case s.Get(key) != nil:
 		return rpctypes.ErrGRPCLeaseExist
 	}

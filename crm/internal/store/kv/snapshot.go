@@ -85,10 +85,10 @@ func Restore(b []byte) (*Store, error) {
 		s.loading.tree = r.tree()
 	}
 	if r.err == nil && (len(r.rest) > 0 || slices.Contains(sum.Sessions, nil)) {
-		r.err = errors.New("it does not hold what its summary says")
+		r.err = errors.New("the contents do not match the snapshot's summary")
 	}
 	if r.err != nil {
-		return nil, fmt.Errorf("the snapshot of the store can not be read: %w", r.err)
+		return nil, fmt.Errorf("the snapshot of the store cannot be read: %w", r.err)
 	}
 	s.head = sum.head
 	for _, session := range sum.Sessions {

@@ -47,7 +47,7 @@ func (s *Store) stageZnodes(l *Load) (err error) {
 	case w.Znodes == 0:
 		return nil
 	case w.Import && s.Tree.SessionCount() > 0:
-		return status.Errorf(codes.FailedPrecondition, "the tree here has %s: stop their programs, and let them expire", plain.Count(s.Tree.SessionCount(), "open session"))
+		return status.Errorf(codes.FailedPrecondition, "this cluster's ZooKeeper tree has %s: stop the clients, and let the sessions expire", plain.Count(s.Tree.SessionCount(), "open session"))
 	case l.Mode == Add && s.Tree.Len() > 0:
 		return status.Error(codes.AlreadyExists, "the tree has znodes already")
 	}

@@ -81,7 +81,7 @@ func (t *txn) judgePut(r *pb.PutRequest) error {
 	case r.Lease != 0 && t.s.Session(r.Lease) == nil:
 		return rpctypes.ErrGRPCLeaseNotFound
 	case t.s.guarded(prev.GetLease()) || t.s.guarded(r.Lease):
-		return status.Error(codes.FailedPrecondition, "the key or the lease is that of a guarded lock, which only 'crm lock' changes")
+		return status.Error(codes.FailedPrecondition, "the key or lease belongs to a guarded lock, which only 'crm lock' can change")
 	}
 	t.growth.add(t.s, r.Key, Size(t.version(r, prev))-Size(prev))
 	return nil

@@ -75,7 +75,7 @@ func Split(snapshot []byte) (ofState, ofStore []byte, err error) {
 	}
 	size, n := binary.Uvarint(rest)
 	if n <= 0 || size >= uint64(len(rest)-n) {
-		return nil, nil, errors.New("the snapshot is cut short")
+		return nil, nil, errors.New("the snapshot is truncated")
 	}
 	return rest[n:][:size], rest[n:][size:], nil
 }

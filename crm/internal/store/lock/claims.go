@@ -31,9 +31,9 @@ func (k *Keeper) Join(ctx context.Context, peer accounts.IDs, r apitypes.LockReq
 	client, err := proc.Read(peer.PID)
 	switch {
 	case r.Lock == "" || r.Lock != plain.OneLine(r.Lock):
-		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.BadRequest, "the name of a lock is one line of printable text, without blanks at its ends")
+		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.BadRequest, "a lock name must be one line of printable text, without leading or trailing spaces")
 	case r.TTL < kv.MinTTL || r.TTL > kv.MaxTTL:
-		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.BadRequest, "the TTL of a lock is between %d s and one day", kv.MinTTL)
+		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.BadRequest, "the TTL of a lock must be between %d s and one day", kv.MinTTL)
 	case err != nil || !proc.SameNamespace(peer.PID):
 		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.NotApplicable, "the daemon cannot watch this process, as in a container: run 'crm lock' on the node itself")
 	case k.leaving():
@@ -134,7 +134,7 @@ func (g *guard) release(ctx context.Context, _ apitypes.LockClaim) (apitypes.Loc
 		c.Lost = why.Error()
 	}
 	if !g.wait(ctx) {
-		return c, apitypes.Errorf(apitypes.Timeout, "processes of the command have not ended; the lock is held until they have")
+		return c, apitypes.Errorf(apitypes.Timeout, "processes of the command are still running; the lock is held until they exit")
 	}
 	return c, nil
 }
@@ -144,7 +144,7 @@ func errorOf(err error) error {
 	s := status.Convert(err)
 	switch {
 	case errors.Is(err, rpctypes.ErrGRPCNoLeader):
-		return apitypes.Errorf(apitypes.NoQuorum, "this node has no majority, so it can take or keep no lock: see 'crm status'")
+		return apitypes.Errorf(apitypes.NoQuorum, "this node has no quorum, so it cannot acquire or hold locks: see 'crm status'")
 	case errors.Is(err, rpctypes.ErrGRPCTimeout), s.Code() == codes.DeadlineExceeded:
 		return apitypes.Errorf(apitypes.Unknown, "the cluster has not answered in time: see 'crm status'")
 	case s.Code() == codes.InvalidArgument:

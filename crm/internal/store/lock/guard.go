@@ -15,7 +15,7 @@ var (
 	errReleased = errors.New("it was released")
 	errEnded    = errors.New("its session has expired, or was revoked")
 	errSilent   = errors.New("no keepalive has reached a majority within its TTL")
-	errNoClient = errors.New("its client has ended")
+	errNoClient = errors.New("its client has exited")
 	errRebooted = errors.New("it belongs to an earlier boot")
 	errLeaving  = errors.New("the daemon of this node is stopping")
 )
@@ -50,7 +50,7 @@ func (g *guard) run() {
 		return
 	}
 	if g.end(why); !errors.Is(why, errReleased) {
-		g.k.log.Warn("ending a claim to a lock, and its processes", "lock", g.Guard.Lock, "holder", g.Guard.Holder, "reason", why)
+		g.k.log.Warn("releasing a lock claim and stopping its processes", "lock", g.Guard.Lock, "holder", g.Guard.Holder, "reason", why)
 	}
 	g.free()
 }
@@ -105,7 +105,7 @@ func (g *guard) free() {
 		}
 		if ending := s == nil || s.Ending; !searched || ending && !final {
 			if err := End(g.k.life, nameOf(g.ID), client, grace); err != nil {
-				g.k.log.Warn("the processes of a lock are not known to be gone", "lock", g.Guard.Lock, "error", err)
+				g.k.log.Warn("cannot confirm that the processes holding a lock have exited", "lock", g.Guard.Lock, "error", err)
 				continue
 			}
 			searched, final = true, ending

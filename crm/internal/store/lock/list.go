@@ -95,7 +95,7 @@ func waitsFor(holder *kv.Session, st *state.State) string {
 	case n.Phase == state.PhaseDown:
 		return fmt.Sprintf("until %s is back or removed: it is not known to be off", node)
 	case holder.Ending:
-		return fmt.Sprintf("until its processes on %s have ended", node)
+		return fmt.Sprintf("until its processes on %s have exited", node)
 	}
 	return ""
 }

@@ -67,7 +67,7 @@ func (c *Copy) Err() error {
 }
 
 func (c *Copy) fail(cause error) {
-	c.log.Error("this node's copy of the store is broken; it answers no client and takes no snapshot", "error", cause)
+	c.log.Error("this node's copy of the store is broken; it cannot serve clients or take snapshots", "error", cause)
 	c.broken.Store(new(status.Errorf(codes.Unavailable, "this node's copy of the store is broken: %v", cause)))
 }
 

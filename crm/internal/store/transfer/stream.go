@@ -91,7 +91,7 @@ func (s *Stream) Write(w io.Writer) error {
 }
 
 // ErrDamaged is in every error of reading a dump.
-var ErrDamaged = errors.New("the keys of the store are cut short or damaged")
+var ErrDamaged = errors.New("the store dump is truncated or damaged")
 
 // Read takes the head of a dump. The keys are read as the stream is gone through.
 func Read(r io.Reader) (*Stream, error) {
@@ -108,7 +108,7 @@ func Read(r io.Reader) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	} else if first.Head == nil {
-		return nil, fmt.Errorf("%w: their first line is missing", ErrDamaged)
+		return nil, fmt.Errorf("%w: the first line is missing", ErrDamaged)
 	}
 	return &Stream{*first.Head, func(take func(kv.Saved) error) error {
 		sum := newChecksum(*first.Head)
@@ -123,9 +123,9 @@ func Read(r io.Reader) (*Stream, error) {
 		case err != nil:
 			return err
 		case line.Sum != sum.String():
-			return fmt.Errorf("%w: their checksum does not fit", ErrDamaged)
+			return fmt.Errorf("%w: the checksum does not match", ErrDamaged)
 		case in.More():
-			return fmt.Errorf("%w: something follows their end", ErrDamaged)
+			return fmt.Errorf("%w: unexpected data after the end", ErrDamaged)
 		}
 		return nil
 	}}, nil

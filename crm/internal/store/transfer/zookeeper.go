@@ -19,8 +19,8 @@ import (
 // Why the tree of a ZooKeeper is not copied.
 var (
 	ErrChanged    = errors.New("the tree has changed while it was read")
-	ErrUnreadable = errors.New("can not be read with its whole ACL")
-	ErrUnfit      = errors.New("can not move in")
+	ErrUnreadable = errors.New("cannot be read with its whole ACL")
+	ErrUnfit      = errors.New("cannot be imported")
 )
 
 // atOnce is how many znodes are asked for together.

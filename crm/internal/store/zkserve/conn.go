@@ -145,9 +145,9 @@ func (s *Server) Expect(c *Conn, length uint32) {
 	switch {
 	case c.phase == closed:
 	case length > zkwire.MaxFrame && c.phase == greeting:
-		s.Close(c, "it does not speak ZooKeeper's protocol, or uses TLS at a port without")
+		s.Close(c, "the client does not speak ZooKeeper's protocol, or uses TLS on a plaintext port")
 	case length > zkwire.MaxFrame:
-		s.Close(c, "it has sent a request above the limit of 1 MiB")
+		s.Close(c, "the client sent a request larger than the limit of 1 MiB")
 	default:
 		c.expected = int(length)
 		s.count(c)

@@ -50,7 +50,7 @@ func (s *Server) Settled(p *Parcel, applied bool) {
 	}
 	for i := 0; i < len(p.Ops) && !applied; i++ {
 		if c := s.conns[p.Ops[i].Conn]; c != nil {
-			s.Close(c, "the cluster has not answered its request")
+			s.Close(c, "the cluster did not answer the client's request")
 		}
 	}
 }

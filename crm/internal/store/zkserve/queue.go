@@ -32,7 +32,7 @@ func (s *Server) Receive(now time.Time, c *Conn, frame []byte) {
 	case c.phase == greeting:
 		s.greet(c, frame)
 	case zkwire.Decode(frame, &r.Header) != nil:
-		s.Close(c, "it has sent a request without a header")
+		s.Close(c, "the client sent a request without a header")
 	default:
 		if r.Type == zkwire.Auth {
 			r.err = c.logIn(frame)

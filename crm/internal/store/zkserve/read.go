@@ -21,10 +21,10 @@ func (s *Server) read(c *Conn, q request) zkwire.Reply {
 	reply := zkwire.Reply{Type: q.Type}
 	switch unreadable := zkwire.Decode(q.frame, &r); {
 	case q.Type == zkwire.SASL || q.err != zkwire.OK:
-		s.Note(c, "its login is refused: the schemes digest, ip and x509 are served, and SASL is not")
+		s.Note(c, "authentication was refused: the schemes digest, ip and x509 are supported, and SASL is not")
 		reply.Err = zkwire.AuthFailed
 	case !served[q.Type]:
-		s.Note(c, "it has sent a kind of request that is not served")
+		s.Note(c, "the client sent an unsupported request type")
 		reply.Err = zkwire.Unimplemented
 	case unreadable != nil:
 		reply.Err = zkwire.MarshallingError

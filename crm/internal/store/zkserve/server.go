@@ -74,7 +74,7 @@ func (s *Server) Tick(now time.Time, quorum bool) {
 		case s.stalled:
 			s.Close(c, noMajority)
 		case c.phase == greeting && now.Sub(c.since) >= greetingTime:
-			s.Close(c, "it has sent no handshake")
+			s.Close(c, "the client sent no handshake")
 		case c.phase == ended && now.Sub(c.confirmed) >= greetingTime:
 			s.Close(c, "")
 		}
@@ -110,7 +110,7 @@ func (s *Server) Applied(now time.Time, steps []znode.Step) {
 func (s *Server) closeOutdated(step *znode.Step, own *Conn) {
 	if step.Jump {
 		for _, c := range s.conns {
-			s.Close(c, "this node has caught up by a snapshot, so watches may have missed something")
+			s.Close(c, "this node caught up from a snapshot, so watches may have missed events")
 		}
 	}
 	for _, id := range step.Ended {
@@ -127,7 +127,7 @@ func (s *Server) closeOutdated(step *znode.Step, own *Conn) {
 func (s *Server) evict() {
 	for s.held > maxHeld {
 		s.Close(slices.MaxFunc(s.Conns(), func(a, b *Conn) int { return cmp.Compare(a.held, b.held) }),
-			"the requests and unread replies of all clients take 128 MiB, and this one has the most")
+			"the requests and unread replies of all clients take 128 MiB, and this client uses the most")
 	}
 }
 

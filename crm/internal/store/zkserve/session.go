@@ -20,7 +20,7 @@ func (s *Server) greet(c *Conn, frame []byte) {
 	h := &c.hello
 	switch {
 	case zkwire.Decode(frame, h) != nil:
-		s.Close(c, "it does not speak ZooKeeper's protocol")
+		s.Close(c, "the client does not speak ZooKeeper's protocol")
 		return
 	case s.stalled:
 		s.Close(c, noMajority)
@@ -80,7 +80,7 @@ func (s *Server) confirm(now time.Time, c *Conn, step *znode.Step) {
 		s.send(c, &c.hello)
 		s.end(now, c)
 	case step.Op.Kind == znode.Open:
-		s.Close(c, "no session can begin: an import is under way, or there are 10,000 already")
+		s.Close(c, "cannot create a session: an import is in progress, or the limit of 10,000 sessions is reached")
 	default:
 		s.Close(c, "")
 	}

@@ -68,7 +68,7 @@ func (w *watches) remove(c *Conn, path string, k kinds) { w.set(c, path, w.byPat
 func (s *Server) watch(c *Conn, path string, k kinds) bool {
 	has := s.watches.byPath[path][c]
 	if has&k == 0 && s.watches.weight >= MaxWatches {
-		s.Note(c, "a watch is refused, because this node has 250,000")
+		s.Note(c, "a watch was refused, because this node has reached the limit of 250,000 watches")
 		return false
 	}
 	s.watches.set(c, path, has|k)
@@ -131,7 +131,7 @@ func (s *Server) notify(c *Conn, what zkwire.Event, path string, zxid int64) {
 	before := len(c.out)
 	s.send(c, &zkwire.Reply{Xid: zkwire.EventXid, Zxid: zxid, Type: zkwire.Notification, Event: what, Path: path})
 	if c.eventBytes += len(c.out) - before; c.eventBytes > maxEventBytes {
-		s.Close(c, "it has left 16 MiB of events unread")
+		s.Close(c, "the client has left 16 MiB of events unread")
 	}
 }
 

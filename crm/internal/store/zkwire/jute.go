@@ -20,7 +20,7 @@ type Coder struct {
 }
 
 // ErrMalformed is the error of every message that can not be read.
-var ErrMalformed = errors.New("the message is cut short or malformed")
+var ErrMalformed = errors.New("the message is truncated or malformed")
 
 // Append renders a message behind b.
 func Append(b []byte, m Message) []byte {

@@ -58,7 +58,7 @@ func (s *Server) note(c *zkserve.Conn, why string, details ...any) {
 	if details = append(details, "client", c.Address); last != nil && last.skipped > 0 {
 		details = append(details, "others-before", last.skipped)
 	}
-	s.log.Warn("a client of ZooKeeper is not served: "+why, details...)
+	s.log.Warn("cannot serve a ZooKeeper client: "+why, details...)
 	s.noted[why] = &note{at: time.Now()}
 }
 

@@ -27,7 +27,7 @@ func (c *conn) secure(work *sync.WaitGroup) bool {
 	shown := stream.ConnectionState().PeerCertificates
 	var name string
 	if err == nil && len(shown) == 0 {
-		err = errors.New("it has shown no certificate")
+		err = errors.New("the client presented no certificate")
 	} else if err == nil {
 		name, err = c.TLS.Holder(c.life, shown[0])
 	}
@@ -53,7 +53,7 @@ func (c *conn) secure(work *sync.WaitGroup) bool {
 
 func (c *conn) refuseCertificate(err error) {
 	c.do(func(time.Time) {
-		c.note(c.c, "the tls-port needs TLS with a certificate of 'crm access issue'", "error", err)
+		c.note(c.c, "the tls-port needs TLS with a certificate from 'crm access issue'", "error", err)
 		c.core.Close(c.c, "")
 	})
 }

@@ -22,7 +22,7 @@ const (
 var order = binary.LittleEndian
 
 // ErrDamaged says that some bytes are no record.
-var ErrDamaged = errors.New("a record of figures is damaged")
+var ErrDamaged = errors.New("a metrics record is damaged")
 
 // Append adds the record of a frame. It leaves out the subjects for which a slot has no room.
 func Append(out []byte, f metrics.Frame) []byte {

@@ -50,7 +50,7 @@ func (g *Gauge) send(ctx context.Context) {
 		for _, name := range after(g.cluster.Members(), g.self, keepers) {
 			var err error
 			if open[name], err = g.sendTo(ctx, name, open[name], record); err != nil {
-				g.log.Debug("a member gets no copy of the figures", "member", name, "error", err)
+				g.log.Debug("cannot replicate metrics to a member", "member", name, "error", err)
 				delete(open, name)
 			} else {
 				reached = append(reached, name)

@@ -23,7 +23,7 @@ func (g *Gauge) Series(ctx context.Context, q metrics.Query) *metrics.Graphs {
 			series = append(series, p.series(node))
 		}
 		if a.Error != "" && a.Newest != 0 {
-			missing[node] = a.Error + ", and others have only its last hour"
+			missing[node] = a.Error + ", and other nodes have only its last hour of metrics"
 		} else if a.Error != "" {
 			missing[node] = a.Error
 		}
@@ -62,7 +62,7 @@ func (g *Gauge) latest(ctx context.Context, nodes []string) *metrics.Latest {
 			a.Sample.Node, a.Sample.Stale = node, a.Error != "" || time.Since(a.Sample.At) > 6*metrics.Interval
 			out.Nodes = append(out.Nodes, *a.Sample)
 		} else if out.Missing[node] = a.Error; a.Error == "" {
-			out.Missing[node] = "it has not measured yet"
+			out.Missing[node] = "it has not collected metrics yet"
 		}
 	}
 	slices.SortFunc(out.Nodes, func(a, b metrics.Sample) int { return strings.Compare(a.Node, b.Node) })
@@ -75,7 +75,7 @@ func (g *Gauge) gather(ctx context.Context, nodes []string, plot *metrics.Plot) 
 	asked := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return len(nodes) > 0 && !slices.Contains(nodes, m.Name) })
 	out := map[string]answer{}
 	for _, node := range nodes {
-		out[node] = answer{Error: "it is no member"}
+		out[node] = answer{Error: "it is not a member"}
 	}
 	for i, a := range atOnce(asked, func(m Member) answer { return g.about(ctx, m, members, question{m.Name, plot}) }) {
 		out[asked[i].Name] = a
@@ -86,7 +86,7 @@ func (g *Gauge) gather(ctx context.Context, nodes []string, plot *metrics.Plot) 
 func (g *Gauge) about(ctx context.Context, m Member, members []Member, q question) answer {
 	best := answer{Error: "it is not up"}
 	if m.Older {
-		return answer{Error: "its version measures nothing"}
+		return answer{Error: "its version does not collect metrics"}
 	} else if m.Up {
 		if best = g.ask(ctx, m.Name, q); best.Error == "" {
 			return best

@@ -137,7 +137,7 @@ func (g *Gauge) write(ctx context.Context) {
 		}
 		if err != nil && time.Since(warned) > time.Hour {
 			warned = time.Now()
-			g.log.Warn("figures are not kept, so graphs get a gap", "error", err)
+			g.log.Warn("cannot store metrics, so graphs will have a gap", "error", err)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (g *Gauge) serve(ctx context.Context, l net.Listener) {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() { conn.Close() })()
 			if err := g.serveOne(ctx, conn); err != nil && !errors.Is(err, io.EOF) && ctx.Err() == nil {
-				g.log.Debug("a connection for figures has ended", "from", conn.RemoteAddr(), "error", err)
+				g.log.Debug("a metrics connection was closed", "from", conn.RemoteAddr(), "error", err)
 			}
 		})
 	}
@@ -66,7 +66,7 @@ func (g *Gauge) serve(ctx context.Context, l net.Listener) {
 func (g *Gauge) serveOne(ctx context.Context, conn net.Conn) error {
 	caller, op := g.cluster.Caller(conn), []byte{0}
 	if caller == "" || caller == g.self {
-		return errors.New("the caller is no other node")
+		return errors.New("the caller is not another cluster node")
 	}
 	if err := conn.SetDeadline(time.Now().Add(2 * askLimit)); err != nil {
 		return err
@@ -82,7 +82,7 @@ func (g *Gauge) serveOne(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 	if op[0] != opAsk || q.Plot != nil && !q.Plot.Valid() {
-		return errors.New("this version does not understand the question")
+		return errors.New("this version does not support the request")
 	}
 	return json.NewEncoder(conn).Encode(g.answer(ctx, q))
 }
@@ -144,7 +144,7 @@ func (g *Gauge) ask(ctx context.Context, member string, q question) (a answer) {
 		}
 	}
 	if err != nil {
-		g.log.Debug("a member gave no figures", "member", member, "error", err)
+		g.log.Debug("a member returned no metrics", "member", member, "error", err)
 		return answer{Error: "it does not answer"}
 	}
 	return a

@@ -20,12 +20,12 @@ import (
 // NoPrimaryLeft goes by the agent's record, because promotion scores follow it with a delay.
 var NoPrimaryLeft = guard.Rule{
 	Code: "no-primary-left", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Readmit | guard.Move | guard.Leave, Later: true,
-	Meaning: "The change takes the primary away from a database, and no replica that goes on running may take over. Nobody could write.",
+	Meaning: "The change removes a database's primary, and no remaining replica is eligible to take over. Clients could not write.",
 	Remedy:  "Try again when 'crm status' names a running replica under Replication.",
 	Judge: func(c *guard.Case) {
 		if c.Verb == guard.Move {
 			if why := db.WhoMayTakeOver(c.From, c.Resource, c.Nodes[0]); why != "" {
-				c.Report(c.Resource, c.Nodes[0], "%s can not be promoted on %s: %s", c.Resource, c.Nodes[0], why)
+				c.Report(c.Resource, c.Nodes[0], "%s cannot be promoted on %s: %s", c.Resource, c.Nodes[0], why)
 			}
 			return
 		}
@@ -70,8 +70,8 @@ const catchUpLimit = 5 * time.Second
 // behind. No answer counts as no objection.
 var ReplicaBehind = guard.Rule{
 	Code: "replica-behind", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit, AtCommit: true,
-	Meaning: "The replica that is to take over is still applying what it has received. A switch stops the address first, so nobody could write until it is done.",
-	Remedy:  "Try again when it has caught up.",
+	Meaning: "The replica that would take over is still applying received changes. A switchover stops the address first, so clients could not write until the replica catches up.",
+	Remedy:  "Try again when the replica has caught up.",
 	Judge: func(c *guard.Case) {
 		for r, m := range ofPrimaries(c) {
 			from, to := lookup.PromotedNodes(m.From), lookup.PromotedNodes(m.To)
@@ -83,7 +83,7 @@ var ReplicaBehind = guard.Rule{
 			}
 			wait := inquiry.Question{Node: to[0], Checks: []precheck.Question{precheck.CatchUp(r.ID, r.Type, catchUpLimit)}, Limit: inquiry.LongLimit}
 			if answers := c.Answers.Ask(wait).Checks; len(answers) == 1 && answers[0].Behind {
-				c.Report(r.ID, to[0], "%s on %s is still applying what it has received, after a wait of %s, and nobody could write until it is done: try again when it has caught up", r.ID, to[0], catchUpLimit)
+				c.Report(r.ID, to[0], "%s on %s is still applying received changes after a wait of %s, and clients could not write until it is done: try again when it has caught up", r.ID, to[0], catchUpLimit)
 			}
 		}
 	},
@@ -96,8 +96,8 @@ const unfinishedLimit = 3 * time.Second
 var PrimaryBusy = guard.Rule{
 	Code: "primary-busy", Level: finding.NeedsForce, AtCommit: true,
 	Meaning: "The primary has work that its demotion must finish or roll back, such as a large transaction, a bulk delete or a long ALTER TABLE. " +
-		"A switch or restart stops the address first, so nobody could write until that is done.",
-	Remedy: "Try again when the work has ended, or end its connection first: the primary serves other clients during a rollback. With -F uncommitted work is lost.",
+		"A switchover or restart stops the address first, so clients could not write until that is done.",
+	Remedy: "Try again when the work has finished, or close its connection first: the primary serves other clients during a rollback. With -F uncommitted work is lost.",
 	Judge: func(c *guard.Case) {
 		for _, a := range c.Actions {
 			if a.Kind != policy.ResourceAction || a.Task != policy.TaskDemote {
@@ -112,7 +112,7 @@ var PrimaryBusy = guard.Rule{
 			}
 			look := inquiry.Question{Node: a.Node, Checks: []precheck.Question{precheck.Unfinished(r.ID, r.Type, unfinishedLimit)}, Limit: inquiry.ShortLimit}
 			if answers := c.Answers.Ask(look).Checks; len(answers) == 1 && answers[0].Unfinished != "" {
-				c.Report(r.ID, a.Node, "%s on %s is busy, and nobody could write until it is done: %s; try again later", r.ID, a.Node, answers[0].Unfinished)
+				c.Report(r.ID, a.Node, "%s on %s is busy, and clients could not write until it is done: %s; try again later", r.ID, a.Node, answers[0].Unfinished)
 			}
 		}
 	},

@@ -18,8 +18,8 @@ import (
 // No answer counts as no objection.
 var DirectorUnfit = guard.Rule{
 	Code: "director-unfit", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit | guard.Cleanup, Later: true,
-	Meaning: "A virtual server would move to a node whose firewall drops its clients, or which reaches too few good servers.",
-	Remedy:  "Mend the firewall or the network of that node first.",
+	Meaning: "A virtual server would move to a node whose firewall drops its clients, or which reaches too few healthy servers.",
+	Remedy:  "Fix the firewall or the network of that node first.",
 	Judge: func(c *guard.Case) {
 		if !tryDirectors(c, c.To, c.Running, c.After.Plan.Placement, "") && c.Reported != nil {
 			once := "once " + strings.Join(c.Plan.Later.If, " and ") + ", "
@@ -39,7 +39,7 @@ func tryDirectors(c *guard.Case, st *state.State, from, to []policy.Placement, p
 			continue
 		}
 		if why := whyUnfit(c, st, at); why != "" {
-			c.Report(at.Resource, at.Node, "%s%s would not serve on %s%s", prefix, at.Resource, at.Node, why)
+			c.Report(at.Resource, at.Node, "%s%s would not work on %s%s", prefix, at.Resource, at.Node, why)
 			found = true
 		}
 	}
@@ -61,7 +61,7 @@ func whyUnfit(c *guard.Case, st *state.State, at lookup.Arrival) string {
 		return ": " + why
 	}
 	if why := round.TooFewPass(); why != "" {
-		return ", which reaches too few good servers: " + inquiry.Discreet(st, why)
+		return ", which reaches too few healthy servers: " + inquiry.Discreet(st, why)
 	}
 	return ""
 }

@@ -42,7 +42,7 @@ func report(c *guard.Case, all []lb.Effects, texts func(lb.Effects) []string) {
 // LastServer finds the virtual servers that a change leaves without a server.
 var LastServer = guard.Rule{
 	Code: "last-server", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Readmit | guard.Move | guard.Apply | guard.Leave, Lists: guard.Unserved, AtCommit: true,
-	Meaning: "A virtual server would go on running without a server, or without its address.",
+	Meaning: "A virtual server would keep running without a backend server, or without its address.",
 	Remedy:  "Add or start another server first.",
 	Judge: func(c *guard.Case) {
 		report(c, guard.Shared(c, compare).now, func(e lb.Effects) []string { return e.Unserved })
@@ -52,8 +52,8 @@ var LastServer = guard.Rule{
 // DrainLost tells of drains and weights that a change gets past.
 var DrainLost = guard.Rule{
 	Code: "drain-lost", Level: finding.Warn, Lists: guard.Undrained,
-	Meaning: "A server gets other connections than meant: it is unchecked, was drained under another name, or has a weight that was set by hand.",
-	Remedy:  "See 'crm lb status', and drain or weigh it again.",
+	Meaning: "A server would not get the intended share of connections: it is unchecked, was drained under another name, or has a manually set weight.",
+	Remedy:  "See 'crm lb status', and drain the server or set its weight again.",
 	Judge: func(c *guard.Case) {
 		report(c, guard.Shared(c, compare).now, func(e lb.Effects) []string { return e.Undrained })
 	},
@@ -62,7 +62,7 @@ var DrainLost = guard.Rule{
 // BalancingDeferred tells of the changes of virtual servers that wait.
 var BalancingDeferred = guard.Rule{
 	Code: "balancing-deferred", Level: finding.Note, Lists: guard.Deferred,
-	Meaning: "The virtual server is unmanaged or in maintenance. It goes on with the servers and checks that it has.",
+	Meaning: "The virtual server is unmanaged or in maintenance. It keeps its current servers and checks.",
 	Remedy:  "End the maintenance.",
 	Judge: func(c *guard.Case) {
 		report(c, guard.Shared(c, compare).now, func(e lb.Effects) []string { return e.Deferred })
@@ -72,7 +72,7 @@ var BalancingDeferred = guard.Rule{
 // ConnectionsReset tells of the connections that a change ends. A director that does not answer adds nothing.
 var ConnectionsReset = guard.Rule{
 	Code: "connections-reset", Level: finding.Warn, Lists: guard.Resets,
-	Meaning: "The change ends connections that go through a virtual server.",
+	Meaning: "The change closes connections that go through a virtual server.",
 	Remedy:  `Drain the server first: 'crm lb drain --wait'. With return = "route", connections outlive a change of director.`,
 	Judge: func(c *guard.Case) {
 		e := guard.Shared(c, compare)
@@ -89,10 +89,10 @@ var ConnectionsReset = guard.Rule{
 				continue
 			}
 			if t := v.Counted(name, *counted).Takeover; t != nil && t.Reshuffled {
-				c.Report(name, "", "%s would reset some of the connections that have been silent since its last change of director, if there are any: its servers have changed meanwhile", name)
+				c.Report(name, "", "%s would reset some of the connections that have been idle since its last change of director, if there are any: its servers have changed since then", name)
 			}
 			if counted.Displaced > 0 {
-				c.Report(name, "", "%s would reset %d of its connections now: they are older than a change of its servers or of its way back; 'crm lb %[1]s' counts them", name, counted.Displaced)
+				c.Report(name, "", "%s would reset %d of its connections now: they are older than a change of its servers or of its return path; 'crm lb %[1]s' counts them", name, counted.Displaced)
 			}
 		}
 	},
@@ -126,7 +126,7 @@ func unfinishedDrains(c *guard.Case, v lb.View) {
 		unfinishedRemnants(c, v, r.ID, counted.Removed, others)
 		for _, server := range counted.Servers {
 			if stops(server) && server.Connections > 0 {
-				c.Report(r.ID, server.Name, "%s stops on %s, which ends the connections that %s still has there (%d); 'crm lb drain %[3]s %[2]s --wait' lets them finish first",
+				c.Report(r.ID, server.Name, "%s stops on %s, which closes the connections that %s still has there (%d); 'crm lb drain %[3]s %[2]s --wait' lets them finish",
 					service.Clone, server.Name, r.ID, server.Connections)
 			}
 		}

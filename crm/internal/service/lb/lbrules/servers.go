@@ -33,7 +33,7 @@ func settingOf(c *guard.Case) setting {
 var DrainsLastServer = guard.Rule{
 	Code: "drains-last-server", Level: finding.NeedsForce, On: guard.SetServer,
 	Meaning: "The drain or weight takes out the last server that gets connections or that answers clients.",
-	Remedy:  "Bring another server in first.",
+	Remedy:  "Put another server into service first.",
 	Judge: func(c *guard.Case) {
 		s := guard.Shared(c, settingOf)
 		was, is := s.before.Status(s.Resource, s.inUse), s.after.Status(s.Resource, s.inUse)
@@ -45,7 +45,7 @@ var DrainsLastServer = guard.Rule{
 		case lb.LeavesOnlySilent(s.before.Silent(s.Resource), was, is):
 			c.Report(s.Resource, "", "%s is the last server of %s that answers clients: see 'crm lb %[2]s'", s.Server, s.Resource)
 		case lb.LosesLastServer(s.before.Status(s.Resource, s.configured), s.after.Status(s.Resource, s.configured)):
-			c.Report(s.Resource, "", "%s is the last server that takes connections for %s once the change that waits has been made", s.Server, s.Resource)
+			c.Report(s.Resource, "", "%s is the last server that takes connections for %s once the pending change is applied", s.Server, s.Resource)
 		}
 	},
 }
@@ -56,8 +56,8 @@ var DrainsLastServer = guard.Rule{
 // ServerFails finds a setting that leaves only servers which fail a check now, or that brings such a server in.
 var ServerFails = guard.Rule{
 	Code: "server-fails-now", Level: finding.NeedsForce, On: guard.SetServer,
-	Meaning: "The servers that would get the connections fail a check right now, although they still count as good.",
-	Remedy:  "Mend them first; 'crm check' runs the checks once.",
+	Meaning: "The servers that would get the connections fail a check right now, although they are still marked healthy.",
+	Remedy:  "Fix those servers first; 'crm check' runs the checks once.",
 	Judge: func(c *guard.Case) {
 		s := guard.Shared(c, settingOf)
 		was, is := lb.InRotation(s.before.Status(s.Resource, s.inUse)), lb.InRotation(s.after.Status(s.Resource, s.inUse))
@@ -69,7 +69,7 @@ var ServerFails = guard.Rule{
 			}
 		case !had && at >= 0 && len(was) > 0:
 			if why := allFail(c, s.before, s.Resource, s.inUse, is[at:at+1]); why != "" {
-				c.Report(s.Resource, "", "%s would get connections, and fails a check now (%s); repeat this when it is mended", s.Server, why)
+				c.Report(s.Resource, "", "%s would get connections, and fails a check now (%s); fix it and try again", s.Server, why)
 			}
 		}
 	},
@@ -79,7 +79,7 @@ var ServerFails = guard.Rule{
 var RemainingServersFail = guard.Rule{
 	Code: "remaining-servers-fail", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Leave,
 	Meaning: "The change stops instances of a virtual server's clone, and all that remain fail a check right now.",
-	Remedy:  "Mend them first; 'crm check' runs the checks once.",
+	Remedy:  "Fix those servers first; 'crm check' runs the checks once.",
 	Judge: func(c *guard.Case) {
 		v := health.BalancerView(c.From, c.Cluster, c.Now)
 		for _, r := range v.VirtualServers() {
@@ -130,7 +130,7 @@ func allFail(c *guard.Case, v lb.View, resource string, service balance.Service,
 // LastAnsweringServer asks the director whether the servers that remain have answered their clients.
 var LastAnsweringServer = guard.Rule{
 	Code: "last-answering-server", Level: finding.NeedsForce, On: guard.SetServer,
-	Meaning: "The setting takes out the last server that has answered clients. Clients wait at the others, whose way back may be wrong.",
+	Meaning: "The setting takes out the last server that has answered clients. Clients get no response from the other servers, whose return path may be wrong.",
 	Remedy:  "Check the other servers' route to the clients first.",
 	Judge: func(c *guard.Case) {
 		if s, left, waiting := unproven(c); waiting > 0 {
@@ -142,11 +142,11 @@ var LastAnsweringServer = guard.Rule{
 // WayBackUntested tells of servers that remain, have had no clients, and need a route to them.
 var WayBackUntested = guard.Rule{
 	Code: "way-back-untested", Level: finding.Note, On: guard.SetServer,
-	Meaning: "The servers that remain have had no client lately, and checks do not test their way back.",
+	Meaning: "The remaining servers have had no recent clients, and checks do not test their return path.",
 	Remedy:  "Try the service from a client now.",
 	Judge: func(c *guard.Case) {
 		if s, left, waiting := unproven(c); len(left) > 0 && waiting == 0 && s.inUse.Adopts() {
-			c.Report(s.Resource, "", "no client has gone to %s lately, and checks do not test the way back: try it from a client now", plain.Few(left, 4))
+			c.Report(s.Resource, "", "no client has connected to %s recently, and checks do not test the return path: try it from a client now", plain.Few(left, 4))
 		}
 	},
 }

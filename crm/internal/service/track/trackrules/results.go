@@ -25,7 +25,7 @@ import (
 var TargetFailsTest = guard.Rule{
 	Code: "target-fails-test", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Stop, Lists: guard.Doubts, Later: true,
 	Meaning: "A resource would move from a node that passes its tracked script to one that fails it.",
-	Remedy:  "Mend the service on that node first.",
+	Remedy:  "Fix the service on that node first.",
 	Judge: func(c *guard.Case) {
 		for _, st := range slices.Compact([]*state.State{c.To, c.From}) { // also by a test that the change removes
 			for _, t := range nodetest.All(st.Config.Policy) {
@@ -33,7 +33,7 @@ var TargetFailsTest = guard.Rule{
 				fails := func(p policy.Placement) bool { return failing[p.Node] != "" }
 				for _, m := range c.Moves {
 					if at := slices.IndexFunc(m.To, fails); at >= 0 && parts[m.Resource] && len(m.From) > 0 && !slices.ContainsFunc(m.From, fails) {
-						c.Report(t.Resource, m.To[at].Node, "%s may not serve on %s: %s", t.Resource, m.To[at].Node, failing[m.To[at].Node])
+						c.Report(t.Resource, m.To[at].Node, "%s may not work on %s: %s", t.Resource, m.To[at].Node, failing[m.To[at].Node])
 					}
 				}
 			}
@@ -60,7 +60,7 @@ var FailsOnArrival = guard.Rule{
 		}
 		for _, h := range all { // the old node last: leaving a hung service must not wait for its check
 			if there := failures(h.needs, h.to); len(there) > 0 && len(failures(h.needs, h.from)) == 0 {
-				c.Report(h.resource, h.to, "%s may not serve on %s: %s fails there now: %s", h.resource, h.to, there[0].Resource, inquiry.Discreet(c.From, there[0].Answer))
+				c.Report(h.resource, h.to, "%s may not work on %s: %s fails there now: %s", h.resource, h.to, there[0].Resource, inquiry.Discreet(c.From, there[0].Answer))
 			}
 		}
 	},
@@ -104,7 +104,7 @@ var PreferenceOutweighs = guard.Rule{
 	Code: lint.ScriptOutweighed, Level: finding.NeedsForce, On: guard.Prefer,
 	Judge: func(c *guard.Case) {
 		if t, ok := Outweighed(c.World, c.From, c.To, c.Resource); ok {
-			c.Report(t.Resource, c.Nodes[0], "with the score %s, %s would stay on a node that fails the test %s: give that a higher score, or change prefers in the configuration",
+			c.Report(t.Resource, c.Nodes[0], "with the score %s, %s would stay on a node that fails the test %s: give the test a higher score, or change prefers in the configuration",
 				c.Command.AddRule.Score, t.Resource, t.Name)
 		}
 	},
@@ -136,7 +136,7 @@ func staysFailing(w preview.World, st *state.State, t nodetest.Test) bool {
 // TestStillCounts says that leaving a test alone does not pause it.
 var TestStillCounts = guard.Rule{
 	Code: "test-still-counts", Level: finding.Note, On: guard.Hold, Lists: guard.Notes,
-	Meaning: "Maintenance of a tracked script does not pause it. Its results still move or stop what tracks it.",
+	Meaning: "Maintenance of a tracked script does not pause it. Its results still move or stop the resources that track it.",
 	Remedy:  "Put that resource into maintenance instead.",
 	Judge: func(c *guard.Case) {
 		parts := state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))
@@ -147,7 +147,7 @@ var TestStillCounts = guard.Rule{
 			read := map[string][]string{}
 			nodetest.NoteTested(read, k.Location.Rules...)
 			if slices.ContainsFunc(mapkeys.Sorted(read), func(name string) bool { return parts[name] }) {
-				c.Report(c.Resource, "", "%s goes on running, and its results still move or stop %s; 'crm resource maintenance %[2]s on' keeps that in place", c.Resource, k.Location.Resource)
+				c.Report(c.Resource, "", "%s keeps running, and its results still move or stop %s; 'crm resource maintenance %[2]s on' keeps that resource in place", c.Resource, k.Location.Resource)
 				return
 			}
 		}
@@ -157,7 +157,7 @@ var TestStillCounts = guard.Rule{
 // FollowsTest tells what follows from the start or stop of a tracked script.
 var FollowsTest = guard.Rule{
 	Code: "follows-test", Level: finding.Note, On: guard.Start | guard.Stop, Lists: guard.Notes,
-	Meaning: "The resource is a tracked script. What tracks it moves or stops with its results.",
+	Meaning: "The resource is a tracked script. Resources that track it move or stop depending on its results.",
 	Remedy:  "'crm explain' shows the scores of those resources.",
 	Judge: func(c *guard.Case) {
 		parts := state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))
@@ -166,9 +166,9 @@ var FollowsTest = guard.Rule{
 			switch {
 			case !parts[t.Name]:
 			case c.Verb == guard.Stop && t.Forbids && runs(t.Resource):
-				c.Report(t.Resource, "", "%s may run only where this script passes, and stops too: 'crm resource start %s' takes that back", t.Resource, c.Resource)
+				c.Report(t.Resource, "", "%s may run only where this script passes, and stops too: 'crm resource start %s' undoes this", t.Resource, c.Resource)
 			case c.Verb == guard.Start && !t.Forbids && !runs(c.Resource):
-				c.Report(c.Resource, "", "what tracks %s moves if its results call for that, which may reset connections", c.Resource)
+				c.Report(c.Resource, "", "resources that track %s may move depending on its results, which may reset connections", c.Resource)
 			}
 		}
 	},
@@ -178,7 +178,7 @@ var FollowsTest = guard.Rule{
 // does not show that the loop deletes its result. The agent "track" keeps it.
 var TestRestarts = guard.Rule{
 	Code: "test-restarts", Level: finding.Ask, On: guard.Apply | guard.Restart, Lists: guard.Notes,
-	Meaning: "The shell loop of an older import restarts, and has no passing result for a moment. What may run only where it passes is stopped or moved.",
+	Meaning: "A tracking shell loop created by an older import restarts, and briefly has no passing result. Resources that require it to pass are stopped or moved.",
 	Remedy:  "Put that resource into maintenance during the change. A resource of the agent track keeps its result across a restart.",
 	Judge: func(c *guard.Case) {
 		config := c.To.Config.Policy

@@ -18,7 +18,7 @@ import (
 // TestedServiceStops finds the stop of a tested service under a managed resource that stays.
 var TestedServiceStops = guard.Rule{
 	Code: "tested-service-stops", Level: finding.NeedsForce, Refuses: guard.Evict, Lists: guard.Resets,
-	Meaning: "A service stops on a node while the resource stays whose tracked script tests it. That serves nobody until the script has failed often enough.",
+	Meaning: "A service stops on a node, but a resource whose tracked script tests that service stays there. Clients are not served until the script has failed often enough.",
 	Remedy:  "Move the resource first: 'crm resource ban RESOURCE NODE'.",
 	Judge: func(c *guard.Case) {
 		for _, s := range guard.Shared(c, testedStops) {
@@ -32,7 +32,7 @@ var TestedServiceStops = guard.Rule{
 // TestedServiceLeaves tells of the other stops of tested services.
 var TestedServiceLeaves = guard.Rule{
 	Code: "tested-service-leaves", Level: finding.Warn, Lists: guard.Resets,
-	Meaning: "A tested service stops under a resource that is left alone, or before a resource that moves has left. That serves nobody meanwhile.",
+	Meaning: "A tested service stops while the resource that tracks it is unmanaged, in maintenance, or has not moved yet. Clients are not served during that time.",
 	Remedy:  `Add an order with first = the service, then = the resource and kind = "Optional".`,
 	Judge: func(c *guard.Case) {
 		config := c.From.Config.Policy
@@ -41,7 +41,7 @@ var TestedServiceLeaves = guard.Rule{
 			switch clone := lookup.CloneOf(config, name); {
 			case slices.Contains(s.managedOn, node):
 			case slices.Contains(lookup.ActiveNodes(c.From, c.After.Plan.Placement, s.Resource), node):
-				c.Report(s.Resource, node, "%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may serve nobody", name, node, s.Name, s.Resource)
+				c.Report(s.Resource, node, "%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may be unavailable", name, node, s.Name, s.Resource)
 			case len(s.managedOn) > 0 && clone != "" && overtakes(s.stop, lb.WithVirtualServers(config, s.Resource), c.Actions):
 				c.Report(s.Resource, node, `%s may stop on %s before %s has left; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, node, s.Resource, clone)
 			}
@@ -97,7 +97,7 @@ func testedStop(st *state.State, t nodetest.Test, service, node string, actions 
 		}
 	}
 	if len(left) == 0 {
-		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may serve nobody until it is back", service, t.Name, t.Resource)
+		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may be unavailable until it is back", service, t.Name, t.Resource)
 	}
 	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; first: 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
 }
