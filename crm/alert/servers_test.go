@@ -27,16 +27,16 @@ func TestServersThatChangeTogetherAreOneEvent(t *testing.T) {
 		{"+-+", "+-.", ""},
 		{"+++", "--+", "server-failed [a b] []: lb has 1 of 3 servers: a failed: 503; b failed: 503"},
 		{"..+", "-++", "server-failed [a] []: lb has 2 of 3 servers: a failed: 503"},
-		{"-++", "+-+", "server-failed [b] [a]: lb has 2 of 3 servers: a is good again; b failed: 503"},
+		{"-++", "+-+", "server-failed [b] [a]: lb has 2 of 3 servers: a is healthy again; b failed: 503"},
 		{"--+", "---", "servers-lost [c] []: lb has 0 of 3 servers: c failed: 503"},
-		{"---", "++-", "server-good [] [a b]: lb has 2 of 3 servers: a is good again; b is good again"},
+		{"---", "++-", "server-good [] [a b]: lb has 2 of 3 servers: a is healthy again; b is healthy again"},
 		{"+-+", "+fg", ""},
 		{"+fg", "+f+", ""},
-		{"+fg", "++g", "server-good [] [b]: lb has 2 of 2 servers: b is good again"},
+		{"+fg", "++g", "server-good [] [b]: lb has 2 of 2 servers: b is healthy again"},
 		{"+++", "+fg", "server-failed [b] []: lb has 1 of 2 servers: b failed: 503"},
 		{"+fg", "+--", "server-failed [c] []: lb has 1 of 3 servers: c failed: 503"},
 		{"+-g", "g-g", "servers-lost [] []: lb has 0 of 1 servers: its clone has stopped on a"},
-		{"g-g", "g-+", "server-good [] [c]: lb has 1 of 2 servers: c is good again"},
+		{"g-g", "g-+", "server-good [] [c]: lb has 1 of 2 servers: c is healthy again"},
 	} {
 		got := ""
 		for _, e := range Between(judged(c[0]), judged(c[1])) {

@@ -89,7 +89,7 @@ func TestTheNodesAreAsked(t *testing.T) {
 		"all is well": {},
 		"a secret on no node": {
 			answers: map[string]precheck.Answer{"alone": lacks},
-			errors:  `c.hcl:4 n1, n2, n3: no secret "db": run 'crm secret set db' (-F takes it all the same)`,
+			errors:  `c.hcl:4 n1, n2, n3: no secret "db": run 'crm secret set db' (-F overrides this)`,
 		},
 		"forced": {
 			answers: map[string]precheck.Answer{"alone": lacks}, force: true,
@@ -101,15 +101,15 @@ func TestTheNodesAreAsked(t *testing.T) {
 		},
 		"not configured, and nothing explains it": {
 			answers: map[string]precheck.Answer{"alone": no},
-			errors:  `c.hcl:3 n1, n2, n3: Missing resource parameter "tid"! (-F takes it all the same)`,
+			errors:  `c.hcl:3 n1, n2, n3: Missing resource parameter "tid"! (-F overrides this)`,
 		},
 		"not configured, after another resource": {
 			answers: map[string]precheck.Answer{"second": no},
-			warns:   `c.hcl:9 n1, n2: Missing resource parameter "tid"! (as long as what it needs is not active there)`,
+			warns:   `c.hcl:9 n1, n2: Missing resource parameter "tid"! (while its dependencies are not active there)`,
 		},
 		"a unit that no node has, after a file system": {
 			answers: map[string]precheck.Answer{"second": {Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: "unit ngnix.service is not installed on this node"}},
-			errors:  `c.hcl:9 n1, n2: unit ngnix.service is not installed on this node (-F takes it all the same)`,
+			errors:  `c.hcl:9 n1, n2: unit ngnix.service is not installed on this node (-F overrides this)`,
 		},
 		"a unit that starts at boot as well": {
 			answers: map[string]precheck.Answer{"n1 second": {Status: agents.Done, Reason: "nginx.service is started at boot (enabled), outside the cluster"}},
@@ -126,12 +126,12 @@ func TestTheNodesAreAsked(t *testing.T) {
 		"a node that hangs": {
 			answers: map[string]precheck.Answer{"n1 alone": lacks, "n2 alone": lacks},
 			silent:  map[string]error{"n3": context.DeadlineExceeded},
-			warns: `n3: not asked whether it could run alone: it did not answer in time
+			warns: `n3: not checked whether it could run alone: it did not answer in time
 c.hcl:4 n1, n2: no secret "db": run 'crm secret set db'`,
 		},
 		"an older node": {
 			silent: map[string]error{"n3": apitypes.Errorf(NoSuch, "there is no POST /v1/check in this API")},
-			warns:  "n3: not asked whether it could run alone: it runs an older version, which can not be asked",
+			warns:  "n3: not checked whether it could run alone: it runs an older version that does not support this query",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -282,7 +282,7 @@ func TestANodeThatHasYetToJoinIsNotPassedOverSilently(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := said(v.Diagnostics.Warnings()); !strings.HasPrefix(got, "n4: not asked, because it has yet to join") {
+	if got := said(v.Diagnostics.Warnings()); !strings.HasPrefix(got, "n4: not checked, because the node has not joined yet") {
 		t.Errorf("it warns of %q", got)
 	}
 }

@@ -105,7 +105,7 @@ func TestANewNameResetsConnections(t *testing.T) {
 
 func TestADrainOfAnotherResourceNamesItsVirtualServers(t *testing.T) {
 	_, c, _ := withBalancer(t, twoServers+"\nwith = [front]\n}\nresource \"process\" \"front\" {\ncommand = \"/bin/front\"")
-	if _, err := c.SetServer(t.Context(), "front", "a", "drain", ServerRequest{}); err == nil || !strings.HasSuffix(err.Error(), "has the server: lb") {
+	if _, err := c.SetServer(t.Context(), "front", "a", "drain", ServerRequest{}); err == nil || !strings.HasSuffix(err.Error(), "uses this server: lb") {
 		t.Error(err)
 	}
 }

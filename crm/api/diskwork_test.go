@@ -23,7 +23,7 @@ func TestAMaintenanceDoesNotEndDuringWorkOnADisk(t *testing.T) {
 	before := f.State()
 	for _, dry := range []bool{true, false} {
 		_, err := c.Maintenance(t.Context(), MaintenanceRequest{Off: true}, dry)
-		wantWords(t, "the end", fmt.Sprint(err), "fs stays left alone", "e2fsck has it")
+		wantWords(t, "the end", fmt.Sprint(err), "fs stays unmanaged", "e2fsck has it")
 	}
 	if f.State() != before {
 		t.Error("it was probed, which records a failure")

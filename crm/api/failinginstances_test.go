@@ -27,7 +27,7 @@ resource "process" "ip" {
 		_, standby := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true)
 		_, ban := c.Resource(t.Context(), "ip", "ban", ResourceRequest{Node: "n1"}, true)
 		for _, err := range []error{standby, ban} {
-			if (err != nil && strings.Contains(err.Error(), "ip may not serve on n2: db fails there")) != x.refused {
+			if (err != nil && strings.Contains(err.Error(), "ip may not work on n2: db fails there")) != x.refused {
 				t.Errorf("once %s fails too: %v", x.fails, err)
 			}
 		}

@@ -45,7 +45,7 @@ func TestAHandoverDoesNotTrustAStoredResult(t *testing.T) {
 		"port=8080": {strings.Replace(trackedFront, "avoids ", "with = [web]\navoids ", 1), "web"},
 	} {
 		f, c := withResults(t, x.text, "yes", "yes")
-		for failing, want := range map[string]string{"n2": "front may not serve on n2: " + x.needs + " fails there now: refused", "n1 n2": "<nil>", "n3": "<nil>"} {
+		for failing, want := range map[string]string{"n2": "front may not work on n2: " + x.needs + " fails there now: refused", "n1 n2": "<nil>", "n3": "<nil>"} {
 			f.failChecks(word, strings.Fields(failing)...)
 			_, standby := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true)
 			_, ban := c.Resource(t.Context(), "front", "ban", ResourceRequest{Node: "n1"}, true)
@@ -101,7 +101,7 @@ func TestAReturnThatWaitsForAScriptTriesTheServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n2", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
-	for failing, want := range map[string]string{"n1": "once heard = yes on n1, lb would not serve on n1", "": "<nil>"} {
+	for failing, want := range map[string]string{"n1": "once heard = yes on n1, lb would not work on n1", "": "<nil>"} {
 		f.failChecks("tcp", failing)
 		_, err := c.Node(t.Context(), "n1", "online", NodeRequest{}, true)
 		wantWords(t, "the return", fmt.Sprint(err), want)

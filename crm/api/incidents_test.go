@@ -54,7 +54,7 @@ func TestOneIncidentIsOneLine(t *testing.T) {
 			f.frozen = true
 			f.must(t, state.Command{Lost: &state.Lost{Node: "n2", Boot: 2}})
 			f.must(t, state.Command{FenceBegin: &state.FenceBegin{Target: "n2", Boot: 2, Action: "reboot", Executor: "n1", Attempt: 1}})
-		}, "node n2 is unclean: no other node hears it; it is being fenced", 3},
+		}, "node n2 is unclean: no other node receives its heartbeats; it is being fenced", 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFakeDaemon(t, "n1", "n2", "n3")

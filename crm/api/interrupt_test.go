@@ -15,7 +15,7 @@ func TestAnInterruptedChangeGoesOn(t *testing.T) {
 	_, wait := c.Wait(ctx, &Change{Index: 1}, 0, func(*Event) {})
 	_, leave := c.Leave(ctx)
 	for name, err := range map[string]error{"restart": change, "leave": leave, "wait": wait} {
-		if err == nil || !strings.HasPrefix(err.Error(), "interrupted") || name != "wait" && !strings.Contains(err.Error(), "goes on") {
+		if err == nil || !strings.HasPrefix(err.Error(), "interrupted") || name != "wait" && !strings.Contains(err.Error(), "will continue") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

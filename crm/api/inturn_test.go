@@ -22,7 +22,7 @@ func TestCommandsThatOverlapLeaveAServer(t *testing.T) {
 	}{
 		"drains":         {twoServers, "a", "b", "the last server", drain},
 		"a third server": {twoServers + "\n" + `server "c" { address = "10.0.1.3:80" }`, "a", "b", "<nil>", drain},
-		"bans":           {"servers = app", "n1", "n2", "left without a server", ban},
+		"bans":           {"servers = app", "n1", "n2", "left without a working server", ban},
 	} {
 		f, c, _ := withBalancer(t, x.servers)
 		var overtaken atomic.Bool

@@ -66,7 +66,7 @@ func TestAReturnToADirectorThatWouldNotServeNeedsForce(t *testing.T) {
 		f.says = func(string, precheck.Question) (precheck.Answer, error) {
 			return precheck.Answer{Objections: []balance.Objection{{Text: "it drops", Stops: []string{"lb"}, Certain: true}}}, nil
 		}
-		wantWords(t, back, fmt.Sprint(do(back, false)), "lb would not serve on n1", "-F")
+		wantWords(t, back, fmt.Sprint(do(back, false)), "lb would not work on n1", "-F")
 		if err := do(back, true); err != nil || f.mustPlace(t, "lb") != "n1" {
 			t.Errorf("%s with force: %v", back, err)
 		}

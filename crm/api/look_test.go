@@ -111,7 +111,7 @@ func TestSilentNodesAreNamed(t *testing.T) {
 		f.frozen = true
 		begun := time.Now()
 		notes := must(r.Maintenance(MaintenanceRequest{Off: true})).Notes
-		if len(notes) != 2 || !strings.Contains(notes[1], "node n2 has not said within 10s whether it runs db, web") {
+		if len(notes) != 2 || !strings.Contains(notes[1], "node n2 did not report within 10s whether it runs db, web") {
 			t.Errorf("%q", notes)
 		}
 		if took := time.Since(begun); took != 10*time.Second {

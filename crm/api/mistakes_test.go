@@ -52,12 +52,12 @@ func TestSignOutTakesNamesAsTheAuditShowsThem(t *testing.T) {
 		"alice@n1": "alice", "alice@n2 (link)": "alice", "deploy (certificate) (link)": "deploy", "carol (link from root@n1)": "carol",
 		"bob@example.org@n1": "bob@example.org", "bob@example.org": "bob@example.org",
 	} {
-		expectAnswer(asRoot(t), t, s, "POST /v1/access/sign-out", `{"name":"`+name+`"}`, http.StatusOK, "can not tell whether there were any")
+		expectAnswer(asRoot(t), t, s, "POST /v1/access/sign-out", `{"name":"`+name+`"}`, http.StatusOK, "cannot verify that any existed")
 		if all := f.State().SignOuts; all[len(all)-1].Who != want {
 			t.Errorf("%s signs out %q, want %q", name, all[len(all)-1].Who, want)
 		}
 	}
-	expectAnswer(asRoot(t), t, s, "POST /v1/access/sign-out", `{"name":"@n1"}`, http.StatusBadRequest, "names nobody")
+	expectAnswer(asRoot(t), t, s, "POST /v1/access/sign-out", `{"name":"@n1"}`, http.StatusBadRequest, "does not name a user")
 	expectAnswer(as(t, "lena"), t, s, "POST /v1/access/sign-out", `{"name":"lena@n1"}`, http.StatusOK, "ended the sessions of lena")
 	expectAnswer(as(t, "lena"), t, s, "POST /v1/access/sign-out", `{"name":"otto@n1"}`, http.StatusForbidden, "role all")
 }

@@ -20,7 +20,7 @@ func TestAMoveToANodeThatIsFencedFails(t *testing.T) {
 		f.state = state.Fenced(f.state, "n2")
 		f.executePlan()
 		final, err := c.Wait(t.Context(), change, time.Minute, func(*Event) {})
-		if err != nil || final.Result != HeldBack || !strings.Contains(final.Blocked[0].Reasons[0].Text, "ended with db on n1, because n2 has dropped out") {
+		if err != nil || final.Result != HeldBack || !strings.Contains(final.Blocked[0].Reasons[0].Text, "finished with db on n1, because n2 became unavailable") {
 			t.Errorf("%s: %+v, %v", verb, final, err)
 		}
 	}

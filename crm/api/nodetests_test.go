@@ -90,7 +90,7 @@ func TestNothingIsHandedToANodeThatFailsItsTest(t *testing.T) {
 
 func TestTheHealthGoesByTheTestOfANode(t *testing.T) {
 	_, c := withResults(t, testedFront, "yes", "no", "no")
-	if texts, critical := findingsOfFront(t, c); critical || !slices.Equal(texts, []string{"n2 fails the test heard (heard = no), so front may not serve there after a failover"}) {
+	if texts, critical := findingsOfFront(t, c); critical || !slices.Equal(texts, []string{"n2 fails the test heard (heard = no), so front may not work there after a failover"}) {
 		t.Errorf("a backup fails: %v %q", critical, texts)
 	}
 	if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, false); err != nil {
@@ -150,10 +150,10 @@ func TestTheEndOfATestIsForeseen(t *testing.T) {
 
 	f, c := withResults(t, tracked, "no", "yes")
 	untracked, _, _ := strings.Cut(tracked, "location")
-	wantWords(t, "the removal", fmt.Sprint(commitText(t, f, c, untracked)), "front may not serve on n1", "-F")
+	wantWords(t, "the removal", fmt.Sprint(commitText(t, f, c, untracked)), "front may not work on n1", "-F")
 	for verb, node := range map[string]string{"ban": "n2", "stop": ""} {
 		_, err := c.Resource(t.Context(), "heard", verb, ResourceRequest{Node: node}, false)
-		wantWords(t, verb, fmt.Sprint(err), "front may not serve on n1", "-F")
+		wantWords(t, verb, fmt.Sprint(err), "front may not work on n1", "-F")
 	}
 }
 

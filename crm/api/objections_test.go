@@ -49,7 +49,7 @@ func TestAMoveBehindAFirewallThatDropsClientsNeedsForce(t *testing.T) {
 	_, standby := c.Node(t.Context(), director, "standby", NodeRequest{}, false)
 	_, move := c.Resource(t.Context(), "lb", "move", ResourceRequest{Node: backup}, false)
 	for _, err := range []error{standby, move} {
-		wantWords(t, "the refusal", fmt.Sprint(err), "lb would not serve on "+backup+": it drops", "-F")
+		wantWords(t, "the refusal", fmt.Sprint(err), "lb would not work on "+backup+": it drops", "-F")
 	}
 	drops(director) // nothing gets worse then
 	if _, err := c.Node(t.Context(), director, "standby", NodeRequest{}, false); err != nil {
@@ -66,7 +66,7 @@ func TestAMoveAsksForAFirewallThatWasJustReloaded(t *testing.T) {
 		return a, nil
 	}
 	_, err := c.Node(t.Context(), f.mustPlace(t, "lb"), "standby", NodeRequest{}, false)
-	wantWords(t, "the refusal", fmt.Sprint(err), "lb would not serve on", "it drops", "-F")
+	wantWords(t, "the refusal", fmt.Sprint(err), "lb would not work on", "it drops", "-F")
 }
 
 func TestAnExplanationKnowsTheFirewalls(t *testing.T) {
@@ -81,13 +81,13 @@ func TestAnExplanationKnowsTheFirewalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the explanation", x.Text(), "lb loses clients on "+director+": it drops", "lb would not serve on "+backup+": it drops")
+	wantWords(t, "the explanation", x.Text(), "lb loses clients on "+director+": it drops", "lb would not work on "+backup+": it drops")
 
 	f.must(t, state.Command{SetNode: &state.SetNode{Node: backup, Standby: new(true)}})
 	if x, err = c.Explain(t.Context(), "lb", ""); err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the explanation", x.Text(), "first mend "+backup+": it drops")
+	wantWords(t, "the explanation", x.Text(), "first fix "+backup+": it drops")
 }
 
 type stalled struct{ *fakeDaemon }
@@ -100,5 +100,5 @@ func (s stalled) Cluster() Cluster {
 
 func TestANodeThatCannotRecordAnythingIsCritical(t *testing.T) {
 	f, _ := withLab(t, "n1", "n2")
-	wantWords(t, "the simple status", statusFrom(t, stalled{f}).Simple(), "CLUSTER CRITICAL", "gets nothing into the cluster's log")
+	wantWords(t, "the simple status", statusFrom(t, stalled{f}).Simple(), "CLUSTER CRITICAL", "cannot write to the cluster's log")
 }

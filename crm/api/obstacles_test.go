@@ -235,7 +235,7 @@ func TestAFirstLoopOfOrdersIsRefused(t *testing.T) {
 	f, c := withWeb(t, "after = [db]", `resource "process" "db" {`+"\ncommand = \"/bin/db\"\n}\n")
 	loop := Candidate{Base: 1, Documents: slices.Clone(f.State().Config.Documents)}
 	loop.Documents[0].Text = strings.Replace(loop.Documents[0].Text, `"/bin/db"`, `"/bin/db"`+"\nafter = [web]", 1)
-	if _, err := c.Commit(t.Context(), loop); kindOf(err) != Invalid || !strings.Contains(err.Error(), "-F takes it") {
+	if _, err := c.Commit(t.Context(), loop); kindOf(err) != Invalid || !strings.Contains(err.Error(), "-F overrides this") {
 		t.Errorf("without force: %v", err)
 	}
 	loop.Force = true

@@ -43,14 +43,14 @@ var pathParams = map[string]param{
 }
 
 var (
-	nodeFilter     = param{name: "node", kind: "string", text: "Only what concerns this node."}
-	resourceFilter = param{name: "resource", kind: "string", text: "Only what concerns this resource or its members."}
-	period         = []param{{name: "since", kind: "time", text: "The begin of the log's excerpt."}, {name: "until", kind: "time", text: "Its end."}}
-	forced         = param{name: "force", kind: "flag", text: "Accept what is refused only for its likely harm, as `-F` does."}
+	nodeFilter     = param{name: "node", kind: "string", text: "Only events for this node."}
+	resourceFilter = param{name: "resource", kind: "string", text: "Only events for this resource or its members."}
+	period         = []param{{name: "since", kind: "time", text: "The start of the log excerpt."}, {name: "until", kind: "time", text: "The end of the log excerpt."}}
+	forced         = param{name: "force", kind: "flag", text: "Override safety checks, as `-F` does."}
 	strictness     = []param{
 		forced,
-		{name: "unasked", kind: "flag", text: "Do not ask the nodes whether they could run what is new."},
-		{name: "all", kind: "flag", text: "Ask the nodes about every resource, not only about what is new."},
+		{name: "unasked", kind: "flag", text: "Do not check whether the nodes can run new or changed resources."},
+		{name: "all", kind: "flag", text: "Check all resources on the nodes, not only new or changed ones."},
 	}
 
 	changeErrors = []Kind{NoQuorum, Unknown, NotApplicable} // what any change through the log can give
@@ -68,15 +68,15 @@ func metricNames() string {
 
 var routeTexts = map[string]routeText{
 	"GET /v1/openapi.json": {id: "getOpenAPI", summary: "Get this description", answer: map[string]any{}},
-	"GET /v1/whoami":       {id: "getWhoami", summary: "Get the caller's name and rights", answer: Rights{}, try: "GET /v1/whoami"},
+	"GET /v1/whoami":       {id: "getWhoami", summary: "Get the caller's name and permissions", answer: Rights{}, try: "GET /v1/whoami"},
 	"GET /v1/status": {
 		id: "getStatus", summary: "Get the status", answer: Status{},
-		more: "Nodes, resources, failures, fencings and what is blocked, as this node sees them. It answers without quorum too.",
+		more: "Nodes, resources, failures, fencings and blocked actions, as this node sees them. Also available without quorum.",
 	},
 	"GET /v1/state": {
 		id: "getState", summary: "Get the replicated state", answer: state.State{},
-		more:   "For debugging. Unlike all other answers, its fields may change in any version.",
-		params: []param{{name: asAllowed, kind: "flag", text: "Take it without what the caller may not see. The role `look` is enough then."}},
+		more:   "For debugging. Unlike all other responses, its fields may change in any version.",
+		params: []param{{name: asAllowed, kind: "flag", text: "Omit data that the caller may not see. The role `look` is enough then."}},
 	},
 	"GET /v1/watch": {
 		id: "watchStatus", summary: "Follow the status", answer: Status{}, lines: true,
@@ -85,7 +85,7 @@ var routeTexts = map[string]routeText{
 	},
 	"GET /v1/events": {
 		id: "followEvents", summary: "Follow every event in order", answer: News{}, lines: true, errors: []Kind{Gone, NoSuch},
-		more: "Each event of the history once and in order, with its reason. After a break, pass the cursor of the last line to any node. " +
+		more: "Each event of the history once and in order, with its reason. After a disconnect, pass the cursor of the last line to any node. " +
 			"With `Accept: text/event-stream` the lines are the data of server-sent events whose id is the cursor; notices have the type `notice`.",
 		params: []param{
 			{name: "after", kind: "string", text: "A cursor, or `0` for the oldest event that is kept. Without it the stream begins now."},
@@ -95,21 +95,21 @@ var routeTexts = map[string]routeText{
 	},
 	"GET /v1/wait": {
 		id: "waitForChange", summary: "Follow a change until it has had its effect", answer: Event{}, lines: true,
-		more: "The operations that follow from a change. The last line has `final`. Ask the node that took the change.",
+		more: "The operations that follow from a change. The last line has `final`. Query the node that accepted the change.",
 		params: []param{
 			{name: "index", kind: "integer!", text: "The `index` of the change."},
-			{name: "object", kind: "string", text: "Its `object`, whose operations count even if they began earlier."},
-			{name: "timeout", kind: "string", text: "How long to wait, such as `90s`. The default and the most is 24 hours."},
+			{name: "object", kind: "string", text: "The change's `object`, whose operations count even if they began earlier."},
+			{name: "timeout", kind: "string", text: "How long to wait, such as `90s`. The default and maximum is 24 hours."},
 		},
 	},
 	"GET /v1/history": {
 		id: "getHistory", summary: "List past events", more: "The oldest first. Each node keeps a month.", answer: []history.Event{}, errors: []Kind{NoSuch, Gone},
 		params: []param{
-			{name: "since", kind: "time", text: "Nothing earlier."},
-			{name: "limit", kind: "integer", text: "Only so many, the newest ones."},
+			{name: "since", kind: "time", text: "Omit events before this time."},
+			{name: "limit", kind: "integer", text: "Return at most this many of the newest events."},
 			nodeFilter, resourceFilter,
-			{name: "after", kind: "string", text: "Only after this place in the log, such as `{\"term\":2,\"index\":41}`."},
-			{name: "until", kind: "string", text: "Only up to this place in the log."},
+			{name: "after", kind: "string", text: "Only after this log position, such as `{\"term\":2,\"index\":41}`."},
+			{name: "until", kind: "string", text: "Only up to this log position."},
 			{name: "versions", kind: "boolean", text: "Include the text of each configuration. That needs the role `configure`."},
 			{name: "whole", kind: "boolean", text: "Answer `gone` if this node may lack events between `after` and `until`."},
 		},
@@ -120,28 +120,28 @@ var routeTexts = map[string]routeText{
 	},
 	"GET /v1/names": {id: "getNames", summary: "List names for completion", answer: Names{}, try: "GET /v1/names"},
 
-	"GET /v1/config":              {id: "getConfig", summary: "Get the configuration in force", answer: Configuration{}},
+	"GET /v1/config":              {id: "getConfig", summary: "Get the active configuration", answer: Configuration{}},
 	"GET /v1/config/versions":     {id: "listVersions", summary: "List the versions that are kept", more: "The newest first.", answer: []ConfigInfo{}},
 	"GET /v1/config/versions/{n}": {id: "getVersion", summary: "Get an earlier configuration", answer: Configuration{}, errors: []Kind{NoSuch}},
 	"POST /v1/config": {
-		id: "commitConfig", summary: "Put a configuration into force", body: Candidate{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale, Unsafe),
+		id: "commitConfig", summary: "Apply a configuration", body: Candidate{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale, Unsafe),
 		params: []param{forced, {name: "prune", kind: "flag", text: "Remove the documents that are not sent. Without this or `force`, leaving one out or emptying it is refused, except for root at the control socket."}},
-		more: "Send all documents, and as `base` the version that they were made from. If exactly these documents are in force, " +
-			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated. A change of rights needs the role `all`.",
+		more: "Send all documents, and as `base` the version that they are based on. If exactly these documents are active, " +
+			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated. A change of permissions needs the role `all`.",
 	},
 	"POST /v1/validate": {
 		id: "validateConfig", summary: "Check a configuration", body: Candidate{}, answer: Verdict{}, params: strictness, errors: []Kind{Invalid},
 		more: "An invalid configuration gives `\"ok\": false` and diagnostics, not an error.",
 	},
 	"POST /v1/plan": {
-		id: "plan", summary: "Plan a configuration or an imagined event", body: Candidate{}, answer: Plan{}, params: strictness, errors: []Kind{Invalid, NoSuch},
+		id: "plan", summary: "Plan a configuration or a simulated event", body: Candidate{}, answer: Plan{}, params: strictness, errors: []Kind{Invalid, NoSuch},
 		more: "With `unchanged`, the plan is about `if` alone, and the role `look` is enough.",
 	},
 	"POST /v1/check": {
-		id: "checkResources", summary: "Ask whether this node could run resources", body: CheckRequest{}, answer: []precheck.Answer{},
-		more: "Members ask each other this before a commit. The answers have the order of the questions.",
+		id: "checkResources", summary: "Check whether this node could run resources", body: CheckRequest{}, answer: []precheck.Answer{},
+		more: "Members call this on each other before a commit. Results are in the order of the request.",
 	},
-	"GET /v1/drafts": {id: "listDrafts", summary: "List the configurations in preparation", answer: []state.Draft{}},
+	"GET /v1/drafts": {id: "listDrafts", summary: "List the configuration drafts", answer: []state.Draft{}},
 	"POST /v1/drafts": {
 		id: "setDraft", summary: "Save or delete a draft", body: state.SetDraft{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Stale),
 		more: "The text is not checked. `index` of the answer is the draft's revision.",
@@ -152,18 +152,18 @@ var routeTexts = map[string]routeText{
 		more: "`fence` and `confirm-off` need the role `all`. Each `fence` is another fencing: give it an idempotency key.",
 		params: []param{{
 			name: "verb", kind: "string", values: []string{"standby", "online", "maintenance", "ready", "fence", "confirm-off"},
-			text: "`standby` moves its resources away until `online`. `maintenance` leaves it alone until `ready`. " +
+			text: "`standby` moves its resources away until `online`. `maintenance` suspends its management until `ready`. " +
 				"`fence` reboots it. `confirm-off` declares that a lost node has no power.",
 		}},
 	},
 	"POST /v1/resources/{rsc}/{verb}": {
 		id: "changeResource", summary: "Act on a resource", body: ResourceRequest{}, answer: Change{}, keyed: true, errors: changeErrorsAnd(NoSuch, Unsafe),
-		more: "Each `restart`, and each `move` without a node, acts again: give it an idempotency key. With `cleanup`, the name `-` means all resources. The right to operate this resource is enough.",
+		more: "Each `restart`, and each `move` without a node, acts again: give it an idempotency key. With `cleanup`, the name `-` means all resources. Permission to operate this resource is enough.",
 		params: []param{{
 			name: "verb", kind: "string",
 			values: []string{"start", "stop", "restart", "promote", "demote", "manage", "unmanage", "maintenance", "move", "ban", "prefer", "clear", "cleanup"},
-			text: "`start`, `stop`, `promote` and `demote` set its target role. `unmanage` and `maintenance` leave it alone. `move` takes it to another node once. " +
-				"`ban` and `prefer` add a rule, which `clear` removes. `cleanup` forgets failures.",
+			text: "`start`, `stop`, `promote` and `demote` set its target role. `unmanage` and `maintenance` suspend its management. `move` moves it to another node once. " +
+				"`ban` and `prefer` add a rule, which `clear` removes. `cleanup` clears failures.",
 		}},
 	},
 	"POST /v1/checks/{rsc}": {id: "runChecks", summary: "Run a resource's health checks once", answer: []CheckResult{}, errors: []Kind{NoSuch, NotApplicable}},
@@ -171,9 +171,9 @@ var routeTexts = map[string]routeText{
 		id: "getAttribute", summary: "Read an attribute", more: "`value` is null if it is not set.", answer: Attribute{}, errors: []Kind{NoSuch},
 		params: []param{
 			{name: "name", kind: "string!", text: "The attribute."},
-			{name: "node", kind: "string", text: "Its node. Without one it is an attribute of the cluster."},
-			{name: "lasting", kind: "flag", text: "One that outlives the node's boot."},
-			{name: "utilization", kind: "flag", text: "An amount that the node has, or that the resource needs."},
+			{name: "node", kind: "string", text: "The attribute's node. Omit it for a cluster attribute."},
+			{name: "lasting", kind: "flag", text: "Read a permanent attribute, which survives a reboot."},
+			{name: "utilization", kind: "flag", text: "Read a utilization value: a node's capacity or a resource's requirement."},
 			{name: "resource", kind: "string", text: "The resource, for a utilization."},
 			{name: "latest", kind: "flag", text: "Include a delayed change that this node holds."},
 		},
@@ -186,7 +186,7 @@ var routeTexts = map[string]routeText{
 
 	"GET /v1/virtual-servers": {
 		id: "listVirtualServers", summary: "List virtual servers with their servers and connections", answer: []VirtualServer{}, errors: []Kind{NoSuch, NotApplicable},
-		params: []param{{name: "resource", kind: "string", text: "Only this one."}},
+		params: []param{{name: "resource", kind: "string", text: "Only this virtual server."}},
 	},
 	"GET /v1/virtual-servers/{rsc}/local": {
 		id: "getDirected", summary: "Get the servers of a virtual server that runs on this node", answer: balance.Status{},
@@ -201,20 +201,20 @@ var routeTexts = map[string]routeText{
 		params: []param{{name: "verb", kind: "string", values: []string{"drain", "ready", "weight"}, text: "`drain` gives it no new connections until `ready`. `weight` overrides the configured weight."}},
 	},
 
-	"GET /v1/store": {id: "getStore", summary: "Get the figures of the applications' store", more: "Its keys are read and written by etcd's API.", answer: Store{}, try: "GET /v1/store"},
+	"GET /v1/store": {id: "getStore", summary: "Get the statistics of the coordination store", more: "Its keys are read and written by etcd's API.", answer: Store{}, try: "GET /v1/store"},
 	"GET /v1/store/keys": {
 		id: "dumpStore", summary: "Get all keys of the store at one revision", answer: transfer.Line{}, lines: true, try: "GET /v1/store/keys",
-		more: "Keys of sessions are left out. The answer is whole only if it ends with the checksum.",
+		more: "Keys of sessions are left out. The answer is complete only if it ends with the checksum.",
 	},
 	"POST /v1/store/keys": {
-		id: "loadStore", summary: "Import or restore keys, piece by piece", body: kv.Load{}, answer: kv.Loaded{}, errors: changeErrorsAnd(Exists, Stale),
-		more: "The keys appear together with the last piece, with new revisions, and all watches end. Sessions and their keys stay as they are.",
+		id: "loadStore", summary: "Import or restore keys, in chunks", body: kv.Load{}, answer: kv.Loaded{}, errors: changeErrorsAnd(Exists, Stale),
+		more: "The keys appear together with the last chunk, with new revisions, and all watches are cancelled. Sessions and their keys stay as they are.",
 		try:  `POST /v1/store/keys {"id":1,"mode":"add","keys":[{"key":"YQ==","create":2,"mod":2,"version":1},{"znode":{"path":"/a","data":null,"acl":[{"perms":31,"scheme":"world","id":"anyone"}]}}],"finish":{"revision":2,"at":1}}`,
 	},
 	"GET /v1/store/znodes": {
 		id: "getZnode", summary: "Get a znode of ZooKeeper's tree, whatever its ACL", answer: apitypes.Znode{}, errors: []Kind{NoSuch, NoQuorum},
 		params: []param{
-			{name: "path", kind: "string!", text: "Its path."},
+			{name: "path", kind: "string!", text: "The path of the znode."},
 			{name: "below", kind: "string", values: []string{"children", "all"}, text: "Also list the paths of its children, or of all znodes below it."},
 			{name: "local", kind: "flag", text: "Read this node's copy, which works without quorum."},
 		},
@@ -230,16 +230,16 @@ var routeTexts = map[string]routeText{
 	"GET /v1/cluster/ailments": {id: "getAllAilments", summary: "List the problems of all nodes", answer: []string{}},
 	"GET /v1/report":           {id: "getReport", summary: "Get this node's log, machine and view of the cluster", answer: NodeReport{}, params: period},
 	"GET /v1/figures": {
-		id: "getFigures", summary: "Get series of what the nodes have measured", answer: metrics.Graphs{}, errors: []Kind{NoSuch}, try: "GET /v1/figures?span=24h",
-		more: "All series share one time axis, and null is a gap. Of a node that does not answer, other members have the last hour.",
+		id: "getFigures", summary: "Get time series of the nodes' metrics", answer: metrics.Graphs{}, errors: []Kind{NoSuch}, try: "GET /v1/figures?span=24h",
+		more: "All series share one time axis, and null is a gap. For an unreachable node, other members provide the last hour.",
 		params: []param{
 			{name: "span", kind: "string", text: "How far back, from `1m` to `8784h`. The default is `1h`."},
 			{name: "until", kind: "time", text: "The end of the span. The default is now."},
-			{name: "points", kind: "integer", text: "At most so many steps."},
+			{name: "points", kind: "integer", text: "The maximum number of points."},
 			{name: "node", kind: "list", text: "Only these nodes."},
 			resourceFilter,
-			{name: "sum", kind: "flag", text: "Add the nodes up. Of a ratio the highest is taken."},
-			{name: "metric", kind: "list", text: "Only these. The default is those of resources with `resource`, all for one `node`, and else those of nodes: " + metricNames() + "."},
+			{name: "sum", kind: "flag", text: "Sum the values of all nodes. For ratios, the maximum is used."},
+			{name: "metric", kind: "list", text: "Only these metrics. The default is resource metrics with `resource`, all metrics for a single `node`, and node metrics otherwise: " + metricNames() + "."},
 		},
 	},
 	"GET /v1/figures/latest": {
@@ -253,21 +253,21 @@ var routeTexts = map[string]routeText{
 	"POST /v1/cluster/maintenance": {id: "setMaintenance", summary: "Begin or end the maintenance of the whole cluster", body: MaintenanceRequest{}, answer: Change{}, keyed: true, errors: changeErrors},
 	"POST /v1/cluster/token": {
 		id: "createToken", summary: "Create a token with which one machine can join", body: TokenRequest{}, answer: Token{}, errors: changeErrors,
-		more: "Each request makes another token. One that is not used expires.",
+		more: "Each request creates a new token. Unused tokens expire.",
 	},
 	"POST /v1/cluster/leave": {
-		id: "leaveCluster", summary: "Take this node out of the cluster for good", answer: Change{}, errors: changeErrorsAnd(Unsafe),
-		more:   "Its resources move away first. The daemon ends after the answer.",
-		params: []param{{name: "force", kind: "flag", text: "Leave without a majority. The others are not told."}},
+		id: "leaveCluster", summary: "Permanently remove this node from the cluster", answer: Change{}, errors: changeErrorsAnd(Unsafe),
+		more:   "Its resources move away first. The daemon exits after responding.",
+		params: []param{{name: "force", kind: "flag", text: "Leave without quorum. The other nodes are not notified."}},
 	},
 	"POST /v1/cluster/rekey":  {id: "rekey", summary: "Replace this node's keys", answer: Change{}, errors: changeErrors},
 	"POST /v1/cluster/remove": {id: "removeNode", summary: "Remove a node that is down", body: RemoveRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe)},
 	"POST /v1/cluster/recover": {
-		id: "recoverCluster", summary: "Go on without a majority that is lost for good", body: RecoverRequest{}, answer: Recovery{}, errors: []Kind{Unsafe, NotApplicable, NoSuch, Unknown},
-		more: "A dry run says which changes may be lost.",
+		id: "recoverCluster", summary: "Recover from a permanent loss of quorum", body: RecoverRequest{}, answer: Recovery{}, errors: []Kind{Unsafe, NotApplicable, NoSuch, Unknown},
+		more: "A dry run reports which changes may be lost.",
 	},
 	"GET /v1/cluster/backup":   {id: "getBackup", summary: "Get a backup of the configuration and the settings", answer: Backup{}},
-	"POST /v1/cluster/restore": {id: "restoreBackup", summary: "Put a backup into force", body: Backup{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale)},
+	"POST /v1/cluster/restore": {id: "restoreBackup", summary: "Restore a backup", body: Backup{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale)},
 
 	"GET /v1/fencing/{node}/levels": {id: "getFenceLevels", summary: "List the devices with which this node would fence another", answer: FenceLevels{}, errors: []Kind{NoSuch}},
 	"POST /v1/fencing/{node}/test": {
@@ -275,22 +275,22 @@ var routeTexts = map[string]routeText{
 		answer: FenceTest{}, errors: changeErrorsAnd(NoSuch, Stale),
 	},
 	"POST /v1/fencing/{node}/cleanup": {
-		id: "forgetFencings", summary: "Forget a node's failed fencings", more: "The name `-` means all nodes.", answer: Change{}, errors: changeErrorsAnd(NoSuch),
+		id: "forgetFencings", summary: "Clear a node's failed fencing attempts", more: "The name `-` means all nodes.", answer: Change{}, errors: changeErrorsAnd(NoSuch),
 	},
 	"POST /v1/alerts/test": {
 		id: "testAlerts", summary: "Send a test message from this node to the recipients of alerts", body: AlertTestRequest{}, answer: []AlertTest{}, errors: []Kind{NoSuch},
 	},
 
-	"GET /v1/access":           {id: "getAccess", summary: "List who has which rights", answer: AccessList{}},
+	"GET /v1/access":           {id: "getAccess", summary: "List who has which permissions", answer: AccessList{}},
 	"GET /v1/refusals":         {id: "getRefusals", summary: "List the requests that this node has refused", answer: []refusals.Record{}},
 	"GET /v1/cluster/refusals": {id: "getAllRefusals", summary: "List the requests that any node has refused", answer: Refusals{}},
 	"GET /v1/access/authority": {id: "getAuthority", summary: "Get the certificate by which clients verify the nodes, and the nodes' URLs", answer: Authority{}, errors: []Kind{NotApplicable}},
 	"POST /v1/access/link": {
-		id: "signIn", summary: "Begin a session with the caller's rights", body: LinkRequest{}, answer: SignIn{}, errors: []Kind{NotApplicable},
-		more: "The answer has links for a browser, or a bearer token. Each request makes another session. It needs no quorum.",
+		id: "signIn", summary: "Begin a session with the caller's permissions", body: LinkRequest{}, answer: SignIn{}, errors: []Kind{NotApplicable},
+		more: "The answer has links for a browser, or a bearer token. Each request creates a new session. It needs no quorum.",
 	},
 	"POST /v1/access/sign-out": {
-		id: "signOut", summary: "End sessions", more: "Ending those of others needs the role `all`.", body: SignOutRequest{}, answer: Change{}, errors: changeErrors,
+		id: "signOut", summary: "End sessions", more: "Ending other users' sessions needs the role `all`.", body: SignOutRequest{}, answer: Change{}, errors: changeErrors,
 	},
 	"GET /v1/access/certificates": {id: "listCertificates", summary: "List the client certificates that are valid", answer: []CertificateInfo{}},
 	"POST /v1/access/certificates": {
@@ -301,99 +301,99 @@ var routeTexts = map[string]routeText{
 
 	"GET /v1/locks": {
 		id: "listLocks", summary: "List the locks with their holders and waiters", answer: []apitypes.Lock{}, try: "GET /v1/locks",
-		more: "Locks that only clients of etcd's API use are keys, and are listed only for the role `all`. Without quorum the list may be old.",
+		more: "Locks that only clients of etcd's API use are keys, and are listed only for the role `all`. Without quorum the list may be out of date.",
 	},
 	"POST /v1/locks": {
 		id: "joinLock", summary: "Queue the calling process for a guarded lock", body: apitypes.LockRequest{}, answer: apitypes.LockClaim{}, errors: changeErrors,
-		more: "Only at the control socket, and meant for `crm lock`, which marks its command so that the daemon finds it. The daemon ends the caller's later children with the session.",
+		more: "Only at the control socket, and meant for `crm lock`, which marks its command so that the daemon finds it. The daemon kills the caller's later child processes when the session ends.",
 		try:  `POST /v1/locks {"lock":"nightly","command":"reindex","ttl":30}`,
 	},
 	"POST /v1/locks/{session}/{verb}": {
-		id: "useLock", summary: "Keep, follow or end a claim to a guarded lock", body: apitypes.LockClaim{}, answer: apitypes.LockClaim{}, errors: changeErrors,
+		id: "useLock", summary: "Renew, await or release a guarded lock", body: apitypes.LockClaim{}, answer: apitypes.LockClaim{}, errors: changeErrors,
 		more: "Only for the process that has queued. The body is the last answer.", try: "POST /v1/locks/1f/renew {}",
 		params: []param{
 			{name: "session", kind: "string", text: "The session of the claim."},
-			{name: "verb", kind: "string", text: "`renew` is a keepalive. `await` answers on a change, or after a fifth of the TTL. `release` ends the processes and frees the lock.", values: []string{"renew", "await", "release"}},
+			{name: "verb", kind: "string", text: "`renew` is a keepalive. `await` answers on a change, or after a fifth of the TTL. `release` kills the processes and frees the lock.", values: []string{"renew", "await", "release"}},
 		},
 	},
 
 	"GET /v1/jobs": {id: "listJobs", summary: "List the jobs", answer: []apitypes.Job{}, try: "GET /v1/jobs"},
 	"GET /v1/jobs/{job}": {
 		id: "getJob", summary: "Get a job's latest runs, and what they wait for", answer: apitypes.JobDetails{}, errors: []Kind{NoSuch}, try: "GET /v1/jobs/backup",
-		params: []param{{name: "limit", kind: "integer", text: "How many runs; 20 by default. Active ones are always there."}},
+		params: []param{{name: "limit", kind: "integer", text: "The number of runs; 20 by default. Active runs are always included."}},
 	},
 	"GET /v1/jobs/{job}/runs/{run}": {id: "getRun", summary: "Get a run with its attempts", answer: apitypes.Run{}, errors: []Kind{NoSuch, Gone}, try: "GET /v1/jobs/backup/runs/1"},
 	"GET /v1/jobs/{job}/output/{token}": {
 		id: "getRunOutput", summary: "Get a part of an attempt's output", answer: apitypes.RunOutput{}, errors: []Kind{NoSuch},
-		more:   "Any node answers. Ask again from the end of the data on, until there is none and the attempt has ended.",
-		params: []param{{name: "token", kind: "integer", text: "The token of the attempt."}, {name: "offset", kind: "integer", text: "From this byte on."}},
+		more:   "Any node answers. Repeat the request from the end of the returned data, until no data is left and the attempt has finished.",
+		params: []param{{name: "token", kind: "integer", text: "The token of the attempt."}, {name: "offset", kind: "integer", text: "The byte offset to start from."}},
 	},
 	"POST /v1/jobs/{job}/runs": {
 		id: "askRun", summary: "Queue a run of a job, or start one now", body: apitypes.RunRequest{}, answer: apitypes.Run{}, errors: changeErrorsAnd(NoSuch, Invalid),
-		more: "The answer comes when the run is in the log. A request with the key of a run that is on record gets that run. " +
+		more: "The response is sent when the run is in the log. A request with the key of a run that is on record gets that run. " +
 			"Arguments need the role `configure`, or an `acl_role` whose `operate` names the job.",
 		try: `POST /v1/jobs/backup/runs {"arguments":["--full"],"key":"order-4711"}`,
 	},
 	"POST /v1/jobs/{job}/{verb}": {
 		id: "changeJob", summary: "Stop a job's runs, pause it, or resume it", body: apitypes.JobRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch),
-		params: []param{{name: "verb", kind: "string", text: "What to do.", values: []string{"stop", "pause", "resume"}}}, try: `POST /v1/jobs/backup/pause {"reason":"migration"}`,
+		params: []param{{name: "verb", kind: "string", text: "The action to perform.", values: []string{"stop", "pause", "resume"}}}, try: `POST /v1/jobs/backup/pause {"reason":"migration"}`,
 	},
 	"POST /v1/cluster/stop": {
 		id: "stopCluster", summary: "Stop all resources and all daemons", body: ShutdownRequest{}, answer: Change{}, errors: changeErrorsAnd(Unsafe),
-		more: "The answer comes when all nodes have left, and the daemons end after it. `held` names what may still run. `cancel` takes back a stop that is under way.",
+		more: "The response is sent when all nodes have left, and the daemons then exit. `held` lists resources that may still run. `cancel` cancels a stop in progress.",
 		try:  "POST /v1/cluster/stop?dry-run=1 {}",
 	},
 	"POST /v1/exec": {
 		id: "runCommand", summary: "Run a command on nodes", body: remoteexec.Run{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
-		more: "The first line names the nodes. Their output follows as it comes, and for each node one outcome. Closing the connection ends the command. " +
+		more: "The first line names the nodes. Their output follows as it comes, and for each node one outcome. Closing the connection stops the command. " +
 			"It needs no quorum. The `fleet` block can allow single commands to local users with the role `look`.",
 		try: `POST /v1/exec {"on":"n1","command":["true"]}`,
 	},
 	"POST /v1/exec/get": {
-		id: "getFile", summary: "Read a file of nodes", body: remoteexec.Get{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
-		more: "The answer is that of a command which prints the file. A node's file is whole only if its outcome is `ok`.",
+		id: "getFile", summary: "Read a file from nodes", body: remoteexec.Get{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
+		more: "The answer is that of a command which prints the file. A node's file is complete only if its outcome is `ok`.",
 		try:  `POST /v1/exec/get {"on":"n1","path":"/etc/os-release"}`,
 	},
 	"POST /v1/exec/put": {
 		id: "putFile", summary: "Write a file on nodes", body: remoteexec.Put{}, answer: remoteexec.Progress{}, lines: true, errors: []Kind{NoSuch, NotApplicable},
-		more: "The JSON stands on the first line of the body, and the bytes of the file follow it. Each node has the old file or the new one. The answer is that of a command.",
+		more: "The JSON is on the first line of the body, and the bytes of the file follow it. Each node has the old file or the new one. The answer is that of a command.",
 		try:  `POST /v1/exec/put {"on":"n1","path":"/dev/null/motd","size":0,"sum":"e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"}`,
 	},
 	"POST /v1/roll": {
-		id: "startRoll", summary: "Begin a command or a reboot on one node after the other", body: apitypes.RollRequest{}, answer: apitypes.RollStatus{}, errors: changeErrorsAnd(NoSuch, Invalid),
-		more: "The answer comes when the roll is in the log. A dry run says what each node's turn would move or wait for now.",
+		id: "startRoll", summary: "Start a rolling command or reboot", body: apitypes.RollRequest{}, answer: apitypes.RollStatus{}, errors: changeErrorsAnd(NoSuch, Invalid),
+		more: "The response is sent when the roll is in the log. A dry run reports what each node's turn would move or wait for now.",
 		try:  `POST /v1/roll {"on":"n[1-2]","command":["apt-get","-y","upgrade"],"drain":true}`,
 	},
 	"GET /v1/roll": {id: "getRoll", summary: "Get the latest roll", answer: apitypes.RollStatus{}, errors: []Kind{NoSuch}, try: "GET /v1/roll"},
 	"GET /v1/roll/output/{node}": {
-		id: "getRollOutput", summary: "Get a part of what the latest roll's command has printed on a node", answer: apitypes.RunOutput{}, errors: []Kind{NoSuch},
-		params: []param{{name: "offset", kind: "integer", text: "From this byte on."}}, try: "GET /v1/roll/output/n1",
+		id: "getRollOutput", summary: "Get a part of the latest roll's output on a node", answer: apitypes.RunOutput{}, errors: []Kind{NoSuch},
+		params: []param{{name: "offset", kind: "integer", text: "The byte offset to start from."}}, try: "GET /v1/roll/output/n1",
 	},
 	"POST /v1/roll/{verb}": {
-		id: "steerRoll", summary: "Let a stopped roll go on, leave a node out, or end the roll", body: apitypes.SteerRequest{}, answer: apitypes.RollStatus{}, errors: changeErrorsAnd(NoSuch),
-		params: []param{{name: "verb", kind: "string", text: "What to do.", values: []string{"resume", "skip", "abort"}}}, try: "POST /v1/roll/abort {}",
+		id: "steerRoll", summary: "Resume a stopped roll, skip a node, or abort the roll", body: apitypes.SteerRequest{}, answer: apitypes.RollStatus{}, errors: changeErrorsAnd(NoSuch),
+		params: []param{{name: "verb", kind: "string", text: "The action to perform.", values: []string{"resume", "skip", "abort"}}}, try: "POST /v1/roll/abort {}",
 	},
-	"GET /v1/files": {id: "listFiles", summary: "Have the nodes compare the files of the configuration now", answer: []apitypes.File{}, try: "GET /v1/files"},
+	"GET /v1/files": {id: "listFiles", summary: "Check the managed files on all nodes", answer: []apitypes.File{}, try: "GET /v1/files"},
 	"GET /v1/files/difference": {
 		id: "compareFile", summary: "Get how a node's file differs from the configuration", answer: apitypes.FileDifference{}, errors: []Kind{NoSuch, NotApplicable},
 		params: []param{{name: "path", kind: "string!", text: "The file."}, {name: "node", kind: "string!", text: "The node."}}, try: "GET /v1/files/difference?path=/etc/motd&node=n1",
 	},
 	"POST /v1/files/repair": {
-		id: "repairFile", summary: "Undo a change by hand, or run a failed `then` again", body: apitypes.FileRequest{}, answer: apitypes.Copy{}, errors: []Kind{NoSuch, NotApplicable},
+		id: "repairFile", summary: "Undo a manual change, or run a failed `then` again", body: apitypes.FileRequest{}, answer: apitypes.Copy{}, errors: []Kind{NoSuch, NotApplicable},
 		try: `POST /v1/files/repair {"path":"/etc/motd","node":"n1"}`,
 	},
 	"GET /v1/secrets": {id: "listSecrets", summary: "List which nodes have which secret", answer: []apitypes.Secret{}, try: "GET /v1/secrets"},
 	"POST /v1/secrets/{secret}": {
-		id: "setSecret", summary: "Carry a secret to all nodes, or delete it", body: apitypes.SecretRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe, Invalid),
+		id: "setSecret", summary: "Distribute a secret to all nodes, or delete it", body: apitypes.SecretRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe, Invalid),
 		params: []param{{name: "secret", kind: "string", text: "The name of a secret."}}, try: `POST /v1/secrets/ipmi {"generate":true}`,
 	},
 	"POST /v1/delivery": {
-		id: "deliver", summary: "Ask this node about its files and secrets", body: apitypes.DeliveryRequest{}, answer: apitypes.DeliveryAnswer{}, errors: []Kind{NotApplicable},
-		more: "Members use it among each other.", try: `POST /v1/delivery {"verb":"look"}`,
+		id: "deliver", summary: "Query this node's files and secrets", body: apitypes.DeliveryRequest{}, answer: apitypes.DeliveryAnswer{}, errors: []Kind{NotApplicable},
+		more: "Used internally between members.", try: `POST /v1/delivery {"verb":"look"}`,
 	},
-	"GET /v1/watchdog-lease/{node}": {id: "getWatchdogLease", summary: "Ask whether a node may feed its watchdog", answer: apitypes.WatchdogLease{}, try: "GET /v1/watchdog-lease/n1", more: "A restarted daemon asks the other members until it has read its own log."},
+	"GET /v1/watchdog-lease/{node}": {id: "getWatchdogLease", summary: "Check whether a node may feed its watchdog", answer: apitypes.WatchdogLease{}, try: "GET /v1/watchdog-lease/n1", more: "A restarted daemon asks the other members until it has read its own log."},
 
-	"GET /v1/clock": {id: "getClock", summary: "Get this node's time", answer: apitypes.Clock{}, try: "GET /v1/clock", more: "The leader asks the members, and fires jobs by the middle one of their clocks."},
+	"GET /v1/clock": {id: "getClock", summary: "Get this node's time", answer: apitypes.Clock{}, try: "GET /v1/clock", more: "The leader queries the members, and schedules jobs by the median of their clocks."},
 
 	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},
 	"GET /v1/agents/{agent}": {id: "getAgent", summary: "Get an agent's parameters and actions", answer: agents.Metadata{}, errors: []Kind{NoSuch}},
@@ -402,13 +402,13 @@ var routeTexts = map[string]routeText{
 // errorTexts say what each kind of error means.
 var errorTexts = map[Kind]string{
 	BadRequest:    "the request is malformed or too large",
-	Privilege:     "the caller lacks the right",
+	Privilege:     "the caller lacks permission",
 	NoSuch:        "there is no such object",
-	Exists:        "it exists, or is under way, already",
-	Stale:         "somebody else changed it first; read it again",
-	NotApplicable: "it is not possible in the present state",
+	Exists:        "the object already exists, or the operation is already in progress",
+	Stale:         "another client changed the object first; read it again",
+	NotApplicable: "the operation is not possible in the current state",
 	Gone:          "this node does not have that part of the history",
-	Unsafe:        "a safety check refused it",
+	Unsafe:        "a safety check refused the change",
 	Invalid:       "the configuration is invalid; see `diagnostics`",
 	Internal:      "an unexpected error",
 	NoQuorum:      "there is no leader, and nothing was changed",

@@ -40,7 +40,7 @@ func TestReferenceOfTheAPI(t *testing.T) {
 		paths[path].(object)[strings.ToLower(method)] = operationOf(t, s, r, text)
 	}
 	for pattern := range undescribed {
-		t.Errorf("%s is described, and is no route", pattern)
+		t.Errorf("%s is described, and is not a route", pattern)
 	}
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
@@ -70,16 +70,16 @@ func documentOf(paths, schemas object) any {
 		Security: []object{{"certificate": []string{}}, {"session": []string{}}, {}},
 		Paths:    paths,
 		Components: object{"schemas": schemas, "securitySchemes": object{
-			"certificate": object{"type": "mutualTLS", "description": "A client certificate of the cluster's authority."},
+			"certificate": object{"type": "mutualTLS", "description": "A client certificate issued by the cluster's CA."},
 			"session":     object{"type": "http", "scheme": "bearer", "description": "The token of a session that began with a link from `crm dashboard`."},
 		}},
 	}
 }
 
 func operationOf(t *testing.T, s *schemas, r Route, text routeText) object {
-	needs := "It needs no role."
+	needs := "Requires no role."
 	if r.Role != "" {
-		needs = "It needs the role `" + string(r.Role) + "`."
+		needs = "Requires the role `" + string(r.Role) + "`."
 	}
 	op := object{
 		"operationId": text.id, "summary": text.summary, "description": strings.TrimSpace(needs + " " + text.more),
@@ -110,10 +110,10 @@ func paramsOf(t *testing.T, r Route, text routeText) (out []object) {
 		out = append(out, p.in("path"))
 	}
 	if r.DryRun {
-		own = append(own, param{name: "dry-run", kind: "flag", text: "Change nothing, and say what would happen. Where the change needs the role `operate`, `look` is enough for that."})
+		own = append(own, param{name: "dry-run", kind: "flag", text: "Change nothing, and report what would happen. Where the change needs the role `operate`, `look` is enough for that."})
 	}
 	if _, changes := text.answer.(Change); changes && (r.DryRun && !strings.Contains(r.Pattern, "fencing") && !strings.Contains(r.Pattern, "{server}") || text.id == "commitConfig") {
-		own = append(own, param{name: "Prefer", kind: "header", text: "With `" + RespondAsync + "`, resources that leave maintenance are not probed first. With `" + strictHandling + "`, a dry run needs the rights of the change."})
+		own = append(own, param{name: "Prefer", kind: "header", text: "With `" + RespondAsync + "`, resources that leave maintenance are not probed first. With `" + strictHandling + "`, a dry run needs the permissions of the change."})
 	}
 	if text.keyed {
 		own = append(own, param{name: keyHeader, kind: "header", text: "Any text of up to 255 bytes. A repetition with the same key changes nothing, on any node."})

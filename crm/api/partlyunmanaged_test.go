@@ -38,7 +38,7 @@ func TestAReplicaInMaintenance(t *testing.T) {
 		}}}
 	}
 	redis := &state.State{Config: state.Config{Policy: clone("ocf", "redis")}}
-	wantWords(t, "Redis", fmt.Sprint(judged(rules.FollowerUnmanaged, redis, lookup.Movements(from, to), to...)), "would not be told of the promotion on n3")
+	wantWords(t, "Redis", fmt.Sprint(judged(rules.FollowerUnmanaged, redis, lookup.Movements(from, to), to...)), "would not be notified of the promotion on n3")
 
 	for _, maintenance := range []bool{false, true} {
 		st := state.New()

@@ -52,7 +52,7 @@ func TestAFencingThatIsHeldBackIsNamedWithTheWayOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantWords(t, "the simple status", st.Simple(), "CLUSTER CRITICAL: stop web on "+where+" is blocked: stop failed on "+where,
-		"node "+where+" is not fenced for that: there is no majority without it",
+		"node "+where+" is not fenced for that: there is no quorum without it",
 		"'crm resource cleanup web'", "'crm node fence "+where+" --force'")
 	wantWords(t, "the metrics", string(st.Metrics()), `holdfast_fencing_held_back{resource="web",node="`+where+`"} 1`)
 	if len(st.Spared) != 1 || st.Spared[0].Node != where {

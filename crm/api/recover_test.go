@@ -24,7 +24,7 @@ func TestRecoveringByHand(t *testing.T) {
 		t.Errorf("while the others are heard: %v", err)
 	}
 	f.heard = time.Now().Add(-time.Minute)
-	if _, err := c.Recover(t.Context(), RecoverRequest{Off: []string{"n2"}}, false); kindOf(err) != Unsafe || !strings.Contains(err.Error(), "n3 is off") {
+	if _, err := c.Recover(t.Context(), RecoverRequest{Off: []string{"n2"}}, false); kindOf(err) != Unsafe || !strings.Contains(err.Error(), "n3 was not confirmed as off") {
 		t.Errorf("without a word about n3: %v", err)
 	}
 	if f.State().Nodes["n2"].Phase != state.PhaseMember {

@@ -46,7 +46,7 @@ func TestARefusedMoveNamesWhoMayTakeOver(t *testing.T) {
 		t.Errorf("to n2: %q; to n3: %q", to2, to3)
 	}
 	st.Attributes["postgres-db"] = `{"primary":"n1"}`
-	if why := db.WhoMayTakeOver(st, "db-clone", "n3"); !strings.Contains(why, "takes some seconds") {
+	if why := db.WhoMayTakeOver(st, "db-clone", "n3"); !strings.Contains(why, "normal just after a promotion") {
 		t.Errorf("just after a promotion: %q", why)
 	}
 }

@@ -128,8 +128,8 @@ func TestAnAddressChangesInBothPlaces(t *testing.T) {
 	text += `resource "vip" "ip" { ip = "10.0.0.100" }`
 	for _, step := range [][2]string{
 		{text, "<nil>"},
-		{strings.Replace(text, `100" }`, `101" }`, 1), "lb balances 10.0.0.100, which no vip brings"},
-		{strings.Replace(text, ".100", ".101", 1), "lb balances 10.0.0.101, which no vip brings"},
+		{strings.Replace(text, `100" }`, `101" }`, 1), "lb balances 10.0.0.100, which no vip provides"},
+		{strings.Replace(text, ".100", ".101", 1), "lb balances 10.0.0.101, which no vip provides"},
 		{strings.ReplaceAll(text, ".100", ".101"), "<nil>"},
 	} {
 		wantWords(t, "the change", fmt.Sprint(commitText(t, f, c, step[0])), step[1])
@@ -147,7 +147,7 @@ func TestAllBackupsTryTheChecks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantWords(t, occasion, fmt.Sprint(plan.Diagnostics), "n2: ", "as the director of lb it would lose 2 of 2 servers, which pass from n1: a, b")
+		wantWords(t, occasion, fmt.Sprint(plan.Diagnostics), "n2: ", "as the director of lb it would lose 2 of 2 servers, which pass their checks from n1: a, b")
 	}
 }
 
@@ -166,7 +166,7 @@ func TestAHandoverWaitsForChecksThatTimeOut(t *testing.T) {
 	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n1", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
 	f.failChecks("tcp", "n2")
 	_, err := serve(t, slowTrials{balancing{f}}).Node(t.Context(), "n1", "standby", NodeRequest{}, true)
-	wantWords(t, "the standby", fmt.Sprint(err), "lb would not serve on n2")
+	wantWords(t, "the standby", fmt.Sprint(err), "lb would not work on n2")
 }
 
 func TestACleanupTriesTheDirectorThatReturns(t *testing.T) {
@@ -179,7 +179,7 @@ func TestACleanupTriesTheDirectorThatReturns(t *testing.T) {
 	f.must(t, state.Command{SetNode: &state.SetNode{Node: "n2", Standby: new(false)}}) // any command lets the cluster recover
 	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n2", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
 	f.failChecks("tcp", "n1")
-	for force, want := range map[bool]string{false: "lb would not serve on n1", true: "<nil>"} {
+	for force, want := range map[bool]string{false: "lb would not work on n1", true: "<nil>"} {
 		_, err := c.Resource(t.Context(), "lb", "cleanup", ResourceRequest{Force: force}, true)
 		wantWords(t, "the cleanup", fmt.Sprint(err), want)
 	}

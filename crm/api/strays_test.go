@@ -62,7 +62,7 @@ func TestAMoveIsRefusedWhileThereIsASecondCopy(t *testing.T) {
 func TestAWhatIfPlanNamesReportedCopies(t *testing.T) {
 	f, _ := withStray(t)
 	p, err := preview.Suppose(f.State(), f.Cluster(), []string{"node-fail=n1"}, time.Now())
-	if err != nil || !strings.Contains(strings.Join(p.Notes, "\n"), "n2 runs db, started by hand") {
+	if err != nil || !strings.Contains(strings.Join(p.Notes, "\n"), "n2 runs db, started manually") {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

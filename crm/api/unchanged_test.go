@@ -23,14 +23,14 @@ func TestASecondRequestChangesNothing(t *testing.T) {
 	}
 	saved, _ := json.Marshal(backup)
 	for _, step := range []struct{ path, body, text string }{
-		{"config", string(config), "the configuration is in force already"},
+		{"config", string(config), "the configuration is already active"},
 		{"drafts", fmt.Sprintf(`{"name":"next","seen":%d,"documents":[{"name":"a","text":"b"}]}`, draft.Index), "the draft next has this text already"},
 		{"nodes/n2/standby", "", "node n2 is in standby already"},
 		{"nodes/n2/online", "", "node n2 is not in standby"},
 		{"nodes/n2/maintenance", "", "node n2 is in maintenance already"},
 		{"nodes/n2/ready", "", "node n2 is not in maintenance"},
 		{"cluster/maintenance", "", "the cluster is in maintenance already"},
-		{"cluster/maintenance", `{"off":true}`, "no command keeps the cluster in maintenance"},
+		{"cluster/maintenance", `{"off":true}`, "the cluster was not put into maintenance by a command"},
 		{"resources/web/stop", "", "web shall stop, as before"},
 		{"resources/web/start", "", "web shall run, as before"},
 		{"resources/web/unmanage", "", "web is not managed, as before"},
@@ -44,7 +44,7 @@ func TestASecondRequestChangesNothing(t *testing.T) {
 		{"attribute", `{"node":"n1","name":"rack","value":null,"lasting":true}`, "nothing changes"},
 		{"virtual-servers/front/a/drain", "", "server a of front gets no new connections, as before"},
 		{"virtual-servers/front/a/weight", `{"weight":3}`, "server a of front has weight 3, as before"},
-		{"cluster/restore", string(saved), "all is as in the backup"},
+		{"cluster/restore", string(saved), "the cluster already matches the backup"},
 	} {
 		if strings.HasSuffix(step.path, "cleanup") {
 			clear(f.broken)

@@ -45,7 +45,7 @@ location "idle" {
 	where := f.on(t, "web")
 
 	f.must(t, state.Command{SetUnwatched: &state.SetUnwatched{Add: []string{"web"}}}) // as after a maintenance
-	wantWords(t, "the status", strings.Join(status().Warnings, "\n"), "it is not certain that n3 does not run web")
+	wantWords(t, "the status", strings.Join(status().Warnings, "\n"), "n3 may still be running web")
 	other := map[string]string{"n1": "n2", "n2": "n1"}[where]
 	for verb, req := range map[string]ResourceRequest{"restart": {}, "move": {Node: other}, "ban": {Node: where}} {
 		if err := do(verb, req); err == nil || !strings.Contains(err.Error(), "web would be interrupted, and could not start again: it waits for the fencing of n3") {

@@ -87,7 +87,7 @@ func TestSilentConnectionsAreToldOfAfterATakeover(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, told := range [][]string{plan.Resets, change.Resets} {
-			if strings.Contains(fmt.Sprint(told), "have been silent") != tookOver {
+			if strings.Contains(fmt.Sprint(told), "have been idle") != tookOver {
 				t.Errorf("after a takeover: %v; %q", tookOver, told)
 			}
 		}

@@ -30,7 +30,7 @@ func TestAStatusWithoutAMajorityTellsWhatIsKnown(t *testing.T) {
 	f.quorum, f.boot = false, 1 // a cable, and this machine has not booted
 	f.silent, f.heard = map[string]bool{"n2": true}, time.Date(2026, 3, 1, 22, 47, 36, 0, time.UTC)
 	st, nodes := status()
-	if n := nodes["n2"]; n.Online || !n.Unclean || n.Reason != "it was last heard at 22:47:36 UTC" {
+	if n := nodes["n2"]; n.Online || !n.Unclean || n.Reason != "its last heartbeat was at 22:47:36 UTC" {
 		t.Errorf("n2 is shown as %+v", n.NodeView)
 	}
 	if !nodes["n1"].Online || len(st.Resources[0].Instances) != 1 {
@@ -57,9 +57,9 @@ func TestACutOffNodeAccusesNobodyFalsely(t *testing.T) {
 		silent map[string]bool
 		want   map[string]string // the reasons
 	}{
-		"both were heard":     {time.Date(2026, 3, 1, 3, 0, 0, 0, time.FixedZone("", 3600)), map[string]bool{"n2": true, "n3": true}, map[string]string{"n2": "it was last heard at 02:00:00 UTC", "n3": "it was last heard at 02:00:00 UTC"}},
-		"none was ever heard": {time.Time{}, map[string]bool{"n2": true, "n3": true}, map[string]string{"n2": "it is not heard", "n3": "it is not heard"}},
-		"one is heard":        {time.Time{}, map[string]bool{"n3": true}, map[string]string{"n3": "it is not heard"}},
+		"both were heard":     {time.Date(2026, 3, 1, 3, 0, 0, 0, time.FixedZone("", 3600)), map[string]bool{"n2": true, "n3": true}, map[string]string{"n2": "its last heartbeat was at 02:00:00 UTC", "n3": "its last heartbeat was at 02:00:00 UTC"}},
+		"none was ever heard": {time.Time{}, map[string]bool{"n2": true, "n3": true}, map[string]string{"n2": "no heartbeat received", "n3": "no heartbeat received"}},
+		"one is heard":        {time.Time{}, map[string]bool{"n3": true}, map[string]string{"n3": "no heartbeat received"}},
 	} {
 		f, c := withLab(t, "n1", "n2", "n3")
 		f.quorum, f.boot, f.heard, f.silent = false, 1, x.heard, x.silent

@@ -58,7 +58,7 @@ func TestNoDiskIsUnmountedUnderWhatIsLeftAlone(t *testing.T) {
 			"rename":  commit(strings.ReplaceAll(text, "fs", "disk")),
 			"change":  commit(strings.ReplaceAll(text, `"any"`, `"new"`)),
 		} {
-			wantWords(t, how+", "+what, fmt.Sprint(err), "fs stops on n1, and app, which needs it", "ends its processes", "-F")
+			wantWords(t, how+", "+what, fmt.Sprint(err), "fs stops on n1, and app, which needs it", "kills its processes", "-F")
 		}
 		dry, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{}, true)
 		if err != nil {

@@ -23,7 +23,7 @@ func (d halfProven) Directed(context.Context, string, string, uint64) (*balance.
 func TestTheLastServerThatHasAnsweredIsNotDrainedUnawares(t *testing.T) {
 	for want, b := range map[string]balance.ServerStatus{
 		"went to b have had no answer": {Connections: 1},
-		"no client has gone to b":      {},
+		"no client has connected to b":      {},
 		"[]":                           {Connections: 1, Answered: true},
 	} {
 		f, _, _ := withBalancer(t, twoServers+"\nreturn = \"route\"")
@@ -40,7 +40,7 @@ func TestAPlanDoubtsTheWayBackOfAllNewServers(t *testing.T) {
 	_, c, text := withBalancer(t, twoServers+"\nreturn = \"route\"")
 	for replaced, want := range map[int]bool{1: false, 2: true} {
 		plan, err := c.Plan(t.Context(), document(strings.Replace(text, "10.0.1.", "10.0.2.", replaced)))
-		if err != nil || strings.Contains(fmt.Sprint(plan.Undrained), "way back") != want {
+		if err != nil || strings.Contains(fmt.Sprint(plan.Undrained), "return path") != want {
 			t.Errorf("%d new: %+v, %v", replaced, plan, err)
 		}
 	}

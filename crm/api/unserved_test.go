@@ -142,7 +142,7 @@ func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 		"the other has no weight":      {servers: twoServers, drained: "a", edits: []string{b, noWeight}, unserved: "(a is drained, b has weight 0)"},
 		"the check is removed":         {servers: twoServers, edits: []string{`check "tcp" {}`, ""}, undrained: "has no check any more"},
 		"a failed one loses its check": {servers: twoServers, failed: "a", edits: []string{`check "tcp" {}`, ""}, undrained: "a of lb fails its checks now"},
-		"a failed one is left":         {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to those that failed last"},
+		"a failed one is left":         {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to the servers that failed last"},
 		"a failed one is renamed":      {servers: twoServers, failed: "a", edits: []string{b, noWeight, `"a"`, `"c"`}, unserved: "(c has failed, b has weight 0)"},
 		"all is renamed":               {servers: b, edits: []string{b, noWeight, `"lb"`, `"front"`}, unserved: "front is left without"},
 		"the sorry server is left":     {servers: b, edits: []string{b, noWeight + "\nsorry = \"10.0.1.9\""}, unserved: "go to the sorry server"},
@@ -248,7 +248,7 @@ func TestMaintenanceGoesByTheServersInUse(t *testing.T) {
 			}
 			expect("b", true)
 			for _, step := range [][3]string{
-				{"drain", "b"}, {"drain", "a", "for lb (-F"}, {"ready", "b"}, {"drain", "c"}, {"drain", "a", "once the change that waits"},
+				{"drain", "b"}, {"drain", "a", "for lb (-F"}, {"ready", "b"}, {"drain", "c"}, {"drain", "a", "once the pending change"},
 			} {
 				_, err := c.SetServer(ctx, "lb", step[1], step[0], ServerRequest{})
 				if (err != nil) != (step[2] != "") || !strings.Contains(fmt.Sprint(err), step[2]) {
@@ -428,7 +428,7 @@ func TestAMistypedAddressIsTold(t *testing.T) {
 }
 resource "vip" "front" {
   ip = "10.0.0.100"`)
-	const warning = "lb balances 10.0.0.10, which no vip brings"
+	const warning = "lb balances 10.0.0.10, which no vip provides"
 	if st, err := c.Status(t.Context()); err != nil || strings.Contains(fmt.Sprint(st.Reasons), "no vip") {
 		t.Errorf("before: %v, %v", st.Reasons, err)
 	}
@@ -508,7 +508,7 @@ func TestAPlanSaysWhyAClonesNodesAreNotEnough(t *testing.T) {
 	_, c, text := withBalancer(t, "servers = app")
 	for edit, want := range map[[2]string]string{
 		{"servers =", "quorum = 3\nservers ="}: "its quorum is 3, and it can reach 2",
-		{"10.0.0.100", "fd00::100"}:            "n1 has the address 10.0.1.11, of another family",
+		{"10.0.0.100", "fd00::100"}:            "n1 has the address 10.0.1.11, in a different address family",
 	} {
 		plan, err := c.Plan(t.Context(), document(strings.Replace(text, edit[0], edit[1], 1)))
 		if err != nil {

@@ -318,7 +318,7 @@ func TestAMoveLastsUntilItsDependentsRun(t *testing.T) {
 		w.run(10 * time.Millisecond)
 	}
 	if w.on("d") != "n2" {
-		w.fail("the move has ended with d on %q", w.on("d"))
+		w.fail("the move finished with d on %q", w.on("d"))
 	}
 	w.run(30 * time.Second)
 	if w.on("a") != "n2" || w.on("d") != "n2" {

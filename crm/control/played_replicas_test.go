@@ -66,7 +66,7 @@ func TestNodesTakeTurnsWhenThePromotionHasFailedOnAll(t *testing.T) {
 		}
 		do(30*time.Second, steps...)
 		wantPromoted(t, s, mended)
-		if want := "too often on n1, n2, n3, and it is the turn of " + mended; !strings.Contains(strings.Join(s.trace, "\n"), want) {
+		if want := "too often on n1, n2, n3, and the next attempt is on " + mended; !strings.Contains(strings.Join(s.trace, "\n"), want) {
 			t.Errorf("no order says %q", want)
 		}
 	}

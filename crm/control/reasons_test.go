@@ -46,7 +46,7 @@ func TestAStartHasTheReasonOfItsDecision(t *testing.T) {
 			},
 		},
 		{
-			"a restart, then a crash of another one", "a restart was asked for",
+			"a restart, then a crash of another one", "a restart was requested",
 			func(w *world, _, _ string) {
 				w.apply(state.Command{By: "test", Restart: &state.Restart{Resource: "d"}})
 			},

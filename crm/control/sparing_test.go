@@ -197,7 +197,7 @@ func TestNoSecondMachineForAFailedStop(t *testing.T) {
 		w.breakResource(w.hosts[w.on("c")], "c")
 		w.run(30 * time.Second)
 		w.wantRunning("c")
-		want := map[bool]string{true: "node " + away + " was lost or fenced and is not back", false: "there is no majority without it"}[lost]
+		want := map[bool]string{true: "node " + away + " was lost or fenced and is not back", false: "there is no quorum without it"}[lost]
 		if !strings.Contains(w.spoken(), want) {
 			w.fail("the log does not say %q but\n%s", want, w.spoken())
 		}

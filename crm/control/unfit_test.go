@@ -48,7 +48,7 @@ func TestAVirtualServerReturnsOnlyToAMendedFirewall(t *testing.T) {
 		t.Fatal(err)
 	}
 	told := []policy.Reason{{Rule: "location", Object: "clients-dropped-a-on-n2"}}
-	if d.TellExposed(told); !strings.Contains(told[0].Text, "a would not serve on n2: it drops") {
+	if d.TellExposed(told); !strings.Contains(told[0].Text, "a would not work on n2: it drops") {
 		t.Errorf("the reason is %+v", told)
 	}
 	if w.drops("n2", ""); w.on("a") != "n2" {

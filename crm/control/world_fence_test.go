@@ -95,7 +95,7 @@ func (w *world) endFencing(h *host, boot, inc uint64, f state.Fencing, class fen
 	}
 	end := &state.FenceEnd{ID: f.ID, Attempt: f.Attempt, Target: f.Target, Boot: f.Boot, Executor: h.name}
 	if failed {
-		end.Error, end.Retry = "the device says no", w.clock(h).Add(time.Second).UnixMilli()
+		end.Error, end.Retry = "the device refuses", w.clock(h).Add(time.Second).UnixMilli()
 	} else {
 		end.Receipt = &fencing.Receipt{OpID: fencing.OpID(f.ID), Action: fencing.Off, Target: f.Target, Boot: f.Boot, Class: class, At: w.now}
 	}

@@ -101,7 +101,7 @@ func TestSmallKeysEndAtTheQuota(t *testing.T) {
 func TestHalfARequestHoldsNobodyUpAndWritesNothing(t *testing.T) {
 	address, keys := withStore(t, newNode(t, "n1"), "")
 	for i, form := range []struct{ path, kind, half, want string }{
-		{"/v3/kv/put", "application/json", `{"key": "aGFsZg==", "value": "`, "the request can not be read"},
+		{"/v3/kv/put", "application/json", `{"key": "aGFsZg==", "value": "`, "cannot parse the request"},
 		{"/etcdserverpb.KV/Put", "application/grpc", "\x00\x00\x00\x00\x64" + "\x0a\x04half", "unexpected EOF"}, // 6 of 100 bytes
 	} {
 		transport := &http.Transport{Protocols: new(http.Protocols)}

@@ -62,7 +62,7 @@ func TestAnEarlierDaemonsFenceAgentIsWaitedFor(t *testing.T) {
 	defer second.fenceLock.Close()
 	soon, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if err := second.awaitOldAgents(soon); err == nil || !strings.Contains(err.Error(), "does not end") {
+	if err := second.awaitOldAgents(soon); err == nil || !strings.Contains(err.Error(), "has not exited") {
 		t.Errorf("an agent is still at work: %v", err)
 	}
 	if err := os.WriteFile(pipe, []byte("end\n"), 0o600); err != nil {

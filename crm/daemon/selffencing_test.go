@@ -84,7 +84,7 @@ func TestANodeIsFencedByItsSlot(t *testing.T) {
 		t.Errorf("n3 ended otherwise:\n%s", log)
 	}
 	st := nodes[0].until("fenced", func(s *api.Status) bool { return len(s.FenceLog) > 0 })
-	if f := st.FenceLog[0]; !f.OK || f.Receipt == nil || !strings.Contains(f.Receipt.Proof, "it read the message") {
+	if f := st.FenceLog[0]; !f.OK || f.Receipt == nil || !strings.Contains(f.Receipt.Proof, "the node read the message") {
 		t.Errorf("the history says %+v", f)
 	}
 	// A daemon that comes back alone has its watchdog's time to go on, and no
@@ -111,7 +111,7 @@ func TestANodeIsFencedByItsWatchdogAlone(t *testing.T) {
 	})
 	nodes[0].kill()
 	st := nodes[1].until("fenced", func(s *api.Status) bool { return len(s.FenceLog) > 0 })
-	if f := st.FenceLog[0]; !f.OK || f.Target != "n1" || !strings.Contains(f.Receipt.Proof, "no majority vouched for it for 7s") {
+	if f := st.FenceLog[0]; !f.OK || f.Target != "n1" || !strings.Contains(f.Receipt.Proof, "the node had no quorum for 7s") {
 		t.Errorf("the history says %+v", f)
 	}
 	nodes[1].kill()
@@ -153,11 +153,11 @@ func TestTheWatchdogIsFedDuringALongReplay(t *testing.T) {
 			t.Fatalf("n3 has not logged %q %d times", words, times)
 		}
 	}
-	awaitLog("this node is watched: ", 1)
+	awaitLog("watchdog protection is active on this node: ", 1)
 	n3.kill()
 	n3.start()
 	began := time.Now()
-	awaitLog("this node is watched: ", 2)
+	awaitLog("watchdog protection is active on this node: ", 2)
 	armed := time.Since(began)
 	if s, err := n3.client.Status(t.Context()); err != nil || s.Index >= writers*each {
 		t.Errorf("the watchdog was taken over only after the replay (%v)", err)
@@ -183,11 +183,11 @@ func TestTheClustersWatchdogIsStoppedWithItsDaemon(t *testing.T) {
 		log, err := os.ReadFile(filepath.Join(n.dir, "log"))
 		return err == nil && strings.Contains(string(log), words)
 	}
-	n.until("watched", func(*api.Status) bool { return said("this node is watched: ") })
+	n.until("watched", func(*api.Status) bool { return said("watchdog protection is active on this node: ") })
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.cmd.Wait(); err != nil || !said("this node is watched no longer") {
+	if err := n.cmd.Wait(); err != nil || !said("watchdog protection is no longer active on this node") {
 		t.Errorf("the daemon ended by %v, and did not stop its watchdog", err)
 	}
 }

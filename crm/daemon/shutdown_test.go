@@ -28,7 +28,7 @@ func TestAClusterStopsUnderItsWatchdogs(t *testing.T) {
 	}
 	for _, n := range nodes {
 		ended := n.cmd.Wait()
-		if log, _ := os.ReadFile(filepath.Join(n.dir, "log")); ended != nil || !strings.Contains(string(log), "this node is watched no longer") {
+		if log, _ := os.ReadFile(filepath.Join(n.dir, "log")); ended != nil || !strings.Contains(string(log), "watchdog protection is no longer active on this node") {
 			t.Errorf("%s ended by %v, and did not stop its watchdog:\n%s", n.name, ended, log)
 		}
 	}

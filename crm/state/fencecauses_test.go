@@ -22,9 +22,9 @@ func TestNobodyIsFencedForAResourceWhileAnotherNodeIsAway(t *testing.T) {
 	h.must(Command{Leave: &Leave{Node: "n4", Reason: "repair"}})
 	h.must(Command{Left: &Left{Node: "n4", Boot: 1}})
 	h.must(h.fenceFor("n2", 1, "db")) // a node that left in good order is not away
-	h.refused(Stale, "while node n2 is away", h.fenceFor("n3", 1, "web"))
+	h.refused(Stale, "while node n2 is offline", h.fenceFor("n3", 1, "web"))
 	h.must(Command{FenceEnd: &FenceEnd{ID: h.s.Fencing["n2"].ID, Attempt: 1, Target: "n2", Boot: 1, Executor: "n1", Receipt: receipt("n2", 1)}})
-	h.refused(Stale, "while node n2 is away", h.fenceFor("n3", 1, "web"))
+	h.refused(Stale, "while node n2 is offline", h.fenceFor("n3", 1, "web"))
 	h.join("n2", 2, 1)
 	h.must(h.fenceFor("n3", 1, "web"))
 	// What a lost node ran has to be recovered, even while other nodes are away.

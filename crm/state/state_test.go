@@ -94,7 +94,7 @@ func (h *history) phase(node string, want Phase) {
 func TestConfigurationOnAStaleBaseIsRefused(t *testing.T) {
 	h := begin(t)
 	h.must(Command{By: "root@n1", SetConfig: &SetConfig{Base: 0, Policy: &policy.Config{}, Documents: []Document{{Name: "a", Text: "1"}}}})
-	h.refused(Stale, "version 1 by root@n1 is in force", Command{By: "root@n2", SetConfig: &SetConfig{Base: 0, Policy: &policy.Config{}}})
+	h.refused(Stale, "version 1 by root@n1 is active", Command{By: "root@n2", SetConfig: &SetConfig{Base: 0, Policy: &policy.Config{}}})
 	out := h.must(Command{By: "root@n2", SetConfig: &SetConfig{Base: 1, Policy: &policy.Config{}}})
 	if out.Version != 2 || len(h.s.Versions) != 1 || h.s.Versions[0].Documents[0].Text != "1" {
 		t.Fatalf("version %d, kept %+v", out.Version, h.s.Versions)
@@ -112,7 +112,7 @@ func TestALostNodeStaysUncleanUntilItsBootIsConfirmedOff(t *testing.T) {
 	h.must(Command{FenceBegin: &FenceBegin{Target: "n2", Boot: 4, Action: "reboot", Reason: "lost", Executor: "n1", Attempt: 1}})
 	f := h.s.Fencing["n2"]
 	h.refused(Conflict, "is being fenced", Command{Join: &Join{Node: "n2", Boot: 5, Incarnation: 10}})
-	h.refused(Invalid, "the receipt is for boot 3", Command{FenceEnd: &FenceEnd{ID: f.ID, Attempt: 1, Target: "n2", Boot: 4, Receipt: receipt("n2", 3)}})
+	h.refused(Invalid, "the fencing confirmation is for boot 3", Command{FenceEnd: &FenceEnd{ID: f.ID, Attempt: 1, Target: "n2", Boot: 4, Receipt: receipt("n2", 3)}})
 	h.phase("n2", PhaseLost)
 
 	end := Command{FenceEnd: &FenceEnd{ID: f.ID, Attempt: 1, Target: "n2", Boot: 4, Executor: "n1", Receipt: receipt("n2", 4)}}
@@ -121,7 +121,7 @@ func TestALostNodeStaysUncleanUntilItsBootIsConfirmedOff(t *testing.T) {
 	if len(h.s.Nodes["n2"].History) != 0 {
 		t.Fatalf("the history of a fenced boot is still there: %+v", h.s.Nodes["n2"].History)
 	}
-	h.refused(Stale, "is over", end)
+	h.refused(Stale, "has already finished", end)
 	h.refused(Conflict, "must boot again", Command{Join: &Join{Node: "n2", Boot: 4, Incarnation: 9}})
 	h.join("n2", 5, 10)
 	h.phase("n2", PhaseMember)
@@ -162,7 +162,7 @@ func TestAControllersCommandOfAnotherTermIsRefused(t *testing.T) {
 	h := begin(t)
 	h.join("n1", 1, 1)
 	h.term = 2
-	h.refused(Stale, "decided in term 1", Command{Term: 1, Lost: &Lost{Node: "n1", Boot: 1}})
+	h.refused(Stale, "decided in Raft term 1", Command{Term: 1, Lost: &Lost{Node: "n1", Boot: 1}})
 }
 
 func TestARestartedDaemonIsANewExecutorInTheSameLife(t *testing.T) {
@@ -218,10 +218,10 @@ func TestFailuresAreCountedAndCleanedUp(t *testing.T) {
 	}
 	late := bad
 	late.TransitionID = int64(startIndex)
-	h.refused(Stale, "an operation came between", Command{Result: &Result{Node: "n1", Incarnation: 1, Resource: "a", Record: late}})
+	h.refused(Stale, "superseded by a later operation", Command{Result: &Result{Node: "n1", Incarnation: 1, Resource: "a", Record: late}})
 
 	h.result(h.begin(order("a_stop_0@n1", "n1", "a", policy.TaskStop, 0)), "n1", "a", 0)
-	h.refused(Stale, "an operation came between", Command{Result: &Result{Node: "n1", Incarnation: 1, Resource: "a", Record: bad}})
+	h.refused(Stale, "superseded by a later operation", Command{Result: &Result{Node: "n1", Incarnation: 1, Resource: "a", Record: bad}})
 	h.result(h.begin(order("a_start_0@n1", "n1", "a", policy.TaskStart, 0)), "n1", "a", 1)
 	if f := h.s.Nodes["n1"].Failures["a#start_0"]; f.Count != infinity {
 		t.Fatalf("a failed start counts %d, want infinity", f.Count)
@@ -289,8 +289,8 @@ func TestASnapshotOfALaterFormatIsRefused(t *testing.T) {
 	for text, words := range map[string]string{
 		`{"format":2,"state":{}}`: "format 2",
 		`{"format":0}`:            "format 0",
-		`nonsense`:                "can not be read",
-		`{"format":1,"x":1}`:      "can not be read",
+		`nonsense`:                "cannot be read",
+		`{"format":1,"x":1}`:      "cannot be read",
 	} {
 		if _, err := Restore([]byte(text)); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%s: got %v, want %q", text, err, words)
@@ -466,7 +466,7 @@ func TestForgottenIsNotStopped(t *testing.T) {
 func TestATestOfFencingIsAnsweredOnceByEachOtherMember(t *testing.T) {
 	h := begin(t)
 	h.join("n1", 1, 1)
-	h.refused(Conflict, "no other node is here", Command{TestFencing: &TestFencing{Target: "n1"}})
+	h.refused(Conflict, "no other node is available", Command{TestFencing: &TestFencing{Target: "n1"}})
 	h.join("n2", 1, 1)
 	h.join("n3", 1, 1)
 	h.must(Command{TestFencing: &TestFencing{Target: "n3"}})
@@ -477,7 +477,7 @@ func TestATestOfFencingIsAnsweredOnceByEachOtherMember(t *testing.T) {
 	answer := func(node string, ok bool) Command {
 		return Command{FenceTested: &FenceTested{ID: test.ID, Node: node, Answer: TestAnswer{OK: ok}}}
 	}
-	h.refused(Stale, "nobody waits", answer("n3", true))
+	h.refused(Stale, "no result is expected", answer("n3", true))
 	h.must(answer("n1", false))
 	if at := h.s.Nodes["n3"].Proven.At; at != 0 {
 		t.Errorf("a failure counts as a proof of %d", at)
@@ -486,7 +486,7 @@ func TestATestOfFencingIsAnsweredOnceByEachOtherMember(t *testing.T) {
 	if got := h.s.Nodes["n3"].Proven; got.By != "n2" || got.At != int64(h.index)*1000 {
 		t.Errorf("the proof is %+v", got)
 	}
-	h.refused(Stale, "nobody waits", answer("n2", false))
+	h.refused(Stale, "no result is expected", answer("n2", false))
 }
 
 func TestAFencingProvesThatItWorks(t *testing.T) {
@@ -519,11 +519,11 @@ func TestAWatchdogIsTheWordOfThePresentDaemon(t *testing.T) {
 	h.join("n1", 1, 1)
 	h.must(say(1, 1, 10000))
 	h.must(say(1, 2, 0))
-	h.refused(Stale, "something newer", say(1, 1, 10000)) // it was on its way for long
+	h.refused(Stale, "a newer report", say(1, 1, 10000)) // it was on its way for long
 	has(0)
 	h.must(say(1, 3, 10000))
 	has(10000)
 	h.join("n1", 1, 2)
-	h.refused(Stale, "something newer", say(1, 4, 10000))
+	h.refused(Stale, "a newer report", say(1, 4, 10000))
 	has(0)
 }

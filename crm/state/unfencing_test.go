@@ -134,20 +134,20 @@ func TestALateUnfencingDoesNoHarm(t *testing.T) {
 	h.refused(Conflict, "in flight", hasAccess(1, h.index))
 	h.result(start, "n1", "db", 0)
 	h.refused(Stale, "db changed", hasAccess(1, seen))
-	h.refused(Stale, "not the next one", hasAccess(2, h.index))
+	h.refused(Stale, "out of sequence", hasAccess(2, h.index))
 
 	decided := h.index
 	h.must(hasAccess(1, decided))
 	h.refused(Conflict, "already", hasAccess(2, h.index))
-	h.refused(Stale, "was told to let itself in", Command{Begin: &Begin{Seen: decided, Ops: []Operation{order("web_start_0@n1", "n1", "web", policy.TaskStart, 0)}}})
-	h.refused(Stale, "is over", Command{Unfenced: &Unfenced{Node: "n1", Boot: 1, Incarnation: 1, Attempt: 2}})
+	h.refused(Stale, "unfencing of node n1 was requested", Command{Begin: &Begin{Seen: decided, Ops: []Operation{order("web_start_0@n1", "n1", "web", policy.TaskStart, 0)}}})
+	h.refused(Stale, "has already finished", Command{Unfenced: &Unfenced{Node: "n1", Boot: 1, Incarnation: 1, Attempt: 2}})
 
 	h.must(Command{Unfenced: &Unfenced{Node: "n1", Boot: 1, Incarnation: 1, Attempt: 1, Error: "no disk"}})
 	if isLetIn(h.s, "n1") {
 		t.Error("let in by an attempt that failed")
 	}
 	h.must(Command{FenceBegin: &FenceBegin{Target: "n1", Boot: 1, Action: "off", Reason: "test", Executor: "n2", Attempt: 1}})
-	h.refused(Stale, "is no member", hasAccess(2, h.index))
+	h.refused(Stale, "is not a member", hasAccess(2, h.index))
 }
 
 func TestAnUnfencingErrorEndsWithItsDevice(t *testing.T) {

@@ -186,7 +186,7 @@ func TestAJoinThatWasCutOffAfterTheAnswerIsFinished(t *testing.T) {
 
 func TestTwoDaemonsDoNotShareASocket(t *testing.T) {
 	cfg, _, _ := witness(t)
-	if err := Run(t.Context(), cfg, func() { t.Error("it runs") }); err == nil || !strings.Contains(err.Error(), "another one runs") {
+	if err := Run(t.Context(), cfg, func() { t.Error("it runs") }); err == nil || !strings.Contains(err.Error(), "another instance is already running") {
 		t.Error(err)
 	}
 }

@@ -129,5 +129,5 @@ func (p *Plan) UnservedError() error {
 	if len(p.Unserved) == 0 {
 		return nil
 	}
-	return Errorf(Unsafe, "with this change %s (use -F to override)", strings.Join(p.Unserved, "; "))
+	return Errorf(Unsafe, "with this change %s (-F overrides this)", strings.Join(p.Unserved, "; "))
 }

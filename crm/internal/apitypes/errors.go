@@ -81,7 +81,7 @@ func Errorf(k Kind, format string, args ...any) *Error {
 func Refuse(k Kind, found ...finding.Finding) *Error {
 	e := &Error{Kind: k, Message: found[0].Text, Code: found[0].Code, Findings: found}
 	if found[0].Level == finding.NeedsForce {
-		e.Message += " (use -F to override)"
+		e.Message += " (-F overrides this)"
 	}
 	return e
 }

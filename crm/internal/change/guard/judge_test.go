@@ -70,7 +70,7 @@ func TestARefusalHoldsAllThatForceWouldLift(t *testing.T) {
 	}}
 	v, _ := hear(Intent{Verb: Move}, many, asking("n1"))
 	e := v.Refusal(false)
-	if want := "a; b; c; d; e; and 2 more (-F does it all the same)"; e.Message != want || len(e.Findings) != 8 || !e.Findings.Has("asks") {
+	if want := "a; b; c; d; e; and 2 more (-F overrides this)"; e.Message != want || len(e.Findings) != 8 || !e.Findings.Has("asks") {
 		t.Errorf("%q with %+v", e.Message, e.Findings)
 	}
 }

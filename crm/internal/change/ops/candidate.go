@@ -84,7 +84,7 @@ func (s *Service) problems(c *candidate, next *policy.Config) []policy.Problem {
 	}
 	for i, p := range found {
 		if p.Grave && !p.Error {
-			found[i].Error, found[i].Text = true, p.Text+" (use -F to override)"
+			found[i].Error, found[i].Text = true, p.Text+" (-F overrides this)"
 		}
 	}
 	return found

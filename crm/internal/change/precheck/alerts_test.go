@@ -20,11 +20,11 @@ func TestEveryMemberIsAskedForWhatAlertsNeed(t *testing.T) {
 		before, after config.Alert
 		want          string
 	}{
-		{after: chat, want: `[n2: the alert chat is lost while the DC is there: no secret "url": run 'crm secret set url']`},
+		{after: chat, want: `[n2: the alert chat cannot be sent while that node is the DC: no secret "url": run 'crm secret set url']`},
 		{chat, chat, "[]"},
 		{after: off, want: "[]"},
 		{after: config.Alert{Name: "log", Kind: "script", Path: "/bin/true"}, want: "[]"},
-		{after: config.Alert{Name: "log", Kind: "script", Path: "/no/such"}, want: "[n1, n2: the alert log is lost while the DC is there: /no/such is missing or not executable]"},
+		{after: config.Alert{Name: "log", Kind: "script", Path: "/no/such"}, want: "[n1, n2: the alert log cannot be sent while that node is the DC: /no/such is missing or not executable]"},
 	} {
 		st := state.New()
 		for _, node := range []string{"n1", "n2"} {

@@ -20,7 +20,7 @@ func TestEveryNodeIsAskedForTheProgramsOfChecks(t *testing.T) {
 		return []policy.NVSet{set}
 	}
 	for command, want := range map[string]string{
-		"/no/such/probe": "[n1, n2: a check of app could not be made there: /no/such/probe: no such file or directory]",
+		"/no/such/probe": "[n1, n2: a check of app could not be run there: /no/such/probe: no such file or directory]",
 		"/srv/app/probe": "[]",
 		"/bin/true":      "[]",
 	} {

@@ -83,23 +83,23 @@ func TestOneDiskTwoNames(t *testing.T) {
 	}{
 		"a link": {
 			mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/vg/data ext4", "/dev/vg/alias ext4"),
-			`Can not run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" has already (c.hcl:2)` + harm,
+			`Cannot run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" already uses (c.hcl:2)` + harm,
 		},
 		"an option of mount": {
 			mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/vg/data ext4", "-U12-34 ext4"),
-			`Can not run fs1: n1: UUID=12-34 is the same device as /dev/vg/data, which "fs0" has already (c.hcl:2)` + harm,
+			`Cannot run fs1: n1: UUID=12-34 is the same device as /dev/vg/data, which "fs0" already uses (c.hcl:2)` + harm,
 		},
 		"the first one changes": {
 			mounts(t, "/dev/sdb ext4", "/dev/vg/data ext4"), mounts(t, "/dev/vg/alias ext4", "/dev/vg/data ext4"),
-			`Can not run fs0: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs1" has already (c.hcl:7)` + harm,
+			`Cannot run fs0: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs1" already uses (c.hcl:7)` + harm,
 		},
 		"both are new": {
 			none, mounts(t, "UUID=12-34 xfs", "/dev/vg/data xfs"),
-			`Can not run fs1: n1: /dev/vg/data is the same device as UUID=12-34, which "fs0" has already (c.hcl:2)` + harm,
+			`Cannot run fs1: n1: /dev/vg/data is the same device as UUID=12-34, which "fs0" already uses (c.hcl:2)` + harm,
 		},
 		"handed over by another name": {
 			mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/sdb ext4", "/dev/vg/alias ext4"),
-			`Can not run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" has until this change, ` +
+			`Cannot run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" uses until this change, ` +
 				`so a start would not wait for its stop; write /dev/vg/data, or stop "fs0" first`,
 		},
 		"handed over by the same name":       {mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/sdb ext4", "/dev/vg/data ext4"), ""},
@@ -113,7 +113,7 @@ func TestOneDiskTwoNames(t *testing.T) {
 			none, read(t, `resource "systemd" "olddb" { unit = "mariadb.service" }
 resource "systemd:mysql" "newdb" {}
 resource "systemd" "web" { unit = "nginx.service" }`),
-			`Can not run newdb: n1: mysql.service is the same unit as mariadb.service, which "olddb" has already (c.hcl:1): the stop of one would take it from the other, and it could run on two nodes`,
+			`Cannot run newdb: n1: mysql.service is the same unit as mariadb.service, which "olddb" already uses (c.hcl:1): stopping one resource would also stop the other, and the unit could run on two nodes`,
 		},
 		"a unit that mounts": {
 			mounts(t, "/dev/vg/data ext4"), read(t, `resource "ocf:heartbeat:Filesystem" "fs0" {
@@ -122,7 +122,7 @@ resource "systemd" "web" { unit = "nginx.service" }`),
   fstype    = "ext4"
 }
 resource "systemd" "data" { unit = "data.mount" }`),
-			`Can not run data: n1: data.mount is the same device as /dev/vg/data, which "fs0" has already (c.hcl:2)` + harm,
+			`Cannot run data: n1: data.mount is the same device as /dev/vg/data, which "fs0" already uses (c.hcl:2)` + harm,
 		},
 		"one group": {none, read(t, `group "g" {
   resource "filesystem" "a" {

@@ -65,7 +65,7 @@ func TestATrackedScriptThatIsMissing(t *testing.T) {
 
 func TestANotifyScriptThatIsMissing(t *testing.T) {
 	for environment, want := range map[string]string{
-		`MASTER='/bin/true; /no/such.sh A $(case $N in (n2) echo 1;; (*) echo 2;; esac)' BACKUP='/no/such.sh B'`: "a notify script can not be run: /no/such.sh: no such file or directory",
+		`MASTER='/bin/true; /no/such.sh A $(case $N in (n2) echo 1;; (*) echo 2;; esac)' BACKUP='/no/such.sh B'`: "a notify script cannot be run: /no/such.sh: no such file or directory",
 		`MASTER='/bin/true up' BACKUP='cd /tmp'`: "",
 	} {
 		params := map[string]string{"command": `/bin/sh -c 'eval "$MASTER"'`, "environment": environment}

@@ -113,12 +113,12 @@ func TestHowCommandsEnd(t *testing.T) {
 		"also with a shell":    {shell(`printf '[%s]' "$@"`), []string{"a b", "$(id);"}, "ok 0 : [a b][$(id);]"},
 		"with input":           {jobstate.Spec{Command: "cat", Input: "one\n"}, nil, "ok 0 : one\n"},
 		"a code":               {shell("echo no >&2; exit 3"), nil, "failed 3 exit code 3: no\n"},
-		"its own group killed": {shell("kill -KILL 0"), nil, "failed 137 it was ended by SIGKILL: "},
+		"its own group killed": {shell("kill -KILL 0"), nil, "failed 137 it was killed by SIGKILL: "},
 		"too slow":             {jobstate.Spec{Command: "sleep 600", Timeout: time.Millisecond}, nil, "failed 143 it timed out after 1ms: "},
-		"forks away":           {shell("env -i setsid sleep 600 &"), nil, "ok 0 what it left in the background was ended (1 program): "},
+		"forks away":           {shell("env -i setsid sleep 600 &"), nil, "ok 0 its background processes were killed (1 program): "},
 		"a secret":             {secret("known"), nil, "ok 0 : (hidden)\n"},
 		"no secret":            {secret("other"), nil, "unstartable 127 no such secret: "},
-		"no program":           {jobstate.Spec{Command: "/no/such"}, nil, "unstartable 127 there is no program /no/such on this node, or not its interpreter: "},
+		"no program":           {jobstate.Spec{Command: "/no/such"}, nil, "unstartable 127 there is no program /no/such on this node, or its interpreter is missing: "},
 		"no directory":         {jobstate.Spec{Command: "true", Directory: "/no/such"}, nil, "unstartable 127 there is no directory /no/such on this node: "},
 		"no user":              {jobstate.Spec{Command: "true", User: "no-such"}, nil, `unstartable 127 user "no-such" does not exist on this node: `},
 	} {
@@ -159,14 +159,14 @@ func TestEndsFromOutside(t *testing.T) {
 			_, _ = n.book.Edit(2, 0).Stop("job", 0, "enough")
 			n.restart()
 		}, "interrupted 0 enough: "},
-		"given up": {func(n *node) { n.Sync(jobstate.Book{}, 1) }, "interrupted 0 the cluster has given it up: "},
+		"given up": {func(n *node) { n.Sync(jobstate.Book{}, 1) }, "interrupted 0 the cluster abandoned the attempt: "},
 		"alone":    {func(n *node) { n.EndAll(n.t.Context(), "alone") }, "interrupted 0 alone: "},
 		"its supervisor killed": {func(n *node) {
 			file, _ := openNotes(n.path(1))
 			defer file.Close()
 			_ = syscall.Kill(readNotes(file).PID, syscall.SIGKILL)
 		}, "failed 137 its supervisor was killed: "},
-		"a lost run-time folder": {func(n *node) { _ = n.EndEarlier(n.t.Context(), n.book, 2) }, "failed 137 its supervisor was killed: "},
+		"a lost runtime directory": {func(n *node) { _ = n.EndEarlier(n.t.Context(), n.book, 2) }, "failed 137 its supervisor was killed: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

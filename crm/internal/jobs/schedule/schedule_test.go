@@ -185,12 +185,12 @@ func TestSpecialDaysAndMistakes(t *testing.T) {
 		"31 2 * *":        "minute, hour, day",
 		"0 30 2 * * *":    "minute, hour, day",
 		"60 * * * *":      `"60" is no minute`,
-		"0 22-2 * * *":    "rising ranges",
+		"0 22-2 * * *":    "ascending ranges",
 		"*/0 * * * *":     "is no minute",
 		"0 0 , * *":       "is no day",
 		"0 0 * * 9L":      "is no weekday",
 		"@every 5s":       "at least ten",
-		"@reboot":         "no boot",
+		"@reboot":         "@reboot is not supported",
 	} {
 		s, err := Parse(text, time.UTC)
 		got := fmt.Sprint(err)

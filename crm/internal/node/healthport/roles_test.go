@@ -57,7 +57,7 @@ func TestAnswers(t *testing.T) {
 		{replica, "/web/health", 503, `"role":"stopped"`},
 		{alone, "/primary", 503, "majority"},
 		{alone, "/health", 503, ""},
-		{two, "/primary", 404, "which resource"},
+		{two, "/primary", 404, "specify a resource"},
 		{two, "/b/primary", 200, ""},
 		{two, "/a/replica", 200, ""},
 		{two, "/a/replica?lag=1GB", 503, "not known"},

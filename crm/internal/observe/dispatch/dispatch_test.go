@@ -175,9 +175,9 @@ func TestWhatACollectorRefusesIsTold(t *testing.T) {
 		status int
 		body   any
 	}{
-		"rejected a part: too old":      {200, map[string]any{"partialSuccess": map[string]any{"rejectedSpans": "1", "errorMessage": "too old"}}},
+		"rejected part of the data: too old":      {200, map[string]any{"partialSuccess": map[string]any{"rejectedSpans": "1", "errorMessage": "too old"}}},
 		"400 Bad Request: wrong key":    {400, map[string]any{"message": "wrong key s3cret"}},
-		"it does not take this signal,": {404, nil},
+		"the collector does not accept this signal,": {404, nil},
 	} {
 		url, got := receiver(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(answer.status)

@@ -20,7 +20,7 @@ func TestASlowStopOrStartIsAWarning(t *testing.T) {
 	}}
 	for after, want := range map[time.Duration]int{20 * time.Second: 0, 25 * time.Second: 1, 30 * time.Second: 2} {
 		b := &builder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{Options: apitypes.Switches{Fencing: true}}}
-		if b.slowOperations(); len(b.found.Texts()) != want || want > 0 && !strings.Contains(b.found[0].Text, "fails at 03:01:40, which can get n1 fenced") {
+		if b.slowOperations(); len(b.found.Texts()) != want || want > 0 && !strings.Contains(b.found[0].Text, "times out at 03:01:40, which can get n1 fenced") {
 			t.Errorf("after %v: %q", after, b.found.Texts())
 		}
 	}

@@ -81,12 +81,12 @@ func TestWhatWasMended(t *testing.T) {
 	if got := l.told(); got != "" {
 		t.Errorf("a look that finds nothing is no news: %s", got)
 	}
-	look.ExitReason = "10.0.0.9 was removed from eth0 by ip (process 7); put back after 1ms"
+	look.ExitReason = "10.0.0.9 was removed from eth0 by ip (process 7); restored after 1ms"
 	l.apply(state.Command{Result: &state.Result{Node: "n1", Incarnation: 1, Resource: "ip", Record: look}})
 	if len(l.events) != 1 || l.events[0].Failed {
 		t.Errorf("%+v", l.events)
 	}
-	if got, want := l.told(), "ip on n1 is well: "+look.ExitReason; got != want {
+	if got, want := l.told(), "ip on n1 is healthy: "+look.ExitReason; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
@@ -97,7 +97,7 @@ func TestReasonsReadAfterwards(t *testing.T) {
 	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
 	l.apply(state.Command{Join: &state.Join{Node: "n2", Boot: 1, Incarnation: 1}})
 	l.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1}})
-	lost := policy.Reason{Rule: "node-lost", Object: "n2", Text: "node n2 is unclean: no other node hears it"}
+	lost := policy.Reason{Rule: "node-lost", Object: "n2", Text: "node n2 is unclean: no other node receives its heartbeats"}
 	disk := policy.Reason{Rule: "requires", Object: "disk", Text: "disk has to start"}
 	l.told()
 	for _, x := range []struct {
@@ -178,13 +178,13 @@ func TestWhatANodeLeftRunningEndsWithItsBoot(t *testing.T) {
 
 func TestEventsWithOtherReasonsAreNotAlike(t *testing.T) {
 	stopped := func(why string) Event { return Event{What: "stopped web on n1", Why: why} }
-	if !stopped("process 7 is gone").Alike(stopped("process 8 is gone")) || stopped("its monitor failed").Alike(stopped("a restart was asked for")) {
+	if !stopped("process 7 is gone").Alike(stopped("process 8 is gone")) || stopped("its monitor failed").Alike(stopped("a restart was requested")) {
 		t.Error("events are alike if only their processes differ")
 	}
 }
 
 func TestAJoinSaysWhetherTheMachineHasBooted(t *testing.T) {
-	for boot, want := range map[uint64]string{1: "its machine has not booted meanwhile", 2: "its machine has booted"} {
+	for boot, want := range map[uint64]string{1: "its machine has not rebooted", 2: "its machine has booted"} {
 		l := &story{t: t, s: state.New()}
 		l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
 		l.apply(state.Command{Leave: &state.Leave{Node: "n1", Reason: "the daemon is stopped"}})
@@ -202,7 +202,7 @@ func TestACleanupSaysWhetherItWasAutomatic(t *testing.T) {
 	for want, cmd := range map[string]state.Command{
 		"cleanup of db on n1": {By: "root", Cleanup: start},
 		"is tried again":      {By: "n1", Term: 1, Cleanup: start},
-		"there is back":       {By: "n1", Cleanup: start},
+		"available again":       {By: "n1", Cleanup: start},
 		"has changed":         {By: "n1", Term: 1, Cleanup: &state.Cleanup{Resource: "db", Node: "n1"}},
 	} {
 		l := &story{t: t, s: state.New()}
@@ -239,7 +239,7 @@ func TestATakeoverIsToldAsItHappened(t *testing.T) {
 	if e := l.events[0]; e.Turn != Lost || e.Part != 0 || e.Ran != "db ip" || e.LastHeard.IsZero() {
 		t.Errorf("%+v", e)
 	}
-	want := `node n2 is lost: it was last heard at 22:13:21 UTC; it ran db (promoted), ip
+	want := `node n2 is lost: its last heartbeat was at 22:13:21 UTC; it ran db (promoted), ip
 off of node n2 confirmed: silent
 n1 took over from n2: only these two nodes had a vote at that time`
 	if got := l.told(); got != want {
@@ -248,7 +248,7 @@ n1 took over from n2: only these two nodes had a vote at that time`
 }
 
 func TestAWrongRoleIsToldInWords(t *testing.T) {
-	for found, want := range map[int64]string{0: "it should be promoted, and is not", 8: "it is promoted, and should not be"} {
+	for found, want := range map[int64]string{0: "it should be promoted, but is not", 8: "it is promoted, but should not be"} {
 		l := &story{t: t, s: state.New()}
 		l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
 		l.told()

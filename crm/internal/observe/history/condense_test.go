@@ -26,7 +26,7 @@ func TestTheSameFailureIsToldOnce(t *testing.T) {
 		add(Event{Kind: Resource, By: node, Node: node, Resource: "ip", Task: policy.TaskStop, What: "stopped ip on " + node, Why: "start failed"})
 	}
 	fenceEntry := func(by string) {
-		add(Event{Kind: Fencing, By: by, Node: "n9", Task: "off", Failed: true, What: "off of node n9 failed: refused", Why: "no other node hears it"})
+		add(Event{Kind: Fencing, By: by, Node: "n9", Task: "off", Failed: true, What: "off of node n9 failed: refused", Why: "no other node receives its heartbeats"})
 	}
 	start("n1", "17")
 	fenceEntry("n1")
@@ -45,7 +45,7 @@ func TestTheSameFailureIsToldOnce(t *testing.T) {
 	}
 	want := []string{
 		"n1, n2| start of ip on n1, n2 failed: error: process 17: no eth9 (tried because: it failed elsewhere)",
-		"n1, n2| 3 times until 12:00:07: off of node n9 failed: refused (tried because: no other node hears it)",
+		"n1, n2| 3 times until 12:00:07: off of node n9 failed: refused (tried because: no other node receives its heartbeats)",
 		"root@n1| resource web: maintenance=true",
 		"n2| off of node n9 confirmed",
 		"n1| started ip on n1",

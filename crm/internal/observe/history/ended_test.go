@@ -18,8 +18,8 @@ func TestWhatEndsWithoutAResult(t *testing.T) {
 	}}}})
 	l.told()
 	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 2, Crashed: true}})
-	want := "the daemon of node n1 was restarted: the daemon before it had crashed or was killed\n" +
-		"promote of db on n1 has no result: the daemon there ended meanwhile"
+	want := "the daemon of node n1 was restarted: the previous daemon crashed or was killed\n" +
+		"promote of db on n1 has no result: the node's daemon exited during the operation"
 	if got := l.told(); got != want {
 		t.Errorf("after a crash:\n%s", got)
 	}

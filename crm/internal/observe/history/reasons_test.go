@@ -27,10 +27,10 @@ func TestReasonsReadWithoutThePlan(t *testing.T) {
 		{"start", "fs", "n2", policy.Reason{Rule: "location", Text: "preferred by location l (score 50)"}, "preferred by location l (score 50)"},
 		{"stop", "fs", "n3", policy.Reason{Rule: "standby", Text: "node n3 is in standby"}, "node n3 is in standby"},
 		{"stop", "ip", "n3", policy.Reason{Rule: "placement", Case: policy.CaseOutscored, Object: "n1", Text: "n1 scores 500, n3 100"}, "n1 is preferred (n1 scores 500, n3 100)"},
-		{"start", "ip", "n2", policy.Reason{Rule: "placement", Case: policy.CaseNotRunning, Text: "no node scores better than n2 (0)"}, "it is to run, and was not running"},
-		{"start", "ip", "n3", policy.Reason{Rule: "placement", Case: policy.CaseNotRunning, Text: "no node scores better than n3 (0)"}, "the ban from n3 has run out"},
+		{"start", "ip", "n2", policy.Reason{Rule: "placement", Case: policy.CaseNotRunning, Text: "no node scores better than n2 (0)"}, "it should run, and was not running"},
+		{"start", "ip", "n3", policy.Reason{Rule: "placement", Case: policy.CaseNotRunning, Text: "no node scores better than n3 (0)"}, "the ban from n3 has expired"},
 		{"start", "ip", "n2", policy.Reason{Rule: "requires", Case: policy.CasePromote, Object: "db", Text: "db has to be promoted"}, "it waited for the promotion of db"},
-		{"start", "db:1", "n2", policy.Reason{Rule: "node-lost", Case: policy.CaseUnclean, Object: "n1", Text: "node n1 is unclean"}, "it is to run, and was not running"},
+		{"start", "db:1", "n2", policy.Reason{Rule: "node-lost", Case: policy.CaseUnclean, Object: "n1", Text: "node n1 is unclean"}, "it should run, and was not running"},
 		{"demote", "db:1", "n2", policy.Reason{Rule: "promotion", Case: policy.CasePromotedOn, Object: "db:0", Node: "n1", Text: "db:0 is preferred on n1"}, "the promoted role goes to n1"},
 	} {
 		inFormat8 := x.why

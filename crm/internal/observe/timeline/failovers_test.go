@@ -42,18 +42,18 @@ func TestAFailoverTellsWhatWasAway(t *testing.T) {
 		{ID: "db-clone", Kind: policy.Clone, Children: []apitypes.Resource{{ID: "db"}}},
 	}
 	for text, want := range map[string]string{
-		"3 lost n2 db, 4 fenced n2, 5 promote n1 db":                                         "db was away for 5.0 s (n2 was lost and fenced)",
+		"3 lost n2 db, 4 fenced n2, 5 promote n1 db":                                         "db was down for 5.0 s (n2 was lost and fenced)",
 		"3 lost n2 db power, 4 fenced n2, 5 start n1 power, 9 start n2 db":                   "n2 was lost and fenced (n2 was lost and fenced)",
-		"3 lost n2 app disk ip, 4 fenced n2, 5 start n1 disk, 7 start n1 app":                "ip went down; shop was away for 7.0 s (n2 was lost and fenced)",
+		"3 lost n2 app disk ip, 4 fenced n2, 5 start n1 disk, 7 start n1 app":                "ip went down; shop was down for 7.0 s (n2 was lost and fenced)",
 		"3 lost n2 app disk, 4 fenced n2, 5 start n1 disk, 6 start! n1 app":                  "shop went down (n2 was lost and fenced)",
-		"3 lost n2 ip, 4 fenced n2, 5 start n1 ip, 8 stop n1 ip, 9 start n2 ip":              "ip was away for 5.0 s (n2 was lost and fenced)",
+		"3 lost n2 ip, 4 fenced n2, 5 start n1 ip, 8 stop n1 ip, 9 start n2 ip":              "ip was down for 5.0 s (n2 was lost and fenced)",
 		"3 lost n2, 4 fenced n2, 5 monitor! n2 ip, 6 start n2 db":                            "n2 was lost and fenced (n2 was lost and fenced)",
-		"1 monitor! n1 disk, 2 stop n1 app, 2 stop n1 disk, 3 start n1 disk, 4 start n1 app": "shop was away for 3.0 s (monitor! n1 disk)",
+		"1 monitor! n1 disk, 2 stop n1 app, 2 stop n1 disk, 3 start n1 disk, 4 start n1 app": "shop was down for 3.0 s (monitor! n1 disk)",
 		"1 monitor! n1 db, 2 stop n1 db, 3 start n1 db":                                      "",
-		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip":                                       "db went down; ip was away for 5.0 s (n2 was lost and fenced)",
+		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip":                                       "db went down; ip was down for 5.0 s (n2 was lost and fenced)",
 		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip, 20 start n2 power, 43 promote n1 db":  "ip, db were away for 43 s (n2 was lost and fenced)",
 		"3 lost n2 db, 4 fenced n2, 60 demote n1 db, 61 promote n2 db":                       "n2 was lost and fenced (n2 was lost and fenced)",
-		"1 monitor! n1 db, 21 demote n1 db, 41 promote n2 db":                                "db was away for 40 s (monitor! n1 db)",
+		"1 monitor! n1 db, 21 demote n1 db, 41 promote n2 db":                                "db was down for 40 s (monitor! n1 db)",
 		"1 stop n1 ip, 2 start n2 ip":                                                        "",
 	} {
 		got := ""

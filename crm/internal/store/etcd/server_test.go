@@ -169,7 +169,7 @@ func TestJSON(t *testing.T) {
 		{"/v3/lease/keepalive", `{"ID": "5"}`, 200, `"ID":"5","TTL":"30"}}`},
 		{"/v3/cluster/member/list", ``, 200, `"name":"n1"`},
 		{"/v3/kv/lease/revoke", `{"ID": 6}`, 404, `"code":5,"error":"etcdserver: requested lease not found"`},
-		{"/v3/kv/put", `{"key": "YQ=`, 400, `can not be read`},
+		{"/v3/kv/put", `{"key": "YQ=`, 400, `cannot parse the request`},
 		{"/v3/kv/put", `{"key": "/plain text"}`, 400, `base64`},
 		{"/v3/kv/put", `{"key": "` + strings.Repeat("A", 5<<20) + `"}`, 400, `too large`},
 		{"/v2/keys/a", ``, 501, `does not serve`},

@@ -180,7 +180,7 @@ func TestAnImportServesNobodyUntilItIsWhole(t *testing.T) {
 	w.ask(2, zkwire.Request{Type: zkwire.Close})
 	w.do(first)
 	if w.has("/a /a/0000000000 /a/0000000001"); w.open(3) == zkwire.OK {
-		t.Error("a session begins in the middle")
+		t.Error("session started in the middle")
 	}
 	done := w.do(Op{Load: &Load{ID: 1, Mode: Overwrite, Before: 2, Keys: nodes[2:], Finish: &Source{At: 1}}})
 	if w.has("/a /a/b"); done.Loaded.Znodes != 2 || w.Revision != revision || w.open(3) != zkwire.OK || w.Tree.Get("/a").Stat() != source.Tree.Get("/a").Stat() {

@@ -77,7 +77,7 @@ func TestALockSaysForWhatItWaits(t *testing.T) {
 		want            string
 	}{
 		{state.PhaseMember, false, false, ""},
-		{state.PhaseMember, true, false, "until its processes on n3 have ended"},
+		{state.PhaseMember, true, false, "until its processes on n3 have exited"},
 		{state.PhaseLost, false, false, "until n3 is back, or confirmed off"},
 		{state.PhaseLost, true, true, "until n3 is confirmed off (fencing: attempt 2)"},
 		{state.PhaseDown, true, false, "until n3 is back or removed: it is not known to be off"},

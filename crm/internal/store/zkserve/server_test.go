@@ -206,7 +206,7 @@ func TestWatchesAreBounded(t *testing.T) {
 		n.ask(c, zkwire.Request{Type: zkwire.Exists, Path: fmt.Sprint("/", i, long), Watch: true})
 	}
 	frames := n.read(c)
-	if n.noted(t, "watch is refused"); replyOf(0, frames[len(frames)-2]).Err != zkwire.NoNode || replyOf(0, frames[len(frames)-1]).Err != zkwire.SystemError {
+	if n.noted(t, "watch was refused"); replyOf(0, frames[len(frames)-2]).Err != zkwire.NoNode || replyOf(0, frames[len(frames)-1]).Err != zkwire.SystemError {
 		t.Error("the limit is elsewhere")
 	}
 	if n.ask(c, zkwire.Request{Type: zkwire.SetWatches, Watches: &zkwire.Watches{Exist: []string{"/more"}}}); !c.Closed() || n.watches.weight != 0 {

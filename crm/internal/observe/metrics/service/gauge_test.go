@@ -145,9 +145,9 @@ func TestAnyNodeAnswersForAll(t *testing.T) {
 		c.change(func() { c.nodes["n4"].Older = true })
 		for _, name := range []string{"n1", "n3"} {
 			n := c.nodes[name]
-			n.expect(t, metrics.Query{}, "n1[- - 1 1 1 1] n2[- - 2 2 2 2] n3[- - 3 3 3 3] map[n4:its version measures nothing]")
+			n.expect(t, metrics.Query{}, "n1[- - 1 1 1 1] n2[- - 2 2 2 2] n3[- - 3 3 3 3] map[n4:its version does not collect metrics]")
 			n.expect(t, metrics.Query{Sum: true, Nodes: []string{"n2", "n3"}}, "[- - 5 5 5 5] map[]")
-			n.expect(t, metrics.Query{Resource: "r2", Points: 3}, "n2[- 2 2] map[n4:its version measures nothing]")
+			n.expect(t, metrics.Query{Resource: "r2", Points: 3}, "n2[- 2 2] map[n4:its version does not collect metrics]")
 			if l := n.Latest(t.Context(), nil); len(l.Nodes) != 3 || l.Nodes[1].Resources["r2"][metrics.ResourceMemory] != 2 || l.Nodes[1].Stale || len(l.Missing) != 1 {
 				t.Errorf("%+v", l)
 			}
@@ -162,7 +162,7 @@ func TestALostNodesFiguresOutliveItAndReturnToIt(t *testing.T) {
 		n2.stop()
 		c.nodes["n3"].stop() // one of its keepers
 		time.Sleep(10 * time.Second)
-		n1.expect(t, q, "n2[- - 2 2 2 -] map[n2:it is not up, and others have only its last hour]")
+		n1.expect(t, q, "n2[- - 2 2 2 -] map[n2:it is not up, and other nodes have only its last hour of metrics]")
 		if l := n1.Latest(t.Context(), nil); !slices.EqualFunc(l.Nodes, []bool{false, true, true, false}, func(s metrics.Sample, stale bool) bool { return s.Stale == stale }) {
 			t.Errorf("%+v", l)
 		}
@@ -185,7 +185,7 @@ func TestWhatHangsDelaysOnlyItsOwnFigures(t *testing.T) {
 		}
 		began := time.Now()
 		n1.expect(t, metrics.Query{Nodes: []string{"n2", "n3", "n4"}}, "n2[- - - 2 2 2] n3[- - 3 3 3 3] n4[- - 4 4 4 4] "+
-			"map[n2:it does not answer, and others have only its last hour n3:its disk does not answer, and others have only its last hour]")
+			"map[n2:it does not answer, and other nodes have only its last hour of metrics n3:its disk does not answer, and other nodes have only its last hour of metrics]")
 		if took := time.Since(began); took > 2*askLimit {
 			t.Errorf("it took %v", took)
 		}
@@ -201,6 +201,6 @@ func TestAStoreThatCanNotBeWrittenCostsOnlyItself(t *testing.T) {
 			t.Errorf("%+v", l)
 		}
 		n5.stop()
-		c.nodes["n3"].expect(t, metrics.Query{Nodes: []string{"n5"}, Metrics: []metrics.Metric{metrics.Memory}}, "n5[- - - 5 5 5] map[n5:it is not up, and others have only its last hour]")
+		c.nodes["n3"].expect(t, metrics.Query{Nodes: []string{"n5"}, Metrics: []metrics.Metric{metrics.Memory}}, "n5[- - - 5 5 5] map[n5:it is not up, and other nodes have only its last hour of metrics]")
 	})
 }
