@@ -55,9 +55,9 @@ func (s *Server) localLocks(r *http.Request) (backend.Locks, accounts.IDs, error
 	p, _ := r.Context().Value(peerKey{}).(peer)
 	switch locks := backend.ServicesOf(s.backend).Locks; {
 	case p.ids == nil:
-		return nil, accounts.IDs{}, apitypes.Errorf(NotApplicable, "a lock guards processes of a node, and is taken only at its control socket: run 'crm lock' there")
+		return nil, accounts.IDs{}, apitypes.Errorf(NotApplicable, "a lock guards local processes, so it can be acquired only through a node's control socket: run 'crm lock' on the node")
 	case locks == nil:
-		return nil, accounts.IDs{}, apitypes.Errorf(NotApplicable, "this daemon has no locks")
+		return nil, accounts.IDs{}, apitypes.Errorf(NotApplicable, "this daemon does not support locks")
 	default:
 		return locks, *p.ids, nil
 	}

@@ -53,7 +53,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 			f.apply(ctx, effect)
 		}
 		if loop.EndsRuns() {
-			d.jobs.endRuns(d.name + " had no majority")
+			d.jobs.endRuns(d.name + " had no quorum")
 		}
 		d.fencesAnother.Store(loop.Fencing())
 		if why := loop.TakeoverFailure(); why != "" {

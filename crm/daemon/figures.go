@@ -53,7 +53,7 @@ func (s *metricsService) newGauge() *service.Gauge {
 func (s *metricsService) run(ctx context.Context) {
 	m, err := collect.New("/")
 	if err != nil {
-		s.log.Warn("this node does not measure itself", "error", err)
+		s.log.Warn("this node is not collecting metrics", "error", err)
 		return
 	}
 	defer m.Close()

@@ -108,7 +108,7 @@ func (s *firewallService) run(ctx context.Context) {
 	reloaded := make(chan struct{}, 1)
 	s.spawn(func() {
 		if err := balance.WatchFirewall(ctx, func() { nudge(reloaded) }); err != nil {
-			s.log.Debug("changes of the firewall are only polled", "error", err)
+			s.log.Debug("cannot watch for firewall changes; polling instead", "error", err)
 		}
 	})
 	for {

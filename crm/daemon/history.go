@@ -92,6 +92,6 @@ func (s *historyService) pastOf(ctx context.Context, node string, gap history.Ga
 
 func (s *historyService) filled(err error) {
 	if err != nil {
-		s.log.Warn("what happened while this node was off could not be kept", "error", err)
+		s.log.Warn("cannot save the events that occurred while this node was offline", "error", err)
 	}
 }

@@ -51,7 +51,7 @@ func (s *portService) run(ctx context.Context, server *api.Server) {
 		return func(ctx context.Context) {
 			context.AfterFunc(ctx, func() { _ = web.Close() }) // both kinds of caller try again
 			if err := web.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-				s.log.Error("a port gives no answer any more", "which", p.argument, "error", err)
+				s.log.Error("an HTTP listener has stopped", "which", p.argument, "error", err)
 			}
 		}, err
 	}
@@ -63,7 +63,7 @@ func (s *portService) run(ctx context.Context, server *api.Server) {
 // portNotOpen is the fault for a port that can not be opened. It is logged when it is new.
 func (s *portService) portNotOpen(u unopened[httpPort]) fault.Fault {
 	if u.first {
-		s.log.Error("a port can not be opened", "which", u.at.argument, "error", u.err)
+		s.log.Error("cannot open a port", "which", u.at.argument, "error", u.err)
 	}
 	return fault.Fault{Code: fault.PortUnopened, Object: u.at.argument, Text: fmt.Sprintf("its %s cannot be opened (%v): configure another port", u.at.argument, u.err)}
 }

@@ -158,7 +158,7 @@ func (n localNode) reportEnd(ctx context.Context, propose proposeFunc, token uin
 		return
 	}
 	if err := propose(ctx, cmd); err != nil && !errors.Is(err, context.Canceled) {
-		n.log.Debug("the end of a command came too late", "token", token, "reason", err)
+		n.log.Debug("the result of a command arrived too late", "token", token, "reason", err)
 	}
 }
 

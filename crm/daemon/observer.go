@@ -58,7 +58,7 @@ func (s *httpsService) certifyObservers(ctx context.Context) {
 			return // it fails only when it is closed
 		}
 		if err := exchange(ctx, conn, s.certify); err != nil && ctx.Err() == nil {
-			s.log.Warn("a member got no certificates for HTTPS", "from", conn.RemoteAddr(), "error", err)
+			s.log.Warn("cannot issue HTTPS certificates to a member", "from", conn.RemoteAddr(), "error", err)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (s *httpsService) certify(conn net.Conn) error {
 	}
 	peer, _ := s.net.PeerByCert(hash)
 	if m := s.view().Named(peer.Name); m.ID != peer.ID || !m.Observer {
-		return errors.New("this node does not know it as an observer")
+		return errors.New("the requesting node is not a known observer")
 	}
 	return s.https.Certify(conn, peer.Name)
 }
@@ -82,7 +82,7 @@ func (s *httpsService) keepCertified(ctx context.Context) {
 		if s.https.NeedsCertificates() {
 			again = certifyAgain
 			if err := s.obtainCertificates(ctx); err != nil {
-				s.log.Warn("this observer got no certificates for HTTPS", "error", err)
+				s.log.Warn("this observer could not obtain HTTPS certificates", "error", err)
 				changed = nil // a busy log must not repeat that
 			}
 		}

@@ -207,7 +207,7 @@ func (s *resultService) proposeResults(ctx context.Context, cmd state.Command) (
 		return 0, err
 	}
 	if out.Refused != nil {
-		s.log.Debug("results came too late", "reason", out.Refused.Text)
+		s.log.Debug("operation results arrived too late", "reason", out.Refused.Text)
 	}
 	return out.Index, nil
 }

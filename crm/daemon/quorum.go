@@ -71,7 +71,7 @@ func (s *quorumEventService) run(ctx context.Context) {
 
 func (s *quorumEventService) noteRegained(ctx context.Context, r *state.Regained) {
 	if err := s.proposeOnce(ctx, state.Command{Regained: r}); err != nil && ctx.Err() == nil {
-		s.log.Info("the history will not tell that this node was without quorum", "error", err)
+		s.log.Info("cannot record this node's loss of quorum in the history", "error", err)
 	}
 }
 

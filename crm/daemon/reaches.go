@@ -97,7 +97,7 @@ func (s *pingService) reportReaches(ctx context.Context, rounds map[string]reach
 		if result == told[address] {
 			continue
 		}
-		s.log.Info("the pings of an address have a new result", "address", address, "reached", result)
+		s.log.Info("the ping status of an address changed", "address", address, "reached", result)
 		if err := s.setAttribute(ctx, s.name, reach.Attribute(address), string(result)); err != nil {
 			return false
 		}

@@ -91,7 +91,7 @@ func (s *readinessService) checkReadinessOnce(ctx context.Context, scheduler *re
 		s.noteReadiness(ctx, scheduler)
 	}
 	for _, c := range mended {
-		s.log.Info("this node has again what was lacking", "resource", c.Resource)
+		s.log.Info("a missing prerequisite is available again on this node", "resource", c.Resource)
 		s.regained(ctx, c.Resource, c.Operation)
 	}
 }

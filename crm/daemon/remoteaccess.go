@@ -92,7 +92,7 @@ func (s *httpsService) runRemoteAccess(ctx context.Context) {
 	keepListening(ctx, &s.machine.changes, follow, listen, func(failed []unopened[netip.AddrPort]) {
 		for _, u := range failed {
 			if u.first {
-				s.log.Error("an address of remote-names is not served", "error", u.err)
+				s.log.Error("cannot listen on an address in remote-names", "error", u.err)
 			}
 		}
 	})

@@ -147,7 +147,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	case step == roll.Asking:
 		o.Words, o.Timeout = remoteexec.Shell(needsReboot), 5*time.Minute
 	case r.Reboots() && !s.ownsMachine():
-		return o, errors.New("this daemon is not the machine's own, since it has another run-time folder")
+		return o, errors.New("this daemon is not the system daemon: it uses a different runtime directory")
 	case r.Reboots():
 		o.Words = remoteexec.Shell(reboot)
 	case len(r.Command) == 1 && strings.ContainsAny(r.Command[0], " \t\n"):
@@ -155,7 +155,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	default:
 		o.Words = runner.Expand(r.Command, own)
 	}
-	s.log.Info("a roll has come to this node", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
+	s.log.Info("a rolling change has reached this node", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
 	return o, nil
 }
 

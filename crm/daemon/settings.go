@@ -78,7 +78,7 @@ func (s *settingsService) applyBudget(st *state.State) {
 // order of the networks.
 func (s *settingsService) applyPriorities(st *state.State) {
 	if err := s.member.SetPriorities(st.Config.Cluster.Priorities); err != nil {
-		s.log.Error("priority of the networks", "error", err)
+		s.log.Error("cannot set the network priorities", "error", err)
 	}
 }
 
@@ -99,7 +99,7 @@ func (s *settingsService) applyDropIns(ctx context.Context, st *state.State) {
 	}
 	warnings, err := s.systemd.Warnings(ctx, units)
 	if err != nil {
-		s.log.Debug("nobody can say whether the managed units are started by something else", "error", err)
+		s.log.Debug("cannot check whether the managed units are also started outside the cluster", "error", err)
 	}
 	for _, w := range warnings {
 		s.log.Warn(w)

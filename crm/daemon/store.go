@@ -93,7 +93,7 @@ func (d *Daemon) Locks() backend.Locks { return d.locks }
 // notListening is the fault for an address that can not be opened. It is logged when it is new.
 func (s *storeService) notListening(u unopened[settings.Endpoint]) fault.Fault {
 	if u.first {
-		s.log.Error("applications get no answer", "error", u.err)
+		s.log.Error("the store cannot serve applications", "error", u.err)
 	}
 	return fault.Fault{Code: fault.StoreUnserved, Object: u.at.Address, Text: fmt.Sprintf("the store does not answer applications (%v): free that address, or configure another one", u.err)}
 }
@@ -104,7 +104,7 @@ func (s *storeService) ZooKeeper() zkserve.Stats { return s.zk.Stats() }
 // faults say why applications get no answer on this node, or cannot write.
 func (s *storeService) faults() (out fault.List) {
 	if s.machine.store.Err() != nil {
-		out = fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and answers no application: the daemon's log says why"}}
+		out = fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and cannot serve applications: see the daemon's log"}}
 	}
 	return slices.Concat(out, s.unserved.list(), s.diskFull.list())
 }

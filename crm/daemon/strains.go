@@ -99,7 +99,7 @@ func (s *metricsService) setStrainAttributes(ctx context.Context, me *state.Node
 		}
 		set := &state.SetAttribute{Node: s.name, Name: kind.attribute, Value: "true", Delete: !lasts}
 		if err := s.proposeOnce(ctx, state.Command{SetAttribute: set}); err != nil {
-			s.log.Debug("an attribute did not reach the log", "name", kind.attribute, "error", err)
+			s.log.Debug("cannot record an attribute in the cluster log", "name", kind.attribute, "error", err)
 		}
 	}
 }

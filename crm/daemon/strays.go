@@ -310,7 +310,7 @@ func (s *scanService) publishAside(ctx context.Context, resource string) error {
 	}
 	s.publishFaults(ctx)
 	if me := s.machine.State().Nodes[s.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
-		return errors.New("the log does not know yet that its disk is mounted here by hand")
+		return errors.New("the resource's disk was mounted manually on this node, which is not yet recorded in the cluster log")
 	}
 	return nil
 }

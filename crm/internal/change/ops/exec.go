@@ -254,7 +254,7 @@ func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 	members := backend.ServicesOf(t.backend).Members
 	switch m := memberNamed(t.members, node); {
 	case members == nil:
-		return nil, errors.New("this daemon cannot ask other members")
+		return nil, errors.New("this daemon cannot query other members")
 	case m.State == "lost" && m.LastHeard.IsZero():
 		return nil, errors.New("it is lost")
 	case m.State == "lost":

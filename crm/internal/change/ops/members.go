@@ -76,7 +76,7 @@ func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Per
 	reports := backend.ServicesOf(s.backend).Reports
 	switch {
 	case reports == nil:
-		return apitypes.NodeReport{Node: m.Name, Missing: "this daemon can not collect reports"}
+		return apitypes.NodeReport{Node: m.Name, Missing: "this daemon cannot collect reports"}
 	case m.Witness:
 		return apitypes.NodeReport{Node: m.Name, Missing: "it is a witness, which serves no reports"}
 	}

@@ -25,7 +25,7 @@ const (
 func (s *Service) issuer() (apitypes.Issuer, error) {
 	credentials := backend.ServicesOf(s.backend).Credentials
 	if credentials == nil {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon serves no HTTPS for people")
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon does not offer remote access over HTTPS")
 	}
 	return credentials.Issuer()
 }

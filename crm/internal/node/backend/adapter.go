@@ -57,15 +57,15 @@ func (b basicBackend) GiveUp(ctx context.Context) error { return b.Leave(ctx) }
 func (basicBackend) ProbeHost(context.Context, string) string { return "" }
 
 func (basicBackend) Check(context.Context, string, []precheck.Question, time.Duration) ([]precheck.Answer, error) {
-	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon can not check resources in advance")
+	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon cannot check resources in advance")
 }
 
 func (basicBackend) Describe(context.Context, string, string) (*agents.Metadata, error) {
-	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon can not ask other members for their agents")
+	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon cannot query other members for their agents")
 }
 
 func (basicBackend) Ailments(context.Context, string) ([]string, error) {
-	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon can not ask members for their problems")
+	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon cannot query members for their problems")
 }
 
 func (basicBackend) Directed(context.Context, string, string, uint64) (*balance.Status, error) {

@@ -10,7 +10,7 @@ import (
 func Deliver(ctx context.Context, b Backend, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
 	files := ServicesOf(b).Files
 	if files == nil {
-		return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon keeps no files and secrets")
+		return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon does not manage files or secrets")
 	}
 	return files.Deliver(ctx, node, req)
 }
