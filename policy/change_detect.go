@@ -78,6 +78,10 @@ func (m *model) checkDefinition(r *resource, n *node, h *ResourceHistory) {
 			m.checkOperation(r, n, o)
 		}
 	}
+	if h.Reload && !r.reloading {
+		r.filesChanged = true
+		m.reload(r, n, Reason{Rule: "files-changed", Object: r.name, Text: "its files changed"})
+	}
 }
 
 // keepsMonitor says whether the record of an unmanaged resource's monitor is no reason to order that monitor again.
@@ -180,7 +184,7 @@ func (m *model) reactToChange(r *resource, n *node, o *OpRecord, key opKey) bool
 		m.create(r, key.task, key.interval, n, true).flags |= actReschedule
 	case o.RestartDigest != "":
 		m.triggerUnfencing(r, n, "the parameters of "+r.id+" changed")
-		m.reload(r, n)
+		m.reload(r, n, Reason{Rule: "definition-changed", Object: r.name, Text: "its definition changed", Pos: r.cfg.Pos})
 	default:
 		m.forceRestart(r, n, key)
 	}
@@ -201,7 +205,7 @@ func (m *model) forceRestart(r *resource, n *node, key opKey) {
 }
 
 // reload lets the agent take over changed parameters while it runs.
-func (m *model) reload(r *resource, n *node) {
+func (m *model) reload(r *resource, n *node, why Reason) {
 	if !r.managed || r.failed {
 		return
 	}
@@ -211,7 +215,7 @@ func (m *model) reload(r *resource, n *node) {
 	}
 	r.reloading = true
 	a := m.create(r, "reload-agent", 0, n, false)
-	a.setReason(Reason{Rule: "definition-changed", Object: r.name, Text: "its definition changed", Pos: r.cfg.Pos}, false)
+	a.setReason(why, false)
 	m.orderAfterAction(a, r, stop0(), ordered|thenCancelsFirst)
 	m.orderAfterAction(a, r, demote0(), ordered|thenCancelsFirst)
 }

@@ -50,6 +50,7 @@ type ResourceHistory struct {
 	Container    string     `json:"container,omitempty"`
 	ShutdownLock string     `json:"shutdown-lock,omitempty"` // epoch seconds; "" or "0" is none
 	Ops          []OpRecord `json:"ops,omitempty"`
+	Reload       bool       `json:"reload,omitempty"` // the service must read its configuration files again
 }
 
 // Degraded says that a monitor found the resource running as it should, and that its agent

@@ -39,6 +39,7 @@ type resource struct {
 	needsFencing, needsQuorum, needsUnfencing          bool
 	fenceDevice, connection                            bool
 	exclusiveProbes, nesting, container                bool
+	filesChanged                                       bool // the reload is for its configuration files
 	reloading, restarting, stopUnexpected              bool
 
 	launcher *resource   // the container or VM that runs this one

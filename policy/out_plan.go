@@ -80,6 +80,11 @@ func (m *model) describe(a *action, x *Action) {
 	x.Reasons = m.reasons(a)
 	if x.Kind == ResourceAction && a.rsc != nil {
 		m.describeOperation(a, x)
+		if x.Task == TaskReload && a.rsc.filesChanged {
+			meta := map[string]string{"reload_files": "true"} // OCF agents have a separate action for this
+			maps.Copy(meta, x.Meta)
+			x.Meta = meta
+		}
 	}
 }
 

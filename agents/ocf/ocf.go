@@ -129,7 +129,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	limited, cancel := context.WithTimeout(ctx, req.Timeout)
 	defer cancel()
-	if req.Action == agents.Reload {
+	if req.Action == agents.Reload && req.Meta["reload_files"] == "" {
 		req.Action = a.reloadAction(limited, req.Agent)
 	}
 	env, err := a.environment(req)

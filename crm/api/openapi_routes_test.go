@@ -364,7 +364,8 @@ var routeTexts = map[string]routeText{
 		more: "The response is sent when the roll is in the log. A dry run reports what each node's turn would move or wait for now.",
 		try:  `POST /v1/roll {"on":"n[1-2]","command":["apt-get","-y","upgrade"],"drain":true}`,
 	},
-	"GET /v1/roll": {id: "getRoll", summary: "Get the latest roll", answer: apitypes.RollStatus{}, errors: []Kind{NoSuch}, try: "GET /v1/roll"},
+	"GET /v1/roll":    {id: "getRoll", summary: "Get the latest roll", answer: apitypes.RollStatus{}, errors: []Kind{NoSuch}, try: "GET /v1/roll"},
+	"GET /v1/rollout": {id: "getRollout", summary: "Get the latest rollout or rolling restart", answer: apitypes.Rollout{}, try: "GET /v1/rollout"},
 	"GET /v1/roll/output/{node}": {
 		id: "getRollOutput", summary: "Get a part of the latest roll's output on a node", answer: apitypes.RunOutput{}, errors: []Kind{NoSuch},
 		params: []param{{name: "offset", kind: "integer", text: "The byte offset to start from."}}, try: "GET /v1/roll/output/n1",

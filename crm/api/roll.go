@@ -45,3 +45,8 @@ func (c *Client) SteerRoll(ctx context.Context, verb string, req apitypes.SteerR
 func (c *Client) RollOutput(ctx context.Context, node string, offset int64) (*apitypes.RunOutput, error) {
 	return call[apitypes.RunOutput](ctx, c, http.MethodGet, fmt.Sprintf("roll/output/%s?offset=%d", url.PathEscape(node), offset), nil)
 }
+
+// Rollout reports the progress of rollouts and rolling restarts.
+func (c *Client) Rollout(ctx context.Context) (*apitypes.Rollout, error) {
+	return call[apitypes.Rollout](ctx, c, http.MethodGet, "rollout", nil)
+}

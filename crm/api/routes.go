@@ -87,6 +87,7 @@ func (s *Server) table() []route {
 		{"POST /v1/exec/put", errands.withContent(remoteexec.MaxFile), s.postFile},
 		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, (*ops.Request).StartRoll))},
 		{"GET /v1/roll", look, s.answer(bare(s, (*ops.Request).Roll))},
+		{"GET /v1/rollout", look, s.answer(bare(s, (*ops.Request).Rollout))},
 		{"GET /v1/roll/output/{node}", configure.orMember(), s.answer(s.getRollOutput)},
 		{"POST /v1/roll/{verb}", configure, s.answer(withBody(s.postRoll))},
 		{"GET /v1/files", look, s.answer(bare(s, (*ops.Request).Files))},

@@ -56,6 +56,12 @@ func (w *writer) file(f File) {
 	if len(f.On) > 0 {
 		w.raw("on", w.targets(f.On, placeable))
 	}
+	if len(f.Reload) > 0 {
+		w.raw("reload", w.targets(f.Reload, placeable))
+	}
+	if len(f.Restart) > 0 {
+		w.raw("restart", w.targets(f.Restart, placeable))
+	}
 	content, inline := textExpression(f.Content)
 	if f.Template {
 		content, inline = string(f.Content), true
@@ -79,6 +85,8 @@ func (l *listing) fleet() {
 		o := l.add("file", f.Name, f.Pos)
 		fileArguments(f, o.arg)
 		o.arg("on", strings.Join(f.On, ", "))
+		o.arg("reload", strings.Join(f.Reload, ", "))
+		o.arg("restart", strings.Join(f.Restart, ", "))
 		switch content := string(f.Content); {
 		case f.Masked:
 			o.hide("content", content)

@@ -53,6 +53,8 @@ func (d *decoder) file(b instance) {
 			d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is not a file mode; use octal notation, such as \"0640\"", text)
 		}
 	}
+	f.Reload, f.Restart = b.fileResources("reload"), b.fileResources("restart")
+	f.On = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.On, f.Reload, f.Restart))))
 	if f.Owner = b.text("owner"); !fileOwner().MatchString(f.Owner) {
 		d.errorf(b.rangeOf("owner"), syntax.WrongValue, "Wrong value", "%.40q is neither USER nor USER:GROUP", f.Owner)
 	}
@@ -124,6 +126,7 @@ var startsUnits = sync.OnceValue(func() *regexp.Regexp {
 // checkFiles objects to a "then" that starts, on each node of its file, a unit which may run only once.
 func (d *decoder) checkFiles() {
 	for _, f := range d.out.Files {
+		d.checkFileResources(f)
 		for _, found := range startsUnits().FindAllStringSubmatch(f.Then, -1) {
 			for _, unit := range strings.Fields(found[1]) {
 				report := d.warnf

@@ -73,7 +73,7 @@ var metaKinds = map[string]valueKind{
 	// of clones
 	"clone-max": isInteger, "clone-min": isInteger, "clone-node-max": isInteger, "globally-unique": isBoolean, "interleave": isBoolean,
 	"notify": isBoolean, "promotable": isBoolean, "promoted-max": isInteger, "promoted-node-max": isInteger,
-	"master-max": isInteger, "master-node-max": isInteger,
+	"master-max": isInteger, "master-node-max": isInteger, "rolling-update": isBoolean,
 }
 
 // opKinds are the attributes of operations.

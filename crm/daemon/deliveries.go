@@ -48,10 +48,13 @@ type fileService struct {
 }
 
 func (s *fileService) deliveryOrder(st *state.State) delivery.Order {
-	gets := st.GetsFile(time.Now())
+	if st.Nodes[s.name] == nil {
+		return delivery.Order{}
+	}
+	c := s.cluster()
 	return delivery.Order{
-		Index: st.Deliveries.Index, Secrets: st.Deliveries.Secrets, Facts: st.FileFacts(s.cluster().Addresses())[s.name],
-		Files: lists.Filter(st.FileSpecs(), func(f file.Spec) bool { return gets(f, s.name) }),
+		Order: st.FileOrder(s.name, time.Now(), c.Format), Index: st.FilesIndex(s.name),
+		Secrets: st.Deliveries.Secrets, Replaced: st.Deliveries.Replaced, Facts: st.FileFacts(c.Addresses())[s.name],
 	}
 }
 
@@ -76,12 +79,14 @@ func (s *fileService) run(ctx context.Context) {
 			if now := [3]uint64{st.Deliveries.Index, st.Changed["config"], st.Changed["nodes"]}; now != seen {
 				next := s.deliveryOrder(st)
 				lacks := len(me.Receipt.Faults.Of(fault.SecretNotCarried)) > 0 // a node that has the value may have returned
-				due, order, seen = due || lacks || !reflect.DeepEqual(next, order), next, now
+				differs := next.Index != order.Index || !reflect.DeepEqual(next.Facts, order.Facts) || !reflect.DeepEqual(next.Specs(), order.Specs())
+				due, order, seen = due || lacks || differs, next, now
 			}
 			if due = due || len(asking) > 0; due && report == nil {
 				report = time.After(reportWithin)
 			}
 			if due && ended == nil {
+				order = s.deliveryOrder(st) // the permits depend on the operations in progress
 				pass = &delivery.Pass{Node: s.disk, Order: order, Fetch: s.fetchSecret}
 				pass.Repair = lists.Map(asking, func(l look) string { return l.repair })
 				ended, due, served, asking = pass.Start(ctx), false, asking, nil
@@ -104,23 +109,38 @@ func (s *fileService) run(ctx context.Context) {
 		case <-ended:
 			ended, reported = nil, pass.Order
 		}
-		faults := pass.Faults(reported.Files)
-		if report = nil; s.reportDelivery(ctx, reported.Index, faults) != nil {
+		receipt := pass.Receipt(reported)
+		receipt.Unfinished = ended != nil
+		if report = nil; s.reportDelivery(ctx, receipt) != nil {
 			report = time.After(time.Second)
 		}
 		for _, l := range served {
-			l.answer <- faults
+			l.answer <- slices.Concat(receipt.Faults, waitingFaults(st, receipt.Waiting))
 		}
 		served = nil
 	}
 }
 
-func (s *fileService) reportDelivery(ctx context.Context, index uint64, faults fault.List) error {
+// waitingFaults describes the files that wait for a rollout.
+func waitingFaults(st *state.State, paths []string) (out fault.List) {
+	for _, f := range st.Deliveries.Files {
+		if slices.Contains(paths, f.Path) && f.Rejected != "" {
+			out = append(out, fault.Fault{Code: fault.FileNotPlaced, Object: f.Path, Text: "the rollout stopped: " + f.Rejected})
+		} else if slices.Contains(paths, f.Path) {
+			out = append(out, fault.Fault{Code: apitypes.CopyWaiting, Object: f.Path, Text: "the rollout has not reached this node"})
+		}
+	}
+	return out
+}
+
+func (s *fileService) reportDelivery(ctx context.Context, receipt state.Receipt) error {
 	view := s.view()
-	receipt := state.Receipt{Index: index, Boot: view.Boot, Faults: faults}
+	if receipt.Boot = view.Boot; s.cluster().Format < state.RolloutFormat {
+		receipt.Unusable, receipt.Unfinished = nil, false // the log would drop them, and the receipts would always differ
+	}
 	me := s.machine.State().Nodes[s.name]
 	switch {
-	case me == nil || me.Receipt.Index > index || me.Receipt.Index == index && me.Receipt.Boot == view.Boot && slices.Equal(me.Receipt.Faults, faults):
+	case me == nil || me.Receipt.Index > receipt.Index || reflect.DeepEqual(me.Receipt, receipt):
 		return nil
 	case !view.Quorum:
 		return errors.New("there is no quorum")
@@ -184,11 +204,11 @@ func (s *fileService) answerDelivery(ctx context.Context, req apitypes.DeliveryR
 		a.Value = []byte(value)
 	case apitypes.DeliveryCompare:
 		order := s.deliveryOrder(st)
-		i := slices.IndexFunc(order.Files, func(f file.Spec) bool { return f.Path == req.Name })
+		i := slices.IndexFunc(order.Files, func(f file.Wanted) bool { return f.Path == req.Name })
 		if i < 0 {
 			return errors.New("that file is not deployed to this node")
 		}
-		a.Difference, a.Value, err = here.Compare(ctx, order.Files[i], order.Facts)
+		a.Difference, a.Value, err = here.Compare(ctx, order.Files[i].Spec, order.Facts)
 	case apitypes.DeliveryLook:
 		if st.Deliveries.Index > 0 {
 			a.Faults, err = s.lookNow(ctx, req.Name)

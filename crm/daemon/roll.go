@@ -51,7 +51,7 @@ func (s *rollService) driveRoll(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed, pause := s.machine.entries.wait(), time.Duration(0)
 		var look <-chan time.Time
-		if led, st := s.leadership(), s.machine.State(); led == nil || !st.Roll.Open() {
+		if led, st := s.leadership(), s.machine.State(); led == nil || !roller.HasWork(st) {
 			memory = roller.Roller{}
 		} else {
 			var cmd *state.Command

@@ -96,6 +96,8 @@ type transition struct {
 	c      *Command
 	out    Outcome
 	copied map[string]bool
+
+	ofServices bool // the command is about State.ServiceRoll, not State.Roll
 }
 
 // weighedTopic is where [State.Changed] has the last command with a Weighed index.

@@ -206,10 +206,16 @@ var commands = []kind{
 
 	// Commands, files and updates on all nodes.
 	row[SetSecret]{since: 9, apply: (*transition).setSecret},
-	row[Delivered]{since: 9, apply: (*transition).delivered},
+	row[Delivered]{since: 9, apply: (*transition).delivered, added: []addition[Delivered]{
+		optional(RolloutFormat, func(d *Delivered) bool { return len(d.Waiting)+len(d.Unusable) > 0 || d.Unfinished }, func(d *Delivered) { d.Waiting, d.Unusable, d.Unfinished = nil, nil, false }),
+	}},
 	row[RecordExec]{since: 9, apply: (*transition).recordExec},
-	row[StartRoll]{since: 9, apply: (*transition).startRoll},
-	row[StepRoll]{since: 9, apply: (*transition).stepRoll},
+	row[StartRoll]{since: 9, apply: (*transition).startRoll, added: []addition[StartRoll]{
+		required(RolloutFormat, func(c *StartRoll) bool { return c.OfServices() || c.DrainLimit != 0 }),
+	}},
+	row[StepRoll]{since: 9, apply: (*transition).stepRoll, added: []addition[StepRoll]{
+		required(RolloutFormat, func(c *StepRoll) bool { return c.Service || c.TimedOut || c.Work != nil }),
+	}},
 	row[ReportRoll]{since: 9, apply: (*transition).reportRoll},
 	row[SteerRoll]{since: 9, apply: (*transition).steerRoll},
 	row[SetShutdown]{since: 9, apply: (*transition).setShutdown},

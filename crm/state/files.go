@@ -3,7 +3,6 @@ package state
 import (
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"time"
 
@@ -16,28 +15,21 @@ import (
 
 // Deliveries are what each node has to have on its disk.
 type Deliveries struct {
-	Index   uint64            `json:"index,omitempty"` // of their last change
-	Files   []File            `json:"files,omitempty"`
-	Secrets map[string]Secret `json:"secrets,omitempty"`
+	Index    uint64            `json:"index,omitempty"` // of their last change
+	Files    []File            `json:"files,omitempty"`
+	Secrets  map[string]Secret `json:"secrets,omitempty"`
+	Replaced []ReplacedSecret  `json:"replaced,omitempty"` // oldest first
 }
 
 // File is a file block in force.
 type File struct {
 	file.Spec
 	Version int64 `json:"version"` // of the configuration that last changed it
-}
 
-// Secret names the present value of a secret. The value itself passes only from node to node.
-type Secret struct {
-	ID string `json:"id,omitempty"` // random; "" once it is deleted, so that nodes which return delete it too
-	By string `json:"by,omitempty"`
-	At int64  `json:"at,omitempty"`
-}
-
-// SetSecret makes a value current that the nodes have been given, or with the ID "" deletes the secret.
-type SetSecret struct {
-	Name string `json:"name"`
-	ID   string `json:"id,omitempty"`
+	// These fields are the same for all files of a set.
+	Changed   uint64 `json:"changed,omitempty"`   // index of the last change of a file or a secret
+	Immediate bool   `json:"immediate,omitempty"` // that change needs no rollout
+	Rejected  string `json:"rejected,omitempty"`  // why its rollout failed
 }
 
 // Delivered is a node's report that it has dealt with the deliveries up to an index.
@@ -52,17 +44,39 @@ type Receipt struct {
 	Index  uint64     `json:"index,omitempty"`
 	Boot   uint64     `json:"boot,omitempty"`
 	Faults fault.List `json:"faults,omitempty"` // their objects are paths, or names of secrets
+
+	Waiting    []string `json:"waiting,omitempty"`    // changed files that need a turn in a rollout
+	Unusable   []string `json:"unusable,omitempty"`   // files whose resources must not start
+	Unfinished bool     `json:"unfinished,omitempty"` // the node is still working
 }
 
-// MaxSecrets limits the secrets that the cluster carries, with the deleted ones.
-const MaxSecrets = 1000
+// NewReceipt summarizes the outcomes of files and secrets, which are keyed by path or name.
+func NewReceipt(index uint64, outcomes map[string]file.Outcome) Receipt {
+	r := Receipt{Index: index}
+	for _, object := range mapkeys.Sorted(outcomes) {
+		o := outcomes[object]
+		if o.Err != nil {
+			r.Faults = append(r.Faults, fault.Fault{Code: o.Code, Object: object, Text: o.Err.Error()})
+		}
+		if o.Waiting {
+			r.Waiting = append(r.Waiting, object)
+		}
+		if o.Unusable {
+			r.Unusable = append(r.Unusable, object)
+		}
+	}
+	return r
+}
 
-var secretName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
+// FilesIndex is the index of the latest change of a node's files and secrets.
+func (s *State) FilesIndex(node string) uint64 {
+	return max(s.Deliveries.Index, s.Nodes[node].FilesOrdered)
+}
 
 // FilesBehind reports whether a member has yet to deal with a change of files or secrets, or to look at them after a boot.
 func (s *State) FilesBehind(node string) bool {
 	n := s.Nodes[node]
-	return s.Deliveries.Index > 0 && n != nil && n.Phase == PhaseMember && (n.Receipt.Index < s.Deliveries.Index || n.Receipt.Boot != n.Boot)
+	return s.Deliveries.Index > 0 && n != nil && n.Phase == PhaseMember && (n.Receipt.Index < s.FilesIndex(node) || n.Receipt.Boot != n.Boot)
 }
 
 // FileSpecs are the file blocks in force.
@@ -112,9 +126,9 @@ func (t *transition) configureFiles(specs []file.Spec) {
 		d.Index = t.s.Index
 	}
 	for _, spec := range specs {
-		f := File{spec, t.s.Config.Version}
+		f := File{Spec: spec, Version: t.s.Config.Version}
 		if i := slices.IndexFunc(old, func(o File) bool { return o.Path == spec.Path }); i >= 0 && sameJSON(old[i].Spec, spec) {
-			f.Version = old[i].Version
+			f = old[i]
 		}
 		if d.Files = append(d.Files, f); f.Version == t.s.Config.Version || f.Template || len(f.On) > 0 {
 			d.Index = t.s.Index
@@ -123,28 +137,7 @@ func (t *transition) configureFiles(specs []file.Spec) {
 }
 
 func sameFiles(c *SetConfig, is *State) bool {
-	return slices.EqualFunc(c.Files, is.Deliveries.Files, func(a file.Spec, b File) bool { return sameJSON(a, b.Spec) })
-}
-
-func (t *transition) setSecret(c *SetSecret) *Refusal {
-	old, known := t.s.Deliveries.Secrets[c.Name]
-	switch {
-	case len(c.Name) > 200 || !secretName.MatchString(c.Name):
-		return refuse(Invalid, "%.80q is not a valid secret name: use letters, digits, _ - and ., and begin with a letter", c.Name)
-	case c.ID == "" && old.ID == "":
-		return refuse(NoSuch, "the cluster has no secret %s: see 'crm secret list'", c.Name)
-	case !known && len(t.s.Deliveries.Secrets) >= MaxSecrets:
-		return refuse(Conflict, "a cluster keeps at most %d secret names: reuse an existing name", MaxSecrets)
-	}
-	d := &t.s.Deliveries
-	d.Index, d.Secrets = t.s.Index, clone(d.Secrets)
-	d.Secrets[c.Name] = Secret{ID: c.ID, By: t.c.By, At: t.c.clusterTime()}
-	if c.ID == "" {
-		t.audit(AuditRecord{}, "deleted the secret %s", c.Name)
-	} else {
-		t.audit(AuditRecord{}, "set the secret %s", c.Name)
-	}
-	return nil
+	return len(c.Secrets) == 0 && slices.EqualFunc(c.Files, is.Deliveries.Files, func(a file.Spec, b File) bool { return sameJSON(a, b.Spec) })
 }
 
 // delivered takes a node's report.
@@ -154,7 +147,7 @@ func (t *transition) delivered(c *Delivered) *Refusal {
 	if n := t.s.Nodes[c.Node]; n == nil || n.Incarnation != c.Incarnation || c.Index < n.Receipt.Index {
 		return refuse(Stale, "the daemon of node %s has restarted, or has sent a newer file report", c.Node)
 	}
-	if n := t.node(c.Node); !slices.Equal(n.Receipt.Faults, c.Faults) {
+	if n := t.node(c.Node); !slices.Equal(n.Receipt.Faults, c.Faults) || !slices.Equal(n.Receipt.Unusable, c.Unusable) {
 		t.touch("nodes") // placement avoids a node that lacks a file
 	}
 	t.node(c.Node).Receipt = c.Receipt

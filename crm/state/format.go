@@ -96,8 +96,11 @@ func (c *Command) Fit(inForce uint64) {
 
 // format returns the log format that the text of a configuration needs, whether it is applied or restored.
 func (c *SetConfig) format() uint64 {
+	if c.needsRollouts() {
+		return RolloutFormat
+	}
 	if len(c.Jobs)+len(c.Files) > 0 {
-		return 9
+		return max(9, agentsFormat(c.Policy))
 	}
 	return max(c.Cluster.format(), agentsFormat(c.Policy))
 }

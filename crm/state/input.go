@@ -29,7 +29,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	c.Nodes = s.effectiveNodes()
 	c.Resources = provideUnfencing(c.Resources)
 	c.Resources = stickyDevices(&c)
-	if len(s.Settings.Resources)+len(s.Needs) > 0 {
+	if len(s.Settings.Resources)+len(s.Needs)+len(s.OldParameters) > 0 {
 		c.Resources = s.overlayResources(c.Resources, s.ResourceSettings())
 	}
 	if names := s.failedUntried(false); len(names) > 0 {
@@ -113,6 +113,7 @@ func (s *State) overlayResources(list []policy.Resource, settings map[string]Res
 			r.Meta = tree.Overlay(policy.NVSet{ID: r.ID + "-settings", Pairs: settingPairs(set)}, r.Meta)
 		}
 		r.Utilization = measured(r.ID, s.Needs[r.ID], r.Utilization)
+		r.Params = s.parametersByNode(r)
 		r.Children = s.overlayResources(r.Children, settings)
 	}
 	return list
@@ -313,7 +314,7 @@ func (s *State) history(n *Node, inFlight []*Operation) []policy.ResourceHistory
 		name := e.name
 		r, first := policy.ResourceHistory{ID: name}, len(ops)
 		if h := e.past; h != nil {
-			r.Class, r.Provider, r.Type = h.Class, h.Provider, h.Type
+			r.Class, r.Provider, r.Type, r.Reload = h.Class, h.Provider, h.Type, h.Reload
 			ops = s.appendRecords(ops, name, h)
 		}
 		for ; len(inFlight) > 0 && inFlight[0].Action.HistoryID == name; inFlight = inFlight[1:] {

@@ -30,6 +30,7 @@ func (t *transition) store(n *Node, name, class, provider, typ string, rec polic
 	h := &ResourceHistory{Class: class, Provider: provider, Type: typ, Records: map[string]policy.OpRecord{}}
 	if old := n.History[name]; old != nil {
 		h.Records, h.Last, h.Notifications = clone(old.Records), old.Last, old.Notifications
+		h.Reload = old.Reload && (rec.Operation == policy.TaskMonitor || rec.Operation == Noticed)
 	}
 	rec.OnNode = n.Name
 	rec.Key = fmt.Sprintf("%s_%s_%d", name, rec.Operation, rec.IntervalMS)

@@ -161,6 +161,11 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 			return r.IntervalMS > 0 || r.ID == name+"_"+Noticed+"_0"
 		})
 	case policy.TaskReload:
+		if h := n.History[name]; h != nil && h.Reload { // the executor has stopped the monitors, and no new digest restarts them
+			t.drop(n, name, func(r policy.OpRecord) bool { return r.IntervalMS > 0 && r.ID != lastFailureID(name) })
+			n.History[name] = new(*n.History[name])
+			n.History[name].Reload = false
+		}
 		if op.Remember && failed(rec) {
 			t.reloadFailed(n, name, op, rec)
 			return

@@ -26,6 +26,10 @@ type StepRoll struct {
 	// What runs as a wave begins; see [roll.Baseline].
 	Ran      map[string][]string `json:"ran,omitempty"`
 	Promoted []string            `json:"promoted,omitempty"`
+
+	Service  bool       `json:"service,omitempty"`   // the step is for [State.ServiceRoll]
+	TimedOut bool       `json:"timed-out,omitempty"` // the cause of Stop
+	Work     *roll.Work `json:"work,omitempty"`      // of the turn that begins
 }
 
 // ReportRoll is a node's report on its part of a roll.
@@ -58,35 +62,44 @@ func (s *State) InStandby(node string) bool {
 // roll is a private copy of the roll, made on first use.
 func (t *transition) roll() *roll.Roll {
 	if t.once("roll") {
-		own := *t.s.Roll
+		own := **t.rollSlot()
 		own.Turns, own.Moved, own.Waits = slices.Clone(own.Turns), t.s.Index, ""
-		t.s.Roll = &own
+		*t.rollSlot() = &own
 	}
-	return t.s.Roll
+	return *t.rollSlot()
+}
+
+func (t *transition) rollSlot() **roll.Roll {
+	if t.ofServices {
+		return &t.s.ServiceRoll
+	}
+	return &t.s.Roll
 }
 
 func (t *transition) auditRoll(node, format string, args ...any) {
-	t.audit(AuditRecord{Node: node}, "roll %d"+format, append([]any{t.s.Roll.ID}, args...)...)
+	t.audit(AuditRecord{Node: node}, "roll %d"+format, append([]any{(*t.rollSlot()).ID}, args...)...)
 }
 
 func (t *transition) startRoll(c *StartRoll) *Refusal {
-	last := cmp.Or(t.s.Roll, &roll.Roll{})
-	switch {
-	case t.s.Roll.Open():
+	last, service := cmp.Or(t.s.Roll, &roll.Roll{}), cmp.Or(t.s.ServiceRoll, &roll.Roll{})
+	switch t.ofServices = c.OfServices(); {
+	case t.ofServices && t.s.ServiceRoll.Open():
+		return refuse(Conflict, "roll %d (%s) is in progress: see 'crm roll status'", service.ID, service.What())
+	case t.s.Roll.Working(), t.s.Roll.Open() && !t.ofServices:
 		return refuse(Conflict, "roll %d has not finished: see 'crm roll status', or cancel it with 'crm roll abort'", last.ID)
-	case t.s.WhyNoRoll() != "":
+	case t.s.WhyNoRoll() != "" && !t.ofServices:
 		return refuse(Conflict, "%s", t.s.WhyNoRoll())
 	case len(c.Nodes) == 0 || c.AtOnce < 1:
 		return refuse(Invalid, "a roll requires a list of nodes, and must change at least one at a time")
 	}
-	r := &roll.Roll{ID: last.ID + 1, By: t.c.By, Spec: c.Spec, Began: t.c.At, Moved: t.s.Index, Token: last.Token}
+	r := &roll.Roll{ID: max(last.ID, service.ID) + 1, By: t.c.By, Spec: c.Spec, Began: t.c.At, Moved: t.s.Index, Token: last.Token}
 	for _, node := range c.Nodes {
 		if t.s.Nodes[node] == nil || r.Turn(node) != nil {
 			return refuse(NoSuch, "there is no node %.80s, or it is named twice", node)
 		}
 		r.Turns = append(r.Turns, roll.Turn{Node: node, Step: roll.Queued})
 	}
-	t.s.Roll = r
+	*t.rollSlot() = r
 	t.auditRoll("", " on %s: %s", strings.Join(c.Nodes, ", "), c.What())
 	return nil
 }
@@ -96,11 +109,19 @@ func (t *transition) startRoll(c *StartRoll) *Refusal {
 // Invariant: a step counts only for the roll, the nodes and the settings on which it was decided. So it may be
 // proposed twice, and no node is taken out after another one was lost.
 func (t *transition) stepRoll(c *StepRoll) *Refusal {
-	switch r := t.s.Roll; {
-	case !r.Open() || max(r.Moved, t.s.Changed["nodes"], t.s.Changed["config"]) > c.Seen:
+	t.ofServices = c.Service
+	switch r := *t.rollSlot(); {
+	case !r.Open() || max(r.Moved, t.s.Changed["nodes"], t.s.Changed["config"]) > c.Seen, !c.Service && c.To == roll.Draining && t.s.ServiceRoll.Open():
 		return refuse(Stale, "a roll's step was decided at index %d, and the roll or the cluster has changed since", c.Seen)
-	case slices.ContainsFunc(c.Nodes, func(node string) bool { return r.Turn(node) == nil || t.s.Nodes[node] == nil && c.To != "" }):
+	case slices.ContainsFunc(c.Nodes, func(node string) bool {
+		return r.Turn(node) == nil || t.s.Nodes[node] == nil && c.To != "" && !(c.Service && c.To.Over())
+	}):
 		return refuse(NoSuch, "not all of %v are in roll %d", c.Nodes, r.ID)
+	case c.Service && c.Stop != "":
+		t.roll().TimedOut = r.TimedOut || c.TimedOut && r.Stopped == ""
+		t.stopServiceRoll(c.Stop)
+	case c.Service && c.To != "":
+		return t.stepServiceTurn(c)
 	case c.Stop != "":
 		t.stopRoll(c.Nodes, c.Stop)
 	case c.To == "":
@@ -134,11 +155,8 @@ func (t *transition) takeBaseline(ran map[string][]string, promoted []string) {
 // advance brings a turn to a step, with all that belongs to that.
 func (t *transition) advance(turn *roll.Turn, to roll.Step) {
 	r := t.roll()
-	if slices.Contains(roll.Out, turn.Step) {
-		turn.TookMS = clone(turn.TookMS)
-		turn.TookMS[turn.Step] = max(t.c.At-turn.Since, 0)
-	}
-	turn.Step, turn.Since, turn.Failed = to, t.c.At, ""
+	t.enterStep(turn, to)
+	turn.Failed = ""
 	switch to {
 	case roll.Draining:
 		if r.Drain && !t.s.InStandby(turn.Node) { // a standby that is there already is not the roll's to end
@@ -159,6 +177,14 @@ func (t *transition) advance(turn *roll.Turn, to roll.Step) {
 	case roll.Done:
 		t.auditRoll(turn.Node, ": %s is done, and well", turn.Node)
 	}
+}
+
+func (t *transition) enterStep(turn *roll.Turn, to roll.Step) {
+	if slices.Contains(roll.Out, turn.Step) {
+		turn.TookMS = clone(turn.TookMS)
+		turn.TookMS[turn.Step] = max(t.c.At-turn.Since, 0)
+	}
+	turn.Step, turn.Since = to, t.c.At
 }
 
 // endHold ends a standby that is the roll's own.
@@ -214,6 +240,8 @@ func (t *transition) reportRoll(c *ReportRoll) *Refusal {
 
 func (t *transition) steerRoll(c *SteerRoll) *Refusal {
 	switch r := t.s.Roll; {
+	case t.s.ServiceRoll != nil && t.s.ServiceRoll.ID == c.Roll:
+		return t.steerServiceRoll(c)
 	case !r.Open() || r.ID != c.Roll:
 		return refuse(Conflict, "no roll is in progress, or it is not the specified roll: see 'crm roll status'")
 	case c.Abort:

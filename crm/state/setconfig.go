@@ -45,7 +45,14 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.noteUntried(c.Untried)
 	t.forgetUnfencingErrors()
 	t.configureJobs(c.Jobs)
+	for _, name := range mapkeys.Sorted(c.Secrets) {
+		if refused := t.replaceSecret(name, c.Secrets[name], true); refused != nil {
+			return refused
+		}
+	}
+	files := t.s.Deliveries.Files
 	t.configureFiles(c.Files)
+	t.prepareRollout(cur.Policy, files, c.Secrets)
 	// From here on every decision made before is out of date for the configuration's
 	// sake, so the older reasons can go: names of long gone resources do not pile up.
 	t.s.Changed = map[string]uint64{"nodes": t.s.Changed["nodes"]}
@@ -92,6 +99,9 @@ type SetConfig struct {
 	Jobs      []jobstate.Spec `json:"jobs,omitempty"`
 	Files     []file.Spec     `json:"files,omitempty"`
 	Comment   string          `json:"comment,omitempty"`
+
+	// Secrets are the IDs of the new values that take effect with this configuration, by name.
+	Secrets map[string]string `json:"secrets,omitempty"`
 
 	// Parted are all separations that last with this configuration.
 	Parted []Separation `json:"parted,omitempty"`

@@ -58,6 +58,13 @@ type State struct {
 	// Roll is the latest rolling change, also when it is over.
 	Roll *roll.Roll `json:"roll,omitempty"`
 
+	// ServiceRoll is the latest rollout or rolling restart. It is separate from Roll, so that a scheduled or
+	// stopped roll does not block the renewal of a certificate. The two never work at the same time.
+	ServiceRoll *roll.Roll `json:"service-roll,omitempty"`
+
+	// OldParameters are still used by the nodes that a rollout has not reached.
+	OldParameters []OldParameters `json:"old-parameters,omitempty"`
+
 	// Shutdown is set while the whole cluster is being stopped.
 	Shutdown *Shutdown `json:"shutdown,omitempty"`
 
@@ -235,6 +242,9 @@ type Node struct {
 	Report     FaultReport                 `json:"report,omitzero"`      // until the next boot; read it with [Node.Faults]
 	Receipt    Receipt                     `json:"receipt,omitzero"`     // for files and secrets
 
+	FilesOrdered  uint64 `json:"files-ordered,omitempty"`  // index at which a rollout last changed its file order
+	FilesAccepted uint64 `json:"files-accepted,omitempty"` // token of its last successful turn in a rollout
+
 	// Incoming maps each resource that a live migration may have brought here to its source node,
 	// until this node's history accounts for it.
 	Incoming map[string]string `json:"incoming,omitempty"`
@@ -268,6 +278,9 @@ type ResourceHistory struct {
 	// Look says that a person has cleaned up its failures: it is believed to run, and is
 	// probed once more. The next result ends that.
 	Look bool `json:"look,omitempty"`
+
+	// Reload is set while a rollout waits for the resource to read its files again.
+	Reload bool `json:"reload,omitempty"`
 
 	// FoundBy are the successors of a removed resource whose probes have found it running. The next
 	// result ends that. See [Refresh].

@@ -65,6 +65,9 @@ type Plan struct {
 	Undrained []string `json:"undrained,omitempty"`
 	// Resets say which connections through virtual servers are ended, and where an address loses its tracked service.
 	Resets []string `json:"resets,omitempty"`
+	// Turns are the steps that follow on one node at a time.
+	Turns []PlannedTurn `json:"turns,omitempty"`
+
 	// Deferred say what of a change waits for the end of a maintenance.
 	Deferred []string `json:"deferred,omitempty"`
 	// Later is what moves afterwards, once the clones that start have set their node attributes.

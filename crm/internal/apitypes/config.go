@@ -39,6 +39,14 @@ type Candidate struct {
 	Documents []state.Document `json:"documents"`
 	Comment   string           `json:"comment,omitempty"`
 
+	// Secrets are new values that take effect together with the documents. They never enter the log.
+	Secrets map[string][]byte `json:"secrets,omitempty"`
+
+	// RollbackTo is the version that a rollback returns to. Secrets that later commits have set get their previous
+	// values. With AllSecrets, so do the secrets of files that were set separately.
+	RollbackTo int64 `json:"rollback-to,omitempty"`
+	AllSecrets bool  `json:"all-secrets,omitempty"`
+
 	// Variables are values for variable blocks.
 	Variables map[string]string `json:"variables,omitempty"`
 

@@ -40,6 +40,7 @@ type Copy struct {
 const (
 	CopyOK      = "ok"
 	CopyAway    = "away"
+	CopyWaiting = "waiting" // for its turn in a rollout
 	CopyMissing = "missing"
 )
 
@@ -93,7 +94,9 @@ type DeliveryAnswer struct {
 }
 
 // Faulty reports whether a node that answers has something else than it should.
-func (c Copy) Faulty() bool { return c.State != CopyOK && c.State != CopyAway }
+func (c Copy) Faulty() bool {
+	return c.State != CopyOK && c.State != CopyAway && c.State != CopyWaiting
+}
 
 // FoldCopies has a line for each state, with its nodes: "n[1-2] ok".
 func FoldCopies(all []Copy) (lines []string) {

@@ -46,6 +46,8 @@ type ResourceRequest struct {
 	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
 	Off       bool   `json:"off,omitempty"`       // maintenance
 	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts; stop: though it harms another resource
+
+	Rolling *RollingRestart `json:"rolling,omitempty"` // restart
 }
 
 // ServerRequest are the arguments of a verb on a server of a virtual server.

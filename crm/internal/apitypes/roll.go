@@ -42,6 +42,9 @@ type RollStatus struct {
 	By        string     `json:"by,omitempty"`
 	What      string     `json:"what"` // "reboot", or the program; for the role configure with its arguments
 	Reboot    bool       `json:"reboot,omitempty"`
+	Service   bool       `json:"service,omitempty"`  // a rollout or a rolling restart
+	Resource  string     `json:"resource,omitempty"` // of a rolling restart
+	TimedOut  bool       `json:"timed-out,omitempty"`
 	Drain     bool       `json:"drain,omitempty"`
 	AtOnce    int        `json:"at-once"`
 	SettleMS  int64      `json:"settle-ms"`
@@ -59,6 +62,7 @@ type RollNode struct {
 	Step    string    `json:"step"` // queued, asking, draining, running, returning, checking; done, unneeded, skipped
 	Since   time.Time `json:"since,omitzero"`
 	Failed  string    `json:"failed,omitempty"`
+	Index   uint64    `json:"index,omitempty"`   // of the log entry that began the change, in a service roll
 	Standby bool      `json:"standby,omitempty"` // now, for whatever reason
 
 	DrainMS  *int64 `json:"drain-ms,omitempty"` // each of these once it is over
@@ -69,4 +73,26 @@ type RollNode struct {
 
 	Moves []string `json:"moves,omitempty"` // in a plan: what its drain would move now
 	Waits string   `json:"waits,omitempty"` // in a plan: why it could not go now
+}
+
+// Rollout is the progress of rollouts and rolling restarts.
+type Rollout struct {
+	Latest   *RollStatus `json:"latest,omitempty"`
+	Due      bool        `json:"due,omitempty"`      // another rollout may be about to start
+	Failures []string    `json:"failures,omitempty"` // why changes are not being rolled out
+}
+
+// RollingRestart makes a restart take one instance at a time.
+type RollingRestart struct {
+	DrainMS   int64 `json:"drain-ms,omitempty"`   // for the connections of an instance to close
+	TimeoutMS int64 `json:"timeout-ms,omitempty"` // for an instance to become healthy; two minutes by default
+	Abort     bool  `json:"abort,omitempty"`      // abort the resource's rolling restart instead
+}
+
+// PlannedTurn is one node's part in the plan of a rollout or a rolling restart.
+type PlannedTurn struct {
+	Node          string   `json:"node"`
+	Text          string   `json:"text"`
+	Stops         []string `json:"stops,omitempty"`          // the primitives that restart or move
+	AffectsOthers bool     `json:"affects-others,omitempty"` // the promoted role moves, or other resources stop
 }

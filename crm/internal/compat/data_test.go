@@ -77,7 +77,7 @@ func testDeliveries(t *testing.T) {
 			value, err := os.ReadFile("node/secrets/" + name)
 			return string(value), err
 		}},
-		Order: delivery.Order{Files: s.FileSpecs(), Secrets: s.Deliveries.Secrets},
+		Order: delivery.Order{Order: s.FileOrder("n1", time.Now(), 9), Secrets: s.Deliveries.Secrets},
 		Fetch: func(context.Context, string) ([]byte, error) {
 			return nil, errors.New("the stored value was not found")
 		},
@@ -97,12 +97,12 @@ func testDeliveries(t *testing.T) {
 
 	must(t, os.WriteFile(banner, []byte("edited"), 0o600))
 	<-pass.Start(t.Context())
-	if faults := pass.Faults(pass.Files); len(faults) != 1 || faults[0].Code != fault.FileChanged {
+	if faults := pass.Receipt(pass.Order).Faults; len(faults) != 1 || faults[0].Code != fault.FileChanged {
 		t.Errorf("an edited file has the faults %v", faults)
 	}
 	must(t, os.WriteFile(banner, released, 0o600))
 	<-pass.Start(t.Context())
-	if faults := pass.Faults(pass.Files); len(faults) != 0 {
+	if faults := pass.Receipt(pass.Order).Faults; len(faults) != 0 {
 		t.Errorf("the file that the release wrote has the faults %v", faults)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -26,6 +27,7 @@ var precedence = []struct {
 	why  []finding.Code
 	rule string // of the reason in a plan
 }{
+	{[]finding.Code{fault.FileNotPlaced}, "unfit"},
 	{[]finding.Code{fault.SecretMissing, fault.CannotStart}, "unfit"},
 	{[]finding.Code{PromotionFails}, ruleFailedTooOften},
 	{[]finding.Code{Displaces}, RuleUntried},
@@ -156,6 +158,10 @@ func (p *placer) scale() func(ban) (cost, bool) {
 		switch set := (setOn{p.related.Of(p.s, b.top.ID), b.Node}); {
 		case b.Why == Displaces:
 			return costsAnything, true
+		case b.Why == fault.FileNotPlaced && b.top.Kind == policy.Clone: // a blocked instance would block the resources placed with it
+			return costsAnything, !staying[TopOn{b.top, b.Node}] && slices.ContainsFunc(mapkeys.Sorted(p.s.Nodes), func(node string) bool {
+				return p.s.Nodes[node].Phase == state.PhaseMember && len(p.s.Nodes[node].Receipt.Unusable) == 0
+			})
 		case b.Why == PromotionFails:
 			return costsOthers, passesOver(p.s, p.Plan, b.Resource, b.Node)
 		case b.Why == NotReached:

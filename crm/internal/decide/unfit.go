@@ -37,6 +37,7 @@ var Codes = []finding.Explanation{
 
 // UnfitNodes lists which nodes are unfit for which resources, by node.
 func UnfitNodes(s *state.State, now time.Time) (out []Unfit) {
+	out = unusableFiles(s)
 	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
 		for _, name := range failingPromotions(n) {

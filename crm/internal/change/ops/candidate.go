@@ -119,6 +119,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 		Base: c.Base, Documents: c.Documents, Policy: dec.Policy, Comment: dec.Hide(plain.OneLine(c.Comment)), Cluster: cluster,
 		Jobs: lists.Map(dec.Jobs, func(j config.Job) jobstate.Spec { return j.Spec }), Files: config.FileSpecs(dec.Files),
 	}
+	change.Secrets = newSecretIDs(c)
 	change.Part(s.backend.State())
 	change.Parted = health.PartedAfter(&now, dec.Policy)
 	cmd := state.Command{SetConfig: change}

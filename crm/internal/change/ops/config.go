@@ -85,6 +85,9 @@ func (r *Request) Commit(req apitypes.Candidate, prune bool) (*apitypes.Change, 
 		return nil, apitypes.Errorf(apitypes.BadRequest, `the request has no "documents": to remove the whole configuration, send an empty list with ?prune=1`)
 	}
 	c := &candidate{Candidate: req} // a commit asks the nodes whatever it says, unless its plan has just now
+	if err := r.resolveSecrets(c); err != nil {
+		return nil, err
+	}
 	c.CheckOptions = apitypes.CheckOptions{Force: c.Force, Unasked: r.checked.has(questionsOf(c, r.backend.State()))}
 	ch, err := r.applying(c)
 	if err != nil {
@@ -113,6 +116,9 @@ func (r *Request) applying(c *candidate) (Change, error) {
 					return nil, err
 				}
 			}
+			if err := r.offerSecrets(c, cmd.SetConfig); err != nil {
+				return nil, err
+			}
 			answer, err := propose()
 			if st := r.backend.State(); err == nil && st.Config.Version == answer.Version {
 				r.declare(st, dec)
@@ -122,8 +128,9 @@ func (r *Request) applying(c *candidate) (Change, error) {
 		Describe: func(p *preview.Preview) {
 			p.Plan.Diagnostics, p.Plan.Ends = diags, endedSettings(p.From, cmd.SetConfig, p.Now)
 			if r.DryRun || len(p.Plan.Exposed) > 0 { // the differences cost a second reading, which few rules need
-				p.Plan.Changes = config.Diff(r.decodeStored(p.From), dec)
+				p.Plan.Changes = append(config.Diff(r.decodeStored(p.From), dec), secretChanges(c)...)
 			}
+			p.Plan.Diagnostics = append(p.Plan.Diagnostics, secretsNotRolledBack(c, p.To)...)
 		},
 	}, nil
 }
@@ -135,6 +142,9 @@ func (r *Request) Plan(req apitypes.Candidate) (plan *apitypes.Plan, err error) 
 	c.Base = from.Config.Version
 	var ch Change
 	if !c.Unchanged {
+		if err := r.resolveSecrets(c); err != nil {
+			return nil, err
+		}
 		if ch, err = r.applying(c); err != nil {
 			return nil, err
 		}

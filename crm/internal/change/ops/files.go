@@ -29,7 +29,7 @@ type delivered struct {
 func (r *Request) deliver(st *state.State, nodes []string, req apitypes.DeliveryRequest) []delivered {
 	ctx, cancel := context.WithTimeout(r.Ctx, deliveryLimit)
 	defer cancel()
-	req.Index = st.Deliveries.Index
+	req.Index = max(st.Deliveries.Index, st.Changed["config"])
 	return atOnce(nodes, func(node string) delivered {
 		if st.Nodes[node].Phase != state.PhaseMember {
 			return delivered{node: node, err: errAway}
@@ -110,6 +110,12 @@ func (r *Request) RepairFile(req apitypes.FileRequest) (apitypes.Copy, error) {
 	d, err := r.askAbout(req, apitypes.DeliveryLook)
 	if err == nil {
 		r.log.Info("repaired a file", "author", r.By, "path", req.Path, "node", req.Node)
+	}
+	if err == nil && d.copyOf(req.Path).State != apitypes.CopyOK {
+		err = r.awaitRepair(req.Path)
+		if st := r.backend.State(); st.Nodes[req.Node] != nil {
+			d = r.deliver(st, []string{req.Node}, apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})[0]
+		}
 	}
 	return d.copyOf(req.Path), err
 }

@@ -38,7 +38,7 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 		if len(from) == 0 && promotable { // a failed primary is about to be promoted again
 			leaves = lookup.Homes(st, d.Plan.Placement, name)
 		}
-		if req.Node, err = elsewhere(w, st, name, leaves); err != nil {
+		if req.Node, err = w.Elsewhere(st, name, leaves); err != nil {
 			return nil, err
 		}
 	}
@@ -62,30 +62,6 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 		r.withSuccessor(&ch, name, req.Node)
 	}
 	return r.Submit(ch)
-}
-
-// elsewhere finds where a resource would go if it could not stay.
-func elsewhere(w preview.World, st *state.State, name string, from []string) (string, error) {
-	next := st
-	for _, node := range from {
-		next = w.With(next, preview.Ban(name, node))
-	}
-	d, err := w.Decide(next)
-	if err != nil {
-		return "", err
-	}
-	for _, node := range lookup.Homes(st, d.Plan.Placement, name) {
-		if !slices.Contains(from, node) {
-			return node, nil
-		}
-	}
-	parts := state.Descendants(state.FindResource(st.Config.Policy, name))
-	for _, held := range d.Gated {
-		if parts[state.BaseName(held.Resource)] {
-			return "", apitypes.Errorf(apitypes.NotApplicable, "there is no other node for %s: %s", name, held.Reasons[0].Text)
-		}
-	}
-	return "", apitypes.Errorf(apitypes.NotApplicable, "there is no other node for %s: see 'crm explain %s NODE'", name, name)
 }
 
 // defaultPreference is the score of 'prefer'.

@@ -66,13 +66,16 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	round.AskForJobs(jobs, dec.Jobs)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	round.AskForDaemonPorts(dec.Cluster, s.backend.Cluster().Addresses())
-	round.AskForFiles(st.FileSpecs(), dec.Files, s.backend.Cluster().Addresses())
-	round.Suppose(s.toMakeUp(c, dec))
+	round.AskForFiles(st.FileSpecs(), dec.Files, s.backend.Cluster().Addresses(), c.Secrets, s.backend.Cluster().Format)
+	round.Suppose(s.toMakeUp(c, dec), c.Secrets)
 	var silent map[string]string
 	s.settle(ctx, &inquiry.Answers{}, func(a *inquiry.Answers) { silent = a.Put(round, inquiry.LongLimit) })
 	findings := round.Findings(silent)
 	if len(findings) > 0 { // an agent, a script or a server may repeat a sensitive value
 		hidden := append(config.SensitiveIn(set).All(), config.SensitiveIn(apitypes.SetOf(st.Config.Documents)).All()...)
+		for _, value := range c.Secrets {
+			hidden = append(hidden, string(value))
+		}
 		for i, f := range findings {
 			findings[i].Text = fenceagent.Hide(hidden, f.Text)
 		}
@@ -99,7 +102,7 @@ type checked struct {
 
 // questionsOf tells candidates apart by all that the nodes' answers depend on.
 func questionsOf(c *candidate, st *state.State) [sha256.Size]byte {
-	text, err := json.Marshal([]any{c.Documents, c.Force, st.Config.Version})
+	text, err := json.Marshal([]any{c.Documents, c.Force, st.Config.Version, c.Secrets, st.Deliveries.Secrets})
 	if err != nil {
 		return [sha256.Size]byte{} // texts and numbers can always be written
 	}

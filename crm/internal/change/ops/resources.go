@@ -136,6 +136,9 @@ func (r *Request) cleanup(name string, req apitypes.ResourceRequest) (*apitypes.
 
 // restart has a resource stopped and started again where it is.
 func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
+	if req.Rolling != nil {
+		return r.restartRolling(name, req)
+	}
 	if !r.backend.Cluster().Quorum {
 		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s cannot be restarted now: this node has no quorum", name)
 	}
@@ -201,7 +204,7 @@ var (
 	resourceFields = verbFields{
 		"start": nil, "stop": nil, "promote": nil, "demote": nil, "manage": nil, "unmanage": nil,
 		"maintenance": {"off"},
-		"restart":     {"node"},
+		"restart":     {"node", "rolling"},
 		"move":        {"node"},
 		"ban":         {"node", "for"},
 		"prefer":      {"node", "for", "score"},

@@ -109,11 +109,18 @@ func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.Rol
 	} else if (q.Node != "") != (verb == "skip") || q.Again && verb != "resume" {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "skip requires a node, and the field 'again' is valid only for resume")
 	}
+	steer := &state.SteerRoll{Roll: q.Roll, Abort: verb == "abort", Skip: q.Node, Again: q.Again}
+	if latest := r.backend.State().ServiceRoll; latest != nil && latest.ID == q.Roll {
+		if _, err := r.record("", latest.Author()+": "+verb, state.Command{SteerRoll: steer}); err != nil {
+			return nil, err
+		}
+		return rollview.OfServices(r.backend.State(), time.Now()), nil
+	}
 	st, err := r.latestRoll()
 	if err != nil {
 		return nil, err
 	}
-	steer := &state.SteerRoll{Roll: cmp.Or(q.Roll, st.Roll.ID), Abort: verb == "abort", Skip: q.Node, Again: q.Again}
+	steer.Roll = cmp.Or(q.Roll, st.Roll.ID)
 	return r.afterRollChange(fmt.Sprintf("roll %d: %s", steer.Roll, verb), state.Command{SteerRoll: steer})
 }
 

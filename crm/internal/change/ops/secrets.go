@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -69,8 +68,7 @@ func usedSecrets(dec *config.Decoded) (names []string) {
 
 // SetSecret carries a value to all nodes, or deletes a secret. It answers when the members have done that.
 func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.Change, error) {
-	// Agents read a value without what an editor puts around it.
-	value := bytes.TrimRight(bytes.TrimPrefix(req.Value, []byte("\ufeff")), "\r\n")
+	value, invalid := secretValue(req.Value)
 	switch {
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
 		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: remove it from the configuration first", name))
@@ -80,8 +78,11 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 		return r.carrySecret(name, nil, "deleted the secret "+name)
 	case req.Generate:
 		value = []byte(rand.Text())
-	case len(value) == 0 || len(value) > delivery.MaxSecret || bytes.Contains(value, []byte{0}):
-		return nil, apitypes.Errorf(apitypes.BadRequest, "the value of a secret must be text of 1 to %d bytes, without NUL; encode other data", delivery.MaxSecret)
+	case invalid != nil:
+		return nil, invalid
+	}
+	if err := r.checkSecret(name, value); err != nil {
+		return nil, err
 	}
 	return r.carrySecret(name, value, "set the secret "+name)
 }
@@ -145,7 +146,7 @@ func (r *Request) offer(id string, value []byte) error {
 // none: its databases know the old values.
 func (s *Service) toMakeUp(c *candidate, dec *config.Decoded) (names []string) {
 	for _, block := range dec.Secrets {
-		if !c.restored && s.backend.State().Deliveries.Secrets[block.Name].ID == "" &&
+		if !c.restored && c.Secrets[block.Name] == nil && s.backend.State().Deliveries.Secrets[block.Name].ID == "" &&
 			!slices.ContainsFunc(s.decodeInForce().Secrets, func(o config.SecretBlock) bool { return o.Name == block.Name }) {
 			names = append(names, block.Name)
 		}

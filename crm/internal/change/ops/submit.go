@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -97,6 +98,9 @@ func (r *Request) submitOn(from *state.State, ch Change) (*apitypes.Change, erro
 		}
 	} else if answer.Plan = p.Plan; p.Plan != nil {
 		verdict.FillPlan(p.Plan)
+		if ch.Verb.In(guard.Resume) {
+			p.Plan.Turns = plannedTurns(roller.PlanRollout(p.From, p.To, p.World))
+		}
 		if ch.Verb != guard.Apply { // the plan of a configuration lists what it removes
 			p.Plan.Down = p.Down()
 		}

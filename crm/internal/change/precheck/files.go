@@ -1,8 +1,10 @@
 package precheck
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -16,14 +18,16 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // fileTrial is a file as one node would get it.
 type fileTrial struct {
-	Spec  file.Spec  `json:"spec"`
-	Facts file.Facts `json:"facts"`
+	Spec  file.Spec   `json:"spec"`
+	Facts file.Facts  `json:"facts"`
+	More  []file.Spec `json:"more,omitempty"` // staged and checked together with Spec
 }
 
 // fileTrials are those of each node under a configuration, by path.
@@ -48,7 +52,7 @@ func (r *Round) fileTrials(c *policy.Config, files []file.Spec, addresses map[st
 // AskForFiles has each member stage and check the files that a change brings it. A template is also filled in for the nodes that are away.
 //
 // Invariant: a new version of a file is committed only if it has passed on every member that gets it. No answer is no pass.
-func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses map[string][]string) {
+func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses map[string][]string, secrets map[string][]byte, format uint64) {
 	for _, f := range before {
 		if !slices.ContainsFunc(after, func(o config.File) bool { return o.Path == f.Path }) {
 			stays := finding.New(FileStays, finding.Warn, "%s stays on the nodes unchanged; any file that it replaced is saved as /var/lib/holdfast/replaced%[1]s", f.Path)
@@ -59,24 +63,28 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 		return
 	}
 	old, next := r.fileTrials(r.state.Config.Policy, before, addresses), r.fileTrials(r.after, config.FileSpecs(after), addresses)
+	specs, answers := config.FileSpecs(after), map[string]map[string]Answer{} // by path and node
 	for _, f := range after {
-		answers := map[string]Answer{}
-		for _, node := range mapkeys.Sorted(next[f.Path]) {
-			t := next[f.Path][node]
-			if reflect.DeepEqual(t, old[f.Path][node]) {
-				continue
-			}
-			if r.state.Nodes[node].Phase == state.PhaseMember {
-				answers[node] = Answer{Finding: fault.FileNotPlaced, Reason: "the node did not check the file in time"}
-				r.ask(node, t.question(), func(a Answer) { answers[node] = a })
-			} else if _, err := config.RenderFile(t.Spec, t.Facts, nil); err != nil {
-				answers[node] = Answer{Finding: fault.FileNotPlaced, Reason: err.Error()}
-			}
+		answers[f.Path] = map[string]Answer{}
+	}
+	for _, node := range mapkeys.Sorted(r.state.Nodes) {
+		own := lists.Filter(specs, func(f file.Spec) bool { _, gets := next[f.Path][node]; return gets })
+		changed := file.WithSets(own, func(f file.Spec) bool {
+			return !reflect.DeepEqual(next[f.Path][node], old[f.Path][node]) || slices.ContainsFunc(f.Secrets, func(name string) bool { return secrets[name] != nil })
+		})
+		size := file.MaxFiles
+		if format < state.RolloutFormat { // older nodes check one file for each question
+			size = 1
 		}
-		if len(answers) == 0 {
+		for trials := range slices.Chunk(lists.Map(changed, func(f file.Spec) fileTrial { return next[f.Path][node] }), size) {
+			r.askTogether(node, trials, func(path string, a Answer) { answers[path][node] = a })
+		}
+	}
+	for _, f := range after {
+		if len(answers[f.Path]) == 0 {
 			continue
 		}
-		r.judges = append(r.judges, func() finding.List { return judgeFile(f, answers) })
+		r.judges = append(r.judges, func() finding.List { return judgeFile(f, answers[f.Path]) })
 		for _, resource := range f.On {
 			for part := range state.Descendants(state.FindResource(r.after, resource)) {
 				r.awaited[part] = true
@@ -84,6 +92,32 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 		}
 	}
 }
+
+// askTogether asks a member about several files in one question. For an offline node it only renders them.
+func (r *Round) askTogether(node string, trials []fileTrial, take func(path string, a Answer)) {
+	all, member := trials[0], r.state.Nodes[node].Phase == state.PhaseMember
+	all.More = lists.Map(trials[1:], func(t fileTrial) file.Spec { return t.Spec })
+	for _, t := range trials {
+		if t.Spec.Template {
+			all.Facts = t.Facts
+		}
+		if member {
+			take(t.Spec.Path, Answer{Finding: fault.FileNotPlaced, Reason: "the node did not check the file in time"})
+		} else if _, err := config.RenderFile(t.Spec, t.Facts, nil); err != nil {
+			take(t.Spec.Path, Answer{Finding: fault.FileNotPlaced, Reason: err.Error()})
+		}
+	}
+	if member {
+		r.ask(node, all.question(), func(a Answer) {
+			take(all.Spec.Path, a)
+			for _, f := range all.More {
+				take(f.Path, a.Files[f.Path])
+			}
+		})
+	}
+}
+
+func (t fileTrial) specs() []file.Spec { return append([]file.Spec{t.Spec}, t.More...) }
 
 // beforeFiles weighs what nodes have said of a resource whose files are not in place yet. A lack is only a warning then,
 // and a remark is left out: if it still holds afterwards, the status has it.
@@ -104,8 +138,10 @@ func (r *Round) beforeFiles(found finding.List) (out finding.List) {
 func (t fileTrial) question() Question {
 	text, _ := json.Marshal(t) // it has only strings and numbers
 	q := AskFile.about(t.Spec.Path, "trial", string(text))
-	for _, name := range t.Spec.Secrets {
-		q.Params["secret "+name] = secretref.Ref(name)
+	for _, f := range t.specs() {
+		for _, name := range f.Secrets {
+			q.Params["secret "+name] = secretref.Ref(name)
+		}
 	}
 	return q
 }
@@ -128,17 +164,29 @@ func judgeFile(f config.File, answers map[string]Answer) finding.List {
 func (m Machine) tryFile(ctx context.Context, q Question) Answer {
 	var t fileTrial
 	params, _, missing := m.reveal(q.Params)
-	if len(missing) > 0 {
-		return Answer{Reason: missing[0].String()}
-	}
 	if err := json.Unmarshal([]byte(params["trial"]), &t); err != nil {
 		return Answer{Reason: err.Error()}
 	}
-	here := delivery.Node{Name: m.Node, StateDir: filepath.Dir(m.Secrets), Secret: func(name string) (string, error) { return params["secret "+name], nil }}
-	switch foreign, err := here.Try(ctx, t.Spec, t.Facts); {
-	case err != nil:
-		return Answer{Reason: err.Error()}
-	case foreign:
+	here := delivery.Node{Name: m.Node, StateDir: filepath.Dir(m.Secrets), Secret: func(name string) (string, error) {
+		if i := slices.IndexFunc(missing, func(s Secret) bool { return s.Name == name }); i >= 0 {
+			return "", errors.New(missing[i].String())
+		}
+		return params["secret "+name], nil
+	}}
+	results := here.Try(ctx, t.specs(), t.Facts)
+	a := t.answer(ctx, here, results[t.Spec.Path])
+	a.Files = map[string]Answer{}
+	for _, t.Spec = range t.More {
+		a.Files[t.Spec.Path] = t.answer(ctx, here, results[t.Spec.Path])
+	}
+	return a
+}
+
+func (t fileTrial) answer(ctx context.Context, here delivery.Node, result delivery.Trial) Answer {
+	switch {
+	case result.Err != nil:
+		return Answer{Finding: fault.FileNotPlaced, Reason: result.Err.Error()}
+	case result.Foreign:
 		reason := fmt.Sprintf("it replaces a file that the cluster has not written; a copy is kept under %s", here.ReplacedPath(""))
 		if removed := here.Removed(ctx, t.Spec, t.Facts); removed != "" {
 			reason += "; it removes " + removed
@@ -148,14 +196,14 @@ func (m Machine) tryFile(ctx context.Context, q Question) Answer {
 	return Answer{}
 }
 
-// Suppose puts a stand-in for secrets that the commit is going to make up, so that nodes judge all else.
-func (r *Round) Suppose(secrets []string) {
+// Suppose lets the nodes check with the secret values of a commit, and with a placeholder for those it will generate.
+func (r *Round) Suppose(generated []string, values map[string][]byte) {
 	for _, questions := range r.Questions {
 		for i, q := range questions {
 			for name, value := range q.Params {
-				if _, secret, isRef := secretref.Parse(value); isRef && slices.Contains(secrets, secret) {
+				if _, secret, isRef := secretref.Parse(value); isRef && (slices.Contains(generated, secret) || values[secret] != nil) {
 					questions[i].Params = maps.Clone(questions[i].Params) // the configuration shares them
-					questions[i].Params[name] = "NOTYETMADEUP"
+					questions[i].Params[name] = secretref.Text(cmp.Or(string(values[secret]), "NOTYETMADEUP"))
 				}
 			}
 		}

@@ -42,6 +42,9 @@ type Answer struct {
 	// The releases send none.
 	Finding finding.Code `json:"finding,omitempty"`
 
+	// Files are the answers for the further files of a question, by path.
+	Files map[string]Answer `json:"files,omitempty"`
+
 	// Missing are the secrets that the node does not have. Without them the agent was not
 	// asked.
 	Missing []Secret `json:"missing,omitempty"`

@@ -88,7 +88,7 @@ func EditError(err error) error {
 // commit plans a candidate, shows the plan, asks when it does something, puts
 // it into force and follows it.
 func commit(ctx context.Context, a *console.App, c api.Candidate, named ...console.Attribute) error {
-	c.Force = a.Force
+	c.Force, c.Secrets = a.Force, a.Secrets
 	plan, err := a.API().Plan(ctx, c)
 	if err != nil {
 		return err
@@ -122,6 +122,9 @@ func commitSame(ctx context.Context, a *console.App, c api.Candidate) error {
 	if change.Changed {
 		return submit.Follow(ctx, a, change)
 	}
+	if r, err := a.API().Rollout(ctx); err == nil && len(r.Failures) > 0 {
+		a.Note("warning: an earlier rollout stopped (%s); 'crm roll resume' retries it", r.Failures[0])
+	}
 	return a.Show(&api.Change{Version: change.Version, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
 }
 
@@ -135,6 +138,7 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	if err := submit.ReviewCommit(a, plan); err != nil {
 		return err
 	}
+	before := submit.LatestRollout(ctx, a)
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {
 		return overtaken(a, err)
@@ -143,6 +147,11 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	if a.Draft != nil {
 		if err := afterCommit(ctx, a); err != nil {
 			return err
+		}
+	}
+	if len(plan.Turns) > 0 {
+		if err := submit.FollowRollouts(ctx, a, before); err != nil {
+			return cmp.Or(giveWay(ctx, a, settings, true), a.Show(change, func() string { return change.Text + "\n" }), err)
 		}
 	}
 	followed := cmp.Or(tellFiles(ctx, a, plan, change.Version), submit.Follow(ctx, a, change)) // the text is in force, whatever became of its plan

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -45,4 +47,23 @@ func tellFiles(ctx context.Context, a *console.App, plan *api.Plan, version int6
 		}
 	}
 	return cmp.Or(err, failed)
+}
+
+// takesSecrets adds the flag --secret to a command.
+func takesSecrets(a *console.App, cmd *cobra.Command) {
+	pairs, run := cmd.Flags().StringArray("secret", nil, "set a secret from a file, in the same commit: `NAME=FILE`"), cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		a.Secrets = map[string][]byte{}
+		defer func() { a.Secrets = nil }()
+		for _, pair := range *pairs {
+			name, path, ok := strings.Cut(pair, "=")
+			if !ok || a.Draft != nil {
+				return exit.Errorf(exit.Usage, "--secret takes NAME=FILE, and cannot be used in a draft")
+			}
+			if a.Secrets[name], err = console.ReadFile(path); err != nil {
+				return err
+			}
+		}
+		return run(cmd, args)
+	}
 }

@@ -42,6 +42,7 @@ Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do
 	cmd.Flags().BoolVar(&prune, "prune", false, "also plan the removal of documents that are not among the files")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	takesName(app, cmd)
+	takesSecrets(app, cmd)
 	return cmd
 }
 
@@ -53,7 +54,7 @@ func showPlan(ctx context.Context, a *console.App, files, suppose []string, vars
 			return err
 		}
 	}
-	c.If, c.Variables, c.Force = suppose, vars, a.Force
+	c.If, c.Variables, c.Force, c.Secrets = suppose, vars, a.Force, a.Secrets
 	p, err := a.API().Plan(ctx, c)
 	if err != nil {
 		return hintAtCopies(ctx, a, (&api.Configuration{Documents: c.Documents}).Set().Documents, err)
@@ -108,5 +109,6 @@ the output lists only what is removed, granted, stopped, moved and restarted.`,
 	cmd.Flags().StringVar(&comment, "comment", "", "a comment to record in the history")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	takesName(app, cmd)
+	takesSecrets(app, cmd)
 	return cmd
 }

@@ -25,7 +25,8 @@ func ParseVersion(text string) (int64, error) {
 
 // Rollback is "crm rollback".
 func Rollback(app *console.App) *cobra.Command {
-	return &cobra.Command{
+	var secrets bool
+	cmd := &cobra.Command{
 		Use:   "rollback [VERSION]",
 		Short: "Restore an earlier configuration",
 		Long: `Restore an earlier configuration, by default the previous one. Repeating the command goes
@@ -41,13 +42,15 @@ confirmation if it has actions. 'crm history versions' lists all versions.`,
 					return err
 				}
 			}
-			return rollback(cmd.Context(), app, n)
+			return rollback(cmd.Context(), app, n, secrets)
 		},
 	}
+	cmd.Flags().BoolVar(&secrets, "secrets", false, "also restore the secrets of files that 'crm secret set' has changed since")
+	return cmd
 }
 
 // rollback puts version n into force, or with 0 the one before.
-func rollback(ctx context.Context, a *console.App, n int64) error {
+func rollback(ctx context.Context, a *console.App, n int64, secrets bool) error {
 	now, err := a.API().Config(ctx)
 	if err != nil {
 		return err
@@ -73,7 +76,11 @@ func rollback(ctx context.Context, a *console.App, n int64) error {
 	if n != now.Version && reflect.DeepEqual(old.Documents, now.Documents) { // as after a restore
 		a.Note("That version is identical. A rollback does not undo settings such as stops and bans; to go further back, specify a version from 'crm history versions'.")
 	}
-	err = commit(ctx, a, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
+	c := api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10), RollbackTo: n, AllSecrets: secrets}
+	if _, err := a.API().Rollout(ctx); exit.CodeOf(err) == exit.NoSuchObject { // an older daemon keeps no previous secrets
+		c.RollbackTo = 0
+	}
+	err = commit(ctx, a, c)
 	if err == nil && a.Output == console.Text {
 		return a.Print("Active again: %s\n", text)
 	}

@@ -56,6 +56,7 @@ type App struct {
 	Version string            // of this program
 	As      string            // --as: the name of the document that is read
 	Origins map[string]string // the files that documents were read from, "-" for standard input
+	Secrets map[string][]byte // the values that the command commits with its documents
 	Loads   bool              // the command brings whole texts: "apply" or "configure load"
 	Redoes  bool              // a commit that another one has overtaken is made anew, see redo
 	Told    []string          // the findings that this command has printed

@@ -72,11 +72,15 @@ func readValue(app *console.App) ([]byte, error) {
 }
 
 func change(ctx context.Context, app *console.App, name string, req apitypes.SecretRequest) error {
+	before := submit.LatestRollout(ctx, app)
 	c, err := app.API().SetSecret(ctx, name, req)
 	if err == nil {
 		submit.TellNotes(app, c)
 	}
-	return app.ShowChange(c, err)
+	if err := app.ShowChange(c, err); err != nil {
+		return err
+	}
+	return submit.FollowRollouts(ctx, app, before)
 }
 
 func completeSecrets(app *console.App) console.Completer {

@@ -1,6 +1,7 @@
 package rolling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
@@ -57,6 +59,11 @@ func statusText(r *apitypes.RollStatus) string {
 
 // advice names the ways out of a stop.
 func advice(r *apitypes.RollStatus) string {
+	if r.Resource != "" {
+		return "Fix the cause, then restart " + r.Resource + " again."
+	} else if r.Service {
+		return "Unless a later change has replaced this one: correct it, undo it with 'crm rollback', or retry with 'crm roll resume'."
+	}
 	for _, n := range r.Nodes {
 		if n.Failed != "" {
 			return fmt.Sprintf("See 'crm roll log %s'. Then: crm roll resume --again | resume (if fixed manually) | skip %[1]s | abort", n.Node)
@@ -134,4 +141,14 @@ func conclude(app *console.App, r *apitypes.RollStatus) error {
 		return err
 	}
 	return &exit.Error{Code: exit.Failure}
+}
+
+// followServices follows the service rolls after an ID, and shows the last one.
+func followServices(ctx context.Context, app *console.App, after uint64) error {
+	failed := submit.FollowRollouts(ctx, app, after)
+	r, err := app.API().Rollout(ctx)
+	if err != nil {
+		return cmp.Or(failed, err)
+	}
+	return cmp.Or(failed, app.Show(r.Latest, func() string { return rollview.Headline(r.Latest) + "\n" }))
 }

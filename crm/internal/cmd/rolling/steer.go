@@ -13,14 +13,29 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
+// latest returns the roll that a command refers to: a running one, else one that needs an operator, else the newest.
+func latest(ctx context.Context, app *console.App) (*apitypes.RollStatus, error) {
+	r, err := app.API().Roll(ctx)
+	switch services, absent := app.API().Rollout(ctx); {
+	case absent != nil || services.Latest == nil: // an older daemon has no rollouts
+	case err != nil, services.Latest.State == apitypes.RollRunning,
+		r.State == apitypes.RollScheduled && len(services.Failures) > 0,
+		!r.Ended.IsZero() && (len(services.Failures) > 0 || services.Latest.Ended.After(r.Ended)):
+		return services.Latest, nil
+	}
+	return r, err
+}
+
 func status(app *console.App) *cobra.Command {
 	var follows bool
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the progress of the latest roll", Example: "  crm roll status\n  crm roll status -f", Args: console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r, err := app.API().Roll(cmd.Context())
+			r, err := latest(cmd.Context(), app)
 			if err != nil {
 				return err
+			} else if follows && r.Service {
+				return followServices(cmd.Context(), app, r.ID-1)
 			} else if follows {
 				return follow(cmd.Context(), app, r)
 			}
@@ -32,9 +47,15 @@ func status(app *console.App) *cobra.Command {
 }
 
 func goOn(ctx context.Context, app *console.App, verb string, req apitypes.SteerRequest) error {
-	r, err := app.API().SteerRoll(ctx, verb, req)
+	r, err := latest(ctx, app)
 	if err != nil {
 		return err
+	}
+	req.Roll = r.ID
+	if r, err = app.API().SteerRoll(ctx, verb, req); err != nil {
+		return err
+	} else if r.Service {
+		return followServices(ctx, app, req.Roll)
 	}
 	return follow(ctx, app, r)
 }
@@ -70,12 +91,15 @@ func abort(app *console.App) *cobra.Command {
 		Long:    "Abort a roll. A running command is killed, after confirmation. A drained node whose update\nhas already started stays in standby until 'crm node online'.",
 		Example: "  crm roll abort", Args: console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r, err := app.API().Roll(cmd.Context())
+			r, err := latest(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
+			if other, err := app.API().Roll(cmd.Context()); err == nil && !r.Ended.IsZero() { // a failed rollout must not hide a scheduled roll
+				r = other
+			}
 			running := func(n apitypes.RollNode) bool { return n.Step == string(roll.Running) && n.Failed == "" }
-			if i := slices.IndexFunc(r.Nodes, running); i >= 0 && !r.Reboot && r.Ended.IsZero() {
+			if i := slices.IndexFunc(r.Nodes, running); i >= 0 && !r.Reboot && !r.Service && r.Ended.IsZero() {
 				if err := app.Confirm("", "The command is running on "+r.Nodes[i].Node+". Kill it?"); err != nil {
 					return err
 				}

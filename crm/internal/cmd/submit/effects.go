@@ -32,6 +32,8 @@ func planText(p *api.Plan) string {
 	switch {
 	case len(p.Changes) == 0 || len(p.Actions)+len(p.Blocked) > 0:
 		b.WriteString(p.Text())
+	case len(p.Turns) > 0:
+		return b.String() + strings.Join(effects(p), "\n") + "\n"
 	case len(p.Deferred) > 0:
 		b.WriteString("No resource starts, stops or moves now.\n")
 	default:
@@ -57,7 +59,7 @@ func effects(p *api.Plan) []string {
 	if out == nil {
 		out = listed("Will not run anywhere", stopping(p))
 	}
-	out = slices.Concat(out, listed("Will have no promoted instance", demoting(p)),
+	out = slices.Concat(out, rolloutLines(p), listed("Will have no promoted instance", demoting(p)),
 		listed("Stopped until an instance is promoted, which its agent decides after the start", p.AfterPromotion), listed("Moves", moving(p)))
 	if len(moving(p)) > 0 && balancing(p) {
 		out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps running resources in place")

@@ -91,6 +91,9 @@ func ReviewCommit(a *console.App, p *api.Plan) error {
 // acts reports whether a plan does something that needs a confirmation. A script needs none for a plan
 // that only begins and ends monitors, as the end of a maintenance does.
 func acts(a *console.App, p *api.Plan) bool {
+	if slices.ContainsFunc(p.Turns, func(t apitypes.PlannedTurn) bool { return a.Interactive || len(t.Stops) > 0 }) {
+		return true
+	}
 	if len(p.Actions)+len(p.Exposed) == 0 {
 		return false
 	}

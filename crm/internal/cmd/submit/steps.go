@@ -1,9 +1,7 @@
 package submit
 
 import (
-	"context"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
@@ -16,15 +14,6 @@ func ReviewSteps(a *console.App, lines []string, found finding.List, disturbs bo
 	return review(a, question{summary: strings.Join(lines, "\n"), found: found, always: disturbs || a.Interactive, why: clicodes.AffectsOthers})
 }
 
-// AwaitStep follows one of several changes. It prints the operations as text, but neither JSON nor a last line.
-func AwaitStep(ctx context.Context, a *console.App, c *api.Change) (events []*api.Event, err error) {
-	final, err := a.API().Wait(ctx, c, time.Duration(a.Wait), collect(a, &events))
-	if err != nil {
-		return events, err
-	}
-	return events, tellVerdict(a, final, false, 0)
-}
-
 // collect keeps the events of a change, and prints them as text.
 func collect(a *console.App, events *[]*api.Event) func(*api.Event) {
 	return func(e *api.Event) {
@@ -34,6 +23,3 @@ func collect(a *console.App, events *[]*api.Event) func(*api.Event) {
 		}
 	}
 }
-
-// Restarting names the resources that a plan stops and starts again where they are, except some.
-func Restarting(p *api.Plan, except map[string]bool) []string { return restarting(p, except) }

@@ -186,3 +186,19 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
+
+// Remove deletes a file durably. A missing file is not an error.
+func Remove(path string) error {
+	in, err := walk(path, false)
+	if err != nil {
+		return failure(path, err)
+	}
+	defer in.close()
+	if len(in.rest) > 1 {
+		return nil
+	}
+	if err := unix.Unlinkat(in.fd, in.rest[0], 0); err != nil && !errors.Is(err, unix.ENOENT) {
+		return failure(path, err)
+	}
+	return failure(path, unix.Fsync(in.fd))
+}

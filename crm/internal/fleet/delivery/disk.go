@@ -31,14 +31,15 @@ const (
 	replacedFolder = "replaced"
 )
 
-// disk is a [file.Disk] on the real machine.
+// disk is one managed file on the real machine.
 type disk struct {
 	Node
 	file.Spec
 	ctx     context.Context
 	secrets map[string]string
 	content []byte
-	record  file.Record
+	staged  *atomicfile.Staged
+	err     error     // why the content could not be rendered
 	changed time.Time // when the file in place was last written
 }
 
@@ -47,9 +48,6 @@ func (n Node) disk(ctx context.Context, spec file.Spec, facts file.Facts) (d *di
 	d = &disk{Node: n, Spec: spec, ctx: ctx, secrets: map[string]string{}}
 	if file.Within(spec.Path, n.StateDir) {
 		return d, errors.New("the path is inside the cluster's own directory")
-	}
-	if text, err := os.ReadFile(n.recordPath(spec.Path)); err == nil {
-		_ = json.Unmarshal(text, &d.record) // without a record the file counts as new
 	}
 	for _, name := range spec.Secrets {
 		if d.secrets[name], err = n.Secret(name); err != nil {
@@ -107,27 +105,6 @@ func (d *disk) read() ([]byte, atomicfile.Access, error) {
 	return content, access, err
 }
 
-func (d *disk) Stage() (file.Staged, error) {
-	staged, err := atomicfile.Stage(d.Path, bytes.NewReader(d.content), atomicfile.Mode(d.Mode), d.Owner)
-	if err != nil || d.Check == "" {
-		return staged, err
-	}
-	if err := d.run(d.Check, staged.Path(), CheckLimit); err != nil {
-		staged.Discard()
-		return nil, fmt.Errorf("its check fails: %w", err)
-	}
-	return staged, nil
-}
-
-// run runs a line of the block on a file. What it prints names the file's place, since a staged name is random.
-func (d *disk) run(line, path string, limit time.Duration) error {
-	output, err := remoteexec.RunLine(d.ctx, d.Name, d.StateDir, line, path, limit)
-	if output = strings.TrimSpace(strings.ReplaceAll(output, path, d.Path)); err != nil && output != "" {
-		return fmt.Errorf("%w: %s", err, output)
-	}
-	return err
-}
-
 func (d *disk) SetAside() error {
 	f, _, err := atomicfile.Open(d.Path)
 	if err != nil {
@@ -139,20 +116,6 @@ func (d *disk) SetAside() error {
 		aside += ".last"
 	}
 	return atomicfile.Write(aside, f, 0o600, "")
-}
-
-func (d *disk) Record() file.Record { return d.record }
-
-// Save refuses once the daemon ends. A "then" that this has cut off stays due.
-func (d *disk) Save(r file.Record) error {
-	text, err := json.Marshal(r)
-	if err = errors.Join(err, d.ctx.Err()); err == nil {
-		err = atomicfile.Write(d.recordPath(d.Path), bytes.NewReader(text), 0o600, "")
-	}
-	if err == nil {
-		d.record = r
-	}
-	return err
 }
 
 func (d *disk) hide(text string) string {
@@ -168,24 +131,6 @@ func (d *disk) discreet(err error) error {
 		err = own.Err
 	}
 	return errors.New(plain.Line(plain.OneLine(d.hide(err.Error())), 600))
-}
-
-// Try stages and checks a file, and leaves nothing. foreign says that it would replace one which the cluster has not placed.
-func (n Node) Try(ctx context.Context, spec file.Spec, facts file.Facts) (foreign bool, err error) {
-	d, err := n.disk(ctx, spec, facts)
-	if err != nil {
-		return false, d.discreet(err)
-	}
-	want, have, err := d.Sums()
-	if err != nil {
-		return false, d.discreet(err)
-	}
-	staged, err := d.Stage()
-	if err != nil {
-		return false, d.discreet(err)
-	}
-	staged.Discard()
-	return have != "" && have != want && have != d.record.Placed, nil
 }
 
 // Compare shows how the file in place differs from the wanted one, and returns its content unless that has secrets.
@@ -214,4 +159,21 @@ func (n Node) Compare(ctx context.Context, spec file.Spec, facts file.Facts) (di
 		content = nil
 	}
 	return difference, content, nil
+}
+
+// record returns the record of a file. A file without a readable record counts as new.
+func (n Node) record(path string) (r file.Record) {
+	if text, err := os.ReadFile(n.recordPath(path)); err == nil {
+		_ = json.Unmarshal(text, &r)
+	}
+	return r
+}
+
+// run runs a command of the block on a file. A temporary name in the output is replaced by the file's path.
+func (d *disk) run(line, path string, limit time.Duration, wrapper ...string) error {
+	output, err := remoteexec.RunLine(d.ctx, d.Name, d.StateDir, line, path, limit, wrapper...)
+	if output = strings.TrimSpace(strings.ReplaceAll(output, path, d.Path)); err != nil && output != "" {
+		return fmt.Errorf("%w: %s", err, output)
+	}
+	return err
 }

@@ -1,24 +1,17 @@
 package delivery
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
-	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // How long the commands of a file block may take. A commit waits for the checks, and gives each node ten seconds.
@@ -34,140 +27,81 @@ type Node struct {
 	Secret   func(name string) (string, error) // as an agent would get it
 }
 
-// Order is all that a node has to have.
+// Order lists the files and secrets that a node must have.
 type Order struct {
-	Index   uint64 // of the deliveries
-	Files   []file.Spec
-	Facts   file.Facts
-	Secrets map[string]state.Secret
+	file.Order
+	Index    uint64 // see [state.State.FilesIndex]
+	Facts    file.Facts
+	Secrets  map[string]state.Secret
+	Replaced []state.ReplacedSecret // values to keep for a rollback
 }
 
 // Pass is one comparison of a node with its order.
 type Pass struct {
 	Node
 	Order
-	Repair []string                                      // the files to put right, with their "then"
-	Fetch  func(context.Context, string) ([]byte, error) // gets the value with an ID from another member
+	Fetch func(context.Context, string) ([]byte, error) // gets the value with an ID from another member
 
-	mu     sync.Mutex
-	faults map[string]fault.Fault // by object
+	mu       sync.Mutex
+	outcomes map[string]file.Outcome // by path, or name of a secret
 }
 
-// Faults are those found so far. They can be told while the pass hangs: what it has not come to counts as one, and so
-// does each of the wanted files that is newer than the pass.
-func (p *Pass) Faults(wanted []file.Spec) (out fault.List) {
+func unfinished(f file.Wanted) file.Outcome {
+	return file.Outcome{Code: fault.FileNotPlaced, Err: file.ErrInProgress, Unusable: f.Required}
+}
+
+// Receipt reports on an order, and may be called while the pass hangs. A file counts as not installed if the pass
+// has not reached it, or is working on an older version.
+func (p *Pass) Receipt(o Order) state.Receipt {
 	p.mu.Lock()
-	all := maps.Clone(p.faults)
+	all := maps.Clone(p.outcomes)
 	p.mu.Unlock()
-	for _, f := range wanted {
-		if !slices.ContainsFunc(p.Files, func(o file.Spec) bool { return o.Path == f.Path && reflect.DeepEqual(o, f) }) {
-			all[f.Path] = fault.Fault{Code: fault.FileNotPlaced, Object: f.Path, Text: errUnderWay.Error()}
+	for _, f := range o.Files {
+		if !slices.ContainsFunc(p.Files, func(own file.Wanted) bool { return own.Path == f.Path && reflect.DeepEqual(own.Spec, f.Spec) }) {
+			f.Required = f.Required || all[f.Path].Unusable
+			all[f.Path] = unfinished(f)
 		}
 	}
-	for _, object := range mapkeys.Sorted(all) {
-		out = append(out, all[object])
-	}
-	return out
+	return state.NewReceipt(o.Index, all)
 }
 
-func (p *Pass) note(code finding.Code, object string, err error) {
+func (p *Pass) note(object string, o file.Outcome) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if delete(p.faults, object); err != nil {
-		p.faults[object] = fault.Fault{Code: code, Object: object, Text: err.Error()}
-	}
+	p.outcomes[object] = o
 }
 
-var errUnderWay = errors.New("installing the file is slow and still in progress")
-
-// Start begins the pass. The channel is closed at its end.
+// Start begins the pass, and returns a channel that is closed when it has finished.
 func (p *Pass) Start(ctx context.Context) <-chan struct{} {
-	p.faults = map[string]fault.Fault{}
+	p.outcomes = map[string]file.Outcome{}
 	for name := range p.Secrets {
-		p.note(fault.SecretNotCarried, name, errUnderWay)
+		p.note(name, file.Outcome{Code: fault.SecretNotCarried, Err: file.ErrInProgress})
 	}
 	for _, f := range p.Files {
-		p.note(fault.FileNotPlaced, f.Path, errUnderWay)
+		p.note(f.Path, unfinished(f))
 	}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		p.keepSecrets(ctx) // files may be made of them
-		p.finish(p.keepFiles(ctx))
-		p.forgetOthers()
+		p.keepSecrets(ctx) // files may contain them
+		p.keepFiles(ctx)
 	}()
 	return ended
 }
 
-// keepFiles returns the files that are in place.
-func (p *Pass) keepFiles(ctx context.Context) (placed []*disk) {
-	for _, spec := range p.Files {
-		repair := slices.Contains(p.Repair, spec.Path)
-		d, err := p.disk(ctx, spec, p.Facts)
-		if err == nil {
-			err = file.Keep(d, spec.Repair || repair)
+func (p *Pass) keepFiles(ctx context.Context) {
+	h := p.host(ctx, p.Specs(), p.Facts)
+	defer h.close()
+	file.Sync(h, p.Order.Order, func(path string, o file.Outcome) {
+		switch d := h.files[path]; {
+		case d == nil: // restored after its block was removed
+			return
+		case o.Err == file.ErrChanged:
+			o.Err = fmt.Errorf("%w at %s", o.Err, d.changed.UTC().Format("2006-01-02 15:04 MST"))
+		case o.Err != file.ErrInProgress:
+			o.Err = h.discreet(path, o.Err)
 		}
-		if r := d.Record(); err == nil && r.Failed != "" && repair {
-			err = d.Save(file.Record{Placed: r.Placed, Due: true})
-		}
-		switch {
-		case errors.Is(err, file.ErrChanged):
-			p.note(fault.FileChanged, spec.Path, fmt.Errorf("%w at %s", err, d.changed.UTC().Format("2006-01-02 15:04 MST")))
-		case err != nil:
-			p.note(fault.FileNotPlaced, spec.Path, d.discreet(err))
-		default:
-			if placed = append(placed, d); d.Record().Due && spec.Then != "" {
-				err = errUnderWay
-			}
-			p.note(fault.ThenFailed, spec.Path, err)
-		}
-	}
-	return placed
-}
-
-// finish runs each "then" that is due. That is after all files, and once for files with the same line, so a service reads them together.
-func (p *Pass) finish(placed []*disk) {
-	ran := map[string]error{}
-	once := func(d *disk, line string) error {
-		key := strings.NewReplacer("${path}", d.Path, "$path", d.Path).Replace(line)
-		if _, done := ran[key]; !done && line != "" {
-			ran[key] = d.discreet(d.run(line, d.Path, ThenLimit))
-		}
-		return ran[key]
-	}
-	for _, d := range placed { // before any "then", which may restart a unit
-		if d.Record().Due {
-			_ = once(d, reload(d.Path)) // the next call has the result
-		}
-	}
-	for _, d := range placed {
-		err := file.Finish(d, func() error { return cmp.Or(once(d, reload(d.Path)), once(d, d.Then)) })
-		if failed := d.Record().Failed; failed != "" {
-			err = errors.New(failed)
-		}
-		p.note(fault.ThenFailed, d.Path, err)
-	}
-}
-
-// unitFolders are where systemd reads units, and podman's generator its own.
-var unitFolders = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system", "/etc/containers/systemd"}
-
-// reload is the line that a file needs before its "then". Without it systemd would go on with the old unit, even across a restart.
-func reload(path string) string {
-	if slices.ContainsFunc(unitFolders, func(folder string) bool { return file.Within(path, folder) }) {
-		return "systemctl daemon-reload"
-	}
-	return ""
-}
-
-// forgetOthers removes the records of files that are no longer kept. The files stay.
-func (p *Pass) forgetOthers() {
-	records, _ := filepath.Glob(filepath.Join(p.StateDir, recordsFolder, "*.json"))
-	for _, f := range p.Files {
-		own := p.recordPath(f.Path)
-		records = slices.DeleteFunc(records, func(path string) bool { return path == own })
-	}
-	for _, path := range records {
-		_ = os.Remove(path) // the next pass tries again
-	}
+		p.note(path, o)
+	})
+	h.prune()
 }

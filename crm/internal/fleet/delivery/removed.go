@@ -40,7 +40,7 @@ func (n Node) Removed(ctx context.Context, spec file.Spec, facts file.Facts) str
 	}
 	// Packages restrict pg_hba.conf, but any secret in it is a named option.
 	public := access.Mode&0o004 != 0 || filepath.Base(spec.Path) == "pg_hba.conf"
-	managed := d.record.Placed != "" // an earlier version may have used secret()
+	managed := n.record(spec.Path).Placed != "" // an earlier version may have used secret()
 	switch count := plain.Count(len(removed), "line"); {
 	case len(removed) == 0:
 		return ""

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/atomicfile"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -66,7 +67,7 @@ func (p *Pass) keepSecrets(ctx context.Context) {
 	before, ids := p.installed(), p.installed()
 	for _, name := range mapkeys.Sorted(p.Secrets) {
 		err := p.keepSecret(ctx, name, ids[name])
-		if p.note(fault.SecretNotCarried, name, err); err == nil {
+		if p.note(name, file.Outcome{Code: fault.SecretNotCarried, Err: err}); err == nil {
 			ids[name] = p.Secrets[name].ID
 		}
 	}
@@ -76,6 +77,9 @@ func (p *Pass) keepSecrets(ctx context.Context) {
 	values, _ := os.ReadDir(p.carried(""))
 	current, former := slices.Collect(maps.Values(ids)), slices.Collect(maps.Values(before))
 	for _, s := range p.Secrets {
+		current = append(current, s.ID)
+	}
+	for _, s := range p.Replaced {
 		current = append(current, s.ID)
 	}
 	for _, v := range values {

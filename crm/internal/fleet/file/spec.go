@@ -1,7 +1,7 @@
-// Package file is a file block of the configuration, and the steps by which a node keeps its file. Pure.
+// Package file defines the file block of the configuration, and the steps by which a node installs files. Pure.
 //
-// A commit is accepted only if each node that is up has staged and checked the new file. From then on every node
-// compares what it has with what is in force, so it misses no change, however long it was away.
+// Files that belong together form a set ([Sets]). [Sync] checks, installs and restores a set as a unit. A change that
+// reloads or restarts a service, or runs a command, waits until a rollout gives the node its turn.
 package file
 
 import (
@@ -27,12 +27,14 @@ type Spec struct {
 	Template bool     `json:"template,omitempty"`
 	Secrets  []string `json:"secrets,omitempty"`
 
-	On     []string `json:"on,omitempty"`   // only the nodes that may run one of these resources get it
-	Mode   uint32   `json:"mode,omitempty"` // 0: as it was
-	Owner  string   `json:"owner,omitempty"`
-	Check  string   `json:"check,omitempty"` // a line for the shell, which has the staged file in $path
-	Then   string   `json:"then,omitempty"`
-	Repair bool     `json:"repair,omitempty"` // a change by hand is undone
+	On      []string `json:"on,omitempty"`   // only the nodes that may run one of these resources get it
+	Mode    uint32   `json:"mode,omitempty"` // 0: as it was
+	Owner   string   `json:"owner,omitempty"`
+	Check   string   `json:"check,omitempty"` // a line for the shell, which has the staged file in $path
+	Then    string   `json:"then,omitempty"`
+	Reload  []string `json:"reload,omitempty"`  // resources to reload after a change; they are also in On
+	Restart []string `json:"restart,omitempty"` // resources to restart after a change; they are also in On
+	Repair  bool     `json:"repair,omitempty"`  // a change by hand is undone
 }
 
 // Node is what a template knows of a node.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,13 +12,13 @@ import (
 )
 
 // RunLine runs a line of the configuration on this node as "crm run" would, with $path set. It returns the end of the output.
-func RunLine(ctx context.Context, node, stateDir, line, path string, limit time.Duration) (string, error) {
+func RunLine(ctx context.Context, node, stateDir, line, path string, limit time.Duration, wrapper ...string) (string, error) {
 	const kept = 4096
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var mu sync.Mutex
 	var said []byte
-	run := &Run{Command: []string{"/bin/sh", "-c", "path=$1; shift; " + line, "sh", path}}
+	run := &Run{Command: slices.Concat(wrapper, []string{"/bin/sh", "-c", "path=$1; shift; " + line, "sh", path})}
 	out := run.do(ctx, NewHost(node, stateDir, hclog.NewNullLogger()), nil, func(p Progress) {
 		mu.Lock()
 		defer mu.Unlock()

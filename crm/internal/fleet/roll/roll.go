@@ -21,15 +21,25 @@ type Spec struct {
 	AtOnce    int           `json:"at-once"`
 	NotBefore int64         `json:"not-before,omitempty"` // Unix milliseconds
 	Settle    time.Duration `json:"settle-ns,omitempty"`
-	Timeout   time.Duration `json:"timeout-ns,omitempty"` // of the command
+	Timeout   time.Duration `json:"timeout-ns,omitempty"` // of the command; in a service roll, for an instance to become healthy
+
+	// A service roll has one of Rollout and Restart, instead of a command.
+	Rollout    bool          `json:"rollout,omitempty"`        // installs changed files and parameters
+	Restart    string        `json:"restart,omitempty"`        // restarts this resource
+	DrainLimit time.Duration `json:"drain-limit-ns,omitempty"` // for the connections of an instance to close
 }
 
 // Reboots says whether the change is a reboot.
-func (s Spec) Reboots() bool { return len(s.Command) == 0 }
+func (s Spec) Reboots() bool { return len(s.Command) == 0 && !s.OfServices() }
 
 // What names the change for all who may look: by its program alone, since nothing marks a password among arguments.
 func (s Spec) What() string {
-	if s.Reboots() {
+	switch {
+	case s.Rollout:
+		return "rollout"
+	case s.Restart != "":
+		return "restart of " + s.Restart
+	case s.Reboots():
 		return "reboot"
 	}
 	words := strings.Fields(strings.Join(s.Command, " "))
@@ -56,7 +66,7 @@ const (
 )
 
 // Out are the steps in which a node counts as out.
-var Out = []Step{Draining, Running, Returning, Checking}
+var Out = []Step{Draining, Running, Restarting, Returning, Checking, Restoring, Recovering}
 
 // Over says whether nothing follows a step.
 func (s Step) Over() bool { return s == Done || s == Unneeded || s == Skipped }
@@ -76,6 +86,8 @@ type Turn struct {
 	Token uint64       `json:"token,omitempty"`
 	Boot  uint64       `json:"boot,omitempty"`
 	End   jobstate.End `json:"end,omitzero"`
+
+	Work Work `json:"work,omitzero"` // of a service roll
 }
 
 // Ordered says whether the node owes the answer to an order, as long as it is in that boot.
@@ -94,11 +106,12 @@ type Roll struct {
 	ID uint64 `json:"id"`
 	By string `json:"by,omitempty"`
 	Spec
-	Turns   []Turn   `json:"turns"`
-	Before  Baseline `json:"before"`
-	Began   int64    `json:"began"`
-	Ended   int64    `json:"ended,omitempty"`
-	Aborted bool     `json:"aborted,omitempty"`
+	Turns    []Turn   `json:"turns"`
+	Before   Baseline `json:"before"`
+	Began    int64    `json:"began"`
+	Ended    int64    `json:"ended,omitempty"`
+	TimedOut bool     `json:"timed-out,omitempty"`
+	Aborted  bool     `json:"aborted,omitempty"`
 
 	// Stopped says why nothing more is taken out. A node whose change went well still comes back.
 	Stopped string `json:"stopped,omitempty"`

@@ -27,6 +27,8 @@ type judge struct {
 	spec     roll.Spec
 	answers  *inquiry.Answers
 	decision *decide.Decision // once whyUndecided has found nothing
+
+	withDeferred bool // plan also the work that waits for the end of a maintenance
 }
 
 func (j *judge) whyUndecided() string {
@@ -127,12 +129,17 @@ func (j *judge) whyNotOnline(node string) string {
 
 // hear has the rules judge a setting as if an operator had asked for it.
 func (j *judge) hear(verb guard.Verbs, nodes []string, set state.SetNode) (p *preview.Preview, refusal string) {
-	cmd := state.Command{SetNode: &set}
+	return j.review(guard.Intent{Verb: verb, Nodes: nodes}, state.Command{SetNode: &set})
+}
+
+// review previews a command, and returns the first refusal of the rules.
+func (j *judge) review(intent guard.Intent, cmd state.Command) (p *preview.Preview, refusal string) {
+	intent.Force = j.spec.Force
 	p, err := j.Compare(j.st, j.decision, j.With(j.st, cmd))
 	if err != nil {
 		return nil, err.Error()
 	}
-	h := guard.Open(rules.All, &guard.Case{Intent: guard.Intent{Verb: verb, Nodes: nodes, Force: j.spec.Force}, Preview: p, Command: cmd})
+	h := guard.Open(rules.All, &guard.Case{Intent: intent, Preview: p, Command: cmd})
 	h.Round(j.answers)
 	if refused := h.Verdict().Refusal(false); refused != nil {
 		return p, refused.Findings[0].Text + " [" + string(refused.Findings[0].Code) + "]"

@@ -39,12 +39,23 @@ type Roller struct {
 type look struct {
 	*Roller
 	judge
-	r *roll.Roll
+	r       *roll.Roll
+	command *state.Command // to propose instead of a step
+}
+
+// HasWork reports cheaply whether [Roller.Step] may have something to do.
+func HasWork(st *state.State) bool {
+	return st.Roll.Open() || st.ServiceRoll.Open() || st.RolloutPending()
 }
 
 // Step returns the command that brings a roll forward, or nil. Its results count only if answers had all that it asked for.
 func (m Roller) Step(st *state.State, w preview.World, answers *inquiry.Answers) (Roller, *state.Command) {
 	r := st.Roll
+	if st.ServiceRoll.Open() {
+		r = st.ServiceRoll
+	} else if start := NextRollout(st, w); start != nil {
+		return Roller{}, &state.Command{By: w.Cluster.Leader, StartRoll: start}
+	}
 	if !r.Open() || !w.Cluster.Quorum || w.Now.UnixMilli() < r.NotBefore && len(r.In(roll.Queued)) == len(r.Turns) {
 		return Roller{}, nil
 	}
@@ -52,7 +63,15 @@ func (m Roller) Step(st *state.State, w preview.World, answers *inquiry.Answers)
 		m = Roller{moved: r.Moved, since: w.Now, tell: w.Now.Add(tellAfter)}
 	}
 	l := &look{Roller: &m, r: r, judge: judge{World: w, st: st, spec: r.Spec, answers: answers}}
-	step := l.next()
+	next := l.next
+	if r.OfServices() {
+		next = l.nextOfServices
+	}
+	step := next()
+	if step.Service = r.OfServices(); l.command != nil {
+		l.command.By, l.command.Weighed = r.Author(), st.Index
+		return m, l.command
+	}
 	step.Seen, step.Stop, step.Waits = st.Index, plain.Line(step.Stop, maxReason), plain.Line(step.Waits, maxReason)
 	if step.To == "" && step.Stop == "" {
 		if step.Waits == r.Waits || step.Waits != "" && w.Now.Before(m.tell) {
@@ -60,7 +79,7 @@ func (m Roller) Step(st *state.State, w preview.World, answers *inquiry.Answers)
 		}
 		m.tell = w.Now.Add(tellEvery)
 	}
-	cmd := &state.Command{By: fmt.Sprint("roll ", r.ID), StepRoll: &step}
+	cmd := &state.Command{By: r.Author(), StepRoll: &step}
 	if step.To == roll.Draining {
 		cmd.Weighed = st.Index
 	}

@@ -37,15 +37,23 @@ func (j *judge) whyNotWell(wave []string, before roll.Baseline) string {
 	ran, _ := j.services()
 	for _, name := range mapkeys.Sorted(ran) {
 		for _, node := range within(wave, ran[name]) {
-			if why := lookup.WhyFailing(j.st.Nodes[node], map[string]bool{name: true}); why != "" {
-				return node + " is not healthy: " + why
-			}
-			if why := lookup.DegradedOn(j.st, name, node); why != "" && db.KeepsRecord(state.FindResource(j.st.Config.Policy, name)) {
-				return name + " on " + node + " is not healthy: " + why
+			if why := j.whyDegraded(name, node); why != "" {
+				return why
 			}
 		}
 	}
 	return j.whyMissing(before, slices.DeleteFunc(slices.Clone(wave), j.st.InStandby))
+}
+
+// whyDegraded reports a problem that the monitors of a running instance have found.
+func (j *judge) whyDegraded(name, node string) string {
+	if why := lookup.WhyFailing(j.st.Nodes[node], map[string]bool{name: true}); why != "" {
+		return node + " is not healthy: " + why
+	}
+	if why := lookup.DegradedOn(j.st, name, node); why != "" && db.KeepsRecord(state.FindResource(j.st.Config.Policy, name)) {
+		return name + " on " + node + " is not healthy: " + why
+	}
+	return ""
 }
 
 func within(wave, nodes []string) []string {
@@ -80,11 +88,12 @@ func (j *judge) whyMissing(before roll.Baseline, back []string) string {
 const catchUpLimit = 5 * time.Second
 
 // whyNotServing has the nodes of a wave run the checks of their services, and their replicas catch up.
-func (j *judge) whyNotServing(wave []string) (why string) {
+// If primitives are given, only those are checked.
+func (j *judge) whyNotServing(wave []string, only ...string) (why string) {
 	scripts := precheck.Scripts(j.st, j.Now)
 	for _, at := range j.decision.Plan.Current {
 		r := state.FindResource(j.st.Config.Policy, state.BaseName(at.Resource))
-		if !slices.Contains(wave, at.Node) || !lookup.Running(at) || r == nil {
+		if !slices.Contains(wave, at.Node) || !lookup.Running(at) || r == nil || len(only) > 0 && !slices.Contains(only, r.ID) {
 			continue
 		}
 		if scripts[r.ID] == nil { // a tracked script may fail on some nodes by design

@@ -16,7 +16,35 @@ import (
 
 // Of is the latest roll of a state, which must have one. whole adds the command's arguments, and the end of its output.
 func Of(st *state.State, now time.Time, whole bool) *apitypes.RollStatus {
-	r := st.Roll
+	return describe(st, st.Roll, now, whole)
+}
+
+// OfServices describes the latest rollout or rolling restart, or returns nil.
+func OfServices(st *state.State, now time.Time) *apitypes.RollStatus {
+	r := st.ServiceRoll
+	if r == nil {
+		return nil
+	}
+	out := describe(st, r, now, false)
+	if out.Service, out.Resource, out.TimedOut = true, r.Restart, r.TimedOut; r.Open() { // a failed node may still be recovering
+		out.State, out.Why = apitypes.RollRunning, r.Waits
+	} else if r.Stopped != "" && !r.Aborted {
+		out.State = apitypes.RollStopped
+	}
+	for i, t := range r.Turns {
+		out.Nodes[i].Index = t.Token
+	}
+	return out
+}
+
+// serviceSteps describe the steps of a service roll.
+var serviceSteps = map[roll.Step]string{
+	roll.Queued: "not changed", roll.Draining: "preparing", roll.Running: "applying the change", roll.Restarting: "applying the change",
+	roll.Checking: "checking health", roll.Returning: "checking health", roll.Done: "done", roll.Unneeded: "nothing to do now", roll.Skipped: "offline",
+	roll.Restoring: "restoring the previous version", roll.Recovering: "previous version restored",
+}
+
+func describe(st *state.State, r *roll.Roll, now time.Time, whole bool) *apitypes.RollStatus {
 	out := &apitypes.RollStatus{
 		ID: r.ID, By: r.By, What: r.What(), Reboot: r.Reboots(), Drain: r.Drain, AtOnce: r.AtOnce, SettleMS: r.Settle.Milliseconds(),
 		State: stateOf(r, now), Why: cmp.Or(r.Stopped, r.Waits), NotBefore: lookup.Time(r.NotBefore), Began: lookup.Time(r.Began), Ended: lookup.Time(r.Ended),
@@ -83,6 +111,8 @@ func Doing(r *apitypes.RollStatus, n apitypes.RollNode) string {
 	switch step := roll.Step(n.Step); {
 	case step.Over() || n.Failed != "":
 		return ""
+	case r.Service:
+		return serviceSteps[step]
 	case step == roll.Queued && r.State == apitypes.RollAborted:
 		return "was not reached"
 	case r.State == apitypes.RollAborted:
@@ -105,6 +135,14 @@ func Doing(r *apitypes.RollStatus, n apitypes.RollNode) string {
 
 // Story tells what a node has been through, and what it is at.
 func Story(r *apitypes.RollStatus, n apitypes.RollNode) string {
+	switch step := roll.Step(n.Step); {
+	case r.Service && n.Failed == "":
+		return serviceSteps[step]
+	case step == roll.Restoring || step == roll.Recovering:
+		return "failed, " + serviceSteps[step]
+	case r.Service:
+		return "failed"
+	}
 	var parts []string
 	add := func(what string, ms *int64) {
 		if ms != nil {

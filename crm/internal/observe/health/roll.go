@@ -9,13 +9,23 @@ import (
 // RollStopped is the code of a roll that waits for an operator.
 const RollStopped finding.Code = "roll-stopped"
 
+// RolloutFailed is the code of changed files or parameters that some nodes do not have because their rollout failed.
+const RolloutFailed finding.Code = "rollout-failed"
+
 var rollCodes = []finding.Explanation{{
+	Code:    RolloutFailed,
+	Meaning: "New files or parameters failed on one node, or their rollout was aborted. That node was restored, and the nodes after it keep the previous version.",
+	Remedy:  "Apply a corrected configuration, or run 'crm rollback'. If the cause was outside the configuration, fix it and run 'crm roll resume'.",
+}, {
 	Code:    RollStopped,
 	Meaning: "A rolling change has stopped because of a failure on the current node or another node. A node whose change has failed stays in standby.",
 	Remedy:  "See 'crm roll status' and 'crm roll log', and fix the cause. Then run 'crm roll resume', 'crm roll skip NODE' or 'crm roll abort'.",
 }}
 
 func (b *builder) stoppedRoll() {
+	for _, why := range b.state.RolloutFailures() {
+		b.warn(RolloutFailed, "a rollout stopped: %s", plain.Line(why, 130)).fix("crm roll status")
+	}
 	if r := b.out.Roll; r != nil && r.State == apitypes.RollStopped {
 		b.warn(RollStopped, "roll %d has stopped: %s", r.ID, plain.Line(r.Why, 130)).fix("crm roll status")
 	}

@@ -50,7 +50,9 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	b.describeStore(node)
 	b.listDatabases(node)
 	b.out.Jobs = jobview.List(b.state, now)
-	if b.state.Roll.Open() {
+	if b.state.ServiceRoll.Open() {
+		b.out.Roll = rollview.OfServices(b.state, now)
+	} else if b.state.Roll.Open() {
 		b.out.Roll = rollview.Of(b.state, now, false)
 	}
 	b.run(checks...)

@@ -1,0 +1,254 @@
+package roller
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// nextOfServices returns the next step of a rollout or a rolling restart.
+//
+// Invariants:
+//
+//   - One node changes at a time, and the next turn begins only after its services are healthy.
+//   - A failure on that node stops the roll. A failure elsewhere only delays it.
+func (l *look) nextOfServices() state.StepRoll {
+	t := l.r.Active()
+	if t != nil {
+		switch n := l.st.Nodes[t.Node]; {
+		case n != nil && n.Phase == state.PhaseMember && !n.Leaving && (!t.Tried || n.Boot == t.Boot):
+		case !t.Tried || t.Step == roll.Returning:
+			return advance(roll.Skipped, t.Node)
+		default: // the change may be the cause
+			return fail(t.Node + " left the cluster during its turn")
+		}
+	}
+	if why := l.whyUndecided(); why != "" {
+		return l.waitUpTo(Limit, why)
+	}
+	switch {
+	case t == nil:
+		return l.beginService()
+	case t.Failed != "":
+		return l.restore(t)
+	case t.Step == roll.Draining:
+		return l.divert(t)
+	case t.Step == roll.Returning:
+		return l.healthyThen(cmp.Or(l.whyFilesBehind(t.Node), l.whyNotInRotation(t)), roll.Done, t)
+	}
+	return l.verify(t)
+}
+
+// waitUpTo waits for a reason, and stops the roll when the current step has taken too long.
+func (l *look) waitUpTo(limit time.Duration, why string) state.StepRoll {
+	if l.Now.Sub(l.since) > limit {
+		return state.StepRoll{Stop: fmt.Sprintf("timeout after %v: %s", limit, why), TimedOut: true}
+	}
+	return state.StepRoll{Waits: why}
+}
+
+// healthyThen advances a turn unless there is a reason to wait, for at most the roll's timeout.
+func (l *look) healthyThen(why string, to roll.Step, t *roll.Turn) state.StepRoll {
+	if why != "" {
+		return l.waitUpTo(l.r.Timeout, why)
+	}
+	return advance(to, t.Node)
+}
+
+func (l *look) whyFilesBehind(node string) string {
+	if n := l.st.Nodes[node]; l.st.FilesBehind(node) || n != nil && n.Phase == state.PhaseMember && n.Receipt.Unfinished {
+		return node + " is updating its files"
+	}
+	return ""
+}
+
+// whyRecovering names a node whose resources may have to be recovered.
+func (l *look) whyRecovering() string {
+	for _, name := range mapkeys.Sorted(l.st.Nodes) {
+		if phase := l.st.Nodes[name].Phase; phase == state.PhaseLost {
+			return name + " is lost"
+		} else if why := l.whyAway(name); why != "" && phase == state.PhaseMember {
+			return why
+		}
+	}
+	return ""
+}
+
+// whyChanging names an unfinished operation that affects a turn. Around a restart, those of related resources on all
+// nodes count. Otherwise only the turn's own do: a starting replica may be waiting for a file on the primary.
+func (l *look) whyChanging(node string, work roll.Work) string {
+	related := map[string]bool{}
+	for _, name := range slices.Concat(work.Restart, work.Parameters) {
+		maps.Copy(related, decide.Related(l.st, name))
+	}
+	pending := lists.Map(mapkeys.Sorted(l.st.Pending), func(id string) policy.Action { return l.st.Pending[id].Action })
+	for _, a := range append(pending, l.decision.Ready...) {
+		if name := state.BaseName(a.Resource); related[name] || a.Node == node && slices.Contains(slices.Concat(work.Watch, work.Reload), name) {
+			return underWay(a)
+		}
+	}
+	return l.whyFilesBehind(node)
+}
+
+// beginService starts the first turn that is ready.
+func (l *look) beginService() state.StepRoll {
+	queue, why := l.r.In(roll.Queued), l.whyRecovering()
+	for _, node := range queue {
+		why = cmp.Or(why, l.whyFilesBehind(node))
+	}
+	if why != "" {
+		return l.waitUpTo(Limit, why)
+	}
+	turns := l.planTurns(queue)
+	if len(turns) == 0 && !l.r.Rollout && l.st.Nodes[queue[0]] != nil && l.st.MayRunAny(queue[0], l.st.PrimitivesOf(l.r.Restart)) {
+		return fail(l.r.Restart + " is in maintenance on " + queue[0])
+	} else if len(turns) == 0 {
+		return advance(roll.Unneeded, queue[0])
+	}
+	for _, t := range lists.Filter(turns, func(t ServiceTurn) bool { return t.idle == turns[0].idle }) {
+		if why = l.whyChanging(t.Node, t.Work); why == "" {
+			return l.beginTurn(t)
+		}
+	}
+	return l.waitUpTo(Limit, why)
+}
+
+func (l *look) beginTurn(t ServiceTurn) state.StepRoll {
+	if len(t.Handover) > 0 {
+		return l.handOver(t.Handover[0], t.Node)
+	}
+	if l.endSuccession(t.Watch); l.command != nil {
+		return state.StepRoll{}
+	}
+	if why := l.whyRefused(t); why != "" {
+		return l.waitUpTo(l.r.Timeout, why)
+	}
+	// A reload need not cure an instance that is already unhealthy, because the cure may be on a later node.
+	t.Watch = lists.Filter(t.Watch, func(name string) bool {
+		return l.runs(name, t.Node) && (slices.Contains(t.Stops, name) || l.whyUnhealthy(t.Node, name) == "")
+	})
+	step := advance(roll.Draining, t.Node)
+	step.Work = &t.Work
+	return step
+}
+
+// whyRefused applies the rules to the drains of a turn, and to a restart that new files could not make possible.
+func (l *look) whyRefused(t ServiceTurn) (refusal string) {
+	if !l.r.Rollout {
+		_, refusal = l.review(guard.Intent{Verb: guard.Restart, Resource: l.r.Restart, Nodes: []string{t.Node}}, state.Command{Restart: &state.Restart{Resource: l.r.Restart, Node: t.Node}})
+	} else if len(t.Stops) > 0 && decide.FencingEnabled(l.st.Config.Policy) {
+		refusal = l.decision.Unprotected(t.Node) // the start would be held back
+	}
+	for _, name := range t.Drains {
+		_, why := l.review(guard.Intent{Verb: guard.SetServer, Resource: name}, state.Command{SetServer: &state.SetServer{Resource: name, Server: t.Node, Drain: &state.ServerDrain{On: true}}})
+		refusal = cmp.Or(refusal, why)
+	}
+	return refusal
+}
+
+// verify follows a turn from the change until its services have stayed healthy for the settle time.
+func (l *look) verify(t *roll.Turn) state.StepRoll {
+	if why := l.whyTurnFailed(t); why != "" {
+		return fail(why)
+	}
+	if len(t.Work.Watch) > 0 && l.inMaintenance(t.Node, slices.Concat(t.Work.Reload, t.Work.Restart, t.Work.Parameters)) {
+		l.since = l.Now
+		return state.StepRoll{Waits: "the services on " + t.Node + " are in maintenance"}
+	}
+	why := cmp.Or(l.whyAway(t.Node), l.whyChanging(t.Node, t.Work))
+	switch t.Step {
+	case roll.Running:
+		return l.unless(why, roll.Restarting, t.Node)
+	case roll.Restarting:
+		return l.unless(cmp.Or(why, l.whyHeldBack(t)), roll.Checking, t.Node)
+	}
+	if why == "" && !l.well.IsZero() && l.Now.Sub(l.well) < l.r.Settle {
+		return state.StepRoll{}
+	}
+	if why = cmp.Or(why, l.whyUnhealthy(t.Node, t.Work.Watch...), l.whyServerFails(t)); why != "" {
+		l.well = time.Time{}
+	} else if l.well.IsZero() && len(t.Work.Watch) > 0 && l.r.Settle > 0 {
+		l.well = l.Now
+		return state.StepRoll{}
+	}
+	return l.healthyThen(why, roll.Returning, t)
+}
+
+// whyHeldBack names a planned operation of a turn that still waits, as for a fencing or a job.
+func (l *look) whyHeldBack(t *roll.Turn) string {
+	for _, a := range l.decision.Plan.Actions {
+		if a.Kind == policy.ResourceAction && a.Node == t.Node && slices.Contains(t.Work.Watch, state.BaseName(a.Resource)) {
+			return underWay(a)
+		}
+	}
+	return ""
+}
+
+func (l *look) whyTurnFailed(t *roll.Turn) string {
+	n := l.st.Nodes[t.Node]
+	if failed := l.st.FailedInTurn(t); len(failed) > 0 {
+		var last state.Failure
+		for _, key := range mapkeys.Sorted(n.Failures) {
+			if instance, _, _ := strings.Cut(key, "#"); state.BaseName(instance) == failed[0] && n.Failures[key].Last >= last.Last {
+				last = n.Failures[key]
+			}
+		}
+		return strings.TrimSuffix(fmt.Sprintf("%s failed on %s: %s", failed[0], t.Node, inquiry.Discreet(l.st, last.Reason)), ": ")
+	}
+	for _, f := range n.Receipt.Faults {
+		switch {
+		case l.whyFilesBehind(t.Node) != "" || !slices.Contains(t.Work.Files, f.Object):
+		case f.Code == fault.ThenFailed:
+			return fmt.Sprintf("'then' of %s failed on %s: %s", f.Object, t.Node, f.Text)
+		case f.Code == fault.FileNotPlaced:
+			return fmt.Sprintf("cannot install %s on %s: %s", f.Object, t.Node, f.Text)
+		}
+	}
+	return ""
+}
+
+func (j *judge) runs(primitive, node string) bool {
+	return slices.ContainsFunc(j.decision.Plan.Current, func(at policy.Placement) bool {
+		return at.Node == node && state.BaseName(at.Resource) == primitive && lookup.Running(at) && !at.Failed
+	})
+}
+
+// whyUnhealthy checks the instances of some primitives on a node. One that was moved or stopped on purpose passes.
+func (j *judge) whyUnhealthy(node string, primitives ...string) (why string) {
+	for _, name := range primitives {
+		if j.runs(name, node) {
+			why = cmp.Or(why, j.whyDegraded(name, node), j.whyNotServing([]string{node}, name))
+		} else if slices.Contains(lookup.ActiveNodes(j.st, j.decision.Plan.Placement, name), node) {
+			return name + " is not running on " + node
+		}
+	}
+	return why
+}
+
+// restore returns the node of a failed turn to its previous files and parameters, and then closes the roll.
+func (l *look) restore(t *roll.Turn) state.StepRoll {
+	why := l.whyChanging(t.Node, t.Work)
+	switch {
+	case t.Step == roll.Restoring:
+		return l.unless(why, roll.Recovering, t.Node)
+	case t.Step != roll.Recovering && !l.st.TurnReadsFiles(t):
+		return advance(roll.Restoring, t.Node)
+	case t.Step == roll.Recovering && why == "":
+		return fail(t.Failed)
+	}
+	return l.waitUpTo(Limit, why)
+}

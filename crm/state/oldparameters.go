@@ -1,0 +1,124 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// OldParameters are the previous parameters of a primitive, for the nodes that a rollout has not reached.
+type OldParameters struct {
+	Resource string         `json:"resource"`
+	Params   []policy.NVSet `json:"params,omitempty"`
+	Nodes    []string       `json:"nodes"`
+	Changed  uint64         `json:"changed"`            // index of the latest change of the parameters
+	Rejected string         `json:"rejected,omitempty"` // why the rollout failed
+}
+
+// rollingClones returns the clones that have the meta-attribute rolling-update.
+func rollingClones(c *policy.Config) (names []string) {
+	if c == nil {
+		return nil
+	}
+	for _, r := range c.Resources {
+		if r.Kind == policy.Clone && static.True(r.Meta, "rolling-update") {
+			names = append(names, r.ID)
+		}
+	}
+	return names
+}
+
+func sameParameters(a, b []policy.NVSet) bool {
+	return slices.EqualFunc(a, b, func(a, b policy.NVSet) bool {
+		return a.IDRef == b.IDRef && slices.EqualFunc(a.Pairs, b.Pairs, func(a, b policy.Pair) bool { return a.Name == b.Name && a.Value == b.Value })
+	})
+}
+
+// keepOldParameters lets each member keep the parameters of the rolling primitives until its turn. It returns the
+// other primitives whose parameters have changed.
+func (t *transition) keepOldParameters(before *policy.Config, rolling []string) map[string]bool {
+	if len(rolling)+len(t.s.OldParameters)+len(t.s.Deliveries.Files) == 0 {
+		return nil
+	}
+	previous, entries, redefined := map[string]*policy.Resource{}, t.s.OldParameters, map[string]bool{}
+	EachResource(before, func(r *policy.Resource) { previous[r.ID] = r })
+	t.s.OldParameters = nil
+	EachResource(t.s.Config.Policy, func(r *policy.Resource) {
+		own := lists.Filter(entries, func(p OldParameters) bool { return p.Resource == r.ID })
+		switch old := previous[r.ID]; {
+		case old == nil || r.Kind != policy.Primitive:
+		case static.AgentName(*old) != static.AgentName(*r):
+			redefined[r.ID] = true
+		case sameParameters(old.Params, r.Params):
+			t.s.OldParameters = append(t.s.OldParameters, own...)
+		case !slices.Contains(rolling, r.ID) && len(own) == 0 || !t.s.mayRunAnywhere([]string{r.ID}):
+			redefined[r.ID] = true
+		default:
+			updated := lists.Filter(mapkeys.Sorted(t.s.Nodes), func(node string) bool {
+				return t.s.Nodes[node].Phase == PhaseMember && !slices.ContainsFunc(own, func(p OldParameters) bool { return slices.Contains(p.Nodes, node) })
+			})
+			for _, p := range append(own, OldParameters{Resource: r.ID, Params: old.Params, Nodes: updated}) {
+				if p.Changed, p.Rejected = t.s.Index, ""; len(p.Nodes) > 0 && !sameParameters(p.Params, r.Params) {
+					t.s.OldParameters = append(t.s.OldParameters, p)
+				}
+			}
+			t.retryFiles(func(set FileSet) bool { return slices.Contains(set.Primitives, r.ID) })
+		}
+	})
+	return redefined
+}
+
+// editParameters changes all entries, and drops those that have no node left.
+func (t *transition) editParameters(edit func(*OldParameters)) {
+	var kept []OldParameters
+	for _, p := range t.s.OldParameters {
+		if edit(&p); slices.ContainsFunc(p.Nodes, t.knownNode) {
+			kept = append(kept, p)
+		}
+	}
+	t.s.OldParameters = kept
+}
+
+func (t *transition) retryParameters(match func(primitive string) bool) {
+	t.editParameters(func(p *OldParameters) {
+		if match(p.Resource) {
+			p.Rejected = ""
+		}
+	})
+}
+
+// parametersByNode returns parameter sets whose rules give each node the version that it must use now.
+func (s *State) parametersByNode(r *policy.Resource) (sets []policy.NVSet) {
+	var behind []string
+	for _, p := range s.OldParameters {
+		nodes := lists.Filter(p.Nodes, func(node string) bool {
+			turn := s.ServiceRoll.OnTrial(node)
+			return p.Resource == r.ID && (turn == nil || !slices.Contains(turn.Work.Parameters, r.ID))
+		})
+		if len(nodes) > 0 {
+			sets, behind = append(sets, limitToNodes(p.Params, "or", "eq", nodes)...), append(behind, nodes...)
+		}
+	}
+	if len(behind) == 0 {
+		return r.Params
+	}
+	return append(limitToNodes(r.Params, "and", "ne", behind), sets...)
+}
+
+// limitToNodes adds a test of the node name to the rule of each set.
+func limitToNodes(sets []policy.NVSet, combine, compare string, nodes []string) []policy.NVSet {
+	byName := &policy.Rule{BooleanOp: combine, Conditions: lists.Map(nodes, func(node string) policy.Condition {
+		return policy.Condition{Attribute: &policy.AttributeTest{Attribute: "#uname", Operation: compare, Value: node, HasValue: true}}
+	})}
+	return lists.Map(sets, func(set policy.NVSet) policy.NVSet {
+		rule := policy.Rule{BooleanOp: "and", Conditions: []policy.Condition{{Rule: byName}}}
+		if len(set.Rules) > 0 {
+			rule.Conditions = append(rule.Conditions, policy.Condition{Rule: &set.Rules[0]})
+		}
+		set.Rules = []policy.Rule{rule}
+		return set
+	})
+}
