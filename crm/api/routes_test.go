@@ -100,7 +100,7 @@ func TestReferenceOfWhoMayUseWhat(t *testing.T) {
 			}
 		}
 	}
-	const page, head = "../../docs/access.md", "|---|---|---|---|---|---|---|---|\n"
+	const page, head = "../../docs/reference/routes.md", "|---|---|---|---|---|---|---|---|\n"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
