@@ -20,9 +20,9 @@ func TestEveryDeviceIsInALevelOrSaysWhyNot(t *testing.T) {
 		got = append(got, p.String())
 	}
 	want := []string{
-		"off: level 2 for n1 is left out: it is disabled (target-role = Stopped)",
+		"off: level 2 for n1 is skipped: it is disabled (target-role = Stopped)",
 		"other: is not used for n1: n1 is not one of its targets (n2)",
-		"spare: is not used for n1: the levels that are configured for n1 do not name it",
+		"spare: is not used for n1: the fencing levels configured for n1 do not include this device",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -311,7 +311,7 @@ func (s *story) history() string {
 	if r, ok := s.op.Receipt(); ok {
 		e = e.Complete(r)
 	} else if s.op.Over() {
-		e = e.Fail(Failed{Target: s.spec.Target, Why: "every level failed", Reasons: s.op.reasons}, s.now)
+		e = e.Fail(Failed{Target: s.spec.Target, Why: "every fencing level failed", Reasons: s.op.reasons}, s.now)
 	}
 	return e.String()
 }

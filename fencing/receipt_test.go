@@ -46,7 +46,7 @@ func TestReceiptContradicted(t *testing.T) {
 }
 
 func TestReceiptSurvivesTheLog(t *testing.T) {
-	r := Receipt{OpID: "f-1", Action: Off, Target: "n3", Boot: 7, Devices: []string{"a"}, Proof: "a said off", Class: Power, At: origin}
+	r := Receipt{OpID: "f-1", Action: Off, Target: "n3", Boot: 7, Devices: []string{"a"}, Proof: "a reported off", Class: Power, At: origin}
 	data, err := json.Marshal(r)
 	if err != nil {
 		t.Fatal(err)

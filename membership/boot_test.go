@@ -20,7 +20,7 @@ func TestLives(t *testing.T) {
 	next("another kernel boot", "y", Life{Boot: 2, Incarnation: 3})
 	next("a restart", "y", Life{Boot: 2, Incarnation: 4})
 	os.RemoveAll(runDir)
-	next("an empty run-time folder, as in a restarted container", "y", Life{Boot: 3, Incarnation: 5})
+	next("an empty runtime directory, as in a restarted container", "y", Life{Boot: 3, Incarnation: 5})
 	next("a restart", "y", Life{Boot: 3, Incarnation: 6})
 	if err := os.WriteFile(filepath.Join(dir, "lives.json"), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)

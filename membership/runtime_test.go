@@ -313,7 +313,7 @@ func TestRemovalsThatWouldStopTheCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		until(t, hosts[0].member, "the loss", func(v core.View) bool { return v.Members[hosts[2].id()-1].State == core.StateLost })
-		if err := hosts[0].member.RemoveMember(ctx, hosts[1].name()); err == nil || !strings.Contains(err.Error(), "bring them back") {
+		if err := hosts[0].member.RemoveMember(ctx, hosts[1].name()); err == nil || !strings.Contains(err.Error(), "bring the offline nodes back") {
 			t.Errorf("removing the last but one: %v", err)
 		}
 		if err := hosts[0].member.RemoveMember(ctx, "nobody"); !errors.Is(err, core.ErrNoMember) {

@@ -16,7 +16,7 @@ func TestEndlessRule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(plan.Problems) != 1 || plan.Problems[0].Pos != rule.Pos || !strings.Contains(plan.Problems[0].Text, "leads to itself") {
+	if len(plan.Problems) != 1 || plan.Problems[0].Pos != rule.Pos || !strings.Contains(plan.Problems[0].Text, "refers to itself") {
 		t.Errorf("problems: %+v", plan.Problems)
 	}
 	if s := plan.String(); strings.Contains(s, "score 100") {

@@ -32,7 +32,7 @@ func TestExplainWhatIsKeptApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := x.String()
-	if !strings.Contains(text, "d2, which is kept apart from it, prefers to be there, by colocation apart") || strings.Contains(text, "goes with it") {
+	if !strings.Contains(text, "d2, which is kept apart from it, prefers to be there, by colocation apart") || strings.Contains(text, "is colocated with it") {
 		t.Errorf("%s", text)
 	}
 }

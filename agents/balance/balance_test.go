@@ -365,7 +365,7 @@ func TestQuorum(t *testing.T) {
 	lb := newNode(t, cluster, params).start()
 	lb.await(Good, Good, Good)
 	servers[2].sick()
-	want := "2 of 3 servers are good, and quorum is 3 (c: tcp 10.0.1.13:81"
+	want := "2 of 3 servers are healthy, and quorum is 3 (c: tcp 10.0.1.13:81"
 	if e, r := lb.event(false), lb.expect(agents.Monitor, agents.ErrGeneric); !strings.HasPrefix(r.Reason, want) || e.Reason != r.Reason {
 		t.Errorf("the watch says %q, the monitor %q", e.Reason, r.Reason)
 	}
@@ -447,9 +447,9 @@ func TestWhatAPersonDoesToATableInMaintenanceStays(t *testing.T) {
 	lb := newNode(t, newCluster(), params).start()
 	c, ours := &nftables.Conn{}, &nftables.Table{Family: nftables.TableFamilyINet, Name: "holdfast-lb"}
 	for what, damage := range map[string]func(){
-		"changed by somebody else": func() { c.FlushSet(&nftables.Set{Table: ours, Name: "slots"}) },
-		"was changed":              func() { c.FlushTable(ours) },
-		"was removed":              func() { lb.byHand(agents.Stop) },
+		"changed outside the cluster": func() { c.FlushSet(&nftables.Set{Table: ours, Name: "slots"}) },
+		"was changed":                 func() { c.FlushTable(ours) },
+		"was removed":                 func() { lb.byHand(agents.Stop) },
 	} {
 		lb.leftAlone.Store(true)
 		damage()
@@ -477,7 +477,7 @@ func TestAFlushInMaintenanceLosesNoConnection(t *testing.T) {
 	lb.leftAlone.Store(true)
 	for range 2 {
 		flushRuleset(t)
-		if e := lb.event(true); !strings.Contains(e.Reason, "put back") {
+		if e := lb.event(true); !strings.Contains(e.Reason, "restored") {
 			t.Errorf("the watch says %q", e.Reason)
 		}
 		if lost := busy.losses(); lost > 0 {

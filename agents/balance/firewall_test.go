@@ -70,17 +70,17 @@ var walls = []wall{
 	{name: "closed behind a long block list", rules: closed("forward", blockList(300)+"counter"), hangs: true, said: byPolicy},
 	{name: "allow list in a set", rules: closed("forward", "ip saddr { 10.0.0.9, 10.0.0.77 } tcp dport 8080 accept")},
 	{name: "one client may do anything", rules: closed("forward", "ip saddr 10.0.0.9 accept"), said: `\?.* except from some addresses, such as .*9: .*`},
-	{name: "unknown test", rules: closed("forward", "meta length < 2000 accept"), said: `\?the rule with handle \d+ .* could not be judged.*`},
+	{name: "unknown test", rules: closed("forward", "meta length < 2000 accept"), said: `\?the rule with handle \d+ .* could not be analyzed.*`},
 	{name: "unknown test that decides nothing", rules: closed("forward", "meta length < 2000 accept; ct status dnat accept")},
 	{name: "mark that nothing sets", rules: closed("forward", "meta mark 7 accept"), hangs: true, said: byPolicy},
 	{
 		name: "untracked", rules: "chain raw { type filter hook prerouting priority raw; ip daddr 10.0.0.100 tcp dport 80 notrack; }\n",
-		hangs: true, said: `!.* keeps the connections of lb from being tracked.*`,
+		hangs: true, said: `!.* disables connection tracking for lb.*`,
 	},
 	{name: "reverse path", rules: chainOf("prerouting", "accept", "meta l4proto tcp fib saddr . iif oif missing drop; tcp dport 80 drop")},
 	{
 		name: "takeover", rules: closed("forward", "ct status dnat accept"), route: true,
-		said: `!.* drops running connections of lb when this node takes them over: add 'ip6? saddr \S+ tcp sport 8080 accept' there`,
+		said: `!.* drops established connections of lb when this node takes them over: add 'ip6? saddr \S+ tcp sport 8080 accept' there`,
 	},
 	{
 		name: "only SYN begins", rules: chainOf("forward", "accept", "ct state new tcp flags & (syn|ack) != syn drop"), route: true,
@@ -92,18 +92,18 @@ var walls = []wall{
 	},
 	{
 		name: "allow list in input", rules: chainOf("input", "accept", "ip daddr 10.0.0.100 tcp dport 80 ip saddr != 10.0.0.50 drop"),
-		said: `!the rule .* input' keeps some clients from .*:80, but has no effect on those of lb: drop them early in the forward chain.*`,
+		said: `!the rule .* input' blocks some clients from .*:80, but does not apply to clients of lb: drop them early in the forward chain.*`,
 	},
 	{
 		name: "allow list in a closed input", rules: closed("input", "ip saddr 10.0.0.50 ip daddr 10.0.0.100 tcp dport 80 accept"),
-		said: `!the policy .* input' keeps some clients from .*`,
+		said: `!the policy .* input' blocks some clients from .*`,
 	},
 	{
 		name: "allow list in both",
 		rules: chainOf("input", "accept", "ip daddr 10.0.0.100 tcp dport 80 ip saddr != 10.0.0.9 drop") +
 			chainOf("forward", "accept", "meta l4proto tcp ct original proto-dst 80 ct original ip saddr != 10.0.0.9 drop"),
 	},
-	{name: "block list in input", rules: closed("input", "ip saddr 10.0.0.9 drop; tcp dport 80 accept"), said: `\?.* stops some clients, but has no effect on those of lb.*`},
+	{name: "block list in input", rules: closed("input", "ip saddr 10.0.0.9 drop; tcp dport 80 accept"), said: `\?.* blocks some clients, but does not apply to clients of lb.*`},
 	{name: "input for own addresses only", rules: closed("input", "fib daddr type != local drop; ip saddr 10.0.0.2 accept")},
 	{name: "input for listed addresses only", rules: closed("input", "ip daddr != 10.0.0.100 drop")},
 	{name: "input for peers only", rules: closed("input", "ip saddr 10.0.0.2 accept; tcp dport 22 limit rate 3/minute accept")},
@@ -154,7 +154,7 @@ func TestRulesOfIptablesAreJudged(t *testing.T) {
 		{rules: "-m conntrack --ctorigdst 10.0.0.101 -j ACCEPT", hangs: true, said: dropped},
 		{rules: "-m addrtype --dst-type LOCAL -j ACCEPT", hangs: true, said: dropped},
 		{rules: "-m addrtype ! --dst-type LOCAL -j ACCEPT"},
-		{rules: "-m length --length 1:2000 -j ACCEPT", said: `\?.* could not be judged.*`},
+		{rules: "-m length --length 1:2000 -j ACCEPT", said: `\?.* could not be analyzed.*`},
 		{rules: "-m conntrack --ctstate DNAT -j ACCEPT", route: true, said: `!.* add '-s 10.0.1.11 -p tcp -m multiport --sports 8080 -j ACCEPT' there`},
 	} {
 		t.Run(w.rules, func(t *testing.T) {
@@ -215,7 +215,7 @@ func TestARemedyKeepsAnAllowListInForce(t *testing.T) {
 	}
 	run(t, "nft", "table inet fw {\n"+closed("input", "ip saddr 10.0.0.77 ip daddr 10.0.0.100 tcp dport 90 accept")+"}")
 	said = objectionsTo(Site{Resource: "lb", Params: map[string]string{"address": "10.0.0.100", "listen": "tcp:90", "server": "a=10.0.1.11"}})
-	if !strings.Contains(said, "add 'ct status dnat accept'") || !strings.Contains(said, "keeps some clients from 10.0.0.100:90") {
+	if !strings.Contains(said, "add 'ct status dnat accept'") || !strings.Contains(said, "blocks some clients from 10.0.0.100:90") {
 		t.Errorf("of the allow list that the remedy would void: %s", said)
 	}
 }
@@ -291,7 +291,7 @@ func TestStrictTrackingIsNamedWhereConnectionsAreTakenOver(t *testing.T) {
 	newNode(t, newCluster(), params).start() // which loads the tracking
 	n.directors[0].set("netfilter/nf_conntrack_tcp_loose", "0")
 	defer n.directors[0].set("netfilter/nf_conntrack_tcp_loose", "1")
-	if said := objectionsTo(Site{Resource: "lb", Params: params}); !strings.Contains(said, "running connections of lb hang when this node takes them over") {
+	if said := objectionsTo(Site{Resource: "lb", Params: params}); !strings.Contains(said, "established connections of lb will hang when this node takes them over") {
 		t.Errorf("it says %q", said)
 	}
 }

@@ -71,7 +71,7 @@ func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
 	lb := newNode(t, newCluster(), params).start()
 	lb.await(Good)
 	n.connectInVain(80)
-	const want = "the clients that go to a get no answer"
+	const want = "clients sent to a get no answer"
 	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, want) || !lb.status().Servers[0].Silent || len(lb.agent.Silent()["lb"]) != 1 {
 		t.Errorf("the monitor says %q of %+v", r.Reason, lb.status())
@@ -173,7 +173,7 @@ func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
 		})
 	}
 	testenv.Await(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()["lb"]) > 0 })
-	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "go to mute get no answer") {
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "sent to mute get no answer") {
 		t.Errorf("the monitor says %q", r.Reason)
 	}
 	if st := lb.status(); !st.Servers[0].Answered || st.Servers[1].Answered {

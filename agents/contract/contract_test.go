@@ -95,16 +95,16 @@ var mutants = map[string]struct {
 	make   func() *mutant
 }{
 	"no fault": {"", func() *mutant { return &mutant{} }},
-	"stop says ok and does nothing": {"a stopped resource stops again", func() *mutant {
+	"stop says ok and does nothing": {"stopping a stopped resource succeeds", func() *mutant {
 		return answering(agents.Stop, agents.OK)
 	}},
-	"start says ok and does nothing": {"a started resource starts again", func() *mutant {
+	"start says ok and does nothing": {"starting a running resource succeeds", func() *mutant {
 		return answering(agents.Start, agents.OK)
 	}},
-	"monitor always says running": {"what never ran stops", func() *mutant {
+	"monitor always says running": {"stopping a resource that never ran succeeds", func() *mutant {
 		return answering(agents.Monitor, agents.OK)
 	}},
-	"monitor always says stopped": {"monitor tells the truth", func() *mutant {
+	"monitor always says stopped": {"monitor reports the actual state", func() *mutant {
 		return answering(agents.Monitor, agents.NotRunning)
 	}},
 	"any action is fine": {"an unknown action is unsupported", func() *mutant {
@@ -118,23 +118,23 @@ var mutants = map[string]struct {
 			return good(ctx, req)
 		}}
 	}},
-	"failures come without a reason": {"bad parameters are refused by name", func() *mutant {
+	"failures come without a reason": {"errors name the invalid parameter", func() *mutant {
 		return &mutant{run: func(ctx context.Context, req agents.Request, good runner) agents.Result {
 			r := good(ctx, req)
 			r.Reason = ""
 			return r
 		}}
 	}},
-	"a monitor with a typo fails": {"what can never have been started is not running, and stops", func() *mutant {
+	"a monitor with a typo fails": {"a resource that could never start is reported as stopped, and a stop succeeds", func() *mutant {
 		return mistaken("delay", "soon", agents.Monitor, agents.ErrConfigured)
 	}},
-	"a stop with a typo fails": {"what can never have been started is not running, and stops", func() *mutant {
+	"a stop with a typo fails": {"a resource that could never start is reported as stopped, and a stop succeeds", func() *mutant {
 		return mistaken("delay", "soon", agents.Stop, agents.ErrConfigured)
 	}},
-	"what a node lacks is called a typo": {"what a node lacks is told from a mistake", func() *mutant {
+	"what a node lacks is called a typo": {"a missing prerequisite is distinguished from a configuration error", func() *mutant {
 		return mistaken("only-on", "n2", agents.ValidateAll, agents.ErrConfigured)
 	}},
-	"a typo is called what a node lacks": {"bad parameters are refused by name", func() *mutant {
+	"a typo is called what a node lacks": {"errors name the invalid parameter", func() *mutant {
 		return mistaken("delay", "soon", agents.ValidateAll, agents.ErrInstalled)
 	}},
 	"a check starts the resource": {"a check of the parameters changes nothing", func() *mutant {
@@ -147,13 +147,13 @@ var mutants = map[string]struct {
 		}
 		return m
 	}},
-	"any parameters are fine without a node": {"parameters are judged without a node", func() *mutant {
+	"any parameters are fine without a node": {"parameters are validated without a node", func() *mutant {
 		return &mutant{check: func(map[string]string) []agents.Problem { return nil }}
 	}},
-	"a start that cannot succeed yet is advised": {"what a start lacked is awaited until it is there", func() *mutant {
+	"a start that cannot succeed yet is advised": {"the agent waits until a missing prerequisite appears", func() *mutant {
 		return &mutant{hasty: true}
 	}},
-	"all resources own the same": {"two resources do not own the same", func() *mutant {
+	"all resources own the same": {"two resources do not claim the same object", func() *mutant {
 		return &mutant{owns: []agents.Possession{{Thing: "the moon"}}}
 	}},
 	"control characters come through": {"reasons are one printable line", func() *mutant {
@@ -165,7 +165,7 @@ var mutants = map[string]struct {
 			return r
 		}}
 	}},
-	"a start given up comes up later": {"a start given up half way can be stopped", func() *mutant {
+	"a start given up comes up later": {"a resource can be stopped after a cancelled start", func() *mutant {
 		m := &mutant{}
 		var mu sync.Mutex
 		looks := map[string]int{} // how often somebody has looked since the start was given up
@@ -185,13 +185,13 @@ var mutants = map[string]struct {
 		}
 		return m
 	}},
-	"watch sees nothing": {"watch tells of a break in time, each time", func() *mutant {
+	"watch sees nothing": {"watch reports every failure promptly", func() *mutant {
 		return &mutant{watch: func(ctx context.Context, _ agents.Request, _ func(agents.Event)) error {
 			<-ctx.Done()
 			return nil
 		}}
 	}},
-	"watch gives up after one event": {"watch tells of a break in time, each time", func() *mutant {
+	"watch gives up after one event": {"watch reports every failure promptly", func() *mutant {
 		m := &mutant{}
 		m.watch = func(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 			once, cancel := context.WithCancel(ctx)
@@ -205,7 +205,7 @@ var mutants = map[string]struct {
 		}
 		return m
 	}},
-	"watch cannot be ended": {"watch ends when it is told to", func() *mutant {
+	"watch cannot be ended": {"watch returns when cancelled", func() *mutant {
 		return &mutant{watch: func(context.Context, agents.Request, func(agents.Event)) error { select {} }}
 	}},
 	"a goroutine is left": {"no goroutine is left behind", func() *mutant {
@@ -219,7 +219,7 @@ var mutants = map[string]struct {
 		return m
 	}},
 	"stop leaves processes": {"a stop leaves no process, whichever died first", func() *mutant { return &mutant{leaks: true} }},
-	"a probe overlooks processes": {"what has left processes is not called stopped, and a start ends them", func() *mutant {
+	"a probe overlooks processes": {"a resource with leftover processes is not reported as stopped, and a start kills them", func() *mutant {
 		return &mutant{leaks: true}
 	}},
 	"metadata forgets stop": {"metadata is present and consistent", func() *mutant {

@@ -61,12 +61,12 @@ func TestScript(t *testing.T) {
 			a.Run(context.Background(), req)
 		}
 		want := `start db -> error: no licence
-start db -> Timed Out: start of db was given up after 10s
+start db -> Timed Out: start of db was cancelled after 10s
 start db -> ok
 monitor db -> ok
 promote db -> ok
-monitor db -> error: it was broken
-demote db -> not running: it does not run
+monitor db -> error: a failure was injected
+demote db -> not running: the resource is not running
 stop db -> ok
 monitor db -> not running
 `

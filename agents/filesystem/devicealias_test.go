@@ -28,7 +28,7 @@ func TestTakenUnderAnotherName(t *testing.T) {
 	first, second := twice(t)
 	device, dir, link := first.Params["device"], first.Params["directory"], second.Params["device"]
 	expectRun(t, a, first, agents.Start, "ok")
-	refused := fmt.Sprintf("not configured: device %s is in use for %s already, as %s: two resources must not have one device", link, dir, device)
+	refused := fmt.Sprintf("not configured: device %s is already used for %s, as %s: two resources must not share a device", link, dir, device)
 	expectRun(t, a, second, agents.Start, refused)
 
 	cmd, ended := process(t, "exec 3>>"+dir+"/log; cd /; echo; exec sleep 3600 >&3")

@@ -120,7 +120,7 @@ func TestAFUSEMountWithoutItsServer(t *testing.T) {
 	}
 	a, req := New(cfg), tmpfs(t, "device", "pool", "fstype", "fuse.own", "options", "")
 	expectRun(t, a, req, agents.Start, "ok")
-	expectRun(t, a, req, agents.Monitor, "error: pool is mounted on "+req.Params["directory"]+", but its FUSE server has ended")
+	expectRun(t, a, req, agents.Monitor, "error: pool is mounted on "+req.Params["directory"]+", but its FUSE server has exited")
 	expectRun(t, a, req, agents.Stop, "ok")
 	expectRun(t, a, req, agents.Monitor, "not running")
 }

@@ -62,8 +62,8 @@ func TestLazyUnmount(t *testing.T) {
 	who := fmt.Sprintf("it was unmounted lazily, and is held by sh (process %d: open file", cmd.Process.Pid)
 	req.Params["kill"] = "none"
 	for _, agent := range []*Agent{a, New(cfg)} {
-		expectPart(t, agent, req, agents.Monitor, "error: "+device+" is not mounted on "+dir+" any more, but the device is still in use: ", who)
-		expectPart(t, agent, req, agents.Stop, "error: "+device+" is not mounted on "+dir+" any more, but the device is still in use: ", who)
+		expectPart(t, agent, req, agents.Monitor, "error: "+device+" is no longer mounted on "+dir+", but the device is still in use: ", who)
+		expectPart(t, agent, req, agents.Stop, "error: "+device+" is no longer mounted on "+dir+", but the device is still in use: ", who)
 	}
 	req.Params["kill"] = "holders"
 	expectEnded(t, New(cfg), req)
@@ -157,10 +157,10 @@ func TestNeverMounted(t *testing.T) {
 	if err := unix.Mount(device, other, "ext4", 0, ""); err != nil {
 		t.Fatal(err)
 	}
-	remark := "ok: " + device + " is not mounted on " + req.Params["directory"] + ", but in use: "
+	remark := "ok: " + device + " is not mounted on " + req.Params["directory"] + ", but is in use: "
 	expectRun(t, a, req, agents.Monitor, "not running")
 	expectRun(t, a, req, agents.Stop, remark+"it is also mounted on "+other)
-	expectRun(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now: it is also mounted on "+other+"; that must end before a start")
+	expectRun(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now: it is also mounted on "+other+"; release it before starting the resource")
 	expectPart(t, a, req, agents.Start, "not installed: device "+device+" is mounted on "+other+" already")
 	expectRun(t, a, req, agents.Stop, remark+"it is also mounted on "+other)
 	if err := unix.Unmount(other, 0); err != nil {
@@ -242,7 +242,7 @@ func TestBindMountIsCertain(t *testing.T) {
 	writer, ended := process(t, "exec 3>>"+dir+"/log; "+thenSleep)
 	inHome, _ := process(t, "exec 3>>"+bound+"/log; "+thenSleep)
 	lazily(t, req)
-	expectPart(t, a, req, agents.Stop, "error: "+bound+" is not mounted on "+dir+" any more, but it is still in use: ", fmt.Sprintf("(process %d: open file", writer.Process.Pid))
+	expectPart(t, a, req, agents.Stop, "error: "+bound+" is no longer mounted on "+dir+", but it is still in use: ", fmt.Sprintf("(process %d: open file", writer.Process.Pid))
 	req.Params["kill"] = "holders"
 	expectEnded(t, a, req)
 	<-ended

@@ -26,7 +26,7 @@ func TestReasons(t *testing.T) {
 	expectRun(t, a, with("device", "UUID=12-34", "fstype", "ext4"), agents.Start, "not installed: device UUID=12-34 does not exist on this node (no /dev/disk/by-uuid/12-34)")
 	expectRun(t, a, with("device", "/etc", "fstype", "ext4"), agents.Start, "not installed: device /etc is a directory; set fstype=bind to mount a directory")
 	expectRun(t, a, with("device", "/etc/passwd", "fstype", "ext4"), agents.Start, "not installed: device /etc/passwd is a file; attach it with losetup and mount the loop device")
-	expectRun(t, a, with("directory", dir+"/none"), agents.Start, "not installed: directory "+dir+"/none does not exist; make it, or set create-directory=true")
+	expectRun(t, a, with("directory", dir+"/none"), agents.Start, "not installed: directory "+dir+"/none does not exist; create it, or set create-directory=true")
 	expectRun(t, a, with("device", "server:/x", "fstype", "nfs"), agents.Start, "not installed: fstype nfs needs the program mount.nfs, which is not installed on this node")
 	r := run(a, with("options", "size=huge"), agents.Start)
 	if !strings.Contains(r.Reason, "option size=huge: invalid argument") || !strings.Contains(r.Reason, "size") {
@@ -52,7 +52,7 @@ func TestDiskWithoutAFileSystem(t *testing.T) {
 	if err := os.WriteFile(device, make([]byte, 8192), 0); err != nil {
 		t.Fatal(err)
 	}
-	expectRun(t, a, tmpfs(t, "device", device, "fstype", ""), agents.Start, "not installed: no known file system on device "+device+"; set the parameter fstype")
+	expectRun(t, a, tmpfs(t, "device", device, "fstype", ""), agents.Start, "not installed: no recognized file system on device "+device+"; set the parameter fstype")
 	r := run(a, tmpfs(t, "device", device, "fstype", "ext4"), agents.Start)
 	if !strings.HasPrefix(r.Reason, "cannot mount "+device) || !strings.Contains(r.Reason, "ext4") {
 		t.Errorf("got %s", r)
@@ -82,7 +82,7 @@ func TestHidesNothing(t *testing.T) {
 	dir := outer.Params["directory"]
 	inner := tmpfs(t, "device", "inner", "directory", dir+"/sub", "create-directory", "true")
 	expectRun(t, a, inner, agents.Start, "ok")
-	expectRun(t, a, outer, agents.Start, "error: inner is mounted on "+dir+"/sub, which a mount on "+dir+" would hide; it has to end first, or to come after this one")
+	expectRun(t, a, outer, agents.Start, "error: inner is mounted on "+dir+"/sub, which a mount on "+dir+" would hide; unmount it first, or order it after this resource")
 	expectRun(t, a, outer, agents.Stop, "ok")
 	expectRun(t, a, inner, agents.Monitor, "ok")
 	expectRun(t, a, inner, agents.Stop, "ok")
@@ -111,7 +111,7 @@ func TestDepths(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectRun(t, a, req, agents.Monitor, fmt.Sprintf(
-			"error: %s on %s is read-only; after an error of the disk? see the kernel's log", req.Params["device"], dir))
+			"error: %s on %s is read-only, possibly after a disk error; see the kernel log", req.Params["device"], dir))
 		expectRun(t, a, req, agents.Start, fmt.Sprintf("error: %s is mounted on %s already, but read-only", req.Params["device"], dir))
 		expectRun(t, a, req, agents.Stop, "ok")
 	}

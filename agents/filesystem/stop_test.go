@@ -243,7 +243,7 @@ func TestSecondMountIsFound(t *testing.T) {
 	expectRun(t, a, req, agents.Stop, fmt.Sprintf(
 		"error: %s was unmounted from %s, but the device is still in use: it is also mounted on %s", device, req.Params["directory"], other))
 	expectRun(t, a, req, agents.Stop, fmt.Sprintf( // asking again makes it no better
-		"error: %s is not mounted on %s any more, but the device is still in use: it is also mounted on %s", device, req.Params["directory"], other))
+		"error: %s is no longer mounted on %s, but the device is still in use: it is also mounted on %s", device, req.Params["directory"], other))
 	expectRun(t, a, req, agents.Start, fmt.Sprintf("not installed: device %s is mounted on %s already; unmount it there first", device, other))
 	req.Action = agents.Start
 	if r := a.Run(t.Context(), req); r.Aside != other {

@@ -20,16 +20,16 @@ func TestTypos(t *testing.T) {
 		{"device", "UUID=1234", ""},
 		{"device", "dev/vg/data", `parameter device: "dev/vg/data" is not an absolute path, such as /dev/sdb1`},
 		{"device", "UIID=1234", `parameter device: "UIID=1234" is neither a path nor UUID=, LABEL=, PARTUUID=, PARTLABEL= or ID=; did you mean "UUID"?`},
-		{"device", "server:/export", `parameter device: "server:/export" looks like a server's; set fstype, such as nfs`},
-		{"device", "", "parameter device is missing: name what to mount"},
+		{"device", "server:/export", `parameter device: "server:/export" looks like a network share; set fstype, such as nfs`},
+		{"device", "", "parameter device is missing: specify the device to mount"},
 		{"directory", "srv/other", `parameter directory: "srv/other" is not an absolute path; did you mean "/srv/other"?`},
 		{"directory", "//", "parameter directory: nothing can be mounted over the root directory"},
 		{"fstype", "nfs", `parameter device: "/dev/vg/data" is not SERVER:/PATH`},
 		{"fstype", "cifs", `parameter device: "/dev/vg/data" is not //SERVER/SHARE`},
-		{"fstype", "ext4,xfs", `parameter fstype: "ext4,xfs" cannot be the type of a file system`},
+		{"fstype", "ext4,xfs", `parameter fstype: "ext4,xfs" is not a valid file system type`},
 		{"fstype", "ext5", ""}, // the next kernel may know it
 		{"options", "noatime,nodev", ""},
-		{"options", "noatime nodev", `parameter options: "noatime nodev" has a blank in it; options are separated by commas`},
+		{"options", "noatime nodev", `parameter options: "noatime nodev" contains a space; options are separated by commas`},
 		{"options", `context="a b,c d",ro`, ""},
 		{"options", `context="a b`, `parameter options: a quote " is not closed`},
 		{"options", "remount,ro", "parameter options: remount is an operation and not an option"},
@@ -64,7 +64,7 @@ func TestInUseElsewhere(t *testing.T) {
 	if err := unix.Mount(device, other, "ext4", 0, ""); err != nil {
 		t.Fatal(err)
 	}
-	expectRun(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now: it is also mounted on "+other+"; that must end before a start")
+	expectRun(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now: it is also mounted on "+other+"; release it before starting the resource")
 	for flags, want := range map[uintptr]string{0: other, unix.MS_RDONLY: ""} {
 		if err := unix.Mount("", other, "", unix.MS_REMOUNT|flags, ""); err != nil {
 			t.Fatal(err)
@@ -103,17 +103,17 @@ func TestValidate(t *testing.T) {
 		{"", "ok"},
 		{"device=/dev/vg/none", "not installed: device /dev/vg/none does not exist on this node"},
 		{"device=" + file, "not installed: device " + file + " is a file; attach it with losetup and mount the loop device"},
-		{"directory=" + dir + "/none", "not installed: directory " + dir + "/none does not exist; make it, or set create-directory=true"},
+		{"directory=" + dir + "/none", "not installed: directory " + dir + "/none does not exist; create it, or set create-directory=true"},
 		{"directory=" + dir + "/none/deep create-directory=true", "ok"},
 		{"directory=" + file + "/x create-directory=true", "not installed: directory " + file + "/x cannot be used: stat " + file + "/x: not a directory"},
 		{"directory=" + file, "not installed: directory " + file + " is not a directory"},
-		{"fstype=ext5", `not installed: fstype ext5: this node's kernel does not know it, and there is no program mount.ext5; did you mean "ext4"?`},
+		{"fstype=ext5", `not installed: fstype ext5: this node's kernel does not support it, and there is no program mount.ext5; did you mean "ext4"?`},
 		{"fstype=xfs", "not installed: fstype xfs: device " + device + " has the file system ext4"},
 		{"fstype=nfs device=srv:/x", "not installed: fstype nfs needs the program mount.nfs, which is not installed on this node"},
 		{"options=noatme", "not installed: parameter options: ext4: option noatme: invalid argument (ext4: Unknown parameter 'noatme')"},
 		{"options=noatime,data=orderd", "not installed: parameter options: ext4: option data=orderd: invalid argument"},
 		{"device=dev/sdb1", `not configured: fs: parameter device: "dev/sdb1" is not an absolute path, such as /dev/sdb1`},
-		{"directory=/srv/boot create-directory=true", "ok: /srv/boot is mounted at boot, outside the cluster, by /etc/fstab (/dev/sdx /srv/boot ext4 defaults); take the line out, or add noauto"},
+		{"directory=/srv/boot create-directory=true", "ok: /srv/boot is mounted at boot, outside the cluster, by /etc/fstab (/dev/sdx /srv/boot ext4 defaults); remove the line, or add noauto"},
 		{"directory=/srv/quiet create-directory=true", "ok"},
 	} {
 		params := map[string]string{"device": device, "directory": dir, "fstype": "ext4"}

@@ -84,8 +84,8 @@ func TestCodes(t *testing.T) {
 		{"exit 1", agents.Monitor, "not running"},
 		{"exit 2", agents.Monitor, "not running"},
 		{"exit 3", agents.Monitor, "not running"},
-		{"exit 4", agents.Monitor, "error: the script does not know its state (code 4)"},
-		{"exit 150", agents.Monitor, "error: the script does not know its state (code 150)"},
+		{"exit 4", agents.Monitor, "error: the script reports an unknown status (code 4)"},
+		{"exit 150", agents.Monitor, "error: the script reports an unknown status (code 150)"},
 		{"echo no licence >&2; exit 6", agents.Start, "not configured: no licence"},
 		{"exit 5", agents.Start, "not installed: "},
 		{"[ $1 = status ] && exit 3; exit 7", agents.Stop, "ok"},
@@ -96,7 +96,7 @@ func TestCodes(t *testing.T) {
 		{"[ $1 = status ] && exit 0; exit 1", agents.Stop, "error"},
 		{"[ $1 = status ] && exit 1; exit 1", agents.Stop, "error"},
 		{"[ $1 = stop ] && exit 1; exit 3", agents.Stop, "error"},
-		{"[ $1 = status ] && exit 4; exit 0", agents.Stop, "error: the script does not know its state (code 4)"},
+		{"[ $1 = status ] && exit 4; exit 0", agents.Stop, "error: the script reports an unknown status (code 4)"},
 		{"[ $1 = status ] || { (sleep 0.5; touch $0.gone) >/dev/null 2>&1 & exit 0; }; [ ! -e $0.gone ] || exit 3", agents.Stop, "ok"},
 		{"exit 0", agents.Promote, `Not supported: an init script has no action "promote"`},
 	} {
@@ -108,7 +108,7 @@ func TestCodes(t *testing.T) {
 	}
 	req := s.add(t, "#!/bin/sh\n")
 	req.Action, req.Timeout = agents.Stop, 500*time.Millisecond
-	if r := s.Run(context.Background(), req); r.Status != agents.TimedOut || !strings.Contains(r.Reason, "still runs") {
+	if r := s.Run(context.Background(), req); r.Status != agents.TimedOut || !strings.Contains(r.Reason, "still running") {
 		t.Errorf("a stop that ends nothing: %s", r)
 	}
 	req.Action, req.Agent.Type = agents.Monitor, filepath.Join(s.dir, "toy1")

@@ -51,7 +51,7 @@ func TestAFullPrimaryAndAReplicaThatCanNotCatchUp(t *testing.T) {
 	})
 
 	fill()
-	primary.does(t, primary.req, agents.Monitor, agents.DegradedMaster, "is full (0 MB are left): clients can not write")
+	primary.does(t, primary.req, agents.Monitor, agents.DegradedMaster, "is full (0 MB are left): clients cannot write")
 	if all.Attribute("n1", primary.req.Resource+"-stalled") == "" {
 		t.Error("the cluster's health does not tell of the full disk")
 	}
@@ -61,7 +61,7 @@ func TestAFullPrimaryAndAReplicaThatCanNotCatchUp(t *testing.T) {
 	primary.unwatch()
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
 
-	behind.does(t, behind.req, agents.Promote, agents.ErrGeneric, "n3 has more than this replica: the replication has ended: Got fatal error 1236")
+	behind.does(t, behind.req, agents.Promote, agents.ErrGeneric, "n3 has more transactions than this replica: replication has stopped: Got fatal error 1236")
 	behind.does(t, behind.req, agents.Stop, agents.OK, "")
 	record := all.Attribute("", "mariadb-"+primary.req.Resource)
 	if strings.Contains(record, "n2/") {

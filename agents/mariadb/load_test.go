@@ -47,7 +47,7 @@ func TestACopyIsExact(t *testing.T) {
 	primary.watch()
 
 	replica.watch()
-	replica.comesTo(t, replica.req, agents.Degraded, "waits: the primary has a prepared XA transaction")
+	replica.comesTo(t, replica.req, agents.Degraded, "is postponed: the primary has a prepared XA transaction")
 	primary.sql(t, "XA COMMIT 'x'")
 	stop := keepWriting(t, primary)
 	replica.comesTo(t, replica.req, agents.OK, "")
@@ -98,13 +98,13 @@ func primaryIsLostDuringACopy(t *testing.T, primary, replica *instance) {
 	}
 	primary.sql(t, "LOCK TABLES app.parent WRITE") // so that the copy can not end
 	replica.req.Params["return"] = "copy"
-	replica.does(t, replica.req, agents.Start, agents.OK, "is copied")
+	replica.does(t, replica.req, agents.Start, agents.OK, "is being copied")
 	testenv.Await(t, "the copy has begun", func() bool { return !hasData(replica.req.Params["data"]) })
 	if err := syscall.Kill(primary.pid(t), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
-	replica.comesTo(t, replica.req, agents.ErrGeneric, "can not be copied")
+	replica.comesTo(t, replica.req, agents.ErrGeneric, "cannot copy the data")
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
 	replica.does(t, replica.req, agents.Start, agents.OK, "is kept as it is")
 	if err := replica.cfg.Cluster.SetAttribute(t.Context(), "", "mariadb-"+replica.req.Resource, ""); err != nil {

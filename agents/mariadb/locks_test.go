@@ -73,7 +73,7 @@ func holdersAreNamed(t *testing.T, primary, replica *instance) {
 		id := replica.client(t, strings.Split(x.lock, "; ")...)
 		primary.sql(t, x.write)
 		locked := &replica.holds.Of(replica.req.Resource).view.locked
-		testenv.Await(t, "the holder is named: "+x.lock, func() bool { return strings.HasPrefix(locked.Now(), "connection "+id+" of root@localhost holds up") })
+		testenv.Await(t, "the holder is named: "+x.lock, func() bool { return strings.HasPrefix(locked.Now(), "connection "+id+" of root@localhost is blocking") })
 		replica.sql(t, "KILL "+id)
 		testenv.Await(t, "the replica has caught up", func() bool {
 			return replica.answers(t, "SELECT @@gtid_current_pos") == primary.answers(t, "SELECT @@gtid_current_pos")
@@ -87,7 +87,7 @@ func failoverPastLocks(t *testing.T, one, two, three *instance, all *members) {
 	lock, reader := three.client(t, "FLUSH TABLES WITH READ LOCK"), two.client(t)
 	two.client(t, "FLUSH TABLES WITH READ LOCK")
 	one.sql(t, "INSERT INTO app.t VALUES (1)")
-	three.comesTo(t, three.req, agents.Degraded, "(Waiting for backup lock), as a backup may: let it finish, or run KILL "+lock)
+	three.comesTo(t, three.req, agents.Degraded, "(Waiting for backup lock), possibly for a backup: let it finish, or run KILL "+lock)
 	testenv.Await(t, "a locked replica ranks lower", func() bool { return all.score(three) == "700" })
 	two.unwatch()
 	two.sql(t, "STOP SLAVE IO_THREAD")

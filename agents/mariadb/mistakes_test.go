@@ -138,13 +138,13 @@ func TestAPairInTrouble(t *testing.T) {
 	testenv.Await(t, "the replica may take over, though nobody writes", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.Resource), `"whole":true`) })
 
 	// A promotion beside a live primary would lose the commits that this one still confirms.
-	second.does(t, two, agents.Promote, agents.ErrGeneric, "the server on n1 still is a primary")
+	second.does(t, two, agents.Promote, agents.ErrGeneric, "the server on n1 is still a primary")
 
 	// The password changes while the replica is connected, which notices nothing.
 	tell(first, one, "ALTER USER replicator@'%' IDENTIFIED BY 'new'")
-	first.comesTo(t, one, agents.DegradedMaster, "the account's password is not replication-password")
+	first.comesTo(t, one, agents.DegradedMaster, "the account's password does not match the parameter replication-password")
 	tell(second, two, "STOP SLAVE", "START SLAVE")
-	second.comesTo(t, two, agents.Degraded, "this replica follows nobody: Access denied")
+	second.comesTo(t, two, agents.Degraded, "this replica is not replicating: Access denied")
 	testenv.Await(t, "the replica is detached", func() bool { return all.Attribute("n2", one.Resource+"-detached") == "yes" })
 	one.Params["replication-password"], two.Params["replication-password"] = "new", "new"
 	second.comesTo(t, two, agents.OK, "")
@@ -180,7 +180,7 @@ func TestAPairInTrouble(t *testing.T) {
 		<-events
 	}
 	tell(second, two, "SET GLOBAL read_only=OFF", "CREATE TABLE shop.own (id int)")
-	if e := <-events; !strings.Contains(e.Reason, "this server takes writes, and n1 is the primary") {
+	if e := <-events; !strings.Contains(e.Reason, "this server accepts writes, but n1 is the primary") {
 		t.Errorf("it tells of %q", e.Reason)
 	}
 	second.does(t, two, agents.Demote, agents.OK, "")
@@ -199,7 +199,7 @@ func TestARefusedAccount(t *testing.T) {
 		"Slave_IO_Running": "Connecting", "Last_IO_Errno": "1045",
 		"Last_IO_Error": "error connecting to master 'replicator@10.0.0.1:3306' - retry-time: 1  maximum-retries: 100000  message: Access denied for user 'replicator'@'n2'",
 	}
-	if got, want := ioError(status), "Access denied for user 'replicator'@'n2': the account's password is not replication-password"; got != want {
+	if got, want := ioError(status), "Access denied for user 'replicator'@'n2': the account's password does not match the parameter replication-password"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	for _, c := range []struct {
@@ -233,7 +233,7 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	a.does(t, req, agents.Start, agents.OK, "")
-	a.does(t, req, agents.Promote, agents.ErrGeneric, "was a copy put back?")
+	a.does(t, req, agents.Promote, agents.ErrGeneric, "was an older copy restored?")
 	if s, _ := read(req.Params); unlogged(s) != "" {
 		t.Errorf("the old copy counts as newer than the replicas: %s", unlogged(s))
 	}
@@ -256,7 +256,7 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 	if err := a.write(t.Context(), s, later); err != nil {
 		t.Fatal(err)
 	}
-	a.does(t, req, agents.Promote, agents.ErrGeneric, "does not go to "+later.End)
+	a.does(t, req, agents.Promote, agents.ErrGeneric, "is behind position "+later.End)
 	if err := a.write(t.Context(), s, rec); err != nil {
 		t.Fatal(err)
 	}
@@ -266,12 +266,12 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 	if out, err := exec.Command("sh", "-c", "rm -rf "+data+"/*").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	a.does(t, req, agents.Monitor, agents.DegradedMaster, "was removed while the server runs, and no replica may take over")
+	a.does(t, req, agents.Monitor, agents.DegradedMaster, "was removed while the server was running, and no replica may take over")
 	rec.Whole, rec.End = true, ""
 	if err := a.write(t.Context(), s, rec); err != nil {
 		t.Fatal(err)
 	}
-	a.does(t, req, agents.Monitor, agents.ErrGeneric, "was removed while the server runs")
+	a.does(t, req, agents.Monitor, agents.ErrGeneric, "was removed while the server was running")
 }
 
 // Another node became the first primary while this one's data was in use by a server outside the
@@ -289,7 +289,7 @@ func TestUnreplicatedDataIsKept(t *testing.T) {
 	if err := a.write(t.Context(), settings{name: req.Resource}, Record{Primary: "n2", System: "other"}); err != nil {
 		t.Fatal(err)
 	}
-	a.holds.Of(req.Resource).view.stray("another server had the data", false)
+	a.holds.Of(req.Resource).view.stray("a server outside the cluster has used the data", false)
 	req.Action = agents.Start
 	if r := a.Run(t.Context(), req); r.Code != agents.OK || r.Reason != "" {
 		t.Fatalf("the server did not start on its own data: %s", r)

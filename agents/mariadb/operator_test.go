@@ -220,7 +220,7 @@ func allConnectionsAreTaken(t *testing.T, _, primary *instance, _ *members) {
 }
 
 func rootGetsAPassword(t *testing.T, replica, primary *instance, all *members) {
-	const cause = "root can not log in at the socket"
+	const cause = "root cannot log in through the socket"
 	score := func() string { return all.Attribute(replica.req.Node, "master-"+replica.req.Resource) }
 	primary.sql(t, "ALTER USER root@localhost IDENTIFIED BY 'rootpw'")
 	primary.does(t, primary.req, agents.Monitor, agents.DegradedMaster, cause)

@@ -60,7 +60,7 @@ func TestPathsFollowTheConfiguration(t *testing.T) {
 	next.does(t, req, agents.Monitor, agents.Degraded, "Wrong group definition")
 	next.does(t, req, agents.Stop, agents.OK, "")
 	next.does(t, req, agents.Monitor, agents.NotRunning, "")
-	next.does(t, req, agents.Start, agents.ErrInstalled, "the data folder is not known")
+	next.does(t, req, agents.Start, agents.ErrInstalled, "the data directory is not known")
 }
 
 // stopped ends the server, also after the test's context.

@@ -38,8 +38,8 @@ func checkRemarks(t *testing.T, primary *instance) {
 	defer c.close()
 	for option, says := range map[string]string{
 		"ENGINE=MEMORY": "ALTER TABLE `app`.`odd` ENGINE=InnoDB",
-		"DATA DIRECTORY=" + mysqlconn.Literal(outside):               "app/odd.isl stands for a table with DATA DIRECTORY",
-		"ENGINE=MyISAM DATA DIRECTORY=" + mysqlconn.Literal(outside): "app/odd.MYD stands for",
+		"DATA DIRECTORY=" + mysqlconn.Literal(outside):               "app/odd.isl belongs to a table with DATA DIRECTORY",
+		"ENGINE=MyISAM DATA DIRECTORY=" + mysqlconn.Literal(outside): "app/odd.MYD belongs to",
 	} {
 		if err := c.exec(t.Context(), "CREATE TABLE app.odd (a int) "+option); err != nil {
 			t.Fatal(err)

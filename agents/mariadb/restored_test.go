@@ -50,7 +50,7 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 		in.does(t, in.req, agents.Start, agents.OK, "")
 	}
 	for _, in := range []*instance{primary, replica} {
-		in.does(t, in.req, agents.Promote, agents.ErrGeneric, "would be replayed on the restored backup of "+replica.req.Node)
+		in.does(t, in.req, agents.Promote, agents.ErrGeneric, "would be replayed on the restored backup on "+replica.req.Node)
 	}
 	primary.comesTo(t, primary.req, agents.Degraded, "to keep that backup, run on "+primary.req.Node)
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")

@@ -43,7 +43,7 @@ func TestThePrimaryIsRunByHand(t *testing.T) {
 	c.close()
 	<-ended
 
-	cycle(agents.DegradedMaster, "the other nodes lack whatever it wrote")
+	cycle(agents.DegradedMaster, "its writes were not replicated")
 	if err := os.Remove(unloggedFile(s)); err != nil {
 		t.Fatal(err)
 	}

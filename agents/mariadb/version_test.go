@@ -64,7 +64,7 @@ func TestUnknownSeriesAreNotStarted(t *testing.T) {
 	a.does(t, req, agents.Stop, agents.OK, "")
 	install("12.3.2-MariaDB")
 	addOptions(t, req, "binlog_storage_engine = innodb")
-	a.does(t, req, agents.Start, agents.ErrInstalled, "with binlog_storage_engine a commit can not wait")
+	a.does(t, req, agents.Start, agents.ErrInstalled, "with binlog_storage_engine a commit cannot wait")
 }
 
 func TestTheVersionOfRestoredData(t *testing.T) {

@@ -78,11 +78,11 @@ func TestResults(t *testing.T) {
 	a, _ := toyClass(t, nil)
 	for action, want := range map[agents.Action]string{
 		"log":     "Done=complete code=1: error: the disk is on fire",
-		"die":     "Done=Error code=1: Error: agent ocf:test:toy was ended by signal 9 (killed) during die",
+		"die":     "Done=Error code=1: Error: agent ocf:test:toy was killed by signal 9 (killed) during die",
 		"noise":   "Done=complete code=1: error: the end",
 		"reload":  "Done=complete code=0: ok",
-		"../../x": `Done=Not supported code=3: Not supported: "../../x" is not an action's name`,
-		"unknown": "Done=complete code=3: unimplemented feature: the agent ended with exit code 3 and said nothing",
+		"../../x": `Done=Not supported code=3: Not supported: "../../x" is not a valid action name`,
+		"unknown": "Done=complete code=3: unimplemented feature: the agent exited with code 3 and no output",
 	} {
 		r := a.Run(context.Background(), toy(t, action, nil))
 		if got := fmt.Sprintf("Done=%s code=%d: %s", r.Status, r.Code, r); got != want {
@@ -102,8 +102,8 @@ func TestMissingAgent(t *testing.T) {
 	for spec, want := range map[string]string{
 		"ocf:test:tpy":        "did you mean ocf:test:toy?",
 		"ocf:heartbeat:Other": "install the package",
-		"ocf:..:toy":          "is not an agent's name",
-		"ocf:test:../toy":     "is not an agent's name",
+		"ocf:..:toy":          "is not a valid agent name",
+		"ocf:test:../toy":     "is not a valid agent name",
 	} {
 		req := toy(t, agents.Monitor, nil)
 		req.Agent, _ = agents.ParseSpec(spec)

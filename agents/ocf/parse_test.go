@@ -110,7 +110,7 @@ func TestReason(t *testing.T) {
 		{"the last exit reason wins", agents.Monitor, agents.ErrGeneric, "ocf-exit-reason:one\nocf-exit-reason: two\nERROR: later\n", "two"},
 		{"an error in the log beats the last line", agents.Monitor, agents.ErrGeneric, "Nov 1 ERROR: bad disk\nINFO: done\n", "bad disk"},
 		{"else the last line", agents.Monitor, agents.ErrGeneric, "cat: no such file\n\n", "cat: no such file"},
-		{"else the code", agents.Monitor, agents.ErrArgs, "", "the agent ended with exit code 2 and said nothing"},
+		{"else the code", agents.Monitor, agents.ErrArgs, "", "the agent exited with code 2 and no output"},
 		{"not running is explained if the agent did", agents.Monitor, agents.NotRunning, "ERROR: x\nocf-exit-reason:pid file is stale\n", "pid file is stale"},
 		{"not running is no failure", agents.Monitor, agents.NotRunning, "ERROR: x\n", ""},
 		{"but of a start it is", agents.Start, agents.NotRunning, "ERROR: x\n", "x"},

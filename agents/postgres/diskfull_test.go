@@ -34,7 +34,7 @@ func TestAFullPrimary(t *testing.T) {
 		}
 	}
 	fillUp()
-	w.says("n1", agents.Monitor, agents.DegradedMaster, "is full (0 MB are left): clients can not write", "crm resource move db-clone n2")
+	w.says("n1", agents.Monitor, agents.DegradedMaster, "is full (0 MB are left): clients cannot write", "crm resource move db-clone n2")
 	if (member{w}).Attribute("n1", "db-stalled") == "" {
 		t.Error("the cluster's health does not tell of the full disk")
 	}
@@ -80,7 +80,7 @@ func TestAFullPrimary(t *testing.T) {
 	fillUp()
 	w.do("n1", agents.Start)
 	w.until("n1 waits for room", func() bool {
-		return strings.Contains(w.run("n1", agents.Monitor).Reason, "is rewound when there is room")
+		return strings.Contains(w.run("n1", agents.Monitor).Reason, "will be rewound when there is enough space")
 	})
 	before := identity(data)
 	if err := os.Remove(fill); err != nil {

@@ -57,7 +57,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	w.configure("n2", "wal_level = logical")
 	w.do("n2", agents.Start)
 	w.code("n2", agents.OK)
-	w.says("n2", agents.ValidateAll, agents.OK, "wal_level = 'logical', and that on n1 with 'replica'")
+	w.says("n2", agents.ValidateAll, agents.OK, "wal_level = 'logical', but the server on n1 with 'replica'")
 
 	for _, c := range []struct{ settings, rules, says string }{
 		{"", "host all app 10.0.0.0/8 scram-sha256\n", "hba:4: invalid authentication method"},
@@ -74,13 +74,13 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		w.says("n2", agents.Monitor, agents.Degraded, c.says, "can not start again")
 	}
 	w.file(config, settings+"port = 5433\n")
-	w.says("n2", agents.Monitor, agents.Degraded, "port = 5433 waits for a restart, and the server runs on "+w.port, "crm resource restart db")
+	w.says("n2", agents.Monitor, agents.Degraded, "port = 5433 is pending a restart, and the server runs on "+w.port, "crm resource restart db")
 	w.file(config, settings)
 	w.file(hba, rules+"hostssl all other 10.0.0.0/8 scram-sha-256\n") // never matches, and does no harm
 	w.code("n2", agents.OK)
 
 	w.ask("n1", "ALTER ROLE replicator NOSUPERUSER")
-	w.until("the lost right is named", func() bool { return strings.Contains(w.run("n2", agents.ValidateAll).Reason, "is no superuser") })
+	w.until("the lost right is named", func() bool { return strings.Contains(w.run("n2", agents.ValidateAll).Reason, "is not a superuser") })
 	w.ask("n1", "ALTER ROLE replicator SUPERUSER")
 
 	startup, _ := strconv.Atoi(strings.Trim(w.ask("n2", "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"), "[]"))
@@ -119,7 +119,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		w.code("n1", agents.RunningMaster)
 		return attribute("db-serves") == "" && attribute("db-hindered") != "" && member{w}.Attribute("n1", "db-unreached") != ""
 	})
-	w.says("n2", agents.Monitor, agents.Degraded, "n1 can not connect to the server on n2: no pg_hba.conf entry")
+	w.says("n2", agents.Monitor, agents.Degraded, "n1 cannot connect to the server on n2: no pg_hba.conf entry")
 
 	// The same fault on the primary is the primary's, and does not keep a move away from it.
 	w.file(filepath.Join(w.dir, "n1", "hba"), "local all all peer\n")
@@ -128,5 +128,5 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		w.code("n3", agents.OK)
 		return member{w}.Attribute("n3", "db-unreached") != ""
 	})
-	w.says("n1", agents.Monitor, agents.DegradedMaster, "n3 can not connect to the server on n1: no pg_hba.conf entry")
+	w.says("n1", agents.Monitor, agents.DegradedMaster, "n3 cannot connect to the server on n1: no pg_hba.conf entry")
 }

@@ -101,7 +101,7 @@ func TestAStartAsByThePackage(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.until("the backup is named", func() bool {
-		return strings.Contains(w.agents["n1"].Unfinished(t.Context(), "db"), "sends a base backup")
+		return strings.Contains(w.agents["n1"].Unfinished(t.Context(), "db"), "is sending a base backup")
 	})
 	_, _ = backup.Cancel(), backup.Wait()
 
@@ -126,7 +126,7 @@ func TestAStartAsByThePackage(t *testing.T) {
 	w.says("n1", agents.Start, agents.ErrInstalled, "allow-untested-version = true")
 	allowed := w.request("n1", agents.Start)
 	allowed.Params["allow-untested-version"] = "true"
-	if r := w.agents["n1"].Run(t.Context(), allowed); !strings.Contains(r.Reason, "and the programs are of 99beta1") {
+	if r := w.agents["n1"].Run(t.Context(), allowed); !strings.Contains(r.Reason, "but the programs are version 99beta1") {
 		t.Errorf("programs of another version than the data: %s", r)
 	}
 	installed("12.22")

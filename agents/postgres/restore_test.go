@@ -96,7 +96,7 @@ func TestARestoredBackupIsNotRolledForward(t *testing.T) {
 	// A replica's backup, with its signal and connection, on both nodes. It is started before the record is deleted.
 	w.restore("cp -a standby/. n1/data; cp -a standby/. n2/data")
 	w.do("n1", agents.Start)
-	w.says("n1", agents.Monitor, agents.Degraded, "was a copy put back?")
+	w.says("n1", agents.Monitor, agents.Degraded, "was an older copy restored?")
 	w.do("n1", agents.Stop)
 	w.do("n1", agents.Start)
 	w.do("n1", agents.Stop)

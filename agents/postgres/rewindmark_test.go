@@ -41,7 +41,7 @@ func TestAHalfRewoundFolderIsNotStarted(t *testing.T) {
 
 	start := w.request("n2", agents.Start)
 	start.Params["return"] = "rewind"
-	if r := w.agents["n2"].Run(t.Context(), start); r.Code == agents.OK || !strings.Contains(r.Reason, "pg_rewind broke off") {
+	if r := w.agents["n2"].Run(t.Context(), start); r.Code == agents.OK || !strings.Contains(r.Reason, "an interrupted pg_rewind") {
 		t.Fatalf("start: %s", r)
 	}
 	w.do("n2", agents.Stop)

@@ -380,7 +380,7 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 		for _, n := range names {
 			w.do(n, agents.Start)
 		}
-		if r := w.run("n1", agents.Promote); r.Code == agents.OK || !strings.Contains(r.Reason, "was a copy put back?") {
+		if r := w.run("n1", agents.Promote); r.Code == agents.OK || !strings.Contains(r.Reason, "was an older copy restored?") {
 			t.Errorf("in order %t: the old copy became primary: %s", inOrder, r)
 		}
 		if score := (member{w}).Attribute("n1", "master-db"); score != "" {
@@ -424,7 +424,7 @@ func TestAnOldCopyOfAReplicaIsNoPrimary(t *testing.T) {
 		}
 		promote := w.request("n2", agents.Promote)
 		promote.Timeout = 4 * time.Second // it waits a quarter of that for the last primary
-		if r := w.agents["n2"].Run(t.Context(), promote); r.Code == agents.OK || !strings.Contains(r.Reason, "was a copy put back? Start the server on n1") {
+		if r := w.agents["n2"].Run(t.Context(), promote); r.Code == agents.OK || !strings.Contains(r.Reason, "was an older copy restored? Start the server on n1") {
 			t.Fatalf("in order %t: the old copy became primary: %s", inOrder, r)
 		}
 		w.do("n1", agents.Start)
@@ -506,7 +506,7 @@ func TestPromotedByHand(t *testing.T) {
 	w.do("n1", agents.Promote)
 	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
 	w.ask("n2", "SELECT pg_promote()")
-	w.noticed("n2: this server was promoted by hand, and n1 is the primary")
+	w.noticed("n2: this server was promoted manually, but n1 is the primary")
 	w.code("n2", agents.ErrGeneric)
 	w.code("n1", agents.RunningMaster)
 	w.await("the other replica may", func(r Record) bool { return r.Primary == "n1" && slices.Equal(r.May, []string{"n3"}) })
@@ -629,6 +629,6 @@ func TestStrictWithoutAReplica(t *testing.T) {
 	}
 	w.until("commits wait", func() bool {
 		r := w.agents["n1"].Run(t.Context(), monitor)
-		return r.Code == agents.DegradedMaster && strings.Contains(r.Reason, "commits wait")
+		return r.Code == agents.DegradedMaster && strings.Contains(r.Reason, "commits are blocked")
 	})
 }

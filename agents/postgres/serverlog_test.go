@@ -85,7 +85,7 @@ func TestADamagedReplica(t *testing.T) {
 
 func TestADataFolderOneLevelTooHigh(t *testing.T) {
 	s := settings{data: t.TempDir()}
-	if got := s.whyNoProgram("postgres"); !strings.Contains(got, "is it the right folder?") {
+	if got := s.whyNoProgram("postgres"); !strings.Contains(got, "is it the right directory?") {
 		t.Error(got)
 	}
 	if err := os.MkdirAll(filepath.Join(s.data, "main", "global"), 0o700); err != nil {

@@ -26,7 +26,7 @@ func TestACopyIsRefusedForATablespace(t *testing.T) {
 	}
 	w.run("n2", agents.Start)
 	<-w.agents["n2"].holds.Of("db").jobs.Current().Done()
-	w.reports("n2", agents.ErrGeneric, "the tablespace folder "+space+" is not empty")
+	w.reports("n2", agents.ErrGeneric, "the tablespace "+space+" is not empty")
 	if _, err := os.Stat(filepath.Join(data, sign)); err != nil {
 		t.Errorf("the data was removed: %v", err)
 	}

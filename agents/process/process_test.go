@@ -325,7 +325,7 @@ func TestChildrenLeftBehind(t *testing.T) {
 		_ = syscall.Kill(main, syscall.SIGKILL)
 		awaitDeath(t, main)
 		got := r.do(req, agents.Monitor, "error: main process")
-		if !strings.Contains(got.Reason, fmt.Sprintf("its children [%d] still run", child)) {
+		if !strings.Contains(got.Reason, fmt.Sprintf("its children [%d] are still running", child)) {
 			t.Errorf("reason %q", got.Reason)
 		}
 		r.do(req, next, "ok")
@@ -358,7 +358,7 @@ func TestStopSignal(t *testing.T) {
 	awaitState(t, pid, "T")
 	deep := req
 	deep.Params = map[string]string{"command": "x", "OCF_CHECK_LEVEL": "10"}
-	r.do(deep, agents.Monitor, "error: process "+strconv.Itoa(pid)+" is halted")
+	r.do(deep, agents.Monitor, "error: process "+strconv.Itoa(pid)+" is suspended")
 	r.do(req, agents.Monitor, "ok")
 	r.do(req, agents.Stop, "ok")
 	if log := r.read("web.log"); !strings.HasSuffix(log, "orderly\n") { // the shell may tell of its child's end first
@@ -454,7 +454,7 @@ func TestReadyFileOfAnEarlierRun(t *testing.T) {
 	req := request("web", "", "sleep 1000.7")
 	req.Params["ready"], req.Timeout = file, 3*time.Second
 	t.Cleanup(func() { req.Timeout = 10 * time.Second; r.do(req, agents.Stop, "ok") })
-	if got := r.do(req, agents.Start, "Timed Out: process"); !strings.Contains(got.Reason, "earlier run; it still runs") {
+	if got := r.do(req, agents.Start, "Timed Out: process"); !strings.Contains(got.Reason, "earlier run; it is still running") {
 		t.Errorf("reason %q", got.Reason)
 	}
 }

@@ -43,7 +43,7 @@ func taken(t *testing.T) []string {
 // The port is another program's: its answers do not count, the process ends, and the reason says
 // what it has printed.
 func TestSomebodyElseAnswers(t *testing.T) {
-	who := fmt.Sprintf("(process %d) answers ", os.Getpid())
+	who := fmt.Sprintf("(process %d) ", os.Getpid())
 	for _, ready := range taken(t) {
 		r := newRunner(t)
 		req := request("web", "", `sh -c 'echo binding; sleep 0.3; echo Address already in use >&2; exit 1'`)
@@ -53,7 +53,7 @@ func TestSomebodyElseAnswers(t *testing.T) {
 			t.Errorf("%s: %s", ready, got)
 		}
 		got = r.do(req, agents.ValidateAll, "ok: parameter ready: ")
-		if !strings.Contains(got.Reason, who+"at "+ready+" now, and only one of them can") {
+		if !strings.Contains(got.Reason, who+"is already listening at "+ready+"; stop it first") {
 			t.Errorf("%s: %s", ready, got)
 		}
 		req.Elsewhere = true
@@ -66,7 +66,7 @@ func TestSomebodyElseAnswers(t *testing.T) {
 		req = request("patient", "", "sleep 1000.7")
 		req.Params["ready"], req.Timeout = ready, 3*time.Second
 		t.Cleanup(func() { r.do(request("patient", "", "sleep 1000.7"), agents.Stop, "ok") })
-		if got := r.do(req, agents.Start, "Timed Out: "); !strings.Contains(got.Reason, who+"in its place; it still runs") {
+		if got := r.do(req, agents.Start, "Timed Out: "); !strings.Contains(got.Reason, who+"answers instead of the started process; it is still running") {
 			t.Errorf("%s: %s", ready, got)
 		}
 	}
@@ -99,7 +99,7 @@ func TestAReadyThatTheRunningProcessDoesNotPass(t *testing.T) {
 	req.Params["ready"] = "tcp://" + address
 	r.started(req)
 	req.Params["ready"] = filepath.Join(r.dir, "mistyped")
-	if got := r.do(req, agents.ValidateAll, "ok"); !strings.Contains(got.Reason, "the running process does not pass it") {
+	if got := r.do(req, agents.ValidateAll, "ok"); !strings.Contains(got.Reason, "the running process does not pass this check") {
 		t.Error(got)
 	}
 }
@@ -189,7 +189,7 @@ func TestThePidFileOfAnotherProgram(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := r.do(req, agents.ValidateAll, "ok")
-		if strings.Contains(got.Reason, fmt.Sprintf("(process %d) now, and the agent overwrites", os.Getpid())) != warned || !warned && got.Reason != "" {
+		if strings.Contains(got.Reason, fmt.Sprintf("(process %d), and the agent overwrites", os.Getpid())) != warned || !warned && got.Reason != "" {
 			t.Errorf("%q: %s", text, got)
 		}
 	}

@@ -36,7 +36,7 @@ func TestJudgedWithoutANode(t *testing.T) {
 		{"filesystem device=/dev/vg/a directory=srv/a", `directory! parameter directory: "srv/a" is not an absolute path; did you mean "/srv/a"?`},
 		{"systemd:nginx", ": systemd unit nginx.service"},
 		{"systemd:nginx.service", ": systemd unit nginx.service"},
-		{"systemd:web@", `! unit "web@" is a template; name an instance, such as "web@1.service"`},
+		{"systemd:web@", `! unit "web@" is a template; specify an instance, such as "web@1.service"`},
 		{"process command=sleep", ""},
 		{"process command=sleep pidfile=/run/x.pid", "pidfile: pid file /run/x.pid"},
 		{"ocf:heartbeat:IPaddr2 ip=10.77.0.320", ""},

@@ -56,12 +56,12 @@ func TestLookupSaysWhatToDo(t *testing.T) {
 	}{
 		{s, agents.Spec{Class: "holdfast", Type: "filesytem"}, `there is no agent "filesytem"; did you mean "filesystem"?`},
 		{s, agents.Spec{Class: "holdfast", Type: "ipaddr2"}, `there is no built-in agent "ipaddr2"; did you mean "ocf:heartbeat:IPaddr2"?`},
-		{s, agents.Spec{Class: "holdfast", Type: "nginx"}, `there is no built-in agent "nginx"; built in are filesystem, process, vip, others are written ocf:PROVIDER:TYPE or systemd:UNIT`},
+		{s, agents.Spec{Class: "holdfast", Type: "nginx"}, `there is no built-in agent "nginx"; the built-in agents are filesystem, process, vip; others are written ocf:PROVIDER:TYPE or systemd:UNIT`},
 		{s, agents.Spec{Class: "holdfast", Provider: "x", Type: "vip"}, `did you mean "vip"?`},
 		{s, agents.Spec{Class: "sytemd", Type: "nginx"}, `agent "sytemd:nginx": there is no class "sytemd"; did you mean "systemd"?`},
 		{s, agents.Spec{Class: "upstart", Type: "nginx"}, `the classes are holdfast, ocf, systemd`},
-		{s, agents.Spec{Class: "ocf"}, `it lacks a type, as in ocf:heartbeat:IPaddr2`},
-		{lacking, agents.Spec{Class: "holdfast", Type: "vip"}, `built without it`},
+		{s, agents.Spec{Class: "ocf"}, `the type is missing; for example, write ocf:heartbeat:IPaddr2`},
+		{lacking, agents.Spec{Class: "holdfast", Type: "vip"}, `built without that agent`},
 		{lacking, agents.Spec{Class: "systemd", Type: "nginx"}, `built without the class "systemd"`},
 		{registry.Set{}, agents.Spec{}, `there is no class ""`},
 	} {

@@ -47,7 +47,7 @@ func TestReasons(t *testing.T) {
 	expect(t, h.do(failing, agents.Monitor, long), "not running: main process exited with status 3")
 
 	lonely := h.add(fake.Unit{Name: "lonely.service", StartResult: "dependency"})
-	expect(t, h.do(lonely, agents.Start, long), "error: lonely.service did not start: a unit that it needs could not be started; see systemctl list-dependencies; it is inactive (dead)")
+	expect(t, h.do(lonely, agents.Start, long), "error: lonely.service did not start: a required unit could not be started; see systemctl list-dependencies; it is inactive (dead)")
 
 	killed := h.add(fake.Unit{Name: "killed.service"})
 	expect(t, h.do(killed, agents.Start, long), "ok")
@@ -67,14 +67,14 @@ func TestValidate(t *testing.T) {
 	}
 	h.Add(fake.Unit{Name: "env.service", Properties: map[string]any{"EnvironmentFiles": []file{{"/etc/no-extras", true}, {"/run/not-yet", false}, {"/etc/no-settings", false}}}})
 	for unit, want := range map[string]string{
-		"env":           "not installed: unit env.service reads /etc/no-settings, which is not there on this node",
+		"env":           "not installed: unit env.service reads /etc/no-settings, which does not exist on this node",
 		"web":           "ok",
 		"nginx.service": "ok: nginx.service is started at boot (enabled), outside the cluster; run: systemctl disable nginx.service",
-		"gone":          "not installed: unit gone.service starts /usr/sbin/gone, which is not there on this node",
+		"gone":          "not installed: unit gone.service starts /usr/sbin/gone, which does not exist on this node",
 		"ngnix":         `Not installed: unit ngnix.service is not installed on this node; did you mean "nginx.service"?`,
 		"nginx.servce":  `Not installed: unit nginx.servce.service is not installed on this node; did you mean "nginx.service"?`,
 		"web server":    `not configured: r-web server: unit "web server": ' ' cannot be in a unit's name; escape it with systemd-escape`,
-		"web@.service":  `not configured: r-web@.service: unit "web@.service" is a template; name an instance, such as "web@1.service"`,
+		"web@.service":  `not configured: r-web@.service: unit "web@.service" is a template; specify an instance, such as "web@1.service"`,
 	} {
 		expect(t, h.do(request(unit), agents.ValidateAll, 5*time.Second), want)
 		if state := h.State("nginx.service") + h.State("web.service"); state != "inactiveinactive" {
@@ -235,7 +235,7 @@ func TestMonitorDuringARestartByHand(t *testing.T) {
 // opposite. One that is managed all the same gets no order that would contradict its own.
 func TestUnitsTiedToOurDaemon(t *testing.T) {
 	h := newHost(t)
-	const advice = "; take that out: the cluster itself starts the unit, and stops it before the daemon ends"
+	const advice = "; remove that setting: the cluster itself starts the unit, and stops it before the daemon exits"
 	late := h.add(fake.Unit{Name: "late.service", After: []string{"basic.target", "holdfast.service"}, Requires: []string{"holdfast.service"}})
 	bound := h.add(fake.Unit{Name: "bound.service", Requires: []string{"holdfast.service"}})
 	free := h.add(fake.Unit{Name: "free.service", After: []string{"basic.target"}})

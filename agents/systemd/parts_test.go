@@ -27,17 +27,17 @@ func TestAWrapperIsJudgedByItsParts(t *testing.T) {
 	}
 	do(db, agents.Monitor, "not running")
 	do(one, agents.Start, "ok")
-	do(db, agents.Monitor, "error: db.service is inactive (dead), but a part of it runs: db@1.service")
+	do(db, agents.Monitor, "error: db.service is inactive (dead), but one of its member units is running: db@1.service")
 	do(db, agents.Stop, "ok")
 	do(one, agents.Monitor, "not running")
 
-	do(db, agents.Start, "error: no part of db.service runs")
+	do(db, agents.Start, "error: no member unit of db.service is running")
 	do(one, agents.Start, "ok")
 	do(two, agents.Start, "ok")
 	expect(t, h.do(db, agents.Monitor, time.Minute), "ok")
 	h.breakUnit(t, one)
 	h.Await("db@1.service", "failed")
-	do(db, agents.Monitor, "a part of db.service is down: db@1.service is failed: main process killed")
+	do(db, agents.Monitor, "a member unit of db.service is down: db@1.service is failed: main process killed")
 
 	if err := h.agent.Sync(t.Context(), []string{"db", "db@2"}); err != nil {
 		t.Fatal(err)
@@ -73,11 +73,11 @@ func TestWarningsOfWrappers(t *testing.T) {
 		h.Add(u)
 	}
 	for unit, want := range map[string]string{
-		"db":         "ok: db.service only starts db@1.service: name that instead, so that a crash is noticed at once and its timeouts are checked",
+		"db":         "ok: db.service only starts db@1.service: use that unit instead, so that a crash is detected immediately and its timeouts are checked",
 		"db@1":       "ok",
-		"vpn":        "ok: vpn.service starts nothing on this node: name an instance, as in vpn@NAME.service",
+		"vpn":        "ok: vpn.service starts nothing on this node: specify an instance, as in vpn@NAME.service",
 		"on@1":       "ok: on@1.service is started at boot by on.service, outside the cluster; run: systemctl disable on.service",
-		"app.target": "ok: app.target starts on.service, which may run on after its stop, and so on two nodes: add PartOf=app.target there",
+		"app.target": "ok: app.target starts on.service, which may keep running after a stop and so run on two nodes: add PartOf=app.target to that unit",
 	} {
 		expect(t, h.do(request(unit), agents.ValidateAll, time.Minute), want)
 	}

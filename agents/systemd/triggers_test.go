@@ -55,7 +55,7 @@ func TestValidationFindsWhatAUnitNeeds(t *testing.T) {
 		h.Add(u)
 	}
 	for unit, want := range map[string]string{
-		"a.timer": "masked.service is masked", "b.timer": "/usr/bin/not-there, which is not there", "c": "masked.service is masked",
+		"a.timer": "masked.service is masked", "b.timer": "/usr/bin/not-there, which does not exist", "c": "masked.service is masked",
 		"d": "not executable", "e": "who does not exist", "f": "", "g": "",
 	} {
 		if got := h.do(request(unit), agents.ValidateAll, time.Minute); !strings.Contains(got, want) || (got == "ok") != (want == "") {

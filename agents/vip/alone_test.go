@@ -31,7 +31,7 @@ func TestMovedAwayByHand(t *testing.T) {
 	}
 	alone = false
 	w.look(t.Context())
-	if here(t, "lan0", "10.77.0.73") || len(w.told) != 1 || !strings.Contains(w.told[0].Reason, "is not here") {
+	if here(t, "lan0", "10.77.0.73") || len(w.told) != 1 || !strings.Contains(w.told[0].Reason, "is not on this node") {
 		t.Errorf("after the maintenance: %v", w.told)
 	}
 }

@@ -21,19 +21,19 @@ import (
 func TestMistakesInOptionsAreNamed(t *testing.T) {
 	for _, c := range [][3]string{
 		{"routes", "10.1.0.0/33", "is not a network"},
-		{"routes", "via 10.77.0.2", "needs one destination"},
+		{"routes", "via 10.77.0.2", "needs exactly one destination"},
 		{"routes", "default via", "a value must follow via"},
-		{"routes", "10.1.0.0/16 via fd77::2", "mixes IPv4 and IPv6"},
-		{"routes", "default gw 10.77.0.2", `"gw" is not known here`},
+		{"routes", "10.1.0.0/16 via fd77::2", "IPv4 and IPv6 cannot be mixed"},
+		{"routes", "default gw 10.77.0.2", `"gw" is not supported`},
 		{"routes", "default table isp", "rt_tables"},
-		{"routes", "blackhole 10.1.0.0/16 dev lan0", "has no via or dev"},
-		{"routes", "default via 10.77.0.2\r\n0.0.0.0/0 via 10.77.0.3", "the second route to 0.0.0.0/0"},
+		{"routes", "blackhole 10.1.0.0/16 dev lan0", "cannot have via or dev"},
+		{"routes", "default via 10.77.0.2\r\n0.0.0.0/0 via 10.77.0.3", "a duplicate route to 0.0.0.0/0"},
 		{"rules", "from 10.77.0.5", "needs a table"},
 		{"rules", "fwmark x table 7", "is not a number"},
 		{"mac", "00:00:5e", "is not a MAC"},
 		{"mac", "01:00:5e:00:01:01", "must be even"},
-		{"namespace", "../x", "is not a name"},
-		{"track-interfaces", "eth0, a/b", "cannot be the name"},
+		{"namespace", "../x", "is not a valid network namespace name"},
+		{"track-interfaces", "eth0, a/b", "is not a valid interface name"},
 		{"announce-every", "5ms", "less than 1s"},
 		{"deprecated", "true", "only for IPv6"},
 		{"link-wait", "long", "is not a duration"},
@@ -136,21 +136,21 @@ func TestWhatIsRemovedIsSeenAndPutBack(t *testing.T) {
 	cfg, _ := parse(everything)
 	expectRun(t, a, req, agents.Start, "ok")
 	s.check(cfg.routing[1].remove())
-	expectRun(t, a, req, agents.Monitor, `error: 10.77.0.120 is here, but the route "blackhole 10.9.0.0/16" is missing or was changed`)
+	expectRun(t, a, req, agents.Monitor, `error: 10.77.0.120 is on this node, but the route "blackhole 10.9.0.0/16" is missing or was changed`)
 	events := watching(t, a, req)
 	for _, remove := range []func() error{func() error { return nil }, cfg.routing[5].remove, cfg.routing[3].remove} {
 		s.check(remove())
-		if got := next(t, events); !strings.HasSuffix(got, "was removed or changed; put back") {
+		if got := next(t, events); !strings.HasSuffix(got, "was removed or changed; restored") {
 			t.Errorf("got %q", got)
 		}
 		expectRun(t, a, req, agents.Monitor, "ok")
 	}
 	s.check(cfg.routing[1].remove())
-	if got := next(t, events); !strings.Contains(got, "is not put back: it happened 3 times") {
+	if got := next(t, events); !strings.Contains(got, "was not restored: it happened 3 times") {
 		t.Errorf("got %q", got)
 	}
 	s.check(a.removeMacvlan(cfg))
-	if r := run(a, req, agents.Monitor); r.Code != agents.ErrGeneric || !strings.Contains(r.Reason, "is left") {
+	if r := run(a, req, agents.Monitor); r.Code != agents.ErrGeneric || !strings.Contains(r.Reason, "still exists") {
 		t.Errorf("without the address: %s", r)
 	}
 	expectRun(t, a, req, agents.Stop, "ok")
@@ -167,8 +167,8 @@ func TestRoutesReturnWithTheLink(t *testing.T) {
 	s.check(err)
 	s.check(netlink.LinkSetDown(lan))
 	s.check(netlink.LinkSetUp(lan))
-	if got := next(t, events); !strings.HasSuffix(got, "; put back") { // the watch has tried while the link was down
-		if then := next(t, events); !strings.HasSuffix(then, "; put back") {
+	if got := next(t, events); !strings.HasSuffix(got, "; restored") { // the watch has tried while the link was down
+		if then := next(t, events); !strings.HasSuffix(then, "; restored") {
 			t.Errorf("got %q, then %q", got, then)
 		}
 	}
@@ -182,9 +182,9 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 	a.Join(func() []netip.Addr { return []netip.Addr{testAddr("10.77.0.2")} })
 	before := kernelState(s)
 	for _, c := range [][3]string{
-		{"10.5.0.0/16; default via 10.99.0.1", "", `cannot add the route "default via 10.99.0.1": its gateway is in no network of this node`},
-		{"blackhole 10.77.0.0/25", "", `the route "blackhole 10.77.0.0/25" would divert the traffic to the node at 10.77.0.2; make it narrower`},
-		{"default via 10.77.0.9 table 7", "from 10.77.0.0/24 table 7", `the rule "from 10.77.0.0/24 table 7" would divert the traffic to the node at 10.77.0.2; make it narrower`},
+		{"10.5.0.0/16; default via 10.99.0.1", "", `cannot add the route "default via 10.99.0.1": its gateway is not in any network of this node`},
+		{"blackhole 10.77.0.0/25", "", `the route "blackhole 10.77.0.0/25" would divert the traffic to the node at 10.77.0.2; make it more specific`},
+		{"default via 10.77.0.9 table 7", "from 10.77.0.0/24 table 7", `the rule "from 10.77.0.0/24 table 7" would divert the traffic to the node at 10.77.0.2; make it more specific`},
 	} {
 		req := request(maps.Clone(everything))
 		req.Params["routes"], req.Params["rules"] = c[0], c[1]
@@ -327,7 +327,7 @@ func TestNamespace(t *testing.T) {
 	expectRun(t, a, req, agents.Monitor, "ok")
 	s.inFar(cfg.routing[0].remove)
 	events := watching(t, a, req)
-	if got := next(t, events); !strings.HasSuffix(got, "put back") {
+	if got := next(t, events); !strings.HasSuffix(got, "restored") {
 		t.Errorf("got %q", got)
 	}
 	s.check(a.Announce(t.Context()))

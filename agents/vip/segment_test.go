@@ -219,7 +219,7 @@ func TestRepair(t *testing.T) {
 			t.Fatal(err)
 		}
 		reason := next(t, events)
-		if !strings.Contains(reason, "10.77.0.70 was removed from lan0 by") || !strings.Contains(reason, "put back after") {
+		if !strings.Contains(reason, "10.77.0.70 was removed from lan0 by") || !strings.Contains(reason, "restored after") {
 			t.Errorf("removal %d: %s", n+1, reason)
 		}
 		t.Log(reason)
@@ -228,7 +228,7 @@ func TestRepair(t *testing.T) {
 	if err := changeAddress(netlink.AddrDel, link, "10.77.0.70/24"); err != nil {
 		t.Fatal(err)
 	}
-	if reason := next(t, events); !strings.Contains(reason, "not put back any more after 3 times") {
+	if reason := next(t, events); !strings.Contains(reason, "not restored, because it was removed 3 times") {
 		t.Errorf("fourth removal: %s", reason)
 	}
 	expectRun(t, a, req, agents.Monitor, "not running")
@@ -289,7 +289,7 @@ func TestCulpritIsAwaited(t *testing.T) {
 	}
 	news.words <- "ip (process 7)"
 	w.account(t.Context())
-	if len(w.told) != 1 || !w.told[0].Mended || !strings.Contains(w.told[0].Reason, "by ip (process 7); put back after") {
+	if len(w.told) != 1 || !w.told[0].Mended || !strings.Contains(w.told[0].Reason, "by ip (process 7); restored after") {
 		t.Errorf("told %v", w.told)
 	}
 }
@@ -343,7 +343,7 @@ func TestAdoption(t *testing.T) {
 	if err := changeAddress(netlink.AddrDel, link, "fd77::90/64"); err != nil {
 		t.Fatal(err)
 	}
-	if reason := next(t, events); !strings.Contains(reason, "put back after") {
+	if reason := next(t, events); !strings.Contains(reason, "restored after") {
 		t.Errorf("got %q", reason)
 	}
 	expectRun(t, a, req, agents.Monitor, "ok")
@@ -400,7 +400,7 @@ func TestReasons(t *testing.T) {
 	t.Cleanup(func() { netlink.LinkDel(spare) })
 	req := request(map[string]string{"ip": "10.77.0.97", "interface": "spare0"})
 	req.Timeout = time.Second
-	expectRun(t, a, req, agents.Start, "error: interface spare0 is down; see ip link set spare0 up")
+	expectRun(t, a, req, agents.Start, "error: interface spare0 is down; run ip link set spare0 up")
 	req.Timeout = 5 * time.Second
 	for _, name := range []string{"spare1", "spare0"} {
 		if err := setUp(name); err != nil {
@@ -410,7 +410,7 @@ func TestReasons(t *testing.T) {
 	expectRun(t, a, req, agents.Start, "ok")
 	moved := request(map[string]string{"ip": "10.77.0.97", "interface": "lan0"})
 	expectRun(t, a, moved, agents.Monitor, "not running: 10.77.0.97 is on spare0, not on lan0")
-	expectRun(t, a, moved, agents.Start, "error: 10.77.0.97 is on spare0 of this node already; take another address if it is the machine's own, and remove it there if it was only left behind")
+	expectRun(t, a, moved, agents.Start, "error: 10.77.0.97 is on spare0 of this node already; use another address if it is the machine's own, or remove it there if it is a leftover")
 	expectRun(t, a, req, agents.Stop, "ok")
 	gone := request(map[string]string{"ip": "10.99.0.1"})
 	expectRun(t, a, gone, agents.Start, "not installed: parameter ip: no interface of this node has an address in the network of 10.99.0.1; if it is not mistyped, set the parameter interface (it has lo, lan0, spare1, spare0)")

@@ -93,7 +93,7 @@ func TestOneClearErrorEach(t *testing.T) {
 		{Request{Agent: "fence_none"}, "fence agent fence_none: not installed on this node (looked in " + dir + ", /nonexistent)"},
 		{Request{Agent: "/no/fence_none"}, "fence agent /no/fence_none: not installed"},
 		{Request{Agent: "fence_noexec"}, "not executable; run: chmod +x"},
-		{Request{Agent: "fence_dir"}, "not a program"},
+		{Request{Agent: "fence_dir"}, "not an executable file"},
 		{Request{Agent: "fence_garbage"}, "fence agent fence_garbage off: fork/exec"},
 		{Request{Agent: "../fence_x"}, "not the name of an agent"},
 		{Request{Agent: "-rf"}, "not the name of an agent"},
@@ -101,7 +101,7 @@ func TestOneClearErrorEach(t *testing.T) {
 		{Request{Agent: "fence_garbage", Params: map[string]string{"password": "top\nsecret"}}, "the value of password has a line break"},
 		{Request{Agent: "fence_garbage", Params: map[string]string{"a b": "x"}}, `the parameter name "a b"`},
 		{Request{Agent: "fence_garbage", Params: map[string]string{"action": "on"}}, "the cluster sets it"},
-		{Request{Agent: "fence_garbage", Timeout: -1}, "no time is given"},
+		{Request{Agent: "fence_garbage", Timeout: -1}, "the timeout is not positive"},
 	} {
 		c.req.Action = fencing.Off
 		if c.req.Timeout == 0 {
@@ -117,7 +117,7 @@ func TestOneClearErrorEach(t *testing.T) {
 func TestEndedBySignal(t *testing.T) {
 	r := script(t, "fence_t", `echo half done >&2; kill -SEGV $$`)
 	res := run(t, r, fencing.Off, nil)
-	if want := "fence_t off: ended by signal 11 (segmentation fault): half done"; res.Reason != want {
+	if want := "fence_t off: killed by signal 11 (segmentation fault): half done"; res.Reason != want {
 		t.Errorf("got %q, want %q", res.Reason, want)
 	}
 }

@@ -56,9 +56,9 @@ func TestAnswers(t *testing.T) {
 		"panic": {
 			func(context.Context, agent.Request) agent.Result { panic("index out of range") },
 			agent.Request{Action: fencing.Off},
-			fencing.Failure, 1, "doll off: a mistake in the device's program (index out of range): please report it",
+			fencing.Failure, 1, "doll off: internal error in the fence agent (index out of range): please report it",
 		},
-		"unknown action": {nil, agent.Request{Action: "dance"}, fencing.Failure, -1, "doll dance: it has no such action"},
+		"unknown action": {nil, agent.Request{Action: "dance"}, fencing.Failure, -1, "doll dance: the device does not support this action"},
 		"wrong parameters": {
 			nil,
 			agent.Request{Action: fencing.Off, Params: map[string]string{"ipport": "x", "pasword": "hunter2"}},

@@ -284,7 +284,7 @@ func TestTheTargetStillBeats(t *testing.T) {
 		if err != nil || receipt.Proof != "zgood said off, status off" {
 			t.Error(receipt, err)
 		}
-		if len(alarms) != 1 || !strings.Contains(alarms[0], "lie-a said that n1 is off, but") {
+		if len(alarms) != 1 || !strings.Contains(alarms[0], "lie-a reported that n1 is off, but") {
 			t.Error(alarms)
 		}
 	})

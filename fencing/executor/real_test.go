@@ -126,7 +126,7 @@ func TestRealHangAndRefusal(t *testing.T) {
 		t.Error(receipt, err)
 	}
 	want := "level 1 a: off timed out: fence_hosts off: no answer within 500ms\n" +
-		"level 2 b: off failed: fence_hosts off: exit code 1: off n1: the device refuses to touch n1"
+		"level 2 b: off failed: fence_hosts off: exit code 1: off n1: the device refuses to act on n1"
 	if got := strings.Join(reports, "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -161,7 +161,7 @@ func TestRealLie(t *testing.T) {
 	_, err := p.ex.Run(t.Context(), spec, beats, Hooks{})
 	stop()
 	all.Wait()
-	if err == nil || !strings.Contains(err.Error(), "said off, but a heartbeat came") {
+	if err == nil || !strings.Contains(err.Error(), "reported off, but a heartbeat came") {
 		t.Error(err)
 	}
 }

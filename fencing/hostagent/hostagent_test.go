@@ -71,7 +71,7 @@ func TestAgent(t *testing.T) {
 		{"action=on\nplug=n1", 0, ""},
 		{"action=REBOOT\nplug=n1\nnodename=n1", 0, ""},
 		{"action=status\nplug=n1", 0, "ON"},
-		{"action=off\nplug=n2", 1, "off n2: the device refuses to touch n2"},
+		{"action=off\nplug=n2", 1, "off n2: the device refuses to act on n2"},
 		{"action=off\nplug=n9", 1, `there is no host "n9"`},
 		{"action=off", 1, "off needs the parameter plug"},
 		{"action=dance\nplug=n1", 1, `unknown action "dance"`},
@@ -176,7 +176,7 @@ func TestBadRequests(t *testing.T) {
 		"garbage":                      "invalid character",
 		`{"op":"explode","host":"n1"}`: `unknown request`,
 		`{"op":"off"}`:                 "off needs a host",
-		`{"op":"mood","host":"n1"}`:    "no moods",
+		`{"op":"mood","host":"n1"}`:    "does not support simulated faults",
 		`{"op":"mood","host":"n1","mood":{"slow":"soon"}}`: "invalid duration",
 		`{"op":"off","host":["n1"]}`:                       "cannot unmarshal",
 	} {

@@ -40,20 +40,20 @@ func TestEveryEventAndItsMeal(t *testing.T) {
 		want  string
 	}
 	first := []step{
-		{1, found(0, 1, none, sbd.Watched), "report: too few disks can be read, and nobody vouches for this node: the watchdog resets this machine within 15s"},
-		{1, found(1, 1, none, sbd.Watched), "report: the watchdog is fed again; feed"},
+		{1, found(0, 1, none, sbd.Watched), "report: too few disks can be read, and this node cannot confirm that it has quorum: the watchdog will reset this machine within 15s"},
+		{1, found(1, 1, none, sbd.Watched), "report: the watchdog is being fed again; feed"},
 	}
 	for name, steps := range map[string][]step{
 		"two of three disks":                {{2, found(2, 2, none, sbd.Watched), "feed"}, {2.1, Tick{}, ""}},
 		"a slow read":                       {{4, found(1, 1.2, none, sbd.Watched), "feed"}, {4.1, found(1, 1.2, none, sbd.Watched), "report: too few"}},
 		"an old look":                       {{9, found(1, 2, none, sbd.Watched), "report: too few"}, {9.5, Tick{}, "ask the cluster"}},
 		"the cluster, when disks are lost":  {{3.5, Tick{}, "ask the cluster"}, {4, Vouched{at(3.5)}, "feed"}, {20, Vouched{at(16)}, "report: too few"}},
-		"a reset":                           {{2, found(2, 2, message(sbd.Reset), sbd.Watched), "reset, as n1 wants"}, {3, Vouched{at(3)}, ""}, {3, found(0, 3, none, sbd.Watched), ""}},
-		"off":                               {{2, found(2, 2, message(sbd.Off), sbd.Watched), "off, as n1 wants"}},
-		"a dump":                            {{2, found(2, 2, message(sbd.Crashdump), sbd.Watched), "crashdump, as n1 wants"}},
+		"a reset":                           {{2, found(2, 2, message(sbd.Reset), sbd.Watched), "reset, as requested by n1"}, {3, Vouched{at(3)}, ""}, {3, found(0, 3, none, sbd.Watched), ""}},
+		"off":                               {{2, found(2, 2, message(sbd.Off), sbd.Watched), "off, as requested by n1"}},
+		"a dump":                            {{2, found(2, 2, message(sbd.Crashdump), sbd.Watched), "crashdump, as requested by n1"}},
 		"a test, told once":                 {{2, found(2, 2, message(sbd.Test), sbd.Watched), "report: a test message from n1 has arrived; feed"}, {3, found(2, 3, message(sbd.Test), sbd.Watched), "feed"}},
 		"leaving idle":                      {{2, Leave{Idle: true}, "release"}, {3, found(0, 3, message(sbd.Reset), sbd.Watched), ""}},
-		"leaving, and a message in between": {{2, Leave{}, "feed"}, {3, found(0, 3, none, sbd.Unwatched), "feed"}, {3, found(1, 3, message(sbd.Reset), sbd.Unwatched), "reset, as n1 wants"}},
+		"leaving, and a message in between": {{2, Leave{}, "feed"}, {3, found(0, 3, none, sbd.Unwatched), "feed"}, {3, found(1, 3, message(sbd.Reset), sbd.Unwatched), "reset, as requested by n1"}},
 		"leaving": {
 			{2, Leave{}, "feed"},
 			{3, found(0, 3, none, sbd.Watched), "feed"},
@@ -66,7 +66,7 @@ func TestEveryEventAndItsMeal(t *testing.T) {
 			{3, Tick{}, "ask the cluster"},
 			{3.1, Vouched{at(3)}, "release"},
 		},
-		"exit": {{2, found(0, 2, message(sbd.Exit), sbd.Watched), "report: n1 wants this node to be watched no longer: no message can fence it from now on; feed"}},
+		"exit": {{2, found(0, 2, message(sbd.Exit), sbd.Watched), "report: n1 asked this node to stop watching its SBD slot: it can no longer be fenced through SBD; feed"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := New(Config{Disks: 3, Fresh: sbd.Fresh(15 * time.Second), Watchdog: 15 * time.Second})

@@ -16,7 +16,7 @@ func TestWhatIsNoWatchdogIsRefused(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]string{file: "it is no watchdog", file + "x": "load the driver"} {
+	for path, want := range map[string]string{file: "the device is not a watchdog", file + "x": "load the driver"} {
 		if _, err := Open(path, 5*time.Second); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), path) {
 			t.Errorf("%s: %v", path, err)
 		}

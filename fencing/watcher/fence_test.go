@@ -38,13 +38,13 @@ func TestAMessageEndsItsTarget(t *testing.T) {
 		how, proof  string
 		limit       time.Duration // for the device to know it
 	}{
-		"one disk":                   {1, 0, nil, fencing.Reboot, "reset", "it read the message", 10 * time.Second},
-		"switched off":               {1, 0, nil, fencing.Off, "off", "it read the message", 19 * time.Second},
-		"isolated":                   {1, 0, (*machine).isolate, fencing.Reboot, "reset", "it read the message", 10 * time.Second},
-		"one of three lost":          {3, 1, nil, fencing.Reboot, "reset", "it read the message", 10 * time.Second},
-		"two of three lost":          {3, 2, nil, fencing.Reboot, "reset", "it read the message", 10 * time.Second},
-		"dead before":                {1, 0, cut, fencing.Reboot, "power cut", "it had the message for 34s", 36 * time.Second},
-		"dead and one of three lost": {3, 1, cut, fencing.Reboot, "power cut", "it had the message for 34s", 36 * time.Second},
+		"one disk":                   {1, 0, nil, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
+		"switched off":               {1, 0, nil, fencing.Off, "off", "the node read the message", 19 * time.Second},
+		"isolated":                   {1, 0, (*machine).isolate, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
+		"one of three lost":          {3, 1, nil, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
+		"two of three lost":          {3, 2, nil, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
+		"dead before":                {1, 0, cut, fencing.Reboot, "power cut", "the message was in the node's slot for 34s", 36 * time.Second},
+		"dead and one of three lost": {3, 1, cut, fencing.Reboot, "power cut", "the message was in the node's slot for 34s", 36 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -77,11 +77,11 @@ func TestAnUnfenceableNodeIsNotReportedOff(t *testing.T) {
 		before      func(*machine)
 		reason      string
 	}{
-		"silent and two of three lost": {3, 2, 7, cut, "obeys messages on 1 of 3 disks"},
-		"silent and one of two lost":   {2, 1, 7, cut, "obeys messages on 1 of 2 disks"},
-		"a later boot":                 {1, 0, 8, nil, "boot 7 watched its slot, and boot 8 is to be fenced"},
+		"silent and two of three lost": {3, 2, 7, cut, "watches for messages on 1 of 3 disks"},
+		"silent and one of two lost":   {2, 1, 7, cut, "watches for messages on 1 of 2 disks"},
+		"a later boot":                 {1, 0, 8, nil, "boot 7 watched the slot, but the fencing target is boot 8"},
 		"an unknown boot":              {1, 0, 0, nil, "it is not known which boot"},
-		"unwatched":                    {1, 0, 7, func(m *machine) { m.leave <- true; <-m.left }, "it stopped watching its slot"},
+		"unwatched":                    {1, 0, 7, func(m *machine) { m.leave <- true; <-m.left }, "the node stopped watching its slot"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

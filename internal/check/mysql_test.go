@@ -24,22 +24,22 @@ func TestChecksGetNobodyBlockedByMariaDB(t *testing.T) {
 	s := launch(t, nil, append(append([]string{"mariadbd"}, options...), socket, "--max-connect-errors=5", "--ssl-cert="+cert, "--ssl-key="+cert)...)
 	s.await(t, "ready for connections")
 	sql := func(text string) { run(t, nil, "mariadb", "--no-defaults", socket, "-e", text) }
-	expect(t, at, "mysql", "ok: it takes logins") // no account is for this host
+	expect(t, at, "mysql", "ok: the server accepts logins") // no account is for this host
 	sql("CREATE USER app IDENTIFIED BY 'right'")
 
 	// A good login resets the server's count, so each kind has its own round.
 	const login, trust = "mysql user=app password=secret:right", " tls=true host=example.com ca-file="
 	for text, want := range map[string]string{
 		"tcp":                               "ok: connected",
-		"mysql":                             "ok: it takes logins",
-		"mysql" + trust + cert:              "ok: it takes logins",
-		"mysql tls=true insecure=true":      "ok: it takes logins",
-		"mysql tls=true host=example.com":   "failed: authority is unknown",
+		"mysql":                             "ok: the server accepts logins",
+		"mysql" + trust + cert:              "ok: the server accepts logins",
+		"mysql tls=true insecure=true":      "ok: the server accepts logins",
+		"mysql tls=true host=example.com":   "failed: unknown CA",
 		login:                               "ok: logged in",
 		login + trust + cert:                "ok: logged in",
-		login + " tls=true ca-file=" + cert: "failed: set host to a name of the certificate",
-		login + ` query="SELECT @@read_only" expect=0`: `ok: gives "0"`,
-		login + ` query="SELECT 'a'" expect=b`:         `failed: gives "a", not "b"`,
+		login + " tls=true ca-file=" + cert: "failed: set host to a name in the certificate",
+		login + ` query="SELECT @@read_only" expect=0`: `ok: returned "0"`,
+		login + ` query="SELECT 'a'" expect=b`:         `failed: returned "a", not "b"`,
 		login + ` query="SELECT nothing"`:              "failed: Unknown column",
 		"mysql user=app password=secret:wrong":         "unable: Access denied",
 		"mysql user=app password=secret:missing":       "unable: no such secret",
@@ -58,7 +58,7 @@ func TestChecksGetNobodyBlockedByMariaDB(t *testing.T) {
 		expect(t, at, "mysql timeout=10ms", "failed: no answer")
 	}
 	_ = s.Signal(syscall.SIGCONT)
-	expect(t, at, "mysql", "ok: it takes logins")
+	expect(t, at, "mysql", "ok: the server accepts logins")
 	expect(t, at, login, "ok: logged in")
 
 	// This server does block a host that connects and leaves.

@@ -33,10 +33,10 @@ func TestPostgresPassesOnlyWhileItTakesClients(t *testing.T) {
 
 	const login, trust = "postgres user=app password=secret:right", " tls=true host=example.com ca-file="
 	for text, want := range map[string]string{
-		"tcp": "ok: connected", "postgres": "ok: it takes logins", "postgres" + trust + cert: "ok: it takes logins",
+		"tcp": "ok: connected", "postgres": "ok: the server accepts logins", "postgres" + trust + cert: "ok: the server accepts logins",
 		login: "ok: logged in", login + trust + cert: "ok: logged in",
-		login + ` query="SELECT pg_is_in_recovery()" expect=f`: `ok: gives "f"`,
-		login + ` query="SELECT pg_is_in_recovery()" expect=t`: `failed: gives "f", not "t"`,
+		login + ` query="SELECT pg_is_in_recovery()" expect=f`: `ok: returned "f"`,
+		login + ` query="SELECT pg_is_in_recovery()" expect=t`: `failed: returned "f", not "t"`,
 	} {
 		expect(t, at, text, want)
 	}
@@ -46,8 +46,8 @@ func TestPostgresPassesOnlyWhileItTakesClients(t *testing.T) {
 	}
 	expect(t, at, "postgres user=app password=secret:wrong", "unable: password authentication failed")
 	expect(t, at, login+" database=none", "failed: does not exist")
-	expect(t, at, "postgres tls=true host=example.com", "failed: authority is unknown")
-	expect(t, at, login+" tls=true host=example.com", "failed: authority is unknown")
+	expect(t, at, "postgres tls=true host=example.com", "failed: unknown CA")
+	expect(t, at, login+" tls=true host=example.com", "failed: unknown CA")
 
 	client, err := pgconn.Connect(t.Context(), "host=127.0.0.1 user=app password=right database=postgres")
 	if err != nil {

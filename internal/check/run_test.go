@@ -118,7 +118,7 @@ func TestTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		"":                           "failed: authority is unknown; set ca-file",
+		"":                           "failed: unknown CA; set ca-file",
 		"insecure=true":              "ok: 200",
 		"ca-file=" + ca:              "ok: 200",
 		"host=other ca-file=" + ca:   "failed: not other; set host",

@@ -28,7 +28,7 @@ func TestANewerBootEndsTheOlder(t *testing.T) {
 				break
 			}
 		}
-		if alive != (proof == "its boot 8 writes into its slot") || alive == (err != nil) {
+		if alive != (proof == "boot 8 of the node is writing to its slot") || alive == (err != nil) {
 			t.Errorf("alive %v: %q, %v", alive, proof, err)
 		}
 	}

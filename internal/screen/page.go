@@ -104,7 +104,7 @@ func (p *page) hidden(end int) string {
 	case above > 0:
 		return more(above) + " above: b or arrows; q quits"
 	}
-	return "q ends"
+	return "q quits"
 }
 
 func more(lines int) string { return plain.Count(lines, "more line") }

@@ -80,14 +80,14 @@ func TestPage(t *testing.T) {
 	p.resize(80, 5)
 	p.show("1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n")
 	for _, step := range []struct{ keys, first, last string }{
-		{"", "1", "6 more lines below: space or arrows; q ends"},
-		{"k", "1", "6 more lines below: space or arrows; q ends"},
-		{"\x1b[B\x1bOBj", "4", "3 more lines below, 3 above: space, b, arrows; q ends"},
-		{" ", "7", "6 more lines above: b or arrows; q ends"},
-		{"g", "1", "6 more lines below: space or arrows; q ends"},
-		{"\x1b[F", "7", "6 more lines above: b or arrows; q ends"},
-		{"b\x1b[A", "2", "5 more lines below, 1 above: space, b, arrows; q ends"},
-		{"\x1b[99;9x\x1b", "2", "5 more lines below, 1 above: space, b, arrows; q ends"},
+		{"", "1", "6 more lines below: space or arrows; q quits"},
+		{"k", "1", "6 more lines below: space or arrows; q quits"},
+		{"\x1b[B\x1bOBj", "4", "3 more lines below, 3 above: space, b, arrows; q quits"},
+		{" ", "7", "6 more lines above: b or arrows; q quits"},
+		{"g", "1", "6 more lines below: space or arrows; q quits"},
+		{"\x1b[F", "7", "6 more lines above: b or arrows; q quits"},
+		{"b\x1b[A", "2", "5 more lines below, 1 above: space, b, arrows; q quits"},
+		{"\x1b[99;9x\x1b", "2", "5 more lines below, 1 above: space, b, arrows; q quits"},
 	} {
 		for _, key := range keys(step.keys) {
 			if p.press(key) {
@@ -99,7 +99,7 @@ func TestPage(t *testing.T) {
 		}
 	}
 	p.show("1\n2")
-	if got := p.visible(); !slices.Equal(got, []string{"1", "2", "", "", "q ends"}) {
+	if got := p.visible(); !slices.Equal(got, []string{"1", "2", "", "", "q quits"}) {
 		t.Errorf("a short text: %q", got)
 	}
 	p.resize(3, 1)

@@ -45,8 +45,8 @@ func TestLinksAreJudgedByWhatGetsThrough(t *testing.T) {
 		use  int
 	}{
 		{"all is well", func(int, int, []byte) bool { return false }, "", 0},
-		{"every fourth packet is lost", func(link, n int, _ []byte) bool { return link == 0 && n/4%4 == 0 }, "packets are lost", 1},
-		{"large ones are lost", func(link, _ int, b []byte) bool { return link == 0 && len(b) > 1000 }, "packets of 1380 bytes do not get through: look at the MTU of all that lies between", 1},
+		{"every fourth packet is lost", func(link, n int, _ []byte) bool { return link == 0 && n/4%4 == 0 }, "packets are being lost", 1},
+		{"large ones are lost", func(link, _ int, b []byte) bool { return link == 0 && len(b) > 1000 }, "packets of 1380 bytes do not get through: check the MTU along the network path", 1},
 		{"now and then one is lost", func(link, n int, _ []byte) bool { return link == 0 && n/4%50 == 0 }, "", 0},
 	} {
 		t.Run(x.name, func(t *testing.T) {

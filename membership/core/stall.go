@@ -219,9 +219,9 @@ func (d *Detector) stalledSince(p *peerState) time.Time {
 func (d *Detector) trouble(now time.Time, p *peerState) string {
 	switch {
 	case !p.stalled() && d.outlivesDaemon(p):
-		return "its machine answers, but its daemon does not"
+		return "its machine answers, but its daemon is silent"
 	case !p.stalled() || !d.beating(now, p):
-		return "no heartbeats on any link"
+		return "silent on all links"
 	case p.hung:
 		return "its disk is not responding"
 	}

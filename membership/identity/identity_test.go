@@ -93,9 +93,9 @@ func TestLoadNamesTheDamagedFile(t *testing.T) {
 		{"link empty", linkFile, empty, "link.pem is damaged"},
 		{"node key cut", nodeFile, cut, "node.pem is damaged"},
 		{"node readable by others", nodeFile, loosen, "run chmod 600"},
-		{"huge", linkFile, bloat, "too many"},
-		{"authority of another cluster", authorityFile, foreign(authorityFile), "not signed by the cluster authority"},
-		{"node of another cluster", nodeFile, foreign(nodeFile), "not signed by the cluster authority"},
+		{"huge", linkFile, bloat, "too large"},
+		{"authority of another cluster", authorityFile, foreign(authorityFile), "not signed by the cluster CA"},
+		{"node of another cluster", nodeFile, foreign(nodeFile), "not signed by the cluster CA"},
 		{"cluster record of another cluster", clusterFile, foreign(clusterFile), "the certificate is for node n1 of cluster"},
 		{"link file holds a node key", linkFile, foreign(nodeFile), "link.pem is damaged: key is a ed25519.PrivateKey, not X25519"},
 	}

@@ -179,7 +179,7 @@ func TestJoinTriesEveryAddress(t *testing.T) {
 	}
 	for _, want := range []string{
 		dead + ": connecting", "refused",
-		outsider + ": connecting: the other side belongs to another cluster than the token's",
+		outsider + ": connecting: the peer belongs to another cluster than the token's",
 		mute + ": waiting for the answer of n1",
 		busy + ": join refused: unavailable: no leader",
 	} {
@@ -299,7 +299,7 @@ func TestMemberWithoutAuthorityRefers(t *testing.T) {
 	poor := *first
 	poor.caKey = nil
 	_, err := join(t, token(t, first, poor.serveJoins(t, nil)), applicant(t, "n2"))
-	if err == nil || !strings.Contains(err.Error(), "does not hold the cluster authority's key") {
+	if err == nil || !strings.Contains(err.Error(), "does not hold the cluster CA's key") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := poor.Renew(someDay); err == nil {

@@ -115,7 +115,7 @@ func TestForgedClusterName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := a.verifyNode(forged); err == nil || !strings.Contains(err.Error(), "not signed by the authority") {
+	if _, _, err := a.verifyNode(forged); err == nil || !strings.Contains(err.Error(), "not signed by the CA") {
 		t.Errorf("got %v", err)
 	}
 }

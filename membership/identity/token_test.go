@@ -91,13 +91,13 @@ func TestTokenErrorsArePrecise(t *testing.T) {
 	for _, test := range []struct{ typed, want string }{
 		{"", "should look like 1-CLUSTER-"},
 		{"prod", "should look like 1-CLUSTER-"},
-		{"2" + word[1:], "the token has version 2, this program knows version 1"},
+		{"2" + word[1:], "the token has version 2, but this program supports version 1"},
 		{"x" + word[1:], "should begin with 1-"},
 		{"1--abc", "cluster name"},
 		{"1-prod-", "its end is missing"},
 		{"1-prod-abcu", "character 4 after the last dash"},
 		{strings.Replace(word, "prod", "test", 1), "its checksum does not match"},
-		{strings.Repeat("1", 5000), "more than a token has"},
+		{strings.Repeat("1", 5000), "it is too long"},
 	} {
 		_, err := ParseToken(test.typed)
 		if err == nil || !strings.Contains(err.Error(), test.want) {

@@ -134,7 +134,7 @@ func TestDialFindsAnotherMember(t *testing.T) {
 	moved := n2.peer.Clone()
 	moved.Addresses = n3.peer.Addresses
 	n1.SetPeers(n1.peer, []core.Peer{moved, n3.peer})
-	if _, err := n1.Dial(context.Background(), 2, PeerProtocol); err == nil || !strings.Contains(err.Error(), "node n3 answers there, not n2") {
+	if _, err := n1.Dial(context.Background(), 2, PeerProtocol); err == nil || !strings.Contains(err.Error(), "node n3 answers at that address, not n2") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -212,7 +212,7 @@ func TestCloseEndsEverything(t *testing.T) {
 
 func TestListenNamesAllProblems(t *testing.T) {
 	_, err := Listen(Config{Self: core.Peer{Name: "n1", Addresses: []string{"host:1", "10.0.0.1"}}})
-	for _, want := range []string{"node n1", "no identity", `link 0: "host:1"`, `link 1: "10.0.0.1"`} {
+	for _, want := range []string{"node n1", "the node identity is missing", `link 0: "host:1"`, `link 1: "10.0.0.1"`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -238,7 +238,7 @@ func TestAbsentAddressDoesNotStopTheNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	book.await(t, "no interface has the address of this link", "192.0.2.1")
+	book.await(t, "no interface has this link's address", "192.0.2.1")
 	if err := n.Close(); err != nil {
 		t.Error(err)
 	}

@@ -58,11 +58,11 @@ func TestSetPeersCutsOff(t *testing.T) {
 		t.Error("the member connected to the removed node")
 	}
 	probe := func() { n2.SendMessage(1, []byte("after")) }
-	n1.log.awaitWhile(t, probe, "refused a connection", "node n2", "belongs to no present member")
-	n2.log.awaitWhile(t, probe, "no link to a peer works", "refused this node's certificate")
+	n1.log.awaitWhile(t, probe, "refused a connection", "node n2", "does not belong to a current member")
+	n2.log.awaitWhile(t, probe, "all links to a peer are down", "refused this node's certificate")
 	next(t, n2.lost, "word of the loss")
 	n1.receiveDatagram(0, n2.links[0].local, sealedBy(n2, n1, "after"), time.Now())
-	n1.log.await(t, "dropped a datagram", "its sender is not a member")
+	n1.log.await(t, "dropped a datagram", "the sender is not a member")
 
 	n1.SetPeers(n1.peer, []core.Peer{n1.peer, n2.peer})
 	n1.receiveDatagram(0, n2.links[0].local, bytes.Clone(old), time.Now())
@@ -129,10 +129,10 @@ func TestWrongCluster(t *testing.T) {
 	}
 	x.SendMessage(1, []byte("hello"))
 	next(t, x.lost, "word of the loss")
-	x.log.await(t, "no link to a peer works", "the other side belongs to another cluster", n1.id.ClusterID())
-	n1.log.await(t, "refused a connection", "the caller belongs to cluster "+x.id.ClusterID())
+	x.log.await(t, "all links to a peer are down", "the peer belongs to another cluster", n1.id.ClusterID())
+	n1.log.await(t, "refused a connection", "the connecting node belongs to cluster "+x.id.ClusterID())
 	x.SendDatagram(1, 0, []byte("hello"))
-	n1.log.await(t, "dropped a datagram", "it is for another cluster")
+	n1.log.await(t, "dropped a datagram", "the packet is for another cluster")
 	if got := n1.Stats().Strays; len(got) != 1 || got[0].Reason != OtherCluster {
 		t.Errorf("strays: %v", got)
 	}
@@ -144,15 +144,15 @@ func TestMisdirectedDatagrams(t *testing.T) {
 	n1, n2 := nodes[0], nodes[1]
 	source := n1.links[0].local
 	n2.receiveDatagram(1, source, sealedBy(n1, n2, "crossed"), time.Now())
-	n2.log.await(t, "it was sent on another link", "claims_to_be=n1")
+	n2.log.await(t, "the packet was sent on another link", "claims_to_be=n1")
 	n1.receiveDatagram(0, source, sealedBy(n1, n2, "mine"), time.Now())
-	n1.log.await(t, "it is for another node")
+	n1.log.await(t, "the packet is for another node")
 	forged := sealedBy(n1, n2, "forged")
 	forged[len(forged)-1]++
 	n2.receiveDatagram(0, source, forged, time.Now())
-	n2.log.await(t, "not sealed with the key", "source="+source.String())
+	n2.log.await(t, "not authenticated with the key", "source="+source.String())
 	n2.receiveDatagram(0, source, []byte("GET / HTTP/1.1\r\n\r\n"), time.Now())
-	n2.log.await(t, "it is too short")
+	n2.log.await(t, "the packet is too short")
 	if len(n1.datagrams)+len(n2.datagrams) != 0 {
 		t.Error("something was delivered")
 	}
@@ -229,9 +229,9 @@ func TestUnusableMembersAreNamed(t *testing.T) {
 		{ID: 3, Name: "zero", Key: make([]byte, 32), Cert: make([]byte, 32)},
 		{ID: 4, Name: "host", Key: n1.id.LinkKey(), Cert: make([]byte, 32), Addresses: []string{"host:7400"}},
 	})
-	n1.log.await(t, "can not be talked to", "short")
-	n1.log.await(t, "can not be talked to", "zero")
-	n1.log.await(t, "a link of a member can not be used", "host:7400")
+	n1.log.await(t, "cannot communicate with a member", "short")
+	n1.log.await(t, "cannot communicate with a member", "zero")
+	n1.log.await(t, "a link of a member cannot be used", "host:7400")
 	n1.SendDatagram(4, 0, []byte("x"))
 	n1.SendDatagram(4, -1, []byte("x"))
 	n1.SendDatagram(4, 99, []byte("x"))

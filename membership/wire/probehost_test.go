@@ -27,7 +27,7 @@ func TestProbeHost(t *testing.T) {
 
 	n1.SetPeers(n1.peer, []core.Peer{n1.peer, n2.peer})
 	probe("a member that has removed this node", "refuses this node's certificate")
-	n3.log.awaitWhile(t, func() { n3.SendMessage(1, []byte("hello")) }, "no link to a peer works")
+	n3.log.awaitWhile(t, func() { n3.SendMessage(1, []byte("hello")) }, "all links to a peer are down")
 	if !n3.Refused(1) || n3.Refused(2) {
 		t.Errorf("refused by n1: %v, by n2: %v", n3.Refused(1), n3.Refused(2))
 	}

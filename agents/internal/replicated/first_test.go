@@ -29,7 +29,7 @@ func TestWhoMayBeFirst(t *testing.T) {
 		{map[string]bool{"n1": true, "n2": false}, "", "not known whether there is a database on n3"},
 		{map[string]bool{"n1": true, "n2": true}, "", "also a database on n2"},
 		{map[string]bool{"n1": true, "n2": true}, "n1", ""},
-		{map[string]bool{"n1": true, "n2": false, "n3": false}, "n2", "is to be n2"},
+		{map[string]bool{"n1": true, "n2": false, "n3": false}, "n2", "will be n2"},
 	} {
 		c := threeNodes{}
 		instance := func(node string) Instance {

@@ -69,7 +69,7 @@ func TestACopyNeedsRoomBesideTheOldData(t *testing.T) {
 	if err := errors.Join(os.WriteFile(file, nil, 0o600), os.Truncate(file, 8<<40)); err != nil {
 		testenv.Missing(t, "needs large sparse files: %v", err)
 	}
-	if with, without := NoRoomForTwo(data), NoRoomForTwo(data, "log"); !strings.Contains(with, "beside the old data") || without != "" {
+	if with, without := NoRoomForTwo(data), NoRoomForTwo(data, "log"); !strings.Contains(with, "in addition to the old data") || without != "" {
 		t.Errorf("with the file: %q; without: %q", with, without)
 	}
 }

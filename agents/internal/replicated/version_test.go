@@ -19,7 +19,7 @@ func TestVersionsThatAreRefused(t *testing.T) {
 		{postgres, "12.22", true, "too old"},
 		{postgres, "19beta1", false, "newer than 18"},
 		{postgres, "19.1", true, ""},
-		{postgres, "", false, "does not tell its version"},
+		{postgres, "", false, "does not report its version"},
 		{postgres, "unknown", true, ""},
 		{maria, "10.5.29-MariaDB-0+deb11u1", false, "too old"},
 		{maria, "10.11.6-MariaDB", false, ""},

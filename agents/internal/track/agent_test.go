@@ -170,8 +170,8 @@ func TestWhatCountsAsFailed(t *testing.T) {
 	c := newCluster()
 	a := joined(t, t.TempDir(), c)
 	for want, req := range map[string]agents.Request{
-		"degraded: the tracked script fails: no answer within 50ms":                        request("slow", "command", "sleep 300", "timeout", "50ms"),
-		"degraded: the tracked script fails: it can not be run: no such file or directory": request("missing", "command", "/no/such"),
+		"degraded: the tracked script fails: no answer within 50ms":                             request("slow", "command", "sleep 300", "timeout", "50ms"),
+		"degraded: the tracked script fails: cannot run the command: no such file or directory": request("missing", "command", "/no/such"),
 		"ok": request("quiet", "command", "false", "report", "false"),
 	} {
 		must(t, a, req, agents.Start, "ok")

@@ -66,8 +66,8 @@ var (
 	anyNumber = regexp.MustCompile(`\d+(\.\d+)?(ms|s\b)?`)
 	anySpace  = regexp.MustCompile(` +`)
 	// On a busy machine the client finds more pauses than the one that the page is about.
-	anyPauses = regexp.MustCompile(`(away for # s at #:#:#\n)+`)
-	howOften  = regexp.MustCompile(`was away (once|# times)`)
+	anyPauses = regexp.MustCompile(`(down for # s at #:#:#\n)+`)
+	howOften  = regexp.MustCompile(`was down (once|# times)`)
 )
 
 func masked(text string) string {
@@ -76,5 +76,5 @@ func masked(text string) string {
 	if testenv.Soak() { // nothing else runs
 		return text
 	}
-	return howOften.ReplaceAllString(anyPauses.ReplaceAllString(text, "away for # s at #:#:#\n"), "was away")
+	return howOften.ReplaceAllString(anyPauses.ReplaceAllString(text, "down for # s at #:#:#\n"), "was down")
 }

@@ -25,7 +25,7 @@ func TestCutsAndHeals(t *testing.T) {
 			return w.cut([]string{"n2"}, all, both, 100, false).cut([]string{"n2"}, all, []int{1}, 0, false)
 		}, "n2 is cut off from everybody on link 0"},
 		{"one link of a pair", func(w wires) wires { return w.cut([]string{"n1"}, []string{"n3"}, []int{1}, 100, false) }, "n1 is cut off from n3 on link 1"},
-		{"one direction", func(w wires) wires { return w.cut([]string{"n1"}, []string{"n3"}, both, 100, true) }, "n1 is not heard by n3"},
+		{"one direction", func(w wires) wires { return w.cut([]string{"n1"}, []string{"n3"}, both, 100, true) }, "n1 cannot send to n3"},
 		{"loss", func(w wires) wires { return w.cut([]string{"n1"}, all, both, 30, false) }, "n1 loses 30 % of the packets from and to everybody"},
 		{
 			"two halves", func(w wires) wires { return w.cut([]string{"n1", "client"}, []string{"n2", "n3"}, both, 100, false) },

@@ -128,10 +128,10 @@ func TestRefusals(t *testing.T) {
 		"no password":     {params, []string{"password="}, "the user or the password is wrong"},
 		"unknown user":    {params, []string{"username=nobody"}, "the user or the password is wrong"},
 		"only suite 3":    {old, []string{"cipher=17"}, "the device does not support the cipher suite"},
-		"long password":   {params, []string{"password=" + strings.Repeat("x", 21)}, "password is longer than 20 bytes, which no BMC can have"},
-		"no address":      {nil, nil, "it needs the parameter ip, the address of the BMC"},
-		"not hexadecimal": {params, []string{"hexadecimal_kg=xyz"}, "hexadecimal_kg is not up to 40 hexadecimal digits"},
-		"wrong kg":        {params, []string{"hexadecimal_kg=0102"}, "the device has another key: check hexadecimal_kg"},
+		"long password":   {params, []string{"password=" + strings.Repeat("x", 21)}, "password is longer than 20 bytes, the IPMI limit"},
+		"no address":      {nil, nil, "the fence device needs the parameter ip, the address of the BMC"},
+		"not hexadecimal": {params, []string{"hexadecimal_kg=xyz"}, "hexadecimal_kg must be at most 40 hexadecimal digits"},
+		"wrong kg":        {params, []string{"hexadecimal_kg=0102"}, "the device has a different key: check hexadecimal_kg"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ask(t, fencing.Off, c.params, c.more...)
@@ -161,7 +161,7 @@ func TestNobodyAnswers(t *testing.T) {
 	if err := silent.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := ask(t, fencing.Off, params, "login_timeout=30s"); !strings.Contains(got.Reason, "nothing listens there") {
+	if got := ask(t, fencing.Off, params, "login_timeout=30s"); !strings.Contains(got.Reason, "nothing is listening at that address") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -171,7 +171,7 @@ func TestLiar(t *testing.T) {
 	chassis, params := rack(t, nil)
 	chassis.SetPowerHook = func(bool) error { return nil }
 	_, _ = chassis.PowerState(t.Context()) // its lock hands the hook over to the BMC's goroutine
-	if got := ask(t, fencing.Off, params, "power_timeout=50ms"); got.Reason != "the machine is still on 50ms after it was to go off" {
+	if got := ask(t, fencing.Off, params, "power_timeout=50ms"); got.Reason != "the machine is still on 50ms after the command to power off" {
 		t.Errorf("%+v", got)
 	}
 }

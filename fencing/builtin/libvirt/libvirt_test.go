@@ -87,8 +87,8 @@ func TestPower(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	install(t, map[string]string{"n1": "stuck", "n2": "running (booted)", "n4": "shut off (migrated)"})
 	for _, c := range []struct{ plug, more, want string }{
-		{"", "", "it needs the parameter plug, the machine's name"},
-		{"n1", "", `virsh gives the unknown state "stuck" for n1`},
+		{"", "", "the fence device needs the parameter plug, the machine's name"},
+		{"n1", "", `virsh reports the unknown state "stuck" for n1`},
 		{"n4", "", "n4 has migrated away from qemu+ssh://root@kvm1/system, and may run on another hypervisor"},
 		{"n3", "", "virsh: failed to get domain 'n3'"},
 		{"n2", "uri=qemu:///system", "virsh: failed to connect to the hypervisor"},

@@ -167,18 +167,18 @@ func TestRefusals(t *testing.T) {
 		more string
 		want string
 	}{
-		"wrong password": {&controller{systems: one, types: all}, "password=hunter3", "does not let the user in: check username and password"},
-		"certificate":    {&controller{systems: one, types: all}, "ssl_insecure=0", "install its authority on this node, or set ssl_insecure = true"},
-		"which one":      {&controller{systems: []string{"a", "b"}}, "plug=n1", `has the systems a, b, and none is "n1": name it with plug, pcmk_host_map or systems_uri`},
+		"wrong password": {&controller{systems: one, types: all}, "password=hunter3", "rejected the login: check username and password"},
+		"certificate":    {&controller{systems: one, types: all}, "ssl_insecure=0", "install its CA certificate on this node, or set ssl_insecure = true"},
+		"which one":      {&controller{systems: []string{"a", "b"}}, "plug=n1", `has the systems a, b, and none is "n1": select one with plug, pcmk_host_map or systems_uri`},
 		"none":           {&controller{}, "", "lists no systems"},
-		"wrong uri":      {&controller{systems: one, state: "On", types: all}, "systems_uri=https://example.org/x", "is no address on 127.0.0.1:"},
-		"only gentle":    {&controller{systems: one, types: []string{"GracefulShutdown"}}, "", "the system takes no reset of the type ForceOff, only GracefulShutdown"},
-		"lies":           {&controller{systems: one, types: all, lies: true}, "power_timeout=50ms", "the machine is still on 50ms after it was to go off"},
-		"leads away":     {&controller{systems: one, types: all, target: "https://example.org/Reset"}, "", `"https://example.org/Reset" is no address on 127.0.0.1:`},
+		"wrong uri":      {&controller{systems: one, state: "On", types: all}, "systems_uri=https://example.org/x", "is not an address on 127.0.0.1:"},
+		"only gentle":    {&controller{systems: one, types: []string{"GracefulShutdown"}}, "", "the system does not support the reset type ForceOff, only GracefulShutdown"},
+		"lies":           {&controller{systems: one, types: all, lies: true}, "power_timeout=50ms", "the machine is still on 50ms after the command to power off"},
+		"leads away":     {&controller{systems: one, types: all, target: "https://example.org/Reset"}, "", `"https://example.org/Reset" is not an address on 127.0.0.1:`},
 		"redirects away": {&controller{answer: func(w http.ResponseWriter, r *http.Request) bool {
 			http.Redirect(w, r, "https://example.org/", http.StatusFound)
 			return true
-		}}, "", "it leads elsewhere, where the password must not go"},
+		}}, "", "refusing to follow a redirect, because the password must not be sent elsewhere"},
 		"huge": {&controller{answer: func(w http.ResponseWriter, _ *http.Request) bool {
 			_, _ = w.Write([]byte(`{"Systems": "` + strings.Repeat("x", 2*largest)))
 			return true
@@ -186,7 +186,7 @@ func TestRefusals(t *testing.T) {
 		"garbage": {&controller{answer: func(w http.ResponseWriter, _ *http.Request) bool {
 			_, _ = w.Write([]byte("<html>"))
 			return true
-		}}, "", "is not what Redfish says"},
+		}}, "", "is not a valid Redfish response"},
 		"out of order": {&controller{answer: func(w http.ResponseWriter, _ *http.Request) bool {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return true

@@ -68,9 +68,9 @@ func TestANodeIsCutOff(t *testing.T) {
 		{"n1", 4, "on n1 4", "ok", "n1"},
 		{"n2", 7, "on n2 7", "ok", "n1 n2"},
 		{"n1", 4, "status n2 7", "on", "n1 n2"},
-		{"n3", 1, "off n2 7", "failed /dev/x: this node is not let in itself, so it can not cut off another one", "n1 n2"},
+		{"n3", 1, "off n2 7", "failed /dev/x: this node has not been unfenced, so it cannot revoke another node's disk access", "n1 n2"},
 		{"n3", 1, "on n3 1", "ok", "n1 n2 n3"},
-		{"n1", 4, "on n3 1", "failed boot 1 of n3 can only be let in by itself, and this is boot 4 of n1", "n1 n2 n3"},
+		{"n1", 4, "on n3 1", "failed boot 1 of n3 must unfence itself, but this is boot 4 of n1", "n1 n2 n3"},
 		{"n1", 4, "off n2 6", "ok n2 has no key on any of 2 disks, which are reserved", "n1 n2 n3"}, // late: boot 7 stays
 		{"n1", 4, "off n2 7", "ok n2 has no key on any of 2 disks, which are reserved", "n1 n3"},
 		{"n1", 4, "status n2 7", "off", "n1 n3"},
@@ -78,8 +78,8 @@ func TestANodeIsCutOff(t *testing.T) {
 		{"n2", 8, "on n2 8", "ok", "n1 n2 n3"},
 		{"n1", 4, "off n2 7", "ok n2 has no key on any of 2 disks, which are reserved", "n1 n2 n3"}, // the fresh boot is not hit
 		{"n2", 8, "off n1 0", "ok n1 has no key on any of 2 disks, which are reserved", "n2 n3"},    // n1 held the reservation
-		{"n1", 4, "off n2 8", "failed /dev/x: this node is not let in itself, so it can not cut off another one", "n2 n3"},
-		{"n2", 8, "off n2 8", "failed a node can not cut itself off", "n2 n3"},
+		{"n1", 4, "off n2 8", "failed /dev/x: this node has not been unfenced, so it cannot revoke another node's disk access", "n2 n3"},
+		{"n2", 8, "off n2 8", "failed a node cannot revoke its own disk access", "n2 n3"},
 		{"n2", 7, "on n2 7", "failed /dev/x: boot 8 of this node is registered, and this is boot 7: another machine may have this node's name; if it is gone, preempt its key 0x480480a93d000008 (sg_persist)", "n2 n3"},
 	} {
 		if got := s.ask(t, step.node, step.boot, step.what); got != step.want {
@@ -100,9 +100,9 @@ func TestNobodyIsSurelyOff(t *testing.T) {
 	}{
 		"a key of another program": {
 			func(s shelf) { _ = s["/dev/y"].From("n2").Register(0xabcd0002) },
-			"/dev/y: somebody is registered by the key 0xabcd0002, which another program has made",
+			"/dev/y: the key 0xabcd0002 was registered by another program",
 		},
-		"a disk that takes orders and does nothing": {func(s shelf) { s["/dev/z"] = s["/dev/y"] }, "/dev/y: n2 still has a key"},
+		"a disk that takes orders and does nothing": {func(s shelf) { s["/dev/z"] = s["/dev/y"] }, "/dev/y: n2 still has a registered key"},
 		"a disk that is gone":                       {func(s shelf) { delete(s, "/dev/y") }, "open /dev/y: no such file"},
 	} {
 		t.Run(what, func(t *testing.T) {

@@ -55,7 +55,7 @@ func TestWhatIsAskedWithoutShooting(t *testing.T) {
 		}
 		expect(fencing.Monitor, 0, fencing.Succeeded, "")
 		expect(fencing.List, 0, fencing.Succeeded, "n3,\n")
-		expect(fencing.Status, time.Minute, fencing.Failure, "n3 does not watch its slot")
+		expect(fencing.Status, time.Minute, fencing.Failure, "n3 is not watching its SBD slot")
 		if err := own.Say(sbd.Watched, 15*time.Second); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestDisksThatCannotFenceAreTold(t *testing.T) {
 		path:                     "less than twice the watchdog",
 		path + "x":               "no such file",
 		path + " " + path:        "given twice",
-		path + "x," + path + "y": "0 of 2 disks can be used",
+		path + "x," + path + "y": "0 of 2 disks are usable",
 	} {
 		if got := ask(t, fencing.Monitor, devices, 0); got.Outcome != fencing.Failure || !strings.Contains(got.Reason, want) {
 			t.Errorf("%s: %+v", devices, got)

@@ -93,7 +93,7 @@ func TestStorageISCSI(t *testing.T) {
 	undisturbed("the SBD disk is lost", func(l storageLab) {
 		l.must("exec "+active+" sh -ec", setSBDPaths, "offline")
 		l.await("the daemon has noticed", func() bool {
-			return strings.Contains(l.shell(active, "journalctl -n 50 -u holdfast"), "a disk with slots is lost")
+			return strings.Contains(l.shell(active, "journalctl -n 50 -u holdfast"), "an SBD disk is unavailable")
 		})
 	})
 	l.step("that node loses quorum too", func(l storageLab) {

@@ -41,7 +41,7 @@ func TestNode(t *testing.T) {
 		l.shell("n1", "systemctl restart holdfast")
 		const journal = "journalctl -o cat _PID=$(systemctl show -p MainPID --value holdfast)"
 		l.await("the new daemon has joined", func() bool { return strings.Contains(l.shell("n1", journal), "this node is a member") })
-		if log := l.shell("n1", journal); strings.Count(log, "this node is watched") != 1 {
+		if log := l.shell("n1", journal); strings.Count(log, "watchdog protection is active on this node") != 1 {
 			l.Errorf("the watchdog should be taken over once, and never released:\n%s", log)
 		}
 	})
