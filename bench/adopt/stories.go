@@ -168,6 +168,6 @@ func pair(ctx context.Context, b *bed) error {
 		line{"n1", "crm_attribute -n maintenance-mode -v true; crm cluster adopt -y"},
 		line{"n2", "echo TOKEN | crm -o json cluster adopt - | tee /tmp/out; grep -q 'maintenance.: true' /tmp/out"},
 		line{"n2", "crm cluster adopt --back -y"},
-		line{"n1", "crm cluster adopt --back | grep 'in maintenance as it was'; crm_attribute -n maintenance-mode -v false; " + pacemakerManages},
+		line{"n1", "crm cluster adopt --back | grep 'in maintenance as before'; crm_attribute -n maintenance-mode -v false; " + pacemakerManages},
 	)
 }

@@ -71,8 +71,8 @@ func TestTable(t *testing.T) {
 	const want = `
 | manager  | settings                      | event                              | median | worst  | times | rows lost |
 |---       |---                            |---                                 |---     |---     |---    |---        |
-| Holdfast | failure-timeout 2 s (its own) | the primary's host loses its power | 3.00 s | 5.00 s | 3     | 1 of 300  |
-| Holdfast | failure-timeout 2 s (its own) | planned switch                     | 0.50 s | 0.50 s | 1     | 0 of 10   |
+| Holdfast | failure-timeout 2 s (default) | the primary's host loses its power | 3.00 s | 5.00 s | 3     | 1 of 300  |
+| Holdfast | failure-timeout 2 s (default) | planned switch                     | 0.50 s | 0.50 s | 1     | 0 of 10   |
 `
 	if out.String() != want[1:] {
 		t.Errorf("got\n%s", &out)

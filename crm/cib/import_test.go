@@ -51,7 +51,7 @@ func TestMalformedInputIsOneErrorWithItsLine(t *testing.T) {
 		"same attribute":    {"<cib>\n<a b='1' b='2'/></cib>", `x.xml:2: malformed XML: attribute "b" twice in <a>`},
 		"unknown entity":    {"<cib>&secret;</cib>", "x.xml:1: malformed XML: invalid character entity &secret;"},
 		"declared entity":   {"<!DOCTYPE cib [<!ENTITY s SYSTEM 'file:///etc/passwd'>]>\n<cib>&s;</cib>", "x.xml:1: declarations in a document type are not accepted: remove the <!DOCTYPE>"},
-		"too deep":          {"<cib>\n" + strings.Repeat("<rule>", 100), "x.xml:2: more than 100 elements inside each other"},
+		"too deep":          {"<cib>\n" + strings.Repeat("<rule>", 100), "x.xml:2: elements are nested more than 100 levels deep"},
 		"strange encoding":  {"<?xml version='1.0' encoding='ebcdic'?><cib/>", `x.xml:1: xml: opening charset "ebcdic": encoding "ebcdic" is not supported: convert the file to UTF-8`},
 		"not text":          {"<cib>\x00</cib>", "x.xml:1: malformed XML: illegal character code U+0000"},
 		"not valid as UTF8": {"<cib>\xff</cib>", "x.xml:1: malformed XML: invalid UTF-8"},

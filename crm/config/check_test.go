@@ -18,7 +18,7 @@ func TestACheckIntervalThatLooksLikeMilliseconds(t *testing.T) {
 func TestACheckThatMayFailAHealthyService(t *testing.T) {
 	for _, c := range []struct{ ready, check, want string }{
 		{"tcp:127.0.0.1:9005", `"http" {}`, "port = 9005"},
-		{"http://[::1]:9005/up", `"smtp" {}`, "asks port 25"},
+		{"http://[::1]:9005/up", `"smtp" {}`, "tests port 25"},
 		{"tcp:127.0.0.1:9005", `"http" { port = 80 }`, ""},
 		{"tcp:127.0.0.1:443", `"http" { tls = true }`, ""},
 		{"tcp:127.0.0.1:9005", `"exec" { command = "/bin/true" }`, ""},
@@ -32,7 +32,7 @@ func TestACheckThatMayFailAHealthyService(t *testing.T) {
   check %s
 }`, c.ready, c.check), Options{})
 		said := fmt.Sprint(found)
-		warned := strings.Contains(said, "asks port") || strings.Contains(said, "a timeout of")
+		warned := strings.Contains(said, "tests port") || strings.Contains(said, "a timeout of")
 		if found.HasErrors() || !strings.Contains(said, c.want) || warned != (c.want != "") {
 			t.Errorf("%+v: %v", c, found)
 		}

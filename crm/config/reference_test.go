@@ -126,7 +126,7 @@ func (table refTable) typeOf(name string) string {
 			return asCode(strings.Split(m[1], ", "))
 		}
 		for phrase, typ := range map[string]string{
-			"no length of time": "duration", "no score": "score", "true or false": "boolean", "no whole number": "integer", "no role": "role",
+			"not a duration": "duration", "not a score": "score", "true or false": "boolean", "not a whole number": "integer", "no role": "role",
 		} {
 			if strings.Contains(said, phrase) {
 				return typ

@@ -56,7 +56,7 @@ func TestColocationsThatLeadInACircleThroughAGroup(t *testing.T) {
 		for pair := range strings.FieldsSeq(pairs) {
 			c.Constraints = append(c.Constraints, policy.Constraint{Colocation: &policy.Colocation{ID: pair, Resource: pair[:1], With: pair[1:], Score: "INFINITY"}})
 		}
-		if found := Problems(Set{}, policy.Check(c)); strings.Contains(fmt.Sprint(found), "lead in a circle") != warned {
+		if found := Problems(Set{}, policy.Check(c)); strings.Contains(fmt.Sprint(found), "form a loop") != warned {
 			t.Errorf("%s: %v", pairs, found)
 		}
 	}

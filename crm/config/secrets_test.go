@@ -62,7 +62,7 @@ func TestOneSlipIsOneError(t *testing.T) {
 	for line, want := range map[string]string{
 		`command = "/bin/true`:                           "multi-line",
 		`command = "/bin/x ${secret("db")}"`:             "whole value",
-		`command = "/bin/x"` + "\npassword = secret(db)": `"db" is no value`,
+		`command = "/bin/x"` + "\npassword = secret(db)": `"db" is not a value`,
 	} {
 		text := "resource \"process\" \"x\" {\n" + line + "\nuser = \"root\"\ndirectory = \"/\"\n}\n"
 		_, found := Decode(NewSet(Document{Name: "a.hcl", Text: []byte(text)}), Options{})

@@ -16,13 +16,13 @@ var badClients = []struct {
 	logged string
 	sends  func() []byte
 }{
-	{1, "above the limit of 1 MiB", func() []byte { return append(greeting(), 0x7f, 0xff, 0xff, 0xff) }},
+	{1, "larger than the limit of 1 MiB", func() []byte { return append(greeting(), 0x7f, 0xff, 0xff, 0xff) }},
 	{1, "does not speak ZooKeeper", func() []byte { return []byte("GET / HTTP/1.1\r\n\r\n") }},
 	{2, "the store is full", func() []byte {
 		anybody := []zkwire.ACL{{Perms: zkwire.MayAll, ID: zkwire.ID{Scheme: "world", Name: "anyone"}}}
 		return pipeline(50, zkwire.Request{Type: zkwire.Create, Path: "/fill", Mode: zkwire.Sequential, Data: make([]byte, 500_000), ACL: anybody})
 	}},
-	{50, "this one has the most", func() []byte { return pipeline(2000, zkwire.Request{Type: zkwire.GetData, Path: "/fill0000000000"}) }},
+	{50, "this client uses the most", func() []byte { return pipeline(2000, zkwire.Request{Type: zkwire.GetData, Path: "/fill0000000000"}) }},
 	{5000, "4096 connections", greeting},
 }
 

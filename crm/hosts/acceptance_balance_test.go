@@ -248,7 +248,7 @@ func TestVirtualServer(t *testing.T) {
 	if tables := mustExec(t, c.lab, "n1", "nft", "list", "tables"); strings.Contains(tables, "holdfast-lb") {
 		t.Errorf("the former director keeps %s", tables)
 	}
-	if history := crm("history"); !strings.Contains(history, "n3 is good again") || !strings.Contains(history, "server n3 drained for 1h") {
+	if history := crm("history"); !strings.Contains(history, "n3 is healthy again") || !strings.Contains(history, "server n3 drained for 1h") {
 		t.Errorf("the history says:\n%s", history)
 	}
 
@@ -272,7 +272,7 @@ func TestVirtualServer(t *testing.T) {
 		t.Fatal("n1 has had the virtual server meanwhile")
 	}
 	after("the boot of an unfit director", "n2 n3")
-	if why := crm("explain", "front", "n1"); !strings.Contains(why, "lb would not serve on n1") {
+	if why := crm("explain", "front", "n1"); !strings.Contains(why, "lb would not work on n1") {
 		t.Errorf("the explanation is:\n%s", why)
 	}
 	mustExec(t, c.lab, "n1", "nft", "flush", "ruleset")

@@ -81,7 +81,7 @@ func (d *dashboard) imagines() {
 		{"resource-fail=web", "Restarts"},
 		{"link-fail=n2:0", "another link carries"},
 		{"link-fail=n2:1", "fence (reboot) n2"},
-		{"node-fail=n3", "no majority"},
+		{"node-fail=n3", "not a quorum"},
 	} {
 		d.Click(`input[value="` + try.event + `"]`)
 		d.See("#answer", try.answer, "--if "+try.event)
@@ -170,7 +170,7 @@ func (d *dashboard) configures() {
 	d.Click("main a", "Edit extra.hcl")
 	d.Type("#text", " ")
 	d.Click("button", "Show the plan")
-	d.See("[role=alert]", "left to the shell")
+	d.See("[role=alert]", "use the command line")
 
 	d.Click("nav a", "Timeline")
 	d.Click(".event a", "a second address")
@@ -282,11 +282,11 @@ func (d *dashboard) seesANodeDie() {
 	}
 	d.t.Logf("a killed node was shown after %s (median), %v", ms(median(shown)), shown)
 	testenv.Within(d.t, "a killed node is shown", median(shown), 500*time.Millisecond)
-	d.See("#incidents li", "service was away for", "n2 was lost and fenced")
+	d.See("#incidents li", "service was down for", "n2 was lost and fenced")
 	d.Click("#incidents summary", "n2 was lost")
 	d.Click("#incidents a", "graphs before it")
 	d.See(".plot", "n3", "peak")
-	d.See(".plot .mark.bad", "service was away")
+	d.See(".plot .mark.bad", "service was down")
 	d.Click("nav a", "Timeline")
 	d.Click(".gantt a", "node n2 is lost")
 	d.See("#known li", "n2", "Lost")

@@ -164,7 +164,7 @@ func (r *replication) unknownWithoutQuorum() {
 // survivesNewSecret changes a secret on one node, which is reported, and then on all nodes.
 func (c *cluster) survivesNewSecret(resource, secret string) {
 	replica := replicas(c.await("a primary with replicas", time.Minute, c.streams))[0]
-	rejected := func(s *api.Status) bool { return strings.Contains(fmt.Sprint(s.Findings), "the password is rejected") }
+	rejected := func(s *api.Status) bool { return strings.Contains(fmt.Sprint(s.Findings), "the password was rejected") }
 	c.must(c.lab.Install(replica, hosts.File{Path: "/var/lib/holdfast/secrets/" + secret, Data: []byte("other"), Mode: 0o600}))
 	c.await("the wrong password is reported", time.Minute, rejected)
 	mustExec(c.t, c.lab, replica, "sh", "-c", `printf %s "$1" | crm -y secret set $0`, secret, `a "new' \ one`)

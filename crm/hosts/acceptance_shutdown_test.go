@@ -84,7 +84,7 @@ func failDuringClusterStop(t *testing.T, count int) {
 		t.Fatal("n1 was switched on during the stop")
 	}
 	for _, name := range survivors {
-		if log := mustExec(t, c.lab, name, "journalctl", "-u", "holdfast"); strings.Contains(log, "the majority is counted without it") {
+		if log := mustExec(t, c.lab, name, "journalctl", "-u", "holdfast"); strings.Contains(log, "quorum is calculated without it") {
 			t.Errorf("%s has suspended a vote, so not every majority can start the cluster", name)
 		}
 		mustExec(t, c.lab, name, "systemctl", "start", "holdfast")

@@ -94,7 +94,7 @@ func TestNoFalseFencing(t *testing.T) {
 		t.Logf("%s: its machine was silent for at most %d ms, its daemon for %d ms", m.Name, m.SilentMS, m.DaemonSilentMS)
 	}
 	for _, host := range c.lab.Hosts() {
-		if lines := mustExec(t, c.lab, host, "sh", "-c", "journalctl -u holdfast | grep -e 'node lost' -e 'fencing begins' -e 'no majority:' -e 'order stop address' || true"); lines != "" {
+		if lines := mustExec(t, c.lab, host, "sh", "-c", "journalctl -u holdfast | grep -e 'node lost' -e 'fencing begins' -e 'no quorum: applying' -e 'order stop address' || true"); lines != "" {
 			t.Errorf("%s:\n%s", host, lines)
 		}
 	}

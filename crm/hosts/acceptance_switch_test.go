@@ -44,7 +44,7 @@ func TestADatabaseSwitchIsToldInFull(t *testing.T) {
 		history = crm("history", "--since", "5min")
 		return strings.Contains(history, "started db on "+next+": it had failed")
 	})
-	if strings.Count(history, "db failed on") != 1 || strings.Count(history, "the server has ended") != 1 {
+	if strings.Count(history, "db failed on") != 1 || strings.Count(history, "the server has exited") != 1 {
 		t.Errorf("one crash is told as:\n%s", history)
 	}
 }

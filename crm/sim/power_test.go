@@ -41,7 +41,7 @@ func TestSwappedDevices(t *testing.T) {
 			if err != nil || r.Violation != nil {
 				t.Errorf("%d nodes, seed %d: %v %v", nodes, seed, err, r.Violation)
 			}
-			alarms += strings.Count(trace.String(), "it seems to be the device of n2")
+			alarms += strings.Count(trace.String(), "the device seems to control n2")
 			o.mutant, o.Trace = mutant{ignoresOthers: true, ignoresKernel: true}, nil
 			if r, err = Run(t.Context(), o); err == nil && r.Violation != nil && r.Violation.Promise == "I1" {
 				twice++

@@ -31,9 +31,9 @@ func TestADiskWaitsForFencing(t *testing.T) {
 		top, group, own, fstype, want string
 		refused                       bool
 	}{
-		"its own":          {own: early, fstype: "ext4", want: "mounted twice", refused: true},
-		"the group's":      {group: early, fstype: "ext4", want: "mounted twice", refused: true},
-		"the default":      {top: `defaults "resource" { requires = "nothing" }`, fstype: "xfs", want: "mounted twice", refused: true},
+		"its own":          {own: early, fstype: "ext4", want: "mounting the file system twice", refused: true},
+		"the group's":      {group: early, fstype: "ext4", want: "mounting the file system twice", refused: true},
+		"the default":      {top: `defaults "resource" { requires = "nothing" }`, fstype: "xfs", want: "mounting the file system twice", refused: true},
 		"overridden":       {group: early, own: `meta { requires = "fencing" }`, fstype: "ext4"},
 		"a network source": {own: early, fstype: "nfs", want: "may then run twice"},
 	} {

@@ -99,7 +99,7 @@ func TestLooseTiesDrawAWarning(t *testing.T) {
 func TestADatabaseHasOnePrimary(t *testing.T) {
 	for block, refused := range map[string]bool{"promotable {}": false, "": true, "clone {}": true, "promotable { promoted-max = 2 }": true} {
 		_, found := decodeText("resource \"postgres\" \"db\" {\ndata = \"/srv/db\"\n"+block+"\n}\n", config.Options{ToRun: true})
-		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), "Not one primary") != refused {
+		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), "Not exactly one primary") != refused {
 			t.Errorf("%q: %v", block, found)
 		}
 	}

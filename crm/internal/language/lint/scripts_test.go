@@ -32,9 +32,9 @@ resource "vip" "side" {
 }
 `
 	const sticky = "defaults \"resource\" { resource-stickiness = 100 }\n"
-	const itself = "only addresses of the cluster"
-	const addsUp, cutOff = `of "side" counts for "front"`, "cut off from the clients only"
-	const outweighs, script = `"front" is 2000 in all`, "resource \"process\" \"chk\" {\ncommand = \"/bin/loop\"\nclone {}\n}\n"
+	const itself = "only the cluster's own addresses"
+	const addsUp, cutOff = `of "side" also applies to "front"`, "loses only the client network"
+	const outweighs, script = `total stickiness of "front" is 2000,`, "resource \"process\" \"chk\" {\ncommand = \"/bin/loop\"\nclone {}\n}\n"
 	held := strings.Replace(text, "stickiness = 0", "stickiness = 1000", 1) + script
 	for name, c := range map[string]struct{ text, links, want string }{
 		"one network":             {text, "10.0.0.11:7413", ""},

@@ -45,26 +45,26 @@ func TestDoubledSettingsCountAsInPacemaker(t *testing.T) {
 	const twoSets = `<crm_config><cluster_property_set id="cib-bootstrap-options">%s<nvpair id="a" name="maintenance-mode" value="true"/></cluster_property_set>
 <cluster_property_set id="late" score="9"><nvpair id="b" name="maintenance-mode" value="false"/></cluster_property_set></crm_config>`
 	checkOutcomes(t, []outcome{
-		{fmt.Sprintf(twoSets, ""), "maintenance-mode = true", "!maintenance-mode = false", "f:2: late: maintenance-mode is given twice: maintenance-mode=true counts"},
+		{fmt.Sprintf(twoSets, ""), "maintenance-mode = true", "!maintenance-mode = false", "f:2: late: maintenance-mode is given twice: maintenance-mode=true is used"},
 		{fmt.Sprintf(twoSets, `<rule id="r" score="0"><date_expression id="d" operation="gt" start="2020-01-01"/></rule>`), "maintenance-mode = false } options { score = INFINITY"},
-		{primitive + "meta target-role=Started meta target-role=Stopped", `meta { target-role = "Started" } meta { target-role = "Stopped" }`, "target-role=Stopped counts"},
-		{primitive + "meta priority=1 priority=2", "priority=1 counts, not priority=2"},
+		{primitive + "meta target-role=Started meta target-role=Stopped", `meta { target-role = "Started" } meta { target-role = "Stopped" }`, "target-role=Stopped is used"},
+		{primitive + "meta priority=1 priority=2", "priority=1 is used, not priority=2"},
 		{primitive + "meta priority=1 meta is-managed=true", "meta { priority = 1 is-managed = true }", "!twice"},
-		{primitive + "x=1 params x=2", "x=2 counts"},
+		{primitive + "x=1 params x=2", "x=2 is used"},
 		{primitive + "password=first password=second", "password is given twice", "!=first"},
-		{primitive + "utilization cpu=1 cpu=2", "cpu=1 counts"},
-		{primitive + "op monitor interval=5 timeout=1 timeout=2", `timeout = "2s"`, "timeout=2 counts"},
-		{primitive + "op monitor interval=5 x=1 x=2", "x=1 counts"},
-		{primitive + "op monitor interval=5 timeout=1 op_meta timeout=2", "timeout=1s counts"},
+		{primitive + "utilization cpu=1 cpu=2", "cpu=1 is used"},
+		{primitive + "op monitor interval=5 timeout=1 timeout=2", `timeout = "2s"`, "timeout=2 is used"},
+		{primitive + "op monitor interval=5 x=1 x=2", "x=1 is used"},
+		{primitive + "op monitor interval=5 timeout=1 op_meta timeout=2", "timeout=1s is used"},
 		{primitive + "meta target-role=Stopped meta target-role=Started\nresource start a", "!Stopped"},
-		{"node n attributes r=1 r=2", "r=1 counts"},
-		{"node n attributes r=1\nnode n attributes r=2", "r = 2", "r=2 counts"},
+		{"node n attributes r=1 r=2", "r=1 is used"},
+		{"node n attributes r=1\nnode n attributes r=2", "r = 2", "r=2 is used"},
 		{"property batch-limit=1\nproperty batch-limit=2", "batch-limit = 2", "f:2: batch-limit is given twice"},
-		{"property batch-limit=1\nproperty late: batch-limit=2", "batch-limit = 1", "!batch-limit = 2", "batch-limit=1 counts"},
-		{"rsc_defaults one: priority=1\nrsc_defaults two: priority=2\nrsc_defaults one: priority=3", "priority=2 counts, not priority=3"},
-		{"alert m /bin/m attributes x=1 x=2", "x=1 counts"},
-		{primitive + "\nprimitive b Dummy\ncolocation c 5: a b node-attribute=x node-attribute=y", "node-attribute=y counts"},
-		{"pcs resource create a Dummy x=1 x=2 meta priority=1 meta priority=2", "x = 2", "x=2 counts", "priority=2 counts"},
+		{"property batch-limit=1\nproperty late: batch-limit=2", "batch-limit = 1", "!batch-limit = 2", "batch-limit=1 is used"},
+		{"rsc_defaults one: priority=1\nrsc_defaults two: priority=2\nrsc_defaults one: priority=3", "priority=2 is used, not priority=3"},
+		{"alert m /bin/m attributes x=1 x=2", "x=1 is used"},
+		{primitive + "\nprimitive b Dummy\ncolocation c 5: a b node-attribute=x node-attribute=y", "node-attribute=y is used"},
+		{"pcs resource create a Dummy x=1 x=2 meta priority=1 meta priority=2", "x = 2", "x=2 is used", "priority=2 is used"},
 		{"pcs property set batch-limit=1\npcs property set batch-limit=2", "batch-limit = 2", "!twice"},
 		{"totem {\ncluster_name: c\ntoken: 4000\n}\ntotem {\ntoken: 5000\n}", `"5s"`, "f:6: token: is given twice"},
 	})
@@ -117,7 +117,7 @@ func TestHiddenCommandsAreFollowedOrNamed(t *testing.T) {
 	for script, remark := range map[string]string{
 		". ./site.conf": "the file that the script reads", "source $DIR/more": "the file that the script reads",
 		"./more": "the script that is run", "bash more": "the script that is run", "cat more | sh": "the script that is run", "ssh n2 /root/more.sh": "the script that is run",
-		"eval $(cat more)": "the script alone does not tell what eval runs", "while read c; do $c; done < more": "the script alone does not tell which command",
+		"eval $(cat more)": "cannot determine from the script what eval runs", "while read c; do $c; done < more": "cannot determine from the script which command",
 		"ssh n2 pcs node attribute n2 x=1": "the configuration commands given to ssh", "echo a | xargs pcs resource disable": "the configuration commands given to xargs",
 		"trap 'crm resource stop a' EXIT": "the configuration commands given to trap", "f() { " + b + "; }; trap f EXIT": "f: the import sees no call",
 	} {
@@ -141,12 +141,12 @@ func TestVariablesHaveTheShellsValueOrNone(t *testing.T) {
 	for _, script := range []string{
 		"printf -v n %s 3", "mapfile n < f", "getopts a n", "declare -n m=n; m=3", "test -f x && let n++", "test -f x && ((n++))", "[[ $((n++)) ]]", "while read; do let n++; done", "let n+=$(date +%s)",
 	} {
-		all = append(all, outcome{create + "n=1\n" + script + use, "ERROR f:4: the script alone does not tell the value of $n"})
+		all = append(all, outcome{create + "n=1\n" + script + use, "ERROR f:4: cannot determine the value of $n"})
 	}
 	const each = "; do\npcs constraint location a prefers $node=$GIVEN\n"
 	checkOutcomes(t, append(all,
 		outcome{create + "n=9; for node in x y z; do pcs constraint location a prefers $node=$n; let n=n-2; done", "x score = 9", "y score = 7", "z score = 5"},
-		outcome{create + "for node in x y" + each + "GIVEN=$(expr $GIVEN - 1); done", "ERROR f:3:", "changes as it runs", "!--var"},
+		outcome{create + "for node in x y" + each + "GIVEN=$(expr $GIVEN - 1); done", "ERROR f:3:", "changes as the script runs", "!--var"},
 		outcome{create + "for node in $NODES" + each + "done", "ERROR f:3:", "--var NODES="},
 		outcome{create + "[ -z $GIVEN ] && read GIVEN\npcs resource meta a priority=$GIVEN", "priority = 7"},
 		outcome{"f() { pcs resource create a Dummy x=$n; }; n=1; n=2 f", "x = 2"},
@@ -234,7 +234,7 @@ func TestKeepalivedAsKeepalivedReadsIt(t *testing.T) {
 		{server("", misc+"connect_timeout 2\n}"), `timeout = "60s"`, "connect_timeout is left out"},
 		{server("", misc+"misc_timeout 3\n}"), `timeout = "3s"`},
 		{strings.Replace(server("", ""), "protocol TCP", "", 1), "names no protocol"},
-		{"global_defs {\nlvs_sync_daemon eth0 v\n}\n" + instance(""), "lvs_sync_daemon is left out: no other node knows the connections"},
+		{"global_defs {\nlvs_sync_daemon eth0 v\n}\n" + instance(""), "lvs_sync_daemon is left out: the connections of a virtual server are no longer synchronized"},
 
 		{"@x net_namespace one\n@y net_namespace two\n" + instance(""), `namespace = "one"`, `namespace = "two" rule { when = node.name == "y" }`},
 		{"net_namespace one\n" + instance("") + "\f" + instance(""), `namespace = "" rule { when = node.name == "g" }`},

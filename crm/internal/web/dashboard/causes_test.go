@@ -53,7 +53,7 @@ func TestAMaintenanceIsNamedAsWhatHoldsRecoveryBack(t *testing.T) {
 		says(t, page, "The cluster is in maintenance, so no node is fenced and nothing is recovered until that ends.", "End maintenance…")
 	}
 	_, page = c.request(looker, "/ui/plan?do=cluster-ready", nil)
-	says(t, page, "does not know what was started or stopped by hand")
+	says(t, page, "ignores resources that were started or stopped manually")
 }
 
 func TestAStoppedDependencyIsNamedAsTheCause(t *testing.T) {
@@ -61,7 +61,7 @@ func TestAStoppedDependencyIsNamedAsTheCause(t *testing.T) {
 	c.configure("shop.hcl", strings.Replace(shop, "prefers =", "after = [mailer]\nprefers =", 1), "")
 	c.do("do=stop&resource=mailer")
 	_, page := c.request(admin, "/ui/resource?name=shop", nil)
-	says(t, page, "shop is down", "Set by hand: mailer", "Start mailer…")
+	says(t, page, "shop is down", "Set manually: mailer", "Start mailer…")
 }
 
 func TestAStoppedPartnerIsNamedAsTheCause(t *testing.T) {
@@ -69,7 +69,7 @@ func TestAStoppedPartnerIsNamedAsTheCause(t *testing.T) {
 	c.configure("shop.hcl", strings.Replace(shop, "prefers =", "with = [mailer]\nprefers =", 1), "")
 	c.do("do=stop&resource=mailer")
 	_, page := c.request(admin, "/ui/resource?name=shop", nil)
-	says(t, page, "shop is down", "Set by hand: mailer", "action-blocked", "Start mailer…")
+	says(t, page, "shop is down", "Set manually: mailer", "action-blocked", "Start mailer…")
 }
 
 func TestAStartOfAGroupNamesTheMemberThatStaysStopped(t *testing.T) {
@@ -80,8 +80,8 @@ func TestAStartOfAGroupNamesTheMemberThatStaysStopped(t *testing.T) {
 	says(t, page, "Stop… Restart…")
 	c.do("do=stop&resource=shop")
 	_, page = c.request(admin, "/ui/plan?do=start&resource=shop", nil)
-	says(t, page, "back is stopped by hand, and stays so")
-	says(t, c.do("do=start&resource=shop"), "back is stopped by hand, and stays so")
+	says(t, page, "back was stopped manually, and remains stopped")
+	says(t, c.do("do=start&resource=shop"), "back was stopped manually, and remains stopped")
 }
 
 func TestAFencingStaysInViewAfterTheNodeIsBack(t *testing.T) {
@@ -111,7 +111,7 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 	_, page = c.request(otto, "/ui/resource?name=back", nil)
 	lacks(t, page, "only let you see", "Move…")
 	_, page = c.request(otto, "/ui/plan?do=stop&resource=mailer", nil)
-	says(t, page, "not carry it out: this needs the role operate (or the right to operate mailer)")
+	says(t, page, "not carry it out: this needs the role operate (or permission to operate mailer)")
 	_, page = c.request(api.Person{Name: "deploy", Roles: []string{"configure"}}, "/ui/plan?do=rollback&version=1", nil)
 	says(t, page, "This undoes all of the versions 2 to 3", "not carry it out: this needs the role all")
 
@@ -122,7 +122,7 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 
 	c.configure("shop.hcl", shop, "")
 	_, page = c.request(admin, "/ui/plan?do=rollback&version=3", nil)
-	says(t, page, "this changes who may do what:", "grants-rights", "team gets operate")
+	says(t, page, "this changes access permissions:", "grants-rights", "team gets operate")
 }
 
 func TestNoticesOfAnOutageSayWhatToDo(t *testing.T) {
@@ -232,7 +232,7 @@ func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
 	if s := newFrame(st, nil, nil, extras{}, nil).Summary; s.Word != "OK" {
 		t.Errorf("without a finding: %+v", s)
 	}
-	st.Findings = []api.Finding{{Code: health.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no good server: new connections are refused"}}
+	st.Findings = []api.Finding{{Code: health.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no healthy server: new connections are refused"}}
 	if s := newFrame(st, nil, nil, extras{}, nil).Summary; s.Word != "Critical" || s.Headline != st.Findings[0].Text || resourceRows(st, nil)[0].badge != noServer {
 		t.Errorf("%+v", s)
 	}
@@ -287,7 +287,7 @@ func TestAMembersPageLeadsToItsGroup(t *testing.T) {
 	c.do("do=stop&resource=shop")
 	for _, name := range []string{"back", "shop"} {
 		_, page = c.request(admin, "/ui/resource?name="+name, nil)
-		if says(t, page, "shop is stopped by hand", "crm resource start shop"); strings.Contains(page, "target-role of") || strings.Contains(page, "start back") {
+		if says(t, page, "shop was stopped manually", "crm resource start shop"); strings.Contains(page, "target-role of") || strings.Contains(page, "start back") {
 			t.Errorf("%s blames a member:\n%s", name, page)
 		}
 	}

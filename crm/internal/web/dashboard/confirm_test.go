@@ -112,7 +112,7 @@ func TestAConfirmationThatCanNotBeToldFromARepetitionIsRefused(t *testing.T) {
 	}
 	before := c.State()
 	_, page = c.request(admin, "/ui/do", form)
-	says(t, page, "no longer knows whether this was carried out")
+	says(t, page, "no longer knows whether this change was applied")
 	form.Del("nonce")
 	_, page = c.request(admin, "/ui/do", form)
 	if says(t, page, "this form is incomplete"); c.State() != before {
@@ -128,7 +128,7 @@ func TestAPlanWarnsOfCuttingThePageOff(t *testing.T) {
 	apply := "do=apply&base=1&document=shop.hcl&opened=shop.hcl&text="
 	for _, try := range []struct{ local, form, want string }{
 		{"192.0.2.100", "do=stop&resource=address", "This stops or moves 192.0.2.100"},
-		{"192.0.2.100", apply + url.QueryEscape(text), "This takes out of remote-names 192.0.2.100"},
+		{"192.0.2.100", apply + url.QueryEscape(text), "This removes from remote-names 192.0.2.100"},
 		{"192.0.2.1", apply + url.QueryEscape(text+`cluster "test" { remote-access = false }`), "This turns remote access off"},
 		{"192.0.2.1", "do=stop&resource=address", ""},
 		{"192.0.2.100", "do=stop&resource=mailer", ""},

@@ -110,7 +110,7 @@ func TestTheWayFromAFailoverToTheNodeThatWasShortOfMemory(t *testing.T) {
 	c.fence("n2")
 	for _, address := range []string{"/", "/ui/timeline", "/ui/resource?name=shop", "/ui/node?name=n2"} {
 		_, page = c.request(looker, address, nil)
-		says(t, page, "away for", "n2 was lost and fenced", "shop was away", "started back on", "graphs before it")
+		says(t, page, "down for", "n2 was lost and fenced", "shop was down", "started back on", "graphs before it")
 		if n := strings.Count(words(page), "node n2 is lost"); n != 1 {
 			t.Errorf("%s tells the loss %d times", address, n)
 		}
@@ -156,7 +156,7 @@ func TestNamesInGraphsStayText(t *testing.T) {
 
 func TestGraphsRefuseWhatTheyDoNotKnow(t *testing.T) {
 	c := newCluster(t, 1)
-	for query, want := range map[string]string{"span=decade": "is no span", "metric=luck": "there is no graph", "time=noon": "is no time", "time=0001-02-03T04:05": "is no time"} {
+	for query, want := range map[string]string{"span=decade": "is not a time span", "metric=luck": "there is no graph", "time=noon": "is not a time", "time=0001-02-03T04:05": "is not a time"} {
 		status, page := c.request(looker, "/ui/graphs?"+query, nil)
 		if says(t, page, want); status != http.StatusBadRequest {
 			t.Errorf("%s: status %d", query, status)
@@ -179,7 +179,7 @@ func TestADatabaseSaysWhoTakesOver(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		st.Cluster.Members = append(st.Cluster.Members, api.Member{Name: name, Voter: true, State: "up"})
 	}
-	says(t, string(newFrame(st, nil, []string{"n2"}, extras{}, nil).List("databases")), "but the others may lack a majority without n1")
+	says(t, string(newFrame(st, nil, []string{"n2"}, extras{}, nil).List("databases")), "but the other nodes may lose quorum without n1")
 	st.Databases[0].Instances[2].Lag.Bytes = 0
 	if after := newFrame(st, nil, nil, extras{}, nil); after.Tag == before.Tag || after.Facts != before.Facts {
 		t.Error("a new lag must renew the overview, and no page that does not show it")

@@ -81,7 +81,7 @@ func TestAFailedServiceIsToldOnce(t *testing.T) {
 	c.broken["mailer"] = "no licence"
 	c.configure("shop.hcl", shop, "")
 	_, page := c.request(looker, "/", nil)
-	says(t, page, "mailer is down 3 of 3 nodes online · 3 of 4 resources running", "no licence", "Mend the cause, then clean up", "Running front holdfast:process on n2", "Running caches clone of holdfast:process on n1, n2, n3")
+	says(t, page, "mailer is down 3 of 3 nodes online · 3 of 4 resources running", "no licence", "Fix the cause, then clean up", "Running front holdfast:process on n2", "Running caches clone of holdfast:process on n1, n2, n3")
 	if n := strings.Count(page, `class="notice `); n != 2 {
 		t.Errorf("%d notices, want one for mailer and one that fencing is off:\n%s", n, words(page))
 	}
@@ -237,7 +237,7 @@ func TestEditing(t *testing.T) {
 	_, page = edit("1", strings.Replace(shop, "/bin/back", "/bin/third", 1))
 	says(t, page, "shop.hcl was changed while you edited it (version 2 is by admin)")
 	_, page = edit("2", "")
-	if says(t, page, "left to the shell: crm apply --force --as shop.hcl /dev/null"); strings.Contains(page, `id="confirm"`) {
+	if says(t, page, "use the command line: crm apply --force --as shop.hcl /dev/null"); strings.Contains(page, `id="confirm"`) {
 		t.Error("the page offers what needs --force")
 	}
 }
@@ -276,7 +276,7 @@ func TestMaintenanceIsNotTakenForHealthOrSuccess(t *testing.T) {
 	c.configure("shop.hcl", shop, "")
 	c.do("do=maintenance&resource=shop")
 	_, page := c.request(admin, "/", nil)
-	says(t, page, "Not watched: shop", "2 of 4 resources running · 2 not watched")
+	says(t, page, "Not monitored: shop", "2 of 4 resources running · 2 not monitored")
 	for _, query := range []string{"do=stop&resource=back", "do=node-standby&node=n2"} {
 		_, page = c.request(admin, "/ui/plan?"+query, nil)
 		says(t, page, "shop is in maintenance", "no-effect", "nothing happens until that ends")

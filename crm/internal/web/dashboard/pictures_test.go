@@ -33,7 +33,7 @@ func TestPictures(t *testing.T) {
 	origin := "https://" + regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(line)
 	tab := browser.Start(t).NewTab()
 	tab.Open(origin + regexp.MustCompile(`/ui/sign-in\S+`).FindString(string(link)))
-	tab.See("#verdict", "All is well")
+	tab.See("#verdict", "Everything is healthy")
 	for _, p := range []struct{ name, address, scheme, last string }{
 		{"overview", "/", "light", "#databases"},
 		{"graphs", "/ui/graphs?span=10min&metric=memory", "dark", ".key"},

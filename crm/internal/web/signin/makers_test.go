@@ -35,7 +35,7 @@ func TestASessionEndsOnEveryNodeWithItsMakersGroupOrAccount(t *testing.T) {
 		c.n1.makers = openMakers(c.n1.makers.file, c.n1.cfg.Log) // a restart
 		c.accountIs(lookup, "users")
 		c.checkAccounts(missesToEnd)
-		expect(t, ask(c.n2, "GET /v1/status", token), http.StatusUnauthorized, "ended by a sign-out")
+		expect(t, ask(c.n2, "GET /v1/status", token), http.StatusUnauthorized, "revoked by a sign-out")
 		if _, err := c.tokenOfAlice(); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("an old login asks for a token: %v", err)
 		}
@@ -67,8 +67,8 @@ func TestWithoutQuorumASessionEndsWhereItWasMade(t *testing.T) {
 	c.quorum = false
 	c.accountIs(nil)
 	c.checkAccounts(missesToEnd)
-	expect(t, ask(c.n1, "GET /v1/status", token), http.StatusUnauthorized, "ended by a sign-out")
+	expect(t, ask(c.n1, "GET /v1/status", token), http.StatusUnauthorized, "revoked by a sign-out")
 	c.quorum = true
 	c.checkAccounts(1)
-	expect(t, ask(c.n2, "GET /v1/status", token), http.StatusUnauthorized, "ended by a sign-out")
+	expect(t, ask(c.n2, "GET /v1/status", token), http.StatusUnauthorized, "revoked by a sign-out")
 }

@@ -228,8 +228,8 @@ func TestSessionsEndWithTheNodeThatMadeTheirLink(t *testing.T) {
 	c := newCluster(t)
 	cookie := c.signIn()
 	c.nodes = c.nodes[1:]
-	expect(t, ask(c.n2, "GET /", cookie), 401, "signed by no present node")
-	expect(t, ask(c.n2, "GET "+c.link()), 401, "signed by no present node")
+	expect(t, ask(c.n2, "GET /", cookie), 401, "not signed by a current node")
+	expect(t, ask(c.n2, "GET "+c.link()), 401, "not signed by a current node")
 }
 
 func TestOnlyRegisteredCertificatesCount(t *testing.T) {
@@ -312,11 +312,11 @@ func TestASignOutWithoutQuorumReachesTheOthersLater(t *testing.T) {
 		link, other := c.link(), c.signIn()
 		cookie := ask(c.n1, "GET "+link).Result().Cookies()[0]
 		expect(t, ask(c.n1, "POST /ui/sign-out", cookie), 200, "signed out of this node")
-		expect(t, ask(c.n1, "GET /", cookie), 401, "ended by a sign-out")
+		expect(t, ask(c.n1, "GET /", cookie), 401, "revoked by a sign-out")
 		c.locked(func() { c.quorum = true })
 		time.Sleep(2 * recheckEvery)
-		expect(t, ask(c.n2, "GET /", cookie), 401, "ended by a sign-out")
-		expect(t, ask(c.n2, "GET "+link), 401, "ended by a sign-out")
+		expect(t, ask(c.n2, "GET /", cookie), 401, "revoked by a sign-out")
+		expect(t, ask(c.n2, "GET "+link), 401, "revoked by a sign-out")
 		expect(t, ask(c.n2, "GET /", other), 200, "hello alice")
 	})
 }

@@ -74,7 +74,7 @@ func TestCommandsThatEndKeepalivedDrawARemark(t *testing.T) {
 		"systemctl stop nginx; logger -t keepalived backup":           false,
 	} {
 		for _, text := range []string{tracked(`script "` + command + `"`), instanceWith(` notify_backup "` + command + "\"\n")} {
-			if got := strings.Contains(fmt.Sprint(translated(t, text).Remarks), "hands nothing over"); got != want {
+			if got := strings.Contains(fmt.Sprint(translated(t, text).Remarks), "no longer causes a failover"); got != want {
 				t.Errorf("%q: remark = %v", text, got)
 			}
 		}
@@ -89,7 +89,7 @@ func TestRemarksOnVirtualServers(t *testing.T) {
 		{balanced("sorry_server 10.0.0.9 8090", ""), `"10.0.0.9:8090"`, "a vip of its own"},
 		{balanced("quorum 3", "weight 3", "", ""), "quorum 3 is left out", "virtual server fails"},
 		{balanced("quorum 2", "", "", "weight 0"), "weight 0 added nothing to the sum", "quorum 2 is left out"},
-		{balanced("delay_loop 0", "TCP_CHECK {\n}"), "delay_loop 0 counts as not given, which means 60s", `"0s"`},
+		{balanced("delay_loop 0", "TCP_CHECK {\n}"), "delay_loop 0 is treated as unset, which means 60s", `"0s"`},
 		{balanced("alpha", ""), "alpha is left out", "not needed"},
 		{balanced("real_server 10.0.0.9 81 {\n"+onPort80+"\n}", onPort80), "port       = 80", `check "tcp"`},
 		{balanced("real_server 10.0.0.9 80 {\n" + onPort80 + "\n}\nreal_server 10.0.0.8 81 {\n" + onPort80 + "\n}"), "port       = 80", `check "tcp"`},

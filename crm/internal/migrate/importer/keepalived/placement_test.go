@@ -47,7 +47,7 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 		"half of a sync group":        {[]string{sync + a + second, a}, []string{"resource = g" + onFirst, "the group runs only on n1"}},
 		"priorities that contradict":  {[]string{sync + instanceWith("priority 9\n") + second, sync + a + second}, []string{"its priorities favour n1"}},
 		"equals, one of them master":  {[]string{a, instanceWith("state MASTER\n")}, []string{"prefers = { n1 = 100, n2 = 101 }"}},
-		"a weight in a sync group":    {[]string{weighted + sync + instanceWith(tracks) + second}, []string{"keepalived ignores what an instance in a sync group", "!score = 60", "!nothing refers"}},
+		"a weight in a sync group":    {[]string{weighted + sync + instanceWith(tracks) + second}, []string{"keepalived ignores weighted tracking by an instance in a sync group", "!score = 60", "!nothing refers"}},
 		"a weight of the sync group":  {[]string{weighted + strings.Replace(sync, "{\n", "{\n"+tracks, 1) + a + second}, []string{"score = 60"}},
 		"a script of one node":        {[]string{a, "vrrp_script s {\n script /bin/x\n}\n" + instanceWith(tracks)}, []string{`s != "passes") && node.name != "n1"`, "!colocation", "!differs in"}},
 		"a weight of one node":        {[]string{weighted + instanceWith(tracks), a}, []string{`== "passes" || node.name == "n2"`, "only on n1"}},

@@ -11,7 +11,7 @@ func TestWhatIsUnknownIsNamedAndNeverGuessed(t *testing.T) {
 	for text, want := range map[string]string{
 		"run() { \"$@\"; }\nrun pcs resource create a ip=$VIP\n":                "--var VIP=",
 		"inner() { \"$@\"; }\nout() { inner \"$@\"; }\nout pcs x $(hostname)\n": "the output of a command",
-		"f() { X=\"$@\"; }\nf $(hostname)\npcs x ip=$X\n":                       "the script alone",
+		"f() { X=\"$@\"; }\nf $(hostname)\npcs x ip=$X\n":                       "cannot determine",
 		"B=$A-x\npcs x $B\n":                                       "--var A=",
 		"crm <<E\nproperty a=$A \\\nE":                             "--var A=",
 		"case $MODE in\na) pcs one ;;\nb) pcs two ;;\nesac\n":      "--var MODE=",
