@@ -90,6 +90,9 @@ func (s *schemas) structure(t reflect.Type, inbound bool) object {
 	}
 	name := t.Name()
 	if pkg := path.Base(t.PkgPath()); pkg != "apitypes" && pkg != "lookup" && (pkg == "finding" || !strings.EqualFold(pkg, name)) {
+		if released, renamed := releasedPrefixes[pkg]; renamed {
+			pkg = released
+		}
 		name = strings.ToUpper(pkg[:1]) + pkg[1:] + name
 	}
 	if known, ok := s.named[name].(object); ok && known["x-holdfast-type"] != t.String() {
@@ -101,6 +104,9 @@ func (s *schemas) structure(t reflect.Type, inbound bool) object {
 	}
 	return object{"$ref": schemaPath + name}
 }
+
+// releasedPrefixes keep the schema names of renamed packages, because generated clients use those names.
+var releasedPrefixes = map[string]string{"remoteexec": "errand", "metrics": "figures", "jobstate": "book"}
 
 func (s *schemas) fields(into object, t reflect.Type, inbound bool) {
 	for f := range t.Fields() {

@@ -41,7 +41,7 @@ func TestRollingRestart(t *testing.T) {
 
 	c.hold(10) // these keep the first drain from ending
 	mustExec(t, c.lab, "n1", "sh", "-c", `mkfifo /run/lines; crm resource restart app --rolling --drain 1h >/run/lines &
-		while read line; do case $line in waiting*) kill $!;; esac; done </run/lines; ! wait $!`)
+		while read line; do case $line in waiting*connection*) kill $!;; esac; done </run/lines; ! wait $!`)
 	if s := c.await("the drain has ended with the command", time.Minute, c.rotation("n2 n3")); len(s.Manual) > 0 {
 		t.Errorf("left behind: %v", s.Manual)
 	}

@@ -138,9 +138,15 @@ resource "process" "app" {
 # The proxies. 'crm new haproxy' has a fuller configuration.
 
 file "/etc/haproxy/haproxy.cfg" {
-  on      = [proxy]
-  check   = "haproxy -c -f ${path}"
-  then    = "systemctl try-reload-or-restart haproxy"
+  on    = [proxy]
+  check = "haproxy -c -f ${path}"
+  # systemd reports a failed reload as a success, so this waits for a new worker.
+  then    = <<-EOT
+    main=$(systemctl show --value -p MainPID haproxy); [ $main != 0 ] || exit 0
+    old=$(pgrep -nP $main); systemctl reload haproxy
+    for i in $(seq 30); do [ "$(pgrep -nP $main)" = "$old" ] || exit 0; sleep 0.1; done
+    echo "haproxy still runs the old configuration, and would not restart: see its log"; exit 1
+  EOT
   content = <<EOT
 global
   user haproxy

@@ -17,7 +17,7 @@ import (
 var CloneRestarts = guard.Rule{
 	Code: "clone-restarts", Level: finding.Ask, On: guard.Restart | guard.Apply | guard.Move | guard.Evict,
 	Meaning: "All instances of a clone stop before the first one starts again, so the service is unavailable in between.",
-	Remedy:  "'crm resource restart NAME --rolling' restarts one instance at a time. Parameter changes cannot be applied this way.",
+	Remedy:  "'crm resource restart NAME --rolling' restarts one instance at a time. For parameter changes, set rolling-update = true in the clone block.",
 	Judge: func(c *guard.Case) {
 		stopped, starts := map[lookup.Arrival]bool{}, map[string]bool{}
 		for _, a := range c.Actions {

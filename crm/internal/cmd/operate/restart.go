@@ -21,11 +21,12 @@ func newResourceRestart(app *console.App) *cobra.Command {
 		Long: `Stop a resource and its dependents, and start them again in place. All instances of a
 clone stop together, which interrupts the service. --node restarts a single instance.
 
---rolling restarts one instance at a time, so that clients are still served. Each instance is
-first drained in its virtual servers, and hands over its addresses and the promoted role; the
-promoted instance restarts last. The next restart begins when the instance passes its checks
-and is able to take over. The first failure, or Ctrl-C, aborts the command and removes its
-drains and bans. --wait limits each step (2 minutes for the checks).`,
+--rolling restarts one instance at a time, so that clients are still served. Each
+instance is first drained in its virtual servers, and its addresses and promoted role
+move away. The promoted instance goes last. The next instance follows when the previous
+one passes its checks, for which it has 2 minutes or the time of --wait. The first
+failure stops the restart, and so does Ctrl-C. If the terminal is lost, the cluster
+continues; see 'crm roll status'.`,
 		Example:           "  crm resource restart web\n  crm resource restart proxy --node n2\n  crm resource restart db --rolling",
 		Args:              console.Takes(1, -1, "a resource"),
 		ValidArgsFunction: app.CompleteResources,
