@@ -77,6 +77,7 @@ integration: ## CLI, daemons, agents, protocol servers and the core failovers; a
 e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as root it installs packages
 	@$(INSTALL) integration e2e
 	@$(if $(filter upgrades,$(or $(AREA),upgrades)),./packaging/build-releases)
+	@$(if $(filter ansible,$(or $(AREA),ansible)),$(MAKE) dist)
 	@$(call run,e2e,$(call except,./...,$(HOSTS))) -p 3
 	@$(call run,e2e,$(HOSTS)) -p 1
 

@@ -1,0 +1,7 @@
+---
+- name: Set up a Holdfast cluster
+  hosts: holdfast
+  become: true
+  gather_facts: false
+  roles:
+    - holdfast
