@@ -108,13 +108,14 @@ func (s *State) parametersByNode(r *policy.Resource) (sets []policy.NVSet) {
 	return append(limitToNodes(r.Params, "and", "ne", behind), sets...)
 }
 
-// limitToNodes adds a test of the node name to the rule of each set.
+// limitToNodes adds a test of the node name to the rule of each set. The policy engine treats a rule or test without
+// an ID as false.
 func limitToNodes(sets []policy.NVSet, combine, compare string, nodes []string) []policy.NVSet {
-	byName := &policy.Rule{BooleanOp: combine, Conditions: lists.Map(nodes, func(node string) policy.Condition {
-		return policy.Condition{Attribute: &policy.AttributeTest{Attribute: "#uname", Operation: compare, Value: node, HasValue: true}}
+	byName := &policy.Rule{ID: "rollout-nodes", BooleanOp: combine, Conditions: lists.Map(nodes, func(node string) policy.Condition {
+		return policy.Condition{Attribute: &policy.AttributeTest{ID: "rollout-node-" + node, Attribute: "#uname", Operation: compare, Value: node, HasValue: true}}
 	})}
 	return lists.Map(sets, func(set policy.NVSet) policy.NVSet {
-		rule := policy.Rule{BooleanOp: "and", Conditions: []policy.Condition{{Rule: byName}}}
+		rule := policy.Rule{ID: "rollout", BooleanOp: "and", Conditions: []policy.Condition{{Rule: byName}}}
 		if len(set.Rules) > 0 {
 			rule.Conditions = append(rule.Conditions, policy.Condition{Rule: &set.Rules[0]})
 		}
