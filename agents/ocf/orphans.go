@@ -39,7 +39,7 @@ func (a *Agent) EndOrphans(ctx context.Context, node string) ([]string, error) {
 			continue
 		}
 		if err := a.endOrphan(ctx, s); err != nil {
-			return ended, fmt.Errorf("end %s (process %d): %w", call, s.PID, err)
+			return ended, fmt.Errorf("cannot kill %s (process %d): %w", call, s.PID, err)
 		}
 		a.log.Warn("killed an agent process left running by a previous daemon", "call", call, "pid", s.PID)
 		ended = append(ended, call)

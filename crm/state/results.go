@@ -79,6 +79,11 @@ func (t *transition) result(r *Result) *Refusal {
 		rec.LastChange += t.c.clusterTime()/1000 - t.c.At/1000
 	}
 	rec.Decider, rec.MagicOK = "holdfast", true
+	// "Not configured" would stop the resource on all nodes, but during a rollout only this node has the new configuration.
+	const rcNotConfigured, rcInvalidOnNode = 6, 2
+	if turn := t.s.ServiceRoll.Active(); rec.RC == rcNotConfigured && turn != nil && turn.Node == r.Node && slices.Contains(turn.Work.Watch, tree.BaseName(r.Resource)) {
+		rec.RC = rcInvalidOnNode
+	}
 	if r.Op == "" {
 		return t.noticed(n, r, rec)
 	}
