@@ -21,6 +21,9 @@ var passive = map[string][]string{
 	"node":     {"status", "show", "list", "fence", "clearstate"},
 }
 
+// changing are the commands that act on objects which are already defined.
+var changing = []string{"resource", "delete", "modgroup", "erase", "load", "edit", "maintenance"}
+
 // Begins reports whether a crmsh text can begin with the word.
 func Begins(word string) bool {
 	_, ok := Keyword(word)
@@ -53,7 +56,7 @@ func (r *Reader) Command(w model.Words) error {
 	r.Changes++
 	first := w.Peek()
 	operates := first == "node" && len(w) > 1 && slices.Contains([]string{"standby", "online", "maintenance", "ready", "attribute", "utilization"}, w[1])
-	if operates || w.At("resource", "delete", "modgroup", "erase", "load", "edit", "maintenance") {
+	if operates || w.At(changing...) {
 		if err := r.Resolve(); err != nil {
 			return err
 		}

@@ -80,7 +80,10 @@ type line struct {
 var (
 	// clause matches a line that can only continue a statement, even if the
 	// backslash before it has been lost.
-	clause = model.Pattern(`^((params|op|operations|attributes|rule)\s|((meta|utilization)\s+)?[\w-]+=)`)
+	clause = model.Pattern(`^((params|meta|utilization|op|op_params|op_meta|operations|attributes|rule|and|or|select|to|read|write|deny)(\s|$)|[^\s=]+=|\S+:(\s|$)|(attr|pattern):|[(\[{}\])<"'])`)
+
+	// levelCommand matches commands of the levels "resource" and "node" that begin like a clause.
+	levelCommand = model.Pattern(`^(meta|utilization)\s+[^\s=]+\s+(set|delete|show)\b`)
 
 	brokenStart = model.Pattern(`=\S+ +([\w-]+)$`)
 	brokenRest  = model.Pattern(`^[\w-]+=`)
@@ -93,6 +96,7 @@ var (
 type joiner struct {
 	out       []line
 	parts     []string // of the statement so far
+	comments  []line   // after the last part; they are inside the statement if another part follows
 	current   line
 	continued bool // its last line ends with a backslash
 }
@@ -113,6 +117,11 @@ func (j *joiner) flush() {
 		j.out = append(j.out, j.current)
 	}
 	j.parts = nil
+	j.flushComments()
+}
+
+func (j *joiner) flushComments() {
+	j.out, j.comments = append(j.out, j.comments...), nil
 }
 
 func (j *joiner) add(number int, raw string) {
@@ -120,11 +129,10 @@ func (j *joiner) add(number int, raw string) {
 	case trimmed == "":
 		j.continued = false
 		return
-	case trimmed[0] == '#' && (!j.continued || !builtInAttribute().MatchString(trimmed)):
-		if !j.continued {
-			j.flush()
+	case trimmed[0] == '#' && !(builtInAttribute().MatchString(trimmed) && (j.continued || j.expectsMore())):
+		if j.comments = append(j.comments, line{number: number, text: trimmed}); j.continued {
+			j.flushComments()
 		}
-		j.out = append(j.out, line{number: number, text: trimmed})
 		return
 	case j.continued && j.beginsStatement(raw):
 		j.flush()
@@ -134,14 +142,39 @@ func (j *joiner) add(number int, raw string) {
 		name, _, _ := strings.Cut(raw, "=")
 		words := strings.Fields(j.parts[len(j.parts)-1])
 		j.current.repair = fmt.Sprintf("a line ends in the middle of a word, which is read as %q", words[len(words)-1]+name)
-	case len(j.parts) > 0 && clause().MatchString(trimmed):
+	case j.lostBackslash(raw):
 		j.parts = append(j.parts, " ")
 	default:
 		j.flush()
 		j.current = line{number: number}
 	}
+	j.flushComments()
 	raw, j.continued = strings.CutSuffix(strings.TrimRightFunc(raw, unicode.IsSpace), `\`)
 	j.parts = append(j.parts, raw)
+}
+
+// unfinished matches a line whose last word cannot end a statement.
+var unfinished = model.Pattern(`(^|\s)(op|rule|and|or|defined|not_defined|(?i:[-+]?(inf|infinity|\d+)|mandatory|optional|serialize):|rule\s.*:)\s*$`)
+
+func (j *joiner) expectsMore() bool {
+	return len(j.parts) > 0 && unfinished().MatchString(j.parts[len(j.parts)-1])
+}
+
+// lostBackslash reports whether a line continues the statement although no backslash precedes it: the line is
+// a clause, or it is indented below a definition and does not begin a command.
+func (j *joiner) lostBackslash(raw string) bool {
+	trimmed := strings.TrimSpace(raw)
+	if len(j.parts) == 0 || levelCommand().MatchString(trimmed) {
+		return false
+	}
+	if clause().MatchString(trimmed) || j.expectsMore() && !unmistakable().MatchString(trimmed) {
+		return true
+	}
+	first, words := model.Words(strings.Fields(j.parts[0])), model.Words(strings.Fields(raw))
+	_, defines := Keyword(first.Peek())
+	entersLevel := len(first) == 1 && first.At("node")
+	isCommand := Begins(words.Peek()) || isPassive(words) || words.At(changing...)
+	return defines && !entersLevel && !isCommand && indentOf(raw) > indentOf(j.parts[0])
 }
 
 func indentOf(text string) int { return len(text) - len(strings.TrimLeftFunc(text, unicode.IsSpace)) }

@@ -16,7 +16,7 @@ var (
 	unprompted = model.Pattern(`^(` + tool + `|\s*(do|done|then|else|fi)(\s*;|$)|\s*for \w+ in |(export )?[A-Z_][A-Z_0-9]*=\S*$)`)
 
 	// A line continues a command whose backslash was lost if it is a clause, and the command takes some.
-	clause       = model.Pattern(`^\s*((op|meta|params|utilization|attributes)\s[\w -]*=|operations\s|rule\s|--\w|[\w-]+=)`)
+	clause       = model.Pattern(`^\s*((op|meta|params|utilization|attributes)\s[\w -]*=|(meta|params|utilization|attributes)$|operations\s|rule\s|--\w|[\w-]+=)`)
 	takesClauses = model.Pattern(`\b(pcs|crm)\s.*\b(create|update|add|set|primitive)\s`)
 
 	hereDocument = model.Pattern(`[^<]<<-?\s*['"\\]?(\w+)`)
