@@ -27,6 +27,7 @@ const maxHeredoc = 64 << 10
 
 // Attach brings the attachments of a document up to date. One whose file does not exist stays as it is.
 func Attach(doc Document, read func(source string) ([]byte, error)) (Document, error) {
+	doc.Text = normalizeLines(doc.Text)
 	if !bytes.Contains(doc.Text, []byte("source")) {
 		return doc, nil
 	}
@@ -160,8 +161,8 @@ func (d *decoder) attachment(b *block) ([]byte, bool) {
 	text, encoded := b.attr("text"), b.attr("base64")
 	if b.done(); (text == nil) != (encoded == nil) {
 		if v, _ := cmp.Or(text, encoded).Expr.Value(nil); v.Type() == cty.String && v.IsKnown() && !v.IsNull() {
-			if text != nil { // a content with carriage returns is written as base64, so an editor has added these
-				return []byte(strings.ReplaceAll(v.AsString(), "\r\n", "\n")), true
+			if text != nil {
+				return []byte(v.AsString()), true
 			}
 			if content, err := base64.StdEncoding.DecodeString(v.AsString()); err == nil {
 				return content, true

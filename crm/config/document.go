@@ -21,10 +21,13 @@ type Set struct {
 	Documents []Document `json:"documents"`
 }
 
-// NewSet makes a set of the documents, sorted by name. The texts are shared,
-// not copied.
+// NewSet makes a set of the documents, sorted by name. It normalizes line endings;
+// texts that need no change are shared, not copied.
 func NewSet(docs ...Document) Set {
 	s := Set{Documents: slices.Clone(docs)}
+	for i, doc := range docs {
+		s.Documents[i].Text = normalizeLines(doc.Text)
+	}
 	slices.SortStableFunc(s.Documents, func(a, b Document) int { return cmp.Compare(a.Name, b.Name) })
 	return s
 }

@@ -74,8 +74,8 @@ func templateError(diags hcl.Diagnostics) error {
 // fileTemplate makes e, which was parsed from text, the content. at is where faults are told if e is in no document.
 func (d *decoder) fileTemplate(f *File, e hclsyntax.Expression, text []byte, ctx *hcl.EvalContext, at *hcl.Range) {
 	closed, err := withValues(f, e, text, ctx)
-	if at == nil { // the ends of a document's lines are the editor's choice, not the author's
-		at, closed = new(e.Range()), bytes.ReplaceAll(closed, []byte("\r\n"), []byte("\n"))
+	if at == nil {
+		at = new(e.Range())
 	}
 	if err == nil {
 		e, err = parseTemplate(closed)
@@ -95,7 +95,7 @@ func (d *decoder) fileTemplate(f *File, e hclsyntax.Expression, text []byte, ctx
 	case v.IsKnown() && len(f.Secrets) == 0:
 		f.Content = []byte(v.AsString())
 	default:
-		f.Content, f.Template = bytes.TrimSpace(Format(append(closed, '\n'))), true // so that "crm fmt" changes no file
+		f.Content, f.Template = bytes.TrimSpace(layOut(append(closed, '\n'))), true // so that "crm fmt" changes no file
 	}
 }
 

@@ -12,7 +12,10 @@ import (
 // equal signs in line, one blank line at most between blocks, no blanks at line
 // ends, and one newline at the end. A text that cannot be parsed is laid out as
 // far as its tokens tell. Formatting twice changes nothing.
-func Format(text []byte) []byte {
+func Format(text []byte) []byte { return layOut(normalizeLines(text)) }
+
+// layOut is Format for a text whose line endings are data, such as a template read from a file.
+func layOut(text []byte) []byte {
 	out := text
 	for range 4 { // the layouter needs a second look at a few odd texts
 		next := tidy(hclwrite.Format(out))

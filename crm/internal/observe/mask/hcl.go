@@ -23,6 +23,7 @@ type argument struct {
 // Configuration is a configuration without its secrets, whose values it learns. The locals and
 // variables that a secret is made of are secret too. secret("NAME") is only a reference, and stays.
 func (m *Masker) Configuration(set config.Set) config.Set {
+	set = config.NewSet(set.Documents...) // normalized, as the decoder reads it
 	var all []argument
 	for i, d := range set.Documents {
 		if file, _ := hclsyntax.ParseConfig(d.Text, d.Name, hcl.InitialPos); file != nil {
