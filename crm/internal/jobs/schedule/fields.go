@@ -82,7 +82,7 @@ func (c column) number(word string) int {
 	if i := slices.IndexFunc(c.names, func(name string) bool { return len(word) >= 3 && strings.HasPrefix(name, word) }); i >= 0 {
 		return c.low + i
 	}
-	if n, err := strconv.ParseUint(word, 10, 8); err == nil {
+	if n, err := strconv.ParseUint(word, 10, 16); err == nil {
 		return int(n)
 	}
 	return -1

@@ -29,6 +29,7 @@ type Schedule struct {
 	expr     *cronexpr.Expression
 	weekdays *cronexpr.Expression // nil unless a day has to match this too
 	hourly   bool
+	early    time.Duration // how long before the days of expr it fires, for Quartz's "L-3"
 }
 
 var shorthands = map[string]string{
@@ -45,11 +46,12 @@ func Zone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// Parse reads five fields as crontab(5) has them, a shorthand such as "@daily", or "@every 10m".
+// Parse reads five fields as crontab(5) has them, a Quartz expression, a shorthand such as "@daily", or "@every 10m".
 func Parse(text string, zone *time.Location) (*Schedule, error) {
 	s := &Schedule{Zone: zone}
 	text = strings.ToLower(strings.TrimSpace(text))
 	fields := strings.Fields(cmp.Or(shorthands[text], text))
+	read := s.read
 	switch {
 	case len(fields) > 0 && fields[0] == "@every":
 		s.every, _ = time.ParseDuration(strings.Join(fields[1:], ""))
@@ -58,11 +60,13 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 		}
 		return s, nil
 	case text == "@reboot":
-		return nil, errors.New("@reboot is not supported in a cluster: use a resource for a program that should always run")
+		return nil, errors.New("a cluster has no boot: what shall run whenever it can is a resource")
+	case len(fields) == 6 || len(fields) == 7:
+		read = s.readQuartz
 	case len(fields) != 5:
 		return nil, errors.New(`write minute, hour, day, month and weekday, as in "30 2 * * *"; or "@daily", or "@every 10m"`)
 	}
-	if err := s.read(fields); err != nil {
+	if err := read(fields); err != nil {
 		return nil, err
 	}
 	if s.onCalendar(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
@@ -92,10 +96,10 @@ func (s *Schedule) read(f []string) (err error) {
 
 // onCalendar is the next time on a calendar without time changes, or zero. The library's calendar ends with 2099.
 func (s *Schedule) onCalendar(after time.Time) time.Time {
-	for t := s.expr.Next(after); !t.IsZero(); {
+	for t := s.expr.Next(after.Add(s.early)); !t.IsZero(); {
 		day := t.Truncate(24 * time.Hour)
 		if s.weekdays == nil || s.weekdays.Next(day.Add(-time.Second)).Equal(day) {
-			return t
+			return t.Add(-s.early)
 		}
 		t = s.expr.Next(day.Add(24*time.Hour - time.Second))
 	}

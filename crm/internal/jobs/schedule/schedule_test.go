@@ -190,7 +190,24 @@ func TestSpecialDaysAndMistakes(t *testing.T) {
 		"0 0 , * *":       "is no day",
 		"0 0 * * 9L":      "is no weekday",
 		"@every 5s":       "at least ten",
-		"@reboot":         "@reboot is not supported",
+		"@reboot":         "no boot",
+
+		"0 0 12 * * ?":         "2027-01-01 12:00:00",
+		"0/5 * * * * ?":        "2027-01-01 00:00:05",
+		"30 15 10 ? * 1":       "2027-01-03 10:15:30",
+		"0 0 0 ? * 2-6":        "2027-01-04 00:00:00",
+		"0 0 0 ? * SAT-MON":    "2027-01-02 00:00:00",
+		"0 0 0 ? * L":          "2027-01-02 00:00:00",
+		"0 0 0 ? * 6L":         "2027-01-29 00:00:00",
+		"0 0 0 ? * 6#3":        "2027-01-15 00:00:00",
+		"0 0 0 L-2 FEB ?":      "2027-02-26 00:00:00",
+		"0 0 0 LW * ? *":       "2027-01-29 00:00:00",
+		"0 0 22-2 * * ?":       "2027-01-01 01:00:00",
+		"0 0 0 1/5 JUL ? 2030": "2030-07-01 00:00:00",
+		"0 0 0 * * ? 2005":     "never comes",
+		"0 0 0 ? * 0":          "not a valid weekday",
+		"0 0 0 ? * 8L":         "not a valid weekday",
+		"0 0 0 ? * ?":          "either day or weekday",
 	} {
 		s, err := Parse(text, time.UTC)
 		got := fmt.Sprint(err)
@@ -216,7 +233,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("*/5 1-3,7 lw jan-jun 5#2")
 	f.Fuzz(func(t *testing.T, text string) {
 		now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-		if s, err := Parse(text, time.UTC); err == nil && !s.Next(now).After(now) {
+		if s, err := Parse(text, time.UTC); err == nil && !s.Next(now).After(now) && !(IsQuartz(text) && s.Next(now).IsZero()) { // its years may be over
 			t.Errorf("%q is followed by %v", text, s.Next(now))
 		}
 	})
