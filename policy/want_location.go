@@ -333,3 +333,22 @@ func (m *model) applyExclusive(r *resource, n *node) {
 		e.score = -infinity
 	}
 }
+
+// LocationScores returns a function that gives the scores of a resource on a node, by location constraint.
+// The input needs a configuration and a status.
+func LocationScores(in Input) func(resource, node string) map[string]int {
+	m := whoMayRun(in)
+	return func(resource, node string) map[string]int {
+		r, n := m.lookup(resource), m.nodeByName(node)
+		if r == nil || n == nil {
+			return nil
+		}
+		scores := map[string]int{}
+		for _, l := range r.locations {
+			if e := l.nodes.at(n); e != nil {
+				scores[l.id] = e.score
+			}
+		}
+		return scores
+	}
+}

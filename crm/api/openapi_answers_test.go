@@ -67,6 +67,8 @@ func (answering) Deliver(context.Context, string, apitypes.DeliveryRequest) (*ap
 
 func (a answering) Locks() backend.Locks { return a }
 
+func (answering) HeldOn(string) []string { return nil }
+
 func (answering) List(context.Context, bool) []apitypes.Lock {
 	return []apitypes.Lock{{Name: "nightly", Queue: []apitypes.LockUser{{Who: "reindex[812]@n1", Token: 7, Session: "1f", Guard: "process"}}}}
 }

@@ -15,9 +15,11 @@ func (d *decoder) location(b instance) {
 	l := policy.Location{ID: b.name, Pos: posOf(b.head())}
 	l.Pattern = b.text("rsc-pattern")
 	d.checkPattern(b.block, "rsc-pattern", "!")
-	if t, ok := d.ref(b.block, "resource"); ok {
-		l.Resource, l.Role = t.means, t.role
-		d.noAction(t)
+	if a := b.attr("resource"); a != nil {
+		if t, ok := d.resolve(a.Expr, b.ctx, locatable, "resource"); ok {
+			l.Resource, l.Role = t.means, t.role
+			d.noAction(t)
+		}
 	}
 	l.Sets = d.sets(b.block, b.name)
 	if n := count(b.Body.Attributes["resource"] != nil, l.Pattern != "", len(l.Sets) > 0); n != 1 {

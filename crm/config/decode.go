@@ -82,6 +82,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.finishNames()
 	d.twoWatchdogs()
 	d.checkACLs()
+	d.assignJobLocations()
 	d.checkJobs()
 	d.checkFiles()
 	d.lint()

@@ -71,7 +71,7 @@ func (w *writer) constraint(c policy.Constraint) {
 func (w *writer) location(l policy.Location) {
 	w.open("location", l.ID)
 	if l.Resource != "" {
-		w.raw("resource", w.target(l.Resource, placeable))
+		w.raw("resource", w.target(l.Resource, locatable))
 	}
 	if l.Pattern != "" {
 		w.judged("rsc-pattern", l.Pattern, func(d *decoder, s scalar) {

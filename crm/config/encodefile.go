@@ -54,7 +54,7 @@ func (w *writer) file(f File) {
 		}
 	})
 	if len(f.On) > 0 {
-		w.raw("on", w.targets(f.On, placeable))
+		w.raw("on", w.targets(f.On, locatable))
 	}
 	if len(f.Reload) > 0 {
 		w.raw("reload", w.targets(f.Reload, placeable))

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // jobArguments are the names and values of a job's plain arguments, in turn. Those that are not set are "".
@@ -21,7 +22,7 @@ func jobArguments(j jobstate.Spec) []string {
 		"description", j.Description, "command", j.Command, "shell", j.Shell, "input", j.Input, "user", j.User, "directory", j.Directory,
 		"schedule", j.Schedule, "timezone", j.Timezone, "timeout", spanText(j.Timeout), "overlap", j.Overlap, "missed", j.Missed,
 		"start-within", spanText(j.StartWithin), "limit", countText(j.Limit), "on", on, "shards", countText(j.Shards),
-		"on-lost", j.OnLost, "on-drain", j.OnDrain,
+		"on-lost", j.OnLost, "on-drain", j.OnDrain, "background", j.Background, "renamed-from", j.RenamedFrom,
 	}
 }
 
@@ -78,6 +79,9 @@ func (w *writer) job(j jobstate.Spec) {
 		w.close()
 	}
 	w.close()
+	for _, l := range j.Locations {
+		w.constraint(policy.Constraint{Location: &l})
+	}
 }
 
 func (l *listing) job(j Job) {
@@ -97,4 +101,7 @@ func (l *listing) job(j Job) {
 	}
 	o.arg("retry.attempts", countText(j.Retries))
 	o.arg("retry.delay", spanText(j.RetryDelay))
+	for _, location := range j.Locations {
+		l.constraint(policy.Constraint{Location: &location})
+	}
 }

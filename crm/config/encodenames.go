@@ -58,6 +58,9 @@ func namesOf(d *Decoded, cfg *policy.Config) namespace {
 	for _, t := range cfg.Tags {
 		add(t.ID, "tag", t.ID)
 	}
+	for _, j := range d.Jobs {
+		add(j.Name, "job", j.Name)
+	}
 	for _, r := range d.Roles {
 		add(r.Name, "acl role", r.Name)
 	}

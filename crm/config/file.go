@@ -45,7 +45,7 @@ func (d *decoder) file(b instance) {
 	d.filePath(b.block, f.Path)
 	d.fileContent(b.block, &f)
 	if b.attr("on") != nil {
-		f.On = slices.Compact(slices.Sorted(slices.Values(b.members("on", []string{"resource", "group", "clone"}, "resource"))))
+		f.On = slices.Compact(slices.Sorted(slices.Values(b.members("on", []string{"resource", "group", "clone", "job"}, "resource"))))
 	}
 	if text := b.text("mode"); text != "" {
 		mode, err := strconv.ParseUint(text, 8, 12)

@@ -30,7 +30,7 @@ func (d *decoder) job(b instance) {
 	if len(d.out.Jobs) == jobstate.MaxJobs {
 		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are possible; one job can take many submitted runs", jobstate.MaxJobs)
 	}
-	j := jobstate.Spec{Name: b.name, Description: b.text("description")}
+	j := jobstate.Spec{Name: b.name, Description: b.text("description"), RenamedFrom: b.text("renamed-from")}
 	d.jobCommand(b.block, &j)
 	d.jobTimes(b.block, &j)
 	d.jobPlaces(b.block, &j)
@@ -56,6 +56,7 @@ func (d *decoder) jobCommand(b *block, j *jobstate.Spec) {
 	}
 	j.Command, j.Shell = b.required("command", `"/usr/local/bin/backup --all"`), b.text("shell")
 	j.Input, j.User, j.Directory, j.Timeout = b.text("input"), b.text("user"), b.text("directory"), b.span("timeout")
+	j.Background = b.word("background", "fail", "wait", "stop")
 	name, line := "command", j.Command
 	if j.Shell != "" {
 		name, line = "shell", j.Shell
@@ -184,6 +185,7 @@ func (i scoredItem) points() int {
 
 // checkJobs refuses what only all jobs and resources together show.
 func (d *decoder) checkJobs() {
+	d.checkJobRenames()
 	after, done := map[string][]string{}, map[string]bool{}
 	for _, j := range d.out.Jobs {
 		after[j.Name] = j.After
@@ -213,4 +215,36 @@ func (d *decoder) checkJobs() {
 			}
 		}
 	}
+}
+
+// checkJobRenames refuses renames that leave open which job owns the runs of the former name.
+func (d *decoder) checkJobRenames() {
+	successors := map[string]string{}
+	for _, j := range d.out.Jobs {
+		switch former := j.RenamedFrom; {
+		case former == "":
+		case d.names.entries[former].kind == "job":
+			d.errorf(d.ranges[j.Name], syntax.WrongReference, "Wrong reference", "job %s is still defined; remove that job, or renamed-from in job %s", former, j.Name)
+		case successors[former] != "":
+			d.errorf(d.ranges[j.Name], syntax.WrittenTwice, "Duplicate rename", "jobs %s and %s are both renamed from %.40s", successors[former], j.Name, former)
+		default:
+			successors[former] = j.Name
+		}
+	}
+}
+
+// assignJobLocations moves the locations that name a job into that job, because the policy engine places only resources.
+func (d *decoder) assignJobLocations() {
+	d.out.Policy.Constraints = slices.DeleteFunc(d.out.Policy.Constraints, func(c policy.Constraint) bool {
+		l := c.Location
+		if l == nil || d.names.entries[l.Resource].kind != "job" {
+			return false
+		}
+		if l.Role != "" || l.Discovery != "" || slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return r.Role != "" }) {
+			d.errorf(d.lineRange(l.Pos), syntax.WrongBlock, "Wrong location", "%s is a job, so role and resource-discovery do not apply", l.Resource)
+		}
+		j := &d.out.Jobs[slices.IndexFunc(d.out.Jobs, func(j Job) bool { return j.Name == l.Resource })]
+		j.Locations = append(j.Locations, *l)
+		return true
+	})
 }

@@ -102,6 +102,7 @@ var actions = []string{"start", "stop", "promote", "demote"}
 var (
 	resourceKinds = []string{"resource", "group", "clone", "bundle", "fence"}
 	placeable     = append(slices.Clone(resourceKinds), "tag", "template")
+	locatable     = append([]string{"job"}, placeable...)
 	taggable      = append([]string{"location", "colocation", "order", "ticket"}, placeable...)
 )
 

@@ -205,6 +205,7 @@ type Controller struct {
 	// releases are the resources that were stopped cleanly a moment ago.
 	releases releases
 	distrust distrust
+	runWaits runWaits
 }
 
 // New makes a controller that follows.
@@ -337,6 +338,7 @@ func (c *Controller) decide(now time.Time) (*decide.Decision, error) {
 	d, err := decide.DecideNeeding(c.state, now, c.cfg.Self, true, needed...)
 	if err == nil {
 		c.carryOn(d)
+		c.awaitRuns(d, now.Add(-c.clockOffset))
 	}
 	c.decided, c.decidedOn, c.decidedWith = d, c.state, needed
 	return d, err

@@ -56,7 +56,7 @@ func (t *turn) waits(d *decide.Decision) func(policy.Action) bool {
 		return n == nil || n.Phase != state.PhaseMember || demoted(n, a) || awaitsReprobe(n, a) || t.pausing(d, a) || t.repeating(a) ||
 			decide.Begins(a.Task) && unsettled(a.Resource) ||
 			(a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[primitiveTask{a.Task, a.Resource}] ||
-			awaitsServers(s, d, a) || a.Task == policy.TaskStop && early[a.Resource]
+			awaitsServers(s, d, a) || t.awaitsRuns(a) || a.Task == policy.TaskStop && early[a.Resource]
 	}
 }
 

@@ -30,6 +30,7 @@ type rollService struct {
 	stateDir         string
 	runDir           string
 	cluster          func() api.Cluster
+	locks            func(node string) []string
 	leadership       func() *leadership
 	order            func(ctx context.Context, term uint64, cmd state.Command) bool
 	peer             peerFunc
@@ -55,7 +56,7 @@ func (s *rollService) driveRoll(ctx context.Context) {
 			memory = roller.Roller{}
 		} else {
 			var cmd *state.Command
-			was, world := memory, preview.World{Cluster: s.cluster(), Now: time.Now()}
+			was, world := memory, preview.World{Cluster: s.cluster(), Now: time.Now(), Locks: s.locks}
 			s.settle(ctx, func(answers *inquiry.Answers) {
 				began := time.Now()
 				memory, cmd = was.Step(st, world, answers)

@@ -50,7 +50,7 @@ func (d *Daemon) newServices() {
 	}
 	d.rolls = &rollService{
 		localNode: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,
-		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
+		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn,
 		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
 	d.metrics = &metricsService{

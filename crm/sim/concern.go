@@ -119,6 +119,7 @@ type bootOf struct {
 func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Result, heard bool) {
 	rsc := thing(name)
 	is := h.agent.State(rsc)
+	h.w.checkDependencies(h)
 	if is != fake.Stopped || a.Task == policy.TaskStart && !(heard && executor.Refused(res)) { // nobody can tell how far a start got that failed
 		h.ran[name] = h.boot
 	}

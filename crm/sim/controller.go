@@ -60,6 +60,9 @@ func (d *daemon) decide(ev control.Event) {
 	if _, follows := ev.(control.Follow); follows {
 		d.decision, d.compared = nil, time.Time{}
 	}
+	if changed, ok := ev.(control.Changed); ok && d.h.w.opts.mutant.stopsUnderRuns {
+		ev = control.Changed{State: changed.State.WithoutRuns()}
+	}
 	d.control.SetClockOffset(d.node.View().ClockOffset(d.clock()))
 	for _, e := range d.control.Step(d.clock(), ev) {
 		switch e := e.(type) {
@@ -87,6 +90,9 @@ func (d *daemon) decide(ev control.Event) {
 			d.after(max(e.At.Sub(d.clock()), 10*time.Millisecond), func() {
 				if d.timer == timer {
 					d.decide(control.Tick{})
+					if d.h.w.opts.Jobs { // as in the daemon, which then sees the runs that have finished
+						d.decide(control.Changed{State: d.state})
+					}
 				}
 			})
 		case control.Note:

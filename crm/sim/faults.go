@@ -160,6 +160,12 @@ var kinds = map[string]kind{
 		w.operate(state.Command{StartMove: &state.Move{Resource: "web", Node: h.name, Until: w.now.Add(f.For).Unix()}})
 	}, nothing},
 
+	// This is drawn by drawPlannedChanges.
+	"restart-web": {"an operator restarts web", 0, time.Second, nobody, func(w *world, f Fault, _, _ *host) {
+		w.concern("web", f.For)
+		w.operate(state.Command{Restart: &state.Restart{Resource: "web"}})
+	}, nothing},
+
 	// These are drawn by drawHiccups.
 	"pause": {"the daemon of NODE pauses", 0, longestHiccup, nobody, hiccup((*host).freeze), nothing},
 	"kill":  {"the daemon of NODE is killed, and stays down", 0, longestHiccup, nobody, hiccup((*host).restartDaemon), nothing},
@@ -347,6 +353,7 @@ func (w *world) inject(f Fault) {
 		return
 	}
 	w.log("", "FAULT %s", f)
+	w.jobTruth.faulted = w.jobTruth.faulted || !slices.Contains(plannedChanges, f.Kind)
 	h, with := w.hosts[f.Node-1], w.hosts[f.With-1]
 	if f.Kind == "delay" && w.timing.FailureTimeout < time.Second { // such a network is too slow for that timeout
 		k.blames = everybody

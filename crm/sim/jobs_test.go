@@ -39,6 +39,7 @@ func TestMutantsOfJobs(t *testing.T) {
 	fault := func(kind string, d time.Duration) []Fault {
 		return []Fault{{For: 30 * s, Kind: "fence-sick", Node: 1, With: 2}, {At: 22 * s, For: d, Kind: kind, Node: 2, With: 1}}
 	}
+	restarts := []Fault{{At: 15 * s, Kind: "restart-web", Node: 1, With: 1}, {At: 32 * s, Kind: "restart-web", Node: 1, With: 1}}
 	for _, m := range []struct {
 		rule, promise string
 		faults        []Fault
@@ -66,6 +67,9 @@ func TestMutantsOfJobs(t *testing.T) {
 			return c.Join.Node
 		})},
 		{"nothing is started from a log that is being replayed", "I30", fault("restart", s), mutant{runsBeforeJoin: true}},
+		{"a resource stops after the runs that depend on it", "I40", restarts, mutant{stopsUnderRuns: true}},
+		{"a run starts where its resource runs", "I40", restarts, mutant{entry: startsOnFirstNode}},
+		{"a plan names the runs that a restart stops", "I41", restarts, mutant{plansOmitRestarts: true}},
 		{"a key has one run", "I31", []Fault{}, mutant{entry: func(s *state.State, c *state.Command) *state.State {
 			if c.AskRun != nil {
 				c.AskRun.Key = ""
@@ -96,4 +100,13 @@ func forgetsLastFiring(s *state.State, c *state.Command) *state.State {
 		}
 	}
 	return &own
+}
+
+func startsOnFirstNode(s *state.State, c *state.Command) *state.State {
+	if c.OrderRuns != nil {
+		for i := range c.OrderRuns.Steps {
+			c.OrderRuns.Steps[i].Node = "n1"
+		}
+	}
+	return s
 }

@@ -16,11 +16,13 @@ type jobTruth struct {
 	armed     map[string]int64  // by job, the time from which its schedule counts
 	succeeded map[uint64]bool   // by token, for each command that was started
 	keys      map[string]uint64 // the run that a key was answered with
+	named     map[uint64]bool   // by token, the attempts that a plan has said it would stop
+	faulted   bool              // a fault has occurred, as opposed to a planned change
 	over      bool              // nobody asks for runs any more
 }
 
 func newJobTruth() jobTruth {
-	return jobTruth{armed: map[string]int64{}, succeeded: map[uint64]bool{}, keys: map[string]uint64{}}
+	return jobTruth{armed: map[string]int64{}, succeeded: map[uint64]bool{}, keys: map[string]uint64{}, named: map[uint64]bool{}}
 }
 
 // launched is I30: an attempt starts once, no other one of its part runs, and its job is within its limit.
@@ -30,6 +32,7 @@ func (w *world) launched(at *host, p *attempt) {
 	}
 	w.jobTruth.succeeded[p.Token] = false
 	w.stats.Attempts++
+	w.checkDependencies(at)
 	if p.Job.OnLost == "start" || !w.writes(at) {
 		return
 	}

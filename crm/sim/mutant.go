@@ -47,6 +47,10 @@ type mutant struct {
 	runsStaleOrders bool
 	// runsBeforeJoin starts the attempts of jobs while the log is replayed.
 	runsBeforeJoin bool
+	// stopsUnderRuns hides the runs of jobs from the controller.
+	stopsUnderRuns bool
+	// plansOmitRestarts derives the runs that a change stops from the placement alone.
+	plansOmitRestarts bool
 	// asksOnce lets a roll judge all its nodes on the cluster as it was at the beginning.
 	asksOnce bool
 	// heartbeatsSuffice lets the empty messages that prove a stream pass wherever heartbeats do.

@@ -80,7 +80,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I39, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I41, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -209,6 +209,8 @@ func newWorld(o Options) *world {
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
 	if o.Faults == nil && o.Rolls && o.Seed%2 == 0 { // in a storm few rolls get far
 		o.Faults = []Fault{}
+	} else if o.Faults == nil && o.Jobs && o.Seed%4 == 3 {
+		o.Faults = drawPlannedChanges(rand.New(rand.NewPCG(o.Seed, 11)), o.Nodes, o.Duration)
 	} else if o.Faults == nil {
 		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
 		if o.FailureTimeout != 0 {

@@ -135,6 +135,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	}
 	t.checkCommand(w, before, e, out)
 	w.jobTruth.applied(w, before, next)
+	w.checkJobOrders(d, before, next, out.Command)
 	w.rollApplied(before, next, out.Command)
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])

@@ -95,6 +95,7 @@ var commands = []kind{
 		optional(8, (*SetConfig).hasPlan, (*SetConfig).dropPlan),
 		optional(9, func(c *SetConfig) bool { return len(c.Parted) > 0 }, func(c *SetConfig) { c.Parted = nil }), // else the status does not warn of them
 		{format: (*SetConfig).format},
+		required(JobRulesFormat, (*SetConfig).hasNewJobSyntax),
 	}},
 	row[SetDraft]{since: 8, apply: (*transition).setDraft, unchanged: sameDraft},
 
@@ -235,6 +236,7 @@ var commands = []kind{
 		{format: func(r *RestoreBackup) uint64 { return r.Config.format() }},
 		required(8, func(r *RestoreBackup) bool { return r.Settings.needsFormat8() || len(r.Certificates) > 0 }),
 		required(9, func(r *RestoreBackup) bool { return len(r.Settings.Jobs) > 0 }),
+		required(JobRulesFormat, func(r *RestoreBackup) bool { return r.Config.hasNewJobSyntax() }),
 	}},
 }
 

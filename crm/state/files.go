@@ -89,7 +89,7 @@ func (s *State) GetsFile(now time.Time) func(f file.Spec, node string) bool {
 	var ruledOut func(resource, node string) bool
 	return func(f file.Spec, node string) bool {
 		if len(f.On) > 0 && ruledOut == nil {
-			ruledOut = policy.RuledOut(s.Allowed(now))
+			ruledOut = policy.RuledOut(s.WithJobs(s.Allowed(now)))
 		}
 		return len(f.On) == 0 || slices.ContainsFunc(f.On, func(resource string) bool { return !ruledOut(resource, node) })
 	}

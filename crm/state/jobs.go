@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/schedule"
 )
 
 // JobPause keeps a job's schedule and queue from starting runs.
@@ -49,7 +51,10 @@ func (s *State) OnlyRuns(c *Command) bool {
 			return false
 		}
 	}
-	return true
+	// The controller may be delaying a resource's stop until this attempt has exited.
+	return c.RunEnded == nil || !slices.ContainsFunc(s.Jobs.On(c.RunEnded.Node), func(d jobstate.Duty) bool {
+		return d.Token == c.RunEnded.Token && d.Halt != "" && len(d.Job.With) > 0
+	})
 }
 
 // WithoutRuns is the state for those who simulate decisions.
@@ -59,7 +64,22 @@ func (s *State) WithoutRuns() *State {
 	return &own
 }
 
-func (t *transition) jobs() *jobstate.Edit { return t.s.Jobs.Edit(t.s.Index, t.c.At) }
+func (t *transition) jobs() *jobstate.Edit {
+	edit := t.s.Jobs.Edit(t.s.Index, t.c.At)
+	edit.Legacy = t.c.Log < JobRulesFormat
+	return edit
+}
+
+// JobRulesFormat is the log format from which renames are declared and a newer run withdraws a success.
+const JobRulesFormat = 10
+
+// hasNewJobSyntax reports whether a configuration's jobs need [JobRulesFormat].
+func (c *SetConfig) hasNewJobSyntax() bool {
+	return slices.ContainsFunc(c.Jobs, func(j jobstate.Spec) bool {
+		return len(j.Locations) > 0 || j.Background != "" || j.RenamedFrom != "" || schedule.IsQuartz(j.Schedule) ||
+			slices.ContainsFunc(c.Files, func(f file.Spec) bool { return slices.Contains(f.On, j.Name) })
+	})
+}
 
 // configureJobs also ends the pauses of jobs that are gone, and keeps those of renamed ones.
 func (t *transition) configureJobs(specs []jobstate.Spec) {
@@ -118,6 +138,9 @@ func (t *transition) orderRuns(o *jobstate.Orders) *Refusal {
 	}
 	edit := t.jobs()
 	for _, step := range o.Steps {
+		if j := t.s.Jobs.Jobs[step.Job]; !edit.Legacy && step.Do == jobstate.Start && j != nil && t.s.DependencyChanged(j.Spec, step.Node, o.Seen) {
+			continue
+		}
 		if n := t.s.Nodes[step.Node]; step.Do != jobstate.Start || n != nil && n.Phase == PhaseMember && n.Boot == step.Boot {
 			edit.Take(step)
 		}

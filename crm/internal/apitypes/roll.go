@@ -72,6 +72,7 @@ type RollNode struct {
 	LastLine string `json:"last-line,omitempty"` // of the output; for the role configure
 
 	Moves []string `json:"moves,omitempty"` // in a plan: what its drain would move now
+	Work  []string `json:"work,omitempty"`  // in a plan: the job runs and lock holders that the node would wait for or stop
 	Waits string   `json:"waits,omitempty"` // in a plan: why it could not go now
 }
 

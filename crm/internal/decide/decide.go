@@ -25,6 +25,9 @@ type Decision struct {
 	Flapping   []Flapping
 	NotEmptied []Spared // failures whose on-fail = standby is not followed
 
+	// Finishing has the tokens of the job attempts that a roll lets finish. Only a daemon's controller knows them.
+	Finishing map[uint64]bool
+
 	bans     map[string]policy.Reason // the temporary bans, by id, with their reasons
 	missed   []policy.Blocked         // actions left out because their node cannot be fenced; see avoidUnfenceable
 	diverted []ban                    // bans without which a resource would have started on an unfit node

@@ -55,8 +55,8 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 		restore.Settings.Cluster = state.ClusterSetting{Maintenance: true, By: r.By, At: time.Now().UnixMilli()}
 	}
 	change, err := r.Submit(Change{
-		Intent: guard.Intent{Verb: guard.Restore}, Commands: []state.Command{{RestoreBackup: restore}},
-		Text: "restored " + b.String(), Already: "the cluster already matches " + b.String() + nothingChanges,
+		Intent: guard.Intent{Verb: guard.Restore}, Commands: []state.Command{{RestoreBackup: restore, Log: cmd.Log}},
+		Text: "restored " + b.String(), Already: "all is as in " + b.String() + nothingChanges,
 		Describe: func(p *preview.Preview) {
 			p.Plan.Changes, p.Plan.Diagnostics = config.Diff(r.decodeInForce(), dec), diags
 		},

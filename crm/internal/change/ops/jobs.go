@@ -47,7 +47,7 @@ func (r *Request) Job(name string, limit int) (*apitypes.JobDetails, error) {
 	out := jobview.Details(st, j, time.Now(), limit, r.operates(name))
 	out.Stale = !r.backend.Cluster().Quorum
 	if d, err := r.backend.Decision(time.Now()); err == nil { // the status says why there is none
-		jobview.Explain(out, st, j, d.Plan, time.Now())
+		jobview.Explain(out, st, j, d, time.Now())
 	}
 	return out, nil
 }

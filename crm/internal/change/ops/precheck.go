@@ -63,7 +63,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	round.AskFirewalls(time.Now(), s.backend.Cluster().Addresses())
 	round.Compare(config.Disks(before, s.Catalog), config.Disks(dec.Policy, s.Catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
-	round.AskForJobs(jobs, dec.Jobs)
+	round.AskForJobs(jobs, dec.Jobs, dec.Files)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	round.AskForDaemonPorts(dec.Cluster, s.backend.Cluster().Addresses())
 	round.AskForFiles(st.FileSpecs(), dec.Files, s.backend.Cluster().Addresses(), c.Secrets, s.backend.Cluster().Format)

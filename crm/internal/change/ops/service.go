@@ -82,7 +82,11 @@ func (s *Service) catchUp(ctx context.Context) error {
 }
 
 func (s *Service) world() preview.World {
-	return preview.World{Cluster: s.backend.Cluster(), Now: time.Now()}
+	w := preview.World{Cluster: s.backend.Cluster(), Now: time.Now()}
+	if locks := backend.ServicesOf(s.backend).Locks; locks != nil {
+		w.Locks = locks.HeldOn
+	}
+	return w
 }
 
 func (s *Service) node(name string) (*state.Node, error) {

@@ -34,6 +34,9 @@ type fileTrial struct {
 func (r *Round) fileTrials(c *policy.Config, files []file.Spec, addresses map[string][]string) map[string]map[string]fileTrial {
 	with := *r.state
 	with.Config.Policy, with.Removed = c, nil
+	if c == r.after {
+		with.Jobs = r.jobs
+	}
 	out, gets, facts := map[string]map[string]fileTrial{}, with.GetsFile(r.now), with.FileFacts(addresses)
 	for _, f := range files {
 		out[f.Path] = map[string]fileTrial{}

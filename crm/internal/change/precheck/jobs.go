@@ -34,11 +34,15 @@ func jobNeeds(j *jobstate.Spec) map[string]string {
 }
 
 // AskForJobs asks the members about the jobs that are new or need something else than before.
-func (r *Round) AskForJobs(before jobstate.Book, after []config.Job) {
+func (r *Round) AskForJobs(before jobstate.Book, after []config.Job, files []config.File) {
+	r.jobs.Edit(0, 0).Configure(lists.Map(after, func(j config.Job) jobstate.Spec { return j.Spec }))
 	for _, j := range after {
 		q := AskJob.about(j.Name)
 		if q.Params = jobNeeds(&j.Spec); before.Jobs[j.Name] != nil && maps.Equal(q.Params, jobNeeds(before.Jobs[j.Name].Spec)) {
 			continue
+		}
+		if paths := (&jobstate.Spec{Command: q.Params["path"]}).Paths(); slices.ContainsFunc(files, func(f config.File) bool { return paths[f.Path] }) {
+			delete(q.Params, "path") // the cluster delivers the program
 		}
 		for _, node := range r.members() {
 			if slices.Contains(j.Nodes, jobstate.Tie{Name: node, Score: -jobstate.Infinity}) {

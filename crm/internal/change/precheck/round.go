@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -27,6 +28,7 @@ type Round struct {
 
 	places map[string][]string // the nodes that may run a resource, by its configured name
 	state  *state.State
+	jobs   jobstate.Book  // after the change; AskForJobs sets it
 	after  *policy.Config // of a change
 	now    time.Time
 

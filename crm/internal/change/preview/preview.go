@@ -17,6 +17,7 @@ import (
 type World struct {
 	Cluster apitypes.Cluster
 	Now     time.Time
+	Locks   func(node string) []string // the guarded locks held on a node; nil without a store
 }
 
 // Decide is the controller's decision on a state.

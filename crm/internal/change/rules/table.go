@@ -60,6 +60,8 @@ var All = []guard.Rule{
 	StopPostponed,
 	ReleaseInterrupts,
 	CloneRestarts,
+	RunStops,
+	LockHolderStops,
 
 	// What is worth knowing.
 	NoEffect,
@@ -81,6 +83,7 @@ var All = []guard.Rule{
 	PreferenceTooWeak,
 	ResourcesRemoved,
 	RunGoesOn,
+	JobRenamed,
 	lbrules.ConnectionsReset,
 	lbrules.DrainLost,
 	lbrules.BalancingDeferred,

@@ -38,6 +38,9 @@ func planText(r *apitypes.RollStatus) string {
 			text = "moves nothing"
 		}
 		rows = append(rows, []string{"  " + n.Node, text})
+		for _, work := range n.Work {
+			rows = append(rows, []string{"", work})
+		}
 	}
 	return fmt.Sprintf("Roll: %s\nThe roll updates %s. Each %s, and must be healthy for %v afterwards. Current plan:\n%s",
 		r.What, pace, before, time.Duration(r.SettleMS)*time.Millisecond, console.Table(rows))

@@ -39,6 +39,7 @@ func Foresee(st *state.State, w preview.World, spec roll.Spec, nodes []apitypes.
 		if n.Waits = why; p == nil || !spec.Drain {
 			continue
 		}
+		n.Work = affectedWork(p, spec, n.Node)
 		for _, m := range p.Moves {
 			if !devices[m.Resource] {
 				n.Moves = append(n.Moves, moveText(m, n.Node))

@@ -282,14 +282,11 @@ func count(b bool) int {
 
 // whyNotReady says why a node's change cannot begin yet.
 func (l *look) whyNotReady(node string) string {
-	if why := cmp.Or(l.whyAway(node), l.whyNeeded(l.r.In(roll.Out...)), l.whyBusy()); why != "" || !l.r.Drain {
+	if why := cmp.Or(l.whyAway(node), l.whyNeeded(l.r.In(roll.Out...)), l.whyWorking(node), l.whyBusy()); why != "" || !l.r.Drain {
 		return why
 	}
 	if name := l.serviceOn(l.decision.Plan.Current, node); name != "" {
 		return name + " still runs on " + node
-	}
-	if runs := l.st.Jobs.On(node); len(runs) > 0 {
-		return "job " + runs[0].Job.Name + " still runs on " + node
 	}
 	if l.r.Force {
 		return ""

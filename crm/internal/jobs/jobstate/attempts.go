@@ -23,6 +23,10 @@ func (e *Edit) start(j *Job, r *Run, s Step) {
 	}
 	if !begun {
 		j.Waiting, j.Active = without(j.Waiting, r), append(j.Active, r)
+		if !e.Legacy {
+			j.Started = r.ID
+			e.withdrawSuccess(j.Name)
+		}
 	}
 	e.book.Token = max(e.book.Token+1, uint64(e.now)) // so it also grows in a cluster that was built again
 	p.Attempts = append(p.Attempts[max(len(p.Attempts)-keepAttempts+1, 0):], Attempt{Number: s.Attempt, Token: e.book.Token, Node: s.Node, Boot: s.Boot, Began: e.now})

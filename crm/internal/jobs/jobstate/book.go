@@ -22,9 +22,10 @@ type Job struct {
 
 	Fired     int64    `json:"fired,omitempty"`     // each nominal time up to this one has a run; 0: the schedule is new
 	Offset    int      `json:"offset,omitempty"`    // of the zone then, in seconds
-	Succeeded []string `json:"succeeded,omitempty"` // those of After that have done so since they last caused a run
+	Succeeded []string `json:"succeeded,omitempty"` // the jobs in After whose latest run has succeeded and not yet caused a run
 	LastOK    int64    `json:"last-ok,omitempty"`   // the end of the latest run that has succeeded
 	Runs      uint64   `json:"runs,omitempty"`      // the number of the latest one
+	Started   uint64   `json:"started,omitempty"`   // the number of the run that started last; 0 before log format 10
 
 	Waiting []*Run `json:"waiting,omitempty"` // not begun, in their order; only the first may be other than submitted
 	Active  []*Run `json:"active,omitempty"`

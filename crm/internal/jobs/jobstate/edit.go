@@ -3,8 +3,6 @@ package jobstate
 import (
 	"maps"
 	"slices"
-
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Edit is one entry of the log at work on a book.
@@ -13,6 +11,9 @@ type Edit struct {
 	index uint64
 	now   int64
 	own   map[any]bool // the jobs and runs that it has copied
+
+	// Legacy selects the rules of log format 9, which infer renames and never withdraw a success.
+	Legacy bool
 }
 
 // Edit begins to change a copy of a book. now is the entry's time.
@@ -80,7 +81,11 @@ func (e *Edit) Configure(specs []Spec) (renamed map[string]string) {
 	if len(specs)+len(e.book.Jobs) == 0 {
 		return nil
 	}
-	renamed = e.rename(specs)
+	renamed = e.book.Renames(specs, e.Legacy)
+	for name, former := range renamed {
+		e.jobs()[name] = e.book.Jobs[former]
+		delete(e.book.Jobs, former)
+	}
 	for name := range e.jobs() {
 		e.job(name).Removed = true
 	}
@@ -94,7 +99,7 @@ func (e *Edit) Configure(specs []Spec) (renamed map[string]string) {
 			j.Fired, j.Offset = 0, 0
 		}
 		if !slices.Equal(spec.After, j.After) {
-			j.Succeeded = nil
+			j.Succeeded = e.keptSuccesses(j, spec.After, renamed)
 		}
 		j.Spec, j.Removed = &spec, false
 	}
@@ -103,27 +108,6 @@ func (e *Edit) Configure(specs []Spec) (renamed map[string]string) {
 			delete(e.book.Jobs, name)
 		} else if j.Removed {
 			j.Fired, j.Offset = 0, 0
-		}
-	}
-	return renamed
-}
-
-// rename takes a new job for one that goes with the same change, if it has its command, user and schedule.
-// Otherwise its first run could begin beside the last one of the old name.
-func (e *Edit) rename(specs []Spec) map[string]string {
-	going, renamed := maps.Clone(e.book.Jobs), map[string]string{}
-	for _, spec := range specs {
-		delete(going, spec.Name)
-	}
-	names := mapkeys.Sorted(going)
-	for _, spec := range specs {
-		i := slices.IndexFunc(names, func(name string) bool {
-			return going[name].Command == spec.Command && going[name].User == spec.User && going[name].Schedule == spec.Schedule && !going[name].Removed
-		})
-		if e.book.Jobs[spec.Name] == nil && i >= 0 {
-			e.jobs()[spec.Name], renamed[spec.Name] = going[names[i]], names[i]
-			delete(e.book.Jobs, names[i])
-			names = slices.Delete(names, i, i+1)
 		}
 	}
 	return renamed

@@ -5,6 +5,9 @@ import "slices"
 // record ends a run.
 func (e *Edit) record(j *Job, r *Run, result Result, why string) {
 	j.Waiting, j.Active = without(j.Waiting, r), without(j.Active, r)
+	if r.Began() == 0 {
+		e.withdrawSuccess(j.Name)
+	}
 	e.note(j, r, result, why)
 	e.trim(j)
 }

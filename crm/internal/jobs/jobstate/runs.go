@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Request asks for a run.
@@ -80,6 +78,7 @@ func (q *Request) check(j *Job) error {
 }
 
 func (e *Edit) newRun(j *Job, cause Cause) *Run {
+	e.withdrawSuccess(j.Name)
 	j.Runs++
 	r := &Run{ID: j.Runs, Cause: cause, Due: e.now}
 	if !j.EveryNode {
@@ -186,25 +185,8 @@ func (e *Edit) conclude(j *Job, r *Run) {
 	}
 	if r.Result == OK {
 		j.LastOK = e.now
-		e.startFollowers(j.Name)
-	}
-}
-
-// startFollowers gives a run to each job whose predecessors have now all succeeded.
-func (e *Edit) startFollowers(done string) {
-	followers := map[string]bool{}
-	for name, j := range e.book.Jobs {
-		if !j.Removed && slices.Contains(j.After, done) && !slices.Contains(j.Succeeded, done) {
-			followers[name] = true
-		}
-	}
-	for _, name := range mapkeys.Sorted(followers) {
-		j := e.job(name)
-		if j.Succeeded = append(slices.Clip(j.Succeeded), done); len(j.Succeeded) == len(j.After) {
-			j.Succeeded = nil
-			r := e.newRun(j, Follows)
-			r.By = done
-			e.trigger(j, r)
+		if j.Started == 0 || j.Started == r.ID {
+			e.startFollowers(j.Name)
 		}
 	}
 }

@@ -2,7 +2,12 @@ package jobstate
 
 import (
 	"cmp"
+	"path"
+	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Limits. Every member keeps the whole book in memory and in each snapshot.
@@ -21,10 +26,17 @@ const (
 	keepAttempts = 10      // of a part
 )
 
+// Time limits for a run that has to leave its node.
+const (
+	DrainWait = 10 * time.Minute // to finish, on a node that is being drained
+	StopGrace = 30 * time.Second // between SIGTERM and SIGKILL
+)
+
 // Spec is a job as it is configured. An empty field has the default, which is named first.
 type Spec struct {
 	Name        string `json:"name"`
 	Description string `json:"description,omitempty"`
+	RenamedFrom string `json:"renamed-from,omitempty"`
 
 	Command     string            `json:"command"`
 	Shell       string            `json:"shell,omitempty"` // gets -c and the whole command
@@ -33,6 +45,7 @@ type Spec struct {
 	Directory   string            `json:"directory,omitempty"`
 	Environment map[string]string `json:"environment,omitempty"` // values as secretref writes them
 	Timeout     time.Duration     `json:"timeout-ns,omitempty"`
+	Background  string            `json:"background,omitempty"` // fail, wait, stop
 
 	Schedule    string        `json:"schedule,omitempty"`
 	Timezone    string        `json:"timezone,omitempty"`
@@ -42,10 +55,11 @@ type Spec struct {
 	StartWithin time.Duration `json:"start-within-ns,omitempty"`
 	Limit       int           `json:"limit,omitempty"` // runs at once
 
-	With      []Tie `json:"with,omitempty"`
-	Nodes     []Tie `json:"nodes,omitempty"` // prefers and avoids
-	EveryNode bool  `json:"every-node,omitempty"`
-	Shards    int   `json:"shards,omitempty"`
+	With      []Tie             `json:"with,omitempty"`
+	Nodes     []Tie             `json:"nodes,omitempty"` // prefers and avoids
+	Locations []policy.Location `json:"locations,omitempty"`
+	EveryNode bool              `json:"every-node,omitempty"`
+	Shards    int               `json:"shards,omitempty"`
 
 	OnLost     string        `json:"on-lost,omitempty"`  // fence, start, fail
 	OnDrain    string        `json:"on-drain,omitempty"` // wait, stop
@@ -72,6 +86,48 @@ func (t Tie) String() string {
 		return t.Name
 	}
 	return t.Name + "." + t.Role
+}
+
+// Mandatory reports whether the tie is a requirement or a ban, as opposed to a preference.
+func (t Tie) Mandatory() bool { return t.Score >= Infinity || t.Score <= -Infinity }
+
+// BrokenBy reports whether a task of the tied resource makes its node unsuitable for a run.
+func (t Tie) BrokenBy(task string) bool {
+	role, requires := policy.Role(t.Role), t.Score > 0
+	switch {
+	case !t.Mandatory():
+		return false
+	case task == policy.TaskStop, task == policy.TaskMigrateTo:
+		return requires
+	case task == policy.TaskStart, task == policy.TaskMigrateFrom:
+		return !requires && role != policy.RolePromoted
+	case task == policy.TaskPromote:
+		return requires && role == policy.RoleUnpromoted || !requires && role == policy.RolePromoted
+	case task == policy.TaskDemote:
+		return requires && role == policy.RolePromoted || !requires && role == policy.RoleUnpromoted
+	}
+	return false
+}
+
+// DefaultPath is the PATH of a job that sets none.
+const DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// Paths returns the absolute paths that the words of the command and the shell can refer to.
+func (s *Spec) Paths() map[string]bool {
+	paths := map[string]bool{}
+	dirs := append(strings.Split(cmp.Or(s.Environment["PATH"], DefaultPath), ":"), s.Directory)
+	words, _ := program.Words(s.Command) // finds quoted paths; a script for a shell need not split
+	separates := func(r rune) bool { return strings.ContainsRune(" \t\n;&|()<>='\"`", r) }
+	for _, word := range append(words, strings.FieldsFunc(s.Shell+" "+s.Command, separates)...) {
+		if path.IsAbs(word) {
+			paths[path.Clean(word)] = true
+			continue
+		}
+		for _, dir := range dirs {
+			paths[path.Join(dir, word)] = true
+		}
+	}
+	return paths
 }
 
 // AtOnce is how many runs may be active.

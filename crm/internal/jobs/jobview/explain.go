@@ -8,18 +8,18 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // maxReasons is how many open parts are explained.
 const maxReasons = 10
 
 // Explain adds what each node is to a job, and why its open runs are where they are.
-func Explain(out *apitypes.JobDetails, s *state.State, j *jobstate.Job, plan *policy.Plan, now time.Time) {
-	places := scheduler.Places(j.Spec, s, plan)
+func Explain(out *apitypes.JobDetails, s *state.State, j *jobstate.Job, d *decide.Decision, now time.Time) {
+	places := scheduler.NewPlacer(s, d, now).Places(j.Spec)
 	for _, p := range places {
 		out.Nodes = append(out.Nodes, apitypes.JobPlace{Node: p.Node, Score: p.Score, Closed: p.Closed})
 	}

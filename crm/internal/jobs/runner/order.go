@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -24,6 +25,7 @@ type Order struct {
 	User        string
 	Directory   string
 	Timeout     time.Duration
+	Background  string // for processes that outlive the command: "fail", "wait", or otherwise they are just stopped
 	Output      string // the path of its segments, without their numbers; the runner sets it
 }
 
@@ -35,7 +37,7 @@ var ownVariable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompi
 // Invariant: submitted arguments are words of their own, in which nothing is replaced. A shell gets them as $1, $2, …
 func (r *Runner) orderFor(d jobstate.Duty) (Order, error) {
 	j := d.Job
-	o := Order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout}
+	o := Order{Input: j.Input, User: j.User, Directory: j.Directory, Timeout: j.Timeout, Background: cmp.Or(j.Background, "fail")}
 	for _, name := range mapkeys.Sorted(j.Environment) {
 		value, secret, isRef := secretref.Parse(j.Environment[name])
 		if isRef {

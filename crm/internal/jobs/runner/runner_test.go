@@ -115,7 +115,9 @@ func TestHowCommandsEnd(t *testing.T) {
 		"a code":               {shell("echo no >&2; exit 3"), nil, "failed 3 exit code 3: no\n"},
 		"its own group killed": {shell("kill -KILL 0"), nil, "failed 137 it was killed by SIGKILL: "},
 		"too slow":             {jobstate.Spec{Command: "sleep 600", Timeout: time.Millisecond}, nil, "failed 143 it timed out after 1ms: "},
-		"forks away":           {shell("env -i setsid sleep 600 &"), nil, "ok 0 its background processes were killed (1 program): "},
+		"forks away":           {shell("env -i setsid sleep 600 &"), nil, `failed 1 what it left in the background was ended (1 program); set background = "wait" or "stop": `},
+		"leaves a helper":      {jobstate.Spec{Command: "sh -c 'sleep 600 &'", Background: "stop"}, nil, "ok 0 what it left in the background was ended (1 program): "},
+		"awaits its work":      {jobstate.Spec{Command: "sh -c '(sleep 1.5; echo done) &'", Background: "wait"}, nil, "ok 0 : done\n"},
 		"a secret":             {secret("known"), nil, "ok 0 : (hidden)\n"},
 		"no secret":            {secret("other"), nil, "unstartable 127 no such secret: "},
 		"no program":           {jobstate.Spec{Command: "/no/such"}, nil, "unstartable 127 there is no program /no/such on this node, or its interpreter is missing: "},
@@ -200,4 +202,12 @@ func TestMuchOutputKeepsItsBeginningAndEnd(t *testing.T) {
 	if left, _ := filepath.Glob(n.OutputDir + "/*"); len(kept) != 10 || len(left) > 0 {
 		t.Errorf("with a record there are %d files, and without: %s", len(kept), strings.Join(left, " "))
 	}
+}
+
+func TestScriptWithoutInterpreterLine(t *testing.T) {
+	script := filepath.Join(t.TempDir(), "script")
+	if err := os.WriteFile(script, []byte("echo $1; cat\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	newNode(t, jobstate.Spec{Command: script + " one", Input: "two"}).expect("ok 0 : one\ntwo")
 }

@@ -24,13 +24,13 @@ import (
 )
 
 // defaultPath is for jobs, and for the supervisor, which runs getent to look up their users.
-const defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+const defaultPath = "PATH=" + jobstate.DefaultPath
 
 // SupervisorName is the name under which this program is the supervisor of an attempt.
 const SupervisorName = "holdfast-run"
 
 // Grace is the time between SIGTERM and SIGKILL.
-const Grace = 30 * time.Second
+const Grace = jobstate.StopGrace
 
 // Supervise is the whole life of a supervisor. It has the attempt's file as descriptor 3, and returns its exit code.
 func Supervise(in io.Reader) int {
@@ -67,9 +67,14 @@ func (o Order) run(asked <-chan os.Signal, halt func() string) (end jobstate.End
 	if o.Timeout > 0 {
 		timeout = time.After(o.Timeout)
 	}
-	wait := time.Duration(0)
+	wait, commandExited, allExited := time.Duration(0), exited, chan struct{}(nil)
+	if o.Background == "wait" {
+		commandExited, allExited = nil, reaped
+	}
 	select {
-	case status := <-exited:
+	case <-allExited:
+		wait = lastMoment
+	case status := <-commandExited:
 		exited <- status
 		wait = lastMoment
 	case <-timeout:
@@ -83,6 +88,9 @@ func (o Order) run(asked <-chan os.Signal, halt func() string) (end jobstate.End
 		if end.Result, end.Why = result, why; left > 0 {
 			end.Why = strings.TrimPrefix(fmt.Sprintf("%s; its background processes were killed (%s)", why, plain.Count(left, "program")), "; ")
 		}
+	}
+	if end.Result == jobstate.OK && left > 0 && o.Background == "fail" {
+		end.Result, end.Code, end.Why = jobstate.Failed, 1, end.Why+`; set background = "wait" or "stop"`
 	}
 	end.TookMS = time.Since(began).Milliseconds()
 	end.Output, end.Tail = out.finish(o.Secrets)
@@ -131,8 +139,15 @@ func (o Order) start(out *output) (pid int, err error) {
 	}
 	defer pipe.Close()
 	cmd.Stdout, cmd.Stderr = pipe, pipe
-	if err := cmd.Start(); errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
-		return 0, fmt.Errorf("there is no program %s on this node, or its interpreter is missing", o.Words[0])
+	if err = cmd.Start(); errors.Is(err, syscall.ENOEXEC) { // a script without "#!" goes to the shell, as in execvp(3)
+		cmd = &exec.Cmd{
+			Path: "/bin/sh", Args: slices.Concat([]string{"sh", cmd.Path}, o.Words[1:]),
+			Env: env, Dir: cmd.Dir, SysProcAttr: cmd.SysProcAttr, Stdin: cmd.Stdin, Stdout: pipe, Stderr: pipe,
+		}
+		err = cmd.Start()
+	}
+	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
+		return 0, fmt.Errorf("there is no program %s on this node, or not its interpreter", o.Words[0])
 	} else if err != nil {
 		return 0, fmt.Errorf("%s cannot be started as %s: %w", o.Words[0], who.Username, cmp.Or(errors.Unwrap(err), err))
 	}

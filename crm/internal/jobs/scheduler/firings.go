@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
@@ -58,6 +59,14 @@ func (t *turn) fire(j *jobstate.Job) {
 	}
 	if _, paused := t.state.Paused(j.Name, latest); paused {
 		step.Why = "the job was paused"
+	} else if t.replacesInMaintenance(j) {
+		step.Why = "a run is not replaced during maintenance"
 	}
 	t.order(step)
+}
+
+// replacesInMaintenance reports whether a firing would stop a run that maintenance protects.
+func (t *turn) replacesInMaintenance(j *jobstate.Job) bool {
+	return j.Overlap == "replace" && len(j.Active) >= j.AtOnce() &&
+		slices.ContainsFunc(t.state.Jobs.On(""), func(run jobstate.Duty) bool { return run.Job == j && t.placer.Of(run).Maintenance })
 }

@@ -5,9 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -31,33 +36,107 @@ type Place struct {
 	Wrong  string // why a running one has to leave at once
 	Drains bool   // the node is being emptied
 	Lost   bool
+
+	Maintenance bool // of the cluster, the node or a required resource
+	Delivering  bool // the node is closed only until it has received the latest files and secrets
 }
 
-// Places judges each node for a job, by a decision's plan.
-func Places(job *jobstate.Spec, s *state.State, plan *policy.Plan) []Place {
-	out := make([]Place, 0, len(plan.Nodes))
-	for _, n := range plan.Nodes {
-		p := Place{Node: n.Name}
-		for _, t := range job.Nodes {
-			if t.Name == n.Name && t.Score <= -jobstate.Infinity {
-				p.Wrong = "is avoided"
-			} else if t.Name == n.Name {
-				p.Score += t.Score
-			}
-		}
-		out = append(out, p)
+// StopReason says why a run has to leave the node immediately, or is "".
+func (p Place) StopReason(job *jobstate.Spec) string {
+	switch {
+	case p.Drains && (p.Wrong != "" || job.OnDrain == "stop"):
+		return p.Node + " " + p.Closed
+	case p.Wrong != "":
+		return p.Node + " " + p.Wrong
 	}
+	return ""
+}
+
+// Placer evaluates the nodes for jobs under one decision, and caches the results.
+type Placer struct {
+	state     *state.State
+	decision  *decide.Decision
+	now       time.Time
+	places    map[*jobstate.Spec][]Place
+	conflicts func(jobstate.Tie) map[string]*policy.Action
+	getsFile  func(file.Spec, string) bool
+	scores    func(job, node string) map[string]int // nil until a job has locations
+}
+
+// NewPlacer returns a Placer that evaluates date rules at the time now.
+func NewPlacer(s *state.State, d *decide.Decision, now time.Time) *Placer {
+	return &Placer{state: s, decision: d, now: now, places: map[*jobstate.Spec][]Place{}, conflicts: decide.Conflicts(d), getsFile: s.GetsFile(now)}
+}
+
+// Places evaluates each node for a job.
+func (pl *Placer) Places(job *jobstate.Spec) []Place {
+	if known := pl.places[job]; known != nil {
+		return known
+	}
+	nodes := pl.decision.Plan.Nodes
+	out := lists.Map(nodes, func(n policy.NodeView) Place { return pl.locate(job, n.Name) })
 	for _, t := range job.With {
-		r := state.FindResource(s.Config.Policy, t.Name)
-		now, then := running(r, t.Role, plan.Current), running(r, t.Role, plan.Placement)
-		for i := range out {
-			out[i].tie(t, now[out[i].Node] && (t.Score < 0 || serves(r, s, out[i].Node)), then[out[i].Node])
+		pl.applyTie(t, out)
+	}
+	for i, n := range nodes {
+		out[i].judge(n, pl.state)
+	}
+	pl.requireFiles(job, out)
+	pl.places[job] = out
+	return out
+}
+
+// Of evaluates the node of a running attempt.
+func (pl *Placer) Of(run jobstate.Duty) Place { return PlaceAt(pl.Places(run.Job.Spec), run.Node) }
+
+// locate applies prefers, avoids and location constraints.
+func (pl *Placer) locate(job *jobstate.Spec, node string) Place {
+	p := Place{Node: node}
+	add := func(score int, ban string) {
+		if score <= -jobstate.Infinity {
+			p.Wrong = ban
+		} else {
+			p.Score += score
 		}
 	}
-	for i, n := range plan.Nodes {
-		out[i].judge(n, s)
+	for _, t := range job.Nodes {
+		if t.Name == node {
+			add(t.Score, "is avoided")
+		}
 	}
-	return out
+	for _, l := range job.Locations {
+		if pl.scores == nil {
+			in := pl.state.WithJobs(pl.decision.Input)
+			in.Now = pl.now.In(in.Now.Location())
+			pl.scores = policy.LocationScores(in)
+		}
+		add(pl.scores(job.Name, node)[l.ID], "is excluded by location "+l.ID)
+	}
+	return p
+}
+
+// applyTie applies one entry of a job's "with".
+func (pl *Placer) applyTie(t jobstate.Tie, places []Place) {
+	r, plan := state.FindResource(pl.state.Config.Policy, t.Name), pl.decision.Plan
+	now, then := running(r, t.Role, plan.Current), running(r, t.Role, plan.Placement)
+	maintenance := t.Score >= jobstate.Infinity && inMaintenance(pl.decision.Input.Config, r)
+	for i := range places {
+		p := &places[i]
+		if a := pl.conflicts(t)[p.Node]; maintenance && a == nil {
+			p.Closed, p.Maintenance = fmt.Sprintf("waits for the maintenance of %s to finish", t.Name), true
+		} else if p.tie(t, now[p.Node] && (t.Score < 0 || serves(r, pl.state, p.Node)), then[p.Node]); a != nil {
+			p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("is about to %s %s", a.Task, state.BaseName(a.Resource)))
+		}
+	}
+}
+
+// inMaintenance reports whether a resource, one of its members or its parent is in maintenance.
+func inMaintenance(c *policy.Config, r *policy.Resource) (found bool) {
+	parts := state.Descendants(r)
+	state.EachResource(c, func(other *policy.Resource) {
+		found = found || r != nil && static.True(other.Meta, "maintenance") && (parts[other.ID] || state.Descendants(other)[r.ID])
+	})
+	return found
 }
 
 // tie weighs a resource that is on the node now, and then, when the plan is carried out.
@@ -85,7 +164,7 @@ func (p *Place) judge(n policy.NodeView, s *state.State) {
 	case n.Unclean || s.Fencing[n.Name] != nil:
 		p.Closed = "is about to be fenced"
 	case n.Maintenance || s.InMaintenance():
-		p.Closed, p.Wrong = "is in maintenance", ""
+		p.Closed, p.Wrong, p.Maintenance = "is in maintenance", "", true
 	case n.Shutdown:
 		p.Closed, p.Drains = "is leaving", true
 	case n.KeptEmpty():

@@ -9,13 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Limits of the scheduler.
 const (
 	StartsPerSecond = 20
-	DrainWait       = 10 * time.Minute // for a run on a node in standby
+	ruleInterval    = 10 * time.Second // how often the date rules of locations are evaluated
 	LateAfter       = time.Minute      // a run that has waited for so long is late
 	maxSteps        = 200              // of one entry
 )
@@ -25,8 +24,7 @@ type Scheduler struct {
 	version  int64 // of the configuration that names and tables are for
 	names    []string
 	tables   map[*jobstate.Spec]*timetable
-	decision *decide.Decision // that places are for
-	places   map[*jobstate.Spec][]Place
+	placer   *Placer
 	draining map[string]time.Time // by node, since when
 	paid     time.Time            // the starts so far have used the rate up to this time
 }
@@ -89,8 +87,8 @@ func (c *Scheduler) begin(s *state.State, d *decide.Decision, now time.Time) *tu
 	if c.tables == nil || c.version != s.Config.Version {
 		c.version, c.names, c.tables = s.Config.Version, mapkeys.Sorted(s.Jobs.Jobs), map[*jobstate.Spec]*timetable{}
 	}
-	if c.decision != d {
-		c.decision, c.places = d, map[*jobstate.Spec][]Place{}
+	if c.placer == nil || c.placer.decision != d || !c.placer.now.Truncate(ruleInterval).Equal(now.Truncate(ruleInterval)) {
+		c.placer = NewPlacer(s, d, now)
 	}
 	draining := map[string]time.Time{}
 	for _, n := range d.Plan.Nodes {
@@ -105,13 +103,11 @@ func (c *Scheduler) begin(s *state.State, d *decide.Decision, now time.Time) *tu
 	return &turn{Scheduler: c, state: s, now: now, load: map[string]int{}, limit: NodeLimit(s)}
 }
 
-func (t *turn) plan() *policy.Plan { return t.decision.Plan }
-
 func (t *turn) placesOf(j *jobstate.Job) []Place {
-	if t.places[j.Spec] == nil {
-		t.places[j.Spec] = Places(j.Spec, t.state, t.plan())
+	if len(j.Locations) > 0 {
+		t.reached(t.now.Truncate(ruleInterval).Add(ruleInterval))
 	}
-	return t.places[j.Spec]
+	return t.placer.Places(j.Spec)
 }
 
 // order adds a step. What does not fit into this entry is found again for the next.
@@ -137,11 +133,11 @@ func (t *turn) watch() {
 		switch p := PlaceAt(t.placesOf(d.Job), d.Node); {
 		case p.Lost && d.Job.OnLost == "start":
 			step.Do, step.Why = jobstate.Abandon, d.Node+" was lost"
-		case d.Halt != "":
-		case p.Drains && (p.Wrong != "" || d.Job.OnDrain == "stop" || t.reached(t.draining[d.Node].Add(DrainWait))):
+		case d.Halt != "" || t.placer.decision.Finishing[d.Token]:
+		case p.Drains && t.reached(t.draining[d.Node].Add(jobstate.DrainWait)):
 			step.Why = d.Node + " " + p.Closed
-		case p.Wrong != "":
-			step.Why = d.Node + " " + p.Wrong
+		default:
+			step.Why = p.StopReason(d.Job.Spec)
 		}
 		if step.Why != "" {
 			t.order(step)

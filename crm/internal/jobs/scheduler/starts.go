@@ -45,7 +45,7 @@ func (t *turn) startParts(j *jobstate.Job, r *jobstate.Run) (ordered bool) {
 	if len(r.Parts) == 0 {
 		step := jobstate.Step{Do: jobstate.Spread, Job: j.Name, Run: r.ID}
 		for _, p := range places {
-			if p.Closed == "" {
+			if p.Closed == "" || p.Delivering {
 				step.Nodes = append(step.Nodes, p.Node)
 			}
 		}
@@ -63,7 +63,9 @@ func (t *turn) startParts(j *jobstate.Job, r *jobstate.Run) (ordered bool) {
 		}
 		step := jobstate.Step{Do: jobstate.Start, Job: j.Name, Run: r.ID, Part: i, Attempt: p.Latest().Number + 1}
 		open := candidates(places, p)
-		free := slices.DeleteFunc(slices.Clone(open), func(c Place) bool { return t.load[c.Node] >= t.limit })
+		free := slices.DeleteFunc(slices.Clone(open), func(c Place) bool {
+			return t.load[c.Node] >= t.limit || t.state.DependencyChanged(j.Spec, c.Node, t.placer.decision.Index)
+		})
 		switch hopeless := hopeless(places, p); {
 		case len(open) == 0 && hopeless != "":
 			step.Do, step.Attempt, step.Why = jobstate.GiveUp, step.Attempt-1, hopeless
@@ -90,6 +92,7 @@ func candidates(places []Place, p *jobstate.Part) []Place {
 // hopeless says why a part without a node does not wait for one, or is "".
 func hopeless(places []Place, p *jobstate.Part) string {
 	switch own := PlaceAt(places, p.Node); {
+	case slices.ContainsFunc(places, func(c Place) bool { return c.Delivering && (p.Node == "" || p.Node == c.Node) }):
 	case p.Node != "" && !own.Lost: // a lost one may be back in a moment
 		return p.Node + " " + own.Closed
 	case p.Latest().Result == jobstate.Unstartable:

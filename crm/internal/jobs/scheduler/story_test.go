@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -29,6 +30,7 @@ type story struct {
 	t        *testing.T
 	s        *state.State
 	now      time.Time
+	format   uint64 // of the log
 	plans    scheduler.Scheduler
 	placed   []policy.Placement // where resources are
 	decision *decide.Decision
@@ -54,7 +56,7 @@ func TestStories(t *testing.T) {
 }
 
 func newStory(t *testing.T) *story {
-	c := &story{t: t, s: state.New(), now: time.Date(2027, 3, 27, 12, 0, 0, 0, time.UTC)}
+	c := &story{t: t, s: state.New(), format: state.JobRulesFormat, now: time.Date(2027, 3, 27, 12, 0, 0, 0, time.UTC)}
 	for _, node := range []string{"n1", "n2", "n3"} {
 		c.apply(state.Command{Join: &state.Join{Node: node, Boot: 1, Incarnation: 1}})
 	}
@@ -69,6 +71,15 @@ func (c *story) do(words []string, ar *txtar.Archive) {
 	switch verb {
 	case "apply":
 		c.configure(ar.Files[slices.IndexFunc(ar.Files, func(f txtar.File) bool { return f.Name == object })].Data)
+	case "format":
+		c.format, _ = strconv.ParseUint(object, 10, 64)
+	case "deliver": // NODE [PATH that has failed]...
+		failed := lists.Map(rest, func(path string) fault.Fault { return fault.Fault{Code: fault.FileNotPlaced, Object: path} })
+		c.apply(state.Command{Delivered: &state.Delivered{Node: object, Incarnation: 1, Receipt: state.Receipt{Index: c.s.Deliveries.Index, Boot: 1, Faults: failed}}})
+	case "attribute": // NODE NAME VALUE
+		c.apply(state.Command{SetAttribute: &state.SetAttribute{Node: object, Name: rest[0], Value: rest[1]}})
+	case "maintain": // RESOURCE true|false
+		c.apply(state.Command{SetResource: &state.SetResource{Resource: object, Maintenance: &rest[0]}})
 	case "pass":
 		c.pass(span)
 	case "jump":
@@ -117,7 +128,7 @@ func (c *story) configure(text []byte) {
 	if found.HasErrors() {
 		c.t.Fatal(found)
 	}
-	c.apply(state.Command{SetConfig: &state.SetConfig{Base: c.s.Config.Version, Policy: d.Policy, Jobs: lists.Map(d.Jobs, func(j config.Job) jobstate.Spec { return j.Spec })}})
+	c.apply(state.Command{SetConfig: &state.SetConfig{Base: c.s.Config.Version, Policy: d.Policy, Files: config.FileSpecs(d.Files), Jobs: lists.Map(d.Jobs, func(j config.Job) jobstate.Spec { return j.Spec })}})
 }
 
 // pass lets the scheduler work for some time.
@@ -145,7 +156,7 @@ func (c *story) pass(span time.Duration) {
 // apply tells what an entry has changed.
 func (c *story) apply(cmd state.Command) {
 	cmd.At, cmd.By = c.now.UnixMilli(), "root"
-	data, err := cmd.EncodeFor(9)
+	data, err := cmd.EncodeFor(c.format)
 	if err != nil {
 		c.t.Fatal(err)
 	}

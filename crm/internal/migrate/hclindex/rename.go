@@ -31,8 +31,9 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 	if _, _, err := config.Source(set, old); err != nil {
 		return set, err
 	}
+	set = config.NewSet(set.Documents...) // normalized, as the decoder reads it
 	attributes := attributesOf(set, old)
-	out, found := set, false
+	out, found, isJob := set, false, false
 	for _, d := range set.Documents {
 		entries, err := Of(d.Text)
 		if err != nil {
@@ -45,7 +46,7 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 					return set, fmt.Errorf("%q generates several objects with for_each: edit that block", old)
 				}
 				r.definition(e.Block)
-				found = true
+				found, isJob = true, e.Block.Type == "job"
 			}
 			if e.Top {
 				r.references(e.Block)
@@ -59,6 +60,9 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 	}
 	if !found {
 		return set, fmt.Errorf("%q is a node, which gets its name when it joins", old)
+	}
+	if isJob {
+		return config.SetExpression(out, name, "renamed-from", hclformat.Quote(old))
 	}
 	return out, nil
 }

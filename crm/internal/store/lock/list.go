@@ -27,6 +27,16 @@ func (k *Keeper) List(ctx context.Context, all bool) []apitypes.Lock {
 	})
 }
 
+// HeldOn returns the names of the guarded locks whose holders run on a node, from this node's copy of the store.
+func (k *Keeper) HeldOn(node string) (names []string) {
+	for _, l := range List(k.store.Store(), k.state()) {
+		if holder := l.Queue[0]; holder.Guard != unguarded && holder.Node == node {
+			names = append(names, l.Name)
+		}
+	}
+	return names
+}
+
 // List has all locks of a store, by name.
 func List(store *kv.Store, st *state.State) []apitypes.Lock {
 	queues := map[string][]*kv.Key{}
