@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crontab"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -47,6 +48,7 @@ func newOutputForm(forms ...string) *outputForm { return &outputForm{chosen: for
 // Import is "crm import".
 func Import(app *console.App) *cobra.Command {
 	form := newOutputForm("hcl", "json")
+	dialect := &outputForm{forms: []string{crontab.Debian, crontab.Cronie}}
 	var opt importer.Options
 	cmd := &cobra.Command{
 		Use:   "import FILE…",
@@ -68,7 +70,10 @@ Exit codes: 0; 65 when a FILE is malformed or of an unknown type; 66 when it can
 be read; 78 when the result has errors that you must correct.`,
 		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl\n  crontab -l -u postgres | crm import --user postgres - > jobs.hcl",
 		Args:    console.Takes(1, -1, "a file"),
-		RunE:    func(_ *cobra.Command, args []string) error { return importFiles(app, args, form.chosen, opt) },
+		RunE: func(_ *cobra.Command, args []string) error {
+			opt.Crontab.Dialect = dialect.chosen
+			return importFiles(app, args, form.chosen, opt)
+		},
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
 	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
@@ -76,7 +81,9 @@ be read; 78 when the result has errors that you must correct.`,
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "the user who owns the crontab")
 	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "each line of a crontab names its user, as in /etc/cron.d")
-	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the time zone of the crontab (default: this machine's)")
+	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the zone of a crontab's times (default: this machine's)")
+	cmd.Flags().Var(dialect, "cron", "read crontabs as debian or cronie does (default: as on this machine)")
+	_ = cmd.RegisterFlagCompletionFunc("cron", cobra.FixedCompletions(dialect.forms, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	cmd.MarkFlagsMutuallyExclusive("user", "system")
 	return cmd
 }
@@ -185,20 +192,14 @@ func (s *sources) translate(opt importer.Options) (r *importer.Result, err error
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, local.Close()) }()
-	opt.Include, opt.Crontab.Timezone = s.included, cmp.Or(opt.Crontab.Timezone, localZone())
+	opt.Include, opt.Crontab.Host = s.included, os.DirFS("/")
+	opt.Crontab.Dir, _ = os.Getwd() // without it, file names count as they are given
 	opt.Agents = &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
 	if r, err = importer.Import(s.files, opt); err != nil {
 		return nil, exit.Errorf(exit.Data, "%w", err)
 	}
 	r.Remark(s.remarks...)
 	return r, nil
-}
-
-// localZone is the name of the zone in which cron reads its times here (localtime(5)), or "".
-func localZone() string {
-	target, _ := os.Readlink("/etc/localtime")
-	_, zone, _ := strings.Cut(target, "zoneinfo/")
-	return strings.TrimPrefix(zone, "Etc/UTC")
 }
 
 func printRemarks(a *console.App, remarks []importer.Remark) {

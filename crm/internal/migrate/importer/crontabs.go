@@ -15,8 +15,14 @@ func isCrontab(f File) bool { return Recognize(f.Text) == Crontab }
 
 // importCrontabs makes a job of each entry. A file with nothing but comments may be among them, as in /etc/cron.d.
 func importCrontabs(files []File, opt Options) (*Result, error) {
-	in := &crontab.Reader{Options: opt.Crontab, Taken: opt.Existing}
+	in, err := crontab.NewReader(opt.Crontab, opt.Existing)
+	if err != nil {
+		return nil, err
+	}
 	for _, f := range files {
+		if in.Skips(f.Name) {
+			continue
+		}
 		if !isCrontab(f) && firstStatement(f.Text) != "" {
 			return nil, fmt.Errorf("%s:1: this is not a crontab, but other files are: import them separately", f.Name)
 		}

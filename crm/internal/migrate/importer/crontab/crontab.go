@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path"
 	"slices"
@@ -24,19 +25,40 @@ import (
 type Options struct {
 	User     string // whose crontab it is; then no line names a user
 	System   bool   // each line names a user
-	Timezone string // of the machine on which cron ran
+	Timezone string // of the machine on which cron ran; by default that of Host
+	Dialect  string // Debian or Cronie; by default that of Host
+
+	Host fs.FS  // the root directory of that machine, or nil
+	Dir  string // the directory that relative file names start from
 }
 
 // Reader collects the jobs of crontabs.
 type Reader struct {
 	Options
-	Taken   []string // names that no job may get
 	Jobs    []config.Job
 	Remarks []model.Remark
 
 	at          policy.Pos
 	environment map[string]string
 	shell, zone string
+
+	names     map[string]bool   // in use
+	suffixes  map[string]int    // the last number appended to a name
+	inherited map[string]string // the variables that cron gets from PAM
+	limits    []limit           // not reported yet
+}
+
+// NewReader reads the settings of the host. taken are the names that no job may get.
+func NewReader(opt Options, taken []string) (r *Reader, err error) {
+	r = &Reader{Options: opt, names: map[string]bool{}, suffixes: map[string]int{}}
+	for _, name := range slices.Concat(reserved, taken) {
+		r.names[name] = true
+	}
+	if r.Host != nil {
+		err = r.readHost()
+	}
+	r.Dialect = cmp.Or(r.Dialect, Cronie)
+	return r, err
 }
 
 var (
@@ -46,7 +68,6 @@ var (
 	account    = model.Pattern(`^[a-z_][a-z0-9_.-]*$`)
 	plainWords = model.Pattern(`^/[\w/.,:=+@% \t-]*$`)
 	heading    = model.Pattern(`^m\s+h\s+dom\b`)
-	background = model.Pattern(`[^&>|]&(\s|$)`)
 	random     = model.Pattern(`(\d*)~\d*`)
 	ownUpkeep  = model.Pattern(`run-parts\b.* /etc/cron\.|anacron`)
 )
@@ -78,16 +99,17 @@ func (r *Reader) remark(format string, args ...any) {
 
 // Read adds the jobs of one file.
 func (r *Reader) Read(file, text string) error {
-	r.at, r.environment, r.shell, r.zone = policy.Pos{File: file, Line: 1}, nil, "", r.Timezone
+	r.at, r.environment, r.shell, r.zone = policy.Pos{File: file, Line: 1}, r.inherited, "", r.Timezone
 	all, before := lines(text), len(r.Jobs)
-	owner, system := r.form(file, all)
+	owner, system := r.form(r.absolute(file), all)
 	for i, line := range all {
 		r.at.Line = i + 1
 		found, set := entry().FindStringSubmatch(line), assignment().FindStringSubmatch(line)
 		switch {
 		case line == "" || line[0] == '#':
 		case found != nil:
-			spec := jobstate.Spec{Schedule: strings.Join(strings.Fields(found[1]), " "), User: owner, Command: found[2], Description: description(all[:i])}
+			spec := jobstate.Spec{User: owner, Description: description(all[:i])}
+			spec.Schedule, spec.Command = splitEntry(found[1], found[2])
 			if system {
 				spec.User, spec.Command = firstWord(spec.Command)
 			}
@@ -122,7 +144,8 @@ func (r *Reader) form(file string, all []string) (owner string, system bool) {
 	may, known := true, false
 	for _, line := range all {
 		if found := entry().FindStringSubmatch(line); found != nil {
-			word, rest := firstWord(found[2])
+			_, command := splitEntry(found[1], found[2])
+			word, rest := firstWord(command)
 			may, known = may && account().MatchString(word) && rest != "", known || slices.Contains(services, word)
 		}
 	}
@@ -169,7 +192,10 @@ func (r *Reader) set(name, value string) {
 	case name == "MAILTO" && value != "":
 		r.remark("MAILTO is not carried over: output is kept for 'crm job log'; to receive its last lines when a run fails, add an alert \"mail\" with select = [\"jobs\"]")
 	case name == "MAILTO", name == "MAILFROM", name == "CONTENT_TYPE", name == "CONTENT_TRANSFER_ENCODING":
+	case name == "CRON_TZ" && r.Dialect == Debian:
+		r.remark("Debian's cron ignores CRON_TZ, and so does this import; use --cron cronie to apply it")
 	case name == "CRON_TZ":
+		r.remark("CRON_TZ sets the time zone, as in cronie; Debian's cron ignores it (--cron debian)")
 		r.zone = value
 	case name == "RANDOM_DELAY", !variable().MatchString(name), strings.HasPrefix(name, program.MarkPrefix):
 		r.remark("%.40s is not carried over", name)
@@ -195,18 +221,20 @@ func (r *Reader) add(spec jobstate.Spec) error {
 		r.remark("this entry is per-machine housekeeping, and is not carried over: leave it in each node's crontab")
 		return nil
 	}
+	if len(r.Jobs) == jobstate.MaxJobs {
+		return fmt.Errorf("too many entries: a cluster has at most %d jobs", jobstate.MaxJobs)
+	}
 	if err := r.times(&spec); err != nil {
 		return err
 	}
-	if spec.Command, spec.Input = splitInput(spec.Command); spec.Input != "" {
-		r.remark(`as in cron, the command ends at the first %%, and the rest is its standard input. For a literal %%, cron requires \%%`)
+	if spec.Command, spec.Input = r.splitInput(r.withoutOptions(spec.Command)); spec.Input != "" {
+		r.remark(`for cron the command ends at the first %%, and the rest is its input; so it is here. If %% was meant literally, cron wanted \%%`)
 	}
-	if background().MatchString(spec.Command) {
-		r.remark("processes started in the background with & are killed when the job's command exits: remove the &")
-	}
-	if !plainWords().MatchString(spec.Command) {
+	if !plainWords().MatchString(spec.Command) || r.shell != "" && r.shell != "/bin/sh" {
 		spec.Shell = cmp.Or(r.shell, "/bin/sh")
 	}
+	r.awaitBackground(&spec)
+	r.reportLimits(cmp.Or(spec.User, "root"))
 	if spec.User == "root" {
 		spec.User = ""
 	}
@@ -220,12 +248,17 @@ func (r *Reader) times(spec *jobstate.Spec) error {
 	if _, err := schedule.Zone(r.zone); err != nil {
 		return err
 	}
-	if fields := strings.Fields(spec.Schedule); strings.Contains(spec.Schedule, "~") {
+	if fields := strings.Fields(spec.Schedule); len(fields) == 5 && strings.Contains(spec.Schedule, "~") {
 		for i, f := range fields {
 			fields[i] = random().ReplaceAllStringFunc(f, func(span string) string { return cmp.Or(random().FindStringSubmatch(span)[1], "00110"[i:i+1]) })
 		}
 		spec.Schedule = strings.Join(fields, " ")
 		r.remark("a random time becomes the first one of its range: %s", spec.Schedule)
+	}
+	if schedule.IsQuartz(spec.Schedule) {
+		r.remark("%.40q is read as a Quartz expression, which begins with seconds; cron does not support that", spec.Schedule)
+	} else {
+		spec.Schedule = r.limitSteps(spec.Schedule)
 	}
 	switch _, err := schedule.Parse(spec.Schedule, time.UTC); {
 	case errors.Is(err, schedule.ErrNever):
@@ -240,7 +273,10 @@ func (r *Reader) times(spec *jobstate.Spec) error {
 }
 
 // splitInput ends a command at its first %. Further ones are the line ends of its input, and \% is a plain one.
-func splitInput(text string) (command, input string) {
+func (r *Reader) splitInput(text string) (command, input string) {
+	if strings.Contains(text, `\\`) {
+		r.remark(`Debian's cron turns \\ in a command into \, and cronie does not; this entry is read as with --cron %s`, r.Dialect)
+	}
 	var parts []string
 	var part strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -249,7 +285,9 @@ func splitInput(text string) (command, input string) {
 			part.WriteByte('%')
 			i++
 		case strings.HasPrefix(text[i:], `\\`):
-			part.WriteString(`\\`)
+			if part.WriteByte('\\'); r.Dialect != Debian || len(parts) > 0 {
+				part.WriteByte('\\')
+			}
 			i++
 		case text[i] == '%':
 			parts = append(parts, part.String())

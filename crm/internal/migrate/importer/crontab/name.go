@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 )
 
@@ -32,12 +31,11 @@ func (r *Reader) name(command string) string {
 		}
 	}
 	base = cmp.Or(strings.TrimRight(base[:min(len(base), 40)], "-"), "job")
-	taken := func(name string) bool {
-		return slices.Contains(reserved, name) || slices.Contains(r.Taken, name) || slices.ContainsFunc(r.Jobs, func(j config.Job) bool { return j.Name == name })
-	}
 	name := base
-	for n := 2; taken(name); n++ {
-		name = base + "-" + strconv.Itoa(n)
+	for r.names[name] {
+		r.suffixes[base] = max(r.suffixes[base], 1) + 1
+		name = base + "-" + strconv.Itoa(r.suffixes[base])
 	}
+	r.names[name] = true
 	return name
 }
