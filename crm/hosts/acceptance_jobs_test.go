@@ -92,7 +92,7 @@ func TestJobs(t *testing.T) {
 	c.seen.Stop()
 	c.asked.Stop()
 	c.configure("", `job "held" { command = "job" }`)
-	c.playJobs("Work that applications hand in", "queue.hcl")
+	c.playJobs("Queues for applications", "queue.hcl")
 	inside := hosts.Subject{Pipe: "/run/job.pipe"}
 	c.seen = c.lab.Observe(inside)
 	t.Cleanup(c.seen.Stop)
