@@ -1,4 +1,3 @@
-// Package crontab translates crontabs into jobs, by crontab(5) of Debian's cron and of cronie.
 package crontab
 
 import (

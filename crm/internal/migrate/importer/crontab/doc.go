@@ -1,0 +1,2 @@
+// Package crontab translates crontabs into jobs, by crontab(5) of Debian's cron and of cronie.
+package crontab
