@@ -56,7 +56,7 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 	}
 	change, err := r.Submit(Change{
 		Intent: guard.Intent{Verb: guard.Restore}, Commands: []state.Command{{RestoreBackup: restore, Log: cmd.Log}},
-		Text: "restored " + b.String(), Already: "all is as in " + b.String() + nothingChanges,
+		Text: "restored " + b.String(), Already: "the cluster already matches " + b.String() + nothingChanges,
 		Describe: func(p *preview.Preview) {
 			p.Plan.Changes, p.Plan.Diagnostics = config.Diff(r.decodeInForce(), dec), diags
 		},

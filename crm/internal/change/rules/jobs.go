@@ -26,7 +26,7 @@ var RunGoesOn = guard.Rule{
 		}
 		for _, d := range guard.Shared(c, affectedRuns) {
 			if node := d.Node; d.StopReason == "" {
-				c.Report("", node, "run %d of job %s goes on on %s for up to ten minutes, and is then ended", d.Run.ID, d.Job.Name, node)
+				c.Report("", node, "run %d of job %s continues on %s for up to ten minutes, and is then stopped", d.Run.ID, d.Job.Name, node)
 			}
 		}
 	},

@@ -81,7 +81,7 @@ be read; 78 when the result has errors that you must correct.`,
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "the user who owns the crontab")
 	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "each line of a crontab names its user, as in /etc/cron.d")
-	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the zone of a crontab's times (default: this machine's)")
+	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the time zone of the crontab (default: this machine's)")
 	cmd.Flags().Var(dialect, "cron", "read crontabs as debian or cronie does (default: as on this machine)")
 	_ = cmd.RegisterFlagCompletionFunc("cron", cobra.FixedCompletions(dialect.forms, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	cmd.MarkFlagsMutuallyExclusive("user", "system")

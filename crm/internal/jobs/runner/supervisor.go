@@ -147,7 +147,7 @@ func (o Order) start(out *output) (pid int, err error) {
 		err = cmd.Start()
 	}
 	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
-		return 0, fmt.Errorf("there is no program %s on this node, or not its interpreter", o.Words[0])
+		return 0, fmt.Errorf("there is no program %s on this node, or its interpreter is missing", o.Words[0])
 	} else if err != nil {
 		return 0, fmt.Errorf("%s cannot be started as %s: %w", o.Words[0], who.Username, cmp.Or(errors.Unwrap(err), err))
 	}

@@ -60,7 +60,7 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 		}
 		return s, nil
 	case text == "@reboot":
-		return nil, errors.New("a cluster has no boot: what shall run whenever it can is a resource")
+		return nil, errors.New("@reboot is not supported in a cluster: use a resource for a program that should always run")
 	case len(fields) == 6 || len(fields) == 7:
 		read = s.readQuartz
 	case len(fields) != 5:

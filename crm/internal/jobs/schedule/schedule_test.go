@@ -190,7 +190,7 @@ func TestSpecialDaysAndMistakes(t *testing.T) {
 		"0 0 , * *":       "is no day",
 		"0 0 * * 9L":      "is no weekday",
 		"@every 5s":       "at least ten",
-		"@reboot":         "no boot",
+		"@reboot":         "@reboot is not supported",
 
 		"0 0 12 * * ?":         "2027-01-01 12:00:00",
 		"0/5 * * * * ?":        "2027-01-01 00:00:05",

@@ -227,7 +227,7 @@ func (r *Reader) add(spec jobstate.Spec) error {
 		return err
 	}
 	if spec.Command, spec.Input = r.splitInput(r.withoutOptions(spec.Command)); spec.Input != "" {
-		r.remark(`for cron the command ends at the first %%, and the rest is its input; so it is here. If %% was meant literally, cron wanted \%%`)
+		r.remark(`as in cron, the command ends at the first %%, and the rest is its standard input. For a literal %%, cron requires \%%`)
 	}
 	if !plainWords().MatchString(spec.Command) || r.shell != "" && r.shell != "/bin/sh" {
 		spec.Shell = cmp.Or(r.shell, "/bin/sh")
