@@ -1,23 +1,22 @@
-// Package agents starts, stops and watches one resource on this node.
+// Package agents defines the interface of resource agents, which start, stop and monitor a resource on the
+// local node.
 //
-// An [Agent] is the one thing in the house that touches a resource: it mounts
-// the file system, adds the address, starts the unit. It knows nothing of the
-// cluster: no other node, no quorum, no policy. It is told what to do by a
-// [Request], does it, and answers with a [Result] in the vocabulary of the OCF
-// resource agent API 1.1 (result codes, roles), because that is what the
-// policy engine's history speaks.
+// An [Agent] is the only component that acts on a resource, for example by mounting a file system or starting
+// a systemd unit. It knows nothing about other nodes, quorum or placement. It executes a [Request] and
+// returns a [Result] with the result codes and roles of the Open Cluster Framework (OCF) resource agent API
+// 1.1, which the policy engine also uses.
 //
 //	Request ──▶ Agent.Run ──▶ Result
-//	Request ──▶ Watcher.Watch ──▶ Event, Event, …   (something changed: look again)
+//	Request ──▶ Watcher.Watch ──▶ Event, Event, …   (something changed: monitor again)
 //
-// Promises, checked by one contract suite (package contract) for each class:
+// Package contract tests these guarantees for each class of agent:
 //
-//   - start of a started resource, and stop of a stopped one, succeed;
-//   - a stop of what never existed succeeds;
-//   - Run returns by the request's timeout, also when the work hangs, and what
-//     it started for that work is gone by then or named in the reason;
-//   - monitor tells the truth: it looks, it does not remember;
-//   - an agent killed half way leaves a state from which stop succeeds.
+//   - Starting a started resource and stopping a stopped resource both succeed.
+//   - Stopping a resource that never existed succeeds.
+//   - Run returns within the request's timeout, even if the operation hangs. By then, anything it started for
+//     the operation has exited or is named in the result's reason.
+//   - Monitor inspects the actual resource and never reports a cached state.
+//   - Stop succeeds even after the agent was killed in the middle of an operation.
 //
-// What it never does: decide. An agent does not retry, fail over or fence.
+// An agent never retries, fails over or fences. The cluster makes those decisions.
 package agents

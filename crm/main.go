@@ -1,4 +1,5 @@
-// Command crm is Holdfast: the daemon, the shell and every one-shot command.
+// Command crm is the single binary of the Holdfast cluster manager. It contains the daemon, the interactive
+// shell and all administration commands.
 package main
 
 import (

@@ -1,4 +1,5 @@
-// Package examples holds the configurations in the folders beside it, for "crm new".
+// Package examples embeds the example configurations in its subdirectories, which "crm new" uses as
+// templates.
 package examples
 
 import "embed"

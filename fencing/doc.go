@@ -1,11 +1,9 @@
-// Package fencing makes sure that a lost node is off before anyone relies on
-// it.
+// Package fencing contains the logic that powers off or isolates an unresponsive node, so that its resources
+// can safely start elsewhere.
 //
-// It is the deciding part and pure: no I/O, no clock, no goroutine, no
-// randomness of its own. It answers two questions. [Plan] says which devices
-// can fence a node, in which levels, and if none can, what to change. An
-// [Operation] carries one fencing through: events in, effects out, time as an
-// argument.
+// The package uses no I/O, clock, goroutines or randomness. [Plan] groups the devices that can fence a node
+// into levels, which are tried in order, or explains what to change if there are none. An [Operation] is the
+// state machine for fencing one node: it takes events and the time, and returns effects.
 //
 //	 Plan ──> Levels ──> New(Spec) ──> Operation
 //	                                    │   ▲
@@ -15,19 +13,16 @@
 //	off on all of a level ─ status ─ silence ─ Confirmed ─ on ─ Done
 //	    └─ failed, hung or lying: next level; none left: Failed
 //
-// Promises:
+// Guarantees:
 //
-//   - A node counts as fenced only when every device of one level said so, no
-//     device that can be asked contradicted it, and the node itself stayed
-//     silent afterwards; or when it shows a newer boot; or when a person says
-//     so by name. [Confirmed] carries the [Receipt], once.
-//   - A receipt is about one boot of one node: [Receipt.Covers] never holds for
-//     a later boot.
-//   - Late, repeated and foreign results change nothing.
-//   - A reboot is off, then verify, then the receipt, and only after the receipt is
-//     recorded ([Recorded]) the node is switched on again: a repeated fencing never hits a
-//     fresh boot.
-//   - A failed "on" is reported and never takes a receipt back.
+//   - A node counts as fenced only if all devices of one level succeeded, no status query contradicted them,
+//     and the node then stayed silent; or if it has rebooted; or if an operator explicitly confirms it.
+//     [Confirmed] is emitted once and carries the proof, a [Receipt].
+//   - A receipt applies to one boot of one node: [Receipt.Covers] is false for any later boot.
+//   - Late, duplicate and unrelated results are ignored.
+//   - A reboot powers the node off, verifies that, and powers it on only after the receipt is [Recorded]. A
+//     repeated operation therefore never affects a fresh boot.
+//   - A failure to power on is reported and never invalidates a receipt.
 //
 // It never runs a program, never waits and never decides which node should be fenced.
 // Sub-package agent runs fence agents, executor carries out the effects, hostagent is a

@@ -1,10 +1,9 @@
-// Package packaging holds the files that an installed system needs beside the
-// program, so that one static binary can put them in place by itself.
+// Package packaging embeds the system files that Holdfast needs, such as systemd units, so that the static
+// binary can install them itself.
 //
 //	packaging.Install("/", packaging.Node, "/usr/local/bin/crm")   // on the first 'crm cluster init'
 //
-// A file that the machine has already, from a distribution's package or changed
-// by its administrator, is never touched.
+// A file that a distribution package installed or an administrator modified is never overwritten.
 package packaging
 
 import (

@@ -1,9 +1,9 @@
-// Package policy decides what a cluster should do next.
+// Package policy is the cluster's scheduler: it decides where resources should run, and plans the actions
+// that get them there.
 //
-// It is pure: [Decide] takes a configuration, a status and a time, and returns
-// a plan. It does no I/O, reads no clock, starts no goroutine and keeps nothing
-// between calls, so that the plan shown before a commit, the plan that acts,
-// and the plan replayed from history on a laptop are the same plan.
+// [Decide] takes a configuration, a status and a time, and returns a plan. It does no I/O, reads no clock,
+// starts no goroutine and keeps nothing between calls, so that the plan shown before a commit, the plan that
+// is executed, and the plan replayed from history on a laptop are the same plan.
 //
 //	Config + Status + Now ──▶ Decide ──▶ Plan: actions with their orderings,
 //	                                     placement, reasons, what is blocked
@@ -13,8 +13,7 @@
 // problem falls back to a documented default and is listed in Plan.Problems.
 // [Check] lists them without a decision.
 //
-// It never starts a resource that may still be active on an unclean node before
-// that node's fencing.
+// It never starts a resource that may still be active on a failed node until that node has been fenced.
 //
 //	plan, err := policy.Decide(policy.Input{Now: now, Config: cfg, Status: st})
 //	fmt.Print(plan)
@@ -41,9 +40,8 @@
 //	check    [Check] and [Validations]
 //	explain  [Explain]
 //
-// Resources form a tree: groups, clones, their instances and bundles have
-// children, primitives act. Actions hang on resources; a relation between two
-// actions carries flags, and the relations work on the actions until nothing
-// changes. An action is part of the plan if it is then both required and
-// possible.
+// Resources form a tree. Groups, clones, clone instances and bundles have children, and primitives are the
+// leaves that agents operate on. Each action belongs to a resource. Relations between actions carry flags,
+// which are propagated until a fixed point is reached. The plan contains the actions that are then both
+// required and possible.
 package policy

@@ -1,21 +1,22 @@
-// Package balance is the agent virtual_server: it spreads the connections to an address over
-// servers, in the kernel, and takes servers out that fail their checks.
+// Package balance implements the virtual_server resource agent, a load balancer in the kernel. It distributes
+// connections to an address across backend servers, and excludes servers that fail their health checks.
 //
 //	parameters ──▶ Service ─┐
 //	checks ──▶ verdicts ────┼──▶ decide ──▶ table ──▶ nftables or IPVS
 //	drains, weights, clones ┘
 //
-// The node that runs the resource is its director. The daemon carries no traffic: it only keeps the
-// kernel's table equal to what decide returns, and writes changed verdicts to the cluster's log.
+// The node that runs the resource is called the director. The daemon forwards no traffic itself. It keeps the
+// kernel's table up to date, and records each server's verdict (healthy or failed) in the replicated log. The
+// table maps hash buckets, called slots, to servers.
 //
 // Invariants:
 //
-//  1. A change touches no established connection, except those to a server that failed or is gone.
-//  2. A change of one server moves only slots to or from that server, if clients depend on their slots.
-//  3. No new connection goes to a failed or drained server while another one is good. When none is
-//     good, all-failed decides.
+//  1. A change affects no established connection, except those to a failed or removed server.
+//  2. If clients depend on their slots, a change to one server moves only slots to or from that server.
+//  3. No new connection goes to a failed or drained server while another is healthy. If none is healthy, the
+//     all-failed parameter applies.
 //  4. Directors with the same servers, settings and verdicts have the same table.
-//  5. A verdict changes only after fail-after or pass-after answers in a row. A restart, reload or
-//     takeover is no answer.
-//  6. Stop leaves nothing in the kernel, and a restart of the daemon changes no packet's way.
+//  5. A verdict changes only after fail-after or pass-after consecutive check results. A restart, reload or
+//     takeover does not count as a result.
+//  6. Stop leaves nothing in the kernel, and restarting the daemon does not change how packets are routed.
 package balance

@@ -1,8 +1,7 @@
-// Package contract holds every agent to the same promises.
+// Package contract is the conformance test suite that every resource agent must pass.
 //
-// An agent is trusted with other people's data, and the cluster trusts its
-// answers blindly: a stop that says "ok" is what allows the next node to start.
-// So all of them, built-in or forked, pass this one suite:
+// The cluster relies on an agent's results: a successful stop allows another node to start the resource.
+// Built-in and external agents therefore run the same tests:
 //
 //	func TestContract(t *testing.T) {
 //		contract.Test(t, contract.Subject{
@@ -12,7 +11,6 @@
 //		})
 //	}
 //
-// Each clause is a subtest named for its promise; see [Test] for the list.
-// What a subject cannot offer (no way to hang, nothing to break) is skipped,
-// and says so.
+// Each requirement is a subtest; see [Test] for the list. A subtest is skipped, with a reason, if the
+// [Subject] cannot simulate the fault that it needs, such as a hang.
 package contract

@@ -1,13 +1,14 @@
-// Package lsb runs init scripts, /etc/init.d/NAME, and finds out how a node runs a service.
+// Package lsb runs init scripts (/etc/init.d/NAME) as cluster resources, and detects whether a service has a
+// systemd unit or an init script.
 //
 //	lsb:NAME      ─▶ /etc/init.d/NAME ACTION ─▶ exit code of the Linux Standard Base ─▶ Code
 //	service:NAME  ─▶ the systemd unit NAME, or else the init script
 //
-// The codes are those of "Init Script Actions" (LSB core 5.0, chapter 22.2): of a status,
-// 0 is running, 1 to 3 are not, and anything else is unknown, and so a failure. A 1 or 2 that comes
-// with an error of the shell says nothing about the service.
+// Exit codes follow "Init Script Actions" (LSB core 5.0, chapter 22.2). For the status action, 0 means
+// running, 1 to 3 mean stopped, and any other code is a failure. Code 1 or 2 accompanied by a shell error is
+// not taken as the service's status.
 //
-// It promises more than the standard: a stop has succeeded when a look afterwards finds
-// nothing running, because some scripts end before their service does. An init script takes no
-// parameters, and can not be watched: a monitor is all that notices that its service has died.
+// Some scripts exit before their service does, so a stop succeeds only when a later status check finds
+// nothing running. Init scripts take no parameters and produce no events, so only a periodic monitor detects
+// a crash.
 package lsb

@@ -1,4 +1,5 @@
-// Package process runs a command as a supervised daemon: "holdfast:process".
+// Package process implements the "holdfast:process" resource agent, which runs and supervises a foreground
+// command.
 //
 // It is for machines without systemd, for the demo, and for anything that runs
 // in the foreground and needs no more than to be started, watched and stopped.
@@ -8,32 +9,28 @@
 //	  ready   = "tcp:127.0.0.1:80"
 //	}
 //
-// The command gets a session and process group of its own, and survives the daemon that
-// started it: nothing but files connects the two. The next daemon finds it by its pid file,
-// which names the pid, the moment at which the kernel made the process, and the boot. A pid
-// that was used again is thus never mistaken for it. If the file is lost, the process is
-// found by the mark in its environment (HOLDFAST_PIDFILE).
+// The command runs in its own session and process group, and survives a restart of the Holdfast daemon. The
+// new daemon finds it through a pid file that records the pid, start time and boot ID, so a reused pid is
+// never mistaken for it. If the file is lost, the process is identified by HOLDFAST_PIDFILE in its
+// environment.
 //
 //	start   gate (sh, waiting on a pipe) ─▶ pid file written ─▶ gate opens ─▶ exec command ─▶ ready?
 //	stop    stop-signal to the group ─▶ kill-after ─▶ KILL ─▶ no descendant is left
-//	watch   pidfd: an event within milliseconds of the end
+//	watch   pidfd: an event within milliseconds of the exit
 //
-// The gate closes the gap between the birth of the process and the record of
-// it: if the daemon dies in between, the pipe closes, and the gate goes away
-// without having run the command.
+// The gate is a shell that executes the command only after the pid file is written. If the daemon dies before
+// then, the pipe closes and the shell exits.
 //
-// Promises beyond the contract:
+// In addition to the guarantees of all agents:
 //
-//   - two are never started for one resource: a main process, or children that
-//     it left behind, are found first, by the kernel's own records;
-//   - stop succeeds only when no descendant is left;
-//   - the configured command, started by hand, becomes the resource (adopt.go);
-//   - a process of someone else is never signalled;
-//   - the daemon's children are reaped.
+//   - A resource is never started twice. Start first searches for an existing main process or its orphans.
+//   - Stop succeeds only when no descendant remains.
+//   - If the configured command was started manually, that process is adopted as the resource (adopt.go).
+//   - Unrelated processes are never signalled.
+//   - The daemon's children are reaped.
 //
-// A start that times out, or is given up, leaves the process running, and names
-// it: a database that recovers for an hour must not be killed because someone
-// was impatient. The stop that follows ends it in order.
+// A start that times out or is cancelled reports the process and leaves it running, because it may be a
+// database in a long recovery. The subsequent stop shuts it down cleanly.
 //
 // # Parameters
 //
@@ -47,19 +44,16 @@
 // HOME, USER, LOGNAME, SHELL, HOLDFAST_RESOURCE, HOLDFAST_NODE and
 // HOLDFAST_PIDFILE. Nothing else is inherited.
 //
-// ready says when the service serves: "tcp:HOST:PORT" accepts a connection,
-// "http://..." answers with 2xx or 3xx, a path exists and is newer than the
-// start (a socket: accepts). The process has to live after the answer. What
-// another program of this machine answers does not count, unless that program has
-// begun to after the start, as a container's engine does, and the process has lived
-// for two seconds. Without ready, start waits for [Settle] and expects the process to
-// live. Monitors look at it from OCF_CHECK_LEVEL 10 on.
+// ready defines the readiness check: "tcp:HOST:PORT" must accept a connection, "http://..." must return 2xx
+// or 3xx, and a path must be newer than the start or, if it is a socket, accept a connection. The process
+// must still be alive afterwards. A response from another local program, such as a container engine, counts
+// only if that program began responding after the start and the process has run for two seconds. Without
+// ready, the process must survive for [Settle]. Monitors repeat the check at OCF_CHECK_LEVEL 10 and above.
 //
-// The output goes to NAME.log in the folder of [Agent.LogTo]. When that has more than
-// [MaxLog] bytes, its end is moved to NAME.log.1, also while the process runs, so
-// a talkative program should log for itself. [Agent.Keep] removes the logs of
-// resources that have been deleted.
+// The output goes to NAME.log in the directory given to [Agent.LogTo]. When the file exceeds [MaxLog] bytes,
+// its tail is moved to NAME.log.1, also while the process runs, so a verbose program should manage its own
+// log. [Agent.Keep] removes the logs of resources that have been deleted.
 //
-// The command must stay in the foreground. One that daemonizes counts as failed, and
-// the stop that follows ends the processes that it left.
+// The command must stay in the foreground. One that daemonizes counts as failed, and the stop that follows
+// kills the processes that it left.
 package process

@@ -1,11 +1,10 @@
-// Package registry finds the agent for a spec.
+// Package registry looks up a resource agent by its class and type.
 //
-// There is no global list that packages put themselves into: the code that builds a daemon,
-// a demo or a test fills in a [Set] with the agents that it has, and hands it on.
+// Agents do not register themselves globally. The code that builds a daemon, demo or test fills a [Set] with
+// the available agents.
 //
 //	set := registry.Set{VIP: vip.New(...), Process: p, OCF: o}
 //	agent, err := set.Lookup(agents.Spec{Class: "holdfast", Type: "vip"})
 //
-// A class that the set lacks is an error that says so; a name that is nearly
-// right brings the right one in its error.
+// Looking up an unavailable class returns an error. The error for a misspelled name suggests the correct one.
 package registry

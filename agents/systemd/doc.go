@@ -1,28 +1,26 @@
-// Package systemd runs systemd units as resources, over D-Bus and by events.
+// Package systemd manages systemd units as cluster resources, using D-Bus calls and signals.
 //
 // The resource "systemd:nginx" is the unit nginx.service; other unit types and
 // template instances are named in full ("data.mount", "web@1.service"). The
 // class "holdfast", type "systemd" is the same with the unit as a parameter.
 //
 //	start, stop ──▶ StartUnit/StopUnit ──▶ job ──▶ JobRemoved(result) ──▶ look at the unit
-//	monitor     ──▶ look at the unit; a unit on its way is awaited, by the deadline
+//	monitor     ──▶ read the unit's state; wait for a transition until the deadline
 //	watch       ──▶ PropertiesChanged of that unit + pidfd of its main process ──▶ Event
 //
-// What it promises beyond the contract of all agents:
+// In addition to the guarantees of all agents:
 //
-//   - a job is never missed: its end is recorded also when the signal overtakes
-//     the reply that names the job;
-//   - a manager that is away for a moment (daemon-reexec, a restarted message
-//     bus) is not a failed resource: the connection is made again, subscriptions
-//     too, and the question is asked again until the operation's own deadline;
-//   - a stop leaves no process, whatever the unit's KillMode=;
-//   - a stop also ends the unit's parts, and a unit without a program is judged by them;
-//   - a stop works also while systemd stops our own daemon (see stopMode).
+//   - A job's completion is never missed, even if its signal arrives before the reply that identifies the
+//     job.
+//   - A brief systemd outage (daemon-reexec or a bus restart) does not fail the resource. The agent
+//     reconnects, resubscribes and retries until the operation's deadline.
+//   - A stop leaves no process behind, regardless of KillMode=.
+//   - A stop also stops the units that are part of this unit. They determine the state of a unit that has no
+//     program of its own.
+//   - A stop works even while systemd is stopping the Holdfast daemon (see stopMode).
 //
-// The drop-ins of managed units (no restart behind the cluster's back, our
-// daemon stops first at shutdown) change with the configuration and not with
-// each start: see [Agent.Sync].
+// Drop-in files prevent systemd from restarting managed units, and make Holdfast stop first at shutdown. They
+// are updated when the configuration changes, not at each start; see [Agent.Sync].
 //
-// It never parses the output of systemctl, never polls a unit that is quiet,
-// and never enables or disables a unit.
+// It never parses the output of systemctl, never polls an idle unit, and never enables or disables a unit.
 package systemd

@@ -1,36 +1,33 @@
-// Package vip holds a virtual address on this node: one IPv4 or IPv6 address
-// that moves from machine to machine with the service behind it.
+// Package vip is the resource agent for a virtual IP address, an IPv4 or IPv6 address that moves between
+// nodes with its service.
 //
-// Everything goes through netlink and packet sockets; nothing is forked, so a
-// start takes as long as the search for a rival takes: 0.15 s, a third of that where another
-// node of the cluster has let go of the address a moment ago, and nothing where the cluster
-// has stopped it this very moment. A stop takes less than a millisecond, or some
-// tens of them with a virtual MAC.
+// The agent uses netlink and packet sockets and runs no programs. Duplicate address detection dominates the
+// start time: it takes 0.15 s, a third of that if another node recently released the address, and is skipped
+// if the cluster has only just stopped the address. A stop takes less than a millisecond, or tens of
+// milliseconds with a virtual MAC.
 //
-//	start   ──▶ place it ──▶ does anybody answer for it? ──▶ add ──▶ routes, rules ──▶ announce ×7
+//	start   ──▶ choose interface ──▶ detect duplicates ──▶ add ──▶ routes, rules ──▶ announce ×7
 //	monitor ──▶ is it in the kernel's table, on that interface, with a carrier?
-//	stop    ──▶ end the announcements ──▶ delete ──▶ look
-//	watch   ──▶ RTM_DELADDR ──▶ put it back at once, announce, tell
+//	stop    ──▶ stop announcing ──▶ delete ──▶ verify
+//	watch   ──▶ RTM_DELADDR ──▶ restore immediately, announce, report
 //
-// Promises beyond the contract of all agents:
+// In addition to the guarantees of all agents:
 //
-//   - a duplicate is refused before the address is added, and named by its MAC;
-//   - an address that somebody else removes (a restarted network manager, an
-//     "ip addr flush") is back within milliseconds while it is watched; after
-//     three times in a minute the cluster decides instead;
-//   - when the node's own address is added after it, that becomes the source address again;
-//   - a stop is never undone by such a repair: both hold the address's lock, and
-//     a repair looks first whether the address is still wanted;
-//   - no announcement leaves this node after the stop began;
-//   - no start makes another node of the cluster unreachable, or leads to it over another
-//     interface: what the address's network would do to the routes is looked at first.
+//   - If another host has the address, the start fails before adding it and reports that host's MAC.
+//   - A watched address that another program removes is restored within milliseconds. After three removals in
+//     a minute, recovery is left to the cluster.
+//   - If the node's own address is added after the virtual one, it becomes the source address again.
+//   - Such a repair never undoes a stop: both hold the address's lock, and a repair first checks that the
+//     address is still wanted.
+//   - No announcement is sent after a stop has begun.
+//   - A start first checks its effect on routing, and never makes another cluster node unreachable or routes
+//     it through a different interface.
 //
-// An address may have a virtual MAC, routes and rules, and be in a named network namespace. A
-// start that cannot have all of them leaves none. The kernel is their only record, so a new daemon
-// finds and removes them.
+// An address may have a virtual MAC, routes and rules, and be in a named network namespace. A start creates
+// either all of them or none. The kernel is their only record, so a new daemon finds and removes them.
 //
-// It never changes the host's own routes, other addresses or link states. It does set
-// promote_secondaries on the interface (systemd's default anyway), because
-// without it the kernel removes all other addresses of a subnet along with the
-// oldest one. Below a virtual MAC it sets arp_ignore and arp_announce until the stop.
+// It never changes the host's own routes, other addresses or link states. It does set promote_secondaries on
+// the interface (systemd's default anyway), because without it the kernel removes all other addresses of a
+// subnet along with the oldest one. On the parent interface of a virtual MAC, it sets arp_ignore and
+// arp_announce until the stop.
 package vip

@@ -1,5 +1,5 @@
-// Adopt moves a cluster of Debian's Pacemaker to Holdfast and back, under a client that fetches a
-// page every 10 ms, and fails if a request goes unanswered or a service is disturbed.
+// Adopt tests a live migration from Debian's Pacemaker to Holdfast and back. A client fetches a page every 10
+// ms, and the test fails if a request goes unanswered or a service is disturbed.
 //
 // Three test hosts run a file system, an address, nginx and a promotable clone, with a ban and
 // node attributes. Pacemaker is installed into a copy of this machine's disk.

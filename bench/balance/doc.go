@@ -1,10 +1,10 @@
-// Balance measures the agent virtual_server beside HAProxy in TCP mode, and what its checks cost.
+// Balance benchmarks the virtual_server load balancer against HAProxy in TCP mode, and measures the cost of
+// its health checks.
 //
-// A client, a director and the servers are three network namespaces that end with the program. Each
-// connection carries one byte in each direction. The client reaches the server in turns over a link
-// of its own, through a virtual server, and through HAProxy. The kernel balances in the time of the
-// process that sends, so a balancer's cost is the processor time of all processes less that of the
-// direct link.
+// The client, load balancer and servers run in three temporary network namespaces. Each connection carries
+// one byte in each direction. The client alternates between a direct link, a virtual server and HAProxy. The
+// kernel charges its work to the sending process, so a balancer's cost is the total CPU time of all processes
+// minus the total for the direct link.
 //
 //	sudo go run ./bench/balance -haproxy /usr/sbin/haproxy
 //	sudo go run ./bench/balance -checks

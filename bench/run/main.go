@@ -1,5 +1,5 @@
-// Run measures "crm run" beside ClusterShell's clush, whose ssh connections are open already.
-// All nodes are processes on loopback. It needs root, clustershell and openssh-server.
+// Run benchmarks parallel command execution with "crm run" against ClusterShell's clush over established SSH
+// connections. All nodes are processes on loopback. It needs root, clustershell and openssh-server.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Store measures the applications' store beside etcd and ZooKeeper. Each has three members on loopback and on
-// one disk, and its clients talk to the leader. The systems take turns, and each figure is the
-// median of the rounds, after one that warms up.
+// Store benchmarks Holdfast's key-value store against etcd and ZooKeeper. Each system has three members on
+// loopback that share a disk, and clients connect to the leader. The systems run alternately, and each result
+// is the median of the rounds after one warm-up round.
 package main

@@ -1,11 +1,9 @@
-// Package advice names the smallest change that would let a resource run on a
-// node, for an explanation of the policy engine.
+// Package advice suggests the smallest change that would allow a resource to run on a node.
 //
-//	what is in the way ──▶ one change for each ──▶ imagined, and decided again
-//	                                               without each: what is not
-//	                                               needed is not proposed
+// It takes the obstacles in a policy engine explanation and proposes a change for each. It then reruns the
+// engine without each change in turn, and drops the unnecessary ones.
 //
-// It changes nothing: the cluster in which somebody follows the advice is a copy.
+// The changes are evaluated on a copy of the input, so the cluster is never modified.
 //
 //	x, err := policy.Explain(in, "web", "")
 //	fmt.Println(advice.Fixes(in, x)["n2"])

@@ -1,18 +1,18 @@
-// Package alert tells people and programs what the cluster did.
+// Package alert derives events from changes of the cluster state, and sends them to scripts, mail recipients,
+// webhooks and OpenTelemetry collectors.
 //
-// An event is the difference between two states of the log, so every member
-// finds the same events by itself. The designated controller sends them and
-// writes into the log how far it came; the next one goes on from there.
+// An event is a difference between two replicated states, so every member derives the same events. The leader
+// sends them and records its progress in the replicated log, from which the next leader resumes.
 //
 //	state ────Of─────> events ──Wants──> one call per recipient: script, mail, webhook, OTLP
 //
-// Promises:
+// Guarantees:
 //
-//   - What happened is told once, also when the controller changes. Only what was
-//     being sent when a controller died may be told twice.
-//   - Scripts are called as Pacemaker calls its alert agents: the same variables,
-//     so those that exist go on working.
-//   - A hanging recipient delays neither other recipients nor the cluster.
+//   - Each event is delivered once, even if the leader changes. Only an event in transit when a leader fails
+//     may be delivered twice.
+//   - Scripts receive the same environment variables as Pacemaker's alert agents, so existing scripts keep
+//     working.
+//   - An unresponsive recipient delays neither other recipients nor the cluster.
 //
-// It never decides anything, and nobody waits for it.
+// Alerts never influence the cluster's decisions.
 package alert

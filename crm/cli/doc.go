@@ -1,7 +1,8 @@
-// Package cli is the program crm: [Main], the table of its commands, the shell on top of them, and the manual page.
+// Package cli assembles the crm program: its entry point [Main], the command tree, the interactive shell and
+// the manual page.
 //
-// The commands are in the packages under crm/internal/cmd, by what people do with them. A new command is a file
-// there and one row in tree.go.
+// The commands are implemented under crm/internal/cmd, grouped by task. To add a command, add a file there
+// and a row in tree.go.
 //
 //	arguments ──▶ tree ──▶ RunE ──▶ nil, or an error that [Main] turns into one line and an exit code
 package cli

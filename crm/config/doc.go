@@ -1,5 +1,5 @@
-// Package config is the configuration language: HCL documents on one side,
-// policy.Config and its neighbours on the other, positions in between.
+// Package config implements Holdfast's HCL configuration language. It decodes documents into policy.Config
+// and related types, and tracks source positions for diagnostics.
 //
 // A cluster stores the documents that administrators wrote, comments included,
 // beside what they decode to. Decode turns a Set of documents into a Decoded,
@@ -18,22 +18,20 @@
 //	                  │
 //	  one reader per block ── agents' metadata ── lints ── Decoded
 //
-// The readers are the schema: a block remembers what it was asked for, and
-// whatever nobody asked for is reported with the nearest word that is known.
-// The codes of their diagnostics are in crm/internal/language/syntax. The lints,
-// which judge the result as a whole, are in crm/internal/language/lint.
+// The block readers define the schema: an argument that no reader requests is reported as unknown, with a
+// spelling suggestion. The codes of their diagnostics are in crm/internal/language/syntax. The lints, which
+// check the result as a whole, are in crm/internal/language/lint.
 //
-// The language is strict; a value of an imported configuration that it would
-// refuse is written with the word "literal" and draws a warning (see literal.go).
+// The language is strict; a value of an imported configuration that it would refuse is written with the word
+// "literal" and produces a warning (see literal.go).
 //
-// The other way round, SetMeta, AddBlock, DeleteObject and their kin edit the
-// text in place and leave the rest of it alone; FromPolicy writes a
-// configuration as canonical HCL; Format lays text out; Diff compares two
-// configurations object by object; Rebase merges two edits of one base.
+// SetMeta, AddBlock, DeleteObject and similar functions edit a document and preserve the surrounding text;
+// FromPolicy writes a configuration as canonical HCL; Format lays text out; Diff compares two configurations
+// object by object; Rebase merges two edits of one base.
 //
-// Promises: equal documents and options give equal results. No text, however
-// hostile, makes this package panic, hang or fill the memory: depth, size and
-// repetition have limits (see limits.go). Functions of the language are pure.
+// Equal documents and options give equal results. No text, however hostile, makes this package panic, hang or
+// fill the memory: depth, size and repetition have limits (see limits.go). Functions of the language have no
+// side effects.
 //
 // It never reads a file, the network or the clock; it never asks an agent
 // anything itself (an AgentCatalog may); and it never resolves a secret:

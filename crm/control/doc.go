@@ -1,21 +1,19 @@
-// Package control is the designated controller: the part of the leader that
-// makes the cluster become what policy decides.
+// Package control implements the controller, which runs on the cluster leader and turns the policy engine's
+// plan into orders for the nodes.
 //
 //	Lead, Follow, Changed, Members, Answered, Tick ──▶ Step ──▶ Propose, WakeAt, Decided, Note
 //
-// It is a value machine: events and time in, effects out; no I/O, no goroutine,
-// no clock. Everything that it orders is a proposal to the replicated log, so an
-// order exists only once a majority has it, and a leader that was deposed can
-// order nothing: its term no longer commits.
+// The controller is a deterministic state machine. It takes events and the time and returns effects, without
+// I/O, goroutines or a clock. Every order is proposed to the replicated log and takes effect only once a
+// majority has it, so a deposed leader cannot issue orders.
 //
-// There is no global transition. On every change the whole plan is decided
-// again, and each action is ordered whose own predecessors are done and that is
-// not in flight. What is in flight is part of the state, so the new decision
-// keeps it, awaits it or reverses it; a slow start of one resource never delays
-// the recovery of another. Only where the nodes lack room does one decision serve
-// several batches, while all goes as it has foreseen.
+// The whole plan is recomputed after every change. An action is ordered when its own prerequisites are
+// complete, unless it is already in progress. Actions in progress are part of the state, so a new plan can
+// keep, await or reverse them, and a slow start of one resource never delays the recovery of another. A plan
+// is reused for several batches of orders only when the nodes cannot accept them all together, and only while
+// results match the plan.
 //
-// It never
+// The controller never
 //
 //   - orders an operation to a node that is not a member;
 //   - starts a resource that needs protection where no working fence device could fence the

@@ -1,6 +1,5 @@
-// Package crmsh understands the configuration lines that administrators of
-// Pacemaker clusters know by heart, and turns each into an edit of HCL
-// documents:
+// Package crmsh translates configuration commands of crmsh, the Pacemaker shell, into edits of HCL documents.
+// For example,
 //
 //	primitive ip IPaddr2 ip=10.0.0.100 op monitor interval=5s
 //
@@ -11,6 +10,6 @@
 //	  op "monitor" { interval = "5s" }
 //	}
 //
-// It is pure: words in, documents out. What a line means for the cluster, and
-// whether its agent has such a parameter, is for package config to say.
+// The package performs no I/O. Package config interprets and validates the resulting documents, including
+// agent parameters.
 package crmsh

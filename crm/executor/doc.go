@@ -1,24 +1,23 @@
-// Package executor carries out this node's operations and monitors its resources.
+// Package executor runs the resource operations that the leader assigns to the local node, and monitors the
+// node's resources.
 //
 //	state ──▶ Sync ──▶ lanes (one per resource) ──▶ agents ──▶ Report ──▶ the log
 //	                   recurring monitors, watches ──▶ check ──▶ Report, on change only
 //	                   health checks, outside the lanes ──▶ Report, on change only
 //
-// Orders are entries of the replicated log; Sync picks those that are for this
-// node and this incarnation of its daemon. One resource does one thing at a time,
-// different resources never wait for each other.
+// Orders are entries in the replicated log. Sync selects those for this node and this incarnation (run) of
+// its daemon. Each resource has a queue, called a lane, so its operations run sequentially and different
+// resources never wait for each other.
 //
-// It promises:
+// Guarantees:
 //
-//   - an order of another incarnation, from before this daemon joined, or of a
-//     term below the highest that it has seen, is never carried out, nor one that
-//     became void while it waited for its resource;
-//   - an order is carried out at most once, and its result is reported until the
-//     log has it or says that it is void;
-//   - before a resource is stopped, started, promoted or demoted, its monitors
-//     and watches end, so that no late finding speaks of an earlier state;
-//   - what an earlier daemon's agents left half done is ended before this one
-//     joins.
+//   - An order is never executed if it belongs to another incarnation, predates this daemon's join, has an
+//     outdated Raft term, or was cancelled while queued.
+//   - An order is executed at most once. Its result is resent until the log records it or rejects it as
+//     obsolete.
+//   - A resource's monitors and watches are stopped before a stop, start, promote or demote, so they cannot
+//     report a stale state.
+//   - Unfinished agent operations of a previous daemon are terminated before this daemon joins.
 //
-// It never decides: it does not retry, move or fence.
+// The executor never retries an operation, moves a resource or fences a node on its own.
 package executor

@@ -1,6 +1,6 @@
-// Package fencejob says what the log's fencings mean for a node: which of them
-// it has to carry out, by which devices, and when one is over.
+// Package fencejob determines which fencing requests in the cluster state a node must execute, which devices
+// to use, and when a request is complete.
 //
-// It is pure: configuration and state in, answers out. The fencing loop
-// (crm/internal/node/fenceloop) acts on the answers.
+// It computes this from the configuration and state, and performs no I/O. Package crm/internal/node/fenceloop
+// acts on the results.
 package fencejob

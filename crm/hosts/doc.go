@@ -1,4 +1,4 @@
-// Package hosts makes several machines out of one, for acceptance tests, for the
+// Package hosts simulates several hosts on one machine with Linux namespaces, for acceptance tests, for the
 // demo, and for users ('crm lab'). It needs root on Linux.
 //
 //	       switch namespace: one bridge per link, nftables for cuts
@@ -8,25 +8,21 @@
 //	each: network namespace, PID namespace, overlay of this machine's root,
 //	      and, if asked for, a booted systemd of its own (systemd-nspawn)
 //
-// A host can be killed as a power cut does it ([Lab.Kill]: its switch ports go
-// down, then its init dies, and all its processes with it), booted again
-// ([Lab.Boot]: disk as it was, memory, /run and addresses gone), cut off and
-// healed ([Lab.Cut], [Lab.Heal]). A [Lab] is a power switch for
-// fencing/hostagent, so fence agents inside the hosts can kill their peers.
+// A host can be powered off abruptly ([Lab.Kill]: its switch ports go down, then its init dies, and all its
+// processes with it), booted again ([Lab.Boot]: disk as it was, memory, /run and addresses gone),
+// disconnected and reconnected ([Lab.Cut], [Lab.Heal]). A [Lab] is a power switch for fencing/hostagent, so
+// fence agents inside the hosts can kill their peers.
 //
-// Any process of root can work inside a host ([Inside]). A host can not act on this
-// machine: what reaches beyond it is read-only there, or forbidden.
+// Any root process can enter a host ([Inside]). A host cannot modify the real machine: shared interfaces are
+// read-only or inaccessible inside it.
 //
-// An [Observer] looks at every host's kernel from outside, each 10 ms, and a
-// [Probe] asks the service address from the client. What they say about
-// overlaps and outages comes from the kernel alone, never from a cluster's log;
-// all hosts share one clock.
+// An [Observer] inspects every host's kernel state every 10 ms, and a [Probe] sends requests to the service
+// from the client. They detect duplicate resources and outages independently of the cluster's log. All hosts
+// share one clock.
 //
-// It promises to leave nothing behind, even if the process is killed:
-// namespaces and mounts have no names outside (they live in a mount namespace of
-// their own and in file descriptors), loop devices detach themselves, and what
-// has a name, processes and cgroups, is ended by a guard that outlives us for a
-// moment. The machine's own network is never touched.
+// Nothing is left behind, even if the calling process is killed. Namespaces and mounts exist only in a
+// private mount namespace and in file descriptors, loop devices detach automatically, and a cleanup process
+// removes processes and cgroups. The machine's own network is never modified.
 //
 // Usage:
 //

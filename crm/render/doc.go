@@ -1,6 +1,5 @@
-// Package render turns what the cluster knows into text that people read: the
-// status in the shape that users of crm_mon know by heart, and the actions of a
-// plan in their order with their reasons.
+// Package render formats cluster status and plans as text. The status follows the layout of Pacemaker's
+// crm_mon, and a plan lists its actions in order with their reasons.
 //
 //	View (nodes, configuration, placement, failures, fencing) ──▶ Status ──▶ text
 //	policy.Plan ──────────────────────────────────────────────▶ Actions ─▶ text

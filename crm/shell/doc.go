@@ -1,5 +1,5 @@
-// Package shell is crm without arguments: levels, as administrators of crmsh
-// know them, over the same command tree that serves one-shot use.
+// Package shell implements the interactive shell that crm starts when run without arguments. As in
+// Pacemaker's crmsh, users navigate the command tree as nested levels.
 //
 //	crm(live/n1)# resource
 //	crm(live/n1)resource# stop web
@@ -7,12 +7,11 @@
 //	crm(live/n1)configure# primitive ip IPaddr2 ip=10.0.0.100
 //	crm(live/n1)configure*# commit
 //
-// A [Session] knows where it is and what a line means there: a built-in (up,
-// cd, ls, help, quit), a level to enter, or a command to run. Commands may be
-// shortened to any unique prefix; what was understood is printed. The level
-// "configure" has a working copy, which the [Host] keeps; leaving it with
-// changes asks.
+// A [Session] tracks the current level and interprets each line as a built-in (up, cd, ls, help, quit), a
+// level to enter, or a command. Commands may be abbreviated to a unique prefix, and the expansion is printed.
+// The "configure" level edits a working copy kept by the [Host], and prompts before leaving with uncommitted
+// changes.
 //
-// The package runs no command itself and reads no tree but cobra's: whatever
-// the one-shot commands can do, the shell can, and nothing else.
+// All commands come from the cobra command tree, so the shell offers exactly the same commands as the command
+// line.
 package shell

@@ -1,5 +1,5 @@
-// Package state is the replicated state of a cluster: one value, changed only
-// by commands that went through the agreed log.
+// Package state defines the replicated state of a cluster, which changes only by applying commands committed
+// to the Raft log.
 //
 //	Apply(state, entry) ──▶ new state, result        (pure; the same on every node)
 //	state.Input(now)    ──▶ policy.Input             (what the engine decides on)
@@ -8,15 +8,14 @@
 // rest, so any goroutine may keep a pointer and read it without a lock, and a
 // decision looks at one instant.
 //
-// It promises:
+// Guarantees:
 //
-//   - equal logs give equal states, byte for byte in a snapshot;
-//   - time enters with commands and is never read;
-//   - a command whose premise has passed (a configuration made on an older
-//     base, an order decided before something changed under it, a result of an
-//     operation that is void) changes nothing and says so;
-//   - a node's operations and history are bound to its boot and to the incarnation of its
-//     daemon: orders and results of an earlier one are void.
+//   - Identical logs produce identical states and byte-identical snapshots.
+//   - Time comes from the commands, never from a clock.
+//   - A stale command changes nothing and is reported as rejected. Examples are a configuration based on an
+//     old version, an order based on outdated state, and the result of a cancelled operation.
+//   - A node's operations and history belong to one boot and one incarnation (run) of its daemon. Orders and
+//     results from an earlier one are invalid.
 //
 // Each kind of command is a row of the table in command.go. Its type and its code are in the file of
 // its subject.

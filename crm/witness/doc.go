@@ -1,18 +1,17 @@
-// Package witness is the daemon of a machine that votes in other machines'
-// clusters and runs nothing itself: "crm witness run".
+// Package witness implements "crm witness run", a tie-breaking daemon that votes in clusters but runs no
+// resources.
 //
 //	err := witness.Run(ctx, cfg, ready)
 //
-// Two nodes, or four, that are cut into halves cannot tell which half may go on. A witness
-// in a third place can: it is a member with a log of its own, and its vote makes their
-// number odd. One daemon serves any number of clusters behind one port; each of them
-// ([clusterMember]) has its own identity, log and counters in a folder named by the
-// cluster's id, and none of them can harm another one.
+// When a cluster splits into equal halves, neither has a majority. A witness at a third site is a member with
+// its own log, whose vote makes the total odd. One daemon serves any number of clusters on one port. The
+// clusters are isolated: each [clusterMember] has its own identity, log and counters, in a directory named
+// after the cluster ID.
 //
 //	daemon.go   the clusters that it serves, joining and leaving
-//	member.go   one cluster: from its files to its end, and its state, which a witness keeps and does not read
-//	status.go   what systemd is told
+//	member.go   the lifecycle of one membership, and the state that it stores without interpreting
+//	status.go   status notifications for systemd
 //
-// When the vote counts, and why the witness never leads for long, is said in
-// membership/core and docs/dev/membership.md.
+// membership/core and docs/dev/membership.md explain when the vote counts and why a witness never remains
+// leader.
 package witness

@@ -1,22 +1,20 @@
-// Package agent runs fence agents: programs that speak the fence-agents API.
+// Package agent runs external fence agents, the programs that power off or isolate a node through the
+// standard fence-agents API.
 //
-// An agent is asked by lines "name=value" on its standard input, one of them
-// "action=off", and answers by its exit code, for some actions by its output:
+// An agent reads "name=value" lines, such as "action=off", from standard input. It responds with an exit code
+// and, for some actions, with output:
 //
 //	off, on, reboot, monitor, validate-all   0: done; anything else: not done
 //	status                                   0: on; 2: off; else: unknown
 //	list                                     0: lines "plug,alias"
-//	metadata                                 0: XML that says what it can
+//	metadata                                 0: XML that describes the agent
 //
-// Promises: an agent gets its parameters on standard input only, never in its
-// argument list or environment; no result, error or log line of this package
-// holds the value of a secret parameter; of its output the first 64 KiB are
-// kept; it runs in a process group of its own, which is ended at the deadline
-// (SIGTERM, then SIGKILL) and swept after its answer, and a process that holds
-// its output open does not delay the answer. What goes wrong is one clear
-// error in the [Result]; there is no other error path.
+// Parameters are passed only on standard input, never in arguments or the environment. Secret values never
+// appear in results, errors or logs. The first 64 KiB of output are kept. Each agent runs in its own process
+// group, which is killed at the deadline (SIGTERM, then SIGKILL) and cleaned up after the agent exits. A
+// child that keeps the output open does not delay the result. Every failure is reported in the [Result].
 //
-// It never decides anything and knows nothing of nodes and levels.
+// The caller chooses which node to fence and which devices to use.
 //
 // Usage:
 //

@@ -1,16 +1,14 @@
-// Package builtin holds the fence devices that are part of this program, and is the single
-// entry point for all fence agents: these by their short names ("ipmi"), and the installed
-// programs of package agent by theirs ("fence_ipmilan").
+// Package builtin is the single entry point for running fence devices. It dispatches short names such as
+// "ipmi" to built-in devices, and names such as "fence_ipmilan" to external programs through package agent.
 //
 //	executor, daemon ── Agents ─┬─ Device: ipmi, …    in this process
 //	                            └─ agent.Runner       one program for each request
 //
-// A device answers the same requests by the same results as a program does, so
-// that nobody above has to know which of both it is. [Agents] checks what it is
-// asked against the device's metadata, sets the deadline, replaces secrets in
-// all that the device says, and turns a panic into a failure.
+// Both kinds use the same requests and results, so callers need not distinguish them. [Agents] validates each
+// request against the device's metadata, sets the deadline, redacts secrets from the output, and converts a
+// panic into a failure.
 //
-// It never decides anything, as package agent.
+// The caller chooses which node to fence and which devices to use.
 //
 // Usage:
 //
@@ -18,5 +16,5 @@
 //	r := agents.Run(ctx, agent.Request{Agent: "ipmi", Action: fencing.Off,
 //		Params: map[string]string{"ip": "10.0.9.13"}, Timeout: time.Minute})
 //
-// To add a device, write a type that is a [Device] and name it in [New].
+// To add a device, implement [Device] and register it in [New].
 package builtin

@@ -6,13 +6,11 @@
 //	   └─> one agent at a time for an operation; different targets at the same
 //	       time; never more runs of a device than its pcmk_action_limit
 //
-// Promises: the receipt is handed to [Hooks.Record] once, and nothing is switched on before
-// Record has returned; an operation that this executor has finished is never run again, its
-// receipt is returned; when the context ends, or the operation no longer needs an agent,
-// the agent is ended too, and Run returns only after it is gone.
+// The receipt, which proves that the target was fenced, is passed to [Hooks.Record] once, and nothing is
+// powered on until Record returns. Repeating a finished operation only returns its receipt. An agent is
+// killed when the context is cancelled or its result is no longer needed, and Run waits for it to exit.
 //
-// It decides nothing: which devices, in which order, and what counts as proof
-// is package fencing's.
+// Package fencing decides which devices to use, in which order, and what counts as proof.
 //
 // Usage:
 //

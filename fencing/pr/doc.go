@@ -1,18 +1,17 @@
-// Package pr speaks persistent reservations with shared disks, SCSI and NVMe: a host that
-// is registered with a disk may write to it, and may remove another host's registration.
+// Package pr manages SCSI and NVMe persistent reservations on shared disks: a host that is registered with a
+// disk may write to it, and may remove another host's registration.
 //
 //	machine a ── key a ──┐
 //	machine b ── key b ──┤ disk: "write exclusive, registrants only"
 //	machine c ───────────┘ no key: its writes are refused, whatever it does
 //
-// [Open] is a disk of this machine. Orders go through the kernel's reservation
-// ioctls, which know the paths of a multipath device, and as SCSI commands where a
-// driver has none. What stands on the disk is always read from the disk itself. A
-// [Target] is a disk in memory that obeys the same rules (SPC-4, 5.13); both pass the
-// same tests, the real one against the kernel's own SCSI target.
+// [Open] opens a local disk. Commands go through the kernel's reservation ioctls, which know the paths of a
+// multipath device, and as SCSI commands where a driver has none. The reservation state is always read from
+// the disk itself. A [Target] is a disk in memory that obeys the same rules (SPC-4, 5.13); both pass the same
+// tests, the real one against the kernel's own SCSI target.
 //
-// It promises that an order that succeeded is on the disk, and survives the disk's loss of
-// power. It never decides which node to cut off: builtin/reservation does.
+// The effect of a successful command is stored on the disk and survives a power failure. Package
+// builtin/reservation decides which registration to remove.
 //
 // Usage:
 //

@@ -1,25 +1,24 @@
-// Package selffence decides whether this node's watchdog is fed. It is pure, as package
-// fencing: events and time in, effects out.
+// Package selffence decides whether a node may keep feeding its hardware watchdog or must reset itself. It is
+// a state machine without I/O that takes events and the time, and returns effects.
 //
 //	Looked (a disk) ──┐              ┌── Feed     no fencing is requested
 //	Vouched (cluster) ├──> [Watch] ──┼── End      a message fences this node
 //	Leave, Tick ──────┘              ├── Release  nobody relies on the watchdog any more
 //	                                 └── Ask, Report
 //
-// Promises:
+// Guarantees:
 //
-//   - The watchdog is fed only on evidence that is fresh. Evidence is a moment up to which
-//     no fencing of this node was requested: enough disks were read since and none had a
-//     message, or the cluster, asked since, says that this node is its member and is not
-//     being fenced. So the loss of the disks alone does not reset a node of a healthy
-//     cluster, and the loss of both does.
-//   - After a message that ends the node it is never fed again.
-//   - It is released only when nobody can count on it: the slots say "unwatched",
-//     and no message had been written before they did; or the configuration no longer
-//     has them, and nobody had begun to fence this node before that.
+//   - The watchdog is fed only on recent evidence that the node is not being fenced: either enough shared
+//     disks were read and held no fencing message, or the cluster confirmed that the node is a member and not
+//     a fencing target. Losing only the disks does not reset a node, but losing both the disks and the
+//     cluster does.
+//   - After a fencing message, the watchdog is never fed again.
+//   - The watchdog is disarmed only when no peer can be relying on it: either the node marked its disk slots
+//     "unwatched" before any message was written, or the disks were removed from the configuration before any
+//     fencing of this node began.
 //
-// A message is written to a majority of the disks. Of n disks, n/2 rounded up are
-// read: one of one, one of two, two of three. Both always share a disk.
+// A message is written to a majority of the disks. Of n disks, n/2 rounded up are read: one of one, one of
+// two, two of three. The two sets always overlap.
 //
 // Package watcher carries out the effects.
 package selffence

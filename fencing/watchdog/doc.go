@@ -1,21 +1,18 @@
 // Package watchdog drives the machine's hardware watchdog: a timer that resets
 // the machine unless it is fed in time, whatever has become of its software.
 //
-//	[Open] ── counting ──┬─ [Device.Feed]      begins the count anew
-//	                     ├─ [Device.Shorten]   the last count: it is never fed again
+//	[Open] ── counting ──┬─ [Device.Feed]      restarts the countdown
+//	                     ├─ [Device.Shorten]   final countdown: it is never fed again
 //	                     ├─ [Device.Disarm]    stops it
-//	                     └─ [Device.Abandon]   gives it back, counting
+//	                     └─ [Device.Abandon]   closes it and leaves it running
 //
-// A process that dies gives it back counting too: the next one that opens it in
-// time goes on feeding it. So the promise "this machine is reset within the
-// timeout unless somebody says that it may live" outlives a restart.
+// The countdown also continues if the process dies, and a new process can open the device and resume feeding
+// it. The guarantee that an unfed watchdog resets the machine therefore holds across daemon restarts.
 //
-// Open refuses a watchdog that would not keep that promise: one that stops when
-// its file is closed, or that takes longer than it was told to.
+// Open rejects a watchdog that stops when its file is closed, or whose timeout is longer than requested.
 //
-// [Virtual] says whether the machine is a virtual one. Its watchdog is a program
-// of the hypervisor and stands still together with the machine: one that is
-// paused, or moved, is not reset meanwhile, and goes on where it was.
+// [Virtual] reports whether the machine is virtual. An emulated watchdog pauses with its machine, so a paused
+// or migrating machine is not reset and later resumes where it stopped.
 //
 // Usage:
 //

@@ -1,20 +1,20 @@
-// Package watcher watches this node's slots on the disks, feeds the hardware
-// watchdog while the node may live on, and ends the machine when a message says
-// so. It carries out what package selffence decides.
+// Package watcher implements self-fencing on the local node. It polls the node's message slots on shared SBD
+// disks, feeds the hardware watchdog, and resets the machine when it receives a fencing message. Package
+// selffence makes the decisions.
 //
 //	disk ── slot ──┐
 //	disk ── slot ──┼── one loop ── selffence.Watch ── watchdog, machine
 //	disk ── slot ──┘      └── cluster: "is this node a member that nobody fences?"
 //
-// Promises:
+// Guarantees:
 //
-//   - A slot says "watched" only while the watchdog counts, and this boot of the
-//     node obeys messages from before that was written. So a message beside it is
-//     obeyed, or the watchdog resets the machine: [sbd.Header.ResetTime] says when.
-//   - Once a slot says "ending", no later process of this boot arms or feeds the watchdog.
-//   - A disk that hangs holds up neither the others nor the watchdog.
-//   - When its context ends, or the process dies, the watchdog goes on counting: the next
-//     daemon has that much time.
+//   - A slot is marked "watched" only while the watchdog is running and this boot is already obeying
+//     messages. A message in such a slot is therefore obeyed, or the watchdog resets the machine within
+//     [sbd.Header.ResetTime].
+//   - Once a slot is marked "ending", no process arms or feeds the watchdog again during this boot.
+//   - A hung disk delays neither the other disks nor the watchdog.
+//   - If the context is cancelled or the process dies, the watchdog keeps running, and the next daemon must
+//     start before it expires.
 //
 // It never decides which node should be fenced.
 //

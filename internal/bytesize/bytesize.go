@@ -1,4 +1,4 @@
-// Package bytesize reads and writes amounts of data as people do.
+// Package bytesize parses and formats human-readable data sizes, such as "16MB".
 package bytesize
 
 import (

@@ -1,14 +1,15 @@
-// Package check asks a service whether it serves: by its protocol, a ping or a program.
+// Package check implements health checks, which test a service through its protocol, with a ping or by
+// running a program.
 //
-// The same checks watch resources and the servers of a virtual server.
+// The same checks monitor cluster resources and the backend servers of load balancers.
 //
 //	arguments ──▶ New ──▶ Check ──▶ Run ──▶ Answer ──▶ Health.After ──▶ Health
 //
-// Checks travel through the configuration and the log as one line of text, which [Text] writes
-// and [Parse] reads:
+// Checks are stored in the configuration and the log as one line of text, which [Text] writes and [Parse]
+// reads:
 //
 //	http path=/health port=8080; exec command="pg_isready -q"
 //
-// [Check.Run] returns within the check's timeout, whatever the service does, and does nothing
-// for which a service would shut this node out. All else in the package is pure.
+// [Check.Run] always returns within the check's timeout, and avoids behaviour that would make a service block
+// this node. The rest of the package performs no I/O.
 package check

@@ -1,4 +1,4 @@
-// Package handover gives a server connections that were accepted elsewhere.
+// Package handover provides a net.Listener that passes a server connections accepted by other code.
 package handover
 
 import (

@@ -1,4 +1,4 @@
-// Package linediff shows how two texts differ.
+// Package linediff formats the line-by-line differences between two texts.
 package linediff
 
 import (

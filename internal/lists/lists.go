@@ -1,4 +1,4 @@
-// Package lists makes a new list from another one. An empty result is nil, as that of a loop with append is.
+// Package lists provides generic helpers that derive one slice from another. An empty result is nil.
 package lists
 
 // Map returns what convert makes of each item, in order.

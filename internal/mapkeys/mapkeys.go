@@ -1,4 +1,5 @@
-// Package mapkeys lists the keys of a map in order, so that a map's order never reaches a decision or an output.
+// Package mapkeys returns the keys of a map in sorted order, so that decisions and output never depend on map
+// iteration order.
 package mapkeys
 
 import (

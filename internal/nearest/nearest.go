@@ -1,4 +1,4 @@
-// Package nearest finds the known name that somebody most likely meant.
+// Package nearest finds the known name closest to a misspelled one, for "did you mean" suggestions.
 package nearest
 
 import (

@@ -1,4 +1,3 @@
-// Package plain makes what others wrote, such as a service's last words or a
-// parameter's value, safe to show: one printable line, whatever it was. No
-// control character in it reaches a terminal, a log line or a header.
+// Package plain converts untrusted text, such as a service's output or a parameter value, into one printable
+// line. This keeps control characters out of terminals, logs and headers.
 package plain

@@ -1,2 +1,3 @@
-// Package proc reads what the kernel says of processes, in /proc, and finds and ends those of a resource or a lock.
+// Package proc reads process information from /proc, and finds and kills the processes that belong to a
+// cluster resource or a lock holder.
 package proc

@@ -1,2 +1,3 @@
-// Package repotest holds the tests of the repository's rules. They read the sources as text, so they take a second.
+// Package repotest contains tests that enforce the repository's conventions, such as import layering and
+// naming. They inspect the sources without compiling them, so they run quickly.
 package repotest

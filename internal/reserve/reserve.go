@@ -1,7 +1,8 @@
-// Package reserve holds disk space back for writes that must succeed on a full file system.
+// Package reserve sets aside disk space for writes that must succeed on a full file system.
 //
-// The reserve is a preallocated file, with some empty files for their inodes. The program that filled the
-// disk is probably still writing, so space is released only at the moment of a write, and the rest is taken back.
+// The reserve is a preallocated file, plus some empty files that reserve inodes. The program that filled the
+// disk is probably still writing, so space is released only at the moment of a write, and the remainder is
+// then reserved again.
 package reserve
 
 import (

@@ -1,11 +1,11 @@
-// Package screen shows a text that changes on a whole terminal, as top(1) does.
+// Package screen displays continuously updated text in a full-screen terminal view, like top(1).
 //
 //	s, err := screen.Open(os.Stdin, os.Stdout)
 //	defer s.Close()
-//	s.Show(text) // again whenever there is news
+//	s.Show(text) // call again for each update
 //	<-s.Done()   // somebody pressed q or Ctrl-C
 //
-// Lines are broken between words. What does not fit is said in the last line, and
-// can be scrolled to with the keys of less(1). The text keeps its place when it or the
-// terminal's size changes. Whatever was on the terminal before is there again at the end.
+// Lines wrap at word boundaries. If the text does not fit, the last line says so, and the keys of less(1)
+// scroll it. The scroll position survives updates and resizing. Closing the screen restores the terminal's
+// previous contents.
 package screen

@@ -1,6 +1,5 @@
-// Package secretive says which values must not be shown, where nobody else has
-// said so: agents have no way to mark a parameter as secret, and people write
-// passwords into addresses.
+// Package secretive uses heuristics to recognize sensitive values that must not be displayed. It is needed
+// because resource agents cannot mark a parameter as secret, and URLs may contain passwords.
 package secretive
 
 import (

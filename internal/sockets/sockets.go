@@ -1,4 +1,4 @@
-// Package sockets finds out from /proc which sockets of this machine wait for clients, and whose they are.
+// Package sockets reads /proc to list the machine's listening sockets and the processes that own them.
 package sockets
 
 import (

@@ -1,4 +1,5 @@
-// Package testenv gives tests their prerequisites, external cases and ways to wait.
+// Package testenv provides test helpers that check prerequisites, locate external test data and wait for
+// conditions.
 //
 // Three variables control it:
 //

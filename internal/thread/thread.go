@@ -1,5 +1,5 @@
-// Package thread runs work that changes its thread for good: its namespaces, its root folder or
-// its credentials.
+// Package thread runs a function on a disposable OS thread, so that it can permanently change the thread's
+// namespaces, root directory or credentials.
 package thread
 
 import (

@@ -1,6 +1,7 @@
-// Package trait is the one table of how agents differ, so that other code asks for a trait and not for an agent's name.
+// Package trait lists the properties of known resource agents in one table, so that other code can test for a
+// property instead of an agent's name.
 //
-// It imports nothing, so the pure cores can use it.
+// It has no imports, so packages that must not perform I/O can use it.
 package trait
 
 // Set is one trait, or several joined with |.

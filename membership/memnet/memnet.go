@@ -1,9 +1,9 @@
-// Package memnet is a network in memory: a membership.Transport for tests, the
-// demo and simulations that run several members in one process.
+// Package memnet provides an in-memory membership.Transport for tests, the demo and simulations that run
+// several members in one process.
 //
-// Links can be cut one way or both, lose packets and delay them. Random choices come from
-// the caller's source. It seals nothing: reachability is decided by SetPeers and cuts
-// alone, and its datagrams state no boot number (0).
+// Links can be cut one way or both, lose packets and delay them. Random choices come from the caller's
+// source. Nothing is encrypted or authenticated: reachability is decided by SetPeers and cuts alone, and its
+// datagrams state no boot number (0).
 package memnet
 
 import (

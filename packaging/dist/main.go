@@ -1,5 +1,5 @@
-// Dist prepares what nfpm packs: units, manual page and completions, and a description of each
-// package. 'make dist' runs it from the root of the repository.
+// Dist stages the files from which nfpm builds the deb and rpm packages: systemd units, manual page and
+// completions, and a description of each package. 'make dist' runs it from the root of the repository.
 //
 //	go run ./packaging/dist -version v1.2.0 -time 1767225600 -arch amd64 -to /tmp/stage
 package main

@@ -1,4 +1,4 @@
-// Package limited runs an agent's operation within its time.
+// Package limited enforces the timeout of a resource agent's operation.
 package limited
 
 import (

@@ -1,4 +1,5 @@
-// Package logfile keeps the output of services where it outlasts a fencing, and bounds its size.
+// Package logfile stores the output of managed services in size-limited files that survive a reboot of the
+// node.
 package logfile
 
 import (

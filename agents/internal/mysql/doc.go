@@ -1,4 +1,5 @@
-// Package mysql is the [engine.Dialect] of Oracle MySQL.
+// Package mysql implements [engine.Dialect] for Oracle MySQL, supplying the product-specific commands of its
+// resource agent.
 //
 // The servers replicate by GTID and semi-synchronously (AFTER_SYNC), without a timeout. A server starts with
 // super_read_only and offline_mode, so that clients cannot read transactions that its crash recovery has committed.

@@ -1,4 +1,4 @@
-// Package mysqlconn has the client code that the agents of MariaDB and MySQL share.
+// Package mysqlconn contains the database client code that the MariaDB and MySQL resource agents share.
 package mysqlconn
 
 import (

@@ -1,4 +1,4 @@
-// Package outcome builds the results that all built-in agents return.
+// Package outcome provides constructors for the operation results that built-in resource agents return.
 package outcome
 
 import (

@@ -1,6 +1,6 @@
-// Package params reads an agent's parameters and collects all that is wrong
-// with them, each problem with its parameter, its value, and what to write
-// instead. What cannot be read has its default, so that reading goes on.
+// Package params parses a resource agent's parameters and collects all validation errors. Each error names
+// the parameter, its value and the expected form. An invalid parameter takes its default value so that
+// parsing can continue.
 package params
 
 import (

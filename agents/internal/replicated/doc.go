@@ -1,4 +1,4 @@
-// Package replicated has what the agents of replicated databases share: how they see the
-// cluster, how they run the database's programs as its owner, and how work that may take hours
-// goes on while the cluster takes the instance for a started one.
+// Package replicated contains the code shared by the resource agents for replicated databases. It gives them
+// access to cluster state, runs database programs as the database's owner, and runs long tasks, such as an
+// initial copy, in the background while the instance is reported as started.
 package replicated

@@ -1,15 +1,17 @@
-// Package track has the agents "track" and "ping", which test a node again and again and keep the result in a node attribute.
+// Package track implements the "track" and "ping" resource agents, which test a node periodically and store
+// the result in a node attribute.
 //
-// The first runs a script or check, as keepalived's vrrp_script does. The second counts the hosts that answer, as ocf:pacemaker:ping does.
+// The track agent runs a script or check, as keepalived's vrrp_script does. The ping agent counts the hosts
+// that answer, as ocf:pacemaker:ping does.
 //
-// The runs are made by the daemon. A started resource has a record in the run directory, which holds its result.
+// The daemon runs the tests. Each started resource keeps its latest result in a file in the run directory.
 //
 // Invariants:
 //
-//   - A start ends only when the cluster has the first result.
-//   - A failing script is no failure of the resource: the monitor says "degraded", and nothing is restarted.
-//   - A restart of the daemon changes no result. A run that it breaks off does not count, and the next daemon
-//     goes on from the record at its first monitor or watch.
-//   - Nor does a restart of the resource: its result stands until the new runs contradict it.
-//   - After a stop, no process of the script is left.
+//   - A start completes only after the cluster has recorded the first result.
+//   - A failing script does not fail the resource: the monitor reports "degraded", and nothing is restarted.
+//   - Restarting the daemon changes no result. An interrupted test is ignored, and the new daemon resumes
+//     from the file at its first monitor or watch.
+//   - Restarting the resource also keeps the result, until new tests contradict it.
+//   - After a stop, none of the script's processes remain.
 package track

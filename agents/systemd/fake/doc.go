@@ -1,4 +1,4 @@
-// Package fake is a small systemd manager on a unix socket of its own.
+// Package fake provides a minimal imitation of systemd on a private Unix socket, for tests and demos.
 //
 // It speaks the part of org.freedesktop.systemd1 that the systemd agent uses
 // (units, jobs, signals, drop-in reloads) directly over a socket, as systemd
@@ -10,5 +10,5 @@
 //	s.Add(fake.Unit{Name: "web.service"})
 //	systemd.New(systemd.Config{Endpoints: []systemd.Endpoint{{Address: s.Address()}}})
 //
-// It does not know dependencies, conditions or timeouts of its own.
+// It does not implement unit dependencies, conditions or timeouts.
 package fake

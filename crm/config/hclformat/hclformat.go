@@ -1,4 +1,4 @@
-// Package hclformat writes texts as HCL strings, with hclwrite.
+// Package hclformat quotes Go strings as HCL string literals, using hclwrite.
 package hclformat
 
 import (

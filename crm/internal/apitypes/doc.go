@@ -1,3 +1,3 @@
-// Package apitypes holds the requests and answers of the HTTP API. Their JSON is released, and package api
-// offers them under their released names.
+// Package apitypes defines the request and response types of the HTTP API. Their JSON encoding must remain
+// backward compatible. Package api re-exports them under their public names.
 package apitypes

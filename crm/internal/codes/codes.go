@@ -1,4 +1,5 @@
-// Package codes gathers the explanations of all findings, for 'crm explain CODE' and the reference.
+// Package codes collects the explanations of all diagnostic codes, for 'crm explain CODE' and the reference
+// manual.
 package codes
 
 import (

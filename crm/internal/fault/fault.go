@@ -1,6 +1,7 @@
-// Package fault is what a node finds wrong with itself and tells the others through the log.
+// Package fault defines the problems that a node detects in itself and publishes through the replicated log.
 //
-// Placement, health and history branch on a fault's code and subject. Its text is for people. The package is pure.
+// Resource placement, health reports and the history use a fault's code and subject. Its text is only for
+// display. The package performs no I/O.
 package fault
 
 import (

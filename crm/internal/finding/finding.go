@@ -1,6 +1,7 @@
-// Package finding is the one form of all that Holdfast remarks on: lints, prechecks, refusals, questions and health.
+// Package finding defines the common type for Holdfast's diagnostics: configuration warnings, failed checks,
+// refused changes, confirmation prompts and health problems.
 //
-// A program branches on a finding's code, level and subject. Its text is for people and is never read back.
+// A program branches on a finding's code, level and subject. Its text is for display and is never parsed.
 // Each package that makes findings lists their codes as [Explanation]s, which 'crm explain CODE' prints.
 package finding
 

@@ -1,3 +1,3 @@
-// Package lookup answers questions on a configuration, a placement or a decision that several rooms ask:
-// what a resource is part of, where it runs, what moves, what is blocked.
+// Package lookup provides shared queries on the cluster's configuration and plan, such as which group
+// contains a resource, where it runs, and which resources are moving or blocked.
 package lookup

@@ -1,12 +1,13 @@
-// Package heuristics holds a fencing back on a node that looks cut off itself.
-// In a race of two halves, the one that still reaches the rest of the world
-// should win; this device stands before the real one in its level:
+// Package heuristics provides a pseudo fence device that prevents a node from fencing others when it appears
+// isolated itself. If two halves of a cluster race to fence each other, the half that can still reach the
+// outside network should win. The device precedes the real one in a fencing level, a list of devices that
+// must all succeed:
 //
 //	level 1:  heuristics ──ok──> ipmi-n2 ──off──> the node counts as fenced
 //	               └─ failed: this node does not fence
 //
-// Promises: it switches nothing and proves nothing, so a level of it alone fences nobody. It asks every address at once and is done as
-// soon as enough have answered, for each second here is a second in which services are down.
+// The device controls no power, so on its own it never counts as fencing a node. To minimize downtime, it
+// probes all addresses concurrently and returns as soon as enough have responded.
 package heuristics
 
 import (

@@ -1,9 +1,9 @@
-// Package libvirt switches virtual machines through virsh, libvirt's own
-// command. It runs on the node itself and reaches the hypervisor by a URI
-// (qemu+ssh://root@host/system), where fence_virsh logs in and types.
+// Package libvirt is a fence device that powers virtual machines off and on with virsh. Unlike fence_virsh,
+// which logs in to the hypervisor, it runs virsh locally with a connection URI such as
+// qemu+ssh://root@host/system.
 //
-// Promises: a machine counts as off when virsh says "shut off", not when a command has succeeded. virsh gets no secrets: libvirt has
-// its own ways to log in. It is ended at the deadline.
+// A machine counts as off only when virsh reports "shut off". Authentication is left to libvirt, so virsh
+// receives no secrets. virsh is killed at the deadline.
 package libvirt
 
 import (

@@ -1,14 +1,13 @@
-// Package power answers the requests of the fence-agents API for devices that
-// can do two things: tell whether a machine has power, and switch it.
+// Package power implements the standard fence actions for any device that can query and switch a machine's
+// power.
 //
-//	off, on   switch, then ask until the machine is what it should be
+//	off, on   switch, then poll until the machine reaches that state
 //	reboot    off, verified; then on
 //	status    ask once
 //	monitor   ask once; any answer will do
 //
-// What the device says to the command itself proves nothing: only its status
-// does. A device that answers "done" and stays on has failed, and one that
-// answers with an error and is off has not.
+// Only the reported power state determines success. An off action fails if the device acknowledges it but the
+// machine stays on, and succeeds if the device returns an error but the machine is off.
 //
 // Usage:
 //

@@ -1,12 +1,11 @@
-// Package redfish switches machines through a management controller that speaks
-// Redfish, as fence_redfish does, without a program.
+// Package redfish is a fence device that controls a machine's power through the Redfish API of its management
+// controller, without the external fence_redfish program.
 //
 //	device.go   parameters
 //	system.go   finds the system, reads its power state, resets it
 //	client.go   HTTPS: login, limits on time and size, only ever to one host
 //
-// Promises: a machine counts as off when the service says "Off", not when it has
-// taken a command; it is never asked to shut down gently, for a hung system
-// would not; of several systems none is guessed. The password goes to the
-// configured host only, whatever links or redirections its service gives.
+// A machine counts as off only when the controller reports "Off". The device never requests a graceful
+// shutdown, which a hung system would ignore, and never guesses among several systems. The password is sent
+// only to the configured host, regardless of links and redirects.
 package redfish

@@ -1,16 +1,15 @@
-// Package reservation fences a node by taking its access to shared disks away: each node
-// registers a key with the disks, only registered nodes may write, and the key of a lost
-// node is removed. The node keeps its power, so it is not dead (class fabric).
+// Package reservation fences a node by revoking its access to shared disks with persistent reservations: each
+// node registers a key with the disks, only registered nodes may write, and the key of a lost node is
+// removed. The node stays powered on; this is known as fabric fencing.
 //
 //	on     the node itself registers its key with every disk, and reserves them
-//	off    another node takes the key away from every disk, and aborts what came by it
+//	off    another node takes the key away from every disk, and aborts its pending I/O,
 //	       then it reads back that the key is gone and that the disk is reserved
 //	status is a key of the node registered?
 //
-// A [Key] names the node and its boot. So an "off" that comes late never cuts off a
-// later boot of its target, and whatever is registered with a disk can be told.
+// A [Key] identifies a node and one boot of it. A delayed "off" therefore never affects a later boot, and
+// each registration can be traced to its owner.
 //
-// It never says "off" while an unrecognised key is registered: that may be the target, by
-// another program's key. What keeps a late "on" from doing harm is not here: see Unfence in
-// crm/state.
+// The device never reports "off" while an unrecognised key is registered, because another program on the
+// target may own that key. Unfence in crm/state protects against a delayed "on".
 package reservation

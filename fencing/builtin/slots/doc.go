@@ -1,17 +1,17 @@
-// Package slots fences by messages on shared disks (SBD): the target reads its
-// message and ends itself, or cannot read and is reset by its watchdog.
+// Package slots is a fence device that uses messages on shared disks (SBD). Each node polls its own disk
+// area, called a slot. The target either reads the message and resets itself, or cannot read the disks and is
+// reset by its watchdog.
 //
-// The message proves nothing; what counts is what the target writes into its slot. [Device]
-// says that a node is off when
+// Writing the message does not prove that the target is off. [Device] relies on the status that the target
+// writes to its slot, and reports it as off in these cases:
 //
-//	it said "ending", and its watchdog has run out since;   about 8 s
-//	or its slot said "watched" after the message was on a   2.2 times the watchdog's
-//	majority of the disks, and the time is over within      timeout
-//	which it was read, or the watchdog has fired;
-//	or a newer boot of it writes into the slot.
+//   - The target wrote "ending", and its watchdog has since expired (about 8 s).
+//   - The slot showed "watched" after the message reached a majority of the disks, and enough time has passed
+//     for the target to read it or be reset (2.2 times the watchdog timeout).
+//   - A newer boot of the target writes to the slot.
 //
-// It refuses a target that is not watched, or whose watcher is of another boot
-// than the one to fence, and never says "off" while the slot still changes.
+// The device refuses a target that is not watching its slot, or is watching it from a different boot than the
+// one to fence. It never reports "off" while the slot is still changing.
 //
 // [sbdmessage.Delivery] makes that decision.
 package slots

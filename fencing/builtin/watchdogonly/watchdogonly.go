@@ -1,10 +1,10 @@
-// Package watchdogonly fences a node by doing nothing: a node that no majority of the
-// cluster vouches for is reset by its own watchdog, so it is off when that time is
-// over ([ResetTime]).
+// Package watchdogonly is a fence device that waits for the target's hardware watchdog to expire. A node
+// stops feeding its watchdog when a majority no longer confirms its membership, so it is known to be off
+// after [ResetTime].
 //
-// The caller must guarantee: the fencing is in the replicated log before the device is
-// asked, the target is vouched for only by a majority that does not fence it, and what
-// [Device.Watched] says of it comes from the same log.
+// The caller must guarantee that the fencing request is in the replicated log before the device is called,
+// that a majority never confirms a node that it is fencing, and that [Device.Watched] is based on the same
+// log.
 package watchdogonly
 
 import (

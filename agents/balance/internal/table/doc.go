@@ -1,7 +1,6 @@
-// Package table describes what the kernel is to do for one virtual server, and computes the slots
-// that spread its connections.
+// Package table describes the desired kernel configuration of one load balancer (virtual server), and
+// computes the hash table that distributes its connections.
 //
-// The hash of a connection picks a slot, and the slot names a server. The slots depend on nothing
-// but the servers' addresses and weights, so every director computes the same ones. The package is
-// pure.
+// A connection's hash selects a slot, and each slot names a backend server. The slots depend only on the
+// servers' addresses and weights, so every node computes the same table. The package performs no I/O.
 package table

@@ -1,4 +1,5 @@
-// Package grant says what a person may do under the acl blocks and certificates in force.
+// Package grant computes a user's API permissions from the acl blocks and client certificates in the current
+// cluster state.
 package grant
 
 import (

@@ -1,6 +1,6 @@
-// Package refusals keeps the requests that one node has refused.
+// Package refusals keeps a local audit record of the API requests that a node has denied.
 //
-// Anybody who reaches the daemon can cause a refusal, also without quorum, so refusals stay out
-// of the replicated log and of the history. A [Book] is bounded in rate and size: what repeats
-// is counted, and where it is full, whoever has the most records loses their oldest.
+// Anyone who can reach the daemon can cause a denial, even without quorum, so denials are not written to the
+// replicated log or the cluster history. A [Book] stores them with rate and size limits. Repeated denials
+// increment a counter, and a full Book drops the oldest record of the caller with the most records.
 package refusals

@@ -1,20 +1,17 @@
-// Package secretref tells a reference to a secret from text, in the values of a
-// decoded configuration.
+// Package secretref distinguishes references to secrets from literal text in decoded configuration values.
 //
-// A parameter's value is one string: in the replicated configuration, in the
-// orders that executors and fence devices get, in a Pacemaker CIB and in crmsh's
-// lines. secret("db") is there as
+// A parameter's value is a plain string everywhere: in the replicated configuration, in requests to agents
+// and fence devices, and in Pacemaker's formats. The expression secret("db") is encoded as
 //
 //	secret:db
 //
-// which every released version reads as a reference. A user's text that happens
-// to look the same is written with a mark that no name of a secret can contain:
+// which every released version reads as a reference. Literal text that looks like a reference is escaped with
+// a marker that is invalid in secret names:
 //
 //	secret:text=secret:db
 //
-// All other text stands as it is. A member that runs an older version looks for
-// a secret with the marked text as its name, finds none and refuses: it never
-// puts a secret where text belongs.
+// All other text is unchanged. An older member treats escaped text as the name of a missing secret and
+// reports an error, so it never substitutes a secret for literal text.
 package secretref
 
 import "strings"

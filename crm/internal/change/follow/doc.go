@@ -1,4 +1,5 @@
-// Package follow tells what becomes of a change that is in the log, until nothing is left to do for it.
+// Package follow reports the progress of a committed change until the cluster has finished acting on it.
 //
-// A wait covers one change. It remembers what was running or blocked before, and ignores those older troubles.
+// Each wait covers one change, and ignores operations that were already running or blocked before that
+// change.
 package follow

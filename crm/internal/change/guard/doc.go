@@ -1,6 +1,6 @@
-// Package guard judges a change by a table of rules.
+// Package guard evaluates safety rules against a proposed cluster change before it is committed.
 //
-// A [Rule] is a pure function of a [Case]: the state and the decision before and after the change, and what the
-// nodes have answered. Every rule sees every change, so no command has a list of guards of its own. The table is
-// in package rules.
+// A [Rule] is a function without side effects. Its input, a [Case], holds the cluster's state and plan before
+// and after the change, and the results of queries to the nodes. Every rule is applied to every change, so
+// commands need no safety checks of their own. Package rules lists the rules.
 package guard

@@ -1,6 +1,6 @@
-// Package inquiry lets pure code put questions to nodes.
+// Package inquiry lets validation code query cluster nodes without performing I/O itself.
 //
-// A function asks [Answers] as if the nodes replied at once. A question that has no answer yet is noted as open,
-// and counts as unanswered. The caller gets all open questions answered at the same time, and calls the function
-// again, until none is left. So the function does no I/O, and a slow node costs its time limit once.
+// A function looks up each query in [Answers]. A query that has no result yet is recorded as pending and
+// treated as unanswered. The caller sends all pending queries concurrently and reruns the function, until
+// none remain. A slow node therefore costs one timeout instead of one per query.
 package inquiry

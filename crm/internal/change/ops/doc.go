@@ -1,9 +1,10 @@
-// Package ops carries out what people ask of a cluster, whichever way the request has come.
+// Package ops executes administrators' requests to the cluster, independently of the transport that delivered
+// them.
 //
-// Each request is a method of [Request]. One that changes something builds a [Change] and hands it to
-// [Request.Submit], the only way in:
+// Each operation is a method of [Request]. Every operation that modifies the cluster builds a [Change] and
+// passes it to [Request.Submit], which runs these steps:
 //
-//	preview ──▶ judge ⇄ ask the nodes ──▶ accepted ──▶ probe, prepare ──▶ propose
+//	preview ──▶ check rules ⇄ query nodes ──▶ accepted ──▶ probe, prepare ──▶ propose
 //
-// Invariant: nothing has an effect before the rules have accepted it.
+// A change has no effect until the safety rules (package rules) have accepted it.
 package ops

@@ -1,18 +1,21 @@
-// Package precheck asks the nodes, before a change is in force, whether its resources could run there.
+// Package precheck verifies, before a change is applied, that the nodes can run the affected resources.
 //
 //	[Changes], [Place], [Arriving] ─▶ [Round] ─▶ []Question ─▶ [Machine.Answer] on each node ─▶ [Round.Take] ─▶ findings
 //
-// Each node also puts the same questions to itself at intervals: [Posts] lists them, and makes faults of the answers.
+// Each check is a [Question] sent to a node, and each problem is reported as a finding (a diagnostic). Nodes
+// also check themselves periodically: [Posts] lists those checks and converts failures into node faults.
 //
-// question.go lists the kinds of questions. The file of each kind has the code that asks, answers and judges it.
+// question.go lists the kinds of check. Each kind has a file with the code that requests, runs and evaluates
+// it.
 //
-// The main question is the agent's validate-all, and its answers are judged by what is certain (judge.go). A built-in
-// agent tells a parameter that is wrong everywhere (code 6) from what its node lacks (5). Other people's agents also
-// say 5 or 6 when their data is on a shared disk that is not mounted yet. So their answer is a warning, unless nothing
-// that starts earlier can explain it.
+// The main check is the resource agent's validate-all action. A built-in agent distinguishes an invalid
+// parameter (code 6) from something missing on one node (code 5). Third-party agents also return these codes
+// when their data is on a shared disk that is not yet mounted. Their failure is therefore only a warning,
+// unless no resource that starts earlier could explain it.
 //
-// A finding has the level Warn if all may go well, NeedsForce if no node could run the resource as things are, and
-// Refuse if none ever could. Its Object is the parameter that it is about.
+// A finding has the level Warn if the change may still succeed, NeedsForce if no node could run the resource
+// as things are, and Refuse if none ever could. Its Object is the parameter that it is about.
 //
-// Secrets stay on their node: questions carry references, and answers are cleaned of the values. Nothing is changed.
+// Checks modify nothing. Secrets stay on their node: requests carry references, and secret values are removed
+// from responses.
 package precheck

@@ -1,5 +1,5 @@
-// Package preview says what a change would make the cluster do.
+// Package preview predicts the actions that the cluster would take after a proposed change.
 //
-// It applies the real command to a copy of the state, and calls the function that the controller calls. There is
-// no second implementation of "what would happen".
+// It applies the real command to a copy of the cluster state and calls the same planning function as the
+// leader's controller, so previews and real decisions share one implementation.
 package preview

@@ -1,12 +1,14 @@
-// Package readiness keeps a node's knowledge of what it would lack in a failover: a unit, a program, a user, a device.
+// Package readiness tracks whether a node lacks something it would need in a failover, such as a systemd
+// unit, program, user or device.
 //
-// The questions and their judgement are those of package precheck, which also serves 'crm doctor' and the plans. A
-// [Scheduler] says which question is due, which faults stand, and which failed start deserves another try. It asks nothing
-// itself, and takes the time as an argument.
+// The checks come from package precheck, which also serves 'crm doctor' and change previews. A [Scheduler]
+// determines which check is due, which faults are active, and which failed start should be retried. The
+// caller runs the checks and supplies the time.
 //
 // Invariants:
 //
-//   - Nothing is asked while the node starts or stops a resource.
-//   - A fault stands only when two answers in a row agree on it, and ends with the first answer without it.
-//   - A failure is cleared once for each time that its cause has gone.
+//   - No check runs while the node is starting or stopping a resource.
+//   - A fault becomes active after two consecutive checks report it, and clears at the first check that does
+//     not.
+//   - A failed start is cleared once each time its cause disappears.
 package readiness

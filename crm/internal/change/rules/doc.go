@@ -1,3 +1,4 @@
-// Package rules has the one table of the rules that judge every change, and those rules that hold for any resource.
-// Databases, virtual servers and tracked scripts bring their own.
+// Package rules lists the safety rules that every cluster change is checked against, and implements those
+// that apply to any resource. Rules for databases, load balancers and tracked scripts are implemented in
+// dbrules, lbrules and trackrules.
 package rules

@@ -1,8 +1,9 @@
-// Package verdicts records which commands the cluster accepts, warns of and refuses. It has only a test.
+// Package verdicts contains a golden test of which commands the cluster accepts, warns about or refuses.
 //
-// Each file in testdata is one cluster. The test crosses its commands with its hazards, and sends each pair
-// over HTTP and through the shell, with and without force. It goes by statuses and exit codes, never by wording,
-// so a difference in the table is one that a script would notice. Name it in the changelog, and run
+// Each file in testdata describes a cluster, commands and hazards (adverse conditions, such as a lost node).
+// The test runs every command under every hazard, over HTTP and through the shell, with and without force. It
+// records HTTP statuses and exit codes, never wording, so any difference would be visible to scripts. After
+// an intended change, update the changelog and run
 //
 //	go test ./crm/internal/change/verdicts -rewrite
 //
@@ -18,12 +19,12 @@
 // A step is a command, which is forced and carried out, or one of these:
 //
 //	attribute NODE NAME [VALUE]  sets or deletes an attribute; the node "-" is the cluster
-//	degraded NODE RESOURCE WHY   a monitor has said that
+//	degraded NODE RESOURCE WHY   a monitor has reported the resource as degraded
 //	failed NODE RESOURCE         a start has failed
-//	verdict SERVER good|bad      what the director n1 has found of a server of lb
+//	verdict SERVER good|bad      n1's health check result for a server of the load balancer lb
 //	lost NODE                    the node is lost, and its fencing has failed
-//	answers NODE WORD JSON       its answer to each question that has the word in it
-//	fails NODE WORD              the checks fail there that have the word in them
+//	answers NODE WORD JSON       the node's response to each query that contains WORD
+//	fails NODE WORD              checks that contain WORD fail on the node
 //	settle                       the nodes carry out what the cluster has decided
 //
 // A cell is an HTTP status with the kind of error, or an exit code. "warns" marks an accepted command with a note,

@@ -1,6 +1,7 @@
-// Package clicodes has the codes of what the commands themselves refuse or ask.
+// Package clicodes defines the diagnostic codes of the errors and confirmation prompts that originate in the
+// command-line client.
 //
-// Changes to the cluster are judged by the daemon's rules, not here.
+// Changes to the cluster are validated by the daemon, whose rules have their own codes.
 package clicodes
 
 import "github.com/holdfast-ha/holdfast/crm/internal/finding"

@@ -1,2 +1,3 @@
-// Package configure has the commands that read and change the configuration: apply, plan, configure, cib, import.
+// Package configure implements the crm commands that read and change the configuration: apply, plan,
+// configure, cib, import.
 package configure

@@ -1,4 +1,4 @@
-// Package exit holds the exit codes of crm, and finds the one that an error stands for.
+// Package exit defines the exit codes of the crm command and maps errors to them.
 package exit
 
 import (

@@ -1,4 +1,5 @@
-// Package files has "crm file" and "crm secret": what the cluster keeps on the disks of its nodes.
+// Package files implements "crm file" and "crm secret", which manage the files and secrets that the cluster
+// distributes to its nodes.
 package files
 
 import (

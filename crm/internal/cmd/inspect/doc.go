@@ -1,2 +1,2 @@
-// Package inspect has the commands that look at a cluster and change nothing: status, history, explain, doctor.
+// Package inspect implements the read-only crm commands, such as status, history, explain and doctor.
 package inspect

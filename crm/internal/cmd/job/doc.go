@@ -1,2 +1,3 @@
-// Package job is "crm job": it lists jobs and their runs, asks for runs, and shows their output.
+// Package job implements "crm job", which lists scheduled jobs and their runs, starts runs, and shows their
+// output.
 package job

@@ -1,4 +1,6 @@
-// Package keys has the commands for the applications' store: crm kv, crm zk, and the store's part of a backup.
+// Package keys implements the commands for the cluster's key-value store: "crm kv", "crm zk", and the store's
+// part of a backup.
 //
-// They speak the JSON form of etcd's API through the API's client, so they work wherever that does.
+// They send the JSON form of etcd's API through the regular API client, so they work over any connection that
+// the client supports.
 package keys

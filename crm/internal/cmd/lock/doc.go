@@ -1,2 +1,3 @@
-// Package lock has 'crm lock', which runs a command under a guarded lock, and lists locks.
+// Package lock implements "crm lock", which runs a command while holding a cluster-wide lock, and lists
+// locks. A lock is released only after the command's processes have exited or its node is confirmed off.
 package lock

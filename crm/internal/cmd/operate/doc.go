@@ -1,2 +1,3 @@
-// Package operate has the commands for daily work on a cluster: resource, node, maintenance, fence, lb.
+// Package operate implements the crm commands for routine cluster administration: resource, node,
+// maintenance, fence, lb.
 package operate

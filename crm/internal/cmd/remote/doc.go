@@ -1,5 +1,5 @@
-// Package remote has the commands that run programs and copy files on many nodes.
+// Package remote implements the crm commands that run programs and copy files on many nodes.
 //
-// Each gives one errand to the daemon, and shows nodes with equal answers together. What a node has printed
-// reaches the terminal only through visible.
+// Each command sends one request to the daemon and groups nodes with identical output. All remote output must
+// pass through the function visible, which makes it safe for a terminal.
 package remote

@@ -1,2 +1,3 @@
-// Package rolling has "crm roll". Its commands only ask and watch: the leader drives a roll.
+// Package rolling implements "crm roll", which applies a change, such as an upgrade or reboot, to a few nodes
+// at a time. The commands only submit requests and show progress; the cluster leader performs the work.
 package rolling

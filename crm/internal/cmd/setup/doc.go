@@ -1,2 +1,2 @@
-// Package setup has the commands that make a cluster, run its daemons and give access to it.
+// Package setup implements the crm commands that create a cluster, run its daemons and manage access to it.
 package setup

@@ -1,5 +1,5 @@
-// Package submit sends a change to the cluster: it shows the plan, asks, and follows the change until it has had
-// its effect.
+// Package submit submits a change on behalf of a crm command. It shows the plan, asks for confirmation, and
+// reports progress until the change has taken effect.
 //
-// The daemon judges changes. This package shows its findings, and never decides whether a change is safe.
+// The daemon decides whether a change is safe. This package only displays the daemon's warnings and errors.
 package submit

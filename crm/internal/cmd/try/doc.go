@@ -1,2 +1,2 @@
-// Package try has the commands that need no real cluster: demo, lab, sim, simulate.
+// Package try implements the crm commands that need no real cluster: demo, lab, sim, simulate.
 package try

@@ -1,5 +1,6 @@
-// Package atomicfile puts a file in place as root, whole or not at all.
+// Package atomicfile installs files atomically on behalf of root.
 //
-// A file is first staged beside its place, with its mode and owner, and then renamed. After a power cut the
-// path has the old file or the new one. No symbolic link is followed that another user could have laid.
+// A file is written next to its destination with the final mode and owner, and then renamed. After a power
+// failure the path holds either the old or the new file. Symbolic links that another user could have created
+// are never followed.
 package atomicfile

@@ -1,5 +1,10 @@
-// Package delivery keeps the files and secrets of one node as the cluster wants them.
+// Package delivery installs the cluster's managed files and secrets on the local node and keeps them up to
+// date.
 //
-// In the state folder, files/ has a record for each file, replaced/ the first and the last file of each path that the cluster has
-// replaced without having placed it, and carried/ the values of secrets for nodes that return or join.
+// In the node's state directory, files/ holds a record of each managed file. replaced/ keeps, for each path,
+// the first and the latest overwritten version that the cluster did not write itself. carried/ holds secret
+// values for nodes that return or join later.
+//
+// A journal records unfinished changes, with backups of the previous files, so that an interrupted or
+// rejected change can be rolled back, even after a daemon restart.
 package delivery

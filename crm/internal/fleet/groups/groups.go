@@ -1,11 +1,11 @@
-// Package groups says which members of the cluster a node set names.
+// Package groups resolves node selectors, as used by commands such as "crm run", to cluster members.
 //
 //	@all  @up  @voters  @standby  @failed
 //	@NAME        where a resource runs, or the resources of a tag
 //	@NAME=VALUE  the nodes with that attribute
 //	web*         the nodes whose names match
 //
-// A witness runs nothing, so it is in no set.
+// Witnesses, which only vote and run no resources, are never selected.
 package groups
 
 import (

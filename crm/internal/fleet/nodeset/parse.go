@@ -1,4 +1,4 @@
-// Package nodeset reads and writes sets of node names in the notation of ClusterShell. It is pure.
+// Package nodeset parses and formats sets of node names in the notation of ClusterShell. It performs no I/O.
 //
 //	n[1-3,7]  n[01-10]  n[1-9/2]  r[1-2]n[1-4]
 //	a,b  in one or both     a!b  in a but not in b

@@ -1,13 +1,15 @@
-// Package remoteexec is what somebody asks of some nodes just once: to run a command, to take a file, or to give one.
+// Package remoteexec executes one-off requests on cluster nodes: running a command, uploading a file or
+// downloading a file.
 //
-//	crm ─▶ the daemon that is asked: audit ─▶ each node's Host: journal ─▶ do it ─▶ Progress … Outcome
+//	crm ─▶ receiving daemon: audit ─▶ each node's Host: journal ─▶ execute ─▶ Progress … Outcome
 //
-// Nothing of an errand is replicated but its line in the audit, so it needs no majority and ends with its connection.
+// Only a request's audit entry is replicated. A request therefore needs no quorum, and is cancelled when its
+// connection closes.
 //
 // Invariants:
 //
-//   - A node does an errand at most once. If the connection breaks, the outcome is Unknown.
-//   - The node's journal says who has asked before anything is done.
-//   - When a command's outcome is told, none of its processes is left, or the outcome says so.
-//   - A file is the old or the new one, and the new one has the checksum that the sender has named.
+//   - A node executes a request at most once. If the connection breaks, the outcome is Unknown.
+//   - The node logs the caller's identity before it acts.
+//   - When a command's outcome is reported, all its processes have exited, or the outcome states otherwise.
+//   - A file is replaced atomically, and only if it matches the sender's checksum.
 package remoteexec

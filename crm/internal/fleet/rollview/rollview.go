@@ -1,4 +1,5 @@
-// Package rollview is what the API, the status and the dashboard show of a roll. Pure.
+// Package rollview summarizes the progress of a rolling change for the API, the status output and the
+// dashboard. It performs no I/O.
 package rollview
 
 import (

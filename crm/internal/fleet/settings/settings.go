@@ -1,4 +1,5 @@
-// Package settings is the block fleet of the configuration: who may run commands on the nodes. Pure.
+// Package settings defines the configuration's fleet block, which controls who may run commands on the nodes.
+// It performs no I/O.
 package settings
 
 // Fleet is the block. Its zero value is the default.

@@ -1,17 +1,18 @@
-// Package jobstate is the jobs and their runs, as a part of the replicated state.
+// Package jobstate holds scheduled and one-off jobs, and their runs, as part of the replicated cluster state.
 //
-//	firing, after, by hand ─▶ waiting ─▶ active ─▶ record
-//	submitted ──────────────▶
+// A run is triggered by a schedule, by another job or manually, or is submitted as a one-off job. It waits,
+// becomes active, and finally leaves a record of its result.
 //
-// A run has one part, or one for each shard or node. A part has attempts, one after the other.
+// A run consists of one part, or of one part per shard or node. Each part is executed in sequential attempts.
 //
 // Invariants:
 //
-//  1. A nominal time has one record, whoever has led meanwhile: a firing names the one before it.
-//  2. No attempt begins while an earlier one of its part may still run. That one was reported over, or
-//     its boot has ended. Only on-lost = "start" gives an attempt up without that.
-//  3. A run that was accepted ends with a record.
-//  4. What is removed from the configuration finishes.
+//  1. Each scheduled time produces one record, even across leader changes, because each trigger refers to its
+//     predecessor.
+//  2. An attempt begins only after the part's previous attempt has been reported as finished, or its node is
+//     known to have gone down. Only on-lost = "start" waives this rule.
+//  3. Every accepted run produces a record.
+//  4. A run finishes even if its job is removed from the configuration.
 //
-// A [Book] is immutable. An [Edit] copies what it changes.
+// A [Book] holds all jobs and is immutable. An [Edit] produces a new Book by copy-on-write.
 package jobstate

@@ -1,4 +1,4 @@
-// Package jobview tells of jobs and their runs, as the API shows them.
+// Package jobview builds the API's representation of scheduled jobs and their runs.
 package jobview
 
 import (

@@ -1,7 +1,8 @@
-// Package schedule turns a cron expression and a time zone into moments.
+// Package schedule computes the times at which a cron expression fires in a given time zone.
 //
-// A schedule with fixed hours is read on the wall clock. Each of its times fires once, at the first moment at
-// which the clock shows it or has passed it. If the hour field begins with *, every hour that really passes counts.
+// Across daylight saving changes, a schedule with fixed hours fires once for each scheduled time, as soon as
+// the local clock reaches or passes it. If the hour field begins with *, the schedule follows elapsed hours,
+// including a repeated one.
 package schedule
 
 import (

@@ -1,9 +1,11 @@
-// Package scheduler decides when jobs fire and where their runs go. It runs on the leader, beside the controller.
+// Package scheduler decides when jobs run and on which nodes. It runs on the leader, alongside the controller
+// that places services.
 //
 //	state + the controller's decision + time ─▶ Plan ─▶ orders ─▶ log
 //
-// Invariant: jobs never move or stop a service, or delay a failover. They are no input of the policy engine; they follow
-// its decision, and leave a node that the decision has made wrong for them.
+// Jobs never move or stop a service, or delay a failover. The policy engine ignores them; jobs follow its
+// placement, and leave a node that is no longer eligible as a result.
 //
-// All that matters is in the log. A new leader only begins its rate and the wait for a drain anew.
+// All durable state is in the replicated log. A new leader resets only the rate limit and the timer for
+// draining a node.
 package scheduler

@@ -1,4 +1,4 @@
-// Package blockdev implements the disks of a lab's virtual machines.
+// Package blockdev implements the disks of the virtual machines in a test cluster ("crm lab").
 //
 //	QEMU ── NBD over a socket pair ── Export ── Overlay ── cached image
 //	                                  (faults)  (snapshots)

@@ -1,5 +1,5 @@
-// Package records checks a cluster's two main promises from outside: no acknowledged write is lost,
-// and a service never runs twice.
+// Package records checks a cluster's two main guarantees from outside: no acknowledged write is lost, and a
+// service never runs twice.
 //
 // [Write] runs in a host as the service under test. It appends numbered records to a file, and reports
 // each one after fsync. The [Observer] runs outside the hosts, and relies neither on their clocks nor

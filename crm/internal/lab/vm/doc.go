@@ -1,4 +1,4 @@
-// Package vm runs the hosts of a lab as QEMU virtual machines.
+// Package vm runs the hosts of a test cluster ("crm lab") as QEMU virtual machines.
 //
 //	           ┌─ one tap per link ── the switch (package hosts)
 //	QEMU ──────┼─ management tap ──── the agent in the machine (package guest)

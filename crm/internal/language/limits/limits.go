@@ -1,6 +1,7 @@
-// Package limits has the limits of a whole configuration, for validate, import and apply alike.
+// Package limits defines the size limits of a whole configuration, which the validate, import and apply
+// commands share.
 //
-// Those of one document or block are checked where package config reads it.
+// Package config enforces the limits of individual documents and blocks.
 package limits
 
 import (

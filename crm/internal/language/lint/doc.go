@@ -1,9 +1,10 @@
-// Package lint finds what is well written in a configuration and still harmful: two owners of one address,
-// a file system without fencing, a timeout that no agent can keep.
+// Package lint detects configurations that are valid but harmful, such as two resources with the same
+// address, a file system without fencing, or a timeout that is too short.
 //
-// A lint is a pure function from a configuration to findings, and one row in table.go. It says how bad each
-// finding is if it is new. [Check] alone decides between error and warning: it runs the lint on the configuration
-// in force too, and lets [finding.Weigh] spare what was there before and what -F allows.
+// A lint is a function without side effects that returns findings (diagnostics), each with the severity that
+// applies if the problem is new. [Check] decides between error and warning: it also runs the lint on the
+// active configuration, and uses [finding.Weigh] to downgrade existing problems and those that the force flag
+// (-F) overrides.
 //
-// To add a lint, write the function beside those on its subject, and add its code and its row.
+// To add a lint, write the function next to related ones, define its code, and add a row to table.go.
 package lint

@@ -1,3 +1,4 @@
-// Package static reads a policy.Config as it is written: without rules, nodes or the time. The decoder and the
-// lints share it. What holds on one node at one moment, only the engine can say.
+// Package static queries a policy.Config without evaluating rules that depend on the node or the time. The
+// configuration decoder and the lints use it. Only the policy engine can compute the effective values for a
+// given node and time.
 package static

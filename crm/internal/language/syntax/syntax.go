@@ -1,5 +1,5 @@
-// Package syntax has the codes of what the decoder in crm/config reports: mistakes in single lines of a
-// configuration. What is well written and still harmful is the subject of package lint.
+// Package syntax defines the diagnostic codes for errors that crm/config finds in individual lines of a
+// configuration. Package lint covers configurations that are valid but harmful.
 package syntax
 
 import "github.com/holdfast-ha/holdfast/crm/internal/finding"

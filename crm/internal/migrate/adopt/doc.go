@@ -5,20 +5,20 @@
 //	         each node   join; save the CIB; block and stop Pacemaker; copy the attributes
 //	         last node   commit the configuration; probe; end maintenance
 //	Back     first node  Holdfast into maintenance
-//	         each node   export the CIB; stop Holdfast for good; unblock and start Pacemaker
+//	         each node   export the CIB; stop Holdfast permanently; unblock and start Pacemaker
 //	         last node   wait for the probes; end maintenance
 //
-// Two managers never act at once, whatever is interrupted or rebooted:
+// The two cluster managers are never active simultaneously, even after an interruption or reboot:
 //
-//   - Holdfast gets its configuration only after every node has reported that Pacemaker is
-//     stopped there and cannot start at boot. Until then it has nothing to act on.
-//   - Pacemaker starts on a node only after Holdfast has lost its identity there, and only
-//     with a CIB that is in maintenance. That ends when all nodes are online in Pacemaker.
-//   - The new manager leaves maintenance only if it would start, stop, promote and demote
-//     nothing, or the operator accepts the plan.
+//   - Holdfast gets its configuration only after every node has reported that Pacemaker is stopped there and
+//     cannot start at boot. Until then it has nothing to act on.
+//   - Pacemaker starts on a node only after Holdfast has lost its identity there, and only with a
+//     configuration (CIB) in maintenance mode. Maintenance ends when all nodes are online in Pacemaker.
+//   - The new manager leaves maintenance only if it would start, stop, promote and demote nothing, or the
+//     operator accepts the plan.
 //
-// Every step can be repeated. What has been done is read from the CIB, from attributes of the
-// Holdfast cluster, and from one file on each node.
+// Every step can be repeated. Progress is read from the CIB, from attributes of the Holdfast cluster, and
+// from one file on each node.
 //
 // Pacemaker is reached through its command-line tools alone.
 package adopt

@@ -7,11 +7,11 @@
 //	keepalived.conf ─ keepalived ─ check
 //	crontabs ─ crontab ─ config.Encode ─ check
 //
-// Package paste first undoes what copying has done to a text. The format of a file is recognised by its content. Malformed input gives one
-// error with its file and line. Whatever is changed or left out gives a remark.
-// The HCL is decoded again and compared with what was read, so a translation that
-// alters the meaning is noticed.
+// Package paste first removes copy-and-paste artifacts. The format of a file is recognised by its content.
+// Malformed input gives one error with its file and line. Anything changed or omitted is reported in a note.
+// The HCL is decoded again and compared with what was read, so a translation that alters the meaning is
+// noticed.
 //
-// The package runs no command of a script and reads no file. It asks the agent
-// catalogue, if it is given one.
+// The package executes no script and reads no file. It consults the agent catalogue if the caller provides
+// one.
 package importer

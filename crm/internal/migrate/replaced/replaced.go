@@ -1,5 +1,6 @@
-// Package replaced knows the commands of crmsh and pcs that Holdfast does not have,
-// and what to use instead. The command with the nearest spelling could mean the opposite.
+// Package replaced maps unsupported commands of the Pacemaker tools crmsh and pcs to their Holdfast
+// replacements. Error messages use it instead of a spelling suggestion, which could name a command with the
+// opposite effect.
 package replaced
 
 import (

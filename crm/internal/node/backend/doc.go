@@ -1,2 +1,3 @@
-// Package backend is what the API asks of the daemon that it speaks for, and the catalog of that node's agents.
+// Package backend defines the interfaces through which the API server calls the local daemon, and provides
+// the catalog of the node's agents.
 package backend

@@ -1,5 +1,6 @@
-// Package fenceloop decides what one node does about fencing. The daemon and the
-// simulator both drive it, so the simulator tests the decisions that the daemon makes.
+// Package fenceloop is the state machine that coordinates a node's fencing work, such as powering off an
+// unresponsive peer. The daemon and the simulator both drive it, so the simulator tests the decisions that
+// the daemon makes.
 //
 //	time, state, view, event ─▶ Loop.Step ─▶ Start, Cancel, Proceed, Log
 //	                     ▲                      │
@@ -17,9 +18,9 @@
 // The first two share attempt.go. A job is a sequence of functions, written top to
 // bottom. Each starts a request or a wait (wait.go) and names the function that continues.
 //
-// The loop does no I/O and reads no clock. It does not choose the node to fence
-// (crm/control and membership/core do), nor judge a device's answer (fencing.Operation
-// does). docs/dev/fencing.md lists its rules.
+// The loop does no I/O and reads no clock. It does not choose the node to fence (crm/control and
+// membership/core do), nor evaluate a device's result (fencing.Operation does). docs/dev/fencing.md lists its
+// rules.
 //
 //	loop := fenceloop.New(name, rand.Float64)
 //	effects := loop.Step(input, fenceloop.Started{Notes: notesOnDisk})

@@ -1,16 +1,16 @@
-// Package healthport answers load balancers: is what they want to reach on this node?
+// Package healthport serves HTTP health checks that tell external load balancers whether a resource runs on
+// this node, and in which role.
 //
-// The paths are those that Patroni's users know, with the resource's name before
-// them where there is more than one:
+// The paths match Patroni's. If there are several resources, prefix the path with the resource's name:
 //
 //	/primary  /read-write  /            200 where the resource is promoted
-//	/replica  /replica?lag=16MB         200 where it is not, and follows closely enough
+//	/replica  /replica?lag=16MB         200 where it is a replica within the lag limit
 //	/read-only                          200 on either
 //	/health                             200 where it runs
 //	/db/primary                         the same for the resource db
 //
-// Everything else is 503, with the reason. Nothing can be changed here, and nothing
-// else can be read, so it is plain HTTP.
+// Otherwise the response is 503, with the reason. The endpoint is read-only and exposes nothing else, so it
+// uses plain HTTP.
 package healthport
 
 import (

@@ -1,8 +1,9 @@
-// Package machineid ties a node's state directory to one machine.
+// Package machineid detects that a node's state directory has been copied or moved to another machine.
 //
-// The cluster takes a later boot of a node as proof that the earlier one is over, and the boot number is a counter
-// in that directory. On another machine it proves nothing, and the fence device still controls the original. So a
-// copy must not send a single packet until an operator has accepted the new machine.
+// The directory holds a boot counter, and the cluster treats a higher count as proof that the node has
+// rebooted and its old resources have stopped. That is false for a copy: the original machine may still be
+// running, and the fence device still controls the original. A copy must therefore send no packets until an
+// operator has accepted the new machine.
 package machineid
 
 import (

@@ -1,13 +1,13 @@
-// Package nameserver notices that this node's name servers do not answer.
+// Package nameserver detects DNS outages on the local node, so that failed resource starts can be attributed
+// to them.
 //
-// Much that is started resolves names: a program that connects to its database, a
-// mount from a server. It fails while no name server answers, and nobody can tell that
-// from its exit code. So the servers are asked themselves, but only while something
-// starts that takes long, after a start that has failed, and until they answer again.
+// Many resources resolve names when they start, and their exit codes do not reveal that DNS was the cause of
+// a failure. This package therefore queries the name servers directly, but only during a slow start, after a
+// failed start, and then until they respond again.
 //
 //	span := watch.Begin()     a start begins
 //	span.Missed(ctx)          it has failed: did no server answer meanwhile?
 //	watch.Await(ctx)          until one answers again
 //
-// It asks no name that anybody chose: the question is which servers the root zone has.
+// It queries only the NS records of the root zone, never a user's host name.
 package nameserver

@@ -1,5 +1,5 @@
-// Package nodelog reads the log of this node's daemon, for reports.
+// Package nodelog reads the local daemon's log messages for diagnostic reports.
 //
-// Under systemd that is the journal, which also has the lines from before a reboot. Anywhere
-// else, and where the journal can not be read, it is the [Tail] that the daemon keeps in memory.
+// Under systemd it reads the journal, which includes messages from before a reboot. If the journal is
+// unavailable, it reads the [Tail] that the daemon keeps in memory.
 package nodelog

@@ -1,7 +1,7 @@
 // Package dispatch sends alerts, the history and traces from the leader to their recipients.
 //
-// Each recipient has a goroutine and a position in the log of its own, so one that hangs delays
-// nobody else. The positions go into the log, and the next leader goes on from them: only what was in
-// transit when a leader died is sent twice. The position of a recipient of traces stays before an
-// episode until that is over, so the next leader sends the whole episode as one trace.
+// Each recipient has its own goroutine and position in the event stream, so an unresponsive recipient delays
+// no other. Positions are saved in the replicated log, and a new leader resumes from them; only events in
+// transit when a leader fails are sent twice. A trace recipient's position does not advance into an
+// unfinished episode, such as a failover, so a new leader still sends the episode as one trace.
 package dispatch

@@ -1,2 +1,3 @@
-// Package explain says why a resource is where it is, and what would let it run elsewhere.
+// Package explain reports why a resource was placed on its node, and which changes would allow it to run
+// elsewhere.
 package explain

@@ -1,4 +1,5 @@
-// Package health builds the status of a cluster, with a finding for all that is not as it should be.
+// Package health builds the cluster status report, which includes a finding (a diagnostic with a code) for
+// each problem.
 //
 //	state, decision, membership ──▶ describe ──▶ checks ──▶ findings ──▶ Health, Reasons, Warnings
 //

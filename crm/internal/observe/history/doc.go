@@ -1,11 +1,10 @@
-// Package history keeps what happened in a cluster: failures, starts, stops, moves and
-// fencings with their reasons, nodes that came and went, and what people changed.
+// Package history records cluster events: failures, starts, stops, moves and fencing with their reasons,
+// membership changes, and administrators' actions.
 //
-// Each member finds the events itself when it applies the log (see [Between]) and keeps
-// them for a month in files of its own (see [Store]), so every node can tell all of it,
-// also what happened before the last election. What a member missed, because it was off
-// and got a snapshot instead of the entries, it asks the others for.
+// Each member derives the events as it applies the replicated log (see [Between]) and stores them locally for
+// a month (see [Store]), so any node can serve the full history regardless of leader changes. A member that
+// caught up from a snapshot fetches the missing events from its peers.
 //
-// A [Cursor] names a position in the history, the same on every member. [Store.Next] returns what
-// follows it, from memory for those who keep up.
+// A [Cursor] names a position in the history, the same on every member. [Store.Next] returns the events after
+// a cursor, and serves recent ones from memory.
 package history

@@ -1,6 +1,6 @@
-// Package mask takes secrets out of text that leaves the cluster.
+// Package mask redacts secrets from text that leaves the cluster, such as diagnostic reports.
 //
-// A [Masker] hides values by the name that they stand behind, passwords in addresses, and every
-// further occurrence of a value that it has learned. So it is first shown all configurations, and
-// then the logs. A secret that nothing marks, as in "mysql -phunter2", is not found.
+// A [Masker] hides the values of sensitive parameter names, passwords in URLs, and all later occurrences of
+// those values. Callers should therefore process configurations before logs. An unlabelled secret, as in
+// "mysql -phunter2", is not detected.
 package mask

@@ -1,5 +1,5 @@
-// Package metrics is the vocabulary of what nodes measure: the metrics, one moment of a node, and series over time.
+// Package metrics defines the types for node monitoring data: metrics, samples and time series.
 //
-// Package meter takes the figures, package rings keeps them on the disk, and package gauge runs both and asks the
-// other members. Nothing of it is in the log. The package is pure.
+// Package collect takes the samples, package ringfile stores them, and package service runs both and queries
+// other members. Metrics are never written to the replicated log. This package performs no I/O.
 package metrics

@@ -1,3 +1,3 @@
-// Package timeline reads a node's history for people and watchers: past events, new ones as they come, what
-// each version of the configuration changed, and for how long a failover took services away.
+// Package timeline serves queries on the cluster's event history: past events, a live event stream, the
+// changes in each configuration version, and the downtime caused by a failover.
 package timeline

@@ -1,9 +1,9 @@
-// Package trace turns the history into OpenTelemetry's traces and log records.
+// Package trace converts the cluster's event history into OpenTelemetry traces and log records.
 //
-// [Divide] cuts events into episodes: causes, and the actions that followed. An episode becomes one
-// trace. A failover is one episode from the last heartbeat to the last start, whatever else happens
-// meanwhile. All times and IDs come from the events, so any node builds the same trace, also one
-// that became the leader in the middle of it.
+// [Divide] groups events into episodes: causes, and the actions that followed. An episode becomes one trace.
+// A failover is one episode from the last heartbeat to the last start, whatever else happens meanwhile. All
+// times and IDs come from the events, so any node builds the same trace, also one that became the leader in
+// the middle of it.
 //
 // [Traces] and [Logs] write the JSON encoding of OTLP/HTTP. The package has no I/O and no clock.
 package trace

@@ -1,6 +1,7 @@
-// Package transitions divides a history into causes and the actions that followed them.
+// Package transitions groups the cluster's event history into transitions, each consisting of a cause and the
+// actions that followed.
 //
-// The controller has no transitions of its own: it decides anew after every result, and
-// independent recoveries run at the same time. So the division goes by time. When two recoveries
-// overlap, the later actions of the first stand under the second, each with its own reason.
+// The cluster replans after every result and runs independent recoveries concurrently, so it records no such
+// groups itself. Events are therefore grouped by time. If two recoveries overlap, the later actions of the
+// first are listed under the second, each with its own reason.
 package transitions

@@ -1,2 +1,3 @@
-// Package db reads the replication of the built-in databases out of the state.
+// Package db extracts the replication status of databases managed by the built-in agents from the cluster
+// state.
 package db

@@ -1,5 +1,6 @@
-// Package lb reads the virtual servers out of the cluster's state, in the terms of their agent.
+// Package lb extracts the load balancers (virtual servers) from the cluster state, as the types of package
+// agents/balance.
 //
-// The director and the API use the same functions, so what 'crm lb' shows on any node is what the
-// director goes by.
+// The node that runs a load balancer and the API use the same functions, so 'crm lb' shows the effective
+// settings on any node.
 package lb

@@ -1,2 +1,3 @@
-// Package nodetest finds the tests by which locations choose nodes, such as tracked scripts, and reads their results.
+// Package nodetest finds the per-node health tests, such as periodic scripts, that location constraints use
+// to place resources, and reads their results.
 package nodetest

@@ -1,7 +1,8 @@
-// Package reach says which addresses a resource must reach, and what the nodes have found. It is pure.
+// Package reach determines which network addresses a resource needs to reach, and which nodes can reach them.
+// It performs no I/O.
 //
-// The argument reaches is a meta-attribute. Each daemon pings all its addresses once a second, and keeps a
-// [Result] for each in a node attribute. Placement and the status read those.
+// A resource lists the addresses in its "reaches" meta-attribute. Each daemon pings them once a second and
+// stores a [Result] for each in a node attribute, which resource placement and the status report use.
 package reach
 
 import (

@@ -1,4 +1,5 @@
-// Package track says which resources are tracked scripts, and what they run and test.
+// Package track identifies the tracked scripts (periodic node health tests) in a configuration, and the
+// commands and services that they test.
 //
 // A tracked script runs on every node, and sets the node attribute of its own name to "passes" or "fails".
 // It is a resource of the agent "track", or the shell loop that older imports wrote (legacy.go).

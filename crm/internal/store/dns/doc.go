@@ -1,5 +1,6 @@
-// Package dns serves the names of a cluster by DNS, and as JSON over HTTP.
+// Package dns provides service discovery for a cluster over DNS, and as JSON over HTTP.
 //
-// It is authoritative for one domain, refuses all others, and forwards nothing. It answers from this
-// node's own copy, one query at a time, so a flood takes at most one processor and nothing of the log.
+// It is authoritative for one domain, refuses all others, and forwards nothing. It answers from this node's
+// copy of the state, one query at a time, so a flood of queries uses at most one CPU and puts no load on the
+// replicated log.
 package dns

@@ -1,8 +1,7 @@
-// Package etcd serves the store by etcd's v3 API, as gRPC and as JSON.
+// Package etcd exposes the cluster's key-value store through etcd's v3 API, as gRPC and as JSON.
 //
-// It checks a request and the caller's rights, and passes it to the node's [replica.Service]; what a
-// request means is decided in package kv. Where etcd has an error for a situation, its words are used,
-// because clients go by them.
+// It validates and authorizes each request and passes it to the node's [replica.Service]; package kv
+// implements the semantics. Errors use etcd's exact messages where they exist, because clients match on them.
 //
 // [Server.Serve] is for a loopback address, whose callers may do everything. [Server.Answer] is for
 // requests that the control socket or the cluster's port have authenticated.

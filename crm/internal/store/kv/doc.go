@@ -1,21 +1,25 @@
-// Package kv is the applications' store: keys with revisions, their recent history, and sessions.
+// Package kv implements the key-value store that the cluster offers to applications: keys with revisions,
+// their recent history, and sessions (leases).
 //
-// It is a value machine. Every member applies the same batches in the order of the log, and gets
-// the same stores. Requests and answers are the messages of etcd's v3 API, with etcd's meaning.
+// It is a deterministic state machine without I/O. Every member applies the same batches in the order of the
+// log, and gets the same result. Requests and answers are the messages of etcd's v3 API, with etcd's meaning.
 //
 //	next, results := store.Apply(batch, cluster, true)
 //	answer, err := next.Read(request)
 //
-// A store never changes, so readers need no lock, and a snapshot is rendered while writes go on.
+// Each store value is immutable, so readers need no lock and writes can continue during a snapshot.
 //
-// It promises:
+// Guarantees:
 //
-//   - Each transaction that writes has one revision, higher than all before. That holds across a
-//     recovery from a minority, so a key's create revision can serve as a fencing token.
-//   - A [Watch] gets every matching change once, in order and a transaction in one piece, or it ends.
-//   - A session ends only by a request, or by an expiry that no keepalive has overtaken. Its keys
-//     go in one revision.
-//   - A guarded session ends only when its node says that its processes are gone, or is off.
-//   - A [Load] appears whole or not at all, and leaves sessions and their keys alone.
-//   - Size and history are bounded, and what does not grow the store is never refused for lack of room.
+//   - Each write transaction has one revision, higher than all earlier ones. This holds even after a forced
+//     recovery from quorum loss, so a key's create revision can serve as a fencing token.
+//   - A [Watch] receives every matching change once, in order and in whole transactions, or else is
+//     cancelled.
+//   - A session is closed only on request, or by an expiry that no keepalive has superseded. Its keys are
+//     deleted in one revision.
+//   - A guarded session, as used by "crm lock", is closed only when its node reports that its processes have
+//     exited, or the node is off.
+//   - A bulk [Load] is atomic, and does not affect sessions or their keys.
+//   - Size and history are bounded. A request that does not grow the store is never refused for lack of
+//     space.
 package kv

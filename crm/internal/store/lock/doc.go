@@ -1,11 +1,14 @@
-// Package lock guards the locks of 'crm lock': it ends a holder's processes, and only then frees the lock.
+// Package lock ensures that a lock taken by 'crm lock' is released only after the holder's processes have
+// exited.
 //
-//	client: join, await, tag itself, renew, start the command, untag itself, …, release
-//	daemon: revoke (the session is Ending), end the processes, gone
+// The client opens a session in the key-value store and waits for the lock. It then tags its own process so
+// that the daemon can find it, sends a keepalive, starts the command and removes its own tag. To revoke the
+// lock, the daemon marks the session as Ending, kills the session's processes, and reports that they are
+// gone.
 //
-// Invariant: a command starts only after a keepalive that its client has sent while it was tagged.
-// The log refuses keepalives once a session is Ending, and the guard says "gone" only if it has
-// found no process after that entry. So it finds the command, or the client that may still start it.
+// A command starts only after a successful keepalive sent while its client was tagged. Keepalives are refused
+// once the session is Ending, and the daemon searches for processes after that point. It therefore always
+// finds either the command or the client that might still start it.
 //
-// All that a guard needs is in the session. A restarted daemon goes on where the last one was.
+// All state is stored in the session, so a restarted daemon resumes a revocation.
 package lock

@@ -1,5 +1,6 @@
-// Package names says where a service answers now.
+// Package names maps service names to their current addresses, for service discovery.
 //
-// A [Table] has the names of the resources, made from one state without the policy engine.
-// [Table.Lookup] adds what applications have registered in the store. Package dns serves both.
+// A [Table] holds the names of cluster resources, and is built from the cluster state without running the
+// policy engine. [Table.Lookup] also returns services that applications have registered in the key-value
+// store. Package dns serves both.
 package names

@@ -1,6 +1,8 @@
-// Package replica keeps one member's copy of the store, and brings its clients' requests to the log.
+// Package replica maintains a member's copy of the key-value store, and submits client requests to the
+// replicated log.
 //
-// [Copy] is fed by the membership's loop, and does its work on another goroutine, so that no
-// heartbeat waits for it. A witness has nothing more. [Service] is what the protocols call: writes,
-// linearizable reads and the expiry of sessions. All decisions are those of packages kv and lane.
+// [Copy] receives committed entries from the membership loop and applies them on another goroutine, so that
+// heartbeats are never delayed. A witness (a member that only votes) runs only a Copy. [Service] provides
+// writes, linearizable reads and session expiry to the protocol servers. Packages kv and lane contain the
+// logic.
 package replica

@@ -1,5 +1,5 @@
-// Package settings is what the coordination block of a configuration says. The language, the
-// replicated state and the store share it.
+// Package settings defines the configuration's coordination block, which configures the key-value store. The
+// configuration decoder, the replicated state and the store share these types.
 package settings
 
 import (

@@ -1,4 +1,5 @@
-// Package storetest runs a store without a cluster manager, for the tests of those who use one.
+// Package storetest runs the key-value store without a cluster daemon, for testing packages that use the
+// store.
 package storetest
 
 import (

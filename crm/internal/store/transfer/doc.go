@@ -1,10 +1,11 @@
-// Package transfer moves all keys out of a store and into one, for backups and imports.
+// Package transfer exports and imports the contents of the key-value store, for backups and for migration
+// from etcd or ZooKeeper.
 //
 //	kv.Store ──Dump──┐            ┌──Write──▶ lines of JSON
 //	lines ────Read───┼─▶ Stream ──┤
 //	etcd ─────Fetch──┤            └──Load───▶ pieces for the log
 //	ZooKeeper ───────┘
 //
-// A stream has the keys of one revision in their order, and then the znodes. Those of sessions stay behind: their clients
-// make them anew. Nothing here holds more than a page of keys in memory.
+// A stream contains the sorted keys of one revision, followed by the ZooKeeper nodes (znodes). Entries owned
+// by sessions are omitted, because their clients recreate them. At most one page of keys is held in memory.
 package transfer

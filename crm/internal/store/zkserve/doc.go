@@ -1,14 +1,16 @@
-// Package zkserve is one node's side of ZooKeeper's protocol: its connections, their queues and their watches.
+// Package zkserve implements the server side of ZooKeeper's client protocol on one node: connections, request
+// queues and watches.
 //
-// It is a value machine. The daemon drives it with sockets, and the simulator without.
+// It is a deterministic state machine without I/O, driven by the daemon or the simulator. Writes are
+// submitted to the replicated log in batches called parcels.
 //
 //	Receive ──▶ a connection's queue ──▶ Parcels ──▶ log ──▶ znode.Step ──▶ Applied
 //	                   │ reads                                                 │ events, replies
 //	                   └──────────────────────▶ Output ◀───────────────────────┘
 //
-// It promises:
+// Guarantees:
 //
-//   - A connection's requests take effect and are answered in their order, its writes without a gap.
+//   - A connection's requests take effect and are answered in order, and none of its writes is skipped.
 //   - An event comes after the reply that set its watch, and before any reply that shows the change.
 //   - A client gives its connection up before its session can expire.
 //   - Memory is bounded, whatever clients send or fail to read.

@@ -1,15 +1,16 @@
-// Package znode is the tree that ZooKeeper's clients see, with their sessions.
+// Package znode implements ZooKeeper's data model, a tree of znodes and the client sessions, within the
+// cluster's key-value store.
 //
-// It is a value machine within the store. Every member applies the same operations, and a tree never
-// changes, so a read between two writes of one batch takes the tree of its place.
+// It is a deterministic state machine without I/O, and every member applies the same operations. Trees are
+// immutable, so a read between two writes of a batch can use the tree as it was at that point.
 //
 //	step := tree.Apply(op, env)   // the next tree, a reply, events
 //	reply := step.Tree.Read(request, caller)
 //
-// It promises:
+// Guarantees:
 //
 //   - Each znode has a parent, and every stat is what ZooKeeper would report.
-//   - An ephemeral znode exists only while its session does. They end in one step.
-//   - A session has one connection. No write of an older one follows an attach.
-//   - The zxid only grows: by one for each change, a whole multi being one.
+//   - An ephemeral znode exists only while its session does. Both are removed atomically.
+//   - A session has one connection. After a new connection attaches, no write from an older one is applied.
+//   - The transaction ID (zxid) increases by one for each change; a multi request counts as one change.
 package znode

@@ -1,6 +1,7 @@
-// Package zookeeper serves ZooKeeper's clients on sockets.
+// Package zookeeper is the network layer of the cluster's ZooKeeper-compatible server.
 //
-// It carries frames between connections and a [zkserve.Server], which decides everything, and that
-// server's parcels to the log. Each connection has a goroutine that reads and one that writes, so a
-// client that hangs holds up nobody. It also answers the four-letter words of monitoring.
+// It passes frames between client connections and a [zkserve.Server], which implements the protocol, and
+// submits that server's writes to the replicated log. Each connection has its own reader and writer
+// goroutines, so a stalled client delays no other. It also answers ZooKeeper's four-letter monitoring
+// commands.
 package zookeeper

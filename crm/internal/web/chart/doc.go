@@ -1,4 +1,5 @@
-// Package chart computes the geometry of graphs over time: the ticks of an axis, a scale, and the paths of a series.
+// Package chart computes the geometry of the dashboard's time series graphs: axis ticks, scales and line
+// paths.
 //
-// It makes numbers and no markup, so no name can get into a drawing through it. A gap in a series stays a gap.
+// It produces only numbers, so it cannot inject markup into a page. Gaps in a series are not interpolated.
 package chart

@@ -1,20 +1,20 @@
-// Package dashboard serves the web pages of a cluster.
+// Package dashboard serves the cluster's web interface.
 //
-// The server renders every page, so all of them work without a script. The script in assets
-// only keeps them current, and goes on with another node when this one is lost.
+// All pages are rendered on the server and work without JavaScript. The script in assets only refreshes them,
+// and switches to another node if this one fails.
 //
 //	browser ──▶ sign-in ──▶ Dashboard ──▶ api.Client, as the viewer ──▶ api.Server
 //	                            │
 //	                            └─ overview: one frame for all viewers, sent as differences
 //
-// Promises:
+// Guarantees:
 //
-//   - Whatever a page reads or changes beyond the overview goes through the API with the
-//     viewer's rights. The overview needs the role "look".
-//   - A GET changes no setting. An action is carried out only if its plan is still the one that
-//     was shown, and at most once however often its confirmation is sent.
+//   - Whatever a page reads or changes beyond the overview goes through the API with the viewer's
+//     permissions. The overview needs the read-only role "look".
+//   - A GET changes no setting. An action is carried out only if its plan is still the one that was shown,
+//     and at most once however often its confirmation is sent.
 //   - Notices and warnings are the findings of the status and of the rules, each with its code's explanation.
-//     Only what this node's heartbeats tell sooner, a silent node, is added.
-//   - No status waits for figures, and a graph draws nothing where nothing was measured.
+//     The dashboard adds only a notice of unresponsive nodes, which local heartbeats reveal sooner.
+//   - The status never waits for metrics, and a graph draws nothing where nothing was measured.
 //   - All markup comes from html/template, and the pages allow no inline script.
 package dashboard

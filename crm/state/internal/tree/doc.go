@@ -1,4 +1,5 @@
-// Package tree looks things up in a decoded configuration: resources with their parts, values, and constraints.
+// Package tree looks up resources, their children, values and constraints in a decoded configuration.
 //
-// Apply uses it, so a change of an answer is a change of what old entries of the log mean.
+// Package state uses it to apply log entries, so its results must remain stable: changing them would change
+// how existing logs are replayed.
 package tree

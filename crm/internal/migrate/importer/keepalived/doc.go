@@ -2,13 +2,13 @@
 //
 //	file ─ expand ─ parse ─ drop what keepalived ignores ─ merge ─ groups, virtual servers, alert ─ HCL
 //
-// Each file is the configuration of one node, or of several if it has lines with @ID. An object
-// that several nodes define is taken from the first; their priorities become preferences.
-// What is imported from several nodes runs only on those that had it.
+// Each file is the configuration of one node, or of several if it has lines with @ID. An object that several
+// nodes define is taken from the first; their priorities become preferences. An imported object runs only on
+// the nodes whose files defined it.
 //
-// Every statement is either translated or named in a remark: translating marks a statement as
-// used, and the rest is reported at the end. Malformed input gives one error with its line.
-// Passwords are dropped while the text is split into words, so no later step can print them.
+// Every statement is either translated or reported in a note: translating marks a statement as used, and the
+// rest is reported at the end. Malformed input gives one error with its line. Passwords are dropped while the
+// text is split into words, so no later step can print them.
 //
 // The package runs no script, and reads included files only through its caller.
 package keepalived

@@ -1,5 +1,5 @@
-// Package paste undoes what terminals, guides and word processors do to a text: prompts, the
-// output of commands, typographic quotes and dashes.
+// Package paste cleans up configuration text that was copied from a terminal or document before it is
+// imported. It removes prompts and command output, and replaces typographic quotes and dashes.
 //
-// Every line keeps its number, and every change gives a remark.
+// Line numbers are preserved, and every change is reported in a note.
 package paste

@@ -1,11 +1,14 @@
-// Package collect measures a machine: processors, memory, pressure, disks, interfaces, and the resources that run on it.
+// Package collect samples a machine's metrics: CPU, memory, pressure stalls, disks, network interfaces and
+// the usage of each cluster resource.
 //
-// Counters become rates on the monotonic clock. A counter that is new, has fallen or was absent the last time gives
-// a gap, so a wrap, a reboot or a new interface never gives a spike. What can not be read is a gap too.
+// Counters are converted to rates using the monotonic clock. A counter that is new, has decreased or was
+// missing from the previous sample produces a gap, so a wraparound, reboot or new interface never causes a
+// spike. An unreadable value also produces a gap.
 //
-// In a container /proc tells of the host. There the node is the root of its own cgroups, with their limits.
+// In a container, /proc describes the host, so the usage and limits of the container's root cgroup are used
+// instead.
 //
-// A call that touches a file system can hang, so it is made aside: it costs one measurement a second of waiting, and
-// is not made again until it has returned. Network and cluster file systems are never touched, since a call that hangs
-// in one would keep it from being unmounted.
+// File system calls can hang, so they run in the background. A hung call delays one sample by a second, and
+// is not repeated until it returns. Network and cluster file systems are never accessed, because a hung call
+// would prevent unmounting them.
 package collect

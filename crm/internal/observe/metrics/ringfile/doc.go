@@ -1,12 +1,13 @@
-// Package ringfile keeps a node's figures in files of a fixed size.
+// Package ringfile stores a node's metrics in fixed-size files, like a round-robin database.
 //
-// A file has one ring of slots for each tier, and the time of a step alone says which slot it has:
+// A file has one ring buffer for each resolution. A sample's timestamp alone determines its slot:
 //
 //	| 10 s × 370 | 1 min × 1800 | 15 min × 680 | 1 h × 750 | 12 h × 735 |
 //
-// A measurement is merged into its slot of every tier at once, so nothing waits in memory and a start has nothing to
-// catch up on. A slot has its own time, names and checksum, and there is no header or index. Damage therefore costs
-// the slots that it touches, and a slot from an earlier turn of the ring is a gap.
+// Each sample is immediately merged into every ring, so nothing is buffered in memory or replayed at startup.
+// Each slot has its own timestamp, metric names and checksum, and the file has no header or index. Corruption
+// therefore affects only the damaged slots, and a stale slot reads as a gap.
 //
-// Nothing is synced: the disk belongs to the log. What a crash loses, other members have in their copies.
+// Writes are not synced, to avoid slowing the replicated log on the same disk. Samples lost in a crash are
+// recovered from other members' copies.
 package ringfile

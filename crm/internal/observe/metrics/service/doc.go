@@ -1,11 +1,11 @@
-// Package service measures its node every ten seconds, keeps the figures, and answers for all members.
+// Package service samples the local node's metrics every ten seconds, stores them, and serves metric queries
+// for the whole cluster.
 //
-//	meter ─▶ frame ─┬─▶ this node's rings
-//	                └─▶ the next two members, which keep a copy of the last hour
+// Each sample is written to local files and sent to two other members, which keep a copy of the last hour.
 //
-// Measuring, writing and sending have a goroutine each and never wait for each other. So a node whose disk hangs is
-// still measured, and the others know how it fared. Nothing else in the daemon waits for any of them.
+// Sampling, writing and sending run in independent goroutines, so a node with a hung disk still reports
+// metrics to its peers. Nothing else in the daemon waits for these goroutines.
 //
-// A question goes to the members that it concerns. For one that does not answer, those that may have its copy are
-// asked. A node that returns takes from the copies what its crash has lost.
+// A query is forwarded to the members that it concerns, or, if one does not respond, to the holders of its
+// copies. A node that returns after a crash restores lost samples from those copies.
 package service

@@ -1,4 +1,5 @@
-// Package dbrules judges what a change does to the built-in databases.
+// Package dbrules contains the safety rules that check a proposed change for its effect on databases managed
+// by the built-in agents.
 package dbrules
 
 import (

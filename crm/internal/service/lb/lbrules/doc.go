@@ -1,2 +1,3 @@
-// Package lbrules judges what a change does to virtual servers and their connections.
+// Package lbrules contains the safety rules that check a proposed change for its effect on load balancers
+// (virtual servers) and their connections.
 package lbrules

@@ -1,5 +1,7 @@
-// Package trackrules judges what a change does to resources that depend on a tracked script or another test of nodes.
+// Package trackrules contains the safety rules for changes that affect resources placed by a node health
+// test, such as a tracked script.
 //
-// Such a test mostly only makes a resource prefer the nodes that pass it, and no constraint ties the resource to the
-// service that is tested. So the engine sees no fault where these rules do.
+// Usually such a test only makes a resource prefer the nodes that pass it, and no constraint ties the
+// resource to the tested service. The policy engine is therefore unaware of the dependency that these rules
+// protect.
 package trackrules
