@@ -1,7 +1,7 @@
 // Package state defines the replicated state of a cluster, which changes only by applying commands committed
 // to the Raft log.
 //
-//	Apply(state, entry) ──▶ new state, result        (pure; the same on every node)
+//	Apply(state, entry) ──▶ new state, result        (the same on every node)
 //	state.Input(now)    ──▶ policy.Input             (what the engine decides on)
 //
 // A State is immutable once made: Apply copies what it changes and shares the

@@ -8,7 +8,8 @@
 //
 // The receipt, which proves that the target was fenced, is passed to [Hooks.Record] once, and nothing is
 // powered on until Record returns. Repeating a finished operation only returns its receipt. An agent is
-// killed when the context is cancelled or its result is no longer needed, and Run waits for it to exit.
+// killed when the context is cancelled or the operation stops needing its result, and Run waits for it to
+// exit.
 //
 // Package fencing decides which devices to use, in which order, and what counts as proof.
 //

@@ -4,7 +4,7 @@
 //	state + the controller's decision + time ─▶ Plan ─▶ orders ─▶ log
 //
 // Jobs never move or stop a service, or delay a failover. The policy engine ignores them; jobs follow its
-// placement, and leave a node that is no longer eligible as a result.
+// placement, and leave a node that becomes ineligible as a result.
 //
 // All durable state is in the replicated log. A new leader resets only the rate limit and the timer for
 // draining a node.

@@ -1,2 +1,3 @@
-// Package crontab translates crontabs into jobs, by crontab(5) of Debian's cron and of cronie.
+// Package crontab translates crontabs into Holdfast jobs, following crontab(5) of Debian's cron and of
+// cronie.
 package crontab
