@@ -36,15 +36,15 @@ export RAPID_SEED ?= 1
 
 .PHONY: build static dist unit test integration e2e vm soak seeds fuzz versions packages layers lint docs race bench sizes failover store adopt screenshots demo clean
 
-build: ## the binary for this machine, in bin/
+build: ## build the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
 
-static: ## the binary that is shipped: static, stripped
+static: ## build the static, stripped release binary
 	$(GO) build -ldflags '$(LDFLAGS)' -o bin/crm ./crm
 	@echo "static binary: $$(($$(stat -c %s bin/crm) / 1024 / 1024)) MiB"
 	@if command -v ldd >/dev/null && ldd bin/crm >/dev/null 2>&1; then echo "bin/crm is not static" >&2; exit 1; fi
 
-dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another machine
+dist: static ## build the deb and rpm packages in dist/; set GOARCH=arm64 to cross-build
 	rm -rf $(DIST)
 	GOARCH= $(GO) run ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to $(DIST)/stage
 	for name in holdfast holdfast-tools; do for format in deb rpm; do \
@@ -58,10 +58,10 @@ unit test integration e2e vm race lint: export GOGC ?= 400
 # except lists the packages of some patterns, without those of others.
 except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
 
-test: ## needs no root and installs nothing: pure packages, the simulator, compatibility, one real failover
+test: ## run the unit, simulator and compatibility tests and one real failover; needs no root or packages
 	@$(call run,test,./crm/sim ./...) -p 3
 
-unit: ## 'make test' with fewer seeds, and without the tests that start daemons
+unit: ## like 'make test', but with fewer seeds, and without the tests that start daemons
 	@$(call run,test,$(call except,./...,./crm/demo)) -short -p 3
 
 # Test hosts have real failure detectors, so they do not run beside other packages or the compiler.
@@ -69,12 +69,12 @@ HOSTS = ./crm/hosts ./crm/demo ./crm/internal/lab
 DATABASES = ./agents/postgres ./agents/mariadb
 
 # The packages that take longest start first.
-integration: ## CLI, daemons, agents, protocol servers and the core failovers; as root it installs packages
+integration: ## test the CLI, daemons, agents, protocol servers and the core failovers; as root it installs packages
 	@$(INSTALL) integration
 	@$(call run,integration,$(call except,./crm/cli ./crm/sim ./crm/daemon ./membership/core ./...,$(HOSTS))) -p 4 -parallel 4
 	@$(call run,integration,$(HOSTS)) -p 1
 
-e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as root it installs packages
+e2e: ## run the database, load balancer, upgrade, browser and other end-to-end tests; as root it installs packages
 	@$(INSTALL) integration e2e
 	@$(if $(filter upgrades,$(or $(AREA),upgrades)),./packaging/build-releases)
 	@$(if $(filter ansible,$(or $(AREA),ansible)),$(MAKE) dist)
@@ -85,7 +85,7 @@ e2e: ## databases, balancer, upgrades, browser and the other tests on hosts; as 
 DATABASE_IMAGE = bin/crm lab image --package postgresql,mariadb-server,redis-server
 STORAGE_IMAGE = bin/crm lab image $(addprefix --package=,lvm2 drbd-utils resource-agents nfs-kernel-server open-iscsi multipath-tools)
 
-vm: build ## guests with real kernels; as root it installs packages and builds the guests' image
+vm: build ## run the tests on virtual machines; as root it installs packages and builds the guests' image
 	@$(INSTALL) vm
 	bin/crm lab image
 	$(STORAGE_IMAGE)
@@ -99,7 +99,7 @@ soak: export HOLDFAST_ACCEPTANCE = full
 soak: export HOLDFAST_EXPLAIN = all
 soak: export RAPID_SEED = 0
 soak: RUNFLAGS = -stall 3h
-soak: packages dist seeds fuzz ## every tier with all rounds, strict time limits and new seeds; takes hours on an idle machine
+soak: packages dist seeds fuzz ## run every tier with all rounds, strict time limits and new seeds; takes hours on an idle machine
 	./packaging/build-releases
 	bin/crm lab image
 	$(STORAGE_IMAGE)
@@ -115,16 +115,16 @@ SEEDS ?= 1000
 FIRST_SEED ?= $(shell date +%s)
 SHAPES = '--nodes 2' '--nodes 3' '--nodes 4' '--nodes 5' '--nodes 2 --witness' --watchdogs --sbd '--nodes 2 --sbd' --disks \
 	'--failure-timeout 200ms' '--clients --duration 30s' --with-jobs --with-rolls
-seeds: static ## the simulator with SEEDS new seeds for each shape of cluster
+seeds: static ## run the simulator with SEEDS new seeds for each shape of cluster
 	@for shape in $(SHAPES); do (set -x; bin/crm sim --seeds $(SEEDS) --start $(FIRST_SEED) $$shape) || exit; done
 
 FUZZTIME ?= 1m
-fuzz: ## every fuzz target for FUZZTIME
+fuzz: ## run every fuzz target for FUZZTIME
 	@tests=$$($(TESTRUN) -list) && echo "$$tests" | grep ' Fuzz' | while read -r package name tier; do \
 		(set -x; $(GO) test -vet=off ./$$package -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME)) || exit; \
 	done
 
-versions: packages ## the oldest and the newest databases, in roots of other Debian releases; ONLY=bullseye for some
+versions: packages ## test the oldest and newest databases on other Debian releases; ONLY=bullseye selects a subset
 	GO='$(GO)' ./packaging/test-versions '$(ONLY)'
 
 packages: ## install the packages of every tier, on Debian, as root
@@ -138,14 +138,14 @@ race = CGO_ENABLED=1 $(call run,,$(1)) -race -short -p 3
 LOCKING = $(shell $(GO) list -e -f '{{range .Imports}}{{if eq . "sync"}}{{$$.ImportPath}}{{end}}{{end}}' ./crm/internal/...)
 # Packages that run many timers in virtual time. On several threads that crashes the detector (go.dev/issue/78156).
 VIRTUAL_TIME = ./crm/executor/... ./membership ./membership/memnet ./membership/wire ./fencing/...
-race: ## the race detector on everything that has goroutines; as root it installs packages
+race: ## run the race detector on everything that has goroutines; as root it installs packages
 	@$(INSTALL) integration
 	@$(call race,$(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./membership/... $(LOCKING),$(DATABASES) $(VIRTUAL_TIME) ./membership/core ./crm/internal/lab))
 # These tests watch, promote and connect, which is where the goroutines are. 'make soak' runs the others too.
 	@$(call race,$(DATABASES)) -run '^Test(Contract|Failover|LocksOnReplicas|AFrozenServerIsKilled)$$'
 	@$(call race,$(VIRTUAL_TIME)) -cpu 1
 
-lint: ## vet, staticcheck, gofumpt, tidy: all silent
+lint: ## run vet, staticcheck, gofumpt and the go.mod check
 	$(GO) vet ./...
 	$(TOOL) staticcheck ./...
 	@out=$$($(TOOL) gofumpt -l .); if [ -n "$$out" ]; then echo "not formatted by gofumpt:"; echo "$$out"; exit 1; fi
@@ -154,29 +154,29 @@ lint: ## vet, staticcheck, gofumpt, tidy: all silent
 docs: ## rewrite the generated pages in docs/
 	$(GO) test $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestReference' .))) -run '^TestReference' -rewrite
 
-bench: static ## decisions beside Pacemaker's, where it is installed, and benchmarks with allocations
+bench: static ## run the Go benchmarks, and compare the policy engine with Pacemaker's if it is installed
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/... ./crm/state/... ./membership/...
 
-sizes: build ## what a cluster costs by its number of resources, as the table in docs/measurements.md; needs root
+sizes: build ## measure overhead by number of resources, for docs/measurements.md; needs root
 	./bench/sizes bin/crm
 
-failover: static ## the databases' outages beside other managers, as the tables in docs/measurements.md; needs root on Debian
+failover: static ## compare database failover times with other managers, for docs/measurements.md; needs root on Debian
 	@$(INSTALL) e2e
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
-store: static ## the applications' store beside etcd and ZooKeeper, as the tables in docs/measurements.md
+store: static ## benchmark the key-value store against etcd and ZooKeeper, for docs/measurements.md
 	$(GO) run ./bench/store -crm bin/crm $(STOREFLAGS)
 
-adopt: static ## Debian's Pacemaker to Holdfast and back, under a client; needs root on Debian
+adopt: static ## test a live migration from Debian's Pacemaker to Holdfast and back; needs root on Debian
 	$(GO) run ./bench/adopt -crm bin/crm $(ADOPTFLAGS)
 
 screenshots: export HOLDFAST_LAB = shop
-screenshots: build ## the dashboard's pictures in docs/pictures; ten minutes, as root, with PostgreSQL and Chromium
+screenshots: build ## regenerate the dashboard screenshots in docs/pictures; takes ten minutes; needs root, PostgreSQL and Chromium
 	trap 'bin/crm lab down' EXIT; crm/internal/web/dashboard/testdata/scene.sh bin/crm && \
 		$(GO) test ./crm/internal/web/dashboard -count 1 -run TestPictures -pictures $(CURDIR)/bin/crm
 
-demo: ## three nodes, a failure, a failover
+demo: ## demonstrate a failover in a three-node cluster
 	$(GO) run ./crm demo
 
 clean:

@@ -1,19 +1,19 @@
-# A podman container with an address. It runs on one node, and starts anew on another if that is lost.
+# A podman container with an address. It runs on one node, and restarts on another if that node is lost.
 #
-# Stands beside the description of the nodes and their fencing.
+# Apply this file together with one that describes the nodes and their fencing.
 #
-# To be prepared on every node:
+# Prepare every node:
 #
 #   1. install podman
 #   2. fetch the image, so that a failover needs no registry: podman pull IMAGE
 
-variable "image" { default = "docker.io/library/nginx:stable" } # it has to be on every node
+variable "image" { default = "docker.io/library/nginx:stable" } # must be present on every node
 variable "address" { default = "192.0.2.120/24" }               # where clients connect
-variable "port" { default = 80 }                                # on which the container listens
+variable "port" { default = 80 }                                # the port on which the container listens
 variable "stop_timeout" { default = 60 }                        # seconds between its stop signal and SIGKILL
 variable "cgroups" { default = "split" }                        # "disabled" if the nodes are containers themselves
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -48,7 +48,7 @@ group "app" {
     op "monitor" { interval = "10s" }
   }
 
-  # Last, so that nobody is sent to a server that is not there yet.
+  # The address starts last, so that clients connect only when the server is ready.
   resource "vip" "app_ip" {
     ip = var.address
     op "monitor" { interval = "10s" }

@@ -1,10 +1,10 @@
-# A small web service in a group: what "crm demo" runs.
+# A small web service in a group, as used by "crm demo".
 #
 # The program answers on one address and port. It runs on one node at a time;
 # when it fails there it is started again, and when its node is lost it starts
 # on another one.
 
-# "crm demo" gives these values. To try the file on a real cluster, change the
+# "crm demo" sets these values. To try the file on a real cluster, change the
 # defaults.
 variable "binary" {
   default     = "/usr/bin/python3 -m http.server --bind"
@@ -20,7 +20,7 @@ variable "port" {
   description = "the TCP port on which it answers"
 }
 
-# What runs stays where it is, unless there is a reason to move it.
+# Running resources stay on their nodes unless there is a reason to move them.
 defaults "resource" {
   resource-stickiness = 100
 }
@@ -28,7 +28,7 @@ defaults "resource" {
 group "web" {
   resource "process" "app" {
     command = "${var.binary} ${var.address} ${var.port}"
-    ready   = "tcp:${var.address}:${var.port}" # a start is done when this accepts
+    ready   = "tcp:${var.address}:${var.port}" # the start completes when this port accepts connections
     op "start" { timeout = "20s" }
     op "stop" { timeout = "20s" }
     op "monitor" {

@@ -1,16 +1,16 @@
 # MariaDB with Galera: every node has all data and takes writes, without shared storage.
 #
-# The address is on a node that is in step with the others. A lost node comes back
-# by itself. If all were lost, the one with the highest sequence number begins. Of two nodes
-# the one that is left stops, unless an arbitrator (garbd) runs on a third machine.
+# The address runs on a synchronized node. A lost node rejoins automatically. If all nodes were
+# lost, the one with the highest sequence number starts first. With only two nodes, the
+# survivor stops unless an arbitrator (garbd) runs on a third machine.
 #
-# Stands beside the description of the nodes and their fencing.
-# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
+# Apply this file together with one that describes the nodes and their fencing.
+# For a second database in one cluster, use 'crm new … --name NAME'.
 #
-# To be prepared, with the same version of MariaDB and Galera on every node:
+# Install the same version of MariaDB and Galera on every node, and then:
 #
 #   1. systemctl disable --now mariadb; mkdir -p /var/log/mysql; chown mysql:adm /var/log/mysql
-#   2. the nodes' names with their addresses in /etc/hosts
+#   2. add the nodes' names and addresses to /etc/hosts
 #   3. /etc/mysql/mariadb.conf.d/70-galera.cnf:
 #        [mariadb]
 #        bind-address             = 0.0.0.0
@@ -22,14 +22,14 @@
 #        wsrep_cluster_address    = gcomm://n1,n2,n3
 #        wsrep_sst_method         = mariabackup
 #        wsrep_sst_auth           = mysql:
-#   4. where the data is that counts, once: galera_new_cluster; systemctl stop mariadb
-#      The others get a copy, and what is in their data folders is lost
+#   4. once, on the node with the data to keep: galera_new_cluster; systemctl stop mariadb
+#      The other nodes receive a copy, which overwrites their data directories.
 
 variable "members" { default = "n1,n2,n3" }       # the nodes that have the database
 variable "address" { default = "192.0.2.102/24" } # where clients read and write
-variable "copying" { default = "2h" }             # what a full copy of the data takes at most
+variable "copying" { default = "2h" }             # the maximum time for a full copy of the data
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -40,9 +40,9 @@ resource "ocf:heartbeat:galera" "db" {
 
   promotable {
     promoted-max = 3
-    ordered      = true # of two that join at once, one may get an incomplete transfer from the other
+    ordered      = true # if two nodes join concurrently, one may get an incomplete transfer from the other
   }
-  op "start" { timeout = "300s" } # recovery after a crash has to fit in
+  op "start" { timeout = "300s" } # includes crash recovery
   op "stop" { timeout = "120s" }
   op "promote" { timeout = var.copying }
   op "demote" { timeout = "300s" }
@@ -57,8 +57,8 @@ resource "ocf:heartbeat:galera" "db" {
   }
 }
 
-# Tells within a second where the database takes writes: 4 is "synced", and 2 one that
-# gives another node a copy meanwhile. A server that hangs has ten seconds to answer.
+# Detects within a second which nodes accept writes: state 4 is "synced", and state 2 is a
+# donor that is sending a copy to another node. A server has ten seconds to respond.
 resource "process" "db_watch" {
   command = <<-END
     sh -c '
@@ -77,9 +77,9 @@ resource "process" "db_watch" {
   op "monitor" { interval = "10s" }
 }
 
-# A server that awaits a full copy hangs if the last node with the data is lost, and that node
-# is not started again meanwhile. This ends it once no node has served for 30 s. Only a server
-# whose copy is incomplete (socat still receives) is ended, so no commit goes with it.
+# A server that is waiting for a full copy hangs if the last node with the data is lost, which blocks
+# that node's restart. This kills the server once no node has served for 30 s. Only a server
+# with an incomplete copy (socat is still receiving) is killed, so no commit is lost.
 resource "process" "db_joiner" {
   command = <<-END
     sh -c '

@@ -1,9 +1,9 @@
 # A small web service for a lab: "crm lab up", and then "crm lab apply lab/web.hcl".
 #
-# It needs nothing but the program that is on every host anyway, and its page says
-# which node serves. The lab brings the fence device.
+# It needs only the crm binary, which every lab host has. Its page shows which node
+# is serving. The lab provides the fence device.
 
-# What runs stays where it is, unless there is a reason to move it.
+# Running resources stay on their nodes unless there is a reason to move them.
 defaults "resource" {
   resource-stickiness = 100
 }
@@ -17,7 +17,7 @@ group "service" {
   }
   resource "process" "web" {
     command = "/usr/local/bin/crm demo-web 10.77.0.100:80"
-    ready   = "tcp:10.77.0.100:80" # a start is done when this accepts
+    ready   = "tcp:10.77.0.100:80" # the start completes when this port accepts connections
     op "monitor" { interval = "10s" }
     check "http" { address = "10.77.0.100" } # notices a process that hangs
   }

@@ -1,36 +1,36 @@
 # MariaDB with a primary, and a replica on each other node, without shared storage.
 #
 # When the primary's node is lost, a replica takes over with every confirmed commit,
-# and the address with it. The former primary comes back as a replica.
+# and the address follows it. The former primary returns as a replica.
 #
-# Stands beside the description of the nodes and their fencing.
-# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
+# Apply this file together with one that describes the nodes and their fencing.
+# For a second database in one cluster, use 'crm new … --name NAME'.
 #
-# To be prepared, from the node that has the data (here n1), with the same version (10.6 to 12.3) on every node:
+# Run these commands from the node that has the data (here n1), with the same version (10.6 to 12.3) on every node:
 #
 #   crm run --on @all -- apt-get install -y mariadb-server
 #   crm run --on @all -- systemctl disable --now mariadb
 #   crm run --on '@all!n1' 'rm -rf /var/lib/mysql/* /var/lib/mariadb/*'
 #
-# The last line DELETES the database that the package has made on the other nodes: they copy that of n1.
+# The last command DELETES the database that the package created on the other nodes. They then copy n1's.
 #
 # The cluster logs in as root@localhost through the socket. If root needs a password, keep that login:
 #   ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('…');
 
-variable "data" { default = "" }                       # the data folder; "" is that of the server's configuration
+variable "data" { default = "" }                       # the data directory; "" uses the server's configuration
 variable "address" { default = "192.0.2.104/24" }      # where clients write
 variable "read_address" { default = "192.0.2.105/24" } # where clients read
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
 }
 
-# The cluster makes up this password, and the first primary makes the account replicator with it.
+# The cluster generates this password, and the first primary creates the account "replicator" with it.
 secret "replicator" {}
 
-# The folder is Debian's; Red Hat's is /etc/my.cnf.d.
+# This is Debian's directory. On Red Hat, use /etc/my.cnf.d.
 file "db_listen" {
   path    = "/etc/mysql/mariadb.conf.d/90-holdfast-db.cnf"
   on      = [db]
@@ -46,10 +46,10 @@ resource "mariadb" "db" {
   replication           = "sync" # a confirmed commit is on a replica, too
   replication-password  = secret("replicator")
   make-replication-user = true
-  return                = "copy" # data that can not follow the primary is copied anew
+  return                = "copy" # data that has diverged from the primary is replaced by a copy
 
   promotable {}
-  op "start" { timeout = "300s" } # recovery after a crash has to fit in
+  op "start" { timeout = "300s" } # includes crash recovery
   op "stop" { timeout = "120s" }
   op "promote" { timeout = "120s" }
   op "demote" { timeout = "120s" }
@@ -71,7 +71,7 @@ resource "vip" "db_ip" {
   op "monitor" { interval = "10s" }
 }
 
-# Beside a replica, or beside the primary when there is no other.
+# The read address runs on a replica, or on the primary if no replica is available.
 resource "vip" "db_read_ip" {
   ip    = var.read_address
   after = [db]
@@ -82,7 +82,7 @@ colocation "db_reads_beside_a_server" {
   resource  = db_read_ip
   with      = db
   score     = "INFINITY"
-  influence = false # or the readers' replica would be preferred for promotion
+  influence = false # otherwise the readers' replica would be preferred for promotion
 }
 # A colocation against db_ip would let the readers decide which node is promoted.
 location "db_reads_on_a_replica" {
@@ -92,7 +92,7 @@ location "db_reads_on_a_replica" {
     score = 2000
   }
 }
-# Not where the data is still being copied: the agent says where clients can read.
+# Avoid nodes that are still copying data. The agent reports which nodes are readable.
 location "db_reads_where_served" {
   resource = db_read_ip
   rule {
@@ -100,7 +100,7 @@ location "db_reads_where_served" {
     score = "-INFINITY"
   }
 }
-# Nor on a replica that does not follow the primary.
+# Also avoid replicas that are not replicating from the primary.
 location "db_reads_where_current" {
   resource = db_read_ip
   rule {

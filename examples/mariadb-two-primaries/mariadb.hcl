@@ -1,12 +1,12 @@
 # Two MariaDB servers that replicate from each other, and an address that is on one of them.
 #
-# When the node with the address is lost, the other one has it at once: its server runs already.
-# One primary with replicas (mariadb-replica) keeps its promises better, and needs less care.
+# If the node with the address is lost, the address moves to the other server, which is already running.
+# One primary with replicas (mariadb-replica) gives stronger guarantees and needs less maintenance.
 #
-# Stands beside the description of the nodes and their fencing.
-# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
+# Apply this file together with one that describes the nodes and their fencing.
+# For a second database in one cluster, use 'crm new … --name NAME'.
 #
-# To be prepared on both nodes, with the same data at first:
+# Prepare both nodes, starting from identical data:
 #
 #   1. systemctl disable --now mariadb
 #   2. in the server's configuration         on the first node      on the second
@@ -22,7 +22,7 @@
 #        rpl-semi-sync-master-timeout        1000                   1000
 #        rpl-semi-sync-slave-enabled         ON                     ON
 #        slave-net-timeout                   4                      4
-#   3. on both, while MariaDB runs there for a moment
+#   3. on both nodes, start MariaDB temporarily and run:
 #        SET sql_log_bin = 0;
 #        CREATE USER replicator@'%' IDENTIFIED BY '…';
 #        GRANT REPLICATION SLAVE ON *.* TO replicator@'%';
@@ -33,7 +33,7 @@ variable "first" { default = "n1" }
 variable "second" { default = "n2" }
 variable "address" { default = "192.0.2.106/24" }
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -56,7 +56,7 @@ location "db_only_where_its_data_is" {
   }
 }
 
-# Where it is, it stays: the two servers may differ by what was written last.
+# The address does not move back, because the two servers may differ in their latest writes.
 resource "vip" "db_ip" {
   ip    = var.address
   with  = [db]

@@ -16,7 +16,7 @@ variable "data" { default = "" }                       # the data directory, if 
 variable "address" { default = "192.0.2.104/24" }      # where clients write
 variable "read_address" { default = "192.0.2.105/24" } # where clients read
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -54,7 +54,7 @@ resource "vip" "db_ip" {
   op "monitor" { interval = "10s" }
 }
 
-# Beside a replica, or beside the primary when there is no other.
+# The read address runs on a replica, or on the primary if no replica is available.
 resource "vip" "db_read_ip" {
   ip    = var.read_address
   after = [db]
@@ -65,7 +65,7 @@ colocation "db_reads_beside_a_server" {
   resource  = db_read_ip
   with      = db
   score     = "INFINITY"
-  influence = false # or the readers' replica would be preferred for promotion
+  influence = false # otherwise the readers' replica would be preferred for promotion
 }
 # A colocation against db_ip would let the readers decide which node is promoted.
 location "db_reads_on_a_replica" {
@@ -75,7 +75,7 @@ location "db_reads_on_a_replica" {
     score = 2000
   }
 }
-# Not where the data is still being copied: the agent says where clients can read.
+# Avoid nodes that are still copying data. The agent reports which nodes are readable.
 location "db_reads_where_served" {
   resource = db_read_ip
   rule {
@@ -83,7 +83,7 @@ location "db_reads_where_served" {
     score = "-INFINITY"
   }
 }
-# Nor on a replica that does not follow the primary.
+# Also avoid replicas that are not replicating from the primary.
 location "db_reads_where_current" {
   resource = db_read_ip
   rule {

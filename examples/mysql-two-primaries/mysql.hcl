@@ -17,7 +17,7 @@ variable "first" { default = "n1" }
 variable "second" { default = "n2" }
 variable "address" { default = "192.0.2.106/24" }
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100

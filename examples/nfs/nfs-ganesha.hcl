@@ -1,13 +1,13 @@
 # An NFS server in user space (nfs-ganesha) on a shared disk.
 #
-# When its node is lost, another one mounts the disk, and clients go on with the files that
-# they had open: who they are stands on the disk as well.
+# If its node is lost, another node mounts the disk. Clients keep their open files, because
+# the client recovery records are also stored on that disk.
 #
-# Stands beside the description of the nodes and their fencing.
+# Apply this file together with one that describes the nodes and their fencing.
 #
-# To be prepared on every node:
+# Prepare every node:
 #
-#   1. the packages nfs-ganesha and nfs-ganesha-vfs
+#   1. install nfs-ganesha and nfs-ganesha-vfs
 #   2. systemctl disable --now nfs-ganesha nfs-ganesha-lock; mkdir /srv/files
 #   3. /etc/ganesha/ganesha.conf, the same on all of them:
 #        NFS_CORE_PARAM { Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; }
@@ -33,9 +33,9 @@
 # Clients: mount -t nfs4 192.0.2.105:/files /mnt
 
 variable "disk" { default = "/dev/vg_files/data" }
-variable "address" { default = "192.0.2.105/24" } # that clients mount from
+variable "address" { default = "192.0.2.105/24" } # the address that clients mount from
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -49,7 +49,7 @@ group "files" {
     op "start" { timeout = "60s" }
     op "stop" {
       timeout = "60s"
-      on-fail = "fence" # mounted twice, it would be destroyed
+      on-fail = "fence" # mounting the file system on two nodes would corrupt it
     }
     op "monitor" {
       interval = "20s"
@@ -62,11 +62,11 @@ group "files" {
     op "start" { timeout = "100s" }
     op "stop" { timeout = "190s" } # 90 s each for ExecStop and SIGTERM
     op "monitor" { interval = "10s" }
-    # A server that hangs still runs. This calls its null procedure on port 2049 (8.1).
+    # Detects a hung server by calling its null procedure on port 2049 (8.1).
     check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }
   }
 
-  # Last, so that no client is refused by a server that is not there yet.
+  # The address starts last, so that clients connect only when the server is ready.
   resource "vip" "files_ip" {
     ip = var.address
     op "monitor" { interval = "10s" }

@@ -57,7 +57,7 @@ ExecStart=unshare --uts sh -ec "echo nfs-${var.ip} >/proc/sys/kernel/hostname; e
 EOT
 }
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -123,7 +123,7 @@ group "nfs" {
     check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }
   }
 
-  # The address comes last: clients find everything ready behind it.
+  # The address starts last, so that clients connect only when the server is ready.
   resource "vip" "nfs_ip" {
     ip = var.ip
     op "monitor" { interval = "10s" }

@@ -11,7 +11,7 @@
 variable "address" { default = "192.0.2.112/24" }                  # where clients connect
 variable "servers" { default = "192.0.2.21:8080 192.0.2.22:8080" } # the backends, separated by spaces or commas
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100

@@ -1,35 +1,35 @@
 # PostgreSQL with a primary, and a replica on each other node, without shared storage.
 #
 # When the primary's node is lost, a replica that has every confirmed commit
-# takes over, and the address with it. The former primary comes back as a replica.
+# takes over, and the address follows it. The former primary returns as a replica.
 #
-# Stands beside the description of the nodes and their fencing.
-# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
+# Apply this file together with one that describes the nodes and their fencing.
+# For a second database in one cluster, use 'crm new … --name NAME'.
 #
-# To be prepared, from the node that has the data (here n1), with the same version on every node:
+# Run these commands from the node that has the data (here n1), with the same version on every node:
 #
 #   crm run --on @all -- apt-get install -y postgresql
 #   crm run --on @all -- systemctl disable --now postgresql
 #   crm run --on '@all!n1' 'rm -r /var/lib/postgresql/15/main/*'
 #
-# The last line DELETES the database that the package has made on the other nodes: they copy that of n1.
+# The last command DELETES the database that the package created on the other nodes. They then copy n1's.
 # This document replaces pg_hba.conf. If you have rules of your own, add them below first.
 
-variable "data" { default = "/var/lib/postgresql/15/main" } # the data folder
+variable "data" { default = "/var/lib/postgresql/15/main" } # the data directory
 variable "address" { default = "192.0.2.102/24" }           # where clients write
 variable "read_address" { default = "192.0.2.103/24" }      # where clients read
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
 }
 
-# The cluster makes up this password, and the first primary makes the role replicator with it.
+# The cluster generates this password, and the first primary creates the role "replicator" with it.
 secret "replicator" {}
 
-# Where Debian keeps the server's configuration. If it lies in the data folder, as on Red Hat, delete the
-# two files and edit it on the first primary: replicas copy it.
+# Debian's location for the server configuration. If yours is in the data directory, as on Red Hat, delete the
+# two file blocks and edit the configuration on the first primary. Replicas copy it.
 locals {
   db_settings = "/etc/postgresql/${trimprefix(var.data, "/var/lib/postgresql/")}"
 }
@@ -66,10 +66,10 @@ resource "postgres" "db" {
   replication           = "sync" # a confirmed commit is on the next primary
   replication-password  = secret("replicator")
   make-replication-user = true
-  return                = "copy" # a former primary is rewound, or copied anew
+  return                = "copy" # a former primary is rewound, or replaced by a copy
 
   promotable {}
-  op "start" { timeout = "300s" } # recovery after a crash has to fit in
+  op "start" { timeout = "300s" } # includes crash recovery
   op "stop" { timeout = "120s" }
   op "promote" { timeout = "120s" }
   op "demote" { timeout = "120s" }
@@ -91,7 +91,7 @@ resource "vip" "db_ip" {
   op "monitor" { interval = "10s" }
 }
 
-# Beside a replica, or beside the primary when there is no other.
+# The read address runs on a replica, or on the primary if no replica is available.
 resource "vip" "db_read_ip" {
   ip    = var.read_address
   after = [db]
@@ -102,7 +102,7 @@ colocation "db_reads_beside_a_server" {
   resource  = db_read_ip
   with      = db
   score     = "INFINITY"
-  influence = false # or the readers' replica would be preferred for promotion
+  influence = false # otherwise the readers' replica would be preferred for promotion
 }
 # A colocation against db_ip would let the readers decide which node is promoted.
 location "db_reads_on_a_replica" {
@@ -112,7 +112,7 @@ location "db_reads_on_a_replica" {
     score = 2000
   }
 }
-# Not where the data is still being copied: the agent says where clients can read.
+# Avoid nodes that are still copying data. The agent reports which nodes are readable.
 location "db_reads_where_served" {
   resource = db_read_ip
   rule {
@@ -120,7 +120,7 @@ location "db_reads_where_served" {
     score = "-INFINITY"
   }
 }
-# Nor on a replica that does not follow the primary.
+# Also avoid replicas that are not replicating from the primary.
 location "db_reads_where_current" {
   resource = db_read_ip
   rule {

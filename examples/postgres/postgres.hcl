@@ -2,13 +2,13 @@
 # and its address. When a node is lost, it is fenced, and the next node mounts
 # the disk, replays the log, and serves.
 #
-# Stands beside a cluster.hcl such as the one in ../web: nodes n1, n2 and n3 with
+# Apply it with a cluster.hcl such as the one in ../web: nodes n1, n2 and n3 with
 # fencing. It needs the package resource-agents on every node, the same version
-# of PostgreSQL everywhere, and no unit of it enabled at boot.
+# of PostgreSQL everywhere, and no PostgreSQL unit enabled at boot.
 
 variable "version" { default = "15" }
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -24,7 +24,7 @@ group "postgres" {
     op "start" { timeout = "60s" }
     op "stop" {
       timeout = "60s"
-      on-fail = "fence" # mounted twice, the database would be destroyed
+      on-fail = "fence" # mounting the file system on two nodes would corrupt the database
     }
     op "monitor" {
       interval = "20s"
@@ -37,8 +37,8 @@ group "postgres" {
     psql      = "/usr/bin/psql"
     pgdata    = "/var/lib/postgresql/${var.version}/main"
     config    = "/etc/postgresql/${var.version}/main/postgresql.conf"
-    socketdir = "/var/run/postgresql" # the agent wants to know it where the configuration names one, as Debian's does
-    # How long recovery may take decides this timeout: measure it once.
+    socketdir = "/var/run/postgresql" # required if the server's configuration sets it, as Debian's does
+    # This timeout must cover crash recovery. Measure how long that takes.
     op "start" { timeout = "300s" }
     op "stop" { timeout = "120s" }
     op "monitor" {
@@ -47,8 +47,8 @@ group "postgres" {
     }
   }
 
-  # The same with the packaged unit in place of the agent. A unit only says
-  # whether the process lives, so a check asks the server:
+  # Alternatively, use the packaged systemd unit instead of the agent. A unit only reports
+  # whether the process is running, so add a check that queries the server:
   #
   # resource "systemd" "pg" {
   #   unit = "postgresql@15-main.service"
@@ -67,5 +67,5 @@ group "postgres" {
     op "monitor" { interval = "10s" }
   }
 
-  meta { priority = 10 } # when nodes become few, this stays longest
+  meta { priority = 10 } # takes precedence if the remaining nodes cannot run all resources
 }

@@ -15,7 +15,7 @@ variable "data" { default = "/var/lib/redis" }
 variable "user" { default = "redis" }
 variable "address" { default = "192.0.2.104/24" } # where clients connect
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100

@@ -3,7 +3,7 @@
 #
 # Use this file together with one that describes the nodes and their fencing.
 #
-# To be prepared on every node:
+# Prepare every node:
 #
 #   1. install libvirt, QEMU and resource-agents
 #   2. provide the guest's disks and its bridge under the same names

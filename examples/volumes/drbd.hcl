@@ -51,7 +51,7 @@ location "mirror_has_a_disk" {
   }
 }
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -101,5 +101,5 @@ group "mirrored" {
     }
   }
 
-  # What uses the data comes here: a server, and then its address.
+  # Add the resources that use the data here: a server, and then its address.
 }

@@ -1,15 +1,15 @@
 # A volume group on a shared disk, with a file system in it.
 #
 # The volume group belongs to one node at a time: LVM writes that node's name on it, and the
-# others leave it alone.
+# other nodes do not activate it.
 #
-# Stands beside the description of the nodes and their fencing.
+# Apply this file together with one that describes the nodes and their fencing.
 #
-# To be prepared on every node:
+# Prepare every node:
 #
-#   1. the packages lvm2 and resource-agents; mkdir /srv/data
+#   1. install lvm2 and resource-agents; mkdir /srv/data
 #   2. /etc/lvm/lvm.conf: in the section global, system_id_source = "uname"
-#   3. once, on one node, which gives the volume group its name:
+#   3. once, on one node, which becomes the volume group's first owner:
 #        vgcreate vg_data /dev/disk/by-id/DISK
 #        lvcreate --name data --extents 100%FREE vg_data
 #        mkfs.xfs /dev/vg_data/data
@@ -19,7 +19,7 @@
 variable "vg" { default = "vg_data" }
 variable "lv" { default = "data" }
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
@@ -55,5 +55,5 @@ group "data" {
     }
   }
 
-  # What uses the data comes here: a server, and then its address.
+  # Add the resources that use the data here: a server, and then its address.
 }

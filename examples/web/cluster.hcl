@@ -1,12 +1,12 @@
-# Three machines that can fence each other. Everything below builds on this.
+# Three machines that can fence each other. The service examples build on this file.
 #
-# Change: the addresses, the management boards, their user, and put the password
-# where the nodes keep secrets, under the name "ipmi".
+# Change the node addresses and the addresses and user of the BMCs (management
+# controllers). Store the BMC password with 'crm secret set ipmi'.
 
 cluster "web" {
-  failure-timeout = "2s" # silence after which a node is lost and is fenced
+  failure-timeout = "2s" # a node that is unresponsive for this long is fenced
 
-  # Two networks between the nodes: one may fail without anyone noticing.
+  # Two redundant networks connect the nodes, so either one can fail.
   network "main" {}
   network "back" {}
 
@@ -23,10 +23,10 @@ node "n3" { address = ["192.0.2.13", "198.51.100.13"] }
 
 # --- Fencing ----------------------------------------------------------------
 #
-# What ran on a lost node starts elsewhere only after the node is certainly off.
-# Without a device that can do this, nothing below is safe.
+# A lost node's resources start elsewhere only after the node is confirmed off.
+# Failover is not safe without a fence device.
 #
-# Each node has a management board. Test each of them before you rely on it:
+# Each node has a BMC. Test each one before you rely on it:
 #   crm fence test n1
 
 locals {
@@ -43,10 +43,10 @@ fence "ipmi" "ipmi" { # ipmi-n1, ipmi-n2, ipmi-n3
   ip       = each.value
   username = "fence"
   password = secret("ipmi")         # the password itself is not in this file
-  op "monitor" { interval = "60s" } # is the board still there?
+  op "monitor" { interval = "60s" } # checks that the BMC responds
 }
 
-# Virtual machines have no such boards. On a libvirt host, one device serves for
+# Virtual machines have no BMC. On a libvirt host, one device can fence
 # all of them; write this in place of the block above:
 #
 # fence "libvirt" "host" {
@@ -56,7 +56,7 @@ fence "ipmi" "ipmi" { # ipmi-n1, ipmi-n2, ipmi-n3
 #   op "monitor" { interval = "60s" }
 # }
 
-# And in a laboratory whose hosts a daemon can kill and boot:
+# For simulated hosts whose power a daemon controls:
 #
 # fence "fence_hosts" "lab" {
 #   targets = [n1, n2, n3]
@@ -65,7 +65,7 @@ fence "ipmi" "ipmi" { # ipmi-n1, ipmi-n2, ipmi-n3
 # }
 
 options {
-  stonith-timeout = "90s" # some boards are slow
+  stonith-timeout = "90s" # some BMCs are slow
 }
 
 defaults "resource" {

@@ -2,14 +2,14 @@
 # address by which it is reached. A group starts in this order, stops in the
 # opposite one, and is always together on one node.
 
-# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
   resource-stickiness = 100
 }
 
 group "web" {
-  prefers = { n1 = 50 } # when nothing else speaks for another node
+  prefers = { n1 = 50 } # a weak preference, which higher scores override
 
   resource "filesystem" "web_disk" {
     device    = "/dev/vg_web/content"
@@ -18,7 +18,7 @@ group "web" {
     op "start" { timeout = "60s" }
     op "stop" {
       timeout = "60s"
-      on-fail = "fence" # a disk that cannot be released: only fencing makes it safe
+      on-fail = "fence" # if the disk cannot be unmounted, only fencing makes a failover safe
     }
     op "monitor" {
       interval = "20s"
@@ -29,13 +29,13 @@ group "web" {
   # The unit must not be enabled at boot: the cluster starts it.
   resource "systemd" "nginx" {
     unit = "nginx.service"
-    op "start" { timeout = "100s" } # systemd's own timeout and a little more
+    op "start" { timeout = "100s" } # slightly longer than systemd's own timeout
     op "stop" { timeout = "100s" }
-    op "monitor" { interval = "10s" }     # does it run?
-    check "http" { status = ["200-499"] } # does it answer?
+    op "monitor" { interval = "10s" }     # checks that the unit is running
+    check "http" { status = ["200-499"] } # checks that the server responds
   }
 
-  # Last, so that nobody is sent to a server that is not there yet.
+  # The address starts last, so that clients connect only when the server is ready.
   resource "vip" "web_ip" {
     ip     = "192.0.2.100"
     prefix = 24
@@ -43,7 +43,7 @@ group "web" {
   }
 }
 
-# n3 has an old disk controller: use it only when there is nothing else.
+# n3 has an old disk controller, so use it only as a last resort.
 location "web_not_n3" {
   resource = web
   node     = n3
