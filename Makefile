@@ -172,7 +172,7 @@ adopt: static ## test a live migration from Debian's Pacemaker to Holdfast and b
 	$(GO) run ./bench/adopt -crm bin/crm $(ADOPTFLAGS)
 
 screenshots: export HOLDFAST_LAB = shop
-screenshots: build ## regenerate the dashboard screenshots in docs/pictures; takes ten minutes; needs root, PostgreSQL and Chromium
+screenshots: build ## regenerate the dashboard screenshots in docs/pictures; takes three minutes; needs root, PostgreSQL and Chromium
 	trap 'bin/crm lab down' EXIT; crm/internal/web/dashboard/testdata/scene.sh bin/crm && \
 		$(GO) test ./crm/internal/web/dashboard -count 1 -run TestPictures -pictures $(CURDIR)/bin/crm
 

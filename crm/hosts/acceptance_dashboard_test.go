@@ -59,7 +59,7 @@ func (d *dashboard) confirm(command string, plan ...string) {
 	d.See("main", plan...)
 	d.Click("#confirm")
 	d.See("#progress h2", "Done")
-	d.Click("main a", "To the overview")
+	d.Click("main a", "Go to the overview")
 	d.See("#verdict")
 }
 
@@ -143,7 +143,7 @@ func (d *dashboard) searches() {
 	d.Await(`(all => all.length && all.every(e => e.matches(".bad")))([...document.querySelectorAll(".event .badge")])`)
 	d.Await(`document.querySelector("#moment").value = "2999-01-01T00:00"`)
 	d.Click("button", "Open")
-	d.See("main", "This is the last event before", "What was known")
+	d.See("main", "This is the last event before", "State after this event")
 	d.Open("https://10.77.0.11:7413/ui/node?name=n9")
 	d.See("main", "there is no node n9")
 	d.Click("main a", "Back to the overview")
@@ -245,15 +245,15 @@ func (d *dashboard) stopsItsAddress() {
 	var form, again string
 	tab.Eval(`String(new URLSearchParams(new FormData(document.querySelector("#confirm").form)))`, &form)
 	tab.Click("#confirm")
-	tab.See("main", "The cluster has accepted it", "Result Done")
-	tab.Click("main a", "To the overview")
+	tab.See("main", "The cluster accepted the change", "Result Done")
+	tab.Click("main a", "Go to the overview")
 	tab.Click("#settings a", "Start")
 	tab.Click("#confirm")
 	tab.See("#progress h2", "Done")
 	tab.Open("about:blank#left")
 
 	d.Eval(`fetch("/ui/do", {method: "POST", body: new URLSearchParams(`+strconv.Quote(form)+`)}).then(a => a.text())`, &again)
-	if s := d.await("a status", 10*time.Second, d.settled); len(s.Manual) > 0 || !strings.Contains(again, "The cluster has accepted it") {
+	if s := d.await("a status", 10*time.Second, d.settled); len(s.Manual) > 0 || !strings.Contains(again, "The cluster accepted the change") {
 		d.t.Errorf("the repeated confirmation has set %v, and got:\n%s", s.Manual, again)
 	}
 }
@@ -284,7 +284,7 @@ func (d *dashboard) seesANodeDie() {
 	testenv.Within(d.t, "a killed node is shown", median(shown), 500*time.Millisecond)
 	d.See("#incidents li", "service was down for", "n2 was lost and fenced")
 	d.Click("#incidents summary", "n2 was lost")
-	d.Click("#incidents a", "graphs before it")
+	d.Click("#incidents a", "Graphs before the failover")
 	d.See(".plot", "n3", "peak")
 	d.See(".plot .mark.bad", "service was down")
 	d.Click("nav a", "Timeline")
@@ -309,10 +309,10 @@ func (d *dashboard) outlivesItsNode() {
 	d.Click("#nodes a", "n3")
 	d.Click("main a", "Maintenance")
 	d.Click("#confirm")
-	d.See("main", "The cluster has accepted it: node n3 goes to maintenance") // the result is Blocked if something ran on n1
+	d.See("main", "The cluster accepted the change: node n3 goes to maintenance") // the result is Blocked if something ran on n1
 	for _, host := range []string{"n2", "n3"} {
 		mustExec(d.t, d.lab, host, "systemctl", "kill", "--kill-whom=main", "--signal=STOP", "holdfast")
 	}
-	d.See("#alarm", "No node answers")
+	d.See("#alarm", "No node is responding")
 	d.Await(`document.title.startsWith("Unknown")`)
 }

@@ -9,6 +9,9 @@ import (
 func FigureMetrics(samples []metrics.Sample) []byte {
 	m := &exposition{}
 	for _, info := range metrics.All {
+		if info.Prometheus == "" {
+			continue
+		}
 		add := m.family(info.Prometheus, info.Title+".")
 		label := [...]string{metrics.Disk: "mountpoint", metrics.Interface: "interface", metrics.Resource: "resource"}[info.Kind]
 		for _, s := range samples {

@@ -56,6 +56,9 @@ const (
 	ResourceCPUPressure    Metric = "resource-cpu-pressure"
 	ResourceMemoryPressure Metric = "resource-memory-pressure"
 	ResourceIOPressure     Metric = "resource-io-pressure"
+	ResourceLag            Metric = "resource-lag"
+	ResourceLagBytes       Metric = "resource-lag-bytes"
+	ResourceConnections    Metric = "resource-connections"
 )
 
 // Unit is what a metric's values count.
@@ -69,6 +72,8 @@ const (
 	BytesPerSecond
 	PerSecond
 	Ratio // 0 to 1
+	Seconds
+	Count
 )
 
 // Info describes a metric.
@@ -76,7 +81,7 @@ type Info struct {
 	Metric     Metric
 	Kind       Kind
 	Unit       Unit
-	Prometheus string // without the prefix
+	Prometheus string // without the prefix; empty if the status already exports the value
 	Title      string
 }
 
@@ -116,6 +121,10 @@ var All = []Info{
 	{ResourceCPUPressure, Resource, Ratio, "resource_cpu_pressure_ratio", "Time spent waiting for CPU"},
 	{ResourceMemoryPressure, Resource, Ratio, "resource_memory_pressure_ratio", "Time spent waiting for memory"},
 	{ResourceIOPressure, Resource, Ratio, "resource_io_pressure_ratio", "Time spent waiting for disks"},
+
+	{ResourceLag, Resource, Seconds, "", "Replication lag"},
+	{ResourceLagBytes, Resource, Bytes, "", "Replication lag in bytes"},
+	{ResourceConnections, Resource, Count, "", "Balancer connections"},
 }
 
 // Metrics are those of a kind, in their order. A kind of a later version has none.
@@ -146,6 +155,12 @@ func (u Unit) Format(v float64) string {
 		return Bytes.Format(v) + "/s"
 	case u == PerSecond:
 		return fmt.Sprintf("%.1f/s", v)
+	case u == Count:
+		return fmt.Sprintf("%.0f", v)
+	case u == Seconds && v < 0.9995:
+		return fmt.Sprintf("%.3g ms", 1000*v)
+	case u == Seconds:
+		return fmt.Sprintf("%.1f s", v)
 	case u != Bytes:
 		return fmt.Sprintf("%.2f", v)
 	}

@@ -39,7 +39,7 @@ func (a Axis) Ticks(most int) (out []Tick) {
 	length := a.To.Sub(a.From)
 	step := tickSteps[0]
 	for _, step = range tickSteps {
-		if length/step <= time.Duration(most) {
+		if length/step <= time.Duration(most) && (step >= time.Minute || length/step <= 3) { // labels with seconds are wider
 			break
 		}
 	}

@@ -28,7 +28,7 @@ func TestAGapInterruptsAPath(t *testing.T) {
 }
 
 func TestScalesEndAtRoundNumbers(t *testing.T) {
-	if got := fmt.Sprint(Top(0, false), Top(1, false), Top(1.3, false), Top(73, false), Top(0, true), Top(3000, true)); got != "0.1 1 2 100 1024 4096" {
+	if got := fmt.Sprint(Top(0, false), Top(1, false), Top(1.3, false), Top(73, false), Top(0, true), Top(3000, true)); got != "0.002 1 2 100 1024 4096" {
 		t.Error(got)
 	}
 }

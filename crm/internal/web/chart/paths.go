@@ -13,7 +13,7 @@ func Top(highest float64, bytes bool) float64 {
 	if bytes {
 		return math.Exp2(math.Ceil(math.Log2(max(highest, 1024))))
 	}
-	highest = max(highest, 0.1)
+	highest = max(highest, 0.002)
 	decade := math.Pow10(int(math.Floor(math.Log10(highest))))
 	for _, factor := range []float64{1, 2, 4, 6} {
 		if highest <= factor*decade {
@@ -21,6 +21,30 @@ func Top(highest float64, bytes bool) float64 {
 		}
 	}
 	return 10 * decade
+}
+
+// Spiky reports whether a linear scale up to top would flatten a series: three quarters of the
+// positive values lie in the lowest tenth.
+func Spiky(values []float32, top float64) bool {
+	positive, low := 0, 0
+	for _, v := range values {
+		if v > 0 {
+			positive++
+			if float64(v) < top/10 {
+				low++
+			}
+		}
+	}
+	return low > 0 && 4*low >= 3*positive
+}
+
+// SquareRoot maps values to a square-root scale with the same top. The middle of that scale is top/4.
+func SquareRoot(values []float32, top float64) []float32 {
+	out := make([]float32, len(values))
+	for i, v := range values {
+		out[i] = float32(math.Sqrt(float64(v) * top))
+	}
+	return out
 }
 
 // Line is the SVG path through values, on a scale from 0 to top. NaN interrupts it. A value between two gaps

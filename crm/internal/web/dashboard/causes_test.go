@@ -107,7 +107,7 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 	c.configure("shop.hcl", text+"# more\n", "")
 	otto := api.Person{Name: "otto", Roles: []string{"team"}}
 	_, page := c.request(otto, "/ui/resource?name=mailer", nil)
-	says(t, page, "only let you see the plan of: Stop…")
+	says(t, page, "may preview these actions the plan of: Stop…")
 	_, page = c.request(otto, "/ui/resource?name=back", nil)
 	lacks(t, page, "only let you see", "Move…")
 	_, page = c.request(otto, "/ui/plan?do=stop&resource=mailer", nil)

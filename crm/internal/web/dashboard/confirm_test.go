@@ -46,13 +46,13 @@ func TestARepeatedConfirmationShowsTheFirstResult(t *testing.T) {
 		_, page := c.request(admin, "/ui/plan", form)
 		form = formOf(page)
 		_, page = c.request(admin, "/ui/do", form)
-		says(t, page, "The cluster has accepted it", "Result Done")
+		says(t, page, "The cluster accepted the change", "Result Done")
 		before := c.State()
 		c.pages.Close() // another node, which shares only the log
 		c.pages = New(Config{API: api.NewServer(c, hclog.NewNullLogger()), Store: c.store, Log: hclog.NewNullLogger()})
 		for _, who := range []api.Person{admin, colleague} {
 			_, page = c.request(who, "/ui/do", form)
-			if says(t, page, "The cluster has accepted it", "was carried out once", "Result Done"); c.State() != before {
+			if says(t, page, "The cluster accepted the change", "was applied only once", "Result Done"); c.State() != before {
 				t.Errorf("%s: %s has carried it out again", query, who.Name)
 			}
 		}
@@ -76,7 +76,7 @@ func TestConfirmationsAtTheSameMomentActOnce(t *testing.T) {
 	for range 8 {
 		all.Go(func() {
 			_, page := c.request(admin, "/ui/do", form)
-			says(t, page, "The cluster has accepted it: mailer restarts")
+			says(t, page, "The cluster accepted the change: mailer restarts")
 		})
 	}
 	if all.Wait(); c.audited("restart of") != 1 {
@@ -88,12 +88,12 @@ func TestANodeWithoutQuorumSaysWhatItKnows(t *testing.T) {
 	c, form := restartForm(t)
 	c.cutOff = core.ErrNoQuorum
 	status, page := c.request(admin, "/ui/do", form)
-	if says(t, page, "It is not known here whether this was carried out"); status < 500 || formOf(page).Encode() != form.Encode() {
+	if says(t, page, "This node does not know whether the action was applied"); status < 500 || formOf(page).Encode() != form.Encode() {
 		t.Errorf("status %d, and the form is %v", status, formOf(page))
 	}
 	for _, c.cutOff = range []error{nil, core.ErrNoQuorum} {
 		_, page = c.request(admin, "/ui/do", form)
-		says(t, page, "The cluster has accepted it")
+		says(t, page, "The cluster accepted the change")
 	}
 }
 
@@ -102,7 +102,7 @@ func TestAConfirmationThatCanNotBeToldFromARepetitionIsRefused(t *testing.T) {
 	c.format = 7
 	_, page := c.request(admin, "/ui/do", form)
 	says(t, page, "until all nodes are upgraded")
-	says(t, c.do("do=node-maintenance&node=n2"), "The cluster has accepted it")
+	says(t, c.do("do=node-maintenance&node=n2"), "The cluster accepted the change")
 	c.format = core.Format
 	c.do("do=node-ready&node=n2")
 
@@ -118,7 +118,7 @@ func TestAConfirmationThatCanNotBeToldFromARepetitionIsRefused(t *testing.T) {
 	if says(t, page, "this form is incomplete"); c.State() != before {
 		t.Error("it was carried out")
 	}
-	says(t, c.do("do=restart&resource=mailer"), "The cluster has accepted it")
+	says(t, c.do("do=restart&resource=mailer"), "The cluster accepted the change")
 }
 
 func TestAPlanWarnsOfCuttingThePageOff(t *testing.T) {
@@ -137,7 +137,7 @@ func TestAPlanWarnsOfCuttingThePageOff(t *testing.T) {
 		r, w := httptest.NewRequestWithContext(ctx, http.MethodPost, "/ui/plan", strings.NewReader(try.form)), httptest.NewRecorder()
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		c.as(admin).ServeHTTP(w, r)
-		if says(t, w.Body.String(), "before you confirm", try.want); try.want == "" && strings.Contains(w.Body.String(), "this page") {
+		if says(t, w.Body.String(), "until you confirm", try.want); try.want == "" && strings.Contains(w.Body.String(), "this page") {
 			t.Errorf("%s at %s warns: %s", try.form, try.local, words(w.Body.String()))
 		}
 	}
@@ -169,7 +169,7 @@ func TestTheScriptWaitsAndAsksAgain(t *testing.T) {
 	tab.Open(server.URL + "/ui/plan?do=restart&resource=mailer")
 	tab.Click("#confirm")
 	tab.See("#waiting:not([hidden])", "Waiting")
-	tab.Await(`document.querySelector("#confirm").disabled && !document.body.textContent.includes("Nothing is done")`)
+	tab.Await(`document.querySelector("#confirm").disabled && !document.body.textContent.includes("Nothing changes")`)
 	close(lose)
 	if tab.See("#progress h2", "Done"); c.audited("restart of") != 1 || tries.Load() < 2 {
 		t.Errorf("%d restarts by %d requests", c.audited("restart of"), tries.Load())

@@ -13,6 +13,7 @@ type database struct {
 	Resource, Kind string
 	Outlook        badge // what would happen if its primary failed now
 	Instances      []instanceRow
+	Row            *resourceRow // only on the overview
 }
 
 type instanceRow struct {
@@ -51,6 +52,19 @@ func databasesOf(st *api.Status, silent []string) (out []database) {
 		out = append(out, d)
 	}
 	return out
+}
+
+// moveRowsInto gives each database its resource row and returns the other rows, so that the overview lists
+// a database once. A member of a group stays with its group.
+func moveRowsInto(databases []database, rows []resourceRow) (others []resourceRow) {
+	for i, row := range rows {
+		if at := slices.IndexFunc(databases, func(d database) bool { return d.Resource == row.primitive }); at >= 0 && row.Depth == 0 {
+			databases[at].Row = &rows[i]
+		} else {
+			others = append(others, row)
+		}
+	}
+	return others
 }
 
 func lagText(i apitypes.Instance) string {

@@ -80,7 +80,12 @@ type graphs struct {
 	Marked    []eventRow
 	Missing   map[string]string // by node, why figures are lacking
 	Problem   string            // why there are none
+
+	fitted time.Duration // the span of all graphs on the page, set by the first query
 }
+
+// Shortened reports whether the graphs cover less than the selected period.
+func (g *graphs) Shortened() bool { return g.fitted < g.Period.length }
 
 type plotGroup struct {
 	Title string
@@ -103,8 +108,15 @@ type mark struct {
 
 // measure reads figures for the period. Their lack is told on the page, whose other parts do not need them.
 func (d *Dashboard) measure(r *http.Request, g *graphs, q metrics.Query) *measured {
-	q.Span, q.Until, q.Points = g.Period.length, g.Period.Until, cmp.Or(q.Points, finePoints)
-	found, err := d.client.Figures(r.Context(), q)
+	q.Span, q.Until, q.Points = cmp.Or(g.fitted, g.Period.length), g.Period.Until, cmp.Or(q.Points, finePoints)
+	var found *metrics.Graphs
+	var err error
+	if g.fitted == 0 {
+		found, err = readFitted(r.Context(), d.client, &q)
+		g.fitted = q.Span
+	} else {
+		found, err = d.client.Figures(r.Context(), q)
+	}
 	if err != nil {
 		g.Problem, found = messageOf(err), &metrics.Graphs{}
 	}
@@ -127,7 +139,7 @@ func (d *Dashboard) happenings(r *http.Request, st *api.Status, axis chart.Axis)
 func (m *measured) mark(rows []eventRow) {
 	places := map[int]mark{}
 	for _, row := range rows {
-		x := m.axis.At(row.At)
+		x := m.drawnAxis().At(row.At)
 		if other, taken := places[int(x/2)]; !taken || worse(other.Tone, row.Tone) != other.Tone {
 			places[int(x/2)] = mark{x, row.Tone, row.Word + ": " + row.What, row.Link}
 		}
@@ -163,6 +175,11 @@ func (d *Dashboard) graphsPage(r *http.Request, now *frame) (*page, error) {
 	sum.mark(happened)
 	each.mark(happened)
 	g.add("The whole cluster", sum.plots(mainPanels, "", ""))
+	if len(now.Status.Databases)+len(now.Status.VirtualServers) > 0 {
+		services := d.measure(r, g, metrics.Query{Points: points, Metrics: serviceMetrics})
+		services.mark(happened)
+		g.add("Services", services.compared(instanceLabel, serviceMetrics...))
+	}
 	for _, one := range panels {
 		if plots := each.sideBySide(one, nodes, p); slices.ContainsFunc(plots, func(p *plot) bool { return len(p.Curves) > 0 }) {
 			g.Groups = append(g.Groups, plotGroup{one.Title + " of each node", plots, crowd})
@@ -241,15 +258,18 @@ func (d *Dashboard) resourceGraphs(r *http.Request, st *api.Status, p period, na
 	g := &graphs{Period: p}
 	m := d.measure(r, g, metrics.Query{Resource: name})
 	m.mark(d.happenings(r, st, m.axis))
+	g.add("Service", m.compared(instanceLabel, serviceMetrics...))
 	several := slices.ContainsFunc(m.Series, func(s metrics.Series) bool { return s.Of != m.Series[0].Of })
 	g.add("Resource usage", m.compared(func(s metrics.Series) string {
 		if several {
-			return s.Of + " on " + s.Node
+			return instanceLabel(s)
 		}
 		return s.Node
 	}, metrics.ResourceCPU, metrics.ResourceMemory, metrics.ResourceRead, metrics.ResourceWritten))
 	return g
 }
+
+func instanceLabel(s metrics.Series) string { return s.Of + " on " + s.Node }
 
 // parts are the graphs of each disk or interface.
 func (m *measured) parts(panels []panel, node string, kind metrics.Kind) (out []*plot) {

@@ -103,14 +103,14 @@ func TestTheWayFromAFailoverToTheNodeThatWasShortOfMemory(t *testing.T) {
 	c.configure("shop.hcl", fencedShop, "")
 	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
 	_, page := c.request(looker, "/", nil)
-	says(t, page, "shop is down front was on n2", "CPU 25%", "Memory 50%", "was at 97%")
+	says(t, page, "shop is down front was on n2", "CPU 25%", "Memory 50%", "peak 97%")
 	if n := strings.Count(page, `class="notice bad`); n != 1 {
 		t.Errorf("one incident has %d cards:\n%s", n, words(page))
 	}
 	c.fence("n2")
 	for _, address := range []string{"/", "/ui/timeline", "/ui/resource?name=shop", "/ui/node?name=n2"} {
 		_, page = c.request(looker, address, nil)
-		says(t, page, "down for", "n2 was lost and fenced", "shop was down", "started back on", "graphs before it")
+		says(t, page, "down for", "n2 was lost and fenced", "shop was down", "started back on", "Graphs before the failover")
 		if n := strings.Count(words(page), "node n2 is lost"); n != 1 {
 			t.Errorf("%s tells the loss %d times", address, n)
 		}
@@ -235,4 +235,44 @@ func BenchmarkGraphs(b *testing.B) {
 			b.ReportMetric(times[len(times)/2], "ms/view")
 		})
 	}
+}
+
+func TestScalesFitTheData(t *testing.T) {
+	for _, x := range []struct {
+		metric        metrics.Metric
+		values, limit metrics.Values
+		want          string // top, middle, and whether the capacity is drawn
+	}{
+		{metrics.CPU, metrics.Values{0.3}, metrics.Values{64}, "0.40, 0.20, false"},
+		{metrics.Memory, metrics.Values{5 << 30}, metrics.Values{6 << 30}, "6.0 GiB, 3.0 GiB, true"},
+		{metrics.ResourceLag, metrics.Values{0.003}, nil, "4 ms, 2 ms, false"},
+		{metrics.ResourceConnections, metrics.Values{0}, nil, "4, 2, false"},
+		{metrics.Sent, metrics.Values{1e5, 1e5, 1e5, 15e6}, nil, "16 MiB/s, 4.0 MiB/s, false"},
+	} {
+		p := &plot{limit: x.limit}
+		p.add("", metrics.Series{Metric: x.metric, Mean: x.values, Peak: x.values})
+		draw(p)
+		if got := fmt.Sprintf("%s, %s, %t", p.Top, p.Half, p.Limit != ""); got != x.want {
+			t.Errorf("%s: got %s, want %s", x.metric, got, x.want)
+		}
+	}
+}
+
+func TestTheTimeAxisFitsANewCluster(t *testing.T) {
+	q := metrics.Query{Span: time.Hour, Until: time.Now()}
+	for points, want := range map[int]time.Duration{0: time.Hour, 1: time.Minute, 18: 3 * time.Minute, 350: time.Hour} {
+		values := append(slices.Repeat(metrics.Values{float32(math.NaN())}, 360-points), make(metrics.Values, points)...)
+		m := newMeasured(&metrics.Graphs{Start: q.Until.Add(-q.Span), Step: 10, Points: 360, Series: []metrics.Series{{Mean: values}}})
+		if got := m.fittedSpan(q); got != want {
+			t.Errorf("%d measurements: got %v, want %v", points, got, want)
+		}
+	}
+}
+
+func TestTheOverviewListsADatabaseOnce(t *testing.T) {
+	st := &api.Status{Databases: []apitypes.Database{{Resource: "orders"}}, Resources: []api.Resource{{ID: "orders", Disabled: true}, {ID: "web"}}}
+	f := newFrame(st, nil, nil, extras{}, nil)
+	says(t, string(f.List("databases")), "Disabled orders")
+	says(t, string(f.List("resources")), "web")
+	lacks(t, string(f.List("resources")), "orders")
 }

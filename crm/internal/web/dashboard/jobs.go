@@ -55,7 +55,7 @@ func runTone(state string) string {
 // jobsPage shows each job's runs on a time axis; with a name only that job, with its runs and an output.
 func (d *Dashboard) jobsPage(r *http.Request, f *frame) (*page, error) {
 	name, from, now := r.Form.Get("name"), r.Form.Get("from"), time.Now()
-	v := &jobsView{Spans: spans[1 : len(spans)-1]} // a schedule has minutes, and no run is kept for a year
+	v := &jobsView{Spans: spans[:len(spans)-1]} // no run is kept for a year
 	names := []string{name}
 	if name == "" {
 		names = nil

@@ -24,12 +24,12 @@ func TestAJobsPageHasItsRunsAndForOperatorsItsOutput(t *testing.T) {
 	c.apply(state.Command{RunEnded: &jobstate.Report{Node: "n2", Incarnation: 1, Token: c.State().Jobs.Token, End: jobstate.End{Result: jobstate.Failed, Why: "exit code 3", Tail: printed}}})
 	pages := c.crawl(looker)
 	says(t, pages["/"], "job backup: run 1 failed: exit code 3")
-	says(t, pages["/ui/jobs"], "backup failed", "@daily UTC · next at", "run 1: failed on n2")
+	says(t, pages["/ui/jobs"], "backup failed on n2 in ", "@daily UTC · next at", "run 1: failed on n2")
 	for address, page := range pages {
 		if strings.Contains(page, "hunter") || strings.Contains(page, "no space") {
 			t.Errorf("%s shows the command or its output", address)
 		}
 	}
 	_, page := c.request(operator, "/ui/jobs?name=backup", nil)
-	says(t, page, "The output of run 1 <b>no space</b>", "attempt 1 on n2: failed")
+	says(t, page, "Output of run 1 <b>no space</b>", "attempt 1 on n2: failed")
 }

@@ -251,7 +251,7 @@ func TestEditsOfOneDocumentAreMerged(t *testing.T) {
 
 	form.Set("text", strings.Replace(mine, "/bin/back", "/bin/collides", 1))
 	_, page := c.request(admin, "/ui/plan", form)
-	says(t, page, "changed while you edited it", "Yours was: resource \"process\" \"back\" { command = \"/bin/collides\" }", "/bin/theirs", "/bin/mine")
+	says(t, page, "changed while you edited it", "Your version: resource \"process\" \"back\" { command = \"/bin/collides\" }", "/bin/theirs", "/bin/mine")
 	if base := formOf(page).Get("base"); base != "2" {
 		t.Errorf("the merged text is based on version %s", base)
 	}

@@ -1,11 +1,14 @@
 package dashboard
 
 import (
+	"cmp"
+	"context"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/chart"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -45,6 +48,9 @@ var (
 	interfacePanels = []panel{{"", "Traffic", []panelLine{{metrics.InterfaceReceived, "received"}, {metrics.InterfaceSent, "sent"}}, ""}}
 )
 
+// serviceMetrics exist only for replicated databases and virtual servers.
+var serviceMetrics = []metrics.Metric{metrics.ResourceLag, metrics.ResourceLagBytes, metrics.ResourceConnections}
+
 func metricsOf(panels ...panel) (out []metrics.Metric) {
 	for _, p := range panels {
 		for _, l := range p.lines {
@@ -75,11 +81,47 @@ type seriesKey struct {
 func newMeasured(g *metrics.Graphs) *measured {
 	m := &measured{Graphs: g, series: make(map[seriesKey]metrics.Series, len(g.Series))}
 	m.axis = chart.Axis{From: g.Start, To: m.timeOf(g.Points)}
-	m.ticks = m.axis.Ticks(5)
+	m.ticks = m.drawnAxis().Ticks(5)
 	for _, s := range g.Series {
 		m.series[seriesKey{s.Node, s.Metric, s.Of}] = s
 	}
 	return m
+}
+
+// drawnAxis positions ticks and marks. A value is measured at the start of its interval but drawn in the middle,
+// so without this shift a node's last value would appear after its failure.
+func (m *measured) drawnAxis() chart.Axis {
+	return chart.Axis{From: m.axis.From.Add(-metrics.Interval / 2), To: m.axis.To.Add(-metrics.Interval / 2)}
+}
+
+// fittedSpan is the span of a query without the empty time before the first measurement, as in a new cluster.
+// A short gap is not worth a second query.
+func (m *measured) fittedSpan(q metrics.Query) time.Duration {
+	first := m.Points
+	for _, s := range m.Series {
+		if at := slices.IndexFunc(s.Mean, func(v float32) bool { return !chart.IsGap(v) }); at >= 0 {
+			first = min(first, at)
+		}
+	}
+	if first == m.Points || first <= m.Points/10 {
+		return q.Span
+	}
+	return max(cmp.Or(q.Until, time.Now()).Sub(m.timeOf(first)).Truncate(time.Second), metrics.Shortest)
+}
+
+// readFitted runs a query, and shortens its span until the data fills it. A shorter span has finer steps.
+func readFitted(ctx context.Context, client *api.Client, q *metrics.Query) (*metrics.Graphs, error) {
+	for {
+		found, err := client.Figures(ctx, *q)
+		if err != nil {
+			return nil, err
+		}
+		span := newMeasured(found).fittedSpan(*q)
+		if span >= q.Span {
+			return found, nil
+		}
+		q.Span = span
+	}
 }
 
 func (m *measured) timeOf(point int) time.Time {
@@ -92,6 +134,7 @@ type plot struct {
 	Of          string // the disk or interface
 	Width       int
 	Top, Half   string // of the scale
+	SquareRoot  bool   // the scale is not linear
 	Limit       string // the path of what there is
 	Size        string // the same in words
 	Curves      []curve
@@ -133,36 +176,56 @@ func (p *plot) add(label string, s metrics.Series) {
 	}
 }
 
-// top is where a plot's own scale would end: at what there was in the end, or at a round number.
+// minTop is the smallest scale whose labels a unit can still print.
+var minTop = map[metrics.Unit]float64{metrics.Number: 0.04, metrics.Cores: 0.04, metrics.Ratio: 0.04, metrics.Count: 4}
+
+// top is the upper end of a plot's own scale: a round number above the data, or the capacity if that is lower.
 func (p *plot) top() float64 {
-	for _, size := range slices.Backward(p.limit) {
-		if size > 0 {
-			return max(float64(size), p.highest)
-		}
+	top := chart.Top(max(p.highest, minTop[p.unit]), p.unit == metrics.Bytes || p.unit == metrics.BytesPerSecond)
+	if size, _ := chart.Highest(p.limit); size > 0 {
+		return min(top, max(size, p.highest))
 	}
-	return chart.Top(p.highest, p.unit == metrics.Bytes || p.unit == metrics.BytesPerSecond)
+	return top
 }
 
 // draw gives plots one scale, so that they can be compared.
 func draw(plots ...*plot) []*plot {
 	top := math.SmallestNonzeroFloat64
+	var all []float32
 	for _, p := range plots {
-		if len(p.Curves) > 0 {
-			top = max(top, p.top())
+		for _, c := range p.Curves {
+			top, all = max(top, p.top()), append(all, c.series.Mean...)
 		}
 	}
+	spiky := chart.Spiky(all, top)
 	for _, p := range plots {
-		p.Top, p.Half = strings.TrimSuffix(p.unit.Format(top), ".00"), strings.TrimSuffix(p.unit.Format(top/2), ".00")
-		p.Limit = chart.Line(p.limit, top)
-		if size := chart.Last(p.limit); size > 0 {
-			p.Size = sizeText(p.unit, size)
-		}
-		for i := range p.Curves {
-			c := &p.Curves[i]
-			c.Line, c.Area = chart.Line(c.series.Mean, top), chart.Area(c.series.Peak, top)
-		}
+		// The labels of other units would be rounded too much, and a share of a capacity must look like one.
+		p.SquareRoot = spiky && (p.unit == metrics.BytesPerSecond || p.unit == metrics.Seconds)
+		p.drawUpTo(top)
 	}
 	return plots
+}
+
+func (p *plot) drawUpTo(top float64) {
+	middle := top / 2
+	if p.SquareRoot {
+		middle = top / 4
+	}
+	p.Top, p.Half = strings.TrimSuffix(p.unit.Format(top), ".00"), strings.TrimSuffix(p.unit.Format(middle), ".00")
+	if size, _ := chart.Highest(p.limit); size <= top {
+		p.Limit = chart.Line(p.limit, top)
+	}
+	if size := chart.Last(p.limit); size > 0 {
+		p.Size = sizeText(p.unit, size)
+	}
+	for i := range p.Curves {
+		c := &p.Curves[i]
+		mean, peak := c.series.Mean, c.series.Peak
+		if p.SquareRoot {
+			mean, peak = chart.SquareRoot(mean, top), chart.SquareRoot(peak, top)
+		}
+		c.Line, c.Area = chart.Line(mean, top), chart.Area(peak, top)
+	}
 }
 
 // sizeText is "8.0 GiB" or "4 cores".

@@ -69,7 +69,7 @@ func TestTheStoreShowsKeysOnlyToThoseWhoMayReadThem(t *testing.T) {
 		}
 	}
 	page := c.crawl(looker)["/ui/store"]
-	if says(t, page, "102 keys", "of 64MiB", "ab of patroni through n2", "need the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "/a/") {
+	if says(t, page, "102 keys", "of 64MiB", "ab of patroni through n2", "requires the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "/a/") {
 		t.Errorf("a key is shown without the right to read it: %s", page)
 	}
 	pages := c.crawl(admin)
@@ -94,11 +94,11 @@ func TestTheTreeShowsZnodesOnlyToThoseWhoMayReadThem(t *testing.T) {
 	}
 	// The markup has hashes in base 36, which spell short words now and then. No hash has a hyphen.
 	page := c.crawl(looker)["/ui/znodes"]
-	if says(t, page, "101 znodes", "0xab from 192.0.2.9:4711 through n2", "need the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "-private") {
+	if says(t, page, "101 znodes", "0xab from 192.0.2.9:4711 through n2", "requires the role all"); strings.Contains(page, "hunter") || strings.Contains(page, "-private") {
 		t.Errorf("a znode is shown without the right to read it: %s", page)
 	}
 	_, page = c.request(admin, "/ui/znodes", nil)
-	if says(t, page, "000-private<img>", "hunter2 <img>", "session 0xab", "Further children"); strings.Contains(page, "<img") {
+	if says(t, page, "000-private<img>", "hunter2 <img>", "session 0xab", "More children"); strings.Contains(page, "<img") {
 		t.Error("a znode has become markup")
 	}
 	_, page = c.request(admin, link("znodes", "path", "/100-private<img>"), nil)

@@ -19,7 +19,7 @@ const (
 	// largeCards is how many nodes get a card with graphs and with what they run. The style sheet has the same number.
 	largeCards = 12
 	// maxTenants are named on a card.
-	maxTenants = 8
+	maxTenants = 14
 	// recently is the time that a card's graphs show.
 	recently = 10 * time.Minute
 )
@@ -41,7 +41,7 @@ func readExtras(ctx context.Context, client *api.Client, st *api.Status) (x extr
 		x.latest = latest.Nodes
 	}
 	if len(st.Nodes) <= largeCards {
-		if recent, err := client.Figures(ctx, metrics.Query{Span: recently, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
+		if recent, err := readFitted(ctx, client, &metrics.Query{Span: recently, Metrics: metricsOf(cpuPanel, memoryPanel, fullestPanel)}); err == nil {
 			x.recent = newMeasured(recent)
 		}
 	}
@@ -65,6 +65,7 @@ type dial struct {
 	Peak                 string // of the last minutes, if that was tight
 	Width                int
 	Line, Area           string
+	Top                  string // of the graph's scale
 }
 
 // tenant is a resource, a running job or a lock on its node.
@@ -112,7 +113,11 @@ func (c *wallCard) addLoad(s metrics.Sample, recent *measured) {
 		}
 		if recent != nil {
 			series := recent.series[seriesKey{c.Name, used, ""}]
-			one.Width, one.Line, one.Area = 2*recent.Points, chart.Line(recent.shares(series.Mean, c.Name, size), 1), chart.Area(recent.shares(series.Peak, c.Name, size), 1)
+			mean, peak, top := recent.shares(series.Mean, c.Name, size), recent.shares(series.Peak, c.Name, size), 1.0
+			if highest, at := chart.Highest(peak); at >= 0 {
+				top = min(chart.Top(max(1.25*highest, minTop[metrics.Ratio]), false), 1) // with room for the label
+			}
+			one.Width, one.Top, one.Line, one.Area = 2*recent.Points, metrics.Ratio.Format(top), chart.Line(mean, top), chart.Area(peak, top)
 			if short := recent.shortage(d.panel.Name, c.Name); short != nil && !one.Tight {
 				one.Peak = short.Share
 			}

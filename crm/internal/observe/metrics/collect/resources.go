@@ -12,17 +12,21 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 )
 
-// Resource is one that runs on the node and has a unit or a main process.
+// Resource is one that runs on the node and has a unit, a main process or metrics of its own.
 type Resource struct {
 	Name string
 	Unit string
 	Main func() int // finds the process, or returns 0; it may hang
+
+	// Report adds the values that only the agent knows, such as replication lag. It may be nil.
+	Report func(*metrics.Subject)
 }
 
 // processesPerRound bounds the cost of a resource such as a database with a process for each client.
 // With more, the resources are measured less often, at least once a minute, and their values repeat.
 const (
 	processesPerRound = 100
+	reportingPerRound = 200 * time.Millisecond // the same limit for counting the connections of a busy balancer
 	longestRest       = 5
 )
 
@@ -51,18 +55,24 @@ func (m *Meter) measureResources(now time.Duration, running []Resource) []metric
 	r.last, r.processes = r.last[:0], 0
 	m.findUnits(running)
 	families := m.families(running)
+	var reporting time.Duration
 	for _, rsc := range running {
 		s := metrics.NewSubject(metrics.Resource, rsc.Name)
 		if cgroup := r.units[rsc.Unit]; cgroup != "" {
 			m.unit(&s, cgroup)
 		} else if main, ok := r.mains[rsc.Name]; ok {
 			m.setUsage(&s, strconv.Itoa(main.pid), m.usageOf(families[main.pid], usage{unknown, unknown, 0, 0}))
-		} else {
+		} else if rsc.Report == nil {
 			continue
+		}
+		if rsc.Report != nil {
+			began := time.Now()
+			rsc.Report(&s)
+			reporting += time.Since(began)
 		}
 		r.last = append(r.last, s)
 	}
-	r.rest = min(r.processes/processesPerRound, longestRest)
+	r.rest = min(r.processes/processesPerRound+int(reporting/reportingPerRound), longestRest)
 	return r.last
 }
 

@@ -31,6 +31,9 @@ func Append(out []byte, f metrics.Frame) []byte {
 	for i := range f.Subjects {
 		s := &f.Subjects[i]
 		n := len(s.Kind.Metrics())
+		for n > 0 && math.IsNaN(float64(s.Mean[n-1])) { // trailing gaps take no space
+			n--
+		}
 		if len(s.Name) > math.MaxUint8 || len(out)-start+subjectHead+len(s.Name)+8*n > slotSize {
 			continue
 		}

@@ -14,7 +14,7 @@ function element(tag, properties, ...children) {
 // show keeps one card current for as long as it is in the page.
 async function show(list, cluster) {
   const name = element("a", { href: cluster.own ? "/" : cluster.origin }, cluster.session.name ?? "…");
-  const badge = element("span", { className: "badge idle" }, "Asking");
+  const badge = element("span", { className: "badge idle" }, "Connecting");
   const text = element("div", {});
   const card = element("li", { className: "card idle" }, element("p", { className: "title" }, name, badge), text);
   if (!cluster.own) {
@@ -32,7 +32,7 @@ async function show(list, cluster) {
     let s = await cluster.summary(undefined, 1500).catch(() => cluster.move([cluster.origin, ...cluster.others()]));
     if (s && !s.quorum) s = (await cluster.move(cluster.others(), other => other.quorum)) ?? s;
     if (!s) {
-      set("bad", "Unknown", cluster.refusal ? `Not signed in: ${cluster.refusal}` : "No node answers.", heard ? `Last heard at ${moment(heard)}.` : "");
+      set("bad", "Unknown", cluster.refusal ? `Not signed in: ${cluster.refusal}` : "No node is responding.", heard ? `Last response at ${moment(heard)}.` : "");
       continue;
     }
     heard = new Date();
@@ -44,14 +44,14 @@ async function show(list, cluster) {
 
 async function signIn(link) {
   const { origin, searchParams } = new URL(link);
-  if (!searchParams.get("link")) throw new Error("This address is no sign-in link: paste all that 'crm dashboard --role look' prints.");
+  if (!searchParams.get("link")) throw new Error("This URL is not a sign-in link: paste the complete link that 'crm dashboard --role look' prints.");
   let answer;
   try {
     answer = await fetch(`${origin}/ui/session`, { method: "POST", credentials: "omit", body: new URLSearchParams({ link }), signal: AbortSignal.timeout(5000) });
   } catch {
-    throw new Error(`${origin} does not answer, or this browser does not trust its certificate: open that address in another tab first.`);
+    throw new Error(`${origin} is not responding, or this browser does not trust its certificate: open that address in another tab first.`);
   }
-  if (!answer.ok) throw new Error(`The cluster has refused this link: ${reasonIn(await answer.text()) || answer.status}`);
+  if (!answer.ok) throw new Error(`The cluster rejected this link: ${reasonIn(await answer.text()) || answer.status}`);
   const session = await answer.json();
   session.origins = [origin, ...(session.origins ?? []).filter(o => o.startsWith("https://"))];
   const { cluster, id } = await new Connection(session).summary();

@@ -1,7 +1,7 @@
 // Talks to whichever node of a cluster answers.
 
 const silence = 1400; // ms without a byte of the stream, which has one every 600 ms
-const patience = 4000; // ms for a question whose answer is ready
+const patience = 4000; // timeout in ms for requests that need no work on the server
 const tried = 8; // addresses at a time
 const pause = ms => new Promise(done => setTimeout(done, ms));
 
@@ -20,7 +20,7 @@ export class Connection {
     this.own = !session;
     this.session = session ?? { origins: [] };
     this.origin = session?.origins[0] ?? location.origin;
-    this.here = new AbortController(); // ends the questions to an origin that is left
+    this.here = new AbortController(); // aborts pending requests when switching to another node
     this.refusal = ""; // why the nodes do not take the session, if they do not
     this.ready = this.own ? this.learn() : Promise.resolve();
   }
@@ -43,7 +43,7 @@ export class Connection {
   async summary(origin = this.origin, limit = patience) {
     const answer = await this.fetch("/ui/summary", { signal: AbortSignal.timeout(limit) }, origin);
     if (answer.status === 401 || answer.status === 403) {
-      throw Object.assign(new Error("refused"), { refusal: reasonIn(await answer.text()) || "your session has ended; sign in again with a new link" });
+      throw Object.assign(new Error("refused"), { refusal: reasonIn(await answer.text()) || "your session is no longer valid; sign in again with a new link" });
     }
     if (!answer.ok) throw new Error(answer.statusText);
     return { ...(await answer.json()), origin };
@@ -57,7 +57,7 @@ export class Connection {
     return all;
   }
 
-  // move goes on with the first of some nodes whose summary is wanted. It returns that summary.
+  // move switches to the first node whose summary satisfies wanted. It returns that summary.
   async move(origins, wanted = () => true) {
     try {
       const found = await Promise.any(origins.map(o => this.summary(o).then(s => (wanted(s) ? s : Promise.reject(new Error("not wanted"))))));
@@ -115,7 +115,7 @@ export class Connection {
 
   // follow reads a stream of lines until stop, and opens it again on another node when it ends.
   async follow(url, stop, on) {
-    // A node sends the first byte at once. Only a second try allows for a slow network.
+    // A node sends the first byte immediately. Only a second try allows for a slow network.
     for (let heard = true; !stop.aborted; ) {
       const origin = this.origin;
       const begun = Date.now();
@@ -130,7 +130,7 @@ export class Connection {
     }
   }
 
-  // read says whether anything came.
+  // read reports whether any data arrived.
   async read(url, stop, on, limit) {
     const line = new AbortController();
     let heard = false;

@@ -20,7 +20,7 @@ function parse(html) {
   return template.content;
 }
 
-// replace swaps an element, and keeps the keyboard where it was.
+// replace swaps an element, and preserves the keyboard focus.
 function replace(old, fresh) {
   const active = old.contains(document.activeElement) && document.activeElement;
   for (const e of old.querySelectorAll("details[id][open]")) fresh.querySelector(`#${CSS.escape(e.id)}`)?.setAttribute("open", "");
@@ -42,7 +42,7 @@ function patch(list, { order, parts = [] }) {
   for (const fresh of [...made.children]) {
     const old = items.get(fresh.dataset.key);
     if (old) replace(old, fresh);
-    const measured = fresh.dataset.state && fresh.dataset.state === old?.dataset.state; // new figures are no news
+    const measured = fresh.dataset.state && fresh.dataset.state === old?.dataset.state; // updated metrics alone are not highlighted
     if (news.length < 50 && fresh.matches("li") && !measured) fresh.classList.add("fresh");
     items.set(fresh.dataset.key, fresh);
   }
@@ -95,7 +95,7 @@ async function glance() {
   entitle();
 }
 
-// follow keeps the stream open for the present page. A hidden tab gives its connection back.
+// follow keeps the stream open for the present page. A hidden tab closes its connection.
 function follow() {
   stream?.abort();
   if (document.hidden) return;
@@ -107,9 +107,9 @@ function follow() {
       alarm("");
     },
     lost(refusal) {
-      const since = heard ? ` This is how the cluster was at ${moment(heard)}.` : "";
+      const since = heard ? ` This page shows the cluster as of ${moment(heard)}.` : "";
       $("source").textContent = "Not live";
-      alarm(refusal ? `Not signed in: ${refusal.replace(/\.$/, "")}.${since}` : `No node answers. Trying again.${since}`);
+      alarm(refusal ? `Not signed in: ${refusal.replace(/\.$/, "")}.${since}` : `No node is responding. Retrying.${since}`);
     },
   });
 }
@@ -119,15 +119,15 @@ async function load(url, stop, body) {
   const confirms = url === "/ui/do";
   const settled = a => (confirms ? a.status < 500 : a.status !== 502); // 502 is from 'crm dashboard --listen'
   const answer = await cluster.ask(url, body && { method: "POST", body }, AbortSignal.any([stop, AbortSignal.timeout(limit)]), settled);
-  if (!answer) throw new Error(`no node has answered for ${limit / 1000} s`);
+  if (!answer) throw new Error(`no node responded within ${limit / 1000} s`);
   const page = new DOMParser().parseFromString(answer.text, "text/html");
   const shutOut = confirms && answer.repeated && !page.getElementById("navigation"); // perhaps by this very action
-  if (!settled(answer) || shutOut || !page.getElementById("main")) throw new Error(reasonIn(answer.text) || `the answer has status ${answer.status}`);
+  if (!settled(answer) || shutOut || !page.getElementById("main")) throw new Error(reasonIn(answer.text) || `the server returned HTTP status ${answer.status}`);
   localTimes(page);
   return page;
 }
 
-// refresh loads the changing part of a page again, at most once a second, and not under a viewer's hands.
+// refresh loads the changing part of a page again, at most once a second, and not while the user interacts with it.
 async function refresh() {
   const old = document.querySelector("[data-refresh]");
   const inUse = old?.contains(document.activeElement) && document.activeElement.matches("select, input:not([type=checkbox])");
@@ -162,7 +162,7 @@ function wait(text) {
   for (const button of document.querySelectorAll("main form[method=post] button")) button.disabled = Boolean(text);
 }
 
-// sent takes back what a plan says only before it is confirmed.
+// sent removes the text that applies only to an unconfirmed plan.
 function sent() {
   $("unconfirmed")?.remove();
   if ($("cancel")) $("cancel").textContent = "Leave this page";
@@ -171,7 +171,7 @@ function sent() {
 function complain(url, error) {
   const problem = Object.assign(document.createElement("p"), { id: "problem", className: "box bad", role: "alert" });
   problem.textContent = url === "/ui/do"
-    ? `It is not known whether this was carried out (${error.message}). Look at the overview, or confirm again: it is carried out at most once.`
+    ? `It is not known whether the action was applied (${error.message}). Check the overview, or confirm again: the action is applied at most once.`
     : `The page could not be loaded: ${error.message}`;
   $("main").prepend(problem);
   problem.scrollIntoView({ block: "center" });
@@ -233,7 +233,7 @@ function signedOut(main) {
 
 function filter() {
   const words = $("filter").value.toLowerCase().split(/\s+/);
-  for (const row of $("resources").children) {
+  for (const row of [...$("databases").children, ...$("resources").children]) {
     const text = row.textContent.toLowerCase();
     row.hidden = !words.every(word => text.includes(word));
   }
@@ -283,7 +283,7 @@ async function checkStandbys() {
   const note = $("standbys");
   if (!note) return; // signed out meanwhile
   note.hidden = untrusted.length === 0;
-  note.replaceChildren("This browser reaches no other node, so the page stops if this one fails. Import the authority that 'crm access ca' prints, or accept a certificate by opening: ");
+  note.replaceChildren("This browser cannot reach any other node, so the page stops updating if this node fails. Import the CA certificate that 'crm access ca' prints, or accept a certificate by opening: ");
   for (const origin of untrusted) note.append(Object.assign(document.createElement("a"), { href: origin, target: "_blank", rel: "noopener", textContent: origin }), " ");
 }
 

@@ -1,10 +1,10 @@
 #!/bin/sh
 # Sets up the lab that the pictures show: a replicated database under load, a balancer, jobs and a lock.
-# A service on n2 then fills that node's memory, and the node dies. It all takes about SECONDS.
-# Usage, as root: scene.sh CRM [SECONDS]. 'CRM lab down' ends the lab, which HOLDFAST_LAB names.
+# A service on n2 then fills that node's memory, and the node dies. After the setup, this takes about SECONDS.
+# Usage, as root: scene.sh CRM [SECONDS]. 'CRM lab down' stops the lab, which HOLDFAST_LAB names.
 set -eu
 crm=$(realpath "$1")
-tenth=$((${2:-600} / 10))
+tenth=$((${2:-130} / 10))
 here=$(dirname "$(realpath "$0")")
 data=$(echo /var/lib/postgresql/*/main)
 work=$(mktemp -d)
@@ -41,15 +41,21 @@ on n2 runuser -u postgres -- psql -qc "create role shop login password 'shop'" -
 on client env PGPASSWORD=shop pgbench -qi -h 10.77.0.102 -U shop shop
 on client setsid -f sh -c 'while :; do PGPASSWORD=shop timeout 12 pgbench -n -T 10 -R $((10 + $(date +%s) / 10 % 7 * 5)) -h 10.77.0.102 -U shop shop; sleep 0.2; done' >/dev/null 2>&1
 on n1 systemd-run -q crm lock reindex -- sleep infinity
-sleep $((3 * tenth))
+on client setsid -f bash -c 'while sleep 0.2; do sleep $((1 + SECONDS / 8 % 4)) 3<>/dev/tcp/10.77.0.100/80 & done' >/dev/null 2>&1
+sleep $((2 * tenth))
 
 # The leak ends near 95 %, short of where the kernel would kill a process.
-used=$(on n2 crm metrics | awk '/^holdfast_node_memory_used_bytes.*"n2"/ { printf "%d", $2 / 2^20 }')
+memory() { on n2 crm metrics | awk '/^holdfast_node_memory_used_bytes.*"n2"/ { printf "%d", $2 / 2^20 }'; }
+used=$(memory)
 for step in $(seq 10); do
 	on n2 sh -c "echo $((150 + (1925 - used) * step / 10)) >/run/leak"
 	sleep $((3 * tenth / 10))
 done
-sleep 25
+for _ in $(seq 30); do
+	[ "$(memory)" -lt 1870 ] || break
+	sleep 2
+done
+sleep 5
 "$crm" lab kill n2
 limit n2 # the fence device boots it
-sleep $((tenth > 12 ? 4 * tenth - 25 : 25))
+sleep $((4 * tenth))

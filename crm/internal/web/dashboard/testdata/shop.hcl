@@ -44,6 +44,30 @@ resource "process" "reports" {
   op "monitor" { interval = "10s" }
 }
 
+group "mail" {
+  prefers = { n1 = 10 }
+  resource "vip" "mail_ip" {
+    ip = "10.77.0.104/24"
+    op "monitor" { interval = "10s" }
+  }
+  resource "process" "mailer" {
+    command = "/bin/sleep infinity"
+    op "monitor" { interval = "10s" }
+  }
+}
+
+resource "process" "cache" {
+  command = "/usr/local/bin/crm demo-web 0.0.0.0:8081"
+  clone {}
+  op "monitor" { interval = "10s" }
+}
+
+resource "process" "search" {
+  command = "/usr/local/bin/crm demo-web 0.0.0.0:8082"
+  prefers = { n3 = 10 }
+  op "monitor" { interval = "10s" }
+}
+
 job "dump" {
   command  = "pg_dumpall --schema-only | gzip | wc -c"
   shell    = "/bin/sh"
