@@ -67,10 +67,14 @@ func (m *Member) inspect(ctx context.Context, f func(*core.Node)) error {
 }
 
 func (m *Member) propose(ctx context.Context, p core.Propose) (Outcome, error) {
+	began := time.Now()
 	out, sent, err := m.call(ctx, func(key uint64) core.Input {
 		p.Key = key
 		return p
 	})
+	if m.cfg.Latency != nil {
+		m.cfg.Latency.ObserveCommit(time.Since(began), err != nil)
+	}
 	if sent && err != nil && (ctx.Err() != nil && errors.Is(err, ctx.Err()) || errors.Is(err, ErrClosed)) {
 		err = fmt.Errorf("%w (%w)", core.ErrOutcomeUnknown, err)
 	}

@@ -62,6 +62,16 @@ type Config struct {
 	Timing core.Config
 	// Logger receives what an administrator may want to know. Default: none.
 	Logger hclog.Logger
+	// Latency receives the duration of proposals and disk writes. Default: none.
+	Latency LatencyObserver
+}
+
+// LatencyObserver records latencies. Its methods are called concurrently and must not block.
+type LatencyObserver interface {
+	// ObserveCommit receives the time from a proposal until it was applied locally or failed.
+	ObserveCommit(took time.Duration, failed bool)
+	// ObserveFsync receives the time that one durable write to the log took.
+	ObserveFsync(took time.Duration)
 }
 
 // DefaultConfig returns a Config that lacks only what is marked as required.

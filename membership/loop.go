@@ -221,7 +221,13 @@ func (m *Member) perform(e core.Effect) {
 	case core.SendMessage:
 		m.transport.SendMessage(e.To, e.Payload)
 	case core.Persist:
-		m.writes.put(func() { m.written.put(core.Persisted{Seq: e.Seq, Err: m.disk.Write(e.Write)}) })
+		m.writes.put(func() {
+			began := time.Now()
+			m.written.put(core.Persisted{Seq: e.Seq, Err: m.disk.Write(e.Write)})
+			if m.cfg.Latency != nil {
+				m.cfg.Latency.ObserveFsync(time.Since(began))
+			}
+		})
 	default:
 		m.todo = append(m.todo, e)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,17 @@ import (
 
 // Metrics is the cluster as the daemon sees it, and the figures of its own node, in the text format of Prometheus.
 func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
+	lines, err := list[string](ctx, c, http.MethodGet, "metrics", nil)
+	if err == nil {
+		return []byte(strings.Join(lines, "\n") + "\n"), nil
+	} else if apitypes.AsError(err).Kind == NoSuch {
+		return c.legacyMetrics(ctx)
+	}
+	return nil, err
+}
+
+// legacyMetrics derives the gauges from the status of a daemon of release 0.3 or older.
+func (c *Client) legacyMetrics(ctx context.Context) ([]byte, error) {
 	st, err := c.Status(ctx)
 	if err == nil && len(st.VirtualServers) > 0 { // only directors know the connections
 		st.VirtualServers, err = c.VirtualServers(ctx, "")
@@ -51,6 +63,10 @@ func (s *Server) Scrapes() http.Handler {
 	return mux
 }
 
+func (s *Server) getMetrics(r *http.Request) (any, error) {
+	return strings.Split(strings.TrimSpace(string(s.metrics(r.Context()))), "\n"), nil
+}
+
 func (s *Server) metrics(ctx context.Context) []byte {
 	st := *s.Feed().Status()
 	if len(st.VirtualServers) > 0 {
@@ -61,6 +77,13 @@ func (s *Server) metrics(ctx context.Context) []byte {
 	text := st.Metrics()
 	if m := backend.ServicesOf(s.backend).Metrics; m != nil {
 		text = append(text, apitypes.FigureMetrics(m.Latest(ctx, []string{s.self}).Nodes)...)
+	}
+	if t := backend.ServicesOf(s.backend).Telemetry; t != nil {
+		counters, err := t.Scrape(&st)
+		if err != nil {
+			s.log.Warn("some Prometheus counters could not be updated", "error", err)
+		}
+		text = append(text, counters...)
 	}
 	return text
 }

@@ -229,6 +229,10 @@ var routeTexts = map[string]routeText{
 	"GET /v1/ailments":         {id: "getAilments", summary: "List this node's problems, such as bad links or a full disk", answer: []string{}},
 	"GET /v1/cluster/ailments": {id: "getAllAilments", summary: "List the problems of all nodes", answer: []string{}},
 	"GET /v1/report":           {id: "getReport", summary: "Get this node's log, machine and view of the cluster", answer: NodeReport{}, params: period},
+	"GET /v1/metrics": {
+		id: "getMetrics", summary: "Get this node's Prometheus metrics", answer: []string{}, try: "GET /v1/metrics",
+		more: "The response lists the lines of the text format. Prometheus itself scrapes the `metrics-port`.",
+	},
 	"GET /v1/figures": {
 		id: "getFigures", summary: "Get time series of the nodes' metrics", answer: metrics.Graphs{}, errors: []Kind{NoSuch}, try: "GET /v1/figures?span=24h",
 		more: "All series share one time axis, and null is a gap. For an unreachable node, other members provide the last hour.",

@@ -98,6 +98,7 @@ func (s *Server) table() []route {
 		{"POST /v1/delivery", all.orMember(), s.answer(posted(s, (*ops.Request).Deliver))},
 		{"GET /v1/figures", look, s.answer(s.getFigures)},
 		{"GET /v1/figures/latest", look, s.answer(s.getLatestFigures)},
+		{"GET /v1/metrics", look, s.answer(s.getMetrics)},
 		{"GET /v1/clock", look.orMember(), s.answer(getClock)},
 		{"GET /v1/watchdog-lease/{node}", look.orMember(), s.answer(s.getWatchdogLease)},
 		{"GET /v1/names", look, s.answer(bare(s, (*ops.Request).Names))},

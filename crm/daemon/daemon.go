@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
@@ -253,10 +254,13 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	if err := d.endOrphans(ctx); err != nil {
 		return err
 	}
+	d.telemetry = telemetry.New(d.machine.past)
+	cfg.Latency = d.telemetry
 	if d.member, err = membership.Open(ctx, cfg); err != nil {
 		return err
 	}
 	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
+	d.store.ObserveRequest = d.telemetry.ObserveStoreRequest
 	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.departs, d.log.Named("locks"))
 	d.net.HandleJoins(d.admit)
 	return nil

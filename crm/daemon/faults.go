@@ -61,6 +61,9 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 		add(fault.ClockWrong, "its clock differs from the cluster's time by more than a minute: check the time synchronization")
 	}
 	out = slices.Concat(out, c.StoreFaults, d.ports.unopened.list(), d.metrics.strains(s), d.sbdFaults(d.member.View().Format))
+	if d.https != nil && d.member.View().Format >= 10 {
+		out = append(out, d.https.ExpiryWarnings(time.Now())...)
+	}
 	for _, member := range c.BrokenPaths(s, time.Now()) {
 		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})
 	}

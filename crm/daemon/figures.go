@@ -14,14 +14,17 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/collect"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/membership/wire"
@@ -40,6 +43,8 @@ type metricsService struct {
 	proposeOnce   proposeFunc
 	publishFaults func(context.Context)
 	exec          func() *executor.Executor
+	lags          *lagService
+	balance       *balance.Agent
 
 	gauge    *service.Gauge // set before the API is served
 	strained foundFaults
@@ -99,11 +104,42 @@ func (s *metricsService) measurable(st *state.State) (out []collect.Resource) {
 		} else if file := cmp.Or(params["pidfile"], params["pid_file"], params["pid"]); filepath.IsAbs(file) {
 			r.Main = func() int { return pidIn(file) }
 		}
-		if (r.Main != nil || r.Unit != "") && (len(out) == 0 || out[len(out)-1].Name != r.Name) {
+		if trait.Database.Has(spec.Class, spec.Type) {
+			r.Report = s.reportLag
+		} else if trait.Balancer.Has(spec.Class, spec.Type) {
+			r.Report = s.reportConnections
+		}
+		if (r.Main != nil || r.Unit != "" || r.Report != nil) && (len(out) == 0 || out[len(out)-1].Name != r.Name) {
 			out = append(out, r)
 		}
 	}
 	return out
+}
+
+// reportLag adds the lag of the local replica, as measured by its primary.
+func (s *metricsService) reportLag(database *metrics.Subject) {
+	st := s.machine.State()
+	r := state.FindResource(st.Config.Policy, database.Name)
+	if !db.KeepsRecord(r) {
+		return
+	}
+	if lag, known := s.lags.Lags(r.ID, db.ReadReplication(st, r).Primary)[s.name]; known {
+		database.Set(metrics.ResourceLag, lag.Seconds)
+		database.Set(metrics.ResourceLagBytes, float64(lag.Bytes))
+	}
+}
+
+// reportConnections adds the open connections of a virtual server that this node directs.
+func (s *metricsService) reportConnections(virtualServer *metrics.Subject) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if status, err := s.balance.Status(ctx, virtualServer.Name); err == nil {
+		open := 0
+		for _, server := range status.Servers {
+			open += server.Connections
+		}
+		virtualServer.Set(metrics.ResourceConnections, float64(open))
+	}
 }
 
 // pidIn is the number in the first line of a file, or 0.

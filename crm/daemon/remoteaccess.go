@@ -32,6 +32,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		return pages.Close
 	}
 	d.coordination.https = d.https
+	d.telemetry.Expiries = d.https.Expiries
 	access := &httpsService{localNode: d.local(), https: d.https, id: d.id, net: d.net, awaitReplay: d.awaitReplay}
 	d.work.Go(func() { d.https.Run(ctx) })
 	d.work.Go(func() { access.runRemoteAccess(ctx) })

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
 
@@ -20,6 +21,7 @@ type services struct {
 	jobs         *jobService
 	rolls        *rollService
 	metrics      *metricsService
+	telemetry    *telemetry.Registry
 	coordination *storeService
 	replication  *lagService
 	history      *historyService
@@ -53,15 +55,15 @@ func (d *Daemon) newServices() {
 		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn,
 		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
+	d.replication = &lagService{localNode: node, agents: d.agents, peer: d.peer}
 	d.metrics = &metricsService{
 		localNode: node, stateDir: d.cfg.StateDir, net: d.net, lookup: d.agents.Lookup, proposeOnce: d.proposeOnce,
-		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec },
+		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec }, lags: d.replication, balance: d.agents.balance,
 	}
 	d.coordination = &storeService{
 		localNode: node, stateDir: d.cfg.StateDir, net: d.net, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
 		publishFaults: d.publishFaults,
 	}
-	d.replication = &lagService{localNode: node, agents: d.agents, peer: d.peer}
 	d.history = &historyService{localNode: node, peer: d.peer}
 	d.alerts = &alertService{
 		localNode: node, version: d.cfg.Version, secret: d.secret, proposeWithRetry: d.proposeWithRetry,
@@ -101,6 +103,7 @@ func (d *Daemon) Services() backend.Services {
 	return backend.Services{
 		Store: d.store, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
 		Metrics: d.metrics.gauge, Replication: d.replication, Members: d, Reports: d, Audit: d, Credentials: d,
+		Telemetry: d.telemetry,
 	}
 }
 

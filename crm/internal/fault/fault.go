@@ -68,6 +68,9 @@ const (
 	StoreUnserved finding.Code = "store-not-listening" // Object is the address
 )
 
+// CredentialExpiring reports a certificate or token in use that expires soon. Object is its ID. The code needs log format 10.
+const CredentialExpiring finding.Code = "credential-expiring"
+
 // Faults of files and secrets. Object is the path, or the secret's name.
 const (
 	FileNotPlaced    finding.Code = "file-not-placed"
@@ -95,11 +98,12 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, CredentialExpiring, Other}, Hazards...)
 )
 
 // Codes explains them.
 var Codes = []finding.Explanation{
+	{Code: CredentialExpiring, Meaning: "A client certificate, bearer token or HTTPS server certificate that is in use expires soon or has expired. Its clients lose access to the API and the store.", Remedy: "Give the client a new credential from 'crm access issue' or 'crm access token'. If the old one is no longer needed, run 'crm access revoke' or 'crm access sign-out'."},
 	{Code: SecretMissing, Meaning: "A node lacks a secret of a resource. The resource starts on another node if one can take it.", Remedy: "Run 'crm secret set NAME', or put its file into /var/lib/holdfast/secrets on that node."},
 	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when its unit is masked, or a program, user, device or mount point is missing. The resource starts on another node if one can take it.", Remedy: "Fix the problem in the message. The node detects the fix within 15 seconds, and retries any start that failed because of the problem."},
 	{Code: FenceLogin, Meaning: "A fence device has rejected a node's requests since the device's secret changed on that node, so the node cannot fence with it.", Remedy: "Correct the secret on that node, then run 'crm fence test'."},

@@ -18,6 +18,8 @@ contents:
   - {src: {{.Stage}}/holdfast-witness.service, dst: /usr/lib/systemd/system/holdfast-witness.service}
   - {src: packaging/firewalld/holdfast.xml, dst: /usr/lib/firewalld/services/holdfast.xml}
   - {src: packaging/firewalld/holdfast-witness.xml, dst: /usr/lib/firewalld/services/holdfast-witness.xml}
+  - {src: packaging/monitoring/alerts.yml, dst: /usr/share/holdfast/monitoring/alerts.yml}
+  - {src: packaging/monitoring/grafana-dashboard.json, dst: /usr/share/holdfast/monitoring/grafana-dashboard.json}
   - {src: packaging/needrestart/holdfast.conf, dst: /etc/needrestart/conf.d/holdfast.conf, type: config|noreplace}
   - {src: {{.Stage}}/crm.8.gz, dst: /usr/share/man/man8/crm.8holdfast.gz}
   - {src: crm.8holdfast.gz, dst: /usr/share/man/man8/holdfast.8.gz, type: symlink}

@@ -81,7 +81,7 @@ func doctorText(wrong, notes finding.List) (text string) {
 }
 
 // unsafeCodes are the findings of the status by which a failover would not happen, or would do harm.
-var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover)
+var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover, fault.CredentialExpiring)
 
 // faults makes findings of sentences that come without a code.
 func faults(code finding.Code, texts ...string) (out finding.List) {

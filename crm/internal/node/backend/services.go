@@ -20,6 +20,7 @@ type Services struct {
 	Jobs        Jobs
 	Rolls       Rolls
 	Metrics     Figures
+	Telemetry   Telemetry
 	Replication Replication
 	Members     Members
 	Reports     Reports
@@ -54,6 +55,12 @@ type Jobs interface {
 type Rolls interface {
 	// RollOutput asks a member, which may be this node, for the output starting at offset.
 	RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error)
+}
+
+// Telemetry holds this node's Prometheus counters and histograms.
+type Telemetry interface {
+	// Scrape returns them in the text format. The text is usable even if there is an error.
+	Scrape(*apitypes.Status) ([]byte, error)
 }
 
 // Replication reports the lag of database replicas.

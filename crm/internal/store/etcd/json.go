@@ -96,7 +96,7 @@ func (s *Server) call(j *jsonStream, service *grpc.ServiceDesc) {
 		_ = j.control.SetReadDeadline(time.Now()) // the stream's reader must not outlive the request
 		return
 	}
-	answer, err := service.Methods[0].Handler(s, j.ctx, j.only, accountCall)
+	answer, err := service.Methods[0].Handler(s, j.ctx, j.only, s.observeCall)
 	if err == nil {
 		err = j.write("%s\n", answer)
 	}

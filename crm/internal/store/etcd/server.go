@@ -105,7 +105,7 @@ const maxMessage = 2 * kv.MaxRequest
 
 func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 	g := grpc.NewServer(append(options,
-		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(accountCall), grpc.StreamInterceptor(accountStream),
+		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(s.observeCall), grpc.StreamInterceptor(accountStream),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 			name, _ := grpc.MethodFromServerStream(stream)
@@ -118,6 +118,14 @@ func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 		}
 	}
 	return g
+}
+
+// observeCall handles a unary request and records its latency.
+func (s *Server) observeCall(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+	began := time.Now()
+	answer, err := accountCall(ctx, request, info, handle)
+	s.store.ObserveRequest("etcd", time.Since(began), err != nil)
+	return answer, err
 }
 
 // header says who answers, and at which revision.

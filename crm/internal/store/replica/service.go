@@ -31,6 +31,9 @@ type Service struct {
 	Log   Log
 	state func() *state.State
 
+	// ObserveRequest is called for each answered client request, and must not block. Set it before the first request.
+	ObserveRequest func(protocol string, took time.Duration, failed bool)
+
 	writes, reads chan struct{} // one value: something waits
 	ended         chan struct{}
 
@@ -50,7 +53,10 @@ type barrier struct {
 
 // NewService answers once it runs.
 func NewService(c *Copy, log Log, state func() *state.State) *Service {
-	return &Service{Copy: c, Log: log, state: state, writes: make(chan struct{}, 1), reads: make(chan struct{}, 1), ended: make(chan struct{})}
+	return &Service{
+		Copy: c, Log: log, state: state, ObserveRequest: func(string, time.Duration, bool) {},
+		writes: make(chan struct{}, 1), reads: make(chan struct{}, 1), ended: make(chan struct{}),
+	}
 }
 
 // Settings are those in force.

@@ -66,6 +66,9 @@ func (s *Server) answer(now time.Time, c *Conn, reply *zkwire.Reply) {
 	c.queue[0] = request{}
 	c.queue, c.queued, c.taken, c.active = c.queue[1:], c.queued-requestCost-len(r.frame), max(0, c.taken-1), true
 	s.stats.answered(now.Sub(r.at))
+	if s.Answered != nil {
+		s.Answered(now.Sub(r.at), reply.Err != zkwire.OK)
+	}
 	// A login precedes setWatches, in which the client names the last zxid that it has seen on its old connection.
 	if reply.Xid, reply.Zxid = r.Xid, s.tree.Zxid; r.Type == zkwire.Auth {
 		reply.Zxid = 0

@@ -32,6 +32,8 @@ type Config struct {
 	Settings func() *settings.Coordination
 	// Note gets the sentence for which the protocol has no room.
 	Note func(c *Conn, why string, details ...any)
+	// Answered receives the latency of each request, unless it is nil.
+	Answered func(took time.Duration, failed bool)
 }
 
 // Server is all connections of one node.

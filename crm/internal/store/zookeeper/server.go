@@ -42,6 +42,7 @@ type note struct {
 func NewServer(store *replica.Service, node string, boot uint64, log hclog.Logger) *Server {
 	s := &Server{store: store, log: log, begun: time.Now(), noted: map[string]*note{}}
 	s.core = zkserve.New(zkserve.Config{Node: node, Boot: boot, MaxConns: sockets.Share(4, zkserve.MaxConns), Settings: store.Settings, Note: s.note})
+	s.core.Answered = func(took time.Duration, failed bool) { store.ObserveRequest("zookeeper", took, failed) }
 	s.follow = sync.OnceFunc(func() {
 		store.FollowTree(func(steps []znode.Step) { s.do(func(now time.Time) { s.core.Applied(now, steps) }) })
 	})

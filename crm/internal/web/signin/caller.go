@@ -96,6 +96,7 @@ func (s *Server) checkToken(t *token, what string) error {
 			return refusef("", "this %s was not signed by a current node; the signing node may have been removed or have new keys: %s", what, again)
 		}
 	}
+	s.usages.recordToken(t)
 	if expires := time.Unix(t.Expires, 0); !time.Now().Before(expires) {
 		return refusef(t.Name, "this %s expired at %s: %s", what, when(expires), again)
 	}
@@ -135,6 +136,9 @@ func (s *Server) byCertificate(ctx context.Context, cert *x509.Certificate) (*ca
 
 func (s *Server) checkCertificate(key string) error {
 	c, known := s.cfg.Cluster.State().Certificates[key]
+	if known {
+		s.usages.recordCertificate(c)
+	}
 	switch who, expires := c.Name+" (certificate)", time.UnixMilli(c.Expires); {
 	case !known:
 		return refusef("", "the certificate %.12s is not among those that this node knows: see 'crm access certificates'", key)

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -156,8 +157,9 @@ const (
 
 // site is the certificate that an operator has put on this node.
 type site struct {
-	dir string
-	log hclog.Logger
+	dir  string
+	log  hclog.Logger
+	leaf atomic.Pointer[x509.Certificate] // of cert, for readers that must not wait for the disk
 
 	mu   sync.Mutex
 	seen string // sizes and times of the files that were read last
@@ -176,11 +178,13 @@ func (s *site) current() *tls.Certificate {
 	}
 	if s.seen = now; now == "" {
 		s.cert = nil
+		s.leaf.Store(nil)
 	} else if cert, err := readPair(certFile, keyFile); err != nil {
 		s.log.Error("the site's certificate is not used", "directory", s.dir, "error", err)
 	} else {
 		s.log.Info("the site's certificate is in use", "names", cert.Leaf.DNSNames, "addresses", cert.Leaf.IPAddresses, "expires", cert.Leaf.NotAfter)
 		s.cert = &cert
+		s.leaf.Store(cert.Leaf)
 	}
 	return s.cert
 }

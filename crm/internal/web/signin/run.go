@@ -43,6 +43,7 @@ func (s *Server) Run(ctx context.Context) {
 	work.Go(func() {
 		for pause(ctx, accountsEvery, nil) {
 			s.checkAccounts(ctx)
+			s.site.current() // a renewal clears the expiry warning even if no client connects
 		}
 	})
 	for {

@@ -58,6 +58,7 @@ type Server struct {
 	site      site
 	open      openRequests
 	signOuts  signOuts
+	usages    usages
 	makers    *makers
 	conns     *handover.Listener
 }
@@ -72,7 +73,7 @@ func New(cfg Config) (_ *Server, err error) {
 	s := &Server{
 		cfg: cfg, cluster: cfg.Identity.ClusterID()[:8], self: cfg.Identity.CertHash(),
 		made: serverCertificates{byHost: map[string]madeCertificate{}}, site: site{dir: cfg.SiteDir, log: cfg.Log},
-		makers: openMakers(cfg.MakersFile, cfg.Log), conns: handover.New(),
+		makers: openMakers(cfg.MakersFile, cfg.Log), conns: handover.New(), usages: usages{all: map[string]usage{}},
 	}
 	if cfg.Identity.CanAdmit() {
 		s.authority, err = newAuthority(cfg.Identity)

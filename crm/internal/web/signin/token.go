@@ -44,6 +44,7 @@ type claims struct {
 	Roles       []string `json:"r,omitempty"`
 	AtMost      api.Role `json:"m,omitempty"`
 	OpenUntil   int64    `json:"o,omitempty"` // Unix seconds; 0: there is no link to open
+	Issued      int64    `json:"b,omitempty"` // only in bearer tokens, and not in those of release 0.3 or older
 	Expires     int64    `json:"e"`
 	Term        uint64   `json:"t"` // with Index, see state.SignedOut
 	Index       uint64   `json:"i"`
@@ -74,6 +75,9 @@ func (s *Server) newLink(p api.Person, c api.Credential, openUntil time.Time) (*
 		Name: p.Name, User: p.User, Groups: p.Groups, Roles: p.Roles, AtMost: p.AtMost,
 		OpenUntil: max(openUntil.Unix(), 0), Term: st.Term, Index: st.Index,
 	}}
+	if openUntil.IsZero() {
+		t.Issued = time.Now().Unix()
+	}
 	text, err := json.Marshal(t.claims)
 	if err != nil {
 		return nil, err
