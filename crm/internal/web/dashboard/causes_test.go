@@ -107,13 +107,13 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 	c.configure("shop.hcl", text+"# more\n", "")
 	otto := api.Person{Name: "otto", Roles: []string{"team"}}
 	_, page := c.request(otto, "/ui/resource?name=mailer", nil)
-	says(t, page, "may preview these actions the plan of: Stop…")
+	says(t, page, "may preview these actions, but not run them: Stop…")
 	_, page = c.request(otto, "/ui/resource?name=back", nil)
-	lacks(t, page, "only let you see", "Move…")
+	lacks(t, page, "may preview these actions", "Move…")
 	_, page = c.request(otto, "/ui/plan?do=stop&resource=mailer", nil)
-	says(t, page, "not carry it out: this needs the role operate (or permission to operate mailer)")
+	says(t, page, "not apply it: this needs the role operate (or permission to operate mailer)")
 	_, page = c.request(api.Person{Name: "deploy", Roles: []string{"configure"}}, "/ui/plan?do=rollback&version=1", nil)
-	says(t, page, "This undoes all of the versions 2 to 3", "not carry it out: this needs the role all")
+	says(t, page, "This undoes all of the versions 2 to 3", "not apply it: this needs the role all")
 
 	c.crawl(otto)
 	if refused, err := c.pages.client.Refusals(api.WithPerson(context.Background(), admin)); err != nil || len(refused) > 0 {
@@ -167,9 +167,9 @@ func TestAResultGoesByWhereTheChangeHasEnded(t *testing.T) {
 	c.do("do=stop&resource=shop")
 	c.do("do=cleanup&resource=shop")
 	c.broken = map[string]string{"start back on n2": "no disk"}
-	says(t, c.do("do=start&resource=shop"), "Result Done, with failures", "Now Running front holdfast:process on n1")
+	says(t, c.do("do=start&resource=shop"), "Result Done, with failures", "Current state Running front holdfast:process on n1")
 	c.do("do=cleanup&resource=shop")
-	says(t, c.do("do=move&resource=shop&node=n2"), "Result Failed", "Now Running front holdfast:process on n1")
+	says(t, c.do("do=move&resource=shop&node=n2"), "Result Failed", "Current state Running front holdfast:process on n1")
 }
 
 // The state forgets the failed stop with the node that is fenced for it.
