@@ -63,6 +63,11 @@ func (c *Client) Backup(ctx context.Context) (*Backup, error) {
 	return call[Backup](ctx, c, http.MethodGet, "cluster/backup", nil)
 }
 
+// BackupWithSecrets is [Client.Backup] with the unencrypted values of the secrets.
+func (c *Client) BackupWithSecrets(ctx context.Context) (*Backup, error) {
+	return call[Backup](ctx, c, http.MethodGet, "cluster/backup-with-secrets", nil)
+}
+
 // History is what happened, the oldest first.
 func (c *Client) History(ctx context.Context, q HistoryQuery) ([]history.Event, error) {
 	return list[history.Event](ctx, c, http.MethodGet, "history?"+q.Encode(), nil)

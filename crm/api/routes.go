@@ -52,6 +52,7 @@ func (s *Server) table() []route {
 		{"POST /v1/cluster/remove", all, s.answer(posted(s, (*ops.Request).Remove))},
 		{"POST /v1/cluster/recover", all.withDryRun(), s.answer(posted(s, (*ops.Request).Recover))},
 		{"GET /v1/cluster/backup", all, s.answer(bare(s, (*ops.Request).Backup))},
+		{"GET /v1/cluster/backup-with-secrets", all, s.answer(bare(s, (*ops.Request).BackupWithSecrets))},
 		{"POST /v1/cluster/restore", all.withDryRun(), s.answer(posted(s, (*ops.Request).Restore))},
 		{"GET /v1/store", look, s.answer(bare(s, (*ops.Request).Store))},
 		{"GET /v1/store/keys", all, s.getStoreKeys},

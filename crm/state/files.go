@@ -137,7 +137,7 @@ func (t *transition) configureFiles(specs []file.Spec) {
 }
 
 func sameFiles(c *SetConfig, is *State) bool {
-	return len(c.Secrets) == 0 && slices.EqualFunc(c.Files, is.Deliveries.Files, func(a file.Spec, b File) bool { return sameJSON(a, b.Spec) })
+	return slices.EqualFunc(c.Files, is.Deliveries.Files, func(a file.Spec, b File) bool { return sameJSON(a, b.Spec) })
 }
 
 // delivered takes a node's report.

@@ -59,7 +59,7 @@ func configInForce(c *SetConfig, x comparison) bool {
 		return slices.SortedStableFunc(slices.Values(docs), func(a, b Document) int { return strings.Compare(a.Name, b.Name) })
 	}
 	is := &x.before.Config
-	return slices.Equal(byName(is.Documents), byName(c.Documents)) && (is.Version == 0 || sameJSON(is.Policy, c.Policy) && sameJSON(is.Cluster, c.Cluster) && sameJobs(c, x.before) && sameFiles(c, x.before))
+	return len(c.Secrets) == 0 && slices.Equal(byName(is.Documents), byName(c.Documents)) && (is.Version == 0 || sameJSON(is.Policy, c.Policy) && sameJSON(is.Cluster, c.Cluster) && sameJobs(c, x.before) && sameFiles(c, x.before))
 }
 
 func sameAsBackup(r *RestoreBackup, x comparison) bool {

@@ -28,6 +28,9 @@ type Backup struct {
 	Content json.RawMessage `json:"content"`
 
 	ACLs bool `json:"acls,omitempty"` // its acl blocks were enforced
+
+	Secrets        map[string][]byte `json:"secrets,omitempty"`         // unencrypted values, only on request; the command line encrypts them
+	OmittedSecrets []string          `json:"omitted-secrets,omitempty"` // names of the secrets whose values are not included
 }
 
 // String says which backup it is.

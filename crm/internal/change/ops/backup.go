@@ -17,8 +17,10 @@ import (
 )
 
 // Backup is what people have set in the cluster.
-func (r *Request) Backup() (*apitypes.Backup, error) {
-	st, c := r.backend.State(), r.backend.Cluster()
+func (r *Request) Backup() (*apitypes.Backup, error) { return r.backupOf(r.backend.State()) }
+
+func (r *Request) backupOf(st *state.State) (*apitypes.Backup, error) {
+	c := r.backend.Cluster()
 	content, err := st.Saved().Snapshot()
 	if err != nil {
 		return nil, err
@@ -27,7 +29,7 @@ func (r *Request) Backup() (*apitypes.Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &apitypes.Backup{Format: apitypes.BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs}, nil
+	return &apitypes.Backup{Format: apitypes.BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs, OmittedSecrets: r.secretNames(st)}, nil
 }
 
 // Restore puts a backup into force, in this cluster or in a new one. A dry run says
@@ -38,7 +40,10 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 		return nil, err
 	}
 	now := r.backend.State()
-	c := candidate{Candidate: apitypes.Candidate{Base: now.Config.Version, Documents: saved.Config.Documents, Comment: "restored from " + b.String()}, restored: true}
+	c := candidate{Candidate: apitypes.Candidate{Base: now.Config.Version, Documents: saved.Config.Documents, Comment: "restored from " + b.String(), Secrets: b.Secrets}, restored: true}
+	if err := r.resolveSecrets(&c); err != nil {
+		return nil, err
+	}
 	cmd, dec, diags, err := r.command(r.Ctx, &c)
 	if err != nil {
 		return nil, err
@@ -57,8 +62,14 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 	change, err := r.Submit(Change{
 		Intent: guard.Intent{Verb: guard.Restore}, Commands: []state.Command{{RestoreBackup: restore, Log: cmd.Log}},
 		Text: "restored " + b.String(), Already: "the cluster already matches " + b.String() + nothingChanges,
+		Carry: func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) {
+			if err := r.offerSecrets(&c, &restore.Config); err != nil {
+				return nil, err
+			}
+			return propose()
+		},
 		Describe: func(p *preview.Preview) {
-			p.Plan.Changes, p.Plan.Diagnostics = config.Diff(r.decodeInForce(), dec), diags
+			p.Plan.Changes, p.Plan.Diagnostics = append(config.Diff(r.decodeInForce(), dec), secretChanges(&c)...), diags
 		},
 	})
 	if err == nil {

@@ -2,12 +2,11 @@ package files
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
@@ -30,8 +29,9 @@ func newSet(app *console.App) *cobra.Command {
 		Use:   "set NAME",
 		Short: "Set the value of secret(\"NAME\") on all nodes",
 		Long: `Set the value of secret("NAME") on all nodes, including those that return or join later. The
-value is read from a prompt or from standard input. It is not stored in the log or in backups,
-so keep a copy. Nothing restarts; files that use the secret are rewritten.`,
+value is read from a prompt or from standard input. It is not stored in the log, and only
+'crm cluster backup --secrets' saves it.
+Nothing restarts; files that use the secret are rewritten.`,
 		Example:           "  crm secret set ipmi\n  crm secret set tls-key < key.pem\n  crm secret set cookie --generate",
 		ValidArgsFunction: completeSecrets(app),
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -53,22 +53,11 @@ so keep a copy. Nothing restarts; files that use the secret are rewritten.`,
 	return cmd
 }
 
-// readValue shows nothing of what is typed, and gives the terminal its echo back after an interrupt too.
 func readValue(app *console.App) ([]byte, error) {
-	in, isFile := app.In.(*os.File)
-	if !isFile || !term.IsTerminal(int(in.Fd())) {
-		return io.ReadAll(io.LimitReader(app.In, 2*delivery.MaxSecret))
+	if value, err := app.ReadPassword("Value: "); !errors.Is(err, console.ErrNoTerminal) {
+		return value, err
 	}
-	before, err := term.MakeRaw(int(in.Fd()))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = term.Restore(int(in.Fd()), before) }() // nothing more can be done
-	value, err := term.NewTerminal(struct {
-		io.Reader
-		io.Writer
-	}{in, app.Err}, "").ReadPassword("Value: ")
-	return []byte(value), err
+	return io.ReadAll(io.LimitReader(app.In, 2*delivery.MaxSecret))
 }
 
 func change(ctx context.Context, app *console.App, name string, req apitypes.SecretRequest) error {

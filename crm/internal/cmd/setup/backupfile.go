@@ -19,6 +19,8 @@ type backupFile struct {
 	*api.Backup
 	StoreFollows bool `json:"store-follows,omitempty"` // so that a file which has lost them does not look whole
 
+	EncryptedSecrets []byte `json:"encrypted-secrets,omitempty"` // Backup.Secrets as JSON, in the age format
+
 	keys *transfer.Stream
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -18,22 +19,27 @@ import (
 )
 
 func newClusterBackup(app *console.App) *cobra.Command {
-	var noStore bool
+	var noStore, withSecrets bool
+	var passphraseFile string
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up the configuration, settings and store to a file",
 		Long: `Back up the cluster to a file: the configuration, operator settings for nodes and resources,
-permanent attributes, the audit log, and the keys and znodes of applications. The file excludes
-the values of 'crm secret', but may contain passwords, so only its owner can read it.
+permanent attributes, the audit log, and the keys and znodes of applications. With --secrets it
+includes the secrets, encrypted with a passphrase; otherwise it lists their names. The rest of
+the file is not encrypted and may contain passwords, so only its owner can read it.
 "-" is standard output. An existing file is replaced only with -F.`,
-		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
+		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup --secrets /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			b, err := app.API().Backup(cmd.Context())
+			file, err := takeBackup(cmd.Context(), app, withSecrets || cmd.Flags().Changed("passphrase-file"), passphraseFile)
 			if err != nil {
 				return err
 			}
-			file, what := &backupFile{Backup: b}, b.String()
+			b, what := file.Backup, file.String()
+			if file.noteOmitted(app); file.EncryptedSecrets != nil {
+				what += " and its encrypted secrets"
+			}
 			if !noStore {
 				var done func()
 				if file.keys, done, err = keys.Backup(cmd.Context(), app); err != nil {
@@ -47,9 +53,6 @@ the values of 'crm secret', but may contain passwords, so only its owner can rea
 			if err := app.WriteStream(args[0], file.write, 0o600); err != nil {
 				return err
 			}
-			if app.Interactive { // cron would mail it every night
-				app.Note("The backup has no secrets, not even those that the cluster generated: keep a copy of /var/lib/holdfast/secrets.")
-			}
 			if file.keys != nil {
 				what += " with " + keys.Contents(file.keys.Keys, file.keys.Znodes)
 			}
@@ -57,11 +60,14 @@ the values of 'crm secret', but may contain passwords, so only its owner can rea
 		},
 	}
 	cmd.Flags().BoolVar(&noStore, "no-store", false, "do not back up the key-value store")
+	cmd.Flags().BoolVar(&withSecrets, "secrets", false, "include the secrets, encrypted with a passphrase")
+	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", "read the passphrase from `FILE`; implies --secrets")
 	return cmd
 }
 
 func newClusterRestore(app *console.App) *cobra.Command {
-	var noStore bool
+	var noStore, noSecrets bool
+	var passphraseFile string
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore a backup, in the same cluster or a new one",
@@ -71,10 +77,15 @@ first. A backup does not restore membership, so join the nodes beforehand. Resou
 still running on a node that has not joined would run twice.
 
 If the backup contains the keys of applications, they replace the current keys atomically and
-get new revisions. Sessions, their keys and locks are not changed.`,
+get new revisions. Sessions, their keys and locks are not changed.
+
+Secrets in the backup require its passphrase, and are restored together with the configuration.`,
 		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
 		Args:    console.Takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "-" && passphraseFile == "-" {
+				return exit.Errorf(exit.Usage, "the backup and the passphrase cannot both come from standard input")
+			}
 			in, err := app.OpenInput(args[0])
 			if err != nil {
 				return err
@@ -84,7 +95,14 @@ get new revisions. Sessions, their keys and locks are not changed.`,
 			if err != nil {
 				return err
 			}
+			if noSecrets {
+				file.Secrets = nil
+			} else if err := file.decryptSecrets(app, passphraseFile); err != nil {
+				return err
+			}
+			file.noteOmitted(app)
 			b := file.Backup
+			b.OmittedSecrets = nil // older daemons refuse unknown fields
 			dry, err := app.API().Restore(cmd.Context(), b, true)
 			if err != nil {
 				return err
@@ -130,6 +148,8 @@ get new revisions. Sessions, their keys and locks are not changed.`,
 		},
 	}
 	cmd.Flags().BoolVar(&noStore, "no-store", false, "do not restore the key-value store")
+	cmd.Flags().BoolVar(&noSecrets, "no-secrets", false, "do not restore the secrets; no passphrase is needed")
+	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", "read the passphrase of the secrets from `FILE`")
 	return cmd
 }
 
