@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -15,7 +16,9 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 
+	nodefile "github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -27,6 +30,21 @@ const maxHeredoc = 64 << 10
 
 // Attach brings the attachments of a document up to date. One whose file does not exist stays as it is.
 func Attach(doc Document, read func(source string) ([]byte, error)) (Document, error) {
+	return AttachSources(doc, func(source string) (Attachment, error) {
+		content, err := read(source)
+		return Attachment{Content: content}, err
+	})
+}
+
+// Attachment is the source of a file block: a file or a directory.
+type Attachment struct {
+	Content   []byte
+	Directory bool
+	Entries   []nodefile.Entry
+}
+
+// AttachSources is [Attach] for sources that may be directories.
+func AttachSources(doc Document, read func(source string) (Attachment, error)) (Document, error) {
 	doc.Text = normalizeLines(doc.Text)
 	if !bytes.Contains(doc.Text, []byte("source")) {
 		return doc, nil
@@ -54,7 +72,9 @@ func WithContent(set Set, path string, content []byte) (_ Set, source string, er
 	label := path
 	dec, _ := Decode(set, Options{NoLints: true})
 	if i := slices.IndexFunc(dec.Files, func(f File) bool { return f.Path == path }); i >= 0 {
-		label = dec.Files[i].Name
+		if label = dec.Files[i].Name; dec.Files[i].Directory {
+			return set, "", fmt.Errorf("%s is a directory: fetch it with 'crm get -r', update the source, and apply the document", path)
+		}
 	}
 	for _, doc := range set.Documents {
 		for _, b := range topBlocks(doc, "file") {
@@ -67,7 +87,7 @@ func WithContent(set Set, path string, content []byte) (_ Set, source string, er
 			}
 			if inline == nil {
 				source = constant(b.Body.Attributes["source"].Expr)
-				return set.With(withAttachment(doc, source, content)), source, nil
+				return set.With(withAttachment(doc, source, Attachment{Content: content})), source, nil
 			}
 			text, ok := textExpression(content)
 			if !ok {
@@ -100,7 +120,7 @@ func constant(e hcl.Expression) string {
 	return ""
 }
 
-func withAttachment(doc Document, source string, content []byte) Document {
+func withAttachment(doc Document, source string, content Attachment) Document {
 	for _, b := range topBlocks(doc, "attachment") {
 		if b.Labels[0] == source {
 			return replaceRange(doc, b.Range(), attachmentText(source, content))
@@ -115,11 +135,24 @@ func replaceRange(doc Document, rng hcl.Range, text string) Document {
 	return doc
 }
 
-func attachmentText(source string, content []byte) string {
-	if text, ok := textExpression(content); ok {
-		return fmt.Sprintf("attachment %s {\n  text = %s\n}", quoted(source), text)
+func attachmentText(source string, a Attachment) string {
+	if !a.Directory {
+		return fmt.Sprintf("attachment %s {\n  %s\n}", quoted(source), contentArgument(a.Content))
 	}
-	return fmt.Sprintf("attachment %s {\n  base64 = \"%s\"\n}", quoted(source), base64.StdEncoding.EncodeToString(content))
+	entries := lists.Map(a.Entries, func(e nodefile.Entry) string {
+		label := escapeTemplate(strconv.Quote(e.Name)) // quoted would normalize Unicode, and thus rename the file
+		return fmt.Sprintf("  entry %s {\n    mode = \"%04o\"\n\n    %s\n  }\n", label, e.Mode, contentArgument(e.Content))
+	})
+	return fmt.Sprintf("attachment %s {\n  directory = true\n%s}", quoted(source), strings.Join(entries, ""))
+}
+
+var escapeTemplate = strings.NewReplacer("${", "$${", "%{", "%%{").Replace
+
+func contentArgument(content []byte) string {
+	if text, ok := textExpression(content); ok {
+		return "text = " + text
+	}
+	return `base64 = "` + base64.StdEncoding.EncodeToString(content) + `"`
 }
 
 // textExpression writes a content for people, if that gives back the very same bytes and survives an editor.
@@ -130,7 +163,7 @@ func textExpression(content []byte) (string, bool) {
 	}
 	expr := quoted(text)
 	if strings.HasSuffix(text, "\n") {
-		expr = heredoc(strings.NewReplacer("${", "$${", "%{", "%%{").Replace(text))
+		expr = heredoc(escapeTemplate(text))
 	}
 	e, err := parseTemplate([]byte(expr))
 	if err != nil {
@@ -140,7 +173,7 @@ func textExpression(content []byte) (string, bool) {
 }
 
 // attached is the content of the attachment, in the same document, that a source names.
-func (d *decoder) attached(source hcl.Expression) ([]byte, bool) {
+func (d *decoder) attached(source hcl.Expression) (Attachment, bool) {
 	name, at := constant(source), source.Range()
 	i := slices.IndexFunc(d.instances, func(in instance) bool {
 		return in.Type == "attachment" && in.name == name && in.head().Filename == at.Filename
@@ -153,11 +186,29 @@ func (d *decoder) attached(source hcl.Expression) ([]byte, bool) {
 	default:
 		return d.attachment(d.block(d.instances[i].Block, d.base))
 	}
-	return nil, false
+	return Attachment{}, false
 }
 
-// attachment reads a content. It is no value of the language, whose values are smaller.
-func (d *decoder) attachment(b *block) ([]byte, bool) {
+func (d *decoder) attachment(b *block) (a Attachment, ok bool) {
+	entries := b.blocks("entry")
+	if a.Directory = b.isTrue("directory") || len(entries) > 0; !a.Directory {
+		a.Content, ok = d.attachedContent(b)
+		return a, ok
+	}
+	b.done()
+	for _, entry := range entries {
+		e := nodefile.Entry{Name: strings.Join(entry.Labels, "/"), Mode: cmp.Or(entry.fileMode(), 0o644)}
+		if e.Content, ok = d.attachedContent(entry); !ok {
+			return a, false
+		}
+		a.Entries = append(a.Entries, e)
+	}
+	slices.SortFunc(a.Entries, func(x, y nodefile.Entry) int { return cmp.Compare(x.Name, y.Name) })
+	return a, true
+}
+
+// attachedContent reads a content. It is no value of the language, whose values are smaller.
+func (d *decoder) attachedContent(b *block) ([]byte, bool) {
 	text, encoded := b.attr("text"), b.attr("base64")
 	if b.done(); (text == nil) != (encoded == nil) {
 		if v, _ := cmp.Or(text, encoded).Expr.Value(nil); v.Type() == cty.String && v.IsKnown() && !v.IsNull() {

@@ -3,12 +3,14 @@ package config
 import (
 	"bytes"
 	"io/fs"
+	"slices"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	nodefile "github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // fileFrom is the file that a source gives on the node n1.
@@ -70,6 +72,32 @@ func TestTemplatesKeepTheirLines(t *testing.T) {
 	} {
 		if _, got := fileFrom(t, []byte(source), "template = true"); string(got) != want {
 			t.Errorf("%.80q gives %.80q", source, got)
+		}
+	}
+}
+
+func decodeDirectory(names ...string) (*Decoded, Diagnostics) {
+	entries := lists.Map(names, func(name string) nodefile.Entry {
+		return nodefile.Entry{Name: name, Content: []byte(name + "\n"), Mode: 0o755}
+	})
+	text := "file \"/srv/site\" { source = \"site\" }\n" + attachmentText("site", Attachment{Directory: true, Entries: entries})
+	return Decode(NewSet(Document{"a.hcl", []byte(text)}), Options{NoLints: true})
+}
+
+func TestNamesInADirectory(t *testing.T) {
+	for _, names := range [][]string{{"../a"}, {"/a"}, {"a/../../b"}, {""}, {"."}, {"a", "a"}, {"a/b", "a"}} {
+		if _, diags := decodeDirectory(names...); !diags.HasErrors() {
+			t.Errorf("%q was accepted", names)
+		}
+	}
+	for _, names := range [][]string{nil, {"\"a\" b", "${a}", ".hidden", "a/b", "e\u0301"}} {
+		dec, diags := decodeDirectory(names...)
+		again, more := Decode(NewSet(Encode(dec, "b.hcl")), Options{NoLints: true})
+		if err := append(diags, more...).Err(); err != nil {
+			t.Fatal(err)
+		}
+		if f := again.Files[0]; !f.SameContent(dec.Files[0].Spec) || !slices.Equal(names, lists.Map(f.Entries, func(e nodefile.Entry) string { return e.Name })) {
+			t.Errorf("%q became %+v", names, f)
 		}
 	}
 }

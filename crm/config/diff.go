@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	nodefile "github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/internal/linediff"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -123,6 +124,9 @@ func (a argument) shown() string {
 	if a.masked {
 		return hidden
 	}
+	if a.content {
+		return nodefile.Mask(a.value)
+	}
 	if text, _, isRef := secretref.Parse(a.value); a.param && !isRef {
 		return text
 	}
@@ -141,9 +145,10 @@ func argumentChanges(old, new []argument) []ArgumentChange {
 			continue
 		}
 		o := old[i]
-		old = slices.Delete(old, i, i+1)
+		copy(old[1:], old[:i]) // the match is usually near the start
+		old = old[1:]
 		if o.value != n.value {
-			o.masked = o.masked || n.masked
+			o.masked = o.masked || n.masked || n.content && o.shown() == n.shown()
 			n.masked = o.masked
 			out = append(out, ArgumentChange{Sign: Changed, Name: n.name, Old: o.shown(), New: n.shown()})
 		}
@@ -169,7 +174,11 @@ func (c Change) String() string {
 
 // String is one line without its end. Of a file's content it has the lines that differ.
 func (a ArgumentChange) String() string {
-	if a.Name = plain.OneLine(a.Name); (a.Name == "content" || a.Name == "template") && strings.Contains(a.Old+a.New, "\n") {
+	isEntry := strings.HasPrefix(a.Name, entryPrefix)
+	if a.Name = plain.OneLine(a.Name); isEntry && a.Sign != Changed {
+		return string(a.Sign) + " " + a.Name
+	}
+	if (isEntry || a.Name == "content" || a.Name == "template") && strings.Contains(a.Old+a.New, "\n") {
 		return string(a.Sign) + " " + a.Name + ":" + strings.ReplaceAll("\n"+strings.TrimSuffix(linediff.Unified(a.Old, a.New), "\n"), "\n", "\n        ")
 	}
 	switch a.Sign {

@@ -6,8 +6,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	nodefile "github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
 // fileArguments passes the plain arguments of a file to put. Those that are not set are "".
@@ -66,7 +69,10 @@ func (w *writer) file(f File) {
 	if f.Template {
 		content, inline = string(f.Content), true
 	}
-	if inline {
+	if f.Purge {
+		w.raw("purge", "true")
+	}
+	if inline && !f.Directory {
 		w.raw("content", content)
 		w.close()
 		return
@@ -74,7 +80,7 @@ func (w *writer) file(f File) {
 	source := strings.ReplaceAll(f.Path[1:], "/", "%")
 	w.raw("source", quoted(source))
 	w.close()
-	w.line("\n%s", attachmentText(source, f.Content))
+	w.line("\n%s", attachmentText(source, Attachment{f.Content, f.Directory, f.Entries}))
 }
 
 func (l *listing) fleet() {
@@ -87,15 +93,13 @@ func (l *listing) fleet() {
 		o.arg("on", strings.Join(f.On, ", "))
 		o.arg("reload", strings.Join(f.Reload, ", "))
 		o.arg("restart", strings.Join(f.Restart, ", "))
-		switch content := string(f.Content); {
-		case f.Masked:
-			o.hide("content", content)
-		case !utf8.ValidString(content) || strings.ContainsRune(content, 0):
-			o.arg("content", fmt.Sprintf("%d bytes with the SHA-256 %x", len(content), sha256.Sum256(f.Content)))
-		case f.Template:
-			o.arg("template", content)
-		default:
-			o.arg("content", content)
+		switch {
+		case f.Directory:
+			o.directory(f.Spec)
+		case f.Template && !f.Masked:
+			o.content("template", f.Spec, false)
+		case len(f.Content) > 0:
+			o.content("content", f.Spec, f.Masked)
 		}
 	}
 	if c := l.d.Cluster; c.Fleet.Off || len(c.Fleet.Allow) > 0 {
@@ -107,4 +111,27 @@ func (l *listing) fleet() {
 			o.arg("allow."+group, strings.Join(c.Fleet.Allow[group], ", "))
 		}
 	}
+}
+
+// entryPrefix begins the name of an argument that is a file of a directory.
+const entryPrefix = "entry "
+
+func (o *object) directory(f nodefile.Spec) {
+	o.arg("directory", plain.Count(len(f.Entries), "file"))
+	if f.Purge {
+		o.arg("purge", "true")
+	}
+	for _, e := range f.Entries {
+		if o.content(entryPrefix+e.Name, f.Member(e), false); e.Mode != 0o644 {
+			o.arg("mode of "+e.Name, fmt.Sprintf("%04o", e.Mode))
+		}
+	}
+}
+
+func (o *object) content(name string, f nodefile.Spec, masked bool) {
+	text := string(f.Content)
+	if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
+		text = fmt.Sprintf("%d bytes with the SHA-256 %x", len(text), sha256.Sum256(f.Content))
+	}
+	o.args = append(o.args, argument{name: name, value: text, masked: masked || f.Private() || secretive.Value(text), content: true})
 }

@@ -47,12 +47,8 @@ func (d *decoder) file(b instance) {
 	if b.attr("on") != nil {
 		f.On = slices.Compact(slices.Sorted(slices.Values(b.members("on", []string{"resource", "group", "clone", "job"}, "resource"))))
 	}
-	if text := b.text("mode"); text != "" {
-		mode, err := strconv.ParseUint(text, 8, 12)
-		if f.Mode = uint32(mode); err != nil || mode == 0 || len(text) < 3 {
-			d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is not a file mode; use octal notation, such as \"0640\"", text)
-		}
-	}
+	f.Mode = b.fileMode()
+	d.fileDirectory(b.block, &f)
 	f.Reload, f.Restart = b.fileResources("reload"), b.fileResources("restart")
 	f.On = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.On, f.Reload, f.Restart))))
 	if f.Owner = b.text("owner"); !fileOwner().MatchString(f.Owner) {
@@ -66,6 +62,38 @@ func (d *decoder) file(b instance) {
 	f.Check, f.Then, f.Repair = b.text("check"), b.text("then"), b.word("drift", "show", "repair") == "repair"
 	b.done()
 	d.out.Files = append(d.out.Files, f)
+}
+
+func (b *block) fileMode() (bits uint32) {
+	if text := b.text("mode"); text != "" {
+		mode, err := strconv.ParseUint(text, 8, 12)
+		if bits = uint32(mode); err != nil || mode == 0 || len(text) < 3 {
+			b.d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is not a file mode; use octal notation, such as \"0640\"", text)
+		}
+	}
+	return bits
+}
+
+// fileDirectory checks the rules that apply to directories.
+func (d *decoder) fileDirectory(b *block, f *File) {
+	if f.Purge = b.isTrue("purge"); f.Purge && (!f.Directory || strings.Count(f.Path, "/") < 2) {
+		d.errorf(b.rangeOf("purge"), syntax.WrongValue, "Wrong value", "purge requires a directory as the source, and is not allowed for a top-level directory such as /etc")
+	}
+	if !f.Directory {
+		return
+	}
+	count := len(f.Entries)
+	for _, o := range d.out.Files {
+		count += len(o.Entries)
+	}
+	if count > nodefile.MaxEntries {
+		d.errorf(b.head(), syntax.TooLarge, "Too many files", "managed directories may contain at most %d files in total; use 'crm cp -r' for more", nodefile.MaxEntries)
+	} else if err := f.CheckEntries(); err != nil {
+		d.errorf(b.head(), syntax.WrongValue, "Wrong directory", "%v", err)
+	}
+	if i := slices.IndexFunc(f.Entries, func(e nodefile.Entry) bool { return bytes.Contains(e.Content, []byte("PRIVATE KEY-----")) }); i >= 0 {
+		d.warnf(b.head(), syntax.SecretInTheOpen, "Key in the configuration", "the private key in %.40q would be in the log and in backups; use secret() in a file block outside the directory", f.Entries[i].Name)
+	}
 }
 
 func (d *decoder) filePath(b *block, path string) {
@@ -96,17 +124,19 @@ func (d *decoder) fileContent(b *block, f *File) {
 		rng := content.Expr.Range()
 		d.fileTemplate(f, content.Expr, d.files[rng.Filename].text, b.ctx, nil)
 	default:
-		var ok bool
-		text, ok = d.attached(source.Expr)
-		if f.Content = text; ok && template {
+		a, ok := d.attached(source.Expr)
+		text, f.Directory, f.Entries = a.Content, a.Directory, a.Entries
+		if f.Content = text; template && f.Directory {
+			d.errorf(b.rangeOf("template"), syntax.WrongValue, "Wrong template", "a directory cannot be a template; use a file block for each template")
+		} else if ok && template {
 			d.attachedTemplate(f, source.Expr, b.ctx)
 		}
 	}
-	total := len(f.Content)
+	total := f.Size()
 	for _, o := range d.out.Files {
-		total += len(o.Content)
+		total += o.Size()
 	}
-	if len(f.Content) > nodefile.MaxSize || total > nodefile.MaxTotal && total-len(f.Content) <= nodefile.MaxTotal {
+	if len(f.Content) > nodefile.MaxSize || total > nodefile.MaxTotal && total-f.Size() <= nodefile.MaxTotal {
 		d.errorf(b.head(), syntax.TooLarge, "File too large", "the size limit is %s per file and %s in total; use 'crm cp' for larger files", bytesize.Text(nodefile.MaxSize), bytesize.Text(nodefile.MaxTotal))
 	}
 	if first, _, _ := bytes.Cut(text, []byte("\n")); bytes.HasSuffix(first, []byte("\r")) || bytes.HasPrefix(first, []byte("\ufeff")) {

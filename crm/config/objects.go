@@ -19,6 +19,7 @@ type argument struct {
 	name, value string
 	masked      bool
 	param       bool // value is as secretref writes it
+	content     bool // value is the text of a file
 }
 
 // object is one thing of a configuration as a flat list of arguments.

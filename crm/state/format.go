@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -96,7 +97,7 @@ func (c *Command) Fit(inForce uint64) {
 
 // format returns the log format that the text of a configuration needs, whether it is applied or restored.
 func (c *SetConfig) format() uint64 {
-	if c.needsRollouts() {
+	if c.needsRollouts() || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return f.Directory }) {
 		return RolloutFormat
 	}
 	if len(c.Jobs)+len(c.Files) > 0 {

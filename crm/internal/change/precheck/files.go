@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
@@ -20,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -189,6 +191,15 @@ func (t fileTrial) answer(ctx context.Context, here delivery.Node, result delive
 	switch {
 	case result.Err != nil:
 		return Answer{Finding: fault.FileNotPlaced, Reason: result.Err.Error()}
+	case len(result.Replaced)+len(result.Deleted) > 0:
+		var effects []string
+		if len(result.Deleted) > 0 {
+			effects = append(effects, "deletes "+plain.Few(result.Deleted, 5))
+		}
+		if len(result.Replaced) > 0 {
+			effects = append(effects, "replaces "+plain.Few(result.Replaced, 5))
+		}
+		return Answer{Finding: FileReplaced, Reason: fmt.Sprintf("the change %s, which the cluster did not write; copies are kept under %s", strings.Join(effects, " and "), here.ReplacedPath(""))}
 	case result.Foreign:
 		reason := fmt.Sprintf("it replaces a file that the cluster has not written; a copy is kept under %s", here.ReplacedPath(""))
 		if removed := here.Removed(ctx, t.Spec, t.Facts); removed != "" {

@@ -3,6 +3,7 @@ package configure
 import (
 	"cmp"
 	"context"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,20 +16,28 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filetree"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
 // attach adds the sources of a document's file blocks, which lie beside its origin. They are taken byte for byte.
 func attach(doc config.Document, origin string) (config.Document, error) {
-	return config.Attach(doc, func(source string) ([]byte, error) {
+	return config.AttachSources(doc, func(source string) (config.Attachment, error) {
 		if !filepath.IsAbs(source) {
 			source = filepath.Join(filepath.Dir(origin), source)
 		}
+		if info, err := os.Stat(source); err == nil && info.IsDir() {
+			entries, err := filetree.Entries(source)
+			if err != nil { // not wrapped: a file that has vanished must not look like a missing source
+				return config.Attachment{}, exit.Errorf(exit.Data, "%s: %v", source, err)
+			}
+			return config.Attachment{Directory: true, Entries: entries}, nil
+		}
 		content, err := console.ReadFile(source)
 		if len(content) > file.MaxSize {
-			return nil, exit.Errorf(exit.Data, "%s is larger than %s; use 'crm cp' for such files", source, bytesize.Text(file.MaxSize))
+			return config.Attachment{}, exit.Errorf(exit.Data, "%s is larger than %s; use 'crm cp' for such files", source, bytesize.Text(file.MaxSize))
 		}
-		return content, err
+		return config.Attachment{Content: content}, err
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/internal/nss"
 )
@@ -20,20 +21,24 @@ import (
 type copying struct {
 	where
 	mode, owner string
+	recursive   bool
 }
 
 // Copy is "crm cp".
 func Copy(app *console.App) *cobra.Command {
 	c := &copying{}
 	cmd := &cobra.Command{
-		Use: "cp --on NODES FILE [PATH]", Short: "Copy a file to several nodes, once",
+		Use: "cp --on NODES FILE [PATH]", Short: "Copy a file or directory to several nodes, once",
 		Long: `Copy a file of up to 4GiB to several nodes, once. The file is replaced atomically on each
 node. To keep a file identical on all nodes, use a file block.
 
 Without PATH the file gets the path, mode and owner that it has here. With PATH, a replaced
 file keeps its mode and owner, and a new one belongs to root. If PATH is a directory or ends
-with a slash, the file is copied into it. Missing directories are created.`,
-		Example: "  crm cp --on @all /etc/chrony/chrony.conf\n  crm cp --on @web --mode 0640 --owner root:www-data site.key /etc/nginx/",
+with a slash, the file is copied into it. Missing directories are created.
+
+With -r, FILE may be a directory. Other files at the destination are kept. Symbolic links
+that lead out of the directory are refused.`,
+		Example: "  crm cp --on @all /etc/chrony/chrony.conf\n  crm cp --on @web --mode 0640 --owner root:www-data site.key /etc/nginx/\n  crm cp -r --on @web site /srv/",
 		Args:    console.Takes(1, 2, "a file, and optionally its path on the nodes"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.needNodes(); err != nil {
@@ -47,6 +52,7 @@ with a slash, the file is copied into it. Missing directories are created.`,
 		},
 	}
 	c.addFlags(app, cmd, "")
+	cmd.Flags().BoolVarP(&c.recursive, "recursive", "r", false, "copy a directory and its contents")
 	cmd.Flags().StringVar(&c.mode, "mode", "", "the file's `MODE` on the nodes, such as 0640")
 	cmd.Flags().StringVar(&c.owner, "owner", "", "the file's owner on the nodes: `USER`, USER:GROUP or :GROUP")
 	return cmd
@@ -57,17 +63,30 @@ func (c *copying) copy(ctx context.Context, app *console.App, file, path string)
 	info, err := os.Stat(file)
 	switch {
 	case err != nil:
+	case info.IsDir() && !c.recursive:
+		return exit.Errorf(exit.Usage, "%s is a directory: use -r to copy it", file)
+	case info.IsDir() && path == "":
+		put.Preserve = true
+		put.Path, err = filepath.Abs(file)
 	case path == "":
 		st := info.Sys().(*syscall.Stat_t)
 		put.Mode, put.Owner = cmp.Or(put.Mode, fmt.Sprintf("%04o", st.Mode&0o7777)), cmp.Or(put.Owner, ownerOf(st))
 		put.Path, err = filepath.Abs(file)
 	case strings.HasSuffix(path, "/"):
-		put.Path += filepath.Base(file)
+		put.Path = filepath.Join(path, filepath.Clean("/"+filepath.Base(file)))
 	default:
 		put.Name = filepath.Base(file)
 	}
 	if err != nil {
 		return console.FileError(err)
+	}
+	if put.Recursive = info.IsDir(); put.Recursive {
+		archive, err := packDirectory(file)
+		if err != nil {
+			return exit.Errorf(exit.Data, "cannot copy %s: %w", file, err)
+		}
+		defer archive.Close()
+		file = fmt.Sprintf("/proc/self/fd/%d", archive.Fd())
 	}
 	s := newSession(app)
 	all, err := s.follow(ctx, func() (remoteexec.Outcomes, error) { return app.API().CopyFile(ctx, file, put, s.tell) })

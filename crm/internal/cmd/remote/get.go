@@ -15,19 +15,23 @@ import (
 
 // Get is "crm get".
 func Get(app *console.App) *cobra.Command {
-	w := &where{}
+	w, recursive := &where{}, false
 	cmd := &cobra.Command{
-		Use: "get PATH [DIRECTORY]", Short: "Fetch a file from several nodes",
+		Use: "get PATH [DIRECTORY]", Short: "Fetch a file or directory from several nodes",
 		Long: `Fetch a file of up to 4GiB from several nodes. Each copy is saved in a directory named after
 its node, under DIRECTORY or the current directory, and only you can read it. Replacing a
-file needs -F.`,
-		Example: "  crm get /var/log/app.log logs\n  crm get --on @web /etc/nginx/nginx.conf",
+file needs -F. With -r, PATH is a directory, and -F replaces the whole local copy.`,
+		Example: "  crm get /var/log/app.log logs\n  crm get --on @web /etc/nginx/nginx.conf\n  crm get -r /etc/tls got",
 		Args:    console.Takes(1, 2, "the path of a file, and optionally a directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return fetch(cmd.Context(), app, remoteexec.Get{Order: w.order(), Path: args[0]}, append(args, ".")[1])
+			if recursive {
+				args[0] = filepath.Clean(args[0])
+			}
+			return fetch(cmd.Context(), app, remoteexec.Get{Order: w.order(), Path: args[0], Recursive: recursive}, append(args, ".")[1])
 		},
 	}
 	w.addFlags(app, cmd, " (default @all)")
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "fetch a directory and its contents")
 	return cmd
 }
 
@@ -35,7 +39,7 @@ func fetch(ctx context.Context, app *console.App, get remoteexec.Get, folder str
 	s, files := newSession(app), map[string]*download{}
 	s.take = func(p remoteexec.Progress) {
 		if files[p.Node] == nil && (len(p.Stdout) > 0 || p.Outcome != nil && p.Outcome.Result == remoteexec.OK) {
-			files[p.Node] = startDownload(app, filepath.Join(folder, filepath.Base("/"+p.Node), filepath.Base(get.Path)))
+			files[p.Node] = startDownload(app, filepath.Join(folder, filepath.Base("/"+p.Node), filepath.Base(get.Path)), get.Recursive)
 		}
 		if d := files[p.Node]; d != nil {
 			_, _ = d.pipe.Write(p.Stdout) // end tells
@@ -60,12 +64,14 @@ type download struct {
 	written chan error
 }
 
-func startDownload(app *console.App, path string) *download {
+func startDownload(app *console.App, path string, recursive bool) *download {
 	r, w := io.Pipe()
 	d := &download{path: path, pipe: w, written: make(chan error, 1)}
 	go func() {
 		err := os.MkdirAll(filepath.Dir(path), 0o755)
-		if err == nil {
+		if err == nil && recursive {
+			err = unpackDirectory(r, path, app.Force)
+		} else if err == nil {
 			err = app.WriteStream(path, func(f io.Writer) error { _, err := io.Copy(f, r); return err }, 0o600)
 		}
 		r.Close()

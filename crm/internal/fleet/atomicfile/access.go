@@ -37,6 +37,9 @@ func accessOf(st unix.Statx_t) Access { return Access{Mode(uint32(st.Mode)), int
 // String is "-rw-r----- 0:106".
 func (a Access) String() string { return fmt.Sprintf("%v %d:%d", a.Mode, a.UID, a.GID) }
 
+// Owner is "0:106".
+func (a Access) Owner() string { return fmt.Sprintf("%d:%d", a.UID, a.GID) }
+
 // With changes what is given of mode and owner. A user without a group brings its own.
 func (a Access) With(mode fs.FileMode, owner string) (Access, error) {
 	if mode != 0 {

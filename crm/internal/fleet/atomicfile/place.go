@@ -21,24 +21,34 @@ const (
 	abandoned    = time.Hour // after which a crash must have left it
 )
 
+// IsStaged reports whether a name is that of a staged file.
+func IsStaged(name string) bool {
+	return strings.HasPrefix(name, stagedPrefix) && strings.HasSuffix(name, stagedSuffix)
+}
+
 // Staged is a file that is on disk, and not yet in its place.
 type Staged struct {
-	path   string
-	folder *folder // the nearest one that exists
-	name   string  // in that folder; "" once it is gone
+	path     string
+	confined int     // see walk
+	folder   *folder // the nearest one that exists
+	name     string  // in that folder; "" once it is gone
 }
 
 // Stage writes a file beside an absolute path. With the mode 0 or the owner "" it gets those of the file that it
 // replaces, or else 0644 and this process's. An owner is USER, USER:GROUP or :GROUP. Nothing is left if it fails.
-func Stage(path string, r io.Reader, mode fs.FileMode, owner string) (_ *Staged, err error) {
-	s := &Staged{path: path}
+func Stage(path string, r io.Reader, mode fs.FileMode, owner string) (*Staged, error) {
+	return stage(path, 0, map[string]bool{}, r, mode, owner)
+}
+
+func stage(path string, confined int, swept map[string]bool, r io.Reader, mode fs.FileMode, owner string) (_ *Staged, err error) {
+	s := &Staged{path: path, confined: confined}
 	defer func() {
 		if err != nil {
 			s.Discard()
 			err = failure(path, err)
 		}
 	}()
-	if s.folder, err = walk(path, false); err != nil {
+	if s.folder, err = walk(path, false, confined); err != nil {
 		return nil, err
 	}
 	like, err := s.folder.replaced()
@@ -48,7 +58,10 @@ func Stage(path string, r io.Reader, mode fs.FileMode, owner string) (_ *Staged,
 	if like, err = like.With(mode, owner); err != nil {
 		return nil, err
 	}
-	s.folder.sweep()
+	if !swept[s.folder.path] {
+		swept[s.folder.path] = true
+		s.folder.sweep()
+	}
 	name := stagedPrefix + rand.Text()[:12] + stagedSuffix
 	fd, err := unix.Openat(s.folder.fd, name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC, 0o600)
 	if err != nil {
@@ -79,7 +92,7 @@ func (s *Staged) Path() string { return filepath.Join(s.folder.path, s.name) }
 // Commit makes the folders that are missing, and renames the file. It is durable when Commit returns.
 func (s *Staged) Commit() error {
 	defer s.Discard()
-	to, err := walk(s.path, false)
+	to, err := walk(s.path, false, s.confined)
 	if err != nil {
 		return failure(s.path, err)
 	}
@@ -113,8 +126,10 @@ func Write(path string, r io.Reader, mode fs.FileMode, owner string) error {
 }
 
 // Open opens a regular file for reading.
-func Open(path string) (*os.File, Access, error) {
-	in, err := walk(path, true)
+func Open(path string) (*os.File, Access, error) { return open(path, 0) }
+
+func open(path string, confined int) (*os.File, Access, error) {
+	in, err := walk(path, true, confined)
 	if err != nil {
 		return nil, Access{}, failure(path, err)
 	}
@@ -160,7 +175,7 @@ func (f *folder) sweep() {
 	names, _ := dir.Readdirnames(10000) // a huge folder must not make each write slow
 	for _, name := range names {
 		var st unix.Stat_t
-		if strings.HasPrefix(name, stagedPrefix) && strings.HasSuffix(name, stagedSuffix) &&
+		if IsStaged(name) &&
 			unix.Fstatat(f.fd, name, &st, unix.AT_SYMLINK_NOFOLLOW) == nil && time.Since(time.Unix(st.Mtim.Unix())) > abandoned {
 			_ = unix.Unlinkat(f.fd, name, 0) // the next sweep tries again
 		}
@@ -188,8 +203,10 @@ func (e *Error) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
 // Remove deletes a file durably. A missing file is not an error.
-func Remove(path string) error {
-	in, err := walk(path, false)
+func Remove(path string) error { return remove(path, 0, 0) }
+
+func remove(path string, confined, flags int) error {
+	in, err := walk(path, false, confined)
 	if err != nil {
 		return failure(path, err)
 	}
@@ -197,7 +214,7 @@ func Remove(path string) error {
 	if len(in.rest) > 1 {
 		return nil
 	}
-	if err := unix.Unlinkat(in.fd, in.rest[0], 0); err != nil && !errors.Is(err, unix.ENOENT) {
+	if err := unix.Unlinkat(in.fd, in.rest[0], flags); err != nil && !errors.Is(err, unix.ENOENT) {
 		return failure(path, err)
 	}
 	return failure(path, unix.Fsync(in.fd))

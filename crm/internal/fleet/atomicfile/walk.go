@@ -24,7 +24,9 @@ type folder struct {
 //
 // Invariant: it follows a link only if both the link and its folder belong to root or to this process's user. Anybody
 // else could point it at a file that only root may read or write.
-func walk(path string, last bool) (_ *folder, err error) {
+//
+// The final "confined" names of the path must not be links at all.
+func walk(path string, last bool, confined int) (_ *folder, err error) {
 	if !filepath.IsAbs(path) || strings.HasSuffix(path, "/") {
 		return nil, errors.New("a file path must begin with a slash and must not end with one")
 	}
@@ -44,6 +46,8 @@ func walk(path string, last bool) (_ *folder, err error) {
 			return f, nil
 		case err != nil:
 			return nil, err
+		case st.Mode&unix.S_IFMT == unix.S_IFLNK && len(f.rest) <= confined:
+			return nil, fmt.Errorf("%s is a symbolic link, which could lead out of the directory: remove the link", f.rest[0])
 		case st.Mode&unix.S_IFMT == unix.S_IFLNK:
 			if links++; links > maxLinks {
 				return nil, unix.ELOOP

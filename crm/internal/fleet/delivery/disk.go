@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -41,11 +42,18 @@ type disk struct {
 	staged  *atomicfile.Staged
 	err     error     // why the content could not be rendered
 	changed time.Time // when the file in place was last written
+
+	open func() (*os.File, atomicfile.Access, error) // opens the installed file
+	dir  *directory                                  // nil for a regular file
 }
 
 // disk renders a file. The result is never nil.
 func (n Node) disk(ctx context.Context, spec file.Spec, facts file.Facts) (d *disk, err error) {
 	d = &disk{Node: n, Spec: spec, ctx: ctx, secrets: map[string]string{}}
+	d.open = func() (*os.File, atomicfile.Access, error) { return atomicfile.Open(spec.Path) }
+	if spec.Directory {
+		d.dir = &directory{block: d, tree: atomicfile.NewTree(spec.Path)}
+	}
 	if file.Within(spec.Path, n.StateDir) {
 		return d, errors.New("the path is inside the cluster's own directory")
 	}
@@ -69,6 +77,9 @@ func (n Node) ReplacedPath(path string) string {
 
 // Sums cover mode and owner only as far as the block sets them.
 func (d *disk) Sums() (want, have string, err error) {
+	if d.dir != nil {
+		return d.dir.sums()
+	}
 	unset := atomicfile.Access{UID: -1, GID: -1}
 	wanted, err := unset.With(atomicfile.Mode(d.Mode), d.Owner)
 	if err != nil {
@@ -93,7 +104,7 @@ func (d *disk) Sums() (want, have string, err error) {
 
 // read returns the file in place. One that is too large to be right is cut.
 func (d *disk) read() ([]byte, atomicfile.Access, error) {
-	f, access, err := atomicfile.Open(d.Path)
+	f, access, err := d.open()
 	if err != nil {
 		return nil, access, err
 	}
@@ -106,7 +117,7 @@ func (d *disk) read() ([]byte, atomicfile.Access, error) {
 }
 
 func (d *disk) SetAside() error {
-	f, _, err := atomicfile.Open(d.Path)
+	f, _, err := d.open()
 	if err != nil {
 		return err
 	}
@@ -119,6 +130,9 @@ func (d *disk) SetAside() error {
 }
 
 func (d *disk) hide(text string) string {
+	for _, e := range d.Entries {
+		text = fenceagent.Hide(secretive.Inside(string(e.Content)), text)
+	}
 	return fenceagent.Hide(append(slices.Collect(maps.Values(d.secrets)), secretive.Inside(string(d.content))...), text)
 }
 
@@ -139,6 +153,14 @@ func (n Node) Compare(ctx context.Context, spec file.Spec, facts file.Facts) (di
 	if err != nil {
 		return "", nil, d.discreet(err)
 	}
+	if d.dir != nil {
+		difference, err = d.dir.compare()
+		return difference, nil, d.discreet(err)
+	}
+	return d.compare()
+}
+
+func (d *disk) compare() (difference string, content []byte, err error) {
 	content, is, err := d.read()
 	if err != nil {
 		return "", nil, d.discreet(err)
@@ -152,8 +174,10 @@ func (n Node) Compare(ctx context.Context, spec file.Spec, facts file.Facts) (di
 		difference += "the contents differ (not shown: too long or binary)\n"
 	case len(d.secrets) > 0: // the file in place may have an earlier value
 		difference += "the contents differ (not shown: they contain secrets)\n"
+	case d.Private() || is.Mode&0o004 == 0:
+		difference += "the contents differ (not shown: the file is not world-readable)\n"
 	default:
-		difference += linediff.Unified(string(d.content), string(content))
+		difference += cmp.Or(linediff.Unified(file.Mask(string(d.content)), file.Mask(string(content))), "the contents differ in a hidden value\n")
 	}
 	if len(d.secrets) > 0 {
 		content = nil

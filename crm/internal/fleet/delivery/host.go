@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +40,9 @@ func (h *host) close() {
 		if d.staged != nil {
 			d.staged.Discard()
 		}
+		if d.dir != nil {
+			_ = os.RemoveAll(d.dir.preview) // prune tries again
+		}
 	}
 }
 
@@ -49,9 +53,23 @@ func (h *host) Sums(path string) (want, have string, err error) {
 	return h.files[path].Sums()
 }
 
-func (h *host) Commit(path string) error              { return h.files[path].staged.Commit() }
-func (h *host) Record(path string) file.Record        { return h.record(path) }
-func (h *host) Save(path string, r file.Record) error { return h.saveJSON(h.recordPath(path), r) }
+func (h *host) Commit(path string) error {
+	if dir := h.files[path].dir; dir != nil {
+		return dir.commit()
+	}
+	return h.files[path].staged.Commit()
+}
+
+func (h *host) Record(path string) file.Record { return h.record(path) }
+
+func (h *host) Save(path string, r file.Record) error {
+	if d := h.files[path]; d != nil && d.dir != nil && r.Placed == d.dir.want.sum() && d.dir.scanned {
+		if err := h.saveJSON(h.manifestPath(path), d.dir.want); err != nil {
+			return err
+		}
+	}
+	return h.saveJSON(h.recordPath(path), r)
+}
 
 // saveJSON fails once the daemon is stopping, so that an interrupted "then" stays due.
 func (h *host) saveJSON(path string, value any) error {
@@ -67,17 +85,25 @@ const maxConcurrentChecks = 8
 
 func (h *host) Stage(changed, checked []string) map[string]error {
 	failures, staged := map[string]error{}, map[string]string{}
+	checked = lists.Filter(checked, func(path string) bool { return h.files[path].Check != "" })
+	var unmanaged []graft
 	for _, path := range changed {
 		d := h.files[path]
-		if d.staged, failures[path] = atomicfile.Stage(path, bytes.NewReader(d.content), atomicfile.Mode(d.Mode), d.Owner); failures[path] == nil {
+		if d.dir != nil {
+			if failures[path] = d.dir.stage(len(checked) > 0); failures[path] == nil {
+				staged[path], unmanaged = d.dir.preview, append(unmanaged, d.dir.grafts()...)
+			}
+		} else if d.staged, failures[path] = atomicfile.Stage(path, bytes.NewReader(d.content), atomicfile.Mode(d.Mode), d.Owner); failures[path] == nil {
 			staged[path] = d.staged.Path()
 		}
 	}
-	checked = lists.Filter(checked, func(path string) bool { return h.files[path].Check != "" && failures[path] == nil })
+	checked = lists.Filter(checked, func(path string) bool { return failures[path] == nil })
 	var enter []string
-	if slices.ContainsFunc(checked, func(path string) bool { return len(staged) > 1 || len(staged) == 1 && staged[path] == "" }) {
+	if slices.ContainsFunc(checked, func(path string) bool {
+		return len(staged) > 1 || len(staged) == 1 && (staged[path] == "" || h.files[path].Directory)
+	}) {
 		var leave func()
-		enter, leave = stagedView(staged)
+		enter, leave = stagedView(staged, unmanaged...)
 		defer leave()
 	}
 	results, slots := make([]error, len(checked)), make(chan struct{}, maxConcurrentChecks)
@@ -149,6 +175,8 @@ func reload(path string) string {
 type Trial struct {
 	Err     error
 	Foreign bool // the file would replace one that the cluster did not install
+
+	Replaced, Deleted []string // such files in a directory
 }
 
 // Try stages and checks files together, and leaves nothing behind. It returns the results by path.
@@ -165,6 +193,9 @@ func (n Node) Try(ctx context.Context, specs []file.Spec, facts file.Facts) map[
 		placed := n.record(spec.Path).Placed
 		if checked = append(checked, spec.Path); have == "" || have != want && (placed != want || spec.Repair) {
 			changed, out[spec.Path] = append(changed, spec.Path), Trial{Foreign: have != "" && have != placed}
+			if dir := h.files[spec.Path].dir; dir != nil {
+				out[spec.Path] = Trial{Replaced: dir.foreign(dir.writes), Deleted: dir.foreign(dir.deletions)}
+			}
 		}
 	}
 	for path, err := range h.Stage(changed, checked) {

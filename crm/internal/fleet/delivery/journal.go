@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/atomicfile"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
@@ -30,6 +31,12 @@ func (h *host) SaveJournal(journal []file.Switch) error { return h.saveJSON(h.jo
 
 // Backup represents a missing file by a missing backup. The state directory keeps other users away from the copies.
 func (h *host) Backup(path string, foreign bool) error {
+	if err := os.RemoveAll(h.backupPath(path)); err != nil {
+		return err
+	}
+	if dir := h.files[path].dir; dir != nil {
+		return h.backupDirectory(dir)
+	}
 	if foreign {
 		if err := h.files[path].SetAside(); err != nil {
 			return err
@@ -38,7 +45,12 @@ func (h *host) Backup(path string, foreign bool) error {
 	return mirror(path, h.backupPath(path))
 }
 
-func (h *host) Restore(path string) error { return mirror(h.backupPath(path), path) }
+func (h *host) Restore(path string) error {
+	if info, err := os.Stat(h.backupPath(path)); err == nil && info.IsDir() {
+		return h.restoreDirectory(path)
+	}
+	return mirror(h.backupPath(path), path)
+}
 
 // mirror copies a file with its mode and owner. If the source does not exist, it removes the destination.
 func mirror(from, to string) error {
@@ -49,7 +61,7 @@ func mirror(from, to string) error {
 		return err
 	}
 	defer f.Close()
-	return atomicfile.Write(to, f, access.Mode, fmt.Sprintf("%d:%d", access.UID, access.GID))
+	return atomicfile.Write(to, f, access.Mode, access.Owner())
 }
 
 // prune removes the records of files that are no longer managed, and the backups that the journal does not need.
@@ -60,7 +72,7 @@ func (h *host) prune() {
 	}
 	needed := map[string]bool{}
 	for path := range h.files {
-		needed[h.recordPath(path)] = true
+		needed[h.recordPath(path)], needed[h.manifestPath(path)] = true, true
 	}
 	for _, sw := range journal {
 		for path := range sw.Before {
@@ -68,6 +80,12 @@ func (h *host) prune() {
 		}
 	}
 	all, _ := filepath.Glob(filepath.Join(h.StateDir, recordsFolder, "*.json*"))
+	previews, _ := filepath.Glob(filepath.Join(h.StateDir, recordsFolder, previewPattern))
+	for _, path := range previews {
+		if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > time.Hour { // left by a crash
+			all = append(all, path)
+		}
+	}
 	for _, path := range all {
 		if !needed[path] {
 			_ = os.RemoveAll(path) // the next pass tries again

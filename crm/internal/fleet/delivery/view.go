@@ -21,11 +21,11 @@ import (
 // to the temporary ones. enter is a command prefix that runs a program in the namespace until leave is called.
 //
 // If the daemon cannot create the namespace, as without root, enter is nil. Checks then see the installed files.
-func stagedView(staged map[string]string) (enter []string, leave func()) {
+func stagedView(staged map[string]string, grafts ...graft) (enter []string, leave func()) {
 	ready, left := make(chan []string), make(chan struct{})
 	thread.Go(func() {
 		nsenter, err := exec.LookPath("nsenter")
-		if err != nil || unix.Unshare(unix.CLONE_NEWNS) != nil || unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, "") != nil || mountStaged(staged) != nil {
+		if err != nil || unix.Unshare(unix.CLONE_NEWNS) != nil || unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, "") != nil || mountStaged(staged, grafts) != nil {
 			ready <- nil
 			return
 		}
@@ -35,10 +35,18 @@ func stagedView(staged map[string]string) (enter []string, leave func()) {
 	return <-ready, func() { close(left) }
 }
 
-func mountStaged(staged map[string]string) error {
+// graft makes an unmanaged entry of a directory appear in the staged copy of that directory.
+type graft struct{ source, target string }
+
+func mountStaged(staged map[string]string, grafts []graft) error {
+	for _, g := range grafts {
+		if err := bind(g.source, g.target); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
 	additions := map[string]map[string]string{} // by nearest existing directory: relative path to staged name
 	for path, temporary := range staged {
-		err := unix.Mount(temporary, path, "", unix.MS_BIND, "")
+		err := unix.Mount(temporary, path, "", unix.MS_BIND|unix.MS_REC, "")
 		if err == nil {
 			continue
 		} else if !errors.Is(err, unix.ENOENT) {
@@ -48,11 +56,16 @@ func mountStaged(staged map[string]string) error {
 		for ; errors.Is(err, fs.ErrNotExist); _, err = os.Stat(existing) {
 			existing = filepath.Dir(existing)
 		}
-		dir := filepath.Dir(temporary) // the same directory, without symbolic links
+		dir, err := filepath.EvalSymlinks(existing)
+		if err != nil {
+			return err
+		}
 		if additions[dir] == nil {
 			additions[dir] = map[string]string{}
 		}
-		additions[dir][strings.TrimPrefix(path, existing)] = filepath.Base(temporary)
+		if additions[dir][strings.TrimPrefix(path, existing)], err = filepath.Rel(dir, temporary); err != nil {
+			return err
+		}
 	}
 	for _, dir := range slices.Backward(mapkeys.Sorted(additions)) { // subdirectories first
 		if err := extend(dir, additions[dir]); err != nil {

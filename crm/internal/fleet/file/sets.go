@@ -66,5 +66,6 @@ func WithSets(specs []Spec, match func(Spec) bool) (out []Spec) {
 
 // SameContent reports whether two blocks produce the same file from the same facts and secrets.
 func (s Spec) SameContent(o Spec) bool {
-	return s.Path == o.Path && bytes.Equal(s.Content, o.Content) && s.Template == o.Template && s.Mode == o.Mode && s.Owner == o.Owner
+	return s.Path == o.Path && bytes.Equal(s.Content, o.Content) && s.Template == o.Template && s.Mode == o.Mode && s.Owner == o.Owner &&
+		s.Directory == o.Directory && s.Purge == o.Purge && slices.EqualFunc(s.Entries, o.Entries, Entry.equal)
 }

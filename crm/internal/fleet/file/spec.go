@@ -1,9 +1,3 @@
-// Package file defines the configuration's file block, which distributes a file to the nodes, and the steps
-// that install such files. It performs no I/O itself.
-//
-// Files that belong together form a set ([Sets]). [Sync] checks, installs and restores a set as a unit. A
-// change that reloads or restarts a service, or runs a command, waits until a rollout, which updates one node
-// at a time, reaches the node.
 package file
 
 import (
@@ -18,6 +12,8 @@ const (
 	MaxFiles = 500
 	MaxSize  = 1 << 20 // of one file
 	MaxTotal = 2 << 20
+
+	MaxEntries = 2000 // files in all directories
 )
 
 // Spec is a file block.
@@ -28,6 +24,10 @@ type Spec struct {
 	Content  []byte   `json:"content,omitempty"`
 	Template bool     `json:"template,omitempty"`
 	Secrets  []string `json:"secrets,omitempty"`
+
+	Directory bool    `json:"directory,omitempty"` // the block has Entries instead of Content
+	Entries   []Entry `json:"entries,omitempty"`   // sorted by name
+	Purge     bool    `json:"purge,omitempty"`     // also delete the files that the cluster did not install
 
 	On      []string `json:"on,omitempty"`   // only the nodes that may run one of these resources get it
 	Mode    uint32   `json:"mode,omitempty"` // 0: as it was

@@ -116,6 +116,9 @@ type Put struct {
 	Mode    string `json:"mode,omitempty"`     // such as 0640; by default that of the file that is replaced
 	NewMode string `json:"new-mode,omitempty"` // the default where none is replaced; else 0644
 	Owner   string `json:"owner,omitempty"`    // USER, USER:GROUP or :GROUP; by default that of the file that is replaced, else root
+
+	Recursive bool `json:"recursive,omitempty"` // the content is a tar archive of a directory
+	Preserve  bool `json:"preserve,omitempty"`  // the modes and owners in the archive are the defaults
 }
 
 // Check implements Errand.
@@ -153,6 +156,8 @@ type Get struct {
 	Order
 	Path string `json:"path"`
 	Most int64  `json:"most,omitempty"` // a larger file fails; 4 GiB by default
+
+	Recursive bool `json:"recursive,omitempty"` // the path is a directory, which is sent as a tar archive
 }
 
 // Check implements Errand.

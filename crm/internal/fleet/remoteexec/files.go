@@ -26,6 +26,10 @@ func (p *Put) Measure(content io.Reader) (err error) {
 }
 
 func (p *Put) do(ctx context.Context, _ *Host, content io.Reader, _ func(Progress)) Outcome {
+	content = &verified{ctx, io.LimitReader(content, p.Size), sha256.New(), p.Sum}
+	if p.Recursive {
+		return fileOutcome(ctx, p.unpack(content))
+	}
 	mode, path := p.Mode, p.Path
 	if info, err := os.Stat(path); err == nil && info.IsDir() && p.Name != "" {
 		path = filepath.Join(path, filepath.Base(p.Name))
@@ -33,7 +37,7 @@ func (p *Put) do(ctx context.Context, _ *Host, content io.Reader, _ func(Progres
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		mode = cmp.Or(mode, p.NewMode)
 	}
-	staged, err := atomicfile.Stage(path, &verified{ctx, io.LimitReader(content, p.Size), sha256.New(), p.Sum}, atomicfile.Mode(modeBits(mode)), p.Owner)
+	staged, err := atomicfile.Stage(path, content, atomicfile.Mode(modeBits(mode)), p.Owner)
 	if err != nil {
 		return fileOutcome(ctx, err)
 	}
@@ -63,6 +67,9 @@ func (v *verified) Read(b []byte) (int, error) {
 }
 
 func (g *Get) do(ctx context.Context, _ *Host, _ io.Reader, tell func(Progress)) Outcome {
+	if g.Recursive {
+		return fileOutcome(ctx, g.pack(ctx, tell))
+	}
 	return fileOutcome(ctx, g.send(ctx, tell))
 }
 

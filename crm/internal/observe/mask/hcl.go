@@ -18,6 +18,7 @@ type argument struct {
 	expr     hclsyntax.Expression
 	defines  string // "local.NAME" or "var.NAME", if it does
 	secret   bool
+	content  bool // of a file; most of its lines are too common to hide elsewhere
 }
 
 // Configuration is a configuration without its secrets, whose values it learns. The locals and
@@ -28,6 +29,9 @@ func (m *Masker) Configuration(set config.Set) config.Set {
 	for i, d := range set.Documents {
 		if file, _ := hclsyntax.ParseConfig(d.Text, d.Name, hcl.InitialPos); file != nil {
 			all = m.arguments(all, i, &hclsyntax.Block{Body: file.Body.(*hclsyntax.Body)}, false)
+			for _, expr := range confidentialContents(file.Body.(*hclsyntax.Body)) {
+				all = append(all, argument{document: i, expr: expr, secret: true, content: true})
+			}
 		}
 	}
 	spread(all)
@@ -35,7 +39,7 @@ func (m *Masker) Configuration(set config.Set) config.Set {
 	for _, a := range all {
 		if call, ok := a.expr.(*hclsyntax.FunctionCallExpr); a.secret && (!ok || call.Name != "secret") {
 			spans[a.document] = append(spans[a.document], span{a.expr.Range().Start.Byte, a.expr.Range().End.Byte})
-			m.learnLiterals(a.expr)
+			m.learnLiterals(a)
 		}
 	}
 	texts := make([]string, len(set.Documents))
@@ -108,13 +112,26 @@ func spread(all []argument) {
 	}
 }
 
-func (m *Masker) learnLiterals(expr hclsyntax.Expression) {
+func (m *Masker) learnLiterals(a argument) {
+	for _, text := range literals(a.expr) {
+		if !a.content {
+			m.Learn(text)
+			continue
+		}
+		for _, s := range m.marked(text) {
+			m.Learn(text[s.from:s.to])
+		}
+	}
+}
+
+func literals(expr hclsyntax.Expression) (texts []string) {
 	_ = hclsyntax.VisitAll(expr, func(n hclsyntax.Node) hcl.Diagnostics {
 		if e, ok := n.(*hclsyntax.LiteralValueExpr); ok {
-			m.Learn(literal(e))
+			texts = append(texts, literal(e))
 		}
 		return nil
 	})
+	return texts
 }
 
 // literal is the value of a constant string or number, or "".
