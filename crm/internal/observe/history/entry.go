@@ -84,7 +84,9 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 	switch {
 	case e.Kind == Change && cmd.Cleanup != nil:
 		e.Why = whyCleaned(before, cmd)
-	case e.Turn == StandbyOff && cmd.Term != 0:
+	case e.Turn == StandbyOff && (cmd.StepRoll != nil || cmd.SteerRoll != nil):
+		e.Why = "automatic: the roll has ended the standby that it had set"
+	case e.Turn == StandbyOff && before.Settings.Nodes[e.Node].Quarantine != "" && cmd.Term != 0:
 		e.Why = "automatic: the node was in standby after repeated fencing, and a service has no other node"
 	case e.Kind == Node && cmd.Join != nil && cmd.Join.Crashed:
 		e.Why = "the previous daemon crashed or was killed"
