@@ -114,7 +114,24 @@ func (j *judge) mayGo(nodes []string) (p *preview.Preview, why string) {
 	if name := j.serviceOn(p.After.Plan.Placement, nodes...); name != "" && j.spec.Drain {
 		return p, name + " would stay there, since it is in maintenance, unmanaged or blocked"
 	}
-	return p, ""
+	return p, j.whyInMaintenance(nodes...)
+}
+
+// whyInMaintenance names a maintenance that postpones the change of some nodes. No monitor would notice a service
+// that the change breaks, so the roll would continue to the next node.
+func (j *judge) whyInMaintenance(nodes ...string) string {
+	if j.spec.Force {
+		return ""
+	}
+	if j.st.InMaintenance() {
+		return "the cluster is in maintenance"
+	}
+	for _, node := range nodes {
+		if j.decision.LeavesAlone("", node) {
+			return node + " is in maintenance"
+		}
+	}
+	return ""
 }
 
 func (j *judge) whyNotOnline(node string) string {

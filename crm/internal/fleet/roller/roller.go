@@ -282,7 +282,10 @@ func count(b bool) int {
 
 // whyNotReady says why a node's change cannot begin yet.
 func (l *look) whyNotReady(node string) string {
-	if why := cmp.Or(l.whyAway(node), l.whyNeeded(l.r.In(roll.Out...)), l.whyWorking(node), l.whyBusy()); why != "" || !l.r.Drain {
+	if why := cmp.Or(l.whyAway(node), l.whyNeeded(l.r.In(roll.Out...)), l.whyWorking(node), l.whyBusy()); why != "" {
+		return why
+	}
+	if why := l.whyInMaintenance(node); why != "" || !l.r.Drain {
 		return why
 	}
 	if name := l.serviceOn(l.decision.Plan.Current, node); name != "" {

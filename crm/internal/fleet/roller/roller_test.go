@@ -154,3 +154,25 @@ func TestOnlyWhatNeverBeganRunsAgain(t *testing.T) {
 		b.want(step, "n2")
 	}
 }
+
+func TestACommandWaitsForMaintenance(t *testing.T) {
+	for _, maintenance := range []func(on bool) state.Command{
+		func(on bool) state.Command { return state.Command{SetCluster: &state.SetCluster{Maintenance: &on}} },
+		func(on bool) state.Command {
+			return state.Command{SetNode: &state.SetNode{Node: "n2", Maintenance: &on}}
+		},
+	} {
+		b := newBench(t, roll.Spec{Command: upgrade.Command}, "n1", "n2", "n3")
+		b.do(maintenance(true))
+		b.after(time.Hour)
+		b.want(roll.Queued, "n1", "n2", "n3")
+		b.do(maintenance(false))
+		b.after(0)
+		b.want(roll.Running, "n2")
+
+		forced := newBench(t, roll.Spec{Command: upgrade.Command, Force: true}, "n1", "n2", "n3")
+		forced.do(maintenance(true))
+		forced.after(0)
+		forced.want(roll.Running, "n2")
+	}
+}
