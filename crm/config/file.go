@@ -148,39 +148,18 @@ func (d *decoder) fileContent(b *block, f *File) {
 	}
 }
 
-// startsUnits finds the arguments of a systemctl that starts units which do not run.
-var startsUnits = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`\bsystemctl(?:\s+-\S+)*\s+(?:start|restart|reload-or-restart|enable\s+--now)\s([^;&|\n]*)`)
-})
-
 // checkFiles objects to a "then" that starts, on each node of its file, a unit which may run only once.
 func (d *decoder) checkFiles() {
 	for _, f := range d.out.Files {
 		d.checkFileResources(f)
-		for _, found := range startsUnits().FindAllStringSubmatch(f.Then, -1) {
-			for _, unit := range strings.Fields(found[1]) {
-				report := d.warnf
-				if d.opt.ToRun && !d.opt.Force {
-					report = d.errorf
-				}
-				if name := d.singleUserOf(strings.Trim(unit, `"'`)); name != "" {
-					report(d.lineRange(f.Pos), lint.MayRunTwice, "Runs twice", "the \"then\" command runs on every node that gets this file, and would start a second copy of %s: use try-restart or try-reload-or-restart", name)
-				}
+		for _, r := range static.StartedBy(d.out.Policy.Resources, f.Then) {
+			report := d.warnf
+			if d.opt.ToRun && !d.opt.Force {
+				report = d.errorf
 			}
+			report(d.lineRange(f.Pos), lint.MayRunTwice, "Runs twice", "the \"then\" command runs on every node that gets this file, and would start a second copy of %s: use try-restart or try-reload-or-restart", r.ID)
 		}
 	}
-}
-
-// singleUserOf is the resource that runs a unit and is no clone, or "".
-func (d *decoder) singleUserOf(unit string) string {
-	for _, top := range d.out.Policy.Resources {
-		for _, r := range static.Primitives(top) {
-			if top.Kind != policy.Clone && r.Class == "systemd" && strings.TrimSuffix(r.Type, ".service") == strings.TrimSuffix(unit, ".service") {
-				return r.ID
-			}
-		}
-	}
-	return ""
 }
 
 // SecretBlock asks the cluster to make up a secret.

@@ -157,6 +157,7 @@ const (
 	SetServer // drain or weigh a server of a virtual server
 	Record    // something that no placement depends on, and what agents report
 	Shutdown  // of the whole cluster
+	Roll      // a command or reboot on one node after the other
 )
 
 // Sets of verbs.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/groups"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
@@ -65,6 +67,10 @@ func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.RollStatus, error
 	}
 	if err != nil {
 		return nil, apitypes.AsError(err)
+	}
+	change := Change{Intent: guard.Intent{Verb: guard.Roll, Force: spec.Force}, Commands: []state.Command{cmd}}
+	if _, _, err := r.judge(st, change, &inquiry.Answers{}); err != nil {
+		return nil, err
 	}
 	if r.DryRun {
 		plan := rollview.Of(begun, w.Now, true)

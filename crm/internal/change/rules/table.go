@@ -16,6 +16,7 @@ var All = []guard.Rule{
 	DiskInUse,
 	DocumentOmitted,
 	SecondCopy,
+	RollStartsCopy,
 
 	// What would cost a service.
 	MajorityNeeded,

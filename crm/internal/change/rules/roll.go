@@ -1,0 +1,29 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+)
+
+// RollStartsCopy finds a roll command that starts a single-instance resource on a node where it is stopped.
+var RollStartsCopy = guard.Rule{
+	Code: "roll-starts-copy", Level: finding.NeedsForce, On: guard.Roll,
+	Meaning: "The command of the roll starts a unit that may run on only one node, and would run on a node where the cluster keeps that unit stopped.",
+	Remedy:  "Use 'crm resource restart', or 'systemctl try-restart', which restarts the unit only where it is running.",
+	Judge: func(c *guard.Case) {
+		start, config := c.Command.StartRoll, c.From.Config.Policy
+		if config == nil {
+			return
+		}
+		for _, r := range static.StartedBy(config.Resources, strings.Join(start.Command, " ")) {
+			stopped := func(node string) bool { return start.Drain || !c.From.Nodes[node].MayRun(r.ID) }
+			if i := slices.IndexFunc(start.Nodes, stopped); i >= 0 {
+				c.Report(r.ID, start.Nodes[i], "the command would start a second copy of %s on %s: use 'systemctl try-restart %s'", r.ID, start.Nodes[i], r.Type)
+			}
+		}
+	},
+}
