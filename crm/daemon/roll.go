@@ -36,6 +36,10 @@ type rollService struct {
 	peer             peerFunc
 	proposeWithRetry proposeFunc
 	settle           func(context.Context, func(*inquiry.Answers))
+	guard            func(context.Context) (finish func() error) // see [commandGuard.begin]
+
+	guarded  uint64   // the token of the latest command for which guard was called
+	finishes sync.Map // by token, the result of guard for each command that has not exited
 }
 
 // run drives a roll while this node leads, and does this node's own part of it.
@@ -90,7 +94,7 @@ func (s *rollService) serveRoll(ctx context.Context) {
 	commands := runner.New(runner.Config{
 		Node: s.name, RunDir: filepath.Join(s.runDir, "roll"), OutputDir: s.rollOutputDir(), Log: s.log.Named("roll"),
 		Report: func(ctx context.Context, token uint64, end jobstate.End) {
-			s.reportEnd(ctx, s.proposeWithRetry, token, end, func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
+			s.reportEnd(ctx, s.proposeWithRetry, token, s.finishCommand(token, end), func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
 		},
 	})
 	defer commands.Close()
@@ -100,7 +104,7 @@ func (s *rollService) serveRoll(ctx context.Context) {
 		changed := s.machine.changes.wait()
 		if st := s.machine.State(); st.Roll != seen {
 			seen = st.Roll
-			s.carryRoll(commands, st, boot)
+			s.carryRoll(ctx, commands, st, boot)
 			s.sweepRollFiles(seen)
 		}
 		select {
@@ -112,19 +116,43 @@ func (s *rollService) serveRoll(ctx context.Context) {
 	}
 }
 
-func (s *rollService) carryRoll(commands *runner.Runner, st *state.State, boot uint64) {
+func (s *rollService) carryRoll(ctx context.Context, commands *runner.Runner, st *state.State, boot uint64) {
 	var tasks []runner.Task
 	if t := st.Roll.Order(s.name, boot); t != nil {
+		if t.Step == roll.Running && !st.Roll.Reboots() && t.Token != s.guarded {
+			s.guarded = t.Token
+			s.finishes.Store(t.Token, s.guard(ctx))
+		}
 		tasks = append(tasks, runner.Task{Token: t.Token, Title: fmt.Sprint("roll/", st.Roll.ID), Order: func() (runner.Order, error) { return s.rollOrder(st, t.Step) }})
 	}
 	own := st.Roll.Turn(s.name)
 	commands.Carry(tasks, func(token uint64) bool { return own != nil && token < own.Token })
 }
 
+// finishCommand turns the result of a command into a failure if the command started a second copy of a resource.
+func (s *rollService) finishCommand(token uint64, end jobstate.End) jobstate.End {
+	finish, ok := s.finishes.LoadAndDelete(token)
+	if !ok {
+		return end
+	}
+	if err := finish.(func() error)(); err != nil && end.Result == jobstate.OK {
+		end.Result, end.Why = jobstate.Failed, err.Error()
+	} else if err != nil {
+		end.Why += "; " + err.Error()
+	}
+	return end
+}
+
 const (
-	// needsReboot ends with 1 if the machine needs a reboot, and with 0 if not, as needs-restarting does.
+	// needsReboot exits with 1 if the machine needs a reboot, with 0 if not, and with 2 if that is unknown. The markers
+	// and needs-restarting come from optional packages, so their absence proves nothing. A container has no kernel of
+	// its own. Debian may replace a kernel without changing its version.
 	needsReboot = `if [ -e /run/reboot-required ] || [ -e /run/reboot-needed ]; then exit 1; fi
-if command -v needs-restarting >/dev/null; then exec needs-restarting -r; fi`
+if command -v needs-restarting >/dev/null; then exec needs-restarting -r; fi
+if [ -e /run/systemd/container ]; then exit 0; fi
+newest=$(ls -v /boot/vmlinu[xz]-[0-9]* 2>/dev/null | grep -v '[.]old$' | tail -n 1)
+if [ -z "$newest" ]; then echo "found neither needs-restarting nor a versioned kernel in /boot; reboot without --if-needed"; exit 2; fi
+[ "${newest##*/vmlinu?-}" = "$(uname -r)" ] && [ "$(stat -L -c %Z "$newest")" -le "$(sed -n 's/^btime //p' /proc/stat)" ]`
 	reboot = `if [ -d /run/systemd/system ]; then exec systemctl reboot; fi; exec reboot`
 )
 

@@ -91,6 +91,8 @@ func (d *Daemon) newServices() {
 		localNode: node, checker: checker, secret: d.secret, mounts: d.agents.mounts, balance: d.agents.balance,
 		firewall: d.firewall, leftAlone: d.leftAlone, proposeOnce: d.proposeOnce, publishFaults: d.publishFaults,
 	}
+	guard := commandGuard{localNode: node, scans: d.scans, exec: func() *executor.Executor { return d.exec }, decision: d.Decision}
+	d.rolls.guard, d.files.disk.Guard = guard.begin, guard.begin
 	d.results = &resultService{localNode: node, propose: d.Propose, scans: d.scans, balancing: d.balancing, reports: make(chan reported)}
 	d.settings = &settingsService{localNode: node, member: d.member, collector: d.cfg.Collector, systemd: d.agents.systemd, process: d.agents.process}
 	d.ports = &portService{localNode: node, roles: roleSource{d}}

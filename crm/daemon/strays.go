@@ -225,9 +225,14 @@ func (s *scanService) lookForStray(ctx context.Context, a *policy.Action, allowe
 
 // probeAside probes a resource without an order.
 func (s *scanService) probeAside(ctx context.Context, a *policy.Action) (agents.Result, error) {
+	return s.runAside(ctx, a, agents.Monitor, strayEvery)
+}
+
+// runAside calls the agent of a resource without an order.
+func (s *scanService) runAside(ctx context.Context, a *policy.Action, action agents.Action, timeout time.Duration) (agents.Result, error) {
 	return s.checker().Run(ctx, agents.Request{
 		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
-		Action: agents.Monitor, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: s.name,
+		Action: action, Timeout: timeout, Params: a.Params, Meta: a.Meta, Node: s.name,
 	})
 }
 

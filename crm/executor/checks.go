@@ -20,7 +20,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 		return
 	}
 	s.check = checks[0].WithSecrets(e.cfg.Secret)
-	for {
+	for previous := s.began; ; {
 		asked := time.Now()
 		a := s.check.Run(ctx, check.Target{})
 		if ctx.Err() != nil {
@@ -29,6 +29,8 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 		if a.OK && !s.answered {
 			e.cfg.Logger.Info("a check has passed, which ends its grace period", "resource", name, "check", a.String())
 		}
+		e.renewGrace(name, r, &s, a.OK, previous)
+		previous = asked
 		e.judgeCheck(ctx, name, r, &s, a)
 		select {
 		case <-ctx.Done():

@@ -62,6 +62,7 @@ type Executor struct {
 	alone     LocalEnds
 	state     *state.State // of the latest Sync
 	runs      Runs
+	commands  commands
 	monitors  map[string]*monitorSet // the goroutines of each monitored resource
 
 	kept   map[string]keptState          // what the files of runs say

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ type node struct {
 	t     *testing.T
 	agent *fake.Agent
 	exec  *Executor
+	class string // of the ordered operations; "" is the built-in class
 
 	mu      sync.Mutex
 	s       *state.State
@@ -102,7 +104,7 @@ func (n *node) order(rsc, task string, intervalMS int64, expected int) string {
 	seen := n.index
 	n.mu.Unlock()
 	out := n.apply(state.Command{Begin: &state.Begin{Seen: seen, Ops: []state.Operation{{
-		Key: key, Node: "n1", Class: "holdfast", Type: "fake", Action: policy.Action{
+		Key: key, Node: "n1", Class: cmp.Or(n.class, "holdfast"), Type: "fake", Action: policy.Action{
 			ID: key, Task: task, Resource: rsc, HistoryID: rsc, Node: "n1", IntervalMS: intervalMS, ExpectedRC: expected, TimeoutMS: 30000,
 		},
 	}}}})

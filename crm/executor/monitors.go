@@ -15,6 +15,7 @@ import (
 type monitorSet struct {
 	resource  *MonitoredResource
 	recurring map[*Recurring]*recurringMonitor
+	deferred  map[*Recurring]*deferredFailure // the key is nil without a recurring monitor
 	watching  bool
 	stop      context.CancelFunc
 	ctx       context.Context
@@ -142,7 +143,7 @@ func (e *Executor) interrupt(op *state.Operation) {
 
 // reportChange reports the result of a recurring monitor if it differs from the last one.
 func (e *Executor) reportChange(ctx context.Context, name string, r *Recurring, res agents.Result, why string) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || e.deferFailure(name, r, res) {
 		return
 	}
 	e.mu.Lock()
@@ -219,7 +220,7 @@ func (e *Executor) lookOnce(c *monitorSet, name, why string) {
 	question := c.resource.Question()
 	e.mu.Unlock()
 	res := e.run(c.ctx, question)
-	if c.ctx.Err() != nil {
+	if c.ctx.Err() != nil || e.deferFailure(name, nil, res) {
 		return
 	}
 	e.mu.Lock()

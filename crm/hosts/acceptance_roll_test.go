@@ -89,7 +89,7 @@ func TestRollInstallsThePackage(t *testing.T) {
 	c.awaitOn(began, time.Minute)
 	for _, flags := range []string{"", "--reinstall "} { // over an installation without a package, and over one with it
 		before := c.await("all vote", time.Minute, c.whole)
-		c.upgradeBy("/root/holdfast_1.deb", "apt-get -y install "+flags+"./holdfast_*.deb")
+		c.upgradeBy("/root/holdfast_1.deb", "apt-get -y -o Dpkg::Options::=--force-confold install "+flags+"./holdfast_*.deb")
 		for _, n := range c.await("all is quiet", time.Minute, c.settled).Nodes {
 			runs := mustExec(t, c.lab, n.Name, "sh", "-c", "readlink /proc/$(systemctl show -p MainPID --value holdfast)/exe")
 			if runs != "/usr/bin/crm" || n.Incarnation <= nodeOf(before, n.Name).Incarnation {
@@ -209,4 +209,18 @@ func (w *dbClient) pauses(since time.Time, least time.Duration) (out []time.Dura
 		}
 	}
 	return out
+}
+
+// TestCommandsThatRestartUnits has rolls and files restart, start and stop the unit of a resource.
+func TestCommandsThatRestartUnits(t *testing.T) {
+	alongside(t)
+	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, Files: []hosts.File{
+		{Path: "/etc/systemd/system/app.service", Data: []byte("[Service]\nExecStart=/bin/sleep 1d\n")},
+		{Path: "/postinst", Data: []byte("systemctl stop app; crm status >/dev/null; systemctl start app\n")},
+	}})
+	c.configure("")
+	c.await("all vote", time.Minute, c.whole)
+	story, err := os.ReadFile("testdata/roll-commands.txt")
+	c.must(err)
+	c.play(readTranscript(string(story)))
 }

@@ -141,8 +141,17 @@ func (h *host) Then(paths []string) map[string]error {
 	for _, path := range paths { // before any "then", which may restart a unit
 		failures[path] = once(path, reload(path))
 	}
+	paths = lists.Filter(paths, func(path string) bool { return h.files[path].Then != "" })
+	finish := func() error { return nil }
+	if h.Guard != nil && len(paths) > 0 {
+		finish = h.Guard(h.ctx)
+	}
 	for _, path := range paths {
 		failures[path] = cmp.Or(failures[path], once(path, h.files[path].Then))
+	}
+	err := finish()
+	for _, path := range paths {
+		failures[path] = cmp.Or(failures[path], err)
 	}
 	return failures
 }

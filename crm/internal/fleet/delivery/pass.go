@@ -25,6 +25,10 @@ type Node struct {
 	Name     string
 	StateDir string
 	Secret   func(name string) (string, error) // as an agent would get it
+
+	// Guard is called before the "then" commands of a set of files, and finish after them. An error of finish
+	// counts as their failure. Guard may be nil.
+	Guard func(context.Context) (finish func() error)
 }
 
 // Order lists the files and secrets that a node must have.
