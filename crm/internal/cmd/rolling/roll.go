@@ -35,9 +35,9 @@ this terminal, and the command may restart Holdfast itself.
 
 A single argument that contains spaces is run by /bin/sh. With --with, the command runs in the
 directory of that file, whose path is in $HOLDFAST_FILE. -F overrides the same checks as in
-'crm node standby', and allows stopping services that cannot run elsewhere. It never overrides
-the quorum check.`,
-		Example: "  crm roll --drain -- apt-get -y upgrade\n  crm roll --with holdfast.deb -- dpkg -i holdfast.deb\n  crm roll --on @web --at-once 2 -- /usr/local/bin/deploy",
+'crm node standby', allows stopping services that cannot run elsewhere, and lets the roll run
+during maintenance. It never overrides the quorum check.`,
+		Example: "  crm roll --drain -- apt-get -y -o Dpkg::Options::=--force-confold upgrade\n  crm roll --with holdfast.deb -- dpkg --force-confold -i holdfast.deb\n  crm roll --on @web --at-once 2 -- /usr/local/bin/deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0:
@@ -74,7 +74,7 @@ func reboot(app *console.App) *cobra.Command {
 		RunE:    func(cmd *cobra.Command, _ []string) error { return s.start(cmd.Context()) },
 	}
 	s.addFlags(cmd)
-	cmd.Flags().BoolVar(&s.req.IfNeeded, "if-needed", false, "only nodes that need a reboot according to /run/reboot-required or 'needs-restarting -r'")
+	cmd.Flags().BoolVar(&s.req.IfNeeded, "if-needed", false, "only nodes that need a reboot according to /run/reboot-required, 'needs-restarting -r' or the kernels in /boot")
 	return cmd
 }
 
