@@ -63,7 +63,7 @@ func TestAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"repair what the fence devices say of n2 (see crm status)"}
+	want := []string{"fix the problems that the fence devices report for n2 (see crm status)"}
 	if diff := cmp.Diff(want, Fixes(in, x)["n2"]); diff != "" {
 		t.Errorf("the advice differs (-want +got):\n%s", diff)
 	}
@@ -145,7 +145,7 @@ func TestAFailingScriptIsMendedAndNotIgnored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"let the tracked script up run and pass on n2: crm check up"}
+	want := []string{"make sure that the tracked script up runs and passes on n2: crm check up"}
 	if diff := cmp.Diff(want, Fixes(in, x)["n2"]); diff != "" {
 		t.Errorf("the advice differs (-want +got):\n%s", diff)
 	}

@@ -52,7 +52,7 @@ func TestErrorsAreOneLineAndACode(t *testing.T) {
 		{"simulat", ExitUsage, `error: crm has no command "simulat" (did you mean simulate?)`},
 		{"xyzzy", ExitUsage, `error: crm has no command "xyzzy" (see: crm --help)`},
 		{"--nonsense", ExitUsage, `error: unknown flag: --nonsense (see: crm --help)`},
-		{"simulate", ExitUsage, `error: which cluster? name a CIB file with --cib FILE; for the running one there are 'crm plan' and 'crm configure plan'`},
+		{"simulate", ExitUsage, `error: specify a CIB file with --cib FILE; for the running cluster, use 'crm plan' or 'crm configure plan'`},
 		{"simulate more", ExitUsage, `error: crm simulate takes no arguments, but got "more"`},
 		{"simulate --format xml", ExitUsage, `error: invalid argument "xml" for "--format" flag: expected text or json, not "xml" (see: crm simulate --help)`},
 		{"simulate --cib /nonexistent/cib.xml", ExitNoInput, `error: open /nonexistent/cib.xml: no such file or directory`},

@@ -23,7 +23,7 @@ func TestRefreshAsks(t *testing.T) {
 		app := testApp()
 		app.Socket, app.Draft, app.Interactive, app.InBatch = t.TempDir()+"/none.sock", &Draft{Dirty: true}, true, c.batch
 		app.Ask = func(question string) (string, error) {
-			if question != "[drops-changes] Drop the changes that are not committed? [y/N] " {
+			if question != "[drops-changes] Discard the uncommitted changes? [y/N] " {
 				t.Errorf("%s: the question was %q", c.what, question)
 			}
 			return c.answer, nil

@@ -107,7 +107,7 @@ crm(live/n1)resource# sto web
 (resource stop web)
 run resource stop web
 crm(live/n1)resource# st
-error: "st" can be start, status, stop
+error: "st" is ambiguous: it can be start, status, stop
 crm(live/n1)resource# node standby n1
 run node standby n1
 crm(live/n1)resource# node
@@ -139,8 +139,8 @@ crm(live/n1)configure# primitive x
 run configure primitive x
 crm(live/n1)configure*# up
 ask There are changes pending. Do you want to commit them?
-ask Drop them?
-error: the changes are kept: 'commit', or 'refresh' to drop them
+ask Discard the changes?
+error: the changes are kept: 'commit', or 'refresh' to discard them
 crm(live/n1)configure*# up
 ask There are changes pending. Do you want to commit them?
 run configure commit
@@ -177,9 +177,9 @@ func TestBatch(t *testing.T) {
 		},
 		{"ends at quit", "status\nquit\nstatus\n", "", "run status\n", false, 0},
 		{"as crmsh shows it", "\ufeffconfigure\n\x1b[32mprimitive\x1b[0m a\u00a0b \\\r\n  c\r\n", "", "run configure primitive a b c\nrun configure commit\n", false, 0},
-		{"another encoding", "status\nstatus K\xf6ln\n", "", "run status\nerror: line 2 is no UTF-8: save the file in that encoding\n", false, 64},
+		{"another encoding", "status\nstatus K\xf6ln\n", "", "run status\nerror: line 2 is not valid UTF-8: save the file in that encoding\n", false, 64},
 		{"a secret", "configure\nprimitive a password=b\n", "=b", "run configure primitive a password=b\nstopped at line 2: primitive a password=(hidden)\n", false, 1},
-		{"half a line", "status \\\n", "", "error: line 1 continues, and there is no next one\n", false, 64},
+		{"half a line", "status \\\n", "", "error: line 1 ends with a continuation, but there is no next line\n", false, 64},
 		{"an open quote", "status \"\n", "", "error: a quote is not closed\nstopped at line 1: status \"\n", false, 64},
 	} {
 		s, h, out := newSession()

@@ -33,7 +33,7 @@ func lastNight() top {
 	lost.Stale = true
 	return top{
 		Latest: &metrics.Latest{Nodes: []metrics.Sample{sample("n1", 4<<30), lost}},
-		Graphs: &metrics.Graphs{Start: at.Add(-40 * time.Minute), Step: 900, Points: 4, Missing: map[string]string{"n3": "its version measures nothing"}, Series: []metrics.Series{
+		Graphs: &metrics.Graphs{Start: at.Add(-40 * time.Minute), Step: 900, Points: 4, Missing: map[string]string{"n3": "its version does not collect metrics"}, Series: []metrics.Series{
 			{Node: "n1", Metric: metrics.Memory, Peak: metrics.Values{4 << 30, 4 << 30, 5 << 30, 4 << 30}},
 			{Node: "n1", Metric: metrics.DiskRead, Of: oddName, Peak: metrics.Values{0, 0, 0, 0}},
 			{Node: "n2", Metric: metrics.Memory, Peak: metrics.Values{4 << 30, 9 << 30, 16 << 30, gap}},

@@ -27,11 +27,11 @@ func TestServersThatNoClientReachesShowInThefirstLine(t *testing.T) {
 
 func TestHowADrainEnds(t *testing.T) {
 	drain := api.ManualRule{Undo: "crm lb ready web_lb app2"}
-	if got := drainEnd(drain); got != "returns with 'crm lb ready web_lb app2'" {
+	if got := drainEnd(drain); got != "returns to service with 'crm lb ready web_lb app2'" {
 		t.Error(got)
 	}
 	drain.Expires = time.Unix(1e9, 0)
-	if got := drainEnd(drain); got != "returns by itself at "+console.Stamp(drain.Expires) {
+	if got := drainEnd(drain); got != "returns to service automatically at "+console.Stamp(drain.Expires) {
 		t.Error(got)
 	}
 }
@@ -58,18 +58,18 @@ func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
 		doubt  string
 	}{
 		{api.VirtualServer{}, app1, ""},
-		{api.VirtualServer{Adopts: true}, app1, "runs nowhere"},
+		{api.VirtualServer{Adopts: true}, app1, "is not running"},
 		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Removed: removed}}, app1, ""},
-		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, balance.ServerStatus{Server: app1.Server, Uncounted: true}, "silent since the start on n1"},
+		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, balance.ServerStatus{Server: app1.Server, Uncounted: true}, "idle since the start on n1"},
 		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, app1, ""},
-		{api.VirtualServer{Director: "n1", Status: balance.Status{Removed: removed}}, balance.ServerStatus{}, "no server any more"},
+		{api.VirtualServer{Director: "n1", Status: balance.Status{Removed: removed}}, balance.ServerStatus{}, "the server was removed"},
 	} {
 		for _, yes := range []bool{false, true} {
 			var said strings.Builder
 			a := &console.App{}
 			a.Err, a.Yes = &said, yes
 			err := endDrainWait(a, c.vs, c.server, "app1", api.ManualRule{})
-			if sure := c.doubt == ""; !strings.Contains(said.String(), c.doubt) || strings.Contains(said.String(), "can be worked on") != sure || (err == nil) != (sure || yes) {
+			if sure := c.doubt == ""; !strings.Contains(said.String(), c.doubt) || strings.Contains(said.String(), "is ready for maintenance") != sure || (err == nil) != (sure || yes) {
 				t.Errorf("%+v, -y %v: %q, %v", c.vs, yes, said.String(), err)
 			}
 		}
@@ -79,7 +79,7 @@ func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
 func TestTheTableSaysWhatItLacksAndWhatRemains(t *testing.T) {
 	st := balance.Status{Takeover: &balance.Takeover{}, Removed: []balance.Remnant{{Address: "10.0.0.3:80", Connections: 6}}}
 	text := strings.Join(strings.Fields(virtualServerText(api.VirtualServer{Director: "n1", Counted: true, Status: st}, time.Now())), " ")
-	if !strings.Contains(text, "(removed) 10.0.0.3:80 6") || !strings.Contains(text, "may lack connections") {
+	if !strings.Contains(text, "(removed) 10.0.0.3:80 6") || !strings.Contains(text, "may miss connections") {
 		t.Error(text)
 	}
 }
@@ -98,7 +98,7 @@ func TestAServerByItsAddress(t *testing.T) {
 
 func TestAFailedServerShowsItsLatestAnswer(t *testing.T) {
 	const first = "/health: 503 (3 in a row)"
-	for answer, want := range map[string]string{"": first, "/health: 503": first, "/health: connection refused": "/health: connection refused; at first " + first} {
+	for answer, want := range map[string]string{"": first, "/health: 503": first, "/health: connection refused": "/health: connection refused; initially " + first} {
 		if got := serverRemark(balance.ServerStatus{State: balance.Failed, Reason: first, Answer: answer}, time.Now()); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -122,7 +122,7 @@ func TestADrainGivesNoAllClearWhileAnotherVirtualServerUsesTheServer(t *testing.
 	a := &console.App{}
 	a.Err = &said
 	err := endDrainWait(a, all[0], drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
-	if err != nil || !strings.Contains(said.String(), "'crm lb drain https ") || strings.Contains(said.String(), "can be worked on") {
+	if err != nil || !strings.Contains(said.String(), "'crm lb drain https ") || strings.Contains(said.String(), "is ready for maintenance") {
 		t.Errorf("%q, %v", said.String(), err)
 	}
 	said.Reset()

@@ -56,7 +56,7 @@ func TestOnlyAChangeInForceSucceeds(t *testing.T) {
 				err := setServer(t.Context(), a, "lb", "app1", verb, api.ServerRequest{})
 				want := "it is done"
 				if c.why != "" {
-					want = "recorded, but not in force"
+					want = "recorded, but not in effect"
 				}
 				if !strings.Contains(said.String(), want) || (err == nil) != (c.why == "") || err != nil && !strings.Contains(err.Error(), c.why) {
 					t.Errorf("%s with %+v: %q, %v", verb, c.vs, said.String(), err)

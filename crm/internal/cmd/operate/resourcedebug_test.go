@@ -26,8 +26,8 @@ func TestUnsafeByHand(t *testing.T) {
 		{"the cluster acts on it", "stop", func(st *api.Status) {
 			st.Placement = []policy.Placement{{Resource: "db", Node: "n1", Role: policy.RoleStarted}}
 		}, "would undo"},
-		{"a node is lost", "start", func(st *api.Status) { st.Nodes[1].Unclean = true }, "n2 was not seen to be off"},
-		{"no majority", "start", func(st *api.Status) { st.Cluster.Quorum = false }, "no majority"},
+		{"a node is lost", "start", func(st *api.Status) { st.Nodes[1].Unclean = true }, "n2 is not confirmed to be off"},
+		{"no majority", "start", func(st *api.Status) { st.Cluster.Quorum = false }, "no quorum"},
 		{"a stop without a majority", "stop", func(st *api.Status) { st.Cluster.Quorum = false }, ""},
 	} {
 		st := &api.Status{Node: "n1", Cluster: api.Cluster{Quorum: true}, Placement: on("", policy.RoleStopped)}

@@ -20,8 +20,8 @@ func TestALeavingNodeTellsWhatItWaitsFor(t *testing.T) {
 		},
 	}
 	for node, want := range map[string]string{
-		"n1": "Waiting until these have ended here: db\n  the stop of db failed: error (still in use)",
-		"n2": "Waiting until these have ended here: web",
+		"n1": "Waiting for these resources to stop here: db\n  the stop of db failed: error (still in use)",
+		"n2": "Waiting for these resources to stop here: web",
 		"n3": "",
 	} {
 		if got := leavingText(st, node); got != want {
