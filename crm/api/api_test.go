@@ -121,7 +121,7 @@ func TestUnprotectedResourcesAreHeldBackWithTheReason(t *testing.T) {
 		t.Errorf("got %+v, %v", st, err)
 	}
 	x, err := c.Explain(t.Context(), "web", "")
-	if err != nil || strings.Contains(x.Text(), "will start") || !strings.Contains(x.Text(), "can not start web on n1") {
+	if err != nil || strings.Contains(x.Text(), "will start") || !strings.Contains(x.Text(), "cannot start web on n1") {
 		t.Errorf("the explanation says that it starts, or not why not: %v\n%s", err, x.Text())
 	}
 }

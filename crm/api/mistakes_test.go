@@ -35,7 +35,7 @@ func TestAVerbRefusesWhatItWouldIgnore(t *testing.T) {
 	if f.State() != before {
 		t.Error("a refused request has changed the state")
 	}
-	expectAnswer(asRoot(t), t, s, "POST /v1/resources/web/stop", `{"node":"","off":false}`, http.StatusOK, "web shall stop")
+	expectAnswer(asRoot(t), t, s, "POST /v1/resources/web/stop", `{"node":"","off":false}`, http.StatusOK, "web will stop")
 }
 
 func TestABanOfTheLastNodeSaysSo(t *testing.T) {

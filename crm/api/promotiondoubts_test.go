@@ -78,7 +78,7 @@ func TestNoRestartOfWhatWouldNotStart(t *testing.T) {
 	f, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
 	f.degrade("n2", "line 7 has a typo: the server "+agents.CannotRestart)
 	_, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{}, false)
-	if kindOf(err) != NotApplicable || !strings.Contains(err.Error(), "on n2 said: line 7") {
+	if kindOf(err) != NotApplicable || !strings.Contains(err.Error(), "on n2 reported: line 7") {
 		t.Errorf("restart: %v", err)
 	}
 }

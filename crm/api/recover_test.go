@@ -81,9 +81,9 @@ func TestABackupIsRestoredAsItWas(t *testing.T) {
 	}
 
 	for what, spoil := range map[string]func(*Backup){
-		"damaged": func(b *Backup) { b.Content = bytes.Replace(b.Content, []byte("web"), []byte("wob"), 1) },
-		"newer":   func(b *Backup) { b.Format++ },
-		"no back": func(b *Backup) { b.Format = 0 },
+		"damaged":              func(b *Backup) { b.Content = bytes.Replace(b.Content, []byte("web"), []byte("wob"), 1) },
+		"newer":                func(b *Backup) { b.Format++ },
+		"not a cluster backup": func(b *Backup) { b.Format = 0 },
 	} {
 		bad := *b
 		spoil(&bad)

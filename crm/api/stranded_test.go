@@ -14,7 +14,7 @@ import (
 // away after the fencing, too; it says how to confirm only what is certain, and does not call
 // tried fencing untested.
 func TestWhatALostNodeKeepsDown(t *testing.T) {
-	for name, want := range map[string]string{"managed": " UTC and not fenced yet", "maintenance": "the fencing alone starts nothing"} {
+	for name, want := range map[string]string{"managed": " UTC and is not fenced yet", "maintenance": "the fencing alone starts nothing"} {
 		f := newFakeDaemon(t, "n1", "n2", "n3")
 		c := serve(t, f)
 		if _, err := c.Commit(t.Context(), document(alone)); err != nil {

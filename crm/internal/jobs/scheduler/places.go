@@ -143,7 +143,7 @@ func inMaintenance(c *policy.Config, r *policy.Resource) (found bool) {
 func (p *Place) tie(t jobstate.Tie, now, then bool) {
 	switch always, never := t.Score >= jobstate.Infinity, t.Score <= -jobstate.Infinity; {
 	case always && !then:
-		p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("does not run %v", t))
+		p.Wrong = cmp.Or(p.Wrong, fmt.Sprintf("lacks %v", t))
 	case always && !now:
 		p.Closed = fmt.Sprintf("waits for %v", t)
 	case never && then:

@@ -55,12 +55,12 @@ func TestAnswers(t *testing.T) {
 		{replica, "/replica?lag=1MB", 503, ""},
 		{replica, "/replica?lag=soon", 503, "16MB"},
 		{replica, "/web/health", 503, `"role":"stopped"`},
-		{alone, "/primary", 503, "majority"},
+		{alone, "/primary", 503, "no quorum"},
 		{alone, "/health", 503, ""},
 		{two, "/primary", 404, "specify a resource"},
 		{two, "/b/primary", 200, ""},
 		{two, "/a/replica", 200, ""},
-		{two, "/a/replica?lag=1GB", 503, "not known"},
+		{two, "/a/replica?lag=1GB", 503, "lag is unknown"},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodOptions, http.MethodHead} {
 			w := httptest.NewRecorder()

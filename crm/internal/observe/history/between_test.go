@@ -202,7 +202,7 @@ func TestACleanupSaysWhetherItWasAutomatic(t *testing.T) {
 	for want, cmd := range map[string]state.Command{
 		"cleanup of db on n1": {By: "root", Cleanup: start},
 		"is tried again":      {By: "n1", Term: 1, Cleanup: start},
-		"available again":       {By: "n1", Cleanup: start},
+		"available again":     {By: "n1", Cleanup: start},
 		"has changed":         {By: "n1", Term: 1, Cleanup: &state.Cleanup{Resource: "db", Node: "n1"}},
 	} {
 		l := &story{t: t, s: state.New()}

@@ -29,7 +29,7 @@ func TestLinksGoDownAndUp(t *testing.T) {
 func TestWhatANodeReportsIsKept(t *testing.T) {
 	for _, x := range []struct{ attribute, was, is, want string }{
 		{fault.UnheardAttribute, "", "n2", "all links from n1 to n2 have been down for 10 s or more"},
-		{fault.UnheardAttribute, "n2 n3", "", "node n1 hears n2 again"},
+		{fault.UnheardAttribute, "n2 n3", "", "node n1 receives heartbeats from n2 again"},
 		{fault.StraysAttribute, "", "web systemctl stop web", "web runs on n1 outside the cluster's control"},
 		{fault.StraysAttribute, "web systemctl stop web", "", "web no longer runs on n1 outside the cluster's control"},
 		{fault.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing on /mnt of n1, outside the cluster; fs starts nowhere until it is unmounted there"},

@@ -51,7 +51,7 @@ func TestAFailoverTellsWhatWasAway(t *testing.T) {
 		"1 monitor! n1 disk, 2 stop n1 app, 2 stop n1 disk, 3 start n1 disk, 4 start n1 app": "shop was down for 3.0 s (monitor! n1 disk)",
 		"1 monitor! n1 db, 2 stop n1 db, 3 start n1 db":                                      "",
 		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip":                                       "db went down; ip was down for 5.0 s (n2 was lost and fenced)",
-		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip, 20 start n2 power, 43 promote n1 db":  "ip, db were away for 43 s (n2 was lost and fenced)",
+		"3 lost n2 ip db*, 4 fenced n2, 5 start n1 ip, 20 start n2 power, 43 promote n1 db":  "ip, db were down for 43 s (n2 was lost and fenced)",
 		"3 lost n2 db, 4 fenced n2, 60 demote n1 db, 61 promote n2 db":                       "n2 was lost and fenced (n2 was lost and fenced)",
 		"1 monitor! n1 db, 21 demote n1 db, 41 promote n2 db":                                "db was down for 40 s (monitor! n1 db)",
 		"1 stop n1 ip, 2 start n2 ip":                                                        "",
