@@ -67,6 +67,7 @@ func has(d config.Diagnostic, code finding.Code) bool {
 	if d.Code != "" {
 		return d.Code == code
 	}
+	d.Title = cmp.Or(formerTitles[d.Title], d.Title)
 	return d.Title != "" && d.Title == titles[code] || code == ValidationFailed && slices.Contains(slices.Collect(maps.Values(levelTitles)), d.Title)
 }
 
