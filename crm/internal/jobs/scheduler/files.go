@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -33,7 +34,13 @@ func (pl *Placer) requireFiles(job *jobstate.Spec, places []Place) {
 
 // hasCurrentFile reports whether a member that has processed the latest delivery has the current version of a file.
 func (pl *Placer) hasCurrentFile(node string, f file.Spec) bool {
-	failed := pl.state.Nodes[node].Receipt.Faults.Of(fault.FileNotPlaced)
+	receipt := pl.state.Nodes[node].Receipt
+	// After a failed rollout, the previous version remains in use.
+	rejected := slices.ContainsFunc(pl.state.Deliveries.Files, func(o state.File) bool { return o.Path == f.Path && o.Rejected != "" })
+	if slices.Contains(receipt.Unusable, f.Path) || slices.Contains(receipt.Waiting, f.Path) && !rejected {
+		return false
+	}
+	failed := receipt.Faults.Of(fault.FileNotPlaced)
 	return pl.getsFile(f, node) && !slices.ContainsFunc(failed, func(x fault.Fault) bool { return x.Object == f.Path })
 }
 
