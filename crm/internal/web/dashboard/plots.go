@@ -200,7 +200,7 @@ func draw(plots ...*plot) []*plot {
 	spiky := chart.Spiky(all, top)
 	for _, p := range plots {
 		// The labels of other units would be rounded too much, and a share of a capacity must look like one.
-		p.SquareRoot = spiky && (p.unit == metrics.BytesPerSecond || p.unit == metrics.Seconds)
+		p.SquareRoot = spiky && p.limit == nil && slices.Contains([]metrics.Unit{metrics.Bytes, metrics.BytesPerSecond, metrics.Seconds}, p.unit)
 		p.drawUpTo(top)
 	}
 	return plots
