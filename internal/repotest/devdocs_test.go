@@ -35,13 +35,17 @@ func TestReferenceOfPackages(t *testing.T) {
 			words = words[2:]
 		}
 		if slices.Contains(pure, f.dir) {
-			words = append(words, "Pure.")
+			words = append(words, "It performs no I/O.")
 		}
 		rows[f.dir] = strings.Join(words, " ")
 	}
-	page := "# Packages\n\n`make docs` writes this page from the package comments. [Architecture](architecture.md) says how the packages fit together.\n\n| Package | It |\n|---|---|\n"
+	page := "# Packages\n\n`make docs` writes this page from the package comments. [Architecture](architecture.md) says how the packages fit together.\n\n| Package | Layer | Purpose |\n|---|---|---|\n"
 	for _, dir := range mapkeys.Sorted(rows) {
-		page += "| `" + dir + "` | " + rows[dir] + " |\n"
+		layer := "main program"
+		if i := layerOf(dir); i >= 0 {
+			layer = layers[i].name
+		}
+		page += "| `" + dir + "` | " + layer + " | " + rows[dir] + " |\n"
 	}
 	golden.File(t, filepath.Join(root, "docs/dev/packages.md"), page)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // layers order the packages, the lowest first. A package is in the layer of the longest entry that contains it.
-// docs/dev/architecture.md draws the same table.
+// docs/dev/architecture.md describes the layers, and docs/dev/packages.md is generated from this table.
 var layers = []struct{ name, packages string }{
 	{"libraries", "internal agents fencing membership policy examples"},
 	{"vocabulary", "crm/internal/fleet/settings crm/internal/fleet/roll crm/internal/fleet/nodeset crm/internal/fleet/file crm/internal/jobs/jobstate crm/internal/jobs/schedule crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track crm/internal/service/reach crm/internal/service/drbd crm/internal/store/settings crm/internal/store/kv crm/internal/store/zkwire crm/internal/store/znode"},
