@@ -60,8 +60,6 @@ func New(past *history.Store) *Registry {
 	for _, outcome := range []string{result(false), result(true)} {
 		r.fencings.declare(outcome)
 		r.commits.declare(outcome)
-		r.storeCalls.declare("etcd", outcome)
-		r.storeCalls.declare("zookeeper", outcome)
 		for _, task := range []string{policy.TaskStart, policy.TaskStop, policy.TaskPromote, policy.TaskDemote} {
 			r.operations.declare(task, outcome)
 		}
@@ -89,6 +87,12 @@ func (r *Registry) Scrape(st *apitypes.Status) ([]byte, error) {
 	defer r.scraping.Unlock()
 	historyErr := r.countEvents()
 	r.countFailovers(st)
+	if st.Store != nil { // an unused store has no metrics
+		for _, protocol := range []string{"etcd", "zookeeper"} {
+			r.storeCalls.declare(protocol, result(false))
+			r.storeCalls.declare(protocol, result(true))
+		}
+	}
 	r.expiries.Reset()
 	if r.Expiries != nil {
 		for _, e := range r.Expiries() {
