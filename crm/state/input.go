@@ -29,7 +29,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	c.Nodes = s.effectiveNodes()
 	c.Resources = provideUnfencing(c.Resources)
 	c.Resources = stickyDevices(&c)
-	if len(s.Settings.Resources)+len(s.Needs)+len(s.OldParameters) > 0 {
+	if len(s.Settings.Resources)+len(s.Needs)+len(s.OldParameters)+len(s.TrialParameters) > 0 {
 		c.Resources = s.overlayResources(c.Resources, s.ResourceSettings())
 	}
 	if names := s.failedUntried(false); len(names) > 0 {

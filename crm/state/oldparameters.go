@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -37,10 +38,10 @@ func sameParameters(a, b []policy.NVSet) bool {
 	})
 }
 
-// keepOldParameters lets each member keep the parameters of the rolling primitives until its turn. It returns the
+// keepOldParameters lets each node keep the parameters of the rolling primitives until its turn. It returns the
 // other primitives whose parameters have changed.
 func (t *transition) keepOldParameters(before *policy.Config, rolling []string) map[string]bool {
-	if len(rolling)+len(t.s.OldParameters)+len(t.s.Deliveries.Files) == 0 {
+	if len(rolling)+len(t.s.OldParameters)+len(t.s.TrialParameters)+len(t.s.Deliveries.Files) == 0 {
 		return nil
 	}
 	previous, entries, redefined := map[string]*policy.Resource{}, t.s.OldParameters, map[string]bool{}
@@ -58,7 +59,7 @@ func (t *transition) keepOldParameters(before *policy.Config, rolling []string) 
 			redefined[r.ID] = true
 		default:
 			updated := lists.Filter(mapkeys.Sorted(t.s.Nodes), func(node string) bool {
-				return t.s.Nodes[node].Phase == PhaseMember && !slices.ContainsFunc(own, func(p OldParameters) bool { return slices.Contains(p.Nodes, node) })
+				return !slices.ContainsFunc(own, func(p OldParameters) bool { return slices.Contains(p.Nodes, node) })
 			})
 			for _, p := range append(own, OldParameters{Resource: r.ID, Params: old.Params, Nodes: updated}) {
 				if p.Changed, p.Rejected = t.s.Index, ""; len(p.Nodes) > 0 && !sameParameters(p.Params, r.Params) {
@@ -68,7 +69,44 @@ func (t *transition) keepOldParameters(before *policy.Config, rolling []string) 
 			t.retryFiles(func(set FileSet) bool { return slices.Contains(set.Primitives, r.ID) })
 		}
 	})
+	t.s.TrialParameters = lists.Filter(t.s.TrialParameters, func(p OldParameters) bool { return !redefined[p.Resource] })
 	return redefined
+}
+
+// ParametersToTry returns the configured parameters of some primitives as the [State.TrialParameters] of a node.
+func (s *State) ParametersToTry(node string, primitives []string) (trials []OldParameters) {
+	for _, name := range primitives {
+		if r := FindResource(s.Config.Policy, name); r != nil {
+			trials = append(trials, OldParameters{Resource: name, Params: r.Params, Nodes: []string{node}, Changed: s.Index})
+		}
+	}
+	return trials
+}
+
+// acceptParameters lets a node keep the parameters that it has tested. If they were replaced meanwhile, the node needs
+// another turn. Nodes that are down need none once all others have the configured parameters.
+func (t *transition) acceptParameters(node string) {
+	for _, trial := range t.s.TrialParameters {
+		r := FindResource(t.s.Config.Policy, trial.Resource)
+		replaced := r != nil && !sameParameters(r.Params, trial.Params)
+		t.editParameters(func(p *OldParameters) {
+			if p.Resource != trial.Resource {
+				return
+			}
+			p.Nodes = lists.Filter(p.Nodes, func(other string) bool { return other != node })
+			if !replaced && !slices.ContainsFunc(p.Nodes, t.mayHaveResources) {
+				p.Nodes = nil
+			}
+		})
+		if replaced {
+			t.s.OldParameters = append(t.s.OldParameters, trial)
+		}
+	}
+}
+
+func (t *transition) mayHaveResources(node string) bool {
+	n := t.s.Nodes[node]
+	return n != nil && (n.Phase != PhaseDown || len(n.Kept) > 0)
 }
 
 // editParameters changes all entries, and drops those that have no node left.
@@ -93,11 +131,12 @@ func (t *transition) retryParameters(match func(primitive string) bool) {
 // parametersByNode returns parameter sets whose rules give each node the version that it must use now.
 func (s *State) parametersByNode(r *policy.Resource) (sets []policy.NVSet) {
 	var behind []string
-	for _, p := range s.OldParameters {
-		nodes := lists.Filter(p.Nodes, func(node string) bool {
-			turn := s.ServiceRoll.OnTrial(node)
-			return p.Resource == r.ID && (turn == nil || !slices.Contains(turn.Work.Parameters, r.ID))
-		})
+	entries := s.OldParameters
+	if turn := s.ServiceRoll.Active(); turn == nil || turn.Step != roll.Running { // the files of the turn are installed first
+		entries = slices.Concat(s.TrialParameters, entries)
+	}
+	for _, p := range entries {
+		nodes := lists.Filter(p.Nodes, func(node string) bool { return p.Resource == r.ID && !slices.Contains(behind, node) })
 		if len(nodes) > 0 {
 			sets, behind = append(sets, limitToNodes(p.Params, "or", "eq", nodes)...), append(behind, nodes...)
 		}

@@ -167,10 +167,12 @@ func (s *State) FileOrder(node string, now time.Time, format uint64) file.Order 
 func (s *State) permit(n *Node, set FileSet) file.Permit {
 	first, turn := set.Files[0], s.ServiceRoll.OnTrial(n.Name)
 	failed := set.Has(lists.Map(n.Receipt.Faults.Of(fault.FileNotPlaced), func(f fault.Fault) string { return f.Object })...)
+	isNew := n.Receipt.Index == 0 && n.Joined > first.Changed
+	catchesUp := n.Joined > n.Receipt.Index && s.FilesBehind(n.Name) || len(set.Primitives) > 0 && (failed || s.FilesBehind(n.Name))
 	switch {
 	case s.readsFiles(n.Name, set.Primitives):
 		return file.Nothing
-	case turn != nil && turn.Step == roll.Running && set.Has(turn.Work.Files...):
+	case turn != nil && turn.Step == roll.Running && set.Has(turn.Work.Files...) && first.Changed < turn.Token:
 		return file.OnTrial
 	case first.Rejected != "" || set.Has(n.Receipt.Waiting...) && !s.FilesBehind(n.Name):
 		return file.Nothing
@@ -180,12 +182,22 @@ func (s *State) permit(n *Node, set FileSet) file.Permit {
 		return file.Any
 	case s.MayRunAny(n.Name, set.Primitives):
 		return file.Passive
-	case n.Receipt.Index == 0 && n.Joined > first.Changed, (n.Joined > n.Receipt.Index && s.FilesBehind(n.Name) || len(set.Primitives) > 0 && (failed || s.FilesBehind(n.Name))) && s.installedElsewhere(n.Name, set):
+	case s.tested(set) && (isNew || catchesUp && s.installedElsewhere(n.Name, set)):
 		return file.Any
 	case len(set.Primitives) > 0:
 		return file.Reinstall
 	}
 	return file.Passive
+}
+
+// tested reports whether the current version of a set has passed a turn on some node, or needed none.
+func (s *State) tested(set FileSet) bool {
+	for _, n := range s.Nodes {
+		if n.FilesAccepted >= set.Files[0].Changed && !set.Has(n.Receipt.Waiting...) {
+			return true
+		}
+	}
+	return set.Files[0].Immediate
 }
 
 // installedElsewhere reports whether a set's rollout is complete on all other members.

@@ -21,7 +21,7 @@ func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	if c.Work != nil {
 		turn.Work = *c.Work
 	}
-	if (c.To == roll.Running || c.To == roll.Restoring) && t.s.TurnReadsFiles(turn) {
+	if (c.To == roll.Running || c.To == roll.Restoring || c.To == roll.Queued && turn.Tried) && t.s.TurnReadsFiles(turn) {
 		return refuse(Stale, "a resource on %s is starting with the files that the rollout would replace", turn.Node)
 	}
 	switch t.enterStep(turn, c.To); c.To {
@@ -30,18 +30,23 @@ func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	case roll.Running:
 		turn.Token, turn.Boot, turn.Tried = t.s.Index, t.s.Nodes[turn.Node].Boot, true
 		t.takeBaseline(nil, nil)
+		t.s.TrialParameters = t.s.ParametersToTry(turn.Node, turn.Work.Parameters)
 		t.reorderFiles(turn)
 		t.auditRoll(turn.Node, ": the turn of %s begins", turn.Node)
 	case roll.Restarting:
+		t.touch("config") // the new parameters take effect
 		t.restartServices(turn)
 	case roll.Returning:
 		t.acceptTurn(turn)
 	case roll.Restoring:
-		t.reorderFiles(turn)
+		t.endTrial(turn)
 	case roll.Recovering:
 		t.recoverServices(turn)
 	case roll.Queued, roll.Skipped:
-		t.setDiversions(turn, false)
+		if t.setDiversions(turn, false); c.To == roll.Queued && turn.Tried {
+			t.endTrial(turn)
+			*turn = roll.Turn{Node: turn.Node, Step: roll.Queued}
+		}
 	}
 	t.concludeRoll()
 	return nil
@@ -80,6 +85,12 @@ func (t *transition) reorderFiles(turn *roll.Turn) {
 	t.touch("config")
 }
 
+// endTrial returns the node of a turn to the files and parameters that were last accepted.
+func (t *transition) endTrial(turn *roll.Turn) {
+	t.s.TrialParameters = nil
+	t.reorderFiles(turn)
+}
+
 // restartServices asks the controller to reload or restart the instances that started before the files changed.
 func (t *transition) restartServices(turn *roll.Turn) {
 	n := t.node(turn.Node)
@@ -99,12 +110,8 @@ func (t *transition) restartServices(turn *roll.Turn) {
 // acceptTurn makes the new files and parameters of a node permanent.
 func (t *transition) acceptTurn(turn *roll.Turn) {
 	t.node(turn.Node).FilesAccepted = turn.Token
-	t.editParameters(func(p *OldParameters) {
-		if slices.Contains(turn.Work.Parameters, p.Resource) {
-			p.Nodes = lists.Filter(p.Nodes, func(node string) bool { return node != turn.Node })
-		}
-	})
-	t.reorderFiles(turn)
+	t.acceptParameters(turn.Node)
+	t.endTrial(turn)
 	t.setDiversions(turn, false)
 }
 
@@ -147,7 +154,10 @@ func (t *transition) stopServiceRoll(why string) {
 	}
 	if turn != nil {
 		t.setDiversions(turn, false)
-		t.reorderFiles(turn)
+		if t.endTrial(turn); r.Rollout && t.knownNode(turn.Node) && slices.Contains([]roll.Step{roll.Restarting, roll.Checking, roll.Restoring}, turn.Step) {
+			t.enterStep(turn, roll.Recovering) // the node restores its files without the roll, and its services must follow
+			t.recoverServices(turn)
+		}
 	}
 	r.Ended, r.Before = max(t.c.At, 1), roll.Baseline{}
 }
@@ -200,6 +210,8 @@ func (t *transition) steerServiceRoll(c *SteerRoll) *Refusal {
 	switch r := t.s.ServiceRoll; {
 	case c.Skip != "":
 		return refuse(Conflict, "roll %d (%s) cannot skip a node: put the node in maintenance instead", r.ID, r.What())
+	case c.Abort && r.Stopped != "" && r.Active() != nil && t.s.TurnReadsFiles(r.Active()):
+		return refuse(Conflict, "roll %d has stopped, and restores %s as soon as a start or reload there has finished", r.ID, r.Active().Node)
 	case c.Abort && r.Open():
 		t.roll().Aborted = true
 		t.stopServiceRoll("aborted by " + t.c.By)

@@ -64,6 +64,8 @@ type State struct {
 
 	// OldParameters are still used by the nodes that a rollout has not reached.
 	OldParameters []OldParameters `json:"old-parameters,omitempty"`
+	// TrialParameters are the parameters that the current turn of a rollout tests, even if a commit has replaced them.
+	TrialParameters []OldParameters `json:"trial-parameters,omitempty"`
 
 	// Shutdown is set while the whole cluster is being stopped.
 	Shutdown *Shutdown `json:"shutdown,omitempty"`

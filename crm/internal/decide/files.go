@@ -23,7 +23,7 @@ func awaitFiles(s *state.State, plan *policy.Plan, held map[string]bool, blocked
 	}
 	for _, u := range unusableFiles(s) {
 		for _, a := range plan.Actions {
-			if a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && a.Node == u.Node && state.BaseName(a.Resource) == u.Resource && !held[a.ID] {
+			if a.Kind == policy.ResourceAction && (a.Task == policy.TaskStart || a.Task == policy.TaskReload) && a.Node == u.Node && state.BaseName(a.Resource) == u.Resource && !held[a.ID] {
 				held[a.ID] = true
 				*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{Rule: "unfit", Object: u.Resource, Text: u.Text}}})
 			}

@@ -58,10 +58,13 @@ func (l *look) endSuccession(primitives []string) {
 }
 
 // divert waits until dependent resources and connections have left the node. The turn is postponed if a recovery may
-// need the node, or if its work has changed.
+// need the node, if its work has changed, or if the node is idle and another node must test the change first.
 func (l *look) divert(t *roll.Turn) state.StepRoll {
 	now := l.workOn(t.Node)
 	if l.whyRecovering() != "" || !slices.Equal(slices.Concat(now.Files, now.Restart, now.Parameters), slices.Concat(t.Work.Files, t.Work.Restart, t.Work.Parameters)) {
+		return advance(roll.Queued, t.Node)
+	}
+	if now.idle && (l.whyReportMissing() != "" || l.runningNodeHasWork() || l.whyIdleWaits(now) != "") {
 		return advance(roll.Queued, t.Node)
 	}
 	if why := l.whyChanging(t.Node, now.Work); why != "" {

@@ -30,7 +30,7 @@ func (l *look) nextOfServices() state.StepRoll {
 	t := l.r.Active()
 	if t != nil {
 		switch n := l.st.Nodes[t.Node]; {
-		case n != nil && n.Phase == state.PhaseMember && !n.Leaving && (!t.Tried || n.Boot == t.Boot):
+		case n != nil && n.Phase == state.PhaseMember && (!n.Leaving || t.Failed != "") && (!t.Tried || n.Boot == t.Boot):
 		case !t.Tried || t.Step == roll.Returning:
 			return advance(roll.Skipped, t.Node)
 		default: // the change may be the cause
@@ -104,12 +104,40 @@ func (l *look) whyChanging(node string, work roll.Work) string {
 	return l.whyFilesBehind(node)
 }
 
-// beginService starts the first turn that is ready.
-func (l *look) beginService() state.StepRoll {
-	queue, why := l.r.In(roll.Queued), l.whyRecovering()
-	for _, node := range queue {
+// whyReportMissing names a node whose work is not known yet.
+func (l *look) whyReportMissing() (why string) {
+	for _, node := range mapkeys.Sorted(l.st.Nodes) {
 		why = cmp.Or(why, l.whyFilesBehind(node))
 	}
+	return why
+}
+
+// runningNodeHasWork reports whether a node with running services waits for the rollout. After another commit, that
+// may be a node whose turn is over.
+func (l *look) runningNodeHasWork() bool {
+	return l.r.Rollout && slices.ContainsFunc(mapkeys.Sorted(l.st.Nodes), func(node string) bool {
+		t := l.workOn(node)
+		return !t.Empty() && !t.idle
+	})
+}
+
+// whyIdleWaits names an instance that is about to start while no other runs. It will test the change, which the turn
+// of an idle node cannot do.
+func (l *look) whyIdleWaits(t ServiceTurn) string {
+	ran, _ := l.services()
+	for _, name := range t.Watch {
+		for _, node := range lookup.ActiveNodes(l.st, l.decision.Plan.Placement, name) {
+			if n := l.st.Nodes[node]; t.idle && len(ran[name]) == 0 && n != nil && len(n.Receipt.Unusable) == 0 {
+				return name + " has not started on " + node
+			}
+		}
+	}
+	return ""
+}
+
+// beginService starts the first turn that is ready.
+func (l *look) beginService() state.StepRoll {
+	queue, why := l.r.In(roll.Queued), cmp.Or(l.whyRecovering(), l.whyReportMissing())
 	if why != "" {
 		return l.waitUpTo(Limit, why)
 	}
@@ -119,8 +147,11 @@ func (l *look) beginService() state.StepRoll {
 	} else if len(turns) == 0 {
 		return advance(roll.Unneeded, queue[0])
 	}
+	if turns[0].idle && l.runningNodeHasWork() { // the next rollout begins with that node
+		return advance(roll.Skipped, turns[0].Node)
+	}
 	for _, t := range lists.Filter(turns, func(t ServiceTurn) bool { return t.idle == turns[0].idle }) {
-		if why = l.whyChanging(t.Node, t.Work); why == "" {
+		if why = cmp.Or(l.whyChanging(t.Node, t.Work), l.whyIdleWaits(t)); why == "" {
 			return l.beginTurn(t)
 		}
 	}
@@ -175,6 +206,9 @@ func (l *look) verify(t *roll.Turn) state.StepRoll {
 		return l.unless(why, roll.Restarting, t.Node)
 	case roll.Restarting:
 		return l.unless(cmp.Or(why, l.whyHeldBack(t)), roll.Checking, t.Node)
+	}
+	if why == "" && l.r.Rollout && len(t.Work.Watch) > 0 && !l.st.MayRunAny(t.Node, t.Work.Watch) && l.whyUnhealthy(t.Node, t.Work.Watch...) == "" {
+		return advance(roll.Queued, t.Node) // the services have left the node, so the change is untested
 	}
 	if why == "" && !l.well.IsZero() && l.Now.Sub(l.well) < l.r.Settle {
 		return state.StepRoll{}

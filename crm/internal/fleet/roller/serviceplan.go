@@ -234,7 +234,7 @@ func (j *judge) planDiversions(t *ServiceTurn) {
 		return
 	}
 	changed, config := *j.st, j.st.Config.Policy
-	changed.ServiceRoll = &roll.Roll{Turns: []roll.Turn{{Node: t.Node, Step: roll.Running, Work: t.Work}}}
+	changed.ServiceRoll, changed.TrialParameters = nil, slices.Concat(j.st.ParametersToTry(t.Node, t.Parameters), j.st.TrialParameters)
 	restarts := lists.Map(t.Restart, func(name string) state.Command {
 		return state.Command{Restart: &state.Restart{Resource: name, Node: t.Node}}
 	})
