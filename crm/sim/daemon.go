@@ -40,6 +40,7 @@ type daemon struct {
 	storeDriver
 	jobDriver
 	rollDriver
+	fileDriver
 }
 
 // reply is what became of a proposal or a read.
@@ -93,7 +94,10 @@ func (h *host) startDaemon() {
 	}
 	d.after(250*time.Millisecond, d.joinLoop)
 	d.startFenceLoop()
-	if h.w.opts.Rolls {
+	if h.w.opts.Files {
+		d.after(0, d.fileLoop)
+	}
+	if h.w.opts.Rolls || h.w.opts.Files {
 		d.after(0, d.rollLoop)
 	}
 	if h.w.opts.SBD {
@@ -321,6 +325,7 @@ func (d *daemon) notify() {
 	d.after(d.h.w.between(0, 5*time.Millisecond), func() {
 		d.notifying = false
 		d.work()
+		d.syncFiles()
 		d.stepFencing(fenceloop.Changed{})
 		d.decide(control.Changed{State: d.state})
 	})

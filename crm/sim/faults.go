@@ -355,6 +355,7 @@ func (w *world) inject(f Fault) {
 	w.log("", "FAULT %s", f)
 	w.jobTruth.faulted = w.jobTruth.faulted || !slices.Contains(plannedChanges, f.Kind)
 	h, with := w.hosts[f.Node-1], w.hosts[f.With-1]
+	w.rollouts.faulted = true
 	if f.Kind == "delay" && w.timing.FailureTimeout < time.Second { // such a network is too slow for that timeout
 		k.blames = everybody
 	}

@@ -11,9 +11,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// file is the operators' configuration file: the intended configuration, plus the changes and
+// configFile is the operators' configuration file: the intended configuration, plus the changes and
 // mistakes that are not undone yet.
-type file struct {
+type configFile struct {
+	proxy   proxyConfig
 	edits   []*edit // oldest first
 	parts   string  // of web, when somebody has changed its parameters
 	disks   string  // by which nodes are fenced, with Options.Disks
@@ -29,6 +30,9 @@ func (w *world) text() *policy.Config {
 	c := configuration(w.nodes())
 	if w.replicated() {
 		addReplicas(c)
+	}
+	if w.opts.Files {
+		w.addProxies(c)
 	}
 	if w.file.parts != "" {
 		find(c, "web").Params = params("web", "parts", w.file.parts)
@@ -75,7 +79,7 @@ func (w *world) bring(edition int) {
 		return
 	}
 	l.daemon.run(func() {
-		set := &state.SetConfig{Base: l.daemon.state.Config.Version, Policy: w.text(), Jobs: w.jobs(), Comment: fmt.Sprintf("edition %d", edition)}
+		set := &state.SetConfig{Base: l.daemon.state.Config.Version, Policy: w.text(), Jobs: w.jobs(), Files: w.fileSpecs(), Comment: fmt.Sprintf("edition %d", edition)}
 		set.Part(l.daemon.state)
 		l.daemon.propose(state.Command{By: "operator", SetConfig: set}, 0, func(r reply) {
 			if r.err == nil && r.out.Refused == nil {

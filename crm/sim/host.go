@@ -44,6 +44,7 @@ type host struct {
 	order      *rollOrder          // the latest one of a roll, in this boot
 	rebooting  bool                // for a roll
 	stopping   bool                // that reboot has come to the daemon
+	loaded     release             // by the running proxy
 	daemon     *daemon
 	silent     time.Time // when the last daemon ended
 	frozen     time.Time // the daemon does nothing before that
@@ -171,6 +172,7 @@ type disk struct {
 	full    time.Time     // all writes fail before that
 	failed  *daemon       // of which a write has failed: as in storage.Log, none succeeds after that
 	pending []core.Persist
+	files   fileDisk
 }
 
 func (d *daemon) persist(e core.Persist) {

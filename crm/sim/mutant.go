@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -10,6 +11,8 @@ type mutant struct {
 	storeMutant
 	// entry changes a committed command, or the state that it meets.
 	entry func(s *state.State, c *state.Command) *state.State
+	// fileOrder changes the order for a pass over the managed files.
+	fileOrder func(*file.Order)
 	// early says that a write is on disk before it is.
 	early bool
 	// dropsHardState leaves the hard state out of writes: term, vote, commit index.

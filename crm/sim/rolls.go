@@ -57,7 +57,7 @@ func (d *daemon) driveRoll() {
 
 // clusterOf has what a roll reads of the membership.
 func clusterOf(v core.View) apitypes.Cluster {
-	c := apitypes.Cluster{Self: v.SelfName, Leader: v.LeaderName, Quorum: v.Quorum, Voters: v.Voters()}
+	c := apitypes.Cluster{Self: v.SelfName, Leader: v.LeaderName, Quorum: v.Quorum, Voters: v.Voters(), Format: v.Format}
 	if v.Right {
 		c.Alone = apitypes.AloneReady
 	}
@@ -107,7 +107,7 @@ func (h *host) beginOrder(r *roll.Roll, t *roll.Turn) {
 		end = jobstate.End{Result: jobstate.Failed, Code: 100}
 	default:
 		w.rollBegins(h, r, true)
-		if luck < 6 {
+		if luck < 6 && !w.opts.faultless() {
 			w.after(took/2, func() {
 				w.rolls.inject(Fault{Kind: "restart", For: 100 * time.Millisecond, Node: w.number(h), With: 1})
 			})
@@ -188,7 +188,7 @@ func (w *world) startRoll() {
 
 // loseAtStep has one step in six meet a loss, within a moment: of its node, the leader, or any other.
 func (w *world) loseAtStep(node string) {
-	if w.rolls.over || w.opts.mutant.asksOnce || w.rng.IntN(6) > 0 {
+	if w.rolls.over || w.opts.faultless() || w.opts.mutant.asksOnce || w.rng.IntN(6) > 0 {
 		return
 	}
 	h := []*host{w.host(node), cmp.Or(w.leader(), w.host(node)), w.hosts[w.rng.IntN(len(w.hosts))]}[w.rng.IntN(3)]
@@ -203,7 +203,7 @@ func (w *world) loseAtStep(node string) {
 
 // endRollLosses lets the last loss at a step pass.
 func (w *world) endRollLosses() {
-	if w.rolls.over = true; w.opts.Rolls {
+	if w.rolls.over = true; w.opts.Rolls || w.opts.Files {
 		w.run(max(w.rolls.lossesEnd.Sub(w.now), 0))
 	}
 }

@@ -61,7 +61,7 @@ func (w *world) rollBegins(h *host, r *roll.Roll, good bool) {
 // fault that has just begun.
 func (t *rollTruth) decided(d *daemon, step *state.StepRoll) {
 	w, staying := d.h.w, 0
-	if step.To != roll.Draining && step.To != roll.Running {
+	if step == nil || step.Service || step.To != roll.Draining && step.To != roll.Running {
 		return
 	}
 	for _, h := range w.hosts {
@@ -87,7 +87,7 @@ func (w *world) rollApplied(before, next *state.State, c *state.Command) {
 	if c == nil || next.Roll == nil {
 		return
 	}
-	if c.StartRoll != nil {
+	if c.StartRoll != nil && !c.StartRoll.OfServices() {
 		t.begun, t.boots, t.good, t.first = map[string]uint64{}, map[string]uint64{}, map[string]bool{}, nil
 	}
 	held := map[string]bool{}
@@ -99,13 +99,13 @@ func (w *world) rollApplied(before, next *state.State, c *state.Command) {
 	}
 	t.held = held
 	for _, was := range cmp.Or(before.Roll, next.Roll).Turns {
-		if c.SteerRoll != nil && was.Failed != "" {
+		if c.SteerRoll != nil && c.SteerRoll.Roll == next.Roll.ID && was.Failed != "" {
 			if t.good[was.Node] = true; c.SteerRoll.Again && next.Roll.Turn(was.Node).Step == roll.Queued {
 				delete(t.begun, was.Node)
 			}
 		}
 	}
-	if c.StepRoll != nil && c.StepRoll.To != "" {
+	if c.StepRoll != nil && !c.StepRoll.Service && c.StepRoll.To != "" {
 		for _, node := range c.StepRoll.Nodes {
 			w.rollStepped(before, next, node)
 		}

@@ -37,6 +37,8 @@ type Options struct {
 	Jobs bool
 	// Rolls adds an operator who rolls commands and reboots, and a loss at some steps. Then the seed chooses 2 to 5 nodes.
 	Rolls bool
+	// Files adds a clone with managed files, and an operator who rolls out good and bad versions. Then the seed chooses 2 to 5 nodes.
+	Files bool
 	// FailureTimeout, if set, replaces 3 s, and adds daemons that pause or restart for a moment, and nodes with little room.
 	FailureTimeout time.Duration
 	// Trace gets one line for all that happens.
@@ -69,6 +71,9 @@ func (o Options) control(self string) control.Config {
 	}
 	return c
 }
+
+// faultless reports whether the steps of rolls are spared from faults, so that all stops can be compared with plans.
+func (o Options) faultless() bool { return o.Files && o.Seed%4 == 0 }
 
 // members is the number of nodes, and the witness.
 func (o Options) members() int {
@@ -112,6 +117,9 @@ type Stats struct {
 
 	Rolls int `json:"rolls,omitempty"` // that were done
 	Turns int `json:"turns,omitempty"` // commands and reboots of rolls that were started
+
+	Rollouts        int `json:"rollouts,omitempty"`         // rollouts and rolling restarts
+	StoppedRollouts int `json:"stopped-rollouts,omitempty"` // those that failed or were aborted
 }
 
 // Add sums up runs.
@@ -132,6 +140,8 @@ func (s *Stats) Add(o Stats) {
 	s.Attempts += o.Attempts
 	s.Rolls += o.Rolls
 	s.Turns += o.Turns
+	s.Rollouts += o.Rollouts
+	s.StoppedRollouts += o.StoppedRollouts
 }
 
 // Result is what came of a run.
@@ -149,6 +159,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	defer seeded(o.Seed)()
 	w := newWorld(o)
 	w.timing.AwaitFormerVoters = !o.mutant.trustsOwnDisk
+	w.rolls.inject = w.inject
 	w.form()
 	faults := w.opts.Faults
 	for _, f := range faults {
@@ -164,8 +175,10 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		w.after(0, w.askForRuns)
 	}
 	if o.Rolls {
-		w.rolls.inject = w.inject
 		w.after(0, w.operateRolls)
+	}
+	if o.Files {
+		w.after(0, w.operateFiles)
 	}
 	for end := w.now.Add(w.opts.Duration); w.now.Before(end) && w.violation == nil; {
 		if err := ctx.Err(); err != nil {
@@ -180,6 +193,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	w.jobTruth.over = true
 	w.settleRolls()
 	w.settle(Settle)
+	w.settleRollouts()
 	w.settleJobs()
 	w.checkHistories()
 	w.stats.Virtual = w.elapsed()
@@ -202,12 +216,12 @@ func (o Options) withEveryday(faults []Fault) []Fault {
 
 func newWorld(o Options) *world {
 	rng := rand.New(rand.NewPCG(o.Seed, 1))
-	if (o.Clients || o.Jobs || o.Rolls) && !o.Watchdogs {
+	if (o.Clients || o.Jobs || o.Rolls || o.Files) && !o.Watchdogs {
 		o.Nodes = cmp.Or(o.Nodes, 2+rng.IntN(4))
 	}
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
-	if o.Faults == nil && o.Rolls && o.Seed%2 == 0 { // in a storm few rolls get far
+	if o.Faults == nil && (o.Rolls || o.Files) && o.Seed%2 == 0 { // in a storm few rolls get far
 		o.Faults = []Fault{}
 	} else if o.Faults == nil && o.Jobs && o.Seed%4 == 3 {
 		o.Faults = drawPlannedChanges(rand.New(rand.NewPCG(o.Seed, 11)), o.Nodes, o.Duration)
@@ -215,7 +229,7 @@ func newWorld(o Options) *world {
 		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
 		if o.FailureTimeout != 0 {
 			o.Faults = drawHiccups(rand.New(rand.NewPCG(o.Seed, 8)), o.members(), o.Duration, o.Faults)
-		} else if !o.Clients && !o.Jobs && !o.Rolls {
+		} else if !o.Clients && !o.Jobs && !o.Rolls && !o.Files {
 			o.Faults = drawPair(rand.New(rand.NewPCG(o.Seed, 9)), o.Nodes, o.Duration, o.Faults)
 		}
 		if o.SBD {
@@ -223,8 +237,8 @@ func newWorld(o Options) *world {
 		}
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
-	calm := !o.Rolls && !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
-	return &world{opts: o, rng: rng, probeRand: rand.New(rand.NewPCG(o.Seed, 7)), begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), jobTruth: newJobTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm, o.FailureTimeout), file: file{disks: "/dev/x"}, words: map[string]int{}, stuck: map[string]bool{}}
+	calm := !o.Rolls && !o.Files && !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })
+	return &world{opts: o, rng: rng, probeRand: rand.New(rand.NewPCG(o.Seed, 7)), begun: begun, now: begun, net: newNetwork(), truth: newTruth(), apps: newApplications(), jobTruth: newJobTruth(), machine: newMachine(), trace: o.Trace, shared: newShared(), calm: calm, timing: timing(calm, o.FailureTimeout), file: configFile{disks: "/dev/x", proxy: newProxyConfig()}, rollouts: newRolloutTruth(), words: map[string]int{}, stuck: map[string]bool{}}
 }
 
 // Shrink looks for a shorter story in which the promise that r broke is broken

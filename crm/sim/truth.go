@@ -137,6 +137,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	w.jobTruth.applied(w, before, next)
 	w.checkJobOrders(d, before, next, out.Command)
 	w.rollApplied(before, next, out.Command)
+	w.rolloutApplied(d, before, next, out)
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])
 		t.interrupts(w, next.Pending[id])

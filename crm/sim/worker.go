@@ -216,6 +216,9 @@ func (d *daemon) runAgent(a policy.Action, then func(agents.Result)) (cancel fun
 		w.truth.mayStart(h, req.Resource)
 		h.mayStart(req.Resource)
 	}
+	if loadsProxy(a) {
+		h.loadProxy(a)
+	}
 	op := h.agent.Begin(req, w.now)
 	h.open = append(h.open, op)
 	boot := h.boot
@@ -229,6 +232,9 @@ func (d *daemon) runAgent(a policy.Action, then func(agents.Result)) (cancel fun
 	w.after(min(min(op.Takes, timeout)+w.between(time.Millisecond, 30*time.Millisecond), timeout), func() {
 		if !isOpen() {
 			return
+		}
+		if loadsProxy(a) {
+			h.checkFileSet()
 		}
 		was := h.agent.State(req.Resource)
 		res := op.End(w.now)

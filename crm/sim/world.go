@@ -25,7 +25,7 @@ type world struct {
 	power     power
 	calm      bool // only people and agents make mistakes
 	timing    core.Config
-	file      file
+	file      configFile
 	words     map[string]int  // the number of operators' commands, by topic
 	stuck     map[string]bool // resources that no node can stop
 	shared
@@ -35,6 +35,7 @@ type world struct {
 
 	jobTruth jobTruth
 	rolls    rollTruth
+	rollouts rolloutTruth
 
 	machine machine
 	trace   io.Writer // nil: nobody reads it

@@ -83,6 +83,7 @@ Nothing outside of this process is touched.`,
 	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced only by reservations on their shared disks, and keep running")
 	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&o.Jobs, "with-jobs", false, "the clusters run jobs of every kind, and the seed chooses 2 to 5 nodes")
+	f.BoolVar(&o.Files, "with-files", false, "an operator rolls out good and bad files and parameters, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&o.Rolls, "with-rolls", false, "an operator runs rolling commands and reboots, and the seed chooses 2 to 5 nodes")
 	f.BoolVar(&trace, "trace", false, "print every simulated event")
 	return cmd
@@ -187,6 +188,9 @@ func simText(s simSummary) string {
 	if s.Stats.Turns > 0 {
 		text += fmt.Sprintf("%d rolls done, %d commands and reboots of rolls started\n", s.Stats.Rolls, s.Stats.Turns)
 	}
+	if s.Stats.Rollouts > 0 {
+		text += fmt.Sprintf("%d rollouts and rolling restarts, of which %d stopped early\n", s.Stats.Rollouts, s.Stats.StoppedRollouts)
+	}
 	return text
 }
 
@@ -239,7 +243,7 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
 		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs),
-		"--sbd="+strconv.FormatBool(o.SBD), "--with-rolls="+strconv.FormatBool(o.Rolls), "--failure-timeout", o.FailureTimeout.String())
+		"--sbd="+strconv.FormatBool(o.SBD), "--with-rolls="+strconv.FormatBool(o.Rolls), "--with-files="+strconv.FormatBool(o.Files), "--failure-timeout", o.FailureTimeout.String())
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second
