@@ -206,6 +206,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		n.resolveNotifications(name, "")
 	}
 	n.endIncoming(name, op.Action.Task)
+	t.followOutdated(n, op, rec)
 	t.noteAnswer(op, rec)
 	t.noteDirector(op, rec)
 	t.endInterruption(name, op.Action.Task)

@@ -36,6 +36,7 @@ func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	case roll.Restarting:
 		t.touch("config") // the new parameters take effect
 		t.restartServices(turn)
+		t.node(turn.Node).markOutdated(policy.TaskStart, turn.Work.Parameters...)
 	case roll.Returning:
 		t.acceptTurn(turn)
 	case roll.Restoring:
@@ -87,6 +88,9 @@ func (t *transition) reorderFiles(turn *roll.Turn) {
 
 // endTrial returns the node of a turn to the files and parameters that were last accepted.
 func (t *transition) endTrial(turn *roll.Turn) {
+	if n := t.node(turn.Node); n != nil && len(t.s.TrialParameters) > 0 && reachedRestart(turn) {
+		n.markOutdated(policy.TaskStart, turn.Work.Parameters...)
+	}
 	t.s.TrialParameters = nil
 	t.reorderFiles(turn)
 }
@@ -94,15 +98,18 @@ func (t *transition) endTrial(turn *roll.Turn) {
 // restartServices asks the controller to reload or restart the instances that started before the files changed.
 func (t *transition) restartServices(turn *roll.Turn) {
 	n := t.node(turn.Node)
+	n.markOutdated(policy.TaskStart, turn.Work.Restart...)
+	n.markOutdated(policy.TaskReload, turn.Work.Reload...)
 	for _, instance := range mapkeys.Sorted(n.History) {
-		h := *n.History[instance]
+		h, name := n.History[instance], tree.BaseName(instance)
 		switch last, _ := h.LastRecord(instance); {
-		case h.Last == nil || failed(last) || h.Task(last) == policy.TaskStart && uint64(last.TransitionID) > n.FilesOrdered:
-		case slices.Contains(turn.Work.Restart, tree.BaseName(instance)):
-			_ = t.restart(&Restart{Resource: tree.BaseName(instance), Node: n.Name}) // the resource may have been removed
-		case slices.Contains(turn.Work.Reload, tree.BaseName(instance)):
-			h.Reload, n.History[instance] = true, &h
-			t.touch("rsc:" + instance)
+		case h.Last == nil || failed(last):
+		case h.Task(last) == policy.TaskStart && uint64(last.TransitionID) > n.FilesOrdered:
+			n.clearOutdated(name)
+		case slices.Contains(turn.Work.Restart, name):
+			t.refresh(n, instance, policy.TaskStart)
+		case slices.Contains(turn.Work.Reload, name):
+			t.refresh(n, instance, policy.TaskReload)
 		}
 	}
 }
@@ -112,6 +119,7 @@ func (t *transition) acceptTurn(turn *roll.Turn) {
 	t.node(turn.Node).FilesAccepted = turn.Token
 	t.acceptParameters(turn.Node)
 	t.endTrial(turn)
+	t.node(turn.Node).clearOutdated(turn.Work.Parameters...)
 	t.setDiversions(turn, false)
 }
 
@@ -120,9 +128,14 @@ func (t *transition) recoverServices(turn *roll.Turn) {
 	for _, name := range t.s.FailedInTurn(turn) {
 		_ = t.cleanup(&Cleanup{Resource: name, Node: turn.Node}) // there may be nothing left to clear
 	}
-	if _, restarted := turn.TookMS[roll.Restarting]; restarted {
+	if reachedRestart(turn) {
 		t.restartServices(turn)
 	}
+}
+
+func reachedRestart(turn *roll.Turn) bool {
+	_, passed := turn.TookMS[roll.Restarting]
+	return passed || turn.Step == roll.Restarting
 }
 
 // FailedInTurn returns the primitives of a turn that have failed on its node since the change.

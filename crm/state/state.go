@@ -247,6 +247,10 @@ type Node struct {
 	FilesOrdered  uint64 `json:"files-ordered,omitempty"`  // index at which a rollout last changed its file order
 	FilesAccepted uint64 `json:"files-accepted,omitempty"` // token of its last successful turn in a rollout
 
+	// Outdated maps primitives to the start or reload that a roll still requires. Unlike History, it survives an
+	// interrupted operation.
+	Outdated map[string]string `json:"outdated,omitempty"`
+
 	// Incoming maps each resource that a live migration may have brought here to its source node,
 	// until this node's history accounts for it.
 	Incoming map[string]string `json:"incoming,omitempty"`

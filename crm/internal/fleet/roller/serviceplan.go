@@ -263,12 +263,16 @@ func (j *judge) planDiversions(t *ServiceTurn) {
 			t.Drains = append(t.Drains, vs.Resource)
 		}
 	}
+	// If a clone has a spare node, a ban may take the instance there too, where it would need a turn again.
+	harmful := func(m lookup.Movement) bool {
+		return m.Stops() || clones[lookup.CloneOf(config, state.BaseName(m.Resource))]
+	}
 	for _, name := range mapkeys.Sorted(followers) {
 		if len(clones) == 0 || len(t.Handover) > 0 { // followers of the promoted role move with it
 			break
 		}
 		p, refusal := j.review(guard.Intent{Verb: guard.Ban, Resource: name, Nodes: []string{t.Node}}, preview.Ban(name, t.Node))
-		if refusal == "" && len(p.Moves) > 0 && !slices.ContainsFunc(p.Moves, lookup.Movement.Stops) {
+		if refusal == "" && len(p.Moves) > 0 && !slices.ContainsFunc(p.Moves, harmful) {
 			t.Bans, t.Stops = append(t.Bans, name), append(t.Stops, lists.Map(p.Moves, func(m lookup.Movement) string { return m.Resource })...)
 		}
 	}
