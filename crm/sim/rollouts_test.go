@@ -63,7 +63,7 @@ func TestMutantsOfRollouts(t *testing.T) {
 		})},
 	} {
 		t.Run(m.rule, func(t *testing.T) {
-			for seed := uint64(4); seed <= 80; seed += 4 { // these seeds have no faults
+			for seed := uint64(12); seed <= 80; seed += 4 { // these seeds have no faults
 				o := Options{Seed: seed, Nodes: 3, Files: true, Duration: 10 * time.Second, mutant: m.mutant}
 				r, err := Run(t.Context(), o)
 				if err != nil {

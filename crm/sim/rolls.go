@@ -101,7 +101,7 @@ func (h *host) beginOrder(r *roll.Roll, t *roll.Turn) {
 		w.empties(h, 25*time.Second)
 		boot := h.boot
 		w.after(took, func() { h.rebootWhenLeft(boot, w.now.Add(15*time.Second)) })
-		h.rebooting, took = true, 0
+		h.rebooting, w.rolls.disrupted, took = true, true, 0
 	case luck == 1:
 		w.rollBegins(h, r, false)
 		end = jobstate.End{Result: jobstate.Failed, Code: 100}

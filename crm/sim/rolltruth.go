@@ -16,6 +16,7 @@ import (
 // rollTruth is what rolls have really done to the machines.
 type rollTruth struct {
 	over      bool // no roll and no loss begins any more
+	disrupted bool // by a reboot or an injected fault, which Options.Faults does not list
 	lossesEnd time.Time
 	inject    func(Fault)       // not the method, since the tables of faults refer to the daemon
 	held      map[string]bool   // nodes that a roll has put into standby, and nobody has taken out

@@ -159,7 +159,10 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	defer seeded(o.Seed)()
 	w := newWorld(o)
 	w.timing.AwaitFormerVoters = !o.mutant.trustsOwnDisk
-	w.rolls.inject = w.inject
+	w.rolls.inject = func(f Fault) {
+		w.rolls.disrupted = true
+		w.inject(f)
+	}
 	w.form()
 	faults := w.opts.Faults
 	for _, f := range faults {

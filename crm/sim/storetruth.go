@@ -119,7 +119,7 @@ func (w *world) checkLease(id int64) {
 	case l.ended.IsZero() || l.revoked:
 	case l.ended.Before(l.trusted):
 		w.violate("I21", "session %d expires %v before its client can know", id, l.trusted.Sub(l.ended))
-	case len(w.opts.Faults) == 0 && l.ended.Sub(l.stamped) > l.ttl+2*time.Second:
+	case len(w.opts.Faults) == 0 && !w.rolls.disrupted && l.ended.Sub(l.stamped) > l.ttl+2*time.Second:
 		w.violate("I21", "session %d with a TTL of %v expires %v after its last keepalive", id, l.ttl, l.ended.Sub(l.stamped))
 	}
 }
