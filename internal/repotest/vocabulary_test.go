@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -37,8 +38,14 @@ var nonstandard = []struct{ pattern, instead string }{
 	{`%[.0-9]*[qs] is no`, "is not a"},
 }
 
-// notProse matches code spans, link targets and "no longer", and the sentence that older nodes parse.
-var notProse = regexp.MustCompile("`[^`\n]*`|\\]\\([^)]*\\)|is no longer|^Package \\w+|^can not start again on this node$")
+// notProse matches code spans, link targets, "no longer", and Go names in package comments and examples.
+var notProse = regexp.MustCompile("`[^`\n]*`|\\]\\([^)]*\\)|is no longer|^Package \\w+|\tJudge:")
+
+// fixedTexts are parsed by older nodes, or become part of the replicated state, which must be equal on all versions.
+var fixedTexts = []string{
+	"can not start again on this node", "confirmed by hand", "job %s: run %d by hand", " goes on",
+	"resource %s keeps what was set by hand under the name %s", "the cluster goes on after all",
+}
 
 func TestTextsUseStandardVocabulary(t *testing.T) {
 	var alternatives []string
@@ -63,8 +70,9 @@ func TestTextsUseStandardVocabulary(t *testing.T) {
 		check(f.path, f.ast.Doc.Text())
 		ast.Inspect(f.ast, func(n ast.Node) bool {
 			if lit, ok := n.(*ast.BasicLit); ok && lit.Kind == token.STRING && strings.Contains(lit.Value, " ") {
-				text, _ := strconv.Unquote(lit.Value)
-				check(f.path, text)
+				if text, _ := strconv.Unquote(lit.Value); !slices.Contains(fixedTexts, text) {
+					check(f.path, text)
+				}
 			}
 			return true
 		})
