@@ -33,6 +33,8 @@ type Roller struct {
 	since time.Time // when that was first seen
 	well  time.Time // since when the wave is well
 	tell  time.Time // from when on a wait is told
+
+	runsUntil time.Time // when the next turn of a service roll stops waiting for job runs
 }
 
 // look is one look at a roll.

@@ -159,6 +159,9 @@ func (l *look) beginService() state.StepRoll {
 }
 
 func (l *look) beginTurn(t ServiceTurn) state.StepRoll {
+	if l.awaitsRuns(t) {
+		return state.StepRoll{Waits: t.Runs[0] + " has not finished on " + t.Node}
+	}
 	if len(t.Handover) > 0 {
 		return l.handOver(t.Handover[0], t.Node)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
@@ -52,9 +53,11 @@ func NextRollout(st *state.State, w preview.World) *state.StartRoll {
 type ServiceTurn struct {
 	Node string
 	roll.Work
-	Handover []string // clones whose promoted role leaves the node first
-	Stops    []string // all primitives that stop during the turn, on any node
-	Deferred bool     // by a maintenance
+	Handover    []string // clones whose promoted role leaves the node first
+	Stops       []string // all primitives that stop during the turn, on any node
+	Runs        []string // job runs that depend on those primitives
+	StoppedRuns []string // the same with on-drain = "stop"
+	Deferred    bool     // by a maintenance
 
 	idle, failing, command bool
 }
@@ -67,6 +70,8 @@ func (t ServiceTurn) String() string {
 			steps = append(steps, fmt.Sprintf(format, strings.Join(names, ", ")))
 		}
 	}
+	add(fmt.Sprintf("wait up to %.0f minutes for %%s (then stop it)", jobstate.DrainWait.Minutes()), t.Runs)
+	add("stop %s", t.StoppedRuns)
 	add("hand over the promoted role of %s", t.Handover)
 	add("drain in %s", t.Drains)
 	add("move %s away", t.Bans)
@@ -158,6 +163,7 @@ func (j *judge) planTurns(nodes []string) (turns []ServiceTurn) {
 	for _, node := range nodes {
 		if t := j.workOn(node); !t.Empty() {
 			j.planDiversions(&t)
+			j.planRuns(&t)
 			turns = append(turns, t)
 		}
 	}

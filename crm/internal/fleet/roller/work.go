@@ -39,3 +39,31 @@ func affectedWork(p *preview.Preview, spec roll.Spec, node string) (out []string
 	}
 	return slices.Compact(out) // the shards of a run
 }
+
+// planRuns finds the job runs on a turn's node that need a resource which the turn stops.
+func (j *judge) planRuns(t *ServiceTurn) {
+	stopped := func(tie jobstate.Tie) bool {
+		return tie.Score >= jobstate.Infinity && len(within(t.Stops, j.st.PrimitivesOf(tie.Name))) > 0
+	}
+	for _, run := range j.st.Jobs.On(t.Node) {
+		switch name := fmt.Sprintf("run %d of job %s", run.Run.ID, run.Job.Name); {
+		case !slices.ContainsFunc(run.Job.With, stopped):
+		case run.Job.OnDrain == "stop":
+			t.StoppedRuns = append(t.StoppedRuns, name)
+		default:
+			t.Runs = append(t.Runs, name)
+		}
+	}
+}
+
+// awaitsRuns reports whether a turn still waits for job runs. The wait does not count towards other time limits.
+func (l *look) awaitsRuns(t ServiceTurn) bool {
+	if l.runsUntil.IsZero() {
+		l.runsUntil = l.Now.Add(jobstate.DrainWait)
+	}
+	waits := len(t.Runs) > 0 && l.Now.Before(l.runsUntil)
+	if waits {
+		l.since = l.Now
+	}
+	return waits
+}
