@@ -15,18 +15,19 @@
 //
 // Guarantees:
 //
-//   - A node counts as fenced only if all devices of one level succeeded, no status query contradicted them,
-//     and the node then stayed silent; or if it has rebooted; or if an operator explicitly confirms it.
-//     [Confirmed] is emitted once and carries the proof, a [Receipt].
+//   - A node counts as fenced in only three cases. In the usual case, all devices of one level succeeded, no
+//     status query contradicted them, and the node then stayed silent. Otherwise, the node must have
+//     rebooted, or an operator must confirm that it is off. [Confirmed] is emitted once and carries the
+//     proof, a [Receipt].
 //   - A receipt applies to one boot of one node: [Receipt.Covers] is false for any later boot.
 //   - Late, duplicate and unrelated results are ignored.
 //   - A reboot powers the node off, verifies that, and powers it on only after the receipt is [Recorded]. A
 //     repeated operation therefore never affects a fresh boot.
 //   - A failure to power on is reported and never invalidates a receipt.
 //
-// It never runs a program, never waits and never decides which node should be fenced.
-// Sub-package agent runs fence agents, executor carries out the effects, hostagent is a
-// fence device for hosts that a test bed or the demo starts.
+// The package never runs a program, never waits and never decides which node should be fenced. Sub-package
+// agent runs fence agents, executor carries out the effects, hostagent is a fence device for hosts that a
+// test bed or the demo starts.
 //
 // Usage:
 //

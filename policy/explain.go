@@ -42,7 +42,7 @@ type Verdict string
 const (
 	Chosen     Verdict = "chosen"     // it runs there, or will
 	Beaten     Verdict = "beaten"     // it could run there, another node was preferred
-	Possible   Verdict = "possible"   // it could run there, but is not to run, or is left alone
+	Possible   Verdict = "possible"   // the resource could run there, but is meant to be stopped or is unmanaged
 	Impossible Verdict = "impossible" // something forbids it
 )
 

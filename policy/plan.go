@@ -138,7 +138,7 @@ type Placement struct {
 	Disabled  bool `json:"disabled,omitempty"`
 	Unfencing bool `json:"unfencing,omitempty"` // it needs a node that was unfenced
 
-	// Pending is the operation under way there, of the present only: with "start" Role is
+	// Pending is the operation in progress there, and is set only for the current state. With "start", Role is
 	// what the resource becomes if that succeeds, with "stop" what it was.
 	Pending string `json:"pending,omitempty"`
 }

@@ -36,7 +36,7 @@ type Status struct {
 	Removed  []Remnant `json:"removed,omitempty"` // sorted
 
 	// Displaced counts the connections that a change of director would reset although others outlive it,
-	// because their slots have moved to other servers, or they began with the way back "masquerade".
+	// because their slots have moved to other servers, or they began with the return path "masquerade".
 	Displaced int `json:"displaced,omitempty"`
 }
 

@@ -12,11 +12,12 @@
 // Invariants:
 //
 //  1. A change affects no established connection, except those to a failed or removed server.
-//  2. If clients depend on their slots, a change to one server moves only slots to or from that server.
+//  2. Some settings rely on a client's slot to find its server again, for example after a change of director.
+//     With those settings, a change to one server reassigns only the slots that this server gains or loses.
 //  3. No new connection goes to a failed or drained server while another is healthy. If none is healthy, the
 //     all-failed parameter applies.
 //  4. Directors with the same servers, settings and verdicts have the same table.
-//  5. A verdict changes only after fail-after or pass-after consecutive check results. A restart, reload or
-//     takeover does not count as a result.
+//  5. A verdict changes only after several consecutive checks agree. The parameters fail-after and pass-after
+//     set their number. A restart, reload or takeover does not count as a result.
 //  6. Stop leaves nothing in the kernel, and restarting the daemon does not change how packets are routed.
 package balance

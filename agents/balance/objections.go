@@ -17,7 +17,7 @@ type Objection struct {
 	Resources []string `json:"resources,omitempty"`
 	Stops     []string `json:"stops,omitempty"`   // those whose clients hang while this node is the director
 	Ends      []string `json:"ends,omitempty"`    // those of them that serve no client at all here
-	Certain   bool     `json:"certain,omitempty"` // otherwise it may be intended, or could not be judged
+	Certain   bool     `json:"certain,omitempty"` // if false, the condition may be intended, or could not be checked
 	OfCluster bool     `json:"-"`                 // it is about a [Peer]
 
 	Unasked []netip.AddrPort `json:"-"` // the addresses and ports that checks do not reach; see [Agent.Heed]

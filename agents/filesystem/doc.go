@@ -7,14 +7,14 @@
 //
 // In addition to the guarantees of all agents:
 //
-//   - An abandoned start never attaches the mount later. With the kernel's mount API, the agent prepares the
-//     file system, checks the deadline, and only then attaches it.
+//   - A start that timed out or was cancelled never attaches the mount later. With the kernel's mount API,
+//     the agent prepares the file system, checks the deadline, and only then attaches it.
 //   - A successful stop means that another node can safely mount the device, even if the mount had already
 //     disappeared. The agent looks for writers that survived a lazy unmount, copies of the mount in
 //     containers, and other mounts of the device. It removes them where permitted, and reports them
 //     otherwise.
-//   - A device that another cluster resource uses on this node, under any name, is not mounted again, and the
-//     result prevents other nodes from trying. The agent cannot see other nodes' mounts.
+//   - If another cluster resource already uses the device on this node, under any name, the start fails. Its
+//     result code tells the cluster not to try other nodes either. The agent cannot see other nodes' mounts.
 //   - Only processes that use this mount, identified by mount ID, are signalled, and each is rechecked just
 //     before the signal. Process 1 and the daemon, its ancestors and its process group are never signalled.
 //   - A system call that hangs on a dead disk or NFS server delays only this resource, and Run still returns

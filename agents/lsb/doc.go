@@ -5,8 +5,8 @@
 //	service:NAME  ─▶ the systemd unit NAME, or else the init script
 //
 // Exit codes follow "Init Script Actions" (LSB core 5.0, chapter 22.2). For the status action, 0 means
-// running, 1 to 3 mean stopped, and any other code is a failure. Code 1 or 2 accompanied by a shell error is
-// not taken as the service's status.
+// running, 1 to 3 mean stopped, and any other code is a failure. A broken script can also exit with 1 or 2,
+// so these codes do not mean stopped if the shell printed an error.
 //
 // Some scripts exit before their service does, so a stop succeeds only when a later status check finds
 // nothing running. Init scripts take no parameters and produce no events, so only a periodic monitor detects

@@ -17,8 +17,9 @@
 //     have acknowledged anything.
 //   - An entry in With identifies one run of a server process. A restart discards the relay log, so a
 //     restarted replica may have lost transactions that it acknowledged.
-//   - Whole becomes false before commits stop waiting for replicas. It becomes true after commits wait again
-//     and a replica has all earlier commits.
+//   - The record's field Whole states that the listed replicas together have every acknowledged commit. It
+//     becomes false before commits stop waiting for replicas. It becomes true after commits wait again and a
+//     replica has all earlier commits.
 //
 // [replicated.Next] enforces these rules. If Whole is false or a listed replica does not respond, only the
 // last primary may be promoted. Without quorum the record cannot change and commits block, so an isolated
@@ -42,8 +43,9 @@
 //
 // # Delays and filters
 //
-// A replica must apply all commits promptly; see [Agent.stopAltered] and [replicated.Backlog]. A replica that
-// has stopped applying them also withdraws.
+// A replica that delays or filters replication could not take over with every commit. The agent stops
+// replication that has such a setting; see [Agent.stopAltered]. A replica must also apply the commits that it
+// has received promptly; see [replicated.Backlog]. If it stops applying them, it withdraws from the record.
 //
 // # Locks
 //
@@ -52,28 +54,33 @@
 //
 // # Root's login, and events
 //
-// A server that refuses root at the socket keeps running. A monitor reports the role that the server reports
-// on another connection, and fails if there is none. Such a replica has no promotion score.
+// The agent logs in as root through the Unix socket. If the server refuses that login, the agent leaves it
+// running, and the monitor asks for its role over another connection. The monitor fails only if that does not
+// work either. A replica that refuses root gets no promotion score, so it is not promoted.
 //
-// The event scheduler is off from the start of a server until its promotion, and from its demotion on.
+// MariaDB's event scheduler runs only on the primary. It is off when a server starts, and is turned off again
+// at demotion.
 //
 // # Copies
 //
-// A copy reads the rows from one snapshot and verifies them: see [load]. The old data stays until it is complete.
+// To copy the primary's data to a replica, the agent reads all rows from one snapshot and verifies them; see
+// [load]. The replica's old data is kept until the copy is complete.
 //
-// # The package's server
+// # Distribution packages
 //
-// A server runs with the paths, the environment and the upgrade that its package would give it: see [Agent.locate],
-// [settings.packagedUnit] and [Agent.upgrade]. A series that the agent does not know is not started.
+// The agent runs the server as the distribution's package would: with the same paths and environment, and
+// with the same upgrade of the system tables; see [Agent.locate], [settings.packagedUnit] and
+// [Agent.upgrade]. The agent refuses to start a MariaDB release series that it does not know.
 //
 // # Restored backups
 //
-// Manually restored data receives later commits only from a recorded primary; see [restored].
+// If an administrator restores a backup into a data directory, that server fetches later commits only from a
+// primary that the record names; see [restored].
 //
 // # The first primary
 //
-// Without a record, a node gets a promotion score only if all others are known to have no data, or the
-// "first" parameter names it.
+// A new cluster has no record yet. A node then becomes eligible for promotion only if all other nodes are
+// known to have no data, or if the "first" parameter names it.
 //
 // The agent relies on these sections of the MariaDB documentation, versions 10.6 to 12.3: "Semisynchronous
 // Replication" with "Relay Log Durability", "Global Transaction ID", mariadbd options, mariadb-dump,

@@ -9,7 +9,10 @@
 //	                                 │      └─▶ stderr ─▶ Reason
 //	                     deadline: TERM, a grace, KILL
 //
-// The environment is not inherited, so an agent behaves the same however the daemon was started:
+// Many agents call Pacemaker commands such as crm_attribute and crm_master. Holdfast's replacements for these
+// commands are called shims.
+//
+// The environment is not inherited, so an agent behaves the same however the daemon was started. It contains:
 //
 //   - OCF_ROOT, OCF_RA_VERSION_MAJOR and _MINOR, OCF_RESOURCE_INSTANCE, _TYPE, _PROVIDER, OCF_CHECK_LEVEL,
 //     OCF_EXIT_REASON_PREFIX;
@@ -21,8 +24,8 @@
 //     syslog;
 //   - PCMK_debug, PCMK_logfacility=none, PCMK_service, HA_cluster_type and PCMK_cluster_type=corosync, as
 //     Pacemaker sets them: agents may ask these whether a cluster, and which kind, called them;
-//   - for an instance of a promotable clone its limits under the old and the new names, by which agents know
-//     that they may be promoted;
+//   - for an instance of a promotable clone, the limits on promoted instances, under both their old and new
+//     names. Agents test these variables to find out whether they may be promoted;
 //   - PATH with the shims' directory first, HOME, USER, LOGNAME, SHELL (bash, if there is one: a function of
 //     the agents' library needs it), LC_ALL=C. The working directory is "/", so that no mount is kept busy.
 //
@@ -30,6 +33,5 @@
 // be killed. Daemons that the agent started in their own session survive, as do processes left by a
 // successful action.
 //
-// Many agents call Pacemaker commands such as crm_attribute and crm_master. [Config.ShimDir] contains
-// Holdfast's replacements for them, the shims.
+// [Config.ShimDir] is the directory that contains the shims.
 package ocf

@@ -21,7 +21,8 @@
 // successor lacks. The agent sets synchronous_commit for the server; a session that lowers it loses this
 // guarantee.
 //
-// With "async" a node is listed while it is at most max-lag behind.
+// With replication "async", commits wait for no replica. A node is listed as long as its lag does not exceed
+// the max-lag parameter.
 //
 // Before promotion, a node fetches any WAL that it lacks from the other replicas. No replica then needs
 // rebuilding, and a planned switchover loses nothing in any mode.
@@ -37,10 +38,10 @@
 //
 // # The first primary
 //
-// Without a record, a node gets a promotion score only if all others are known to have no data, or the
-// "first" parameter names it.
+// A new cluster has no record yet. A node then becomes eligible for promotion only if all other nodes are
+// known to have no data, or if the "first" parameter names it.
 //
-// Until then no server reads the WAL archive, so a restored backup stays as it was.
+// Until the first primary is chosen, no server reads the WAL archive, so a restored backup stays as it was.
 //
 // The agent relies on these sections of the PostgreSQL documentation, versions 13 to 18: "High Availability,
 // Load Balancing, and Replication", "Streaming Replication Protocol", pg_rewind, pg_basebackup,

@@ -34,21 +34,21 @@
 //
 // # Parameters
 //
-// command is split into words as a shell would, but no shell runs: blanks
-// separate words, '...' takes everything literally, "..." takes everything but
-// \" and \\ literally, a backslash outside of quotes takes the next character
-// literally. There are no variables, globs, pipes, redirections or comments.
+// The "command" parameter is split into words as a shell would, but no shell runs: blanks separate words,
+// '...' takes everything literally, "..." takes everything but \" and \\ literally, a backslash outside of
+// quotes takes the next character literally. There are no variables, globs, pipes, redirections or comments.
 // The first word is looked up in PATH unless it has a slash.
 //
-// environment is words of the same kind, NAME=value each, added to PATH, LANG=C,
-// HOME, USER, LOGNAME, SHELL, HOLDFAST_RESOURCE, HOLDFAST_NODE and
+// The "environment" parameter is split in the same way, into words of the form NAME=value. These variables
+// are added to PATH, LANG=C, HOME, USER, LOGNAME, SHELL, HOLDFAST_RESOURCE, HOLDFAST_NODE and
 // HOLDFAST_PIDFILE. Nothing else is inherited.
 //
-// ready defines the readiness check: "tcp:HOST:PORT" must accept a connection, "http://..." must return 2xx
-// or 3xx, and a path must be newer than the start or, if it is a socket, accept a connection. The process
-// must still be alive afterwards. A response from another local program, such as a container engine, counts
-// only if that program began responding after the start and the process has run for two seconds. Without
-// ready, the process must survive for [Settle]. Monitors repeat the check at OCF_CHECK_LEVEL 10 and above.
+// The "ready" parameter defines the readiness check: "tcp:HOST:PORT" must accept a connection, "http://..."
+// must return 2xx or 3xx, and a path must name either a file modified since the start or a socket that
+// accepts a connection. The process must still be alive afterwards. Another local program, such as a
+// container engine, may answer the check on the process's behalf. That answer counts only if the program
+// began responding after the start and the process has run for two seconds. Without ready, the process must
+// survive for [Settle]. Monitors repeat the check at OCF_CHECK_LEVEL 10 and above.
 //
 // The output goes to NAME.log in the directory given to [Agent.LogTo]. When the file exceeds [MaxLog] bytes,
 // its tail is moved to NAME.log.1, also while the process runs, so a verbose program should manage its own

@@ -15,12 +15,13 @@
 //   - A brief systemd outage (daemon-reexec or a bus restart) does not fail the resource. The agent
 //     reconnects, resubscribes and retries until the operation's deadline.
 //   - A stop leaves no process behind, regardless of KillMode=.
-//   - A stop also stops the units that are part of this unit. They determine the state of a unit that has no
-//     program of its own.
+//   - A stop also stops the unit's parts: the units that it starts and that are tied to it by PartOf= or
+//     BindsTo=. If a unit, such as a target, runs no program of its own, its state is derived from its parts.
 //   - A stop works even while systemd is stopping the Holdfast daemon (see stopMode).
 //
 // Drop-in files prevent systemd from restarting managed units, and make Holdfast stop first at shutdown. They
 // are updated when the configuration changes, not at each start; see [Agent.Sync].
 //
-// It never parses the output of systemctl, never polls an idle unit, and never enables or disables a unit.
+// The agent never parses the output of systemctl, never polls an idle unit, and never enables or disables a
+// unit.
 package systemd

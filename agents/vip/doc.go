@@ -2,9 +2,9 @@
 // nodes with its service.
 //
 // The agent uses netlink and packet sockets and runs no programs. Duplicate address detection dominates the
-// start time: it takes 0.15 s, a third of that if another node recently released the address, and is skipped
-// if the cluster has only just stopped the address. A stop takes less than a millisecond, or tens of
-// milliseconds with a virtual MAC.
+// start time. It normally takes 0.15 s, or a third of that if another node recently released the address. It
+// is skipped if the cluster has only just stopped the address. A stop takes less than a millisecond, or tens
+// of milliseconds with a virtual MAC.
 //
 //	start   ──▶ choose interface ──▶ detect duplicates ──▶ add ──▶ routes, rules ──▶ announce ×7
 //	monitor ──▶ is it in the kernel's table, on that interface, with a carrier?
@@ -16,7 +16,8 @@
 //   - If another host has the address, the start fails before adding it and reports that host's MAC.
 //   - A watched address that another program removes is restored within milliseconds. After three removals in
 //     a minute, recovery is left to the cluster.
-//   - If the node's own address is added after the virtual one, it becomes the source address again.
+//   - If the node's own address is added after the virtual one, the kernel would use the virtual address as
+//     the source of outgoing connections. The agent makes the node's own address the source again.
 //   - Such a repair never undoes a stop: both hold the address's lock, and a repair first checks that the
 //     address is still wanted.
 //   - No announcement is sent after a stop has begun.
@@ -24,10 +25,11 @@
 //     it through a different interface.
 //
 // An address may have a virtual MAC, routes and rules, and be in a named network namespace. A start creates
-// either all of them or none. The kernel is their only record, so a new daemon finds and removes them.
+// either all of them or none. The agent keeps no record of them outside the kernel, so a restarted daemon can
+// still find and remove them.
 //
-// It never changes the host's own routes, other addresses or link states. It does set promote_secondaries on
-// the interface (systemd's default anyway), because without it the kernel removes all other addresses of a
-// subnet along with the oldest one. On the parent interface of a virtual MAC, it sets arp_ignore and
-// arp_announce until the stop.
+// The agent never changes the host's own routes, other addresses or link states. It does set
+// promote_secondaries on the interface (systemd's default anyway), because without it the kernel removes all
+// other addresses of a subnet along with the oldest one. On the parent interface of a virtual MAC, it sets
+// arp_ignore and arp_announce until the stop.
 package vip

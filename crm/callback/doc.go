@@ -12,8 +12,8 @@
 //   - Options, output and exit codes are those of Pacemaker 2.1.5, Corosync 3.1 and pcs 0.11, as their
 //     manuals describe them and as Debian's packages behave. An unsupported request has no effect, and its
 //     error names the replacement.
-//   - An agent receives a result or an error within seconds: an agent that waited for a quorum would run into
-//     its own timeout, and be counted as failed.
+//   - An agent receives a result or an error within seconds, even without quorum. If the command waited for
+//     quorum, the agent would time out and its resource would count as failed.
 //   - Agents cannot edit the configuration text. Other callers' edits are made by running crm, so that the
 //     same checks apply.
 package callback

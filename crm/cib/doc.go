@@ -6,13 +6,14 @@
 //	CIB XML ◀── element tree ◀── Document: policy.Config, alerts, permissions
 //	            (valid ids)
 //
-// An import preserves values as written, document order where it breaks ties, and each object's line number.
-// Anything unsupported is reported as a Problem. Malformed XML produces one error with file and line. Every
-// input yields a result or an error: size and depth are limited, and nothing outside the document is read.
+// An import preserves values as written, the order of elements where the scheduler uses it to break ties, and
+// each object's line number. Anything unsupported is reported as a Problem. Malformed XML produces one error
+// with file and line. Every input yields a result or an error: size and depth are limited, and nothing
+// outside the document is read.
 //
 // An exported document reads back as the same configuration, and equal configurations give equal texts.
 //
-// It never validates a configuration (that is package policy's task) and never talks to a cluster.
+// The package never validates a configuration (that is package policy's task) and never talks to a cluster.
 //
 //	config, status, problems, err := cib.Import(file, "cib.xml")
 //	err = cib.Export(config, os.Stdout)

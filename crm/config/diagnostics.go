@@ -31,7 +31,7 @@ type Point struct {
 }
 
 // Diagnostic is one thing wrong with a configuration, and where. File, Start
-// and End are always set, except for remarks on the configuration as a whole.
+// and End are always set, except in diagnostics about the configuration as a whole.
 type Diagnostic struct {
 	Severity Severity `json:"severity"`
 	Title    string   `json:"title"`             // "Unknown resource"

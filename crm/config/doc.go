@@ -22,8 +22,9 @@
 // spelling suggestion. The codes of their diagnostics are in crm/internal/language/syntax. The lints, which
 // check the result as a whole, are in crm/internal/language/lint.
 //
-// The language is strict; a value of an imported configuration that it would refuse is written with the word
-// "literal" and produces a warning (see literal.go).
+// The language is stricter than Pacemaker, so an imported configuration may contain a value that would be
+// refused. The import marks such a value with the word "literal". It is then accepted with a warning (see
+// literal.go).
 //
 // SetMeta, AddBlock, DeleteObject and similar functions edit a document and preserve the surrounding text;
 // FromPolicy writes a configuration as canonical HCL; Format lays text out; Diff compares two configurations

@@ -9,14 +9,13 @@
 //
 // The whole plan is recomputed after every change. An action is ordered when its own prerequisites are
 // complete, unless it is already in progress. Actions in progress are part of the state, so a new plan can
-// keep, await or reverse them, and a slow start of one resource never delays the recovery of another. A plan
-// is reused for several batches of orders only when the nodes cannot accept them all together, and only while
-// results match the plan.
+// keep, await or reverse them, and a slow start of one resource never delays the recovery of another. There
+// is one exception to recomputing. If a plan has more orders than the nodes can accept together, it is issued
+// in batches, and is kept as long as the results are those that it expected.
 //
 // The controller never
 //
 //   - orders an operation to a node that is not a member;
-//   - starts a resource that needs protection where no working fence device could fence the
-//     node;
-//   - begins a second fencing attempt while the first one's executor is alive.
+//   - starts a resource that requires fencing on a node that no working fence device covers;
+//   - begins a second fencing attempt while the node that executes the first attempt is alive.
 package control

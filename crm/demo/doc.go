@@ -8,9 +8,9 @@
 //	          └─ client: asks the service each 10 ms
 //
 // The nodes are processes of the same program in a temporary directory. The service is a tiny web server
-// ([Serve]) at one loopback address, run by the agent "process". The fence device is the fence agent
-// fence_hosts, which is the program itself by another name, and which asks the demo to kill a node: its
-// daemon and all that it started. A killed node that is started again has lost its run-time directory, as a
+// ([Serve]) at one loopback address, run by the agent "process". The fence agent, fence_hosts, is the same
+// binary run under another name. To fence a node, it asks the demo to kill that node's daemon and every
+// process that the daemon started. A killed node that is started again has lost its run-time directory, as a
 // rebooted machine has.
 //
 // With the Hosts option, which requires root, the nodes are isolated hosts from package hosts and the service

@@ -42,7 +42,7 @@ func refuse(k Kind, format string, args ...any) *Refusal {
 // Outcome is what Apply says of a command.
 type Outcome struct {
 	Refused *Refusal `json:"refused,omitempty"`
-	Version int64    `json:"version,omitempty"` // configuration in force
+	Version int64    `json:"version,omitempty"` // version of the active configuration
 	Index   uint64   `json:"index"`
 	Ops     []string `json:"ops,omitempty"` // operations that were begun
 

@@ -17,10 +17,10 @@
 //   - A node's operations and history belong to one boot and one incarnation (run) of its daemon. Orders and
 //     results from an earlier one are invalid.
 //
-// Each kind of command is a row of the table in command.go. Its type and its code are in the file of
-// its subject.
+// Each kind of command is a row of the table in command.go. Its type and implementation are in the file for
+// its topic, such as fencing.go.
 //
-// It never does I/O, and it decodes no HCL: the proposer sends text and decoded
-// form together, because a decoder of another version must not give another
-// state.
+// The package performs no I/O and decodes no HCL. Members may run different versions, whose decoders could
+// produce different results. The node that proposes a configuration therefore sends both the text and its
+// decoded form.
 package state

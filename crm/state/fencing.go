@@ -229,7 +229,7 @@ type ForgetFencings struct {
 	Target string `json:"target,omitempty"` // empty: of all nodes
 }
 
-// Fencing is a fence operation under way.
+// Fencing is a fence operation in progress.
 type Fencing struct {
 	ID          string `json:"id"`
 	Target      string `json:"target"`

@@ -21,7 +21,7 @@ type Deliveries struct {
 	Replaced []ReplacedSecret  `json:"replaced,omitempty"` // oldest first
 }
 
-// File is a file block in force.
+// File is a file block of the active configuration.
 type File struct {
 	file.Spec
 	Version int64 `json:"version"` // of the configuration that last changed it

@@ -24,7 +24,7 @@ func (s *State) InForce() *policy.Config {
 	return reconfig.During(s.Config.Policy, removed)
 }
 
-// Remains are a part of an earlier configuration that stays in force until what was
+// Remains are a part of an earlier configuration that stays active until what was
 // removed of it has stopped (see [SetConfig.Part], which finds them, and [State.InForce]).
 type Remains struct {
 	Gone        []string            `json:"gone"`                  // primitives that are to stop

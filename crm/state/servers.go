@@ -8,7 +8,7 @@ import (
 )
 
 // Verdict is what the checks of a virtual server have found of one of its servers. It is in the
-// log so that a restarted daemon or a new director goes on from it.
+// log so that a restarted daemon or a new director can resume from it.
 type Verdict struct {
 	Good  bool   `json:"good,omitempty"`
 	Since int64  `json:"since,omitempty"` // Unix milliseconds

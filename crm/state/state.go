@@ -24,7 +24,7 @@ type State struct {
 	// Interrupted are the primitives that may have stopped for a removal, with the nodes where they ran.
 	Interrupted map[string]string `json:"interrupted,omitempty"`
 
-	// Unwatched are the primitives that the cluster has left alone, and not probed since.
+	// Unwatched lists the primitives that the cluster stopped monitoring and has not probed since.
 	Unwatched map[string]bool `json:"unwatched,omitempty"`
 
 	// Pending are the operations that executors were ordered to carry out and
@@ -125,7 +125,7 @@ type Document struct {
 	Text string `json:"text"`
 }
 
-// Config is the configuration in force: text as written, and what it means.
+// Config is the active configuration, both as written and in decoded form.
 type Config struct {
 	Version   int64          `json:"version"` // 0: none was ever set
 	Documents []Document     `json:"documents,omitempty"`
@@ -138,7 +138,7 @@ type Config struct {
 }
 
 // Separation says that a change has untied a service from its file system, or an address from its service, and that no
-// later one has mended that.
+// later change has restored the dependency.
 type Separation struct {
 	Resource string `json:"resource"`
 	From     string `json:"from"`
@@ -165,7 +165,7 @@ type Cluster struct {
 	// DiskWarning and PressureWarning are the percentages above which a node warns; 0 is the default.
 	DiskWarning     int `json:"disk-warning,omitempty"`
 	PressureWarning int `json:"pressure-warning,omitempty"`
-	// ACLs says that the acl blocks count. The first release stored enable-acl without acting on
+	// ACLs is true if the acl blocks are enforced. Version 0.1 stored enable-acl without acting on
 	// it, so the option alone does not say that anybody meant to let other users in.
 	ACLs bool `json:"acls,omitempty"`
 	// NoRemoteAccess says that nodes serve no HTTPS for people.

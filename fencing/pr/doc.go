@@ -5,10 +5,10 @@
 //	machine b ── key b ──┤ disk: "write exclusive, registrants only"
 //	machine c ───────────┘ no key: its writes are refused, whatever it does
 //
-// [Open] opens a local disk. Commands go through the kernel's reservation ioctls, which know the paths of a
-// multipath device, and as SCSI commands where a driver has none. The reservation state is always read from
-// the disk itself. A [Target] is a disk in memory that obeys the same rules (SPC-4, 5.13); both pass the same
-// tests, the real one against the kernel's own SCSI target.
+// [Open] opens a local disk. Commands use the kernel's reservation ioctls, which handle all paths of a
+// multipath device. If the driver lacks those ioctls, SCSI commands are sent directly. The reservation state
+// is always read from the disk itself. A [Target] is a disk in memory that obeys the same rules (SPC-4,
+// 5.13). The same tests run against a Target and against a disk provided by the kernel's SCSI target.
 //
 // The effect of a successful command is stored on the disk and survives a power failure. Package
 // builtin/reservation decides which registration to remove.

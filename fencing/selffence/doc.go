@@ -17,8 +17,8 @@
 //     "unwatched" before any message was written, or the disks were removed from the configuration before any
 //     fencing of this node began.
 //
-// A message is written to a majority of the disks. Of n disks, n/2 rounded up are read: one of one, one of
-// two, two of three. The two sets always overlap.
+// A message is written to a majority of the disks. A node must read at least half of the disks: one of one,
+// one of two, or two of three. At least one disk that it reads therefore has the message.
 //
 // Package watcher carries out the effects.
 package selffence

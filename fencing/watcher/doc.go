@@ -8,10 +8,11 @@
 //
 // Guarantees:
 //
-//   - A slot is marked "watched" only while the watchdog is running and this boot is already obeying
-//     messages. A message in such a slot is therefore obeyed, or the watchdog resets the machine within
+//   - A slot is marked "watched" only while the watchdog is running and the node is ready to act on messages.
+//     A message in such a slot is therefore obeyed, or the watchdog resets the machine within
 //     [sbd.Header.ResetTime].
-//   - Once a slot is marked "ending", no process arms or feeds the watchdog again during this boot.
+//   - A node marks its slot "ending" when it is about to reset itself. After that, no process arms or feeds
+//     the watchdog again during this boot.
 //   - A hung disk delays neither the other disks nor the watchdog.
 //   - If the context is cancelled or the process dies, the watchdog keeps running, and the next daemon must
 //     start before it expires.

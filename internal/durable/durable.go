@@ -1,5 +1,6 @@
-// Package durable writes files so that a power cut leaves the old or the new content, and cannot undo
-// a write that has returned. That takes a sync of the content, a rename, and a sync of the directory.
+// Package durable writes files atomically and durably. After a power cut during a write, the file has either
+// its old or its new content. Once the write has returned, the new content survives a power cut. That takes a
+// sync of the content, a rename, and a sync of the directory.
 package durable
 
 import (

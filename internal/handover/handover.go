@@ -1,4 +1,5 @@
-// Package handover provides a net.Listener that passes a server connections accepted by other code.
+// Package handover provides a net.Listener for connections that other code has already accepted, so that they
+// can be handed to a server.
 package handover
 
 import (

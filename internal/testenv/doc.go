@@ -1,11 +1,13 @@
 // Package testenv provides test helpers that check prerequisites, locate external test data and wait for
 // conditions.
 //
-// Three variables control it:
+// Some tests read test cases, such as conformance scenarios, that are kept outside this repository; see
+// [Cases]. Three environment variables control the helpers:
 //
 //	HOLDFAST_MISSING=fail      a missing prerequisite fails the test instead of skipping it
-//	HOLDFAST_CASES=DIR         the directory of the cases that are not in this repository
+//	HOLDFAST_CASES=DIR         the directory that contains the external test cases
 //	HOLDFAST_ACCEPTANCE=full   the machine is idle, so time limits apply as documented
 //
-// internal/testrun decides which tier runs a test.
+// Tests are divided into tiers, such as integration and e2e, each run by its own make target. The tier of a
+// test is set in internal/testrun/tiers.txt, not by this package.
 package testenv

@@ -2,8 +2,11 @@
 // several members in one process.
 //
 // Links can be cut one way or both, lose packets and delay them. Random choices come from the caller's
-// source. Nothing is encrypted or authenticated: reachability is decided by SetPeers and cuts alone, and its
-// datagrams state no boot number (0).
+// source. Nothing is encrypted or authenticated. Two members can communicate if each has listed the other
+// with [Transport.SetPeers] and the link between them has not been cut.
+//
+// The real transport marks each datagram with the sender's boot number, which counts the boots of its
+// machine. This transport always reports 0, meaning unknown.
 package memnet
 
 import (

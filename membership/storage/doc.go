@@ -12,9 +12,12 @@
 //   - A torn tail, that is a last write which a power cut interrupted before it was acknowledged, is zeroed
 //     at Open, with a log line.
 //   - Anything else that does not read back as it was written makes Open refuse, naming the file, the damage
-//     and how to recover. A log file that is shorter than it was preallocated is damage, because nothing
-//     tells how much is missing. The exception is an interrupted Open, which has noted where the records end.
-//   - A damaged newest snapshot is skipped only if the previous one and the log together reach as far.
+//     and how to recover. Log files are preallocated, so a file that is too short counts as damaged: an
+//     unknown number of records may be missing. There is one exception. Open itself briefly truncates the
+//     last file, after noting where its records end. If Open is interrupted, that note proves that the short
+//     file is complete.
+//   - If the newest snapshot is damaged, Open uses the previous one, but only if the log has all entries
+//     between the two.
 //
 // Two faults cannot be detected: a disk that acknowledges an fsync and then loses the data without a trace,
 // and damage inside a last record which happens to hold a whole sector of zeros.

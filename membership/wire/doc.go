@@ -10,13 +10,14 @@
 //
 // [Listen] binds a TCP listener and a UDP socket to this node's own address on each link and sends from them,
 // so a packet of link 1 never travels on link 0. [Net.SetPeers] says which peers may talk; it takes effect
-// immediately, even on open connections. Nothing is sent to and accepted from anyone else, except that
-// [Net.HandleVisitors] passes on callers that are not nodes, within limits of their own.
+// immediately, even on open connections. No traffic is exchanged with anyone else. The exception is clients
+// that are not nodes: [Net.HandleVisitors] accepts their connections, under separate limits.
 //
 // Messages are delivered at most once, in order while a stream lives, and dropped when the peer is
 // unreachable or the queue overflows: raft sends again. The stream takes the first link that answers, in the
 // order that [Net.Prefer] gives, leaves a link that stops making progress within a second, and returns to a
-// better one later. A peer that is heard but accepts no connections is asked to call back (callback.go).
+// better one later. If a peer's datagrams arrive but connections to it fail, the peer is asked to open the
+// connection from its side (callback.go).
 //
 // Datagrams are sealed with AES-256-GCM under a key that belongs to one pair of
 // nodes, one direction and one run of the sending daemon (datagram.go). Forged,

@@ -1,9 +1,10 @@
 // Package redis implements [engine.Dialect] for Redis and Valkey, supplying the product-specific commands of
 // their resource agent.
 //
-// Redis has no read-only switch, so every server except the primary is configured to require an impossible
-// number of replicas for a write. A server that is disconnected from the primary is configured as a replica
-// of port 0: it keeps its position, expires no keys and feeds no other replica.
+// Redis has no read-only switch, but it can refuse writes unless a minimum number of replicas is connected.
+// On every server except the primary, the agent sets that minimum impossibly high. A server that is
+// disconnected from the primary is configured as a replica of port 0: it keeps its position, expires no keys
+// and feeds no other replica.
 //
 // The assumptions are documented at redis.io under "Redis replication", "Redis persistence", INFO and CLIENT PAUSE.
 package redis

@@ -25,7 +25,7 @@ const (
 	RoleLook      Role = "look"      // status, history, explanations and plans of imagined events
 	RoleOperate   Role = "operate"   // start, stop, move and clean up; standby and maintenance
 	RoleConfigure Role = "configure" // read and change the configuration
-	RoleAll       Role = "all"       // membership, fencing by hand, backups and credentials
+	RoleAll       Role = "all"       // membership, manual fencing, backups and credentials
 )
 
 // Person is a caller who is no member of the cluster: a local user, or somebody who has
@@ -38,7 +38,7 @@ type Person struct {
 	AtMost Role     `json:"at-most,omitempty"` // a link may be worth less than its maker's rights
 }
 
-// Rights are what a person may do.
+// Rights lists the permissions of a user.
 type Rights struct {
 	Name      string   `json:"name"`
 	Role      Role     `json:"role"`                // the highest that holds for everything; "": none
@@ -67,7 +67,7 @@ type AccessList struct {
 	Holders  []Holder `json:"holders"`
 }
 
-// Holder is a local user or group with the rights that its block gives, an acl_role with
+// Holder is a local user or group with the permissions that its block gives, an acl_role with
 // those that it gives to a credential, or a certificate with those that it has now.
 type Holder struct {
 	Kind  string   `json:"kind"`            // user, group, role or certificate

@@ -15,7 +15,7 @@ import (
 type Change struct {
 	Changed bool   `json:"changed"`           // false: all was as asked, and nothing was written; of a dry run: whether it would be
 	Index   uint64 `json:"index"`             // of the change in the log; wait from here
-	Version int64  `json:"version"`           // of the configuration in force
+	Version int64  `json:"version"`           // version of the active configuration
 	Text    string `json:"text"`              // what was done, a sentence
 	Object  string `json:"object,omitempty"`  // the resource or node that it is about
 	Plan    *Plan  `json:"plan,omitempty"`    // set instead of all others for a dry run
@@ -26,7 +26,7 @@ type Change struct {
 	Notes  []string `json:"notes,omitempty"`  // what is left to do for a person, or is not known
 	Resets []string `json:"resets,omitempty"` // the connections of virtual servers that a standby, ban, move or restart ends
 
-	// StillStopped are the settings that a start leaves in force on its members, and on what it is a member of.
+	// StillStopped lists the settings that keep a resource's members or parents stopped after it is started.
 	StillStopped []ManualRule `json:"still-stopped,omitempty"`
 
 	// Findings are all that the rules say of the change. Notes and Resets repeat their texts.
@@ -39,8 +39,8 @@ type Plan struct {
 	Base        int64              `json:"base"`              // the version of the configuration that it starts from
 	Changes     []config.Change    `json:"changes,omitempty"` // of the configuration
 	Actions     []policy.Action    `json:"actions"`           // in order; without parameters, which may be secret
-	Moves       []lookup.Movement  `json:"moves"`             // what will run elsewhere, or not at all, or anew
-	Blocked     []policy.Blocked   `json:"blocked,omitempty"` // what should happen then and can not
+	Moves       []lookup.Movement  `json:"moves"`             // the resources that will move, stop or start
+	Blocked     []policy.Blocked   `json:"blocked,omitempty"` // the actions that the change requires but that cannot run
 	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
 	Older       int                `json:"older-warnings,omitempty"` // so many of them, the last ones, are about nothing that changes
 	Ends        []ManualRule       `json:"ends,omitempty"`           // what operators asked of resources that are removed
@@ -58,10 +58,10 @@ type Plan struct {
 	Imagined []string `json:"imagined,omitempty"`
 	// Down name what serves now, and runs or is promoted nowhere after an action or imagined events.
 	Down []string `json:"down,omitempty"`
-	// Unserved name the virtual servers that go on running and lose their last server.
+	// Unserved names the virtual servers that keep running but lose their last server.
 	Unserved []string `json:"unserved,omitempty"`
 	// Undrained name the drained servers that get connections again under another name, and those whose
-	// new weight is overridden by one that was set by hand.
+	// new weight is overridden by a manually set weight.
 	Undrained []string `json:"undrained,omitempty"`
 	// Resets say which connections through virtual servers are ended, and where an address loses its tracked service.
 	Resets []string `json:"resets,omitempty"`

@@ -20,14 +20,14 @@ type Cluster struct {
 	Voters  int      `json:"voters"`
 	Needed  int      `json:"needed"` // votes for a majority
 	Members []Member `json:"members"`
-	Alone   Alone    `json:"alone,omitempty"`      // whether this node may go on without the other one of two
+	Alone   Alone    `json:"alone,omitempty"`      // whether this node may continue without the other node of a two-node cluster
 	ByHand  string   `json:"by-hand,omitempty"`    // why it then needs a person to confirm that the other one is off
 	Format  uint64   `json:"log-format,omitempty"` // what all members understand
 	DiskAge int64    `json:"disk-age-ms"`          // of the oldest write that is still on its way to the disk
 	Disk    Disk     `json:"disk,omitzero"`        // of this node
 	Strays  []string `json:"strays,omitempty"`     // what runs on this node, and on another one by the cluster's will
 
-	FenceError string `json:"fence-error,omitempty"` // why this node has not fenced the voter without which it would go on
+	FenceError string `json:"fence-error,omitempty"` // why this node has not fenced the voter that it must fence in order to continue
 
 	Awaited []string `json:"awaited,omitempty"` // former voters that must answer or be off before this node starts alone
 
@@ -132,7 +132,7 @@ const (
 	AloneReady   Alone = "ready"   // once the other one is fenced
 	AloneNotYet  Alone = "not-yet" // the other one may have acknowledged what this one lacks
 	AloneFencing Alone = "fencing" // the other one is silent or its disk hangs, and it is about to be fenced
-	AloneWaiting Alone = "waiting" // this node has started, and the other one may have gone on without it
+	AloneWaiting Alone = "waiting" // this node has started, and the other node may have continued without it
 
 	AloneRemoved Alone = "removed" // the cluster has removed this node while it was away
 	AloneUnknown Alone = "unknown" // a member refuses this node, and too few others answer to know why
@@ -177,7 +177,7 @@ type Member struct {
 	Links       []Link    `json:"links,omitempty"`
 
 	CutFrom   []string `json:"cut-from,omitempty"`   // the members with which its heartbeats pass, but no messages
-	DiskHangs bool     `json:"disk-hangs,omitempty"` // a write to its log has been under way for some seconds
+	DiskHangs bool     `json:"disk-hangs,omitempty"` // a write to the member's log has been pending for several seconds
 
 	SilentMS       int64 `json:"longest-silence-ms,omitempty"`        // of its machine, if it came back without a reboot
 	DaemonSilentMS int64 `json:"longest-daemon-silence-ms,omitempty"` // the same of its daemon
@@ -198,7 +198,7 @@ type Link struct {
 	// Priority is that of the link's network. Of the links that are well, the one with the
 	// highest is used.
 	Priority int `json:"priority"`
-	// Used says that messages to this member go here now. Heartbeats go on all links.
+	// Used is true if this link currently carries the messages to the member. Heartbeats use all links.
 	Used bool `json:"used,omitempty"`
 }
 

@@ -34,7 +34,7 @@ func Documents(set config.Set) []state.Document {
 // Candidate is a configuration that somebody has in mind.
 type Candidate struct {
 	// Base is the version that it was made from. A commit is refused when another
-	// one is in force by then. A plan ignores it.
+	// version is active by then. A plan ignores this field.
 	Base      int64            `json:"base"`
 	Documents []state.Document `json:"documents"`
 	Comment   string           `json:"comment,omitempty"`

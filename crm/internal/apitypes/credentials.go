@@ -71,7 +71,7 @@ type Authority struct {
 	Origins     []string `json:"origins"`
 }
 
-// LinkRequest asks for a session with the caller's rights.
+// LinkRequest asks for a session with the caller's permissions.
 type LinkRequest struct {
 	For    int64  `json:"for,omitempty"`    // seconds; 0: 12 hours
 	Role   Role   `json:"role,omitempty"`   // at most this role

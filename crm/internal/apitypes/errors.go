@@ -25,12 +25,12 @@ const (
 	Stale         Kind = "stale"          // someone else changed it first: read again
 	Gone          Kind = "gone"           // this node does not have that part of the history
 	Unsafe        Kind = "unsafe"         // it could harm, and was not forced
-	NotApplicable Kind = "not-applicable" // it can not be done to this object now
+	NotApplicable Kind = "not-applicable" // the request does not apply to the object in its current state
 	Invalid       Kind = "configuration"  // the configuration is invalid: see Diagnostics
 	NoQuorum      Kind = "no-quorum"      // there is no leader: nothing can be changed
 	Unknown       Kind = "unknown"        // nobody can say whether the change got through
-	Timeout       Kind = "timeout"        // it was not over in time; it goes on
-	Unavailable   Kind = "unavailable"    // this node can not answer now
+	Timeout       Kind = "timeout"        // the operation did not finish in time and is still in progress
+	Unavailable   Kind = "unavailable"    // this node cannot answer now
 	NotConnected  Kind = "not-connected"  // no daemon answers here; only clients make it
 	Internal      Kind = "internal"       // a bug of ours
 )
@@ -60,7 +60,7 @@ func (k Kind) Status() int {
 	return http.StatusInternalServerError
 }
 
-// Error is the answer to what can not be done.
+// Error is the response to a request that failed.
 type Error struct {
 	Kind        Kind               `json:"kind"`
 	Message     string             `json:"message"`

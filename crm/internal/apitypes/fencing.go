@@ -59,7 +59,7 @@ type FenceProof struct {
 	Fenced bool      `json:"fenced,omitempty"` // it was fenced, not only tested
 }
 
-// Fencing is a fencing under way.
+// Fencing is a fence operation in progress.
 type Fencing struct {
 	ID        string    `json:"id"`
 	Target    string    `json:"target"`
@@ -94,7 +94,7 @@ type FenceRecord struct {
 }
 
 // FenceDoubt is a fence device that said of a node that it is off, and was wrong. It does not
-// protect that node, until it has fenced it for certain or is configured anew.
+// protect that node until it has verifiably fenced the node or is reconfigured.
 type FenceDoubt struct {
 	Device string    `json:"device"`
 	Target string    `json:"target"`

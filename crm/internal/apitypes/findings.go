@@ -13,7 +13,7 @@ type Finding struct {
 	Critical bool         `json:"critical,omitempty"`
 	Text     string       `json:"text"`
 	Detail   string       `json:"detail,omitempty"` // what an agent or a server said, or the cause
-	Fix      string       `json:"fix,omitempty"`    // a command that ends it, once the cause is mended
+	Fix      string       `json:"fix,omitempty"`    // a command that clears the condition after its cause is fixed
 	Node     string       `json:"node,omitempty"`
 	Resource string       `json:"resource,omitempty"`
 	Since    time.Time    `json:"since,omitzero"`

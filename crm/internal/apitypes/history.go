@@ -16,14 +16,14 @@ type Notice string
 const (
 	NoticeStart    Notice = "start"     // the first line; its cursor is where the stream begins
 	NoticeAlive    Notice = "alive"     // nothing was sent for 15 s
-	NoticeGap      Notice = "gap"       // this node lacks a part of the history, and goes on after it
+	NoticeGap      Notice = "gap"       // this node lacks a part of the history; the stream continues after that part
 	NoticeNoQuorum Notice = "no-quorum" // this node learns of no events until it has quorum again
 	NoticeQuorum   Notice = "quorum"    // it has quorum again, and what it missed follows
 )
 
 // News is one line of a stream of events: an event or a notice.
 type News struct {
-	Cursor string         `json:"cursor"`           // from where to go on after this line, on any node
+	Cursor string         `json:"cursor"`           // the position from which any node can resume the stream after this line
 	Event  *history.Event `json:"event,omitempty"`  // what happened, and why
 	Notice Notice         `json:"notice,omitempty"` // set instead of an event
 	Text   string         `json:"text,omitempty"`   // the event with its reason, or the notice, for people

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// RecoverRequest asks this node to go on without the majority.
+// RecoverRequest asks this node to continue without the majority.
 type RecoverRequest struct {
 	Off []string `json:"off"` // all other members: the operator has seen that they have no power
 }
 
-// Recovery is what a node goes on with when the majority is lost, and what may be lost
+// Recovery describes the state from which a node continues without the majority, and what may be lost
 // by it.
 type Recovery struct {
 	Node      string    `json:"node"`
@@ -21,7 +21,7 @@ type Recovery struct {
 	Term      uint64    `json:"term"`      // of that entry
 	Committed uint64    `json:"committed"` // the last entry of which it knows that it was acknowledged
 	Changed   time.Time `json:"changed"`   // when that was written
-	Config    int64     `json:"config"`    // the version in force
+	Config    int64     `json:"config"`    // version of the active configuration
 	Others    []Missing `json:"others"`
 	Done      bool      `json:"done"`
 }

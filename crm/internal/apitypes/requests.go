@@ -21,7 +21,7 @@ type MaintenanceRequest struct {
 
 // ShutdownRequest is what is wanted of a stop of the whole cluster.
 type ShutdownRequest struct {
-	Cancel bool `json:"cancel,omitempty"` // take back one that is under way
+	Cancel bool `json:"cancel,omitempty"` // cancel the operation in progress
 	Force  bool `json:"force,omitempty"`  // though a node is lost, or something keeps running
 }
 

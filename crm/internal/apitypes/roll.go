@@ -8,7 +8,7 @@ type RollRequest struct {
 	Command   []string  `json:"command,omitempty"` // one word with blanks goes to /bin/sh
 	Reboot    bool      `json:"reboot,omitempty"`  // in place of a command; it always drains
 	IfNeeded  bool      `json:"if-needed,omitempty"`
-	File      string    `json:"file,omitempty"` // /var/tmp/holdfast-roll-RANDOM/NAME, put on each node before; the folder is removed in the end
+	File      string    `json:"file,omitempty"` // /var/tmp/holdfast-roll-RANDOM/NAME, copied to each node beforehand; the directory is removed afterwards
 	Drain     bool      `json:"drain,omitempty"`
 	Force     bool      `json:"force,omitempty"`   // as for a standby; the majority is kept all the same
 	AtOnce    int       `json:"at-once,omitempty"` // 1 by default

@@ -55,7 +55,7 @@ type Status struct {
 	Nodes     []Node           `json:"nodes"`
 	Resources []Resource       `json:"resources"`
 	Failures  []Failure        `json:"failures,omitempty"`
-	Fencing   []Fencing        `json:"fencing,omitempty"`         // under way
+	Fencing   []Fencing        `json:"fencing,omitempty"`         // fence operations in progress
 	FenceLog  []FenceRecord    `json:"fencing-history,omitempty"` // newest first
 	Manual    []ManualRule     `json:"manual-rules,omitempty"`
 	Removing  []Removing       `json:"removing,omitempty"`
@@ -92,7 +92,7 @@ type Status struct {
 	Placement []policy.Placement `json:"placement"`
 }
 
-// ConfigInfo names the configuration in force.
+// ConfigInfo identifies the active configuration.
 type ConfigInfo struct {
 	Version int64     `json:"version"` // 0: none was ever set
 	Author  string    `json:"author,omitempty"`

@@ -13,8 +13,8 @@ type Result string
 const (
 	Done         Result = "ok"      // all that was to be done is done
 	SomeFailed   Result = "failed"  // all is over, and something failed on the way
-	HeldBack     Result = "blocked" // what is left can not be done now
-	StillWorking Result = "timeout" // it goes on
+	HeldBack     Result = "blocked" // the remaining actions cannot run now
+	StillWorking Result = "timeout" // actions are still in progress
 )
 
 // Event is one line of a wait. Exactly one of Began, Ended, Fence and Final
@@ -53,5 +53,5 @@ type Final struct {
 	Index   uint64           `json:"index"`
 	Failed  []Ended          `json:"failed,omitempty"`
 	Blocked []policy.Blocked `json:"blocked,omitempty"`
-	Waiting []string         `json:"waiting,omitempty"` // what goes on, after a timeout
+	Waiting []string         `json:"waiting,omitempty"` // after a timeout, the actions that are still in progress
 }

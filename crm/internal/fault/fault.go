@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
-// Fault is one such report. It is stored in the log, so it has no figures that change all the time.
+// Fault is a problem that a node has detected in itself. It is stored in the log, so it omits values that change often.
 type Fault struct {
 	Code     finding.Code `json:"code"`
 	Resource string       `json:"resource,omitempty"` // the primitive that it concerns

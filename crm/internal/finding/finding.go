@@ -38,7 +38,7 @@ const (
 // Refuses reports whether a change with a finding of this level is not made.
 func (l Level) Refuses() bool { return l == NeedsForce || l == Refuse }
 
-// Finding is one remark on a configuration, a change or the cluster.
+// Finding is one diagnostic about a configuration, a change or the cluster.
 type Finding struct {
 	Code  Code  `json:"code"`
 	Level Level `json:"level"`
@@ -51,7 +51,7 @@ type Finding struct {
 
 	Text   string    `json:"text"`             // what is the matter
 	Detail string    `json:"detail,omitempty"` // what an agent or a device said
-	Fix    string    `json:"fix,omitempty"`    // a command that mends it
+	Fix    string    `json:"fix,omitempty"`    // a command that fixes the problem
 	Since  time.Time `json:"since,omitzero"`
 
 	*Precheck `json:"-"` // nil except in the results of daemon.CheckHere

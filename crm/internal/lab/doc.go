@@ -13,9 +13,9 @@
 // With --vm, the hosts are QEMU virtual machines (package vm) on the same switch, and commands
 // reach them through an agent (package guest). The keeper also runs the observer of package records.
 //
-// A lab leaves nothing behind. Its hosts disappear when the keeper exits (see package hosts), apart from a
-// directory in /run and cgroups. The keeper holds a lock while it runs, so [Down] can recognize and remove
-// the remains of a crashed lab.
+// The hosts disappear when the keeper exits (see package hosts). Only a directory in /run and the cgroups
+// need explicit removal, after which nothing of the lab remains. The keeper holds a lock while it runs, so
+// [Down] can recognize and remove the remains of a crashed lab.
 //
-// It never touches the machine's own network, mounts, units or configuration.
+// A lab never touches the machine's own network, mounts, units or configuration.
 package lab

@@ -11,5 +11,6 @@
 // each registration can be traced to its owner.
 //
 // The device never reports "off" while an unrecognised key is registered, because another program on the
-// target may own that key. Unfence in crm/state protects against a delayed "on".
+// target may own that key. A delayed "on" could restore the access of a fenced node; the Unfence command of
+// package crm/state protects against that.
 package reservation

@@ -2,9 +2,10 @@
 // stops feeding its watchdog when a majority no longer confirms its membership, so it is known to be off
 // after [ResetTime].
 //
-// The caller must guarantee that the fencing request is in the replicated log before the device is called,
-// that a majority never confirms a node that it is fencing, and that [Device.Watched] is based on the same
-// log.
+// The caller must guarantee that:
+//   - the fencing request is in the replicated log before the device is called;
+//   - the majority stops confirming a node's membership once that node is being fenced;
+//   - [Device.Watched] is based on the same log.
 package watchdogonly
 
 import (

@@ -6,10 +6,13 @@
 // acknowledged writes:
 //
 //   - A replica connects only after the [replicated.Record] in the cluster state lists its server process.
-//   - A promotion disconnects and queries all replicas in the record, and fetches the writes that it lacks
-//     from the most advanced one. If one of them has stopped, only the last primary may be promoted.
-//   - A demotion records the final position, and the next primary must have reached that position.
+//   - Before a server is promoted, the agent disconnects and queries all replicas in the record. The server
+//     then fetches any missing writes from the most advanced replica. If a listed replica has stopped, its
+//     writes cannot be checked, so only the last primary may be promoted.
+//   - A demotion records the old primary's final replication position, and the next primary must have reached
+//     that position.
 //   - A crashed primary is not restarted while a replica takes over, so its unacknowledged writes reach
 //     nobody.
-//   - Data is replaced by a copy only if it is empty or was replicated by this cluster. See [instance.admit].
+//   - A server's data is overwritten with a copy of the primary's only if it is empty or was replicated by
+//     this cluster. See [instance.admit].
 package engine

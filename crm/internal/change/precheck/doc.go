@@ -10,8 +10,8 @@
 //
 // The main check is the resource agent's validate-all action. A built-in agent distinguishes an invalid
 // parameter (code 6) from something missing on one node (code 5). Third-party agents also return these codes
-// when their data is on a shared disk that is not yet mounted. Their failure is therefore only a warning,
-// unless no resource that starts earlier could explain it.
+// when their data is on a shared disk that is not yet mounted. Their failure is therefore only a warning if a
+// resource that starts earlier, such as a file system, could provide what is missing.
 //
 // A finding has the level Warn if the change may still succeed, NeedsForce if no node could run the resource
 // as things are, and Refuse if none ever could. Its Object is the parameter that it is about.

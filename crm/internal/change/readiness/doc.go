@@ -10,5 +10,7 @@
 //   - No check runs while the node is starting or stopping a resource.
 //   - A fault becomes active after two consecutive checks report it, and clears at the first check that does
 //     not.
-//   - A failed start is cleared once each time its cause disappears.
+//   - A failed start keeps a resource off the node. When a check finds that the missing prerequisite is back,
+//     the failure is cleared so that the cluster can try again. This happens once for each such recovery, so
+//     a start that keeps failing is not retried in a loop.
 package readiness

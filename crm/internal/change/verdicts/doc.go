@@ -12,11 +12,11 @@
 //	cluster.hcl  the configuration; the variant NAME has the lines that begin with "#NAME ", and
 //	             lacks those that have the word "#-NAME"
 //	given        steps that lead to the healthy cluster
-//	commands     one a line; steps before a ";" prepare it
+//	commands     the commands to test, one per line; steps before a ";" prepare the command
 //	hazard NAME  steps that follow the preparation
-//	verdicts     the table
+//	verdicts     the table of expected results
 //
-// A step is a command, which is forced and carried out, or one of these:
+// A step is either a crm command, which the test runs with force, or one of these:
 //
 //	attribute NODE NAME [VALUE]  sets or deletes an attribute; the node "-" is the cluster
 //	degraded NODE RESOURCE WHY   a monitor has reported the resource as degraded
@@ -27,6 +27,7 @@
 //	fails NODE WORD              checks that contain WORD fail on the node
 //	settle                       the nodes carry out what the cluster has decided
 //
-// A cell is an HTTP status with the kind of error, or an exit code. "warns" marks an accepted command with a note,
-// "asks" a question that a script has to answer with -y, and "*" a command that has written to the log.
+// Each cell of the verdicts table is the result of one command under one hazard: an HTTP status with the kind
+// of error, or an exit code. "warns" marks an accepted command with a note, "asks" a question that a script
+// has to answer with -y, and "*" a command that has written to the log.
 package verdicts

@@ -36,7 +36,7 @@ type Spec struct {
 	Then    string   `json:"then,omitempty"`
 	Reload  []string `json:"reload,omitempty"`  // resources to reload after a change; they are also in On
 	Restart []string `json:"restart,omitempty"` // resources to restart after a change; they are also in On
-	Repair  bool     `json:"repair,omitempty"`  // a change by hand is undone
+	Repair  bool     `json:"repair,omitempty"`  // manual changes to the file are reverted
 }
 
 // Node is what a template knows of a node.

@@ -106,11 +106,11 @@ func (r *Run) String() string {
 	return fmt.Sprintf("run as %s: %s", cmp.Or(r.User, "root"), line)
 }
 
-// Put is a file for the nodes. Folders that are missing are made.
+// Put is a file to upload to the nodes. Missing directories are created.
 type Put struct {
 	Order
 	Path    string `json:"path"`
-	Name    string `json:"name,omitempty"`     // of the file, for nodes on which the path is a folder
+	Name    string `json:"name,omitempty"`     // the file name to use on nodes where the path is a directory
 	Size    int64  `json:"size"`               // up to 4 GiB
 	Sum     string `json:"sum"`                // SHA-256, in hexadecimal
 	Mode    string `json:"mode,omitempty"`     // such as 0640; by default that of the file that is replaced

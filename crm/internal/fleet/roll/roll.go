@@ -93,7 +93,7 @@ type Turn struct {
 // Ordered says whether the node owes the answer to an order, as long as it is in that boot.
 func (t Turn) Ordered() bool { return (t.Step == Asking || t.Step == Running) && t.End.Result == "" }
 
-// Baseline is the cluster as it was when a wave began, or when an operator let the roll go on.
+// Baseline is the cluster as it was when a wave began, or when an operator resumed the roll.
 type Baseline struct {
 	Boots    map[string]uint64   `json:"boots,omitempty"`    // of the members
 	Failures map[string]int64    `json:"failures,omitempty"` // the time of the last one, by "NODE RSC#OP"

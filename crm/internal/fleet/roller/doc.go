@@ -2,8 +2,9 @@
 // parameters, or a rolling restart of services. It runs on the leader, performs no I/O, and never delays a
 // failover.
 //
-// All progress is stored in the replicated state. A new leader restarts only the timeouts and the settle
-// time, for which a changed node must stay healthy.
+// All progress is stored in the replicated state. A new leader therefore continues the roll, and restarts
+// only its timers: the timeouts and the settle time. The settle time is how long a changed node must stay
+// healthy.
 //
 // Invariants of a rolling update of nodes:
 //

@@ -7,8 +7,8 @@
 //
 // Invariants:
 //
-//  1. Each scheduled time produces one record, even across leader changes, because each trigger refers to its
-//     predecessor.
+//  1. Each scheduled time produces one record, even across leader changes. The log entry that triggers a run
+//     refers to the previous trigger, so a duplicate is recognized.
 //  2. An attempt begins only after the part's previous attempt has been reported as finished, or its node is
 //     known to have gone down. Only on-lost = "start" waives this rule.
 //  3. Every accepted run produces a record.

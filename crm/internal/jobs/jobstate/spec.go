@@ -53,7 +53,7 @@ type Spec struct {
 	Overlap     string        `json:"overlap,omitempty"` // skip, wait, replace
 	Missed      string        `json:"missed,omitempty"`  // once, skip
 	StartWithin time.Duration `json:"start-within-ns,omitempty"`
-	Limit       int           `json:"limit,omitempty"` // runs at once
+	Limit       int           `json:"limit,omitempty"` // maximum number of concurrent runs
 
 	With      []Tie             `json:"with,omitempty"`
 	Nodes     []Tie             `json:"nodes,omitempty"` // prefers and avoids

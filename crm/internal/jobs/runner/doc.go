@@ -10,7 +10,8 @@
 //
 // Invariants:
 //
-//   - An attempt's command starts at most once: only under the lock, and only if the file names no
-//     supervisor. The file is removed only when the cluster state no longer lists the attempt as running.
+//   - An attempt's command starts at most once. Starting it requires the lock on the attempt's file, and is
+//     refused if a supervisor has already recorded itself there. The file is removed only when the cluster
+//     state no longer lists the attempt as running.
 //   - Completion is reported only when no process of the attempt is left.
 package runner

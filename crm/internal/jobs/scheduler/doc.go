@@ -3,8 +3,9 @@
 //
 //	state + the controller's decision + time ─▶ Plan ─▶ orders ─▶ log
 //
-// Jobs never move or stop a service, or delay a failover. The policy engine ignores them; jobs follow its
-// placement, and leave a node that becomes ineligible as a result.
+// Jobs never move or stop a service, or delay a failover. The policy engine places services without regard to
+// jobs, and jobs are placed afterwards. If a service's move makes a node ineligible for a job, the job leaves
+// that node.
 //
 // All durable state is in the replicated log. A new leader resets only the rate limit and the timer for
 // draining a node.

@@ -6,7 +6,8 @@
 // on the cluster's own view:
 //
 //   - A record is lost if it was reported, and a later writer does not find it or overwrites it.
-//   - There are two writers if one reports a record that a later writer did not find when it started.
+//   - A new writer reads the file when it starts. If an earlier writer reports a record that was not in the
+//     file then, both writers were running concurrently.
 //
 // Files are identified by their path, so a path must name the same data on all hosts.
 package records

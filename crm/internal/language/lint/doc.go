@@ -3,8 +3,8 @@
 //
 // A lint is a function without side effects that returns findings (diagnostics), each with the severity that
 // applies if the problem is new. [Check] decides between error and warning: it also runs the lint on the
-// active configuration, and uses [finding.Weigh] to downgrade existing problems and those that the force flag
-// (-F) overrides.
+// active configuration, to find out which problems already exist. [finding.Weigh] downgrades those problems,
+// and any that the force flag (-F) overrides.
 //
 // To add a lint, write the function next to related ones, define its code, and add a row to table.go.
 package lint

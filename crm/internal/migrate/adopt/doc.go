@@ -12,10 +12,11 @@
 //
 //   - Holdfast gets its configuration only after every node has reported that Pacemaker is stopped there and
 //     cannot start at boot. Until then it has nothing to act on.
-//   - Pacemaker starts on a node only after Holdfast has lost its identity there, and only with a
-//     configuration (CIB) in maintenance mode. Maintenance ends when all nodes are online in Pacemaker.
-//   - The new manager leaves maintenance only if it would start, stop, promote and demote nothing, or the
-//     operator accepts the plan.
+//   - Pacemaker starts on a node only after the node's Holdfast identity has been removed, so that it cannot
+//     rejoin, and only with a configuration (CIB) in maintenance mode. Maintenance ends when all nodes are
+//     online in Pacemaker.
+//   - The new manager leaves maintenance only if its plan contains no start, stop, promotion or demotion, or
+//     if the operator accepts the plan.
 //
 // Every step can be repeated. Progress is read from the CIB, from attributes of the Holdfast cluster, and
 // from one file on each node.

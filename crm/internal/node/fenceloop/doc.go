@@ -9,7 +9,7 @@
 // The loop runs six kinds of job:
 //
 //	ordered.go    fence a node because the log orders it
-//	takeover.go   fence the other half of the voters, without which there is no majority
+//	takeover.go   when exactly half of the voters are lost, fence them to regain quorum
 //	poweron.go    switch a fenced node on again
 //	recovery.go   switch on a node that an interrupted fencing may have left off
 //	unfence.go    give this node access to its disks

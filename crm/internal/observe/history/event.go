@@ -76,13 +76,13 @@ type Event struct {
 	Action state.AuditAction `json:"action,omitempty"` // the kind of a change
 
 	Turn          Turn  `json:"turn,omitempty"`
-	ConfigVersion int64 `json:"config-version,omitempty"` // of the configuration that came into force
+	ConfigVersion int64 `json:"config-version,omitempty"` // version of the configuration that became active
 
 	Ordered   time.Time `json:"ordered,omitzero"`    // when the operation or the fencing was ordered
 	TookMS    int64     `json:"took-ms,omitempty"`   // how long it ran until At, or how long there was no quorum
 	LastHeard time.Time `json:"last-heard,omitzero"` // the last heartbeat of a node that is lost
 
-	// Version is the configuration that came into force, for a change of it.
+	// Version is set for a configuration change, and identifies the configuration that became active.
 	Version *state.Version `json:"version,omitempty"`
 }
 

@@ -1,8 +1,8 @@
 // Package track identifies the tracked scripts (periodic node health tests) in a configuration, and the
 // commands and services that they test.
 //
-// A tracked script runs on every node, and sets the node attribute of its own name to "passes" or "fails".
-// It is a resource of the agent "track", or the shell loop that older imports wrote (legacy.go).
+// A tracked script runs on every node, and sets a node attribute, named after the script, to "passes" or
+// "fails". It is a resource of the agent "track", or the shell loop that older imports wrote (legacy.go).
 package track
 
 import (

@@ -3,6 +3,6 @@
 // It validates and authorizes each request and passes it to the node's [replica.Service]; package kv
 // implements the semantics. Errors use etcd's exact messages where they exist, because clients match on them.
 //
-// [Server.Serve] is for a loopback address, whose callers may do everything. [Server.Answer] is for
-// requests that the control socket or the cluster's port have authenticated.
+// [Server.Serve] serves a loopback address, where callers are not authenticated and have full access.
+// [Server.Answer] is for requests that the control socket or the cluster's port have authenticated.
 package etcd

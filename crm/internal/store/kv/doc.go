@@ -15,8 +15,8 @@
 //     recovery from quorum loss, so a key's create revision can serve as a fencing token.
 //   - A [Watch] receives every matching change once, in order and in whole transactions, or else is
 //     cancelled.
-//   - A session is closed only on request, or by an expiry that no keepalive has superseded. Its keys are
-//     deleted in one revision.
+//   - A session is closed only on request or when it expires. An expiry is ignored if a keepalive has renewed
+//     the session in the meantime. Its keys are deleted in one revision.
 //   - A guarded session, as used by "crm lock", is closed only when its node reports that its processes have
 //     exited, or the node is off.
 //   - A bulk [Load] is atomic, and does not affect sessions or their keys.

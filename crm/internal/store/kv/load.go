@@ -59,7 +59,7 @@ type Load struct {
 	Mode   LoadMode `json:"mode,omitempty"`
 	Before int      `json:"before,omitempty"` // keys in the earlier pieces; with 0 it takes the place of any unfinished load
 	Keys   []Saved  `json:"keys,omitempty"`   // keys in ascending order, znodes after their parents; about 1 MiB at most
-	Finish *Source  `json:"finish,omitempty"` // in the last piece, which puts all keys into force
+	Finish *Source  `json:"finish,omitempty"` // set in the last piece, which makes all loaded keys visible
 	Cancel bool     `json:"cancel,omitempty"` // it drops the earlier pieces
 }
 

@@ -9,12 +9,13 @@
 //
 // Guarantees:
 //
-//   - Whatever a page reads or changes beyond the overview goes through the API with the viewer's
-//     permissions. The overview needs the read-only role "look".
+//   - The overview is rendered once for all viewers, and requires the read-only role "look". All other reads
+//     and changes go through the API with the viewer's permissions.
 //   - A GET changes no setting. An action is carried out only if its plan is still the one that was shown,
 //     and at most once however often its confirmation is sent.
-//   - Notices and warnings are the findings of the status and of the rules, each with its code's explanation.
-//     The dashboard adds only a notice of unresponsive nodes, which local heartbeats reveal sooner.
+//   - The dashboard's warnings come from the cluster status and the safety rules, and each is shown with the
+//     explanation of its code. The only warning that the dashboard adds is for unresponsive nodes, because
+//     local heartbeats reveal them before the status does.
 //   - The status never waits for metrics, and a graph draws nothing where nothing was measured.
 //   - All markup comes from html/template, and the pages allow no inline script.
 package dashboard

@@ -2,9 +2,9 @@
 //
 //	file ─ expand ─ parse ─ drop what keepalived ignores ─ merge ─ groups, virtual servers, alert ─ HCL
 //
-// Each file is the configuration of one node, or of several if it has lines with @ID. An object that several
-// nodes define is taken from the first; their priorities become preferences. An imported object runs only on
-// the nodes whose files defined it.
+// Each file is the configuration of one node, or of several if it has lines with @ID. If several nodes define
+// the same object, the first node's definition is used. Each node's priority becomes a location preference.
+// An imported object runs only on the nodes whose files defined it.
 //
 // Every statement is either translated or reported in a note: translating marks a statement as used, and the
 // rest is reported at the end. Malformed input gives one error with its line. Passwords are dropped while the
