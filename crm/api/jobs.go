@@ -102,7 +102,7 @@ func jobNeed(r *http.Request) need { return need{role: RoleOperate, resource: r.
 // runNeed keeps who may operate everything from choosing the arguments of every command.
 func runNeed(r *http.Request) need {
 	if body, _ := peek[apitypes.RunRequest](r); len(body.Arguments) > 0 {
-		return need{role: RoleConfigure, named: r.PathValue("job"), because: "arguments change what a command does"}
+		return need{role: RoleConfigure, named: r.PathValue("job"), because: "passing arguments to a job changes what its command does"}
 	}
 	return jobNeed(r)
 }

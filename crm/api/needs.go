@@ -164,7 +164,7 @@ func (s *Server) configNeed(r *http.Request) need {
 	if c.Base == now.Version && grant.Differs(grant.DecodeStored(now.Documents), next) {
 		n := need{role: RoleAll, because: "it changes enable-acl or an acl block"}
 		if found.HasErrors() {
-			n.because += ", or has errors that hide them ('crm validate' shows errors)"
+			n.because += ", or has errors that prevent reading those settings ('crm validate' shows errors)"
 		}
 		return n
 	}

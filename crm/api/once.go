@@ -49,7 +49,7 @@ func (s *Server) answerOnce(r *http.Request, h handler) (any, error) {
 	if first == nil {
 		return answer, err
 	}
-	first.Text += ", by the first request with this key: nothing changes"
+	first.Text += " (already done by an earlier request with this key): nothing changes"
 	return first, nil
 }
 

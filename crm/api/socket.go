@@ -63,7 +63,7 @@ func (s *Server) followACLs(path string, done <-chan struct{}) {
 			if err := os.Chmod(path, modes[open]); err != nil {
 				s.log.Error("the mode of the control socket could not be changed", "error", err)
 			} else {
-				s.log.Info("enable-acl decides who may open the control socket", "all-users", open)
+				s.log.Info("updated the control socket's permissions to match enable-acl", "all-users", open)
 			}
 		}
 		select {

@@ -62,7 +62,7 @@ func (in *importer) flat(e *element, alert, kind string) map[string]string {
 	var out map[string]string
 	for _, s := range in.sets(e, kind) {
 		if len(s.Rules) > 0 || s.IDRef != "" {
-			in.problem(true, s.Pos, alert, "sets of an alert with a rule or an id-ref are not supported: the set is left out")
+			in.problem(true, s.Pos, alert, "an alert's attribute set with a rule or an id-ref is not supported: the set is left out")
 			continue
 		}
 		for _, p := range s.Pairs {

@@ -203,7 +203,7 @@ func (d *decoder) spread(b instance) {
 		}
 	}
 	if a := b.Body.Attributes["resources"]; a == nil || len(all) < 2 && !d.found.HasErrors() {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong spread", "a spread needs resources = [a, b, …], two at least")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong spread", "a spread needs at least two resources: resources = [a, b, …]")
 	}
 	score := cmp.Or(b.score("score"), "-"+static.Infinity)
 	if score[0] != '-' {

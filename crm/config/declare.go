@@ -117,7 +117,7 @@ func (d *decoder) declareNode(in instance) bool {
 			return false
 		}
 		// Pacemaker tells nodes apart by their ids and tolerates this.
-		d.warnf(rng, syntax.DuplicateName, "Duplicate name", "another node is named %q at %s:%d: one of them is a leftover", in.name, first.Filename, first.Start.Line)
+		d.warnf(rng, syntax.DuplicateName, "Duplicate name", "another node is named %q at %s:%d: remove the obsolete definition", in.name, first.Filename, first.Start.Line)
 		return true
 	}
 	d.names.nodes[in.name] = rng
@@ -208,7 +208,7 @@ var absentBlocks = map[string]string{
 // absentQuorum are the arguments of quorum beside plain majority, and what holds
 // without them.
 var absentQuorum = []struct{ name, instead string }{
-	{"tie-breaker", "a majority of the nodes decides"},
+	{"tie-breaker", "quorum is always a majority of the nodes"},
 	{"wait-for-all", "a starting node waits automatically when necessary"},
 	{"two-node", "the surviving node of two continues automatically once the other is fenced"},
 }

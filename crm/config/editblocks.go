@@ -120,7 +120,7 @@ func DeleteObject(set Set, id string) (Set, []string, error) {
 		return set, nil, err
 	}
 	if len(at.outer) > 0 && countResources(at.outer[len(at.outer)-1]) == 1 {
-		return set, nil, fmt.Errorf("%q is the only member of %s: delete that instead", id, blockTitle(at.outer[len(at.outer)-1]))
+		return set, nil, fmt.Errorf("%q is the only member of %s: delete the enclosing block instead", id, blockTitle(at.outer[len(at.outer)-1]))
 	}
 	gone := declaredBy(at.block)
 	from, to := wholeLines(at.doc.text, at.block.Range())

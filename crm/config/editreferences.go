@@ -171,7 +171,7 @@ func (s *source) dropIn(p place, gone map[string]bool) (Set, string, bool) {
 		return s.dropItem(p, a, hit), fmt.Sprintf("%s: %s is taken out of %s", title, hit.name, name), true
 	}
 	if len(p.outer) == 0 && emptied(p.block) {
-		return s.dropBlock(p, gone), title + " is deleted: nothing is left of it", true
+		return s.dropBlock(p, gone), title + " is deleted: it would be empty", true
 	}
 	return Set{}, "", false
 }

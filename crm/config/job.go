@@ -28,7 +28,7 @@ type Job struct {
 // job reads a job.
 func (d *decoder) job(b instance) {
 	if len(d.out.Jobs) == jobstate.MaxJobs {
-		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are possible; one job can take many submitted runs", jobstate.MaxJobs)
+		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are allowed; for similar tasks, submit many runs of one job", jobstate.MaxJobs)
 	}
 	j := jobstate.Spec{Name: b.name, Description: b.text("description"), RenamedFrom: b.text("renamed-from")}
 	d.jobCommand(b.block, &j)

@@ -149,7 +149,7 @@ func (d *decoder) scalar(e hcl.Expression, ctx *hcl.EvalContext) (scalar, bool) 
 	if marks.Has(secretMark) {
 		_, name, isRef := secretref.Parse(out.text)
 		if !isRef || !validName(name) {
-			d.errorf(out.rng, syntax.SecretInTheOpen, "Secret inside a text", "secret(\"name\") must be the whole value: the secret itself is put in its place on the node")
+			d.errorf(out.rng, syntax.SecretInTheOpen, "Secret inside a text", "secret(\"name\") must be the whole value; it cannot be combined with other text")
 			return out, false
 		}
 		out.ref = true

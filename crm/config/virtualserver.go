@@ -132,7 +132,7 @@ func (d *decoder) serverChecks(blocks []*block) string {
 	for _, inner := range blocks {
 		for _, name := range []string{"on-fail", "role", "grace"} {
 			if inner.attr(name) != nil {
-				d.errorf(inner.rangeOf(name), syntax.UnknownArgument, "Unknown argument", "%s is for checks of a resource; a server that fails gets no more connections", name)
+				d.errorf(inner.rangeOf(name), syntax.UnknownArgument, "Unknown argument", "%s applies only to resource checks; a backend server that fails its check just gets no more connections", name)
 			}
 		}
 		if c, ok := d.healthCheck(inner); ok {

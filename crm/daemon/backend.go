@@ -291,7 +291,7 @@ func (d *Daemon) forgetNamesake(ctx context.Context, roster *core.Roster, name s
 	}
 	out, err := d.Propose(ctx, state.Command{By: d.name, Forget: &state.Forget{Node: name, Idle: true}})
 	if err == nil && out.Refused != nil {
-		err = &identity.Refusal{Code: identity.NameTaken, Reason: "an earlier machine of that name is not known to be off: " + out.Refused.Error()}
+		err = &identity.Refusal{Code: identity.NameTaken, Reason: "an earlier machine with the same node name is not known to be off: " + out.Refused.Error()}
 	}
 	return err
 }

@@ -73,10 +73,10 @@ func (g commandGuard) stopCopy(ctx context.Context, a *policy.Action) error {
 	}
 	if err != nil {
 		g.scans.strays.note(a.Resource, remedyFor(a))
-		return fmt.Errorf("it started a second copy of %s, which the cluster failed to stop: %w", a.Resource, err)
+		return fmt.Errorf("the command started a second copy of %s, which the cluster failed to stop: %w", a.Resource, err)
 	}
 	g.scans.strays.note(a.Resource, "")
-	return fmt.Errorf("it started a second copy of %s, which the cluster has stopped", a.Resource)
+	return fmt.Errorf("the command started a second copy of %s, which the cluster has stopped", a.Resource)
 }
 
 // manages is false if the resource is unmanaged, or if it, this node or the cluster is in maintenance.

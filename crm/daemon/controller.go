@@ -175,10 +175,10 @@ func (d *Daemon) proposeFor(ctx context.Context, p control.Propose, answers chan
 	if err != nil {
 		a.Err = err.Error()
 		if !errors.Is(err, core.ErrNotLeader) && ctx.Err() == nil {
-			d.log.Warn("a proposal of the controller got no answer", "proposal", p.Tag, "error", err)
+			d.log.Warn("the controller's write to the cluster log got no response", "proposal", p.Tag, "error", err)
 		}
 	} else if r := a.Outcome.Refused; r != nil {
-		d.log.Debug("a proposal of the controller was refused", "proposal", p.Tag, "reason", r.Text)
+		d.log.Debug("the controller's write to the cluster log was refused", "proposal", p.Tag, "reason", r.Text)
 	}
 	select {
 	case answers <- a:

@@ -93,7 +93,7 @@ func (d *Daemon) judgeAnswer(s *state.State, target string, f executor.Finding) 
 	case !f.OK():
 		return false, f.Reason
 	case f.Outcome == fencing.IsOff && n != nil && n.Phase == state.PhaseMember && time.Since(d.Heartbeat(target)) < alive:
-		return false, fmt.Sprintf("off, but %s is alive: this is the plug of another machine", target)
+		return false, fmt.Sprintf("reported as off, but %s is running: the configured plug belongs to another machine", target)
 	}
 	return true, string(f.Outcome)
 }

@@ -167,7 +167,7 @@ func (w *waiting) tell(d *Daemon) {
 	}
 	if text := strings.Join(remaining, "; "); text != "" && text != w.last {
 		w.last = text
-		d.log.Warn("the node leaves when these have stopped: "+text, "limit", d.cfg.DrainLimit)
+		d.log.Warn("the node leaves when these resources have stopped: "+text, "limit", d.cfg.DrainLimit)
 	}
 }
 
@@ -245,7 +245,7 @@ func (d *Daemon) stopAll(ctx context.Context) bool {
 	s := stops.State()
 	idle := control.Idle(s, time.Now(), d.name, selfFencingOf(s, d.name).promised)
 	if names, _ := LeftRunning(d.cfg.RunDir); !idle && len(names) > 0 {
-		d.log.Error("could not stop, or was not allowed to: " + strings.Join(names, ", "))
+		d.log.Error("these resources failed to stop, or the cluster was not allowed to stop them: " + strings.Join(names, ", "))
 	}
 	return d.jobs.runs.EndAll(ctx, why) && idle
 }

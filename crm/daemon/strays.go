@@ -219,7 +219,7 @@ func (s *scanService) lookForStray(ctx context.Context, a *policy.Action, allowe
 	case r.Code != agents.OK || !countsAsStopped(s.machine.State(), a.Resource, s.name):
 		s.strays.note(a.Resource, "")
 	case s.strays.note(a.Resource, remedyFor(a)):
-		s.log.Warn("a resource runs here that the cluster did not start here", "resource", a.Resource)
+		s.log.Warn("a resource is running on this node outside the cluster's control", "resource", a.Resource)
 	}
 }
 

@@ -55,11 +55,11 @@ func (e *Executor) endSuperseded(s *state.State) {
 			start.end(errors.New("its parameters have changed"))
 		case start.follows:
 			if primary, replica := otherInstances(s, op); !primary && replica {
-				start.end(errors.New("its primary is gone, and the promotion of another replica waited for it"))
+				start.end(errors.New("its primary is gone, and this start was delaying the promotion of another replica"))
 			}
 		default:
 			if failed := s.RecoveryHeldBy(op); failed != "" {
-				start.end(fmt.Errorf("the recovery of %s waited for it", failed))
+				start.end(fmt.Errorf("this start was delaying the recovery of %s", failed))
 			}
 		}
 	}

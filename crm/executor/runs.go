@@ -134,7 +134,7 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		case !known && runs(int64(res.Code)):
 			r[a.HistoryID] = Run{Params: given(a), Order: op}
 		case a.IntervalMS == 0 && res.Code == agents.NotRunning && run.Unfinished && !maps.Equal(run.Params, a.Params):
-			res.Code, res.Reason = agents.ErrGeneric, "a start with other parameters has not succeeded here, and was not followed by a stop"
+			res.Code, res.Reason = agents.ErrGeneric, "the resource may be partly running: an earlier start with different parameters did not succeed, and no stop followed"
 		case known && runs(int64(res.Code)):
 			run.Unfinished = false
 			r[a.HistoryID] = run

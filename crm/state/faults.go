@@ -29,7 +29,7 @@ func (t *transition) setFaults(c *SetFaults) *Refusal {
 	case n == nil:
 		return refuse(NoSuch, "there is no node %s", c.Node)
 	case c.Seen < max(n.Joined, n.Report.Index):
-		return refuse(Stale, "node %s has joined or reported its faults since index %d", c.Node, c.Seen)
+		return refuse(Stale, "outdated fault report: node %s has rejoined or sent a newer report since log index %d", c.Node, c.Seen)
 	}
 	n := t.node(c.Node)
 	n.Report = FaultReport{Index: t.s.Index, Faults: c.Faults}

@@ -26,9 +26,9 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 	case n == nil:
 		return refuse(NoSuch, "there is no node %s", f.Target)
 	case n.Boot != f.Boot:
-		return refuse(Stale, "node %s is in boot %d, not %d", f.Target, n.Boot, f.Boot)
+		return refuse(Stale, "outdated request: the boot number of node %s is %d, not %d", f.Target, n.Boot, f.Boot)
 	case f.Seen != 0 && n.Joined > f.Seen:
-		return refuse(Stale, "fencing of %s: decided at index %d, but the node joined at %d", f.Target, f.Seen, n.Joined)
+		return refuse(Stale, "fencing of %s is outdated: it was decided at log index %d, but the node joined at %d", f.Target, f.Seen, n.Joined)
 	case n.Phase == PhaseDown && !(f.Left && len(n.Kept) > 0):
 		return refuse(Stale, "node %s is down", f.Target)
 	case n.Phase == PhaseMember && f.Reason == "":
@@ -122,7 +122,7 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 	case n == nil:
 		return refuse(NoSuch, "there is no node %s", c.Target)
 	case n.Boot != c.Boot:
-		return refuse(Stale, "node %s is in boot %d, not %d", c.Target, n.Boot, c.Boot)
+		return refuse(Stale, "outdated request: the boot number of node %s is %d, not %d", c.Target, n.Boot, c.Boot)
 	case n.Phase != PhaseLost && len(n.Kept) == 0:
 		return refuse(Conflict, "node %s is %s: only a lost node can be confirmed off", c.Target, n.Phase)
 	case c.Receipt.Target != c.Target || c.Receipt.Boot != c.Boot:

@@ -134,7 +134,7 @@ func (t *transition) askRun(q *jobstate.Request) *Refusal {
 // Invariant: an attempt is ordered only for the present boot of a member, since the end of that boot ends it.
 func (t *transition) orderRuns(o *jobstate.Orders) *Refusal {
 	if max(t.s.Changed["config"], t.s.Changed["nodes"]) > o.Seen {
-		return refuse(Stale, "runs were placed at index %d, and the configuration or the nodes have changed since", o.Seen)
+		return refuse(Stale, "outdated job placement: the configuration or the nodes have changed since log index %d", o.Seen)
 	}
 	edit := t.jobs()
 	for _, step := range o.Steps {

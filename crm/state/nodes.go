@@ -31,14 +31,14 @@ type Regained struct {
 //     fence it: nothing that it ran was recovered elsewhere.
 func (t *transition) join(j *Join) *Refusal {
 	if j.Node == "" || j.Boot == 0 || j.Incarnation == 0 {
-		return refuse(Invalid, "a join needs node, boot and incarnation")
+		return refuse(Invalid, "a join request needs the fields node, boot and incarnation")
 	}
 	if f := t.s.Fencing[j.Node]; f != nil && (f.Running || f.Requested != "" && j.Boot <= f.Boot) {
 		return refuse(Conflict, "node %s is being fenced (%s): it may join when the fencing has finished", j.Node, f.Reason)
 	}
 	if n := t.s.Nodes[j.Node]; n != nil {
 		if j.Boot < n.Boot || j.Boot == n.Boot && j.Incarnation < n.Incarnation {
-			return refuse(Stale, "node %s joined as boot %d incarnation %d already; this is boot %d incarnation %d",
+			return refuse(Stale, "outdated join request: node %s has already joined with boot %d, daemon instance %d; the request has boot %d, instance %d",
 				j.Node, n.Boot, n.Incarnation, j.Boot, j.Incarnation)
 		}
 		if n.Phase == PhaseDown && j.Boot == n.Boot && n.Fenced {
@@ -108,9 +108,9 @@ func (t *transition) lost(l *Lost) *Refusal {
 	case n == nil:
 		return refuse(NoSuch, "there is no node %s", l.Node)
 	case n.Boot != l.Boot:
-		return refuse(Stale, "node %s is in boot %d, not %d", l.Node, n.Boot, l.Boot)
+		return refuse(Stale, "outdated request: the boot number of node %s is %d, not %d", l.Node, n.Boot, l.Boot)
 	case l.Seen != 0 && n.Joined > l.Seen:
-		return refuse(Stale, "loss of %s: found at index %d, but the node joined at %d", l.Node, l.Seen, n.Joined)
+		return refuse(Stale, "the report that %s is lost is outdated: it dates from log index %d, but the node joined at %d", l.Node, l.Seen, n.Joined)
 	case n.Phase != PhaseMember:
 		return nil
 	}

@@ -47,9 +47,9 @@ type SteerRoll struct {
 func (s *State) WhyNoRoll() string {
 	switch {
 	case s.Config.Cluster.Fleet.Off:
-		return "the block fleet of the configuration forbids commands on the nodes"
+		return "the configuration's fleet block forbids running commands on the nodes"
 	case s.Shutdown != nil:
-		return "somebody has asked to stop the whole cluster"
+		return "a stop of the whole cluster was requested"
 	}
 	return ""
 }

@@ -22,7 +22,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 			c.Base, cur.Version, cmp.Or(cur.Author, "somebody"))
 	}
 	if c.Policy == nil {
-		return refuse(Invalid, "the configuration has no decoded form")
+		return refuse(Invalid, "the request lacks the parsed form of the configuration")
 	}
 	if cur.Version > 0 {
 		t.s.Versions = bounded(t.s.Versions, keepVersions, Version{

@@ -43,7 +43,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 	case !r.Class.Dead():
 		return refuse(Invalid, "a fencing of class %q does not prove that %s is off", r.Class, r.Target)
 	case !r.Covers(n.Boot):
-		return refuse(Stale, "node %s is in boot %d, and boot %d was fenced", r.Target, n.Boot, r.Boot)
+		return refuse(Stale, "node %s has boot number %d, but the fencing applies to boot number %d", r.Target, n.Boot, r.Boot)
 	case n.Phase == PhaseDown && !o.Wakes && !o.Record: // a node that had left but was fenced anyway must be switched on
 		return nil
 	}

@@ -101,7 +101,7 @@ func (s *State) Unsettled(node string) bool {
 // node is a member.
 func present(n *Node, name string, boot, incarnation uint64) *Refusal {
 	if n == nil || n.Phase != PhaseMember || n.Boot != boot || n.Incarnation != incarnation {
-		return refuse(Stale, "boot %d, daemon %d of node %s is not a member", boot, incarnation, name)
+		return refuse(Stale, "the sender (boot number %d, daemon instance %d of node %s) is not a member", boot, incarnation, name)
 	}
 	return nil
 }

@@ -166,7 +166,7 @@ func (d *Daemon) forget(s *clusterMember) {
 	}
 	d.mu.Unlock()
 	if err := errors.Join(os.RemoveAll(s.dir), os.RemoveAll(s.runDir)); err != nil {
-		s.log.Error("files of a cluster that this witness left are still there", "error", err)
+		s.log.Error("cannot remove the files of a cluster that this witness has left", "error", err)
 	}
 	s.log.Info("this machine is no longer a witness of the cluster", "id", s.id.ClusterID())
 }

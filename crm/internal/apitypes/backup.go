@@ -35,7 +35,7 @@ type Backup struct {
 
 // String says which backup it is.
 func (b *Backup) String() string {
-	return fmt.Sprintf("the backup of cluster %s of %s", plain.OneLine(b.Cluster), b.Taken.Format(time.RFC3339))
+	return fmt.Sprintf("the backup of cluster %s taken at %s", plain.OneLine(b.Cluster), b.Taken.Format(time.RFC3339))
 }
 
 func Checksum(content []byte) (string, error) {

@@ -133,7 +133,7 @@ func (m *exposition) doubts(st *Status) {
 
 // spared are failures for which a node would be fenced, and is not.
 func (m *exposition) spared(st *Status) {
-	add := m.family("fencing_held_back", "A resource failed on a node, which is not fenced for it: see the status.")
+	add := m.family("fencing_held_back", "Whether fencing of a node is being withheld after a resource failure that normally requires it.")
 	for _, x := range st.Spared {
 		add(1, "resource", x.Resource, "node", x.Node)
 	}

@@ -55,7 +55,7 @@ func (r *Recovery) Account() string {
 	for _, m := range r.Others {
 		known := "nothing known"
 		if m.Last != 0 {
-			known = fmt.Sprintf("had entry %d of term %d, and %d committed", m.Last, m.Term, m.Committed)
+			known = fmt.Sprintf("had log entry %d of term %d, with %d entries committed", m.Last, m.Term, m.Committed)
 		}
 		parts = append(parts, m.Name+": "+known)
 	}

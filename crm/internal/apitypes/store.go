@@ -49,7 +49,7 @@ func StoreError(err error) *Error {
 	case errors.Is(err, rpctypes.ErrGRPCFutureRev):
 		return Errorf(NotApplicable, "the store has not reached that revision yet")
 	case errors.Is(err, rpctypes.ErrGRPCPermissionDenied):
-		return Errorf(Privilege, "these keys need the role all, or a space that names this certificate among its clients")
+		return Errorf(Privilege, "access to these keys needs the role all, or a key space that lists this certificate among its clients")
 	}
 	s := status.Convert(err)
 	if kind, ok := storeKinds[s.Code()]; ok {
@@ -65,7 +65,7 @@ func (m *exposition) store(s *Store) {
 	}
 	m.family("store_revision", "Revision of the applications' store. It grows with each write.")(float64(s.Revision))
 	m.family("store_keys", "Keys in the store.")(float64(s.Keys))
-	m.family("store_bytes", "The size of keys and znodes, as the quota counts it.")(float64(s.Bytes))
+	m.family("store_bytes", "Total size of the keys and znodes that count towards the quota.")(float64(s.Bytes))
 	m.family("store_quota_bytes", "The size at which writes that add data are refused.")(float64(s.Quota))
 	m.family("store_sessions", "Sessions, which etcd calls leases.")(float64(s.Sessions))
 	m.family("store_watches", "Watches on this node.")(float64(s.Watches))

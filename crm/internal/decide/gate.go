@@ -192,7 +192,7 @@ func AsideText(resource, node, dir string) string {
 	if !strings.HasPrefix(dir, "/") {
 		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s starts nowhere until the disk is released", resource, node, dir)
 	}
-	return fmt.Sprintf("the disk of %s is mounted for writing on %s of %s, outside the cluster; %[1]s starts nowhere until it is unmounted there", resource, dir, node)
+	return fmt.Sprintf("the disk of %s is mounted for writing at %s on %s, outside the cluster; %[1]s starts nowhere until it is unmounted there", resource, dir, node)
 }
 
 // stopBeforeClearing takes the clearing of a failure out of a plan while the stop after that failure is

@@ -145,7 +145,7 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 		return refused + "fencing would interrupt " + other, mend
 	}
 	if other := p.stoppedSince(n, f); other != "" {
-		return refused + other + " ran there when that happened", mend
+		return refused + other + " was running there when the stop failed", mend
 	}
 	return "", ""
 }

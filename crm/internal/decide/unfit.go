@@ -32,7 +32,7 @@ var Codes = []finding.Explanation{
 	{Code: reachUnproven, Meaning: "A node is not known to reach an address in a resource's 'reaches' list. A healthy resource does not move there automatically.", Remedy: "Wait for the node's first ping results, or check that the address responds."},
 	{Code: Flaps, Meaning: "A resource lost its link or disk on a node three times in a row. It avoids that node for an hour, if another one can take it.", Remedy: "Repair the link or disk, then run 'crm resource cleanup'."},
 	{Code: PromotionFails, Meaning: "A promotion failed three times on a node, so other nodes are preferred. If it has failed on all nodes, they are tried in turn.", Remedy: "Fix the cause, then run 'crm resource cleanup'."},
-	{Code: Displaces, Meaning: "A new or changed resource has failed, so it may not displace a resource that must run on a different node.", Remedy: "Correct the resource. The restriction ends when the resource has run for a minute."},
+	{Code: Displaces, Meaning: "A new or changed resource has failed. The cluster therefore does not stop or move another resource to make room for it, if the two may not share a node.", Remedy: "Correct the resource. The restriction ends when the resource has run for a minute."},
 }
 
 // UnfitNodes lists which nodes are unfit for which resources, by node.

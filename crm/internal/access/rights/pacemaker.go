@@ -145,7 +145,7 @@ func insteadOfWrite(p Permission, c *policy.Config) string {
 	if len(Operating([]string{name}, c).Resources) == 0 {
 		name = "NAME"
 	}
-	return fmt.Sprintf("the configuration is edited as a whole or not at all; write operate = [%s] into the role for start, stop and move, or give roles = [configure]", name)
+	return fmt.Sprintf("write access cannot cover only part of the configuration; add operate = [%s] to the role for start, stop and move, or give roles = [configure]", name)
 }
 
 // Permissions are the nearest that Pacemaker has to a grant of a built-in role or of resources.

@@ -198,7 +198,7 @@ const maxSum = 1_000_000
 
 func checkAdd(a apitypes.Attribute) error {
 	if a.Add != nil && (a.Value != nil || a.Node == "") {
-		return apitypes.Errorf(apitypes.BadRequest, "add requires a node and does not accept a value")
+		return apitypes.Errorf(apitypes.BadRequest, "adding to an attribute requires a node, and cannot be combined with the field 'value'")
 	}
 	return nil
 }

@@ -159,7 +159,7 @@ func notRestored(saved, now *state.State, c *policy.Config) (notes []string) {
 		ruled := slices.ContainsFunc(saved.Settings.Rules, func(r state.ManualRule) bool { return r.Node == name })
 		configured := slices.ContainsFunc(c.Nodes, func(n policy.Node) bool { return n.Name == name })
 		if now.Nodes[name] == nil && ((set || ruled) && !configured || len(saved.Nodes[name].Lasting) > 0) {
-			notes = append(notes, "node "+name+" has not joined yet, so what the backup sets for it (bans, standby, attributes) is left out: restore again when 'crm status' shows it online")
+			notes = append(notes, "node "+name+" has not joined yet, so its bans, standby and attributes are not restored: restore again when 'crm status' shows it online")
 		}
 	}
 	return notes

@@ -70,7 +70,7 @@ func (r *Request) Run(name string, id uint64) (*apitypes.Run, error) {
 // AskRun makes a run. It changes no placement, and is not judged.
 func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, error) {
 	if body.Node != "" && !body.Now {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "a queued run starts on any free node; a node can be specified only together with now")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a queued run starts on any free node; the field 'node' is allowed only together with the field 'now'")
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()

@@ -88,7 +88,7 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 	if verb == "prefer" {
 		ch.Verb, ch.Text, m.Score = guard.Prefer, name+" prefers "+req.Node, cmp.Or(req.Score, strconv.Itoa(defaultPreference))
 		if req.Score == "" && !req.Force && fitPreference(r.world(), st, m) {
-			ch.Text += " with the score " + m.Score + ", so that a failed test still moves it"
+			ch.Text += " with the score " + m.Score + ", low enough that a failed test still moves the resource"
 		}
 	}
 	if req.For > 0 {

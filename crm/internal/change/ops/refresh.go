@@ -168,7 +168,7 @@ func (x *refreshing) tellChanged(op state.Operation) {
 		x.note("%s is not found on %s with its new parameters: it is restarted when the cluster manages it again", name, op.Node)
 		return
 	}
-	text := fmt.Sprintf("%s runs on %s and now counts as started with its new parameters: it will NOT be restarted for them", name, op.Node)
+	text := fmt.Sprintf("%s runs on %s and now counts as started with its new parameters: it will NOT be restarted to apply them", name, op.Node)
 	if former := formerMarks(x.from.Nodes[op.Node].History[name].Last.Params, op.Action.Params); len(former) > 0 {
 		text += fmt.Sprintf(". It was started with %s: if that is still present, remove it manually", strings.Join(former, ", "))
 	}

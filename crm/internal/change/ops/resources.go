@@ -239,7 +239,7 @@ func (f verbFields) check(verb string, req any) error {
 	}
 	for _, field := range mapkeys.Sorted(given) {
 		if field != "force" && !slices.Contains(taken, field) {
-			return apitypes.Errorf(apitypes.BadRequest, "%s takes no %q, so nothing was done: that field is for %s", verb, field, strings.Join(f.verbsWith(field), ", "))
+			return apitypes.Errorf(apitypes.BadRequest, "%s does not accept the field %q, so nothing was done: that field is for %s", verb, field, strings.Join(f.verbsWith(field), ", "))
 		}
 	}
 	return nil

@@ -42,7 +42,7 @@ func (r *Request) restartRolling(name string, req apitypes.ResourceRequest) (*ap
 	st, q, dry := r.backend.State(), req.Rolling, *r
 	switch {
 	case req.Node != "" || min(q.DrainMS, q.TimeoutMS) < 0 || max(q.DrainMS, q.TimeoutMS) > week:
-		return nil, apitypes.Errorf(apitypes.BadRequest, "a rolling restart takes no node, and its time limits are at most a week")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a rolling restart cannot be limited to one node, and its time limits must not exceed a week")
 	case q.Abort && (!st.ServiceRoll.Open() || st.ServiceRoll.Restart != name):
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "no rolling restart of %s is in progress", name)
 	case q.Abort:

@@ -73,7 +73,7 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
 		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: remove it from the configuration first", name))
 	case req.Generate && !req.Force && r.backend.State().Deliveries.Secrets[name].ID != "" && slices.Contains(usedSecrets(r.decodeInForce()), name):
-		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: its value would be lost, and no service knows the new value", name))
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: its value would be lost, and the services that use it would not know the generated value", name))
 	case req.Delete:
 		return r.carrySecret(name, nil, "deleted the secret "+name)
 	case req.Generate:

@@ -59,7 +59,7 @@ func tellOfShutdown(answer *apitypes.Change, before, after *state.State) {
 		case after.Waking[name] != nil && after.Waking[name].LastError != "":
 			answer.Notes = append(answer.Notes, name+" was fenced and is off: the cluster will switch it on at its next start")
 		case n.Fenced && was != nil && !was.Fenced:
-			answer.Notes = append(answer.Notes, name+" was fenced meanwhile: it may be off, or booting")
+			answer.Notes = append(answer.Notes, name+" was fenced during the shutdown: it may be off, or booting")
 		}
 	}
 }

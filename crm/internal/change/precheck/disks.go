@@ -164,7 +164,7 @@ func (d *disks) findings() finding.List {
 		if pair.first >= len(d.all) {
 			a := d.former[pair.first-len(d.all)]
 			if d.fresh[pair.second] && a.Resource != b.Resource && a.Top != b.Top {
-				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q uses until this change, so a start would not wait for its stop; write %s, or stop %q first",
+				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q uses until this change, so both could be active together; write %s, or stop %q first",
 					b.Name, kindOf(a, b), a.Name, a.Resource, a.Name, a.Resource)))
 			}
 			continue

@@ -81,7 +81,7 @@ func KeepalivedRival(root string, resources []policy.Action) string {
 	k := readKeepalived(root)
 	for _, a := range resources {
 		if ip, _ := addressIn(a.Params["ip"]); a.Class == vip.Class && a.Type == vip.Type && k.addresses[ip] {
-			return "keepalived runs or starts at boot, and has " + ip + " as " + a.Resource + " does, so two nodes would hold it: systemctl disable --now keepalived"
+			return "keepalived runs or starts at boot, and manages " + ip + " like " + a.Resource + ", so two nodes would hold the address: systemctl disable --now keepalived"
 		}
 	}
 	return ""

@@ -269,7 +269,7 @@ func (p *Supposition) resourceFails(name string) error {
 func (p *Supposition) noteStrays() {
 	for _, node := range mapkeys.Sorted(p.State.Nodes) {
 		if n := p.State.Nodes[node]; n.Phase == state.PhaseMember && len(n.Strays()) > 0 {
-			p.note("%s runs %s, started manually: instead of starting a second copy, the cluster adopts that copy, or stops it first",
+			p.note("%s runs a manually started copy of %s: the cluster adopts that copy, or stops it before starting another",
 				node, strings.Join(mapkeys.Sorted(n.Strays()), ", "))
 		}
 	}

@@ -33,7 +33,7 @@ var LastFenceDevice = guard.Rule{
 // UnprovenDevice finds the change of a fence device that has no node to run on, while a node depends on it.
 var UnprovenDevice = guard.Rule{
 	Code: "device-unproven", Level: finding.NeedsForce, On: guard.Apply, AtCommit: true,
-	Meaning: "A fence device that is not running is trusted only because it responded earlier. Changing the device discards that result, and a rollback does not restore it.",
+	Meaning: "The change modifies a fence device that is not running. The cluster relies on that device only because of an earlier successful test. The change discards the test result, so nodes lose their protection, and a rollback does not restore it.",
 	Remedy:  "First allow the device to run on a node ('crm explain DEVICE'). Or change it with -F, and then run 'crm fence test NODE'.",
 	Judge: func(c *guard.Case) {
 		if c.Plan.ExposedText() == "" {
@@ -43,7 +43,7 @@ var UnprovenDevice = guard.Rule{
 		for _, change := range c.Plan.Changes {
 			wanted := func(p policy.Placement) bool { return p.Resource == change.ID && (lookup.Active(p) || p.Disabled) }
 			if change.Sign == config.Changed && devices[change.ID] && !slices.ContainsFunc(c.Running, wanted) {
-				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition cannot be tested, and nothing would start or restart on %s until it is: see 'crm explain %[1]s'",
+				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition cannot be tested; until a test passes, nothing would start or restart on %s: see 'crm explain %[1]s'",
 					change.ID, strings.Join(c.Plan.Exposed, ", "))
 			}
 		}
@@ -63,7 +63,7 @@ var UnprotectedStop = guard.Rule{
 			}
 			goesOn := len(m.To) > 0 && len(c.Before.Exposed([]string{m.To[0].Node}))+len(c.Before.NotYetProtected([]string{m.To[0].Node})) == 0
 			if why := c.Before.Unprotected(m.From[0].Node); why != "" && !goesOn {
-				c.Report(m.Resource, m.From[0].Node, "%s would stop, and start on no node, %s included: %s", m.Resource, m.From[0].Node, why)
+				c.Report(m.Resource, m.From[0].Node, "%s would stop, and could not start again on %s or any other node: %s", m.Resource, m.From[0].Node, why)
 			}
 		}
 	},
@@ -109,7 +109,7 @@ var FencingUntested = guard.Rule{
 // MajorityNeeded refuses to fence a node without which nothing can be decided.
 var MajorityNeeded = guard.Rule{
 	Code: "majority-needed", Level: finding.NeedsForce, On: guard.Fence, Refuses: guard.Fence,
-	Meaning: "Without that node there is no quorum. All services would stop until it is back, and the cluster could not retry if it stays off.",
+	Meaning: "Fencing this node would leave the cluster without quorum. All services would stop until the node is back, and if it stays off, the cluster could not switch it on again.",
 	Remedy:  "Wait until the other nodes are back.",
 	Judge: func(c *guard.Case) {
 		if name := c.Nodes[0]; c.Command.FenceBegin != nil && (slices.Contains(c.Cluster.NeededNodes(), name) || soonNeeds(c.Cluster, c.From, name)) {

@@ -55,7 +55,7 @@ var StillHeld = guard.Rule{
 // ServicesStay is for a person who may have meant standby.
 var ServicesStay = guard.Rule{
 	Code: "services-stay", Level: finding.Note, On: guard.Hold, Lists: guard.Notes,
-	Meaning: "Maintenance leaves the services where they are, and nothing recovers them meanwhile.",
+	Meaning: "In maintenance, services stay on their node, and the cluster does not recover them if they fail.",
 	Remedy:  "To drain a node before a reboot, use 'crm node standby'.",
 	Judge: func(c *guard.Case) {
 		devices := lookup.FenceDevices(c.From)

@@ -23,7 +23,7 @@ import (
 // MoveImpossible refuses a move that would not arrive.
 var MoveImpossible = guard.Rule{
 	Code: "move-impossible", Level: finding.Refuse, On: guard.Move, Kind: apitypes.NotApplicable,
-	Meaning: "The resource, or its promoted role, would not go to that node.",
+	Meaning: "The resource, or its promoted role, cannot move to the requested node.",
 	Remedy:  "The message gives the reason; 'crm explain RESOURCE NODE' shows the details.",
 	Judge: func(c *guard.Case) {
 		name, node := c.Resource, c.Nodes[0]
@@ -124,7 +124,7 @@ var SecondCopy = guard.Rule{
 	Judge: func(c *guard.Case) {
 		if c.Verb == guard.Refresh {
 			if why := health.FindsSecondCopy(c.From, c.Command.Cleanup); why != "" {
-				c.Report(c.Resource, "", "%s; do that first, or multiple-active applies, which by default also restarts the managed copy", why)
+				c.Report(c.Resource, "", "%s; do that first, or the multiple-active policy applies, which by default also restarts the managed copy", why)
 			}
 		} else if why := health.SecondCopies(c.From, c.Resource); why != "" {
 			c.Report(c.Resource, "", "%s does not move while a copy runs that the cluster did not start: %s; otherwise the cluster stops that copy too, or takes it over", c.Resource, why)

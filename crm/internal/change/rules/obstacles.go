@@ -70,7 +70,7 @@ var StartDoubtful = guard.Rule{
 // NodeLacks tells the same from what the nodes have reported by themselves.
 var NodeLacks = guard.Rule{
 	Code: "node-lacks", Level: finding.Warn, Lists: guard.Doubts,
-	Meaning: "A resource moves to a node which has reported that it could not run it.",
+	Meaning: "A resource would move to a node that has reported a missing prerequisite for that resource.",
 	Remedy:  "'crm status' shows what the node lacks.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Moves {

@@ -54,7 +54,7 @@ var PromotionUnnotified = guard.Rule{
 // PromotionUncertain tells of the promotions that follow a restart of the instance.
 var PromotionUncertain = guard.Rule{
 	Code: "promotion-uncertain", Level: finding.Note, Lists: guard.Doubts,
-	Meaning: "The promoted instance restarts. Most agents drop their score at the stop and set a new one at the start, which no plan can foresee.",
+	Meaning: "The change restarts the promoted instance, and another node may be promoted instead. Most agents set a new promotion score at each start, so the plan cannot predict the node.",
 	Remedy:  "Use 'crm resource move' to move the promoted role back afterwards.",
 	Judge: func(c *guard.Case) {
 		stopped := map[lookup.Arrival]bool{}
@@ -73,7 +73,7 @@ var PromotionUncertain = guard.Rule{
 // FollowerUnmanaged finds what is left alone and cannot follow a change of the promoted node.
 var FollowerUnmanaged = guard.Rule{
 	Code: "follower-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move, Lists: guard.Doubts,
-	Meaning: "The promoted role would move, and something that has to follow it is unmanaged or in maintenance: its address, or a replica that learns of it by a notification.",
+	Meaning: "The promoted role would move, but a related resource is unmanaged or in maintenance and cannot follow. An address would stay on the old node, or a replica would not be notified of the new primary.",
 	Remedy:  "End that maintenance first.",
 	Judge: func(c *guard.Case) {
 		config := c.To.Config.Policy

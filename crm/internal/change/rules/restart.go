@@ -18,7 +18,7 @@ import (
 // RestartImpossible refuses a restart that cannot be carried out now.
 var RestartImpossible = guard.Rule{
 	Code: "restart-impossible", Level: finding.Refuse, On: guard.Restart, Kind: apitypes.NotApplicable,
-	Meaning: "The cluster may not stop the resource now, or could not start it again. If accepted, the restart would happen later, at an unexpected time.",
+	Meaning: "The resource cannot be restarted now, because its stop or its next start is blocked. If the request were accepted, the restart would happen later, at an unexpected time.",
 	Remedy:  "Resolve the condition in the message, and try again.",
 	Judge: func(c *guard.Case) {
 		name, parts := c.Resource, state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))

@@ -12,7 +12,7 @@ import (
 // RollStartsCopy finds a roll command that starts a single-instance resource on a node where it is stopped.
 var RollStartsCopy = guard.Rule{
 	Code: "roll-starts-copy", Level: finding.NeedsForce, On: guard.Roll,
-	Meaning: "The command of the roll starts a unit that may run on only one node, and would run on a node where the cluster keeps that unit stopped.",
+	Meaning: "The command given to 'crm roll' would start a second copy of a systemd unit that the cluster runs on only one node.",
 	Remedy:  "Use 'crm resource restart', or 'systemctl try-restart', which restarts the unit only where it is running.",
 	Judge: func(c *guard.Case) {
 		start, config := c.Command.StartRoll, c.From.Config.Policy

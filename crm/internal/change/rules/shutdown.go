@@ -54,7 +54,7 @@ var ShutdownFewerVoters = guard.Rule{
 // ShutdownKeeps finds what goes on running when the cluster has stopped.
 var ShutdownKeeps = guard.Rule{
 	Code: "shutdown-keeps", Level: finding.NeedsForce, On: guard.Shutdown,
-	Meaning: "The cluster may not stop a resource that is unmanaged or in maintenance. After the next start it runs nowhere else until its node is back.",
+	Meaning: "A resource that is unmanaged or in maintenance keeps running when the cluster stops. When the cluster starts again, the resource cannot run elsewhere until its node has rejoined.",
 	Remedy:  "End the maintenance first, or use 'crm resource manage'.",
 	Judge: func(c *guard.Case) {
 		d, err := c.Decide(c.To)

@@ -22,7 +22,7 @@ import (
 // UnmountsUnmanaged finds a stop that ends an unmanaged resource, or whose start has to wait for one.
 var UnmountsUnmanaged = guard.Rule{
 	Code: "harms-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart | guard.Stop,
-	Meaning: "The change unmounts the file system under an unmanaged resource, which kills its processes; or it stops a resource whose start has to wait for an unmanaged one.",
+	Meaning: "The change causes an outage because a resource is unmanaged. Either it unmounts the unmanaged resource's file system, which kills that resource's processes, or it stops another resource that cannot start again until the unmanaged resource does.",
 	Remedy:  "Let the cluster manage that resource first.",
 	Judge: func(c *guard.Case) {
 		if !slices.ContainsFunc(c.Running, runsAlone) {

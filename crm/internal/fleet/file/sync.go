@@ -185,7 +185,7 @@ func (s *syncer) reject(u *update, failures map[string]error) bool {
 	}
 	for _, path := range u.paths {
 		if _, changed := u.changed[path]; changed || failures[path] != nil {
-			err := cmp.Or(failures[path], fmt.Errorf("the file changes together with %s, which failed", u.paths[i]))
+			err := cmp.Or(failures[path], fmt.Errorf("the file must be updated together with %s, whose update failed", u.paths[i]))
 			s.current[path] = false
 			s.note(path, Outcome{Code: fault.FileNotPlaced, Err: err, Unusable: s.mixed[path] != nil || !u.trial && s.Record(path).Placed == ""})
 		}

@@ -37,7 +37,7 @@ func (e *Edit) Ask(q Request, by string) (id uint64, repeated bool, err error) {
 		if q.Key == "" {
 			break
 		} else if r.Key == q.Key && !slices.Equal(r.Arguments, q.Arguments) {
-			return 0, false, fmt.Errorf("%w: run %d has this key with different arguments; use a new key for each run", ErrInvalid, r.ID)
+			return 0, false, fmt.Errorf("%w: run %d was submitted with the same key but different arguments; use a new key for each run", ErrInvalid, r.ID)
 		} else if r.Key == q.Key {
 			return r.ID, true, nil
 		}
@@ -72,7 +72,7 @@ func (q *Request) check(j *Job) error {
 	case len(q.Key) > MaxKey:
 		return fmt.Errorf("a key can have at most %d bytes", MaxKey)
 	case q.Node != "" && j.Shards > 0:
-		return errors.New("shards are placed by the cluster")
+		return errors.New("a node cannot be specified for a job with shards")
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func addressFirst(c *config) (out finding.List) {
 
 // noWayBack finds return = "route" where the servers' answers are unlikely to pass the director.
 func noWayBack(c *config) (out finding.List) {
-	const rule = `with return = "route" clients hang unless the servers' route to them leads through the director, `
+	const rule = `with return = "route" clients hang unless the servers' replies pass through the director, `
 	for _, d := range c.directors() {
 		if d.params["return"] != "route" || cmp.Or(d.params["method"], "nat") != "nat" {
 			continue
@@ -75,7 +75,7 @@ func noWayBack(c *config) (out finding.List) {
 		addresses, _ := static.Addresses(d.members)
 		addresses = slices.DeleteFunc(addresses, func(a string) bool { return strings.Contains(a, ":") != strings.Contains(d.params["address"], ":") })
 		if clone, ok := d.params["servers"]; ok {
-			out = append(out, d.warn(rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone))
+			out = append(out, d.warn(rule+`but the nodes that run %q usually reply to clients directly: write return = "masquerade"`, clone))
 		} else if len(addresses) == 1 {
 			out = append(out, d.warn(rule+`and the group's only address is %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0]))
 		}
@@ -89,7 +89,7 @@ func serverQuorums(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		threshold := static.Score(thresholds[p.ID])
 		if p.is(trait.Balancer) && cmp.Or(p.params["quorum"], "0") != "0" && threshold > 0 && threshold < static.Score(static.Infinity) && timeouts[p.ID] == "" {
-			out = append(out, p.warn(`with its migration-threshold, outages of the servers ban %q from one node after the other, until a cleanup; add failure-timeout = "1min" to its meta`, p.ID))
+			out = append(out, p.warn(`backend outages count towards migration-threshold, and ban %q from one node after the other until a cleanup; add failure-timeout = "1min" to its meta`, p.ID))
 		}
 	}
 	return out
@@ -106,7 +106,7 @@ func clientNetwork(c *config) finding.List {
 			network, ok := vip.network()
 			if ok && network.Addr().String() == lb.params["address"] && c.heardOutside(network) && !c.mustReach(vip.top, lb.top) &&
 				!slices.ContainsFunc(slices.Concat(c.attributeLocations(vip.top), c.attributeLocations(lb.top)), testsNetwork) {
-				return finding.List{lb.warn("the cluster has a network other than that of %s, so a director that loses only the client network keeps the address; add reaches = [ROUTER]", network.Addr())}
+				return finding.List{lb.warn("heartbeats also use a network other than %s, so a director that loses only the client network keeps the address; add reaches = [ROUTER]", network.Addr())}
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func removedDatabases(c *config) (out finding.List) {
 	for _, l := range c.locations() {
 		for _, attr := range policy.TestedAttributes(l.Rules...) {
 			if db := setterOf(attr); before[db] && !now[db] {
-				f := warn(l.Pos, "the attribute %s is set by %q, which this change removes: a renamed database sets it under its new name", attr, db)
+				f := warn(l.Pos, "the attribute %s is set by %q, which this change removes; if the database was renamed, use its new name in the attribute", attr, db)
 				out = append(out, raiseIf(len(now) > 0, f, l.ID, attr))
 			}
 		}

@@ -122,7 +122,7 @@ func removedMounts(c *config) (out finding.List) {
 				out = append(out, p.warn("%q may run without %q after this change: in %s it would read and write the node's own disk", p.ID, m.ID, m.directory))
 				break
 			} else if now[i].params["device"] != m.params["device"] {
-				out = append(out, p.warn("%q gets another device in %s: unless that is the same disk or a copy, it runs on other data", p.ID, m.directory))
+				out = append(out, p.warn("%q gets another device in %s: unless that is the same disk or a copy, the service will see different data", p.ID, m.directory))
 				break
 			}
 		}

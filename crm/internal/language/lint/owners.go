@@ -62,13 +62,13 @@ func conflictText(first, second owner) string {
 	harm := "stopping one resource would take it away from the other"
 	switch {
 	case first.node:
-		return fmt.Sprintf("node %q has %s itself: a stop of the resource would cut it off", first.id, second.what)
+		return fmt.Sprintf("node %q itself uses %s: stopping the resource would disconnect the node", first.id, second.what)
 	case first.id == second.id && !first.isDevice():
 		return fmt.Sprintf("%q is cloned, and %s may be on one node only: all copies but one would fail", first.id, second.what)
 	case first.id == second.id:
 		return fmt.Sprintf("%q is cloned, and %s may be mounted on one node only: when two machines mount it, its file system is destroyed", first.id, second.what)
 	case second.isCommand():
-		return fmt.Sprintf("%q has %s (%s): it will run twice; if this is a new name for it, remove the old one", first.id, second.what, first.pos)
+		return fmt.Sprintf("%q has %s (%s): the command will run twice; if you are renaming the resource, remove the old block", first.id, second.what, first.pos)
 	case first.top == slotsTop || second.top == slotsTop:
 		harm = "SBD slots and a file system overwrite each other"
 	case second.isDevice():

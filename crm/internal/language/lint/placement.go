@@ -100,7 +100,7 @@ func tornApart(c *config) (out finding.List) {
 		for _, name := range names {
 			group, set := groupOf[name], together.find(name)
 			if other := inGroup[group]; other != "" && group != "" {
-				out = append(out, raiseIf(true, warn(k.Pos, "%q keeps %s and %s apart, and the group %q runs on one node: it would be torn apart", k.ID, other, name, group), k.ID, name))
+				out = append(out, raiseIf(true, warn(k.Pos, "%q keeps %s and %s apart, but all members of the group %q must run on one node", k.ID, other, name, group), k.ID, name))
 			} else if other := inSet[set]; other != "" && single[name] && k.Score == "-"+static.Infinity && !direct[pairOf(other, name)] {
 				out = append(out, raiseIf(false, warn(k.Pos, "%q keeps %s and %s apart, and other colocations tie them to one node: one of them cannot run, or a colocation has no effect", k.ID, other, name), k.ID, name))
 			}
@@ -124,7 +124,7 @@ func loneConstraints(c *config) (out finding.List) {
 func unrelatedSets(c *config) (out finding.List) {
 	for _, con := range c.Config.Constraints {
 		if set, at := onlySet(con); policy.IsFalse(set.Sequential) && !c.namesOne(set) {
-			out = append(out, warn(at, "%q has one set, and sequential = false relates none of its resources to another", con.ID()))
+			out = append(out, warn(at, "%q has no effect: its only set has sequential = false, so the resources in the set are independent of each other", con.ID()))
 		}
 	}
 	return out
@@ -164,7 +164,7 @@ func unorderedAddresses(c *config) (out finding.List) {
 		follower, clone := c.tops[k.Resource], c.tops[k.With]
 		if cmp.Or(k.Score, static.Infinity) == static.Infinity && follower != nil && clone != nil &&
 			clone.Kind == policy.Clone && !ordered[clone] && !static.True(clone.Meta, "promotable") && hasAddress(follower) {
-			out = append(out, warnOf(follower, "%q runs with %q and does not wait for it, so clients can reach a node where that has stopped or not started yet; add after = [%[2]s]", follower.ID, k.With))
+			out = append(out, warnOf(follower, "%q runs with %q and does not wait for it, so clients can reach a node where the service is not running; add after = [%[2]s]", follower.ID, k.With))
 		}
 	}
 	return out

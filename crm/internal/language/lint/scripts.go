@@ -92,7 +92,7 @@ func outweighedScripts(c *config) (out finding.List) {
 			out = append(out, warnOf(top, "the total stickiness of %q is %d, so it may stay on a node that loses the score %s of the location %q; raise that score above %d",
 				top.ID, held, l.Rules[i].Score, l.ID, held+lead))
 		} else if held <= 0 && len(l.Rules) == 1 && isWeight(l.Rules[0]) && c.weightsOf(top) <= lead {
-			out = append(out, warnOf(top, "%q prefers its best node by %d, so it stays there when it loses the score %s of the location %q; raise that score above %[2]d",
+			out = append(out, warnOf(top, "%q prefers its best node by %d, so it stays even if that node loses the score %s of the location %q; raise that score above %[2]d",
 				top.ID, lead, l.Rules[0].Score, l.ID))
 		}
 	}
@@ -135,7 +135,7 @@ func trackedServices(c *config) (out finding.List) {
 	for _, t := range c.testedServices() {
 		if !known[t] {
 			known[t] = true
-			out = append(out, raiseIf(t.script, c.byID[t.service].warn("%q may start only where the script of %q passes: if that script tests this service, it is never started again after a failure", t.service, t.tester), t.tester))
+			out = append(out, raiseIf(t.script, c.byID[t.service].warn("%q may start only where the script of %q passes: if that script tests this service, the service can never restart after a failure", t.service, t.tester), t.tester))
 		}
 	}
 	return out

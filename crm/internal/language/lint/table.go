@@ -94,7 +94,7 @@ var table = []lint{
 	},
 	{
 		TwoOwners, "Two owners", objection | standsIfCertain, twoOwners,
-		"Two resources, the instances of a clone, or a resource and a node share an address, device, unit or server. Stopping one takes it from the other.",
+		"An address, device, unit or server has two owners: two resources, two instances of a clone, or a resource and a node. Stopping one owner would also take it away from the other.",
 		"Give each resource its own address, device, unit or server, or remove one resource.",
 	},
 	{
@@ -129,17 +129,17 @@ var table = []lint{
 	},
 	{
 		WrongTrackedScript, "Wrong tracked script", objection, wrongLoops,
-		"The shell loop of an older import cannot work with its environment. Its script would fail on all nodes, or never.",
-		"Correct the variable, or replace the loop with a resource of the agent track.",
+		"An earlier version imported a keepalived script as a shell loop, and an environment variable of that resource is invalid. The script would count as always failing or always passing.",
+		"Correct the variable, or replace the shell loop with a resource that uses the built-in agent \"track\".",
 	},
 	{
 		WrongMachine, "Wrong machine", objection | stands, all(sharedBoards, mixedPlugs),
-		"Two nodes share a BMC or plug, or a node has that of another. A healthy node would be fenced, and the lost node considered off while it still runs.",
+		"Two nodes are configured with the same BMC or power plug, or a node is configured with another node's. A healthy node would be fenced, and the lost node considered off while it still runs.",
 		"Give each node the address or the plug of its own machine.",
 	},
 	{
 		BalancerWithoutAddress, "Address not in the group", advice, strayBalancers,
-		"No vip that runs with a virtual server has its address, so clients may be unable to reach it.",
+		"A virtual server's address is not provided by any vip resource on the same node, so clients may be unable to reach the virtual server.",
 		"Put the virtual server into the group of the vip, or add with = [THAT_VIP].",
 	},
 	{
@@ -196,7 +196,7 @@ var table = []lint{
 	},
 	{
 		BareCheck, "Check without the protocol", advice | stands, harmfulChecks,
-		"A tcp check passes while a database or mail server refuses all clients. If a busy node or a proxy completes its connections, MySQL and MariaDB block the node.",
+		"A tcp check only opens a connection, so it passes even while a database or mail server refuses all clients. MySQL and MariaDB may also count the check's connections as errors and block the node, if the node is busy or connects through a proxy.",
 		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server unblocks a node.`,
 	},
 	{BareCheck, "Check without the protocol", advice, shallowChecks, "", ""},
@@ -207,7 +207,7 @@ var table = []lint{
 	},
 	{
 		StickinessAddsUp, "Stickiness adds up", advice, addedStickiness,
-		"A resource inherits the stickiness of one that runs with it, so a weighted rule may no longer move it.",
+		"The stickiness of a colocated resource is added to a resource's own. The total may exceed the score of a location rule, which then no longer moves the resource.",
 		"Set resource-stickiness = 0 on the dependent resource.",
 	},
 	{
@@ -222,12 +222,12 @@ var table = []lint{
 	},
 	{
 		ServiceUnderScript, "Service under a tracked script", advice, trackedServices,
-		"A service may start only where a tracked script passes. If the script tests that service, it is never started again after a failure.",
+		"A service may start only on nodes where a tracked script passes. If the script tests that same service, the script keeps failing once the service is down, so the service never restarts.",
 		"Remove the script with its location, colocation and order blocks, and give the service a check. If the script tests something else, use -F.",
 	},
 	{
 		UnorderedAddress, "No order", advice, unorderedAddresses,
-		"An address runs with a clone and does not wait for it, so clients can reach a node without the service.",
+		"An address is colocated with a clone but not ordered after it, so clients can reach a node where the service is not running.",
 		"Add after = [THE_CLONE] to the address.",
 	},
 	{
@@ -242,13 +242,13 @@ var table = []lint{
 	},
 	{
 		LateMount, "Before its file system", advice, lateMounts,
-		"A server runs with a file system and does not wait for it. It may use the node's own disk.",
+		"A service is colocated with a file system but may start before it is mounted. The service would then use the node's local disk.",
 		"Write the file system first in the group, or add after = [THE_FILE_SYSTEM].",
 	},
 	{
 		MayRunTwice, "May run twice", advice | objection | stands, mayRunTwice,
 		`With requires = "quorum" or "nothing", a resource starts elsewhere before its lost node is off.`,
-		"Remove requires, unless two copies do no harm.",
+		"Remove the 'requires' setting, unless the resource can safely run on two nodes.",
 	},
 	{
 		NotOnePrimary, "Not exactly one primary", advice | objection | stands, primaries,
@@ -282,7 +282,7 @@ var table = []lint{
 	{
 		HopelessTimeout, "Hopeless timeout", advice | grave | stands, all(hopelessFencing, hopelessTimeouts),
 		"A timeout is below one second, which no agent or fence device can reliably meet. A failed stop fences the node.",
-		"Check the unit: ms are milliseconds.",
+		"Check the timeout's unit: \"ms\" means milliseconds.",
 	},
 	{
 		ShortTimeout, "Short timeout", advice, shortTimeouts,
@@ -292,7 +292,7 @@ var table = []lint{
 	{
 		DataAtRisk, "Data at risk", advice | standsIfCertain, dataAtRisk,
 		"A non-cluster file system may be mounted elsewhere before its lost node is off. Mounting it twice destroys it.",
-		"Add a fence device, and remove requires from the resource.",
+		"Add a fence device, and remove the 'requires' setting from the resource.",
 	},
 }
 

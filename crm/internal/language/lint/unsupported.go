@@ -73,7 +73,7 @@ var idleOptions = []struct {
 	{"failed fencing is retried until the node is off or has rejoined", []string{"fencing-max-attempts", "stonith-max-attempts"}},
 	{"there are no remote nodes", []string{"fence-remote-without-quorum"}},
 	{"write a watchdog block into the cluster block, and fence \"watchdog\" or fence \"sbd\"", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
-	{"decisions are not written into files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
+	{"scheduling decisions are not saved to files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
 	{"a node that shuts down has five minutes to hand over its resources", []string{"shutdown-escalation"}},
 	{"the resources of a node that shuts down move to other nodes", []string{"shutdown-lock", "shutdown-lock-limit"}},
 	{"the cluster remembers whether an unreachable node was powered off", []string{"startup-fencing"}},

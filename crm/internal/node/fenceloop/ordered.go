@@ -82,7 +82,7 @@ func (l *Loop) proposeReceipt(a *attempt, cmd state.Command) {
 		case a.job.cancelled:
 			a.proceed(errCancelled)
 		default:
-			a.log(Warn, "cannot record the fencing without quorum: switching the target on first")
+			a.log(Warn, "cannot record the fencing yet because there is no quorum: switching the fenced node on first")
 			a.proceed(nil)
 		}
 	})

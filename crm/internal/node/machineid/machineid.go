@@ -41,5 +41,5 @@ func Check(recorded, current, file string) error {
 	if recorded = strings.TrimSpace(recorded); recorded == "" || strings.EqualFold(recorded, current) {
 		return nil
 	}
-	return fmt.Errorf("this node's state comes from another machine: if that one stays off and the fence device controls this one, remove %s", file)
+	return fmt.Errorf("this node's state was copied from another machine: if that machine stays off and the fence device controls this machine, remove %s", file)
 }

@@ -128,7 +128,7 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 	here := name + " runs here, where the cluster did not start it"
 	there := lastKnownOn(st, name)
 	if there == nil {
-		return here + " and does not monitor it; the cluster runs it nowhere, and probes here before it starts it", false
+		return here + " and does not monitor it; no managed copy is running, and the cluster probes this node before starting one", false
 	}
 	maintenance := st.Settings.Nodes[there.Name].Maintenance
 	switch {

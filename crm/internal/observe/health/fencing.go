@@ -123,7 +123,7 @@ func (b *builder) unarmedWatchdogs() {
 
 // UnarmedText is the warning for [RestsOnUnarmed].
 func UnarmedText(node string) string {
-	return fmt.Sprintf("only its watchdog could fence %s, and that is not armed: if it is lost, nothing that it runs starts elsewhere", node)
+	return fmt.Sprintf("only its watchdog could fence %s, and the watchdog is not armed: if the node is lost, its resources cannot start elsewhere", node)
 }
 
 // RestsOnUnarmed reports whether only a node's watchdog could fence it, and that is not armed.

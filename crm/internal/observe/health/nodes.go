@@ -167,7 +167,7 @@ func (b *builder) lostAndLeaving() {
 		if n.Leaving != "" {
 			e := b.warn(NodeLeaving, "%s is leaving (%s)", n.Name, n.Leaving).on(n.Name)
 			if rest := b.decision.Remaining(n.Name); len(rest) > 0 {
-				e.Text += " when these have stopped: " + strings.Join(rest, "; ")
+				e.Text += " when these resources have stopped: " + strings.Join(rest, "; ")
 			}
 		}
 	}
@@ -264,7 +264,7 @@ func (b *builder) unmanagedAndUnserved() {
 	for _, t := range nodetest.Services(st, b.now) {
 		for _, node := range lookup.ActiveNodes(st, held, t.Resource) {
 			if !lookup.RunsOn(st, t.Script, node) && !lookup.RunsOn(st, t.Service, node) {
-				b.critical(UnmanagedUnserved, "%s is unmanaged or in maintenance on %s, and may not work: %s does not run there, and %s seems to test it", t.Resource, node, t.Service, t.Script).
+				b.critical(UnmanagedUnserved, "%s is unmanaged or in maintenance on %s, and may not work: %s does not run there, and %s seems to test that service", t.Resource, node, t.Service, t.Script).
 					about(t.Resource, node)
 			}
 		}

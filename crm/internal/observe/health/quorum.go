@@ -84,7 +84,7 @@ func (b *builder) stalledMembers() {
 		if from := slices.DeleteFunc(slices.Clone(m.CutFrom), func(name string) bool { return named[name] }); len(from) > 0 {
 			n := b.state.Nodes[m.Name]
 			needed := m.Name == c.Leader || slices.Contains(from, c.Leader) && n != nil && n.Phase != state.PhaseDown
-			b.add(fault.Stalled, criticalIf(needed), "heartbeats pass between %s and %s, but no messages: open the cluster's TCP port in the firewalls", m.Name, strings.Join(from, ", ")).on(m.Name)
+			b.add(fault.Stalled, criticalIf(needed), "heartbeats pass between %s and %s, but TCP messages do not: open the cluster's TCP port in the firewalls", m.Name, strings.Join(from, ", ")).on(m.Name)
 			named[m.Name] = true
 		}
 		if m.DiskHangs {

@@ -103,7 +103,7 @@ func foundStopped(before, after *state.State) (out []Event) {
 	for node, was := range before.Nodes {
 		if is := after.Nodes[node]; is != nil && is.Boot != was.Boot {
 			for _, k := range was.Kept {
-				add(k.Resource, node, "the node had left it running, and has booted since")
+				add(k.Resource, node, "it was still running when the node left the cluster, and the node has rebooted since")
 			}
 		}
 	}

@@ -151,7 +151,7 @@ func unaudited(before, after *state.State, cmd *state.Command) (Event, bool) {
 		return e, byPerson && len(after.Settings.Moves) < len(before.Settings.Moves)
 	case cmd.Unfenced != nil:
 		u := cmd.Unfenced
-		return switchedOn(u.Node, u.Node, "unfencing of node "+u.Node, "it needs its storage before it runs resources", u.Error), true
+		return switchedOn(u.Node, u.Node, "unfencing of node "+u.Node, "the node needs access to its storage before it can run resources", u.Error), true
 	case cmd.Woken != nil && cmd.Woken.Error != "": // a success shows when the node joins
 		w := cmd.Woken
 		return switchedOn(cmd.By, w.Target, "power-on of node "+w.Target, "it was fenced by a reboot", w.Error), true

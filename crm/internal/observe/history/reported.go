@@ -65,7 +65,7 @@ func mountedAside(before, after *state.Node) []Event {
 	return append(
 		newIn(after.Name, is, was, func(name string) string { return control.AsideText(name, after.Name, is[name]) }),
 		newIn(after.Name, was, is, func(name string) string {
-			return "the disk of " + name + " is no longer mounted on " + was[name] + " of " + after.Name
+			return "the disk of " + name + " is no longer mounted at " + was[name] + " on " + after.Name
 		})...)
 }
 

@@ -160,7 +160,7 @@ func (f *Feed) cross(page history.Page) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events of the log entries %d to %d, and continues after them: another node may have them after the cursor %v",
+	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events for log entries %d to %d and skips them: to get them, query another node with the cursor %v",
 		f.backend.Self(), max(page.Gap.After.Index, f.cursor.Index)+1, page.Gap.Until.Index, f.cursor))
 	f.add(events)
 	f.cursor, f.gapSince = next, time.Time{}

@@ -22,7 +22,7 @@ func MirrorUnfit(st *state.State, volume, node string) string {
 	case r.Disk != drbd.UpToDate:
 		return "the disk on " + node + " is " + r.Disk
 	case fence != nil && fence.Owner() != node:
-		return node + " may lack writes that " + fence.Owner() + " made alone"
+		return node + " may lack writes that " + fence.Owner() + " made while disconnected"
 	case fence == nil && r.Connection != drbd.Connected:
 		return "the connection of " + node + " is " + r.Connection
 	}

@@ -67,7 +67,7 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 		e := &all[len(all)-1]
 		if len(with.Nodes[r.ID]) == 0 {
 			if len(without.Nodes[r.ID]) > 0 && without.addressStays(s, actions) {
-				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones, unless a service of that node has the port")
+				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones, unless a local service listens on the port")
 			}
 			return
 		}
@@ -201,7 +201,7 @@ func (c change) unstartedClone(s balance.Service) string {
 	case len(s.Checks) > 0:
 		return fmt.Sprintf("%s keeps its servers until %s passes the checks or the reload nearly times out; to be safe, start %[2]s in an earlier change", c.id, s.Clone)
 	}
-	return fmt.Sprintf("%s sends all clients to %s as soon as that counts as started, and they are refused until it listens; start %[2]s in an earlier change", c.id, s.Clone)
+	return fmt.Sprintf("%s sends all clients to %s immediately after its start, and they are refused until it listens; start %[2]s in an earlier change", c.id, s.Clone)
 }
 
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.
@@ -238,10 +238,10 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 		e.Undrained = append(e.Undrained, when+c.id+" is sticky: with this change some clients get another server from their next connection on")
 	}
 	if s.Quorum > c.old.Quorum && s.Quorum > notFailed(after) && !unplaced {
-		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d, and it can reach %d", when, c.id, s.Quorum, notFailed(after)))
+		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d servers, but it has at most %d available", when, c.id, s.Quorum, notFailed(after)))
 	}
 	if s.Adopts() && len(members) > 0 && (!c.old.Adopts() || onlyNewMachines(before, after)) {
-		e.Undrained = append(e.Undrained, when+c.id+" has only servers whose return path to the clients is untested, and checks do not test it: try it from a client immediately")
+		e.Undrained = append(e.Undrained, when+c.id+" has only servers whose return path to the clients is untested; checks do not cover that path, so test from a client now")
 	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
@@ -249,7 +249,7 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 		case server.State == balance.Drained && !settings[was].Drained && was != server.Name && s.Clone == "":
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s is still drained, and gets no connections until 'crm lb ready %[3]s %[2]s'", when, server.Name, c.id))
 		case len(s.Checks) == 0 && server.InRotation && stateOf(before, was) == balance.Failed:
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s fails its checks now, and gets connections again", when, server.Name, c.id))
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s fails its checks now, but gets connections again after this change", when, server.Name, c.id))
 		case !server.InRotation || was == server.Name && c.oldID == c.id:
 		case settings[was].Drained:
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain applies to a server name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
@@ -366,7 +366,7 @@ func restartResets(resource string, s balance.Service, members []balance.Server,
 		texts = append(texts, resource+resets+"the connections that are left on the drained "+strings.Join(drained, ", ")+"; 'crm lb "+resource+"' counts them")
 	}
 	if len(weighted) > 0 && s.Adopts() {
-		texts = append(texts, resource+resets+"some of the connections, to any server, that are older than the weight set for "+strings.Join(weighted, ", "))
+		texts = append(texts, resource+resets+"some connections (to any server) that were opened before the weight was set for "+strings.Join(weighted, ", "))
 	}
 	return texts
 }

@@ -57,7 +57,7 @@ func (k *Keeper) Use(ctx context.Context, peer accounts.IDs, verb string, known 
 	}[verb]
 	id, err := strconv.ParseInt(known.Session, 16, 64)
 	if do == nil || err != nil {
-		return known, apitypes.Errorf(apitypes.BadRequest, "expected a session in hexadecimal, and renew, await or release")
+		return known, apitypes.Errorf(apitypes.BadRequest, "expected a hexadecimal session ID and one of the actions renew, await or release")
 	}
 	s := k.store.Store().Session(id)
 	if s == nil { // a daemon that has just started may lack it

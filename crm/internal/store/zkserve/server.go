@@ -129,7 +129,7 @@ func (s *Server) closeOutdated(step *znode.Step, own *Conn) {
 func (s *Server) evict() {
 	for s.held > maxHeld {
 		s.Close(slices.MaxFunc(s.Conns(), func(a, b *Conn) int { return cmp.Compare(a.held, b.held) }),
-			"the requests and unread replies of all clients take 128 MiB, and this client uses the most")
+			"client requests and unread replies have reached the memory limit of 128 MiB, and this client uses the most")
 	}
 }
 

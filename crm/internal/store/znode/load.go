@@ -35,7 +35,7 @@ func (t *Tree) With(nodes []*Node) (*Tree, error) {
 	next := t.successor()
 	for _, n := range nodes {
 		if next.Get(Parent(n.Path)) == nil || n.Path != Root && next.Get(n.Path) != nil {
-			return nil, fmt.Errorf("the znode %.60q comes before its parent, or twice", n.Path)
+			return nil, fmt.Errorf("the znode %.60q is listed twice, or before its parent", n.Path)
 		}
 		next.put(*n)
 		next.Zxid = max(next.Zxid, n.Czxid, n.Mzxid, n.Pzxid)

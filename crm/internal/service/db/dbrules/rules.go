@@ -96,9 +96,9 @@ const unfinishedLimit = 3 * time.Second
 // PrimaryBusy finds a working primary whose demotion would prolong a switch or a restart. No answer counts as no objection.
 var PrimaryBusy = guard.Rule{
 	Code: "primary-busy", Level: finding.NeedsForce, AtCommit: true,
-	Meaning: "The primary has work that its demotion must finish or roll back, such as a large transaction, a bulk delete or a long ALTER TABLE. " +
+	Meaning: "Before the primary can be demoted, it must finish or roll back a long operation, such as a large transaction, a bulk delete or an ALTER TABLE. " +
 		"A switchover or restart stops the address first, so clients could not write until that is done.",
-	Remedy: "Try again when the work has finished, or close its connection first: the primary serves other clients during a rollback. With -F uncommitted work is lost.",
+	Remedy: "Try again when the operation has finished, or close its database connection first: the primary serves other clients during a rollback. With -F uncommitted work is lost.",
 	Judge: func(c *guard.Case) {
 		for _, a := range c.Actions {
 			if a.Kind != policy.ResourceAction || a.Task != policy.TaskDemote {

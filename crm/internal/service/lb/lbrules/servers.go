@@ -32,7 +32,7 @@ func settingOf(c *guard.Case) setting {
 // DrainsLastServer finds a setting that leaves no server, now or once a change that waits has been made.
 var DrainsLastServer = guard.Rule{
 	Code: "drains-last-server", Level: finding.NeedsForce, On: guard.SetServer,
-	Meaning: "The drain or weight takes out the last server that gets connections or that answers clients.",
+	Meaning: "The drain or weight change would take the last working backend server out of service.",
 	Remedy:  "Put another server into service first.",
 	Judge: func(c *guard.Case) {
 		s := guard.Shared(c, settingOf)
@@ -78,7 +78,7 @@ var ServerFails = guard.Rule{
 // RemainingServersFail finds the same for a change that stops instances of a clone.
 var RemainingServersFail = guard.Rule{
 	Code: "remaining-servers-fail", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Leave,
-	Meaning: "The change stops instances of a virtual server's clone, and all that remain fail a check right now.",
+	Meaning: "The change stops some instances of the clone that provides a virtual server's backends, and all remaining instances currently fail a check.",
 	Remedy:  "Fix those servers first; 'crm check' runs the checks once.",
 	Judge: func(c *guard.Case) {
 		v := health.BalancerView(c.From, c.Cluster, c.Now)
@@ -130,11 +130,11 @@ func allFail(c *guard.Case, v lb.View, resource string, service balance.Service,
 // LastAnsweringServer asks the director whether the servers that remain have answered their clients.
 var LastAnsweringServer = guard.Rule{
 	Code: "last-answering-server", Level: finding.NeedsForce, On: guard.SetServer,
-	Meaning: "The setting takes out the last server that has answered clients. Clients get no response from the other servers, whose return path may be wrong.",
+	Meaning: "The drain or weight change would take the only backend server that responds to clients out of service. Clients get no response from the other servers, whose return path may be wrong.",
 	Remedy:  "Check the other servers' route to the clients first.",
 	Judge: func(c *guard.Case) {
 		if s, left, waiting := unproven(c); waiting > 0 {
-			c.Report(s.Resource, "", "%s is the last server of %s that answers clients: those that went to %s have had no answer", s.Server, s.Resource, plain.Few(left, 4))
+			c.Report(s.Resource, "", "%s is the last server of %s that answers clients: clients sent to %s have had no answer", s.Server, s.Resource, plain.Few(left, 4))
 		}
 	},
 }

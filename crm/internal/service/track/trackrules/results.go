@@ -47,7 +47,7 @@ var TargetFailsTest = guard.Rule{
 // FailsOnArrival runs the tests once. In a rolling update the node that was just worked on still counts as passing.
 var FailsOnArrival = guard.Rule{
 	Code: "fails-on-arrival", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit | guard.Cleanup, Later: true,
-	Meaning: "A resource would move to a node where its tracked script, or the check of the clone that it needs, fails right now. The stored result lags behind.",
+	Meaning: "A resource would move to a node where its tracked script, or the check of a clone that it needs, is failing now. The cluster has not recorded that failure yet.",
 	Remedy:  "Wait until the service works on that node.",
 	Judge: func(c *guard.Case) {
 		all := handovers(c.To.Config.Policy, lookup.Movements(c.Running, c.After.Plan.Placement))
@@ -137,7 +137,7 @@ func staysFailing(w preview.World, st *state.State, t nodetest.Test) bool {
 var TestStillCounts = guard.Rule{
 	Code: "test-still-counts", Level: finding.Note, On: guard.Hold, Lists: guard.Notes,
 	Meaning: "Maintenance of a tracked script does not pause it. Its results still move or stop the resources that track it.",
-	Remedy:  "Put that resource into maintenance instead.",
+	Remedy:  "Put the resources that depend on the script into maintenance instead.",
 	Judge: func(c *guard.Case) {
 		parts := state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))
 		for _, k := range c.From.Config.Policy.Constraints {
@@ -178,8 +178,8 @@ var FollowsTest = guard.Rule{
 // does not show that the loop deletes its result. The agent "track" keeps it.
 var TestRestarts = guard.Rule{
 	Code: "test-restarts", Level: finding.Ask, On: guard.Apply | guard.Restart, Lists: guard.Notes,
-	Meaning: "A tracking shell loop created by an older import restarts, and briefly has no passing result. Resources that require it to pass are stopped or moved.",
-	Remedy:  "Put that resource into maintenance during the change. A resource of the agent track keeps its result across a restart.",
+	Meaning: "The change restarts a health script that an earlier version imported from keepalived as a shell loop. Until the script passes again, resources that depend on its result are stopped or moved.",
+	Remedy:  "Put the dependent resources into maintenance during the change. Scripts run by the built-in agent \"track\" avoid the problem, because they keep their result across a restart.",
 	Judge: func(c *guard.Case) {
 		config := c.To.Config.Policy
 		for _, t := range nodetest.All(config) {

@@ -18,7 +18,7 @@ import (
 // TestedServiceStops finds the stop of a tested service under a managed resource that stays.
 var TestedServiceStops = guard.Rule{
 	Code: "tested-service-stops", Level: finding.NeedsForce, Refuses: guard.Evict, Lists: guard.Resets,
-	Meaning: "A service stops on a node, but a resource whose tracked script tests that service stays there. Clients are not served until the script has failed often enough.",
+	Meaning: "The change stops a service that a tracked script tests. The resource that depends on the script, such as an address, stays on that node until the script has failed often enough. Clients are not served until then.",
 	Remedy:  "Move the resource first: 'crm resource ban RESOURCE NODE'.",
 	Judge: func(c *guard.Case) {
 		for _, s := range guard.Shared(c, testedStops) {
@@ -32,8 +32,8 @@ var TestedServiceStops = guard.Rule{
 // TestedServiceLeaves tells of the other stops of tested services.
 var TestedServiceLeaves = guard.Rule{
 	Code: "tested-service-leaves", Level: finding.Warn, Lists: guard.Resets,
-	Meaning: "A tested service stops while the resource that tracks it is unmanaged, in maintenance, or has not moved yet. Clients are not served during that time.",
-	Remedy:  `Add an order with first = the service, then = the resource and kind = "Optional".`,
+	Meaning: "The change stops a service that a tracked script tests. The resource that depends on the script is still on that node, because it is unmanaged, in maintenance, or has not moved yet. Clients are not served during that time.",
+	Remedy:  `Add an order constraint with first = SERVICE, then = RESOURCE and kind = "Optional".`,
 	Judge: func(c *guard.Case) {
 		config := c.From.Config.Policy
 		for _, s := range guard.Shared(c, testedStops) {
@@ -99,13 +99,13 @@ func testedStop(st *state.State, t nodetest.Test, service, node string, actions 
 	if len(left) == 0 {
 		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may be unavailable until it is back", service, t.Name, t.Resource)
 	}
-	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; first: 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
+	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script fails; first run 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
 }
 
 // TestedServiceUnordered advises an order for each tested service that a change leaves without one, unless that was so before.
 var TestedServiceUnordered = guard.Rule{
 	Code: "tested-service-unordered", Level: finding.Note, On: guard.Apply,
-	Meaning: "A tracked script tests a cloned service that no order ties to the resource. A standby or shutdown may stop the service before the resource has left.",
+	Meaning: "A resource's tracked script tests a cloned service, but no order constraint links the service and the resource. A standby or shutdown may stop the service before the resource has moved off the node.",
 	Remedy:  `Add two orders with first = SERVICE and kind = "Optional": one with then = RESOURCE, and one with then = SCRIPT.`,
 	Judge: func(c *guard.Case) {
 		unordered := func(st *state.State) []nodetest.Service {
