@@ -101,7 +101,7 @@ func (e Confirmed) String() string { return "confirmed: " + e.Receipt.String() }
 
 func (e Done) String() string {
 	if e.Dark != "" {
-		return "done, and still off: " + e.Dark
+		return "done, but the node is still off: " + e.Dark
 	}
 	return "done: " + e.Receipt.String()
 }

@@ -111,7 +111,7 @@ func (r *reader) hosts(s *Settings) {
 	}
 	for _, node := range slices.Sorted(maps.Keys(hostMap)) {
 		if first, rest, _ := strings.Cut(hostMap[node], ","); strings.Contains(rest, ":") && !strings.Contains(first, ":") {
-			r.problem("pcmk_host_map: the plug of %s is %q: a semicolon separates nodes, and a comma the plugs of one node", node, hostMap[node])
+			r.problem("pcmk_host_map: the plug of %s is %q: use semicolons between nodes, and commas only between the plugs of one node", node, hostMap[node])
 		}
 	}
 	s.HostMap = hostMap

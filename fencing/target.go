@@ -89,7 +89,7 @@ func (d Device) fixed(r reach, s Settings) reach {
 		return r
 	}
 	if !s.forOneNode() {
-		return no("the device has " + arg + " = \"" + d.Params[arg] + "\" fixed, but is not limited to one node; " +
+		return no("the device always uses " + arg + " = \"" + d.Params[arg] + "\", but is not limited to one node; " +
 			"use pcmk_host_map, or one device for each node")
 	}
 	r.plug, r.arg = d.Params[arg], arg

@@ -270,7 +270,7 @@ func (m *Member) keepSelf(self core.Peer) {
 	id := m.id
 	m.writes.put(func() {
 		if err := writeJSON(identityFile(m.cfg.Dir), id); err != nil {
-			m.logger.Error("this node's new addresses and keys could not be stored; it would start with the old ones", "error", err)
+			m.logger.Error("cannot store this node's new addresses and keys; after a restart the daemon will use the old ones", "error", err)
 		}
 	})
 }

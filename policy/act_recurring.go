@@ -47,11 +47,11 @@ func (m *model) findRecurring(r *resource) []*Op {
 			continue
 		}
 		if seen[opKey{op.Name, ms}] > 1 {
-			m.problem(true, r.name, op.Pos, "%q has several operations %s with the same interval; none of them recurs", r.name, op.Name)
+			m.problem(true, r.name, op.Pos, "%q has several %s operations with the same interval; none of them will run periodically", r.name, op.Name)
 			continue
 		}
 		if v, given := attrGiven(op.Attributes, "role"); given && parseRole(v) == unknown {
-			m.problem(true, r.name, op.Pos, "role %q of operation %s of %q is unknown; it does not recur", v, op.Name, r.name)
+			m.problem(true, r.name, op.Pos, "role %q of operation %s of %q is unknown; the operation will not run periodically", v, op.Name, r.name)
 			continue
 		}
 		list = append(list, op)

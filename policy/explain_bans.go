@@ -185,7 +185,7 @@ func (m *model) ownBans(d *resource, n *node) []Reason {
 func (m *model) leftOut(r *resource, n *node) []Reason {
 	e := r.allowed.at(n)
 	if (r.exclusiveProbes || r.top.exclusiveProbes) && (e == nil || e.probe != probeExclusive) {
-		return []Reason{{Rule: "resource-discovery", Object: r.outermost().name, Text: "resource-discovery of " + r.outermost().name + " is exclusive to other nodes"}}
+		return []Reason{{Rule: "resource-discovery", Object: r.outermost().name, Text: "resource-discovery=exclusive restricts " + r.outermost().name + " to other nodes"}}
 	}
 	allowed := m.opt.symmetric && n.probe != probeNever || r.connection || r.inContainer()
 	m.eachLocation(r, func(l *location) {

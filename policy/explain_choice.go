@@ -94,7 +94,7 @@ func (t *trace) whyBeaten(x *traced, n *node) []Reason {
 		why = t.tie(x, winner, n)
 		switch why.Rule {
 		case "fewest-resources":
-			why.Text = fmt.Sprintf("%s had %s and %s %d", n.name, countText(x.load[n.index]), winner.name, x.load[winner.index])
+			why.Text = fmt.Sprintf("%s had %s, while %s had %d", n.name, countText(x.load[n.index]), winner.name, x.load[winner.index])
 		case "stays":
 			why.Text = "it is on " + winner.name + " already"
 		}

@@ -35,7 +35,7 @@ func (t *trace) reason(x *traced, s *step) Reason {
 	case "utilization":
 		r.Object, r.Text = s.n.name, s.note
 	case "resource-discovery":
-		r.Text = "resource-discovery is exclusive to other nodes"
+		r.Text = "resource-discovery=exclusive restricts it to other nodes"
 	case "clone-max":
 		r.Text = fmt.Sprintf("clone-max %d of %s is reached", x.cloneOf().cloneMax, s.object)
 	case "instances":
@@ -217,7 +217,7 @@ func (x *traced) whyStatus(s *step, up bool) Reason {
 	case up && r.bundled():
 		out.Rule, out.Text = "structure", "it belongs inside this container"
 	case up:
-		out.Rule, out.Text = "unmanaged", "it is there and is not managed"
+		out.Rule, out.Text = "unmanaged", "it is running there and is not managed"
 	case failed:
 		out.Text = why
 	case len(r.active) > 1:

@@ -54,7 +54,7 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 	switch a.task {
 	case TaskStop, TaskDemote:
 		if a.is(actMigrationAbort) {
-			list = append(list, Reason{Rule: "migration", Object: r.id, Text: "it has migrated away, and was not stopped here"})
+			list = append(list, Reason{Rule: "migration", Object: r.id, Text: "the resource migrated to another node, but was not stopped on this one"})
 		}
 		list = append(list, m.whyLeaving(r, a.node)...)
 		if len(list) == 0 {

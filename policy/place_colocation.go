@@ -70,7 +70,7 @@ func (m *model) applyColocationToGroup(d, p *resource, c *colocation) int {
 		return change
 	}
 	if c.score >= infinity {
-		m.problem(true, c.id, c.pos, "constraint %q cannot be mandatory for a group that is not colocated", c.id)
+		m.problem(true, c.id, c.pos, "colocation %q cannot be mandatory, because it places a group whose members are not colocated", c.id)
 		return 0
 	}
 	sum := 0
@@ -92,7 +92,7 @@ func (m *model) applyColocationWithGroup(d, p *resource, c *colocation) int {
 		return m.applyColocation(d, p.children[0], c)
 	}
 	if c.score >= infinity {
-		m.problem(true, c.id, c.pos, "constraint %q cannot be mandatory with a group that is not colocated", c.id)
+		m.problem(true, c.id, c.pos, "colocation %q cannot be mandatory, because it depends on a group whose members are not colocated", c.id)
 		return 0
 	}
 	sum := 0
@@ -219,7 +219,7 @@ func (m *model) interleaved(c *colocation) bool {
 		return false
 	}
 	if c.dependent.perNode() != c.primary.perNode() {
-		m.problem(true, c.id, c.pos, "instances of constraint %q cannot be paired: they differ in number per node", c.id)
+		m.problem(true, c.id, c.pos, "the clone instances in constraint %q cannot be paired: the clones allow different numbers of instances per node", c.id)
 		return false
 	}
 	return true

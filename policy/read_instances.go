@@ -104,7 +104,7 @@ func (m *model) readCloneOptions(r *resource) {
 	}
 	r.ordered = IsTrue(r.meta["ordered"])
 	if !r.unique && r.nodeMax > 1 {
-		m.problem(true, r.id, r.cfg.Pos, "clone-node-max of %q needs globally-unique; 1 is used", r.name)
+		m.problem(true, r.id, r.cfg.Pos, "clone-node-max of %q can exceed 1 only with globally-unique=true; using 1", r.name)
 		r.nodeMax = 1
 	}
 }

@@ -303,7 +303,7 @@ func (m *model) failureResponse(r *resource, task string, interval int64) respon
 		if m.opt.fencing {
 			return respFence
 		}
-		m.problem(true, r.name, r.cfg.Pos, "on-fail=fence of %q needs fencing enabled; stop is used", r.name)
+		m.problem(true, r.name, r.cfg.Pos, "on-fail=fence of %q needs fencing enabled; using on-fail=stop instead", r.name)
 		return respStop
 	}
 	switch {

@@ -88,7 +88,7 @@ func (m *model) readQuorumPolicy(p *propertyReader) {
 	if v == "fence" {
 		switch {
 		case !m.opt.fencing:
-			m.problem(false, "no-quorum-policy", Pos{}, "no-quorum-policy fence needs fencing; stop is used")
+			m.problem(false, "no-quorum-policy", Pos{}, "no-quorum-policy=fence needs fencing enabled; using no-quorum-policy=stop instead")
 			v = "stop"
 		case m.st.NoQuorumPanic == 0 && !m.quorum:
 			v = "stop"

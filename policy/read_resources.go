@@ -179,7 +179,7 @@ func (m *model) linkLaunchers(r *resource) {
 func (m *model) launch(launcher, r *resource) {
 	for l := launcher; l != nil; l = l.launcher {
 		if l == r {
-			m.problem(true, r.id, r.cfg.Pos, "container %q of resource %q runs inside it; it is ignored", launcher.id, r.id)
+			m.problem(true, r.id, r.cfg.Pos, "container %q of resource %q itself runs inside that resource; the container setting is ignored", launcher.id, r.id)
 			return
 		}
 	}

@@ -133,7 +133,7 @@ func (m *model) failCount(r *resource, n *node, o failCountOptions) failureSum {
 	}
 	if sum.count > 0 && r.failTimeout > 0 && m.failureBlocks(r, n, o.entry) {
 		r.failTimeout = 0
-		m.problem(false, r.name, r.cfg.Pos, "failure-timeout of %q is ignored while a failure blocks it", r.name)
+		m.problem(false, r.name, r.cfg.Pos, "failure-timeout of %q is ignored while the resource is blocked by a failure", r.name)
 	}
 	if o.effective && sum.count > 0 && sum.last > 0 && r.failTimeout > 0 &&
 		m.now.Unix() > sum.last+roundedSeconds(r.failTimeout) {

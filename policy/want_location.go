@@ -126,7 +126,7 @@ func (m *model) readDiscovery(c *Location, l *location) {
 		l.probe = probeExclusive
 		l.rsc.exclusiveProbes = true
 	default:
-		m.problem(true, c.ID, c.Pos, "resource-discovery %q of constraint %q is unknown; always is used", c.Discovery, c.ID)
+		m.problem(true, c.ID, c.Pos, "resource-discovery %q of constraint %q is unknown; using the value 'always' instead", c.Discovery, c.ID)
 	}
 	for i := range l.nodes {
 		l.nodes[i].probe = l.probe

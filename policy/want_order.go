@@ -195,7 +195,7 @@ func (m *model) symmetry(text string, kind orderKind, id string, pos Pos) bool {
 	v, ok := parseBool(text)
 	if kind == orderSerialize {
 		if ok && v {
-			m.problem(false, id, pos, "symmetrical of %q does not apply to Serialize; it is ignored", id)
+			m.problem(false, id, pos, "order %q has the kind Serialize, so its symmetrical setting is ignored", id)
 		}
 		return false
 	}
@@ -249,7 +249,7 @@ func (m *model) readOrder(c *Order) {
 	}
 	invFirst, invThen := inverse(firstAction), inverse(thenAction)
 	if invFirst == "" || invThen == "" {
-		m.problem(false, c.ID, c.Pos, "actions of %q have no opposite; the constraint works one way only", c.ID)
+		m.problem(false, c.ID, c.Pos, "the actions in order %q have no opposite action (as stop is to start), so the constraint is not applied in reverse", c.ID)
 		return
 	}
 	m.order(then, opKey{invThen, 0}, first, opKey{invFirst, 0}, inverseFlags(kind))

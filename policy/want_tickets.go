@@ -75,7 +75,7 @@ func (m *model) useTicket(c *Ticket, t *ticket, r *resource, roleText string) {
 	case "fence":
 		u.policy = p
 		if !m.opt.fencing {
-			m.problem(true, c.ID, c.Pos, "loss-policy fence of %q needs fencing enabled; stop is used", c.ID)
+			m.problem(true, c.ID, c.Pos, "loss-policy=fence of %q needs fencing enabled; using loss-policy=stop instead", c.ID)
 			u.policy = "stop"
 		}
 	default:

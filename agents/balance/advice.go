@@ -38,7 +38,7 @@ func Advice(s Service) []string {
 		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route, unless a vip in the group adds it")
 	}
 	if s.Sorry != nil && s.AllFailed == Refuse {
-		advice = append(advice, `sorry is never used while all-failed is "refuse": remove all-failed`)
+		advice = append(advice, `the sorry (fallback) server is never used while all-failed is "refuse": remove all-failed`)
 	}
 	return slices.Concat(advice, sharesAdvice(s), settingsAdvice(s, remote, os.DirFS("/proc/sys")))
 }
@@ -59,7 +59,7 @@ func sharesAdvice(s Service) []string {
 		return nil
 	}
 	t.Size = table.MaxSize
-	return []string{fmt.Sprintf("a server's share of connections deviates by %.0f %%; with slots = %d it would be at most %.0f %%: set that before clients depend on their slots",
+	return []string{fmt.Sprintf("a server's share of connections deviates by %.0f %%; slots = %d reduces that to %.0f %%: set it early, as a change moves clients between servers",
 		now*100, t.Size, t.Skew()*100)}
 }
 

@@ -242,7 +242,7 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 		st.Displaced = census.Displaced
 		return st, err
 	}
-	return Status{}, fmt.Errorf("the node's daemon is not managing %s at the moment; it may have just restarted", resource)
+	return Status{}, fmt.Errorf("the node's daemon is not managing %s at the moment; the daemon may have just restarted", resource)
 }
 
 func (st *Status) count(t table.Table, connections map[netip.AddrPort]int) {

@@ -21,7 +21,7 @@ func (a *Agent) Metadata(context.Context, agents.Spec) (*agents.Metadata, error)
 			{Name: "address", Type: "string", Required: true, Short: "the virtual IP address; in a group, the default is the address of the group's vip"},
 			{Name: "listen", Type: "string", Required: true, Reloadable: true, Short: "protocols and ports, as in tcp:443 udp:53 tcp:8000-8010"},
 			{Name: "method", Type: "select", Options: []string{"nat", "direct", "tunnel"}, Default: "nat", Short: "how packets reach a server; direct and tunnel need IPVS"},
-			{Name: "return", Type: "select", Options: []string{"masquerade", "route"}, Default: "masquerade", Reloadable: true, Short: "with nat: whether servers see the director's address, or see the client's address and route replies through the director"},
+			{Name: "return", Type: "select", Options: []string{"masquerade", "route"}, Default: "masquerade", Reloadable: true, Short: "with method nat: which source address the servers see, the director's or the client's; with the client's, replies must be routed through the director"},
 			{Name: "sticky", Type: "boolean", Default: "false", Reloadable: true, Short: "all connections from one client address go to one server"},
 			{Name: "slots", Type: "integer", Default: "4093", Reloadable: true, Short: "with nat: the size of the hash table, up to 16384; more slots distribute connections more evenly across many servers"},
 			{Name: "quorum", Type: "integer", Default: "0", Reloadable: true, Short: "the resource fails when the number of healthy servers falls below this value"},

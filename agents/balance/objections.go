@@ -102,7 +102,7 @@ func (o *objection) String() string {
 	case o.Outcome == nft.Unclear:
 		return fmt.Sprintf("%s could not be analyzed, so it is not known whether the connections of %s pass", cause, names)
 	case o.Outcome == nft.Untracked:
-		return fmt.Sprintf("%s disables connection tracking for %s, so connections do not reach any server: remove it", cause, names)
+		return fmt.Sprintf("%s disables connection tracking for %s, so connections do not reach any server: remove that rule", cause, names)
 	case o.topic == bypassing:
 		return fmt.Sprintf("%s blocks some clients from %s, but does not apply to clients of %s: %s", cause, virtuals(o.passages[o.topic]), names, o.restriction())
 	case o.topic == perhapsBypassing:

@@ -210,7 +210,7 @@ func (r *reader) fallback() {
 	r.AllFailed = Fallback(r.Word("all-failed", string(Keep), string(Sorry), string(Refuse)))
 	if text == "" {
 		if r.AllFailed == Sorry {
-			r.Wrong("all-failed", `"sorry" needs a sorry server; specify its address with sorry`)
+			r.Wrong("all-failed", `the value "sorry" needs a fallback server; specify its address in the parameter sorry`)
 		}
 		return
 	}
@@ -238,7 +238,7 @@ func (r *reader) quorum() {
 	if r.Quorum, err = parseNumber(text, "quorum", 0, MaxServers); err != nil {
 		r.Wrong("quorum", "%v", err)
 	} else if listed > 0 && r.Quorum > listed {
-		r.Wrong("quorum", "%d can never be reached with %d servers; lower it", r.Quorum, listed)
+		r.Wrong("quorum", "a quorum of %d can never be reached with %d servers; lower it", r.Quorum, listed)
 	}
 }
 

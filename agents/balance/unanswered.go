@@ -152,7 +152,7 @@ func (d *director) unanswered() (text string, all bool) {
 	if d.refused.Load() {
 		cause = `the server's port refuses connections, and no check tests that port; add a check "tcp"`
 	} else if d.service.Return == table.Route {
-		cause = "a server's route to the clients must lead through this group's address, and its firewall must admit them"
+		cause = "each server's route to the clients must lead through this group's address, and its firewall must allow the clients"
 	}
 	if slices.ContainsFunc(d.service.Listen, func(l Listen) bool { return l.Protocol == table.UDP }) && !d.refused.Load() {
 		cause += "; with UDP it must answer from the address and port that received the request"

@@ -91,7 +91,7 @@ func Test(t *testing.T, s Subject) {
 		{"stopping a resource that never ran succeeds", stopNeverStarted},
 		{"monitor reports the actual state", monitorTellsTruth},
 		{"an external failure is detected, and the resource can be restarted", brokenIsSeen},
-		{"a stop leaves no process, whichever died first", stopLeavesNoProcess},
+		{"a stop kills all remaining processes, regardless of which process died first", stopLeavesNoProcess},
 		{"a resource with leftover processes is not reported as stopped, and a start kills them", startEndsLeftovers},
 		{"resources do not disturb each other", resourcesAreApart},
 		{"a resource can be stopped after a cancelled start", abandonedStart},

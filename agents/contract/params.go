@@ -84,7 +84,7 @@ func whatANodeLacks(t *testing.T, s Subject) {
 		asked := req
 		asked.Params = lack.merged(req.Params)
 		if r := s.run(t, asked, agents.ValidateAll); r.Lasting != lack.Lasting {
-			t.Errorf("%v: another resource could provide the prerequisite: %v, want %v", lack.Params, !r.Lasting, !lack.Lasting)
+			t.Errorf("%v: the flag 'another resource could provide the prerequisite' is %v, want %v", lack.Params, !r.Lasting, !lack.Lasting)
 		}
 	}
 }

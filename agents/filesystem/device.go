@@ -107,7 +107,7 @@ func loopsOn(fs uint64) []string {
 		unix.Close(fd)
 		if err == nil && info.Device == fs {
 			path, _ := os.ReadFile(file)
-			users = append(users, fmt.Sprintf("by %s on its file %s", loop, strings.TrimSpace(string(path))))
+			users = append(users, fmt.Sprintf("by the loop device %s, which is backed by %s", loop, strings.TrimSpace(string(path))))
 		}
 	}
 	return users

@@ -109,7 +109,7 @@ func (o *options) take(opt string) {
 		o.bind, o.recursive = true, true
 		return
 	case "remount", "move":
-		o.refused = opt + " is an operation and not an option"
+		o.refused = opt + " is a mount operation and cannot be used as an option"
 		return
 	case "loop":
 		o.refused = "loop is not supported; attach the file with losetup and mount the loop device"

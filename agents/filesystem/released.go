@@ -126,7 +126,7 @@ func (u *unmounting) stillUsed(left remains) error {
 func (u *unmounting) others(left remains) string {
 	who := u.usersOf(left)
 	if len(who) == 0 {
-		return ", and nothing on this host shows by whom: it was unmounted lazily, or a container or another host with the same kernel has it mounted"
+		return ", although no process or mount on this host holds it: it was unmounted lazily, or is mounted in a container or host that shares this kernel"
 	}
 	return ": " + strings.Join(who, "; ")
 }

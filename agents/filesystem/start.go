@@ -44,7 +44,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 		return outcome.Of(agents.ErrGeneric, "%s has %s mounted on it already, not %s", dir, top.Source, c.device)
 	}
 	if hidden := t.under(dir); len(hidden) > 0 {
-		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, which a mount on %s would hide; unmount it first, or order it after this resource", hidden[0].Source, hidden[0].Mountpoint, dir)
+		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s and would be hidden by a mount on %s; unmount it first, or order it after this resource", hidden[0].Source, hidden[0].Mountpoint, dir)
 	}
 	if err := a.taken(c, s, t); err != nil {
 		return outcome.Of(agents.ErrConfigured, "%v", err)

@@ -29,7 +29,7 @@ func (a *Agent) monitorGutted(ctx context.Context, op operation, c session, why 
 	if rec.Primary != op.Node || a.instance(op).Replaceable(replicated.Record(rec)) {
 		return errors.New(why)
 	}
-	why += ", and no replica may take over: save the data that the server can still read, as it " + agents.CannotRestart
+	why += ", and no replica may take over: dump any readable data now, because the server " + agents.CannotRestart
 	if replica, _ := c.replica(ctx); replica {
 		return replicated.CannotRestart(true, replicated.Says(agents.Degraded, "%s", why))
 	}

@@ -52,7 +52,7 @@ func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other)
 	}
 	rec.With = slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own })
 	if err := a.write(ctx, op.s, rec); err != nil {
-		op.log.Info("cannot update replication record; the other replica may have to wait for the last primary", "error", err)
+		op.log.Info("cannot update the replication record; the other replica may not be promotable until the last primary returns", "error", err)
 	}
 }
 
@@ -63,5 +63,5 @@ func (a *Agent) outdone(rec Record, op operation) string {
 	if r == nil || r.primary != rec.Primary || !slices.Contains(a.instance(op).Runs(), r.run) {
 		return ""
 	}
-	return fmt.Sprintf("this replica cannot be promoted, because %s has transactions that it could not fetch", replicated.NodeOf(r.run))
+	return fmt.Sprintf("this replica cannot be promoted, because %s has transactions that this replica could not fetch", replicated.NodeOf(r.run))
 }

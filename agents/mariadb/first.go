@@ -53,7 +53,7 @@ func (a *Agent) irreplaceable(op operation) string {
 	case rec.Primary == "":
 		return "there is no primary yet"
 	case restored(op.s):
-		return op.s.data + " holds a restored backup, so it is kept: to set it aside for a copy, " + a.instance(op).HowToCopy()
+		return op.s.data + " holds a restored backup, so it is kept: to replace it with a copy of the primary, " + a.instance(op).HowToCopy()
 	}
 	return a.instance(op).Irreplaceable(rec.System, rec.Primary)
 }
@@ -64,7 +64,7 @@ func (a *Agent) foreign(ctx context.Context, op operation, c session, rec Record
 		return false, err
 	}
 	err := a.tell(ctx, op, false)
-	op.hold.view.stray(fmt.Sprintf("%s holds a different database from %s: to set it aside for a copy, %s", op.s.data, rec.Primary, a.instance(op).HowToCopy()), true)
+	op.hold.view.stray(fmt.Sprintf("%s holds a different database from %s: to replace it with a copy, %s", op.s.data, rec.Primary, a.instance(op).HowToCopy()), true)
 	tell("%s", op.hold.view.astray())
 	return true, err
 }

@@ -58,11 +58,11 @@ func (c session) copyable(ctx context.Context) error {
 	for _, t := range tables {
 		switch {
 		case t.versioned && insertable == nil:
-			return fmt.Errorf("the history of %s cannot be loaded before MariaDB 10.11: %s", t.name, physically)
+			return fmt.Errorf("the row history of %s cannot be copied by MariaDB older than 10.11: %s", t.name, physically)
 		case t.byTransaction:
-			return fmt.Errorf("the history of %s is kept by transaction ID, and cannot be loaded: %s", t.name, physically)
+			return fmt.Errorf("the row history of %s is versioned by transaction ID, and cannot be copied: %s", t.name, physically)
 		case t.engine == "MEMORY": // a server empties it at each start, and logs that as a write of its own at the first read
-			return fmt.Errorf("a replica cannot keep the rows of a MEMORY table, and reading it there stops the replication: "+
+			return fmt.Errorf("a replica cannot keep the rows of a MEMORY table, and reading the table there stops replication: "+
 				"run ALTER TABLE %s ENGINE=InnoDB on the primary", t.name)
 		}
 	}
@@ -77,7 +77,7 @@ func (c session) checkViews(ctx context.Context) error {
 		_, err := c.rows(ctx, "SHOW FIELDS FROM "+name)
 		switch {
 		case errors.Is(err, &mysql.MySQLError{Number: 1370}): // ER_PROCACCESS_DENIED_ERROR
-			return fmt.Errorf("the view %s calls a function, so GRANT EXECUTE ON *.* to the replication account, on the primary: %w", name, err)
+			return fmt.Errorf("the view %s calls a function; on the primary, GRANT EXECUTE ON *.* to the replication account: %w", name, err)
 		case err != nil:
 			return fmt.Errorf("repair or drop the view %s on the primary: %w", name, err)
 		}

@@ -11,7 +11,7 @@ import (
 // Metadata describes the parameters.
 func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
 	if spec.Type != "mariadb" {
-		return nil, fmt.Errorf("metadata of %s: this is the agent holdfast:mariadb", spec)
+		return nil, fmt.Errorf("cannot provide metadata for %s: this agent is holdfast:mariadb", spec)
 	}
 	return &agents.Metadata{
 		Name: "mariadb", Version: "1",
@@ -20,13 +20,13 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 			"A primary that comes back after a failover discards unconfirmed transactions and becomes a replica.",
 		Parameters: []agents.Parameter{
 			{Name: "data", Type: "string", Unique: true, Short: "the data directory; an empty one is filled with a copy of the primary's data; default: taken from the server's configuration"},
-			{Name: "replication", Type: "select", Options: []string{Sync, Strict}, Default: Sync, Reloadable: true, Short: "sync: without a replica the primary continues alone; strict: without a replica commits wait"},
+			{Name: "replication", Type: "select", Options: []string{Sync, Strict}, Default: Sync, Reloadable: true, Short: "what happens when no replica is available: with sync, the primary keeps committing; with strict, commits wait for a replica"},
 			{Name: "return", Type: "select", Options: []string{Manual, Copy}, Default: Manual, Reloadable: true, Short: "what to do when a node's data cannot replicate from the primary: wait for an operator, or replace it with a new copy"},
 			{Name: "first", Type: "string", Reloadable: true, Short: "the node whose data is used when the cluster has never had a primary, and the nodes have different data"},
-			{Name: "patience", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues alone"},
+			{Name: "patience", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues without synchronous replication"},
 			{Name: "replication-user", Type: "string", Default: "replicator", Short: "the account that nodes use to log in to each other's servers"},
-			{Name: "replication-password", Type: "string", Secret: true, Short: "the password of replication user"},
-			{Name: "make-replication-user", Type: "boolean", Default: "false", Reloadable: true, Short: "create replication user on the first primary if it does not exist"},
+			{Name: "replication-password", Type: "string", Secret: true, Short: "the password of the replication user"},
+			{Name: "make-replication-user", Type: "boolean", Default: "false", Reloadable: true, Short: "create the replication user on the first primary if the user does not exist"},
 			{Name: "port", Type: "integer", Default: "3306", Short: "the TCP port, the same on all nodes"},
 			{Name: "socket", Type: "string", Short: "the server's Unix socket; default: taken from the server's configuration"},
 			{Name: "user", Type: "string", Default: "mysql", Short: "the system user who owns the data"},

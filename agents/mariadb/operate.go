@@ -265,7 +265,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node { // a server that was promoted by hand has nothing to hand over
 		a.handOver(ctx, op, *c)
 		if err := c.dropStalePosition(ctx); err != nil {
-			op.log.Info("this server may need a new copy to follow the next primary", "error", err)
+			op.log.Info("this server may need a new copy of the data before it can replicate from the next primary", "error", err)
 		}
 		if err := a.recordEnd(ctx, op, *c); err != nil {
 			op.log.Info("cannot report the final binary log position to the cluster", "error", err)

@@ -252,7 +252,7 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 		case err == nil:
 			return a.copyFrom(ctx, op, j, n)
 		case hasData(op.s.data):
-			j.Now(true, "%s is kept as it is, and waits for a primary to copy from: %v", op.s.data, err)
+			j.Now(true, "%s is kept as it is, and the server waits for a primary to copy from: %v", op.s.data, err)
 		case errors.Is(err, errNoPrimary):
 			j.Now(true, "%s", a.instance(op).BeforeFirst())
 		case errors.Is(err, errWasPrimary):

@@ -37,7 +37,7 @@ func (a *Agent) void(rec Record, op operation) string {
 	}
 	remedy := "was an older copy restored? Only " + replicated.IfRestored(op.s.recordName())
 	if rec.Data != "" && rec.Data != identity(op.s) {
-		return fmt.Sprintf("%s is not the directory that %s had as the primary: %s", op.s.data, op.Node, remedy)
+		return fmt.Sprintf("%s is not the directory that %s used when it was the primary: %s", op.s.data, op.Node, remedy)
 	}
 	ended, _ := parsePosition(rec.End) // the server has written it
 	if mine := op.hold.view.applied.Load(); mine != nil && !mine.Covers(ended) {

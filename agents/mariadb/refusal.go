@@ -35,7 +35,7 @@ func remedy(number uint16) string {
 	case 1820, 1862: // ER_MUST_CHANGE_PASSWORD, …_LOGIN
 		return "the account's password has expired, and has to be set again on the primary (ALTER USER … IDENTIFIED BY …)"
 	case 4151: // ER_ACCOUNT_HAS_BEEN_LOCKED
-		return "ALTER USER … ACCOUNT UNLOCK, on the primary"
+		return "unlock the account on the primary with ALTER USER … ACCOUNT UNLOCK"
 	case 1130: // ER_HOST_NOT_PRIVILEGED
 		return "there is no such account for this node's address"
 	case 3159: // ER_SECURE_TRANSPORT_REQUIRED

@@ -35,7 +35,7 @@ func (s *settings) otherPort(options string, given bool) string {
 }
 
 func (s *settings) bindEverywhere() string {
-	return fmt.Sprintf("bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
+	return fmt.Sprintf("bind-address = 0.0.0.0 in the section [mysqld], replacing the value in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
 }
 
 // onlyLocal says whether a server with these options listens on its own node only.

@@ -179,7 +179,7 @@ func (v *server) inspect(ctx context.Context, tell func(string, ...any)) error {
 	}
 	undone, err := v.agent.stopAltered(ctx, v.op, *v.conn, status)
 	if undone != "" && err == nil {
-		ev := agents.NewEvent(v.op.Resource, "%s was reverted: every replica confirms commits, and has to be ready to take over", undone)
+		ev := agents.NewEvent(v.op.Resource, "%s was reverted, because every replica must confirm commits and be ready to take over", undone)
 		ev.Mended = true
 		v.emit(ev)
 	}
@@ -307,7 +307,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session) (bool, error)
 		return false, err
 	}
 	if *do.Wait {
-		op.log.Info("commits wait for a replica again")
+		op.log.Info("commits are synchronous again: a replica is confirming them")
 		return true, c.wait(ctx, pid)
 	}
 	op.log.Warn("commits are no longer synchronous: no replica is confirming them")

@@ -30,7 +30,7 @@ func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (
 		if had == "" || had == identity(op.s.data) {
 			return "", nil
 		}
-		return fmt.Sprintf("%s is not the directory that %s had as %s: was an older copy restored? %s", op.s.data, op.Node, role, remedy), nil
+		return fmt.Sprintf("%s is not the directory that %s used when it was %s: was an older copy restored? %s", op.s.data, op.Node, role, remedy), nil
 	}
 	ended, err := parsePosition(rec.End)
 	if err != nil {

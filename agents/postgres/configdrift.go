@@ -118,7 +118,7 @@ func (o offer) lacks(theirs offer, primary string) string {
 	if found == nil {
 		return ""
 	}
-	return "a switch to this node would change the database: " + strings.Join(found, "; ")
+	return "the database would behave differently after a switch to this node: " + strings.Join(found, "; ")
 }
 
 func (o offer) differs(name string, theirs offer, primary string) string {

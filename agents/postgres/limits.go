@@ -72,7 +72,7 @@ func (a *Agent) pendingLimit(ctx context.Context, s settings, r *running) (text 
 			}
 			if value, ok := a.configured(ctx, s, l.name); ok && value < actual {
 				c, err := s.control(ctx)
-				return fmt.Sprintf("%s = %d is pending, and the server runs with %d", l.name, value, actual), err != nil || c.limits[i] >= actual
+				return fmt.Sprintf("%s = %d is configured, but the server still runs with %d", l.name, value, actual), err != nil || c.limits[i] >= actual
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // Metadata describes the parameters.
 func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
 	if spec.Type != "postgres" {
-		return nil, fmt.Errorf("metadata of %s: this is the agent holdfast:postgres", spec)
+		return nil, fmt.Errorf("cannot provide metadata for %s: this agent is holdfast:postgres", spec)
 	}
 	return &agents.Metadata{
 		Name: "postgres", Version: "1",
@@ -26,8 +26,8 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 			{Name: "first", Type: "string", Reloadable: true, Short: "the node whose data is used when the cluster has never had a primary, and the nodes have different data"},
 			{Name: "patience", Type: "time", Default: "3s", Reloadable: true, Short: "how long a replica may be unresponsive before commits stop waiting for it"},
 			{Name: "replication-user", Type: "string", Default: "replicator", Short: "the role that replicas use to log in to the primary"},
-			{Name: "replication-password", Type: "string", Secret: true, Short: "the password of replication user"},
-			{Name: "make-replication-user", Type: "boolean", Default: "false", Reloadable: true, Short: "create replication user on the first primary if it does not exist"},
+			{Name: "replication-password", Type: "string", Secret: true, Short: "the password of the replication user"},
+			{Name: "make-replication-user", Type: "boolean", Default: "false", Reloadable: true, Short: "create the replication user on the first primary if the user does not exist"},
 			{Name: "port", Type: "integer", Short: "the TCP port, the same on all nodes; default: taken from the server's configuration"},
 			{Name: "user", Type: "string", Default: "postgres", Short: "the system user who owns the data, and the superuser of that name in the database"},
 			{Name: "config", Type: "string", Short: "the path of postgresql.conf; default: Debian's file for this data directory, otherwise the file in the data directory"},

@@ -362,7 +362,7 @@ func (s *settings) whyNoProgram(path string) string {
 			return fmt.Sprintf("parameter data: %s holds no database: did you mean %s?", s.data, below)
 		}
 	}
-	return fmt.Sprintf("parameter data: %s holds no database, so it is not known which version of %s to run: is it the right directory? For a copy into it, set bin", s.data, path)
+	return fmt.Sprintf("parameter data: %s holds no database, so the version of %s to run is unknown: check the path, or set bin to copy the primary's data there", s.data, path)
 }
 
 // unfit says what is wrong with the parameters as far as that shows in the cluster.

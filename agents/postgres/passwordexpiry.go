@@ -35,7 +35,7 @@ func (c session) md5Password(ctx context.Context, s settings) string {
 	if err != nil {
 		return ""
 	}
-	return "replicas cannot log in with an md5 password: run here SET password_encryption = 'scram-sha-256'; ALTER ROLE " + row[0] + " PASSWORD '…'"
+	return "replicas cannot log in with an md5 password; on this node, run: SET password_encryption = 'scram-sha-256'; ALTER ROLE " + row[0] + " PASSWORD '…'"
 }
 
 // passwordHint explains a refused password. The server does not tell a client that it has expired.

@@ -62,7 +62,7 @@ func (a *Agent) launchReplica(ctx context.Context, op operation, args ...string)
 		return a.wayOut(ctx, op, err)
 	}
 	if raised != nil {
-		op.log.Info("the server starts with higher limits than configured, which its data needs", "arguments", strings.Join(raised, " "))
+		op.log.Info("starting the server with higher limits than configured, because WAL recovery requires them", "arguments", strings.Join(raised, " "))
 	}
 	return a.launchAndAwait(ctx, op, slices.Concat(raised, op.s.withoutArchive(), args))
 }
@@ -240,7 +240,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return false, nil
 	}
 	if p.system != c.system {
-		return true, fmt.Errorf("%s holds a different database from %s (system %s, not %s): to set it aside for a copy, %s", op.s.data, n.Name, c.system, p.system, a.instance(op).HowToCopy())
+		return true, fmt.Errorf("%s holds a different database from %s (system %s, not %s): to replace it with a copy, %s", op.s.data, n.Name, c.system, p.system, a.instance(op).HowToCopy())
 	}
 	fits, err := a.fits(ctx, op, n, p, c)
 	if err != nil {

@@ -46,7 +46,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	// A replica ends sessions that conflict with its recovery, and goes on with a promotion that was asked for.
-	op.log.Warn("the promotion continues in a new session", "error", err)
+	op.log.Warn("reconnecting to the server to continue the promotion", "error", err)
 	again, err := op.s.local(ctx, r)
 	if err != nil {
 		return fmt.Errorf("the server exited or restarted during its promotion (%s): %s", inWords(err), whyEnded(a.serverLog(op)))
@@ -85,7 +85,7 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 		}
 		if rec, err := a.record(op.s); err == nil && (rec.Primary == op.Node || rec.Primary == "") { // no failover
 			if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
-				op.log.Info("restarting the primary to apply a lower limit", "limit", pending)
+				op.log.Info("restarting the primary to apply a lowered setting, such as max_connections", "limit", pending)
 				c.close()
 				return a.restartAsPrimary(ctx, op)
 			}

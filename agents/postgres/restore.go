@@ -133,7 +133,7 @@ func (a *Agent) promoteRestored(ctx context.Context, op operation, c session, sy
 	if err != nil || command == "" && used <= own {
 		return false, err
 	}
-	op.log.Info("the data is promoted as it is, without WAL from the archive", "timeline", own)
+	op.log.Info("promoting the server without replaying WAL from the archive", "timeline", own)
 	c.close()
 	if _, err := end(ctx, op.s.data, op.Timeout/4, nil); err != nil {
 		return true, err

@@ -142,5 +142,5 @@ func (a *Agent) archiveBehind(ctx context.Context, op operation, c session) stri
 	if row, err := c.row(ctx, 1, "SHOW archive_mode"); err != nil || row[0] == "off" {
 		return ""
 	}
-	return fmt.Sprintf("WAL has waited for the archiver for more than a minute, so pg_wal grows, and a switch now leaves a gap in the archive: see archive_command, and %s", a.serverLog(op).Path)
+	return fmt.Sprintf("WAL has waited for the archiver for over a minute: pg_wal is growing, and a switchover would leave a gap in the archive; check archive_command and %s", a.serverLog(op).Path)
 }

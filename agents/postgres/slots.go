@@ -29,7 +29,7 @@ func (s *settings) slots(ctx context.Context) string {
 	if err != nil || row[0] == "" {
 		return ""
 	}
-	return fmt.Sprintf("replication slots (%s) do not move with the primary, and then keep all WAL here until the disk is full: set max_slot_wal_keep_size on every node", row[0])
+	return fmt.Sprintf("replication slots (%s) stay here after a failover, and keep all WAL until the disk is full: set max_slot_wal_keep_size on every node", row[0])
 }
 
 const unlimited = "current_setting('max_slot_wal_keep_size') = '-1'"

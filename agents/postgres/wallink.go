@@ -52,7 +52,7 @@ func (a *Agent) unlikeWAL(op operation) string {
 	}
 	for _, n := range a.cfg.Cluster.Nodes() {
 		if target := a.cfg.Cluster.Attribute(n.Name, op.s.name+"-wal"); target != "" && n.Name != op.Node {
-			return fmt.Sprintf("pg_wal is on the data disk here, but a link to %s on %s: a copy does not keep the link, so recreate it with this node in standby", target, n.Name)
+			return fmt.Sprintf("pg_wal is on the data disk here, but a link to %s on %s: copying does not keep the link; put this node in standby and recreate the link", target, n.Name)
 		}
 	}
 	return ""

@@ -380,7 +380,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 		return "", false
 	}
 	if row[0] != p.system {
-		return fmt.Sprintf("%s holds a different database from %s: to set it aside for a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), false
+		return fmt.Sprintf("%s holds a different database from %s: to replace it with a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), false
 	}
 	conn, err := op.s.remote(ctx, n.Address, a.port(op.s))
 	if err != nil {
@@ -393,7 +393,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 	}
 	if timeline < p.timeline {
 		if fork, err := conn.forked(ctx, p.timeline, timeline); err == nil && end > fork {
-			return fmt.Sprintf("the data has diverged from that of %s: it has %s, and the primary's timeline forked at %s", n.Name, end, fork), false
+			return fmt.Sprintf("the data has diverged from that of %s: the local WAL ends at %s, but the primary's timeline forked at %s", n.Name, end, fork), false
 		}
 	}
 	if text := conn.refuses(ctx, end, p.timeline); text != "" {

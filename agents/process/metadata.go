@@ -11,7 +11,7 @@ import (
 // Metadata describes the parameters.
 func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
 	if spec.Type != "process" {
-		return nil, fmt.Errorf("metadata of %s: this is the agent holdfast:process", spec)
+		return nil, fmt.Errorf("cannot provide metadata for %s: this agent is holdfast:process", spec)
 	}
 	return &agents.Metadata{
 		Name: "process", Version: "1",

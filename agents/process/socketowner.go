@@ -113,7 +113,7 @@ func (t *trial) ask(ctx context.Context) error {
 	case program.AtGate(t.id.pid):
 		return errors.New("the command is not running yet")
 	case t.set.ready == "" && age < Settle:
-		return fmt.Errorf("the process must keep running for %s", Settle)
+		return fmt.Errorf("the process must keep running for %s to count as started", Settle)
 	case t.set.ready == "":
 		return nil
 	}
@@ -125,7 +125,7 @@ func (t *trial) ask(ctx context.Context) error {
 		return who
 	}
 	if from.remote && t.before.answered && age < doubtful { // as the address of a service on another node does
-		return fmt.Errorf("another machine answered at the ready address before the start, so the process must keep running for %s", doubtful)
+		return fmt.Errorf("another machine answered at the ready address before the start, so the process counts as started only after running for %s", doubtful)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 // ended it. It goes on with the process that is started next.
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	if req.Resource == "" {
-		return fmt.Errorf("watch a process: the request does not specify a resource")
+		return fmt.Errorf("cannot watch the process: the request does not specify a resource")
 	}
 	s, _ := a.settings(req) // the pid file's place is right in any case
 	a.logs.join(s.logName)

@@ -66,7 +66,7 @@ func (a *Agent) warnings(ctx context.Context, name string, managed map[string]bo
 	slices.Sort(wantedBy)
 	for _, w := range wantedBy {
 		if !managed[w] {
-			warnings = append(warnings, fmt.Sprintf("%s is started along with %s, which wants it, outside the cluster", name, w))
+			warnings = append(warnings, fmt.Sprintf("%s is started outside the cluster whenever %s starts, through a Wants= dependency", name, w))
 		}
 	}
 	slices.Sort(triggers)

@@ -25,13 +25,13 @@ func (a *Agent) tangled(ctx context.Context, u unit) string {
 		units []string
 		harm  string
 	}{
-		{"After", after, "a shutdown could not stop them in order"},
+		{"After", after, "systemd would stop the service before the daemon at shutdown"},
 		{"Requires", requires, "a restart of the daemon would stop the service"},
 		{"BindsTo", binds, "a restart of the daemon would stop the service"},
 		{"PartOf", part, "a restart of the daemon would stop the service"},
 	} {
 		if slices.Contains(tie.units, a.cfg.OwnUnit) {
-			return fmt.Sprintf("unit %s has %s=%s, and %s; remove that setting: the cluster itself starts the unit, and stops it before the daemon exits", u.name, tie.name, a.cfg.OwnUnit, tie.harm)
+			return fmt.Sprintf("unit %s has %s=%s, so %s; remove that setting: the cluster itself starts and stops the unit", u.name, tie.name, a.cfg.OwnUnit, tie.harm)
 		}
 	}
 	return ""

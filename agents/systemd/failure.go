@@ -78,7 +78,7 @@ func jobFailure(verb, result string) string {
 	case "skipped":
 		return "systemd skipped the " + verb + " job: it does not apply to the unit's state"
 	case "assert":
-		return "an Assert…= of the unit is not met"
+		return "an Assert…= condition in the unit file is not met"
 	case "unsupported":
 		return "this unit type is not supported on this node"
 	case "collected":

@@ -175,7 +175,7 @@ func (a *Agent) wrapperWarning(ctx context.Context, u unit) string {
 		return fmt.Sprintf("%s starts %s, which may keep running after a stop and so run on two nodes: add PartOf=%[1]s to that unit", u.name, plain.Few(loose, 4))
 	case suffixOf(u.id) != ".service":
 	case len(names) > 0:
-		return fmt.Sprintf("%s only starts %s: use that unit instead, so that a crash is detected immediately and its timeouts are checked", u.name, plain.Few(names, 4))
+		return fmt.Sprintf("%s is only a wrapper for %s: use that unit instead, so that a crash is detected immediately and its timeouts are checked", u.name, plain.Few(names, 4))
 	case len(services) == 0 && slices.Contains(a.installed(ctx), template+".service"):
 		return fmt.Sprintf("%s starts nothing on this node: specify an instance, as in %sNAME.service", u.name, template)
 	}

@@ -155,7 +155,7 @@ func metadata() *agents.Metadata {
 			},
 			{
 				Name: "prefix", Type: "integer", Short: "prefix length",
-				Long: "Length of the network prefix. By default that of the interface's network which contains the address, else 32 or 128.",
+				Long: "Length of the network prefix. The default is the prefix length of the interface's network that contains the address, or else 32 (IPv4) or 128 (IPv6).",
 			},
 			{
 				Name: "interface", Type: "string", Short: "network interface",
@@ -179,7 +179,7 @@ func metadata() *agents.Metadata {
 			},
 			{
 				Name: "link-wait", Type: "time", Default: "3s", Short: "how long a start waits for the link",
-				Long: "At most half of the start's timeout. If it is given, a start also waits for an interface that does not exist yet.",
+				Long: "The wait is limited to half of the start timeout. If this parameter is set, a start also waits for an interface that does not exist yet.",
 			},
 			{
 				Name: "track-interfaces", Type: "string", Short: "other interfaces that must be up",
@@ -187,7 +187,7 @@ func metadata() *agents.Metadata {
 			},
 			{
 				Name: "announce-every", Type: "time", Short: "interval for repeating the address announcement",
-				Long: "An address is announced five times within 2 s, and again after 5 s and 30 s. This adds a regular announcement, at most one a second. The default is 60s with mac, else 0 (none).",
+				Long: "An address is announced five times within 2 s, and again after 5 s and 30 s. This parameter adds periodic announcements, at most one per second. The default is 60s if mac is set, otherwise 0 (none).",
 			},
 			{
 				Name: "mac", Type: "string", Short: "virtual MAC",

@@ -132,5 +132,5 @@ func (c config) nowhere(table []iface) error {
 	if c.iface != "" {
 		return fmt.Errorf("parameter interface: %w", noInterface(table, c.iface))
 	}
-	return fmt.Errorf("parameter ip: no interface of this node has an address in the network of %s; if it is not mistyped, set the parameter interface (it has %s)", c.ip, strings.Join(names(table), ", "))
+	return fmt.Errorf("parameter ip: no interface of this node has an address in the network of %s; correct the address, or set the parameter interface (one of %s)", c.ip, strings.Join(names(table), ", "))
 }

@@ -170,7 +170,7 @@ func (c config) instead(p place, table []iface) string {
 		}
 	}
 	if own, err := (config{ip: c.ip, prefix: -1}).locate(table); err == nil {
-		return fmt.Sprintf("write interface = %q and prefix = %d, or %s to have it on %s alone", own.iface.name, own.prefix, single, p.iface.name)
+		return fmt.Sprintf("write interface = %q and prefix = %d, or %s to add only this address to %s", own.iface.name, own.prefix, single, p.iface.name)
 	}
 	return "write " + single
 }

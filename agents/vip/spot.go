@@ -28,7 +28,7 @@ func (c config) takenBy(other string) string {
 func (c config) spot(table []iface) spot {
 	s := spot{table: table}
 	if other := c.elsewhere(table); other != "" {
-		s.trouble = c.takenBy(other) + "; use another address if it is the machine's own, or remove it there if it is a leftover"
+		s.trouble = c.takenBy(other) + "; use another address if this one is the machine's own, or remove the address if it is a leftover"
 		return s
 	}
 	s.place, s.missing = c.locate(table)

@@ -171,7 +171,7 @@ func (w *watch) look(ctx context.Context) {
 	}
 	if c.wanted && here[0].iface.up() {
 		if err := w.yieldPrimary(here[0]); err != nil {
-			w.agent.log.Warn("could not make the node's own address the source address", "address", w.cfg.ip, "error", err)
+			w.agent.log.Warn("cannot make outgoing connections use the node's own address instead of the virtual IP address", "address", w.cfg.ip, "error", err)
 		}
 		w.restore(seen)
 	}

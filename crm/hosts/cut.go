@@ -68,7 +68,7 @@ func (l *Lab) checkCuts(cuts []Cut) error {
 			}
 		}
 		if c.Link < AllLinks || c.Link >= l.net.links || c.From == "" && c.To == "" || c.Loss < 0 || c.Loss > 100 {
-			return fmt.Errorf("a cut needs a host, a link from 0 to %d, or AllLinks, and a loss of at most 100 %%: %+v", l.net.links-1, c)
+			return fmt.Errorf("a network cut needs a host, a link (0 to %d, or AllLinks) and a packet loss of at most 100 %%; got %+v", l.net.links-1, c)
 		}
 	}
 	return nil

@@ -77,7 +77,7 @@ func leaveMounts() error {
 			continue
 		}
 		if err := unix.Unmount(point, unix.MNT_DETACH); err != nil && !errors.Is(err, unix.EINVAL) {
-			return fmt.Errorf("leave %s out: %w", point, err)
+			return fmt.Errorf("cannot unmount %s: %w", point, err)
 		}
 	}
 	return nil

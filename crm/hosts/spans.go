@@ -48,7 +48,7 @@ type Overlap struct {
 
 // String is one line for a report.
 func (v Overlap) String() string {
-	return fmt.Sprintf("%s was on %s and on %s for at least %v", v.Subject, v.A.Host, v.B.Host, v.For)
+	return fmt.Sprintf("%s was active on both %s and %s for at least %v", v.Subject, v.A.Host, v.B.Host, v.For)
 }
 
 // Overlaps are all times at which two hosts had the same subject for certain:

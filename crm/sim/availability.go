@@ -33,7 +33,7 @@ func (w *world) watchServices() {
 			w.violate("I37", "%s has been down for %v, although healthy nodes have quorum or could get it", rsc, outageLimit)
 		}
 		if is.withoutCause > startLimit && !w.opts.Disks { // an unfencing waits for all stops on its node
-			w.violate("I38", "%s has waited for %v, although nothing that it depends on is missing", rsc, startLimit)
+			w.violate("I38", "%s has waited %v to start, although all its dependencies are running", rsc, startLimit)
 		}
 	}
 }

@@ -160,7 +160,7 @@ func (w *world) missing() string {
 		case wanted && !runs:
 			return rsc + " runs nowhere"
 		case runs && !wanted:
-			return rsc + " runs, and it was deleted"
+			return rsc + " is still running although it was deleted"
 		}
 	}
 	if w.replicated() && !slices.ContainsFunc(w.hosts, (*host).promoted) {

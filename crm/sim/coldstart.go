@@ -33,6 +33,6 @@ func blackout(w *world, f Fault, _, _ *host) {
 func (t *truth) checkColdStart(w *world, before *state.State, c *state.Command) {
 	f := c.FenceBegin
 	if c.Term > t.outage.term && w.now.Before(t.outage.at.Add(coldStartWait)) && before.Fencing[f.Target] == nil && w.host(f.Target).booted.Before(t.outage.at) {
-		w.violate("I18", "%s is fenced %v after the power failed everywhere, and has not booted yet", f.Target, w.now.Sub(t.outage.at))
+		w.violate("I18", "%s was fenced only %v after a cluster-wide power failure, before it had time to boot", f.Target, w.now.Sub(t.outage.at))
 	}
 }

@@ -176,9 +176,9 @@ func (t *truth) begins(w *world, b *state.Begin, out state.Outcome) {
 		switch {
 		case !slices.Contains(single, rsc) || task != policy.TaskStart && task != policy.TaskStop:
 		case t.maintenance > 0 && b.Seen >= t.maintenance:
-			w.violate("I15", "%s of %s is ordered on %s, in maintenance since entry %d", task, rsc, op.Node, t.maintenance)
+			w.violate("I15", "%s of %s was requested on %s, although maintenance mode has been on since log entry %d", task, rsc, op.Node, t.maintenance)
 		case task == policy.TaskStart && t.exposed > 0 && b.Seen >= t.exposed:
-			w.violate("I14", "%s is to start on %s, and no fence device works since entry %d", rsc, op.Node, t.exposed)
+			w.violate("I14", "%s is scheduled to start on %s, although no fence device has worked since log entry %d", rsc, op.Node, t.exposed)
 		}
 	}
 }

@@ -86,6 +86,6 @@ func cloneDisk(w *world, f Fault, h, _ *host) {
 	}
 	w.originals = append(w.originals, &host{w: w, name: "the original " + h.name, up: true, agent: h.agent})
 	w.after(f.For, func() { w.originals = w.originals[1:] })
-	h.stop("its clone takes its address")
+	h.stop("a clone of the machine takes over its address")
 	h.start()
 }

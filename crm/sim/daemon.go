@@ -310,7 +310,7 @@ func (d *daemon) barrier(limit time.Duration, then func(error)) {
 	acked := d.h.w.truth.acked
 	d.ask(limit, func(key uint64) core.Input { return core.Read{Key: key} }, func(r reply) {
 		if r.err == nil && d.state.Index < acked {
-			d.h.w.violate("I2", "%s has read the log up to %d, but %d was acknowledged before", d.h.name, d.state.Index, acked)
+			d.h.w.violate("I2", "%s completed a read at log index %d, although index %d had already been acknowledged", d.h.name, d.state.Index, acked)
 		}
 		then(r.err)
 	})

@@ -129,7 +129,7 @@ func holdGuardedLock(p *process) {
 		a.holders = append(slices.DeleteFunc(a.holders, func(o *command) bool { return !o.lives() }), c)
 		w.stats.Locks++
 		if w.log("app", "%s runs its command on %s", p.name, p.h.name); len(a.holders) > 1 {
-			w.violate("I23", "%s on %s and %s on %s hold the guarded lock", a.holders[0].name, a.holders[0].h.name, p.name, p.h.name)
+			w.violate("I23", "%s on %s and %s on %s both hold the same guarded lock", a.holders[0].name, a.holders[0].h.name, p.name, p.h.name)
 		}
 	})
 }

@@ -86,7 +86,7 @@ var kinds = map[string]kind{
 	"mute":    {"nobody hears NODE", 1, 15 * time.Second, theLinks, cutAll(1, 0), cutAll(-1, 0)},
 	"one-way": {"WITH does not hear NODE", 1, 20 * time.Second, both, cutPair(1, 0), cutPair(-1, 0)},
 	"pair":    {"NODE and WITH do not hear each other", 1, 20 * time.Second, both, cutPair(1, 1), cutPair(-1, -1)},
-	"split":   {"the nodes up to NODE and the others do not hear each other", 2, 20 * time.Second, everybody, split(1), split(-1)},
+	"split":   {"a network partition separates nodes n1 to NODE from the other nodes", 2, 20 * time.Second, everybody, split(1), split(-1)},
 	"loss": {
 		"a third of all packets is lost", 1, 15 * time.Second, nobody,
 		func(w *world, _ Fault, _, _ *host) { w.net.loss, w.net.dup = 0.3, 0.1 },
@@ -104,11 +104,11 @@ var kinds = map[string]kind{
 		func(_ *world, _ Fault, h, _ *host) { h.disk.slow = 0 },
 	},
 	"disk-error": {
-		"a write of NODE fails", 1, time.Second, theNode, func(_ *world, _ Fault, h, _ *host) { h.disk.fails = true },
+		"a disk write fails on NODE", 1, time.Second, theNode, func(_ *world, _ Fault, h, _ *host) { h.disk.fails = true },
 		func(_ *world, _ Fault, h, _ *host) { h.disk.fails = false },
 	},
 	"disk-full":  {"the disk of NODE is full", 1, 12 * time.Second, theNode, fill, nothing},
-	"bridge":     {"only NODE hears both halves of the others", 1, 20 * time.Second, everybody, bridge(1), bridge(-1)},
+	"bridge":     {"the network splits into two halves, and only NODE can reach both", 1, 20 * time.Second, everybody, bridge(1), bridge(-1)},
 	"upgrade":    {"the daemon of NODE restarts with a newer version", 1, 3 * time.Second, theNode, upgrade, nothing},
 	"configure":  {"an operator changes a parameter of web", 1, time.Second, nobody, reconfigure, nothing},
 	"leave":      {"NODE is drained and offline", 1, 20 * time.Second, nobody, leave, comeBack},
@@ -123,7 +123,7 @@ var kinds = map[string]kind{
 	"fence-lies":  {"the fence device reports off and does nothing", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
 	"fence-mute":  {"the fence device acts and does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.mute = w.now.Add(f.For) }, nothing},
 	"fence-moody": {"the fence device refuses every other time", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.flaky = w.now.Add(f.For) }, nothing},
-	"fence-dark":  {"the fence device switches nothing on", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.noPowerOn = w.now.Add(f.For) }, nothing},
+	"fence-dark":  {"the fence device fails to power nodes on", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.noPowerOn = w.now.Add(f.For) }, nothing},
 	// The next two are never drawn at random. A node that is hit by mistake stays off until an
 	// operator acts.
 	"fence-swapped": {
@@ -141,7 +141,7 @@ var kinds = map[string]kind{
 	"slow-stop":  {"stops take long on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Stop, 30*time.Second, agents.OK), behave},
 	"slow-start": {"starts take long on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Start, 8*time.Second, agents.OK), behave},
 	"no-stop":    {"stops fail on NODE", 1, 10 * time.Second, theNode, agentsAre(agents.Stop, time.Second, agents.ErrGeneric), behave},
-	"half-start": {"starts fail on NODE and leave it running", 1, 10 * time.Second, theNode, agentsAre(agents.Start, time.Second, agents.ErrGeneric), behave},
+	"half-start": {"starts fail on NODE but leave the resource running", 1, 10 * time.Second, theNode, agentsAre(agents.Start, time.Second, agents.ErrGeneric), behave},
 	"break":      {"a resource on NODE breaks", 2, time.Second, nobody, breakOne, nothing},
 	"standby": {
 		"NODE is on standby", 1, 15 * time.Second, nobody,
@@ -171,7 +171,7 @@ var kinds = map[string]kind{
 	"kill":  {"the daemon of NODE is killed, and stays down", 0, longestHiccup, nobody, hiccup((*host).restartDaemon), nothing},
 
 	// These are drawn by drawLate.
-	"streams":       {"the streams of NODE are cut, and its heartbeats pass", 0, 45 * time.Second, theLinks, blockAll(1, 1), blockAll(-1, -1)},
+	"streams":       {"the TCP streams of NODE are cut, but its heartbeats still arrive", 0, 45 * time.Second, theLinks, blockAll(1, 1), blockAll(-1, -1)},
 	"streams-in":    {"the streams to NODE are cut", 0, 45 * time.Second, theLinks, blockAll(0, 1), blockAll(0, -1)},
 	"streams-out":   {"the streams from NODE are cut", 0, 45 * time.Second, theLinks, blockAll(1, 0), blockAll(-1, 0)},
 	"streams-pair":  {"the stream from NODE to WITH is cut", 0, 45 * time.Second, both, blockOneWay(1), blockOneWay(-1)},
@@ -188,15 +188,15 @@ var kinds = map[string]kind{
 	"carrier":         {"the cable of NODE is pulled", 0, 30 * time.Second, theNode, pullCable(1), pullCable(-1)},
 	"outage":          {"the network is down", 0, 6 * time.Second, everybody, cutEverybody(1), cutEverybody(-1)},
 	"disks-full":      {"all disks are full", 0, time.Minute, nobody, fillAll, nothing},
-	"revert":          {"NODE is reverted to a snapshot, which it has kept", 0, 15 * time.Second, theNode, revert, nothing},
-	"revert-survivor": {"NODE is reverted to a snapshot from an outage of WITH, which it has kept", 0, 20 * time.Second, both, revertSurvivor, nothing},
+	"revert":          {"NODE is reverted to an earlier snapshot of its disk", 0, 15 * time.Second, theNode, revert, nothing},
+	"revert-survivor": {"NODE is reverted to a disk snapshot taken during an outage of WITH", 0, 20 * time.Second, both, revertSurvivor, nothing},
 	"clone-disk":      {"another machine runs with a copy of the disk of NODE", 0, 15 * time.Second, nobody, cloneDisk, nothing},
 	"clock":           {"the clock of NODE is wrong by a day", 0, 15 * time.Second, theNode, setClock(1), setClock(-1)},
 	"slow-replay":     {"the daemon of NODE restarts and reads its log", 0, 12 * time.Second, theNode, replaySlowly, nothing},
 	"long-stop":       {"the stop of web takes long", 0, 30 * time.Second, nobody, takesLong("web", agents.Stop), allBehave},
 	"slow-device":     {"the start of the fence device takes long", 0, 30 * time.Second, nobody, takesLong("power", agents.Start), allBehave},
 	// Not drawn: as with fence-blind, nothing can tell if the machine is also cut off.
-	"migrated": {"NODE has left its fence device's hypervisor, and its daemon freezes", 0, 20 * time.Second, theNode, migrate, nothing},
+	"migrated": {"NODE migrates to a hypervisor that its fence device does not control, and its daemon freezes", 0, 20 * time.Second, theNode, migrate, nothing},
 }
 
 func hangDisk(w *world, f Fault, h, _ *host) { h.disk.hang = w.now.Add(f.For) }

@@ -61,7 +61,7 @@ func (d *daemon) applyFenceEffect(effect fenceloop.Effect) {
 	case fenceloop.Cancel:
 		d.cancelled[e.ID] = true
 		if o := d.fenceOps[e.ID]; o != nil {
-			o.step(fencing.Cancel{Why: "it is not wanted any more"})
+			o.step(fencing.Cancel{Why: "the fencing is no longer needed"})
 		}
 	case fenceloop.Proceed:
 		d.fenceOps[e.ID].proceed(e.Err)

@@ -105,7 +105,7 @@ func (h *host) countEntry() {
 	h.blamed = later(h.blamed, w.now.Add(h.outage+faultGrace))
 	w.after(w.between(0, 3*time.Millisecond), func() {
 		h.broken = true
-		h.stop("its power fails with an entry")
+		h.stop("its power fails while it applies a log entry")
 		w.after(h.outage, func() {
 			h.broken = false
 			h.start()

@@ -54,11 +54,11 @@ func (w *world) checkJobOrders(d *daemon, before, after *state.State, c *state.C
 	for _, run := range after.Jobs.On("") {
 		for _, tie := range run.Job.With {
 			if h := after.Nodes[run.Node].History[tie.Name]; run.Token > before.Jobs.Token && (h == nil || !executor.Running(tie.Name, h)) {
-				w.violate("I40", "run %d of %s is ordered on %s, where %s does not run", run.Run.ID, run.Job.Name, run.Node, tie.Name)
+				w.violate("I40", "run %d of %s was assigned to %s, where %s is not running", run.Run.ID, run.Job.Name, run.Node, tie.Name)
 			}
 		}
 		if run.Halt != "" && run.Run.Stop == "" && !w.jobTruth.faulted && !w.jobTruth.named[run.Token] {
-			w.violate("I41", "run %d of %s is stopped, and no plan has named it: %s", run.Run.ID, run.Job.Name, run.Halt)
+			w.violate("I41", "run %d of %s was stopped, although no plan announced the stop: %s", run.Run.ID, run.Job.Name, run.Halt)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (t *jobTruth) applied(w *world, before, after *state.State) {
 		t.checkFirings(w, j)
 		for _, r := range j.Records {
 			if r.Index == after.Index && r.Result == jobstate.OK && slices.ContainsFunc(r.Parts, func(p jobstate.Part) bool { return !t.succeeded[p.Latest().Token] }) {
-				w.violate("I31", "run %d of %s is recorded as ok, and a command of it has not succeeded", r.ID, name)
+				w.violate("I31", "run %d of %s is recorded as ok, although one of its commands did not succeed", r.ID, name)
 			}
 		}
 	}
@@ -84,12 +84,12 @@ func (t *jobTruth) checkFirings(w *world, j *jobstate.Job) {
 			continue
 		}
 		if whole := int64(r.ID) > t.armed[j.Name+" runs"]; whole && (r.First != next || r.Count < jobstate.MaxCount && r.Last != r.First+period*int64(r.Count-1)) {
-			w.violate("I29", "run %d of %s is for %d firings from %d to %d, and the next one without a record was %d", r.ID, j.Name, r.Count, r.First, r.Last, next)
+			w.violate("I29", "run %d of %s covers %d scheduled times from %d to %d, but should cover every scheduled time starting at %d", r.ID, j.Name, r.Count, r.First, r.Last, next)
 		}
 		next = r.Last + period
 	}
 	if j.Fired >= next {
-		w.violate("I29", "%s has fired up to %d, and %d has no record", j.Name, j.Fired, next)
+		w.violate("I29", "the schedule of %s has advanced to time %d, but no run is recorded for time %d", j.Name, j.Fired, next)
 	}
 }
 
@@ -99,7 +99,7 @@ func (t *jobTruth) answered(w *world, c state.Command, r reply) {
 		return
 	}
 	if first, known := t.keys[c.AskRun.Key]; known && first != r.out.Run {
-		w.violate("I31", "%s has the runs %d and %d", c.AskRun.Key, first, r.out.Run)
+		w.violate("I31", "the request %s created two runs, %d and %d", c.AskRun.Key, first, r.out.Run)
 	}
 	t.keys[c.AskRun.Key] = r.out.Run
 }
@@ -132,7 +132,7 @@ func (w *world) settleJobs() {
 	}
 	for _, key := range mapkeys.Sorted(w.jobTruth.keys) {
 		if r := w.truth.state.Jobs.Jobs["queue"].Run(w.jobTruth.keys[key]); w.violation == nil && (r == nil || r.Key != key) {
-			w.violate("I31", "the run of %s was accepted, and has no record", key)
+			w.violate("I31", "the run request %s was accepted, but no run is recorded", key)
 		}
 	}
 }

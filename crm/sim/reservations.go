@@ -67,7 +67,7 @@ func (h *host) fenced() bool {
 func (w *world) rebootFenced() {
 	for _, h := range w.hosts {
 		if h.up && h.fenced() {
-			h.stop("it was cut off, and somebody boots it")
+			h.stop("an operator reboots the node after it lost disk access")
 			h.start()
 		}
 	}

@@ -32,13 +32,13 @@ type rollTruth struct {
 // says "again"; and I33: a drained node runs no service.
 func (w *world) rollBegins(h *host, r *roll.Roll, good bool) {
 	t := &w.rolls
-	w.log(h.name, "begins its part of roll %d: %s", r.ID, r.What())
+	w.log(h.name, "begins its step of rolling operation %d: %s", r.ID, r.What())
 	w.stats.Turns++
 	if now := w.truth.state.Roll; now.ID != r.ID || now.Order(h.name, h.boot) == nil && now.Turn(h.name).Boot == h.boot {
 		return // an operator has given it up, and the node is about to hear that
 	}
 	if t.begun[h.name] != 0 {
-		w.violate("I34", "roll %d changes %s a second time", r.ID, h.name)
+		w.violate("I34", "rolling operation %d changes %s a second time", r.ID, h.name)
 	}
 	t.begun[h.name], t.good[h.name] = h.boot, good
 	var out []string
@@ -49,11 +49,11 @@ func (w *world) rollBegins(h *host, r *roll.Roll, good bool) {
 		}
 	}
 	if len(out) > r.AtOnce {
-		w.violate("I32", "%v are out for roll %d, which allows %d", out, r.ID, r.AtOnce)
+		w.violate("I32", "nodes %v are out of service together, but rolling operation %d allows only %d at a time", out, r.ID, r.AtOnce)
 	}
 	for _, rsc := range single {
 		if r.Drain && w.truth.state.Settings.Nodes[h.name].Standby && h.agent.State(rsc) == fake.Started && w.now.After(w.truth.concerned[rsc]) {
-			w.violate("I33", "roll %d changes %s, which still runs %s", r.ID, h.name, rsc)
+			w.violate("I33", "rolling operation %d changes %s, which still runs %s", r.ID, h.name, rsc)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func (t *rollTruth) decided(d *daemon, step *state.StepRoll) {
 		}
 	}
 	if all := len(d.view.Members); 2*staying <= all-(1-all%2)*count(w.opts.Witness) && (all != 2 || staying == 0) {
-		w.violate("I33", "a roll takes %v out, and only %d of %d members stay", step.Nodes, staying, all)
+		w.violate("I33", "a rolling operation takes %v out of service, leaving only %d of %d members", step.Nodes, staying, all)
 	}
 }
 
@@ -127,16 +127,16 @@ func (w *world) rollStepped(before, next *state.State, node string) {
 			return next.Nodes[name].Phase == state.PhaseMember && !next.Settings.Nodes[name].Standby && !slices.Contains(r.In(roll.Out...), name)
 		})
 		if runs := slices.ContainsFunc(single, func(rsc string) bool { return h.up && h.agent.State(rsc) == fake.Started }); runs && !left {
-			w.violate("I33", "roll %d takes %s out, the last node for its services", r.ID, node)
+			w.violate("I33", "rolling operation %d takes %s out of service, although no other node can run its services", r.ID, node)
 		}
 	case roll.Checking:
 		w.empties(h, 0)
 		if before.Settings.Nodes[node].Standby && !next.Settings.Nodes[node].Standby && !before.Roll.Holds(node) {
-			w.violate("I35", "roll %d ends an operator's standby of %s", r.ID, node)
+			w.violate("I35", "rolling operation %d brings %s online, although an operator put that node in standby", r.ID, node)
 		}
 	case roll.Done:
 		if r.Reboots() && h.boot <= max(t.begun[node], t.boots[node]) || !r.Reboots() && !t.good[node] {
-			w.violate("I35", "roll %d is done with %s, which was not changed", r.ID, node)
+			w.violate("I35", "rolling operation %d marks %s as done, although the node was not changed", r.ID, node)
 		}
 	case roll.Running:
 		t.boots[node] = next.Nodes[node].Boot
@@ -151,7 +151,7 @@ func (w *world) settleRolls() {
 	const limit = 5 * time.Minute
 	for end := w.now.Add(limit); w.violation == nil && (w.truth.state.Roll.Open() || len(w.rolls.held) > 0); w.run(time.Second) {
 		if r := w.truth.state.Roll; w.now.After(end) {
-			w.violate("I36", "roll %d is not over %v after the last fault: %s", r.ID, limit, cmp.Or(w.missing(), r.Stopped, r.Waits))
+			w.violate("I36", "rolling operation %d has not finished %v after the last fault: %s", r.ID, limit, cmp.Or(w.missing(), r.Stopped, r.Waits))
 		}
 	}
 }

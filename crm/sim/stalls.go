@@ -65,7 +65,7 @@ func (w *world) watchStalls() {
 		if !w.aloneIsBlocked(h) || w.leader() != h && (n == nil || n.Phase != state.PhaseMember) {
 			h.stalled = 0
 		} else if h.stalled += time.Second; h.stalled > stallLimit {
-			w.violate("I17", "%s has had no streams for %v, and still is a member or leads", h.name, stallLimit)
+			w.violate("I17", "%s has had no TCP streams to its peers for %v, but is still a member or the leader", h.name, stallLimit)
 		}
 	}
 }

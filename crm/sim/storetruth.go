@@ -96,7 +96,7 @@ func (w *world) checkSessions(before, s *kv.Store) {
 		}
 		switch {
 		case now == nil && len(s.Attached(old.ID)) > 0:
-			w.violate("I21", "the keys of session %d outlive it", old.ID)
+			w.violate("I21", "session %d has ended, but its keys still exist", old.ID)
 		case now == nil && old.Guard != nil: // it was ending, or its node is off
 		case l.ended.IsZero() && (now == nil || now.Ending):
 			l.ended = w.now
@@ -106,7 +106,7 @@ func (w *world) checkSessions(before, s *kv.Store) {
 	for _, lock := range []string{leasedLock, guardedLock} {
 		if queue := s.Queue(lock); len(queue) > 0 {
 			if queue[0].CreateRevision < a.tokens[lock] {
-				w.violate("I22", "the token of %s falls from %d to %d", lock, a.tokens[lock], queue[0].CreateRevision)
+				w.violate("I22", "the fencing token of %s decreased from %d to %d", lock, a.tokens[lock], queue[0].CreateRevision)
 			}
 			a.tokens[lock] = queue[0].CreateRevision
 		}
@@ -155,7 +155,7 @@ func (w *world) checkStep(step znode.Step) {
 	case op.Kind == znode.Write:
 		l := a.speaker[op.ID]
 		if len(l.writes) == 0 || l.writes[0] != step.Reply.Xid {
-			w.violate("I24", "write %d of %s takes effect while those of its present connection are %v", step.Reply.Xid, l.client.name, l.writes)
+			w.violate("I24", "write %d of %s took effect out of order; the pending writes on the client's current connection are %v", step.Reply.Xid, l.client.name, l.writes)
 			return
 		}
 		l.writes = l.writes[1:]
@@ -163,7 +163,7 @@ func (w *world) checkStep(step znode.Step) {
 	for _, id := range step.Ended {
 		c := a.speaker[id].client
 		if l := c.link; c.lives() && c.hello.Session == id && l.connected && !l.broken && w.now.Before(l.last.Add(silenceLimit)) {
-			w.violate("I27", "the session of %s ends %v after it has last heard from %s", c.name, w.now.Sub(l.last), l.d.h.name)
+			w.violate("I27", "the session of %s expired only %v after the client last heard from %s", c.name, w.now.Sub(l.last), l.d.h.name)
 		}
 	}
 	if len(step.Events) > 0 || len(step.Ended) > 0 {
@@ -185,7 +185,7 @@ func (w *world) checkTree(t *znode.Tree) {
 			children[znode.Parent(n.Path)]++
 		}
 		if t.Get(znode.Parent(n.Path)) == nil || n.Owner != 0 && t.Session(n.Owner) == nil {
-			w.violate("I28", "%s has lost its parent or its session", n.Path)
+			w.violate("I28", "the znode %s still exists, but its parent or its session does not", n.Path)
 		}
 	}
 	for n := range t.All() {

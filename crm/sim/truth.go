@@ -175,7 +175,7 @@ func (t *truth) checkCommand(w *world, before *state.State, e core.Entry, out st
 // before its term.
 func (t *truth) controls(d *daemon) {
 	if before := t.known[d.leading]; d.state.Index < before {
-		d.h.w.violate("I2", "%s begins to decide on the log up to %d, but %d was acknowledged before it led", d.h.name, d.state.Index, before)
+		d.h.w.violate("I2", "%s became the controller at log index %d, although index %d was acknowledged before its election", d.h.name, d.state.Index, before)
 	}
 }
 
@@ -189,7 +189,7 @@ func (t *truth) recovers(w *world, s *state.State, op *state.Operation) {
 		n := s.Nodes[name]
 		h := n.History[op.Action.HistoryID]
 		if name != op.Node && n.Phase == state.PhaseLost && h != nil && executor.Running(op.Action.HistoryID, h) {
-			w.violate("I3", "%s is to start on %s while %s is lost, had it, and is not confirmed off", op.Action.Resource, op.Node, name)
+			w.violate("I3", "%s is scheduled to start on %s, but was running on the lost node %s, which is not confirmed off", op.Action.Resource, op.Node, name)
 		}
 	}
 }
@@ -198,7 +198,7 @@ func (t *truth) recovers(w *world, s *state.State, op *state.Operation) {
 func (t *truth) ordered(d *daemon, op *state.Operation) {
 	key := uint64(d.h.id)<<32 | d.inc
 	if op.Term < t.orders[key] {
-		d.h.w.violate("I5", "%s takes an order of term %d after one of term %d", d.h.name, op.Term, t.orders[key])
+		d.h.w.violate("I5", "%s accepted a command from Raft term %d after a command from the later term %d", d.h.name, op.Term, t.orders[key])
 	}
 	t.orders[key] = op.Term
 }
@@ -212,7 +212,7 @@ func (t *truth) checkFencing(w *world, s *fenceOp, target *host, seen uint64) {
 	w.stats.Fencings++
 	t.checkCause(w, s, target)
 	if target.boot > s.Fencing.Boot && seen > s.Fencing.Boot && !w.opts.Disks {
-		w.violate("I9", "%s fences %s in boot %d for boot %d, although it has seen boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
+		w.violate("I9", "%s fenced %s during boot %d on a request meant for boot %d, despite having seen the newer boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
 	}
 }
 
@@ -221,6 +221,6 @@ func (t *truth) checkCause(w *world, s *fenceOp, target *host) {
 	// With two voters or fewer, a failure of the fencing node's own links also justifies it.
 	pair := s.Takeover || w.opts.Nodes == 2 || s.d.view.Voters() <= 2
 	if either := pair && !w.now.After(s.d.h.cutOff); w.now.After(target.blamed) && !either && s.Fencing.Requested == "" {
-		w.violate("I7", "%s is fenced by %s, and nothing is wrong with it: %s", target.name, s.d.h.name, s.Fencing.Reason)
+		w.violate("I7", "the healthy node %s was fenced by %s: %s", target.name, s.d.h.name, s.Fencing.Reason)
 	}
 }

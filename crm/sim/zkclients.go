@@ -144,7 +144,7 @@ func (c *zkClient) takeReply(l *link, frame []byte) {
 	case reply.Zxid < c.seen:
 		c.w.violate("I25", "%s sees the zxid %d after %d", c.name, reply.Zxid, c.seen)
 	case c.watched && reply.Stat.Version > c.version:
-		c.w.violate("I26", "%s sees version %d before the event of its watch on version %d", c.name, reply.Stat.Version, c.version)
+		c.w.violate("I26", "%s read version %d before receiving the event for the watch that it set at version %d", c.name, reply.Stat.Version, c.version)
 	}
 	if c.seen, l.pending = reply.Zxid, l.pending[1:]; call.then != nil {
 		call.then(&reply)

@@ -52,7 +52,7 @@ type Hooks struct {
 var (
 	ErrUnderWay   = errors.New("the operation is already in progress")
 	ErrNoSuchOp   = errors.New("no such fencing operation is in progress on this node")
-	ErrUnrecorded = errors.New("the target is fenced, but the receipt is not recorded")
+	ErrUnrecorded = errors.New("the target is fenced, but the result is not recorded in the cluster log")
 )
 
 // remembered is how many finished operations are kept for [Executor.Lookup].

@@ -83,7 +83,7 @@ func agreed(found map[int]selffence.Looked) (time.Duration, error) {
 		first = h
 	}
 	if first.Watchdog < 3*first.Loop {
-		return 0, fmt.Errorf("a watchdog timeout of %v leaves no time for one slow read: recreate the slots with crm sbd create --watchdog 15s", first.Watchdog)
+		return 0, fmt.Errorf("a watchdog timeout of %v is too short to survive one slow disk read: recreate the slots with crm sbd create --watchdog 15s", first.Watchdog)
 	}
 	return first.Watchdog, nil
 }

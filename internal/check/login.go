@@ -35,7 +35,7 @@ func (r *reader) login(c *Check) {
 	if text := r.args["password"]; text != "" {
 		name, isRef := strings.CutPrefix(text, secretPrefix)
 		if c.secret = name; !isRef || name == "" || strings.ContainsAny(name, "/= ") {
-			r.wrong("password", `a check is shown in plans, so its password must be a secret: write secret("NAME"), or secret:NAME inside ask`)
+			r.wrong("password", `checks are shown in plans, so the password must be a secret: write secret("NAME"), or secret:NAME in the parameter ask`)
 		}
 	}
 	for _, name := range []string{"password", "query"} {
@@ -44,7 +44,7 @@ func (r *reader) login(c *Check) {
 		}
 	}
 	if c.expect != "" && c.query == "" {
-		r.wrong("expect", "expect needs a query, whose first value it is compared with")
+		r.wrong("expect", "expect needs a query: it is compared with the first value that the query returns")
 	}
 	c.query = cmp.Or(c.query, "SELECT 1")
 	r.secure(c)

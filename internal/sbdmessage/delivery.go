@@ -60,7 +60,7 @@ func (s *Delivery) Step(now time.Time, views []View) (write []int, proof string,
 		s.look(now, &s.disks[i], v)
 	}
 	if boot, ok := s.newer(); ok {
-		return nil, fmt.Sprintf("boot %d of the node is writing to its slot", boot), nil
+		return nil, fmt.Sprintf("the node has restarted (boot %d) and is writing to its slot", boot), nil
 	}
 	relied, watched := 0, 0
 	for i, d := range s.disks {
@@ -157,7 +157,7 @@ func (s *Delivery) unwatched(watched int) error {
 		case d.beat.Boot == 0:
 			why = append(why, "no node of this cluster ever watched the target's slot")
 		case d.beat.Boot != s.Message.Boot:
-			why = append(why, fmt.Sprintf("boot %d watched the slot, but the fencing target is boot %d", d.beat.Boot, s.Message.Boot))
+			why = append(why, fmt.Sprintf("the node last watched its slot during boot %d, but the fencing request is for boot %d", d.beat.Boot, s.Message.Boot))
 		case d.beat.State == sbd.Unwatched:
 			why = append(why, "the node stopped watching its slot")
 		}

@@ -98,7 +98,7 @@ func (p *page) hidden(end int) string {
 	above, below := p.top, len(p.lines)-end
 	switch {
 	case above > 0 && below > 0:
-		return fmt.Sprintf("%s below, %d above: space, b, arrows; q quits", more(below), above)
+		return fmt.Sprintf("%s below, %d above: space, b or arrows scroll; q quits", more(below), above)
 	case below > 0:
 		return more(below) + " below: space or arrows; q quits"
 	case above > 0:

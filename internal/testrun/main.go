@@ -40,7 +40,7 @@ func start() (err error) {
 	tiers := flag.String("tier", "", "the tiers to run (default all)")
 	areas := flag.String("area", "", "the areas to run (default all)")
 	patterns := flag.String("packages", "./...", "the packages to consider, in the order in which they start")
-	list := flag.Bool("list", false, "print the package, name, tier and area of each selected test instead")
+	list := flag.Bool("list", false, "list the package, name, tier and area of each selected test instead of running the tests")
 	stage := flag.String("stage", "", "the arguments are a test binary with its flags")
 	flag.Parse()
 	words := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }

@@ -101,7 +101,7 @@ func (n *Node) forgot(k readmitRequest) string {
 	case k.From.Incarnation < newest, twice && silent, k.From.Incarnation == old.Incarnation && k.From.Boot != old.Boot:
 		return fmt.Sprintf("the node's disk is an old copy: its daemon's start counter is %d, but the cluster has already seen %d", k.From.Incarnation, newest)
 	case (k.From.Incarnation > old.Incarnation || twice) && k.Disk.lacks(old.Disk):
-		return fmt.Sprintf("the node's disk is an old copy: the log ends at %d in term %d, and had reached %d in term %d",
+		return fmt.Sprintf("the node's disk is an old copy: its log ends at index %d in term %d, but had previously reached index %d in term %d",
 			k.Disk.Last, k.Disk.Term, old.Disk.Last, old.Disk.Term)
 	case k.OldCopy, n.leads() && k.From.Boot > n.boots[k.From.ID] && n.progress(k.From.ID).Match > k.Disk.Last:
 		return "the node's disk is an old copy: another member has a newer log"

@@ -19,9 +19,9 @@ var (
 	// stops a member after Leave.
 	ErrRemoved = errors.New("this node was removed from the cluster; to return, join it again as a new member")
 	// ErrNoRight: this member may not take over from the other one.
-	ErrNoRight = errors.New("this node may not take over from the other: it may lack changes that the other acknowledged")
+	ErrNoRight = errors.New("this node may not take over from its peer, because this node may lack changes that the peer acknowledged")
 	// ErrVotersDown: without a member, the voters that are up would be no majority.
 	ErrVotersDown = errors.New("bring the offline nodes back first")
 	// ErrNoTarget: no other voter can take the leadership.
-	ErrNoTarget = errors.New("no other voter is up and caught up to take the leadership")
+	ErrNoTarget = errors.New("no other voter is online and up to date, so leadership cannot be transferred")
 )

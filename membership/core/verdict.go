@@ -61,13 +61,13 @@ func (d *Detector) verdict(now time.Time, p *peerState, silent time.Duration) {
 	switch {
 	case hearing == 0 && (silentRows == 0 || late):
 		p.state, p.partial = StateLost, false
-		d.emit(p.event(Lost, "no heartbeat for %v, and no other member receives any", (d.cfg.FailureTimeout + now.Sub(d.contact(p)) - silent).Round(time.Millisecond)))
+		d.emit(p.event(Lost, "no heartbeat for %v, and no other member receives the node's heartbeats", (d.cfg.FailureTimeout + now.Sub(d.contact(p)) - silent).Round(time.Millisecond)))
 	case late && 2*hearing <= live:
 		p.state, p.partial = StateLost, false
-		d.emit(p.event(Lost, "no heartbeat for %v, and only %d of %d live members receive any", 2*slow, hearing, live))
+		d.emit(p.event(Lost, "no heartbeat for %v, and only %d of %d live members receive the node's heartbeats", 2*slow, hearing, live))
 	case hearing > 0 && !p.partial && silent >= slow:
 		p.partial = true
-		d.emit(p.event(Partial, "no heartbeat for %v on this node, but %d of %d live members receive them", slow, hearing, live))
+		d.emit(p.event(Partial, "no heartbeat for %v on this node, but %d of %d live members still receive the peer's heartbeats", slow, hearing, live))
 	}
 }
 

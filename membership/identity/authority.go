@@ -42,7 +42,7 @@ func CheckName(what, name string) error {
 	if namePattern().MatchString(name) {
 		return nil
 	}
-	return fmt.Errorf("%s %q: use 1 to 64 letters, digits, dots, dashes or underscores, a letter or digit first and last", what, name)
+	return fmt.Errorf("%s %q: use 1 to 64 letters, digits, dots, dashes or underscores, beginning and ending with a letter or digit", what, name)
 }
 
 // CertHash is the SHA-256 of a public key's SubjectPublicKeyInfo: what the
@@ -117,7 +117,7 @@ func newAuthority(clusterID, clusterName string, now time.Time) (*x509.Certifica
 // issue signs a node certificate.
 func issue(ca *x509.Certificate, caKey ed25519.PrivateKey, clusterID, node string, key ed25519.PublicKey, now time.Time) (*x509.Certificate, error) {
 	if caKey == nil {
-		return nil, errors.New("this node does not hold the cluster CA's key: use a full member")
+		return nil, errors.New("this node does not hold the cluster CA's key: use a member that is not a witness")
 	}
 	if err := CheckName("node name", node); err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func certificateOf(cert *x509.Certificate) (clusterID, node string, err error) {
 			return "", "", err
 		}
 		if cert.Subject.CommonName != node {
-			return "", "", fmt.Errorf("certificate names node %q and %q", cert.Subject.CommonName, node)
+			return "", "", fmt.Errorf("the certificate contains two different node names, %q and %q", cert.Subject.CommonName, node)
 		}
 		return clusterID, node, nil
 	}

@@ -69,7 +69,7 @@ type joinPeer struct {
 func signedText(state tls.ConnectionState, body []byte) ([]byte, error) {
 	exported, err := state.ExportKeyingMaterial("EXPORTER-holdfast-join", nil, 32)
 	if err != nil {
-		return nil, fmt.Errorf("binding the join to its connection: %w", err)
+		return nil, fmt.Errorf("cannot bind the join request to its TLS connection: %w", err)
 	}
 	text := append([]byte("holdfast join 1\n"), exported...)
 	return append(text, body...), nil

@@ -27,7 +27,7 @@ var advice = map[RefusalCode]string{
 	TokenExpired:  "create a new token on a member of the cluster",
 	NameTaken:     "choose another node name, or remove the old member first",
 	AddressTaken:  "choose another address, or remove the old member first",
-	VersionTooNew: "upgrade the cluster first, or install its version here",
+	VersionTooNew: "upgrade the cluster first, or install the cluster's version of crm on this node",
 	VersionTooOld: "install the version of crm that the cluster runs",
 	ClusterFull:   "remove a member first",
 	WitnessTaken:  "remove that witness first: 'crm cluster remove NAME'",

@@ -101,7 +101,7 @@ func (m *meaning) entry(e *raftpb.Entry) error {
 
 func (m *meaning) state(s *raftpb.HardState) error {
 	if s.GetTerm() < m.term || s.GetCommit() < m.commit {
-		return fmt.Errorf("term %d and commit index %d come after %d and %d", s.GetTerm(), s.GetCommit(), m.term, m.commit)
+		return fmt.Errorf("the log goes backwards: term %d and commit index %d follow term %d and commit index %d", s.GetTerm(), s.GetCommit(), m.term, m.commit)
 	}
 	m.term, m.commit = s.GetTerm(), s.GetCommit()
 	return nil

@@ -74,7 +74,7 @@ func (x *Mux) take(n *Net, link int, address string) (*linkSocket, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if other := s.tenants[n.cluster]; other != nil {
-		return nil, fmt.Errorf("cluster %s already uses that address, and packets for cluster %s could not be distinguished from its own: use another port",
+		return nil, fmt.Errorf("cluster %s already uses that address, and its packets would be indistinguishable from those of cluster %s: use another port",
 			other.n.config.Identity.ClusterID(), n.config.Identity.ClusterID())
 	}
 	s.tenants[n.cluster] = &tenant{n: n, link: link}

@@ -188,7 +188,7 @@ func (n *Net) checkOwnAddresses(self core.Peer) {
 	if len(self.Addresses) == 0 || slices.Equal(bound, self.Addresses) {
 		return
 	}
-	n.log.Warn("this node's addresses in the cluster differ from those it listens on; they take effect at the next start",
+	n.log.Warn("this node's configured addresses differ from those it listens on; the configured addresses take effect at the next start",
 		"cluster", self.Addresses, "here", bound)
 }
 

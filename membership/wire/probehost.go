@@ -68,7 +68,7 @@ func answerOf(err error, address string, foreign bool) string {
 	case errors.As(err, &a):
 		return fmt.Sprintf("something answers at %s (%v)", address, a.error)
 	case errors.Is(err, syscall.ECONNREFUSED) && !foreign:
-		return "its machine answers at " + address + ", where no daemon listens (or a firewall resets connections for it)"
+		return "its machine answers at " + address + ", but no daemon listens there (or a firewall rejects the connection)"
 	}
 	return ""
 }

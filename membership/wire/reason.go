@@ -57,9 +57,9 @@ func (r Reason) explain() string {
 	case WrongLink:
 		return "the packet was sent on another link; are cables or addresses crossed?"
 	case OldRun:
-		return "the packet is from an older boot or start of its sender"
+		return "the packet was sent before its sender last rebooted or restarted"
 	case OldReceiver:
-		return "the packet was meant for an earlier start of this node"
+		return "the packet was addressed to this node before its daemon restarted"
 	case TurnedBack:
 		return "the sender reused earlier start counters; was its state directory restored from a backup?"
 	case Replayed:

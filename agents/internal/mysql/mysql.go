@@ -28,7 +28,7 @@ func (Dialect) Product() engine.Product {
 			Long: "Runs Oracle MySQL on each node of a promotable clone, with GTIDs and lossless semi-synchronous replication. New replicas are cloned from the primary.",
 			Parameters: []agents.Parameter{
 				{Name: "listen", Type: "string", Short: "replaces bind-address in the server's configuration; * is all addresses"},
-				{Name: "sync-timeout", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues alone"},
+				{Name: "sync-timeout", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues without synchronous replication"},
 			},
 		},
 		Versions: replicated.Versions{Product: "MySQL", Oldest: "8.0.26", Newest: "9"},

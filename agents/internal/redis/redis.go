@@ -115,7 +115,7 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 	case c["cluster-enabled"] == "yes":
 		err = errors.New("the agent does not support Redis Cluster: remove cluster-enabled from the configuration")
 	case c["requirepass"] != "" && c["requirepass"] != s.Password && !isMember(s.Data):
-		err = errors.New("requirepass in the configuration differs from the parameter password: store it with 'crm secret set', or remove that line")
+		err = errors.New("requirepass in the configuration differs from the parameter password: store the same password with 'crm secret set', or remove requirepass")
 	case filepath.IsAbs(c["dir"]) && d.HasData(c["dir"]) && !d.HasData(s.Data) && s.Params["data"] == "":
 		err = fmt.Errorf("the data is in %s: set the parameter data to that directory", c["dir"])
 	case !listens(c["bind"], s.Address):

@@ -128,5 +128,5 @@ func (b *Backlog[P]) String() string {
 	if !b.lags {
 		return ""
 	}
-	return "this replica has fallen more than " + lagBegins.String() + " behind in applying what it has received: it serves no readers until it has caught up, and a promotion would wait"
+	return "this replica has fallen more than " + lagBegins.String() + " behind in applying transactions: until it catches up, it serves no readers and its promotion would be delayed"
 }

@@ -54,7 +54,7 @@ func Occupied(data, sign string) string {
 	if len(entries) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s is neither a database nor empty: it lacks %s and has %s; nothing is copied there", data, sign, entries[0].Name())
+	return fmt.Sprintf("%s is neither a database nor empty: it lacks %s and has %s; the primary's data will not be copied there", data, sign, entries[0].Name())
 }
 
 // RemoveIfThere removes a file. One that does not exist is no error.

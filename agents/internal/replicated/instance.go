@@ -52,7 +52,7 @@ func (i Instance) Irreplaceable(system, primary string) string {
 	if MemberOf(i.Data) == system {
 		return ""
 	}
-	return fmt.Sprintf("%s differs from the data on %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
+	return fmt.Sprintf("%s differs from the data on %s and was never replicated in this cluster, so it is kept: to replace it with a copy, %s", i.Data, primary, i.HowToCopy())
 }
 
 // PrimaryScore is the promotion score of a primary; the templates know it by this value. A replica has 900 at most, and

@@ -125,7 +125,7 @@ func (i Instance) NotServing(now, next, remedy string) string {
 	case deaf != "":
 		return fmt.Sprintf("clients cannot connect at %s, as the server listens on %s only: every node needs %s; then run crm resource restart %s", deaf, now, remedy, i.Name)
 	case soon != "":
-		return fmt.Sprintf("after its next start clients will be unable to connect at %s, as the server will listen on %s only: every node needs %s", soon, next, remedy)
+		return fmt.Sprintf("after the server's next start clients will be unable to connect at %s, as it will listen on %s only: every node needs %s", soon, next, remedy)
 	}
 	return ""
 }

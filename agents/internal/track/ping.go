@@ -116,7 +116,7 @@ func pingMetadata() *agents.Metadata {
 	return &agents.Metadata{
 		Name: pingType, Version: "1",
 		Short: "keeps the number of hosts that answer pings in a node attribute",
-		Long:  "Takes the parameters of ocf:pacemaker:ping. Clone it, and use the attribute in a location rule. The argument 'reaches' works without a clone or a rule.",
+		Long:  "Takes the parameters of ocf:pacemaker:ping. Clone this resource, and use its attribute in a location rule. Alternatively, use the argument 'reaches', which needs neither a clone nor a rule.",
 		Parameters: []agents.Parameter{
 			{Name: "host_list", Type: "string", Required: true, Short: "addresses or host names, separated by spaces"},
 			{Name: "name", Type: "string", Default: "pingd", Short: "the node attribute"},

@@ -31,8 +31,8 @@ type Device struct{}
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
 		Name: fencing.HeuristicsAgent, ShortDesc: "Allows a node to fence only while it can reach the external network",
-		LongDesc: "Put it before the real device in a level. A node that reaches too few of the addresses, or whose command fails, does not\n" +
-			"fence with that level. Choose addresses that are outside the cluster, such as the gateway or a switch.",
+		LongDesc: "List this device before the real fence device in a fencing level. A node that reaches too few of the addresses, or whose\n" +
+			"command fails, does not fence with that level. Choose addresses that are outside the cluster, such as the gateway or a switch.",
 		Params: []agent.Param{
 			{Name: "ping_targets", Type: "string", ShortDesc: "Addresses to ping, separated by spaces or commas"},
 			{Name: "ping_needed", Type: "integer", Default: "1", HasDefault: true, ShortDesc: "How many of the addresses must answer"},

@@ -190,7 +190,7 @@ func refusal(status byte) error {
 	case 0x04, 0x05, 0x06, 0x07, 0x10, 0x11:
 		return errSuite
 	case 0x01, 0x0b:
-		return errors.New("the device has no free session: others are logged in, or were and did not log out")
+		return errors.New("the device has no free session: other clients are logged in, or left their sessions open")
 	case 0x09, 0x0a:
 		return errors.New("the user does not have this privilege level: check privlvl")
 	case 0x0d:

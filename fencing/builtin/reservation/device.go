@@ -120,7 +120,7 @@ func (d Device) self(req agent.Request, node string) (Key, error) {
 	}
 	name, boot := d.Self()
 	if req.Action == fencing.On && (!strings.EqualFold(name, node) || req.Boot != 0 && req.Boot != boot) {
-		return 0, fmt.Errorf("boot %d of %s must unfence itself, but this is boot %d of %s", req.Boot, node, boot, name)
+		return 0, fmt.Errorf("only boot %d of %s can unfence itself, but the request reached boot %d of %s", req.Boot, node, boot, name)
 	}
 	if req.Action == fencing.Off && strings.EqualFold(name, node) {
 		return 0, errors.New("a node cannot revoke its own disk access")

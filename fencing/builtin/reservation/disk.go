@@ -16,7 +16,7 @@ func register(disk pr.Disk, self Key) error {
 	}
 	for _, k := range keys {
 		if k&^bootMask == self&^bootMask && k > self {
-			return fmt.Errorf("boot %d of this node is registered, and this is boot %d: another machine may have this node's name; if it is gone, preempt its key %#x (sg_persist)", k.boot(), self.boot(), uint64(k))
+			return fmt.Errorf("boot %d of this node is registered, but this is boot %d: another machine may use this node name; once it is gone, preempt key %#x (sg_persist)", k.boot(), self.boot(), uint64(k))
 		}
 	}
 	if err := disk.Register(uint64(self)); err != nil {

@@ -32,7 +32,7 @@ const (
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
 		Name: Name, ShortDesc: "Fencing through messages on shared disks and a watchdog on every node (SBD)",
-		LongDesc: "Each target watches its slot on the disks while its daemon runs, and its hardware watchdog resets it when it cannot.\n" +
+		LongDesc: "Each node's daemon polls the node's slot on the disks. If the daemon cannot do so, the hardware watchdog resets the node.\n" +
 			"Prepare the disks once with 'crm sbd create'. Use one disk, or three that fail independently; with two, both are needed to fence.\n" +
 			"For nodes that run the distribution's sbd service, use fence_sbd.",
 		Params: []agent.Param{
@@ -82,7 +82,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	m := sbd.Message{Kind: sbd.Reset, From: from, Boot: req.Boot}
 	switch {
 	case req.Boot == 0:
-		return failure(fmt.Errorf("it is not known which boot of %s to fence", node))
+		return failure(fmt.Errorf("cannot fence %s, because its boot number is not known", node))
 	case v.Flag("crashdump"):
 		m.Kind = sbd.Crashdump
 	case req.Action == fencing.Off:
@@ -122,7 +122,7 @@ func deliver(ctx context.Context, set sbd.Set, s *sbdmessage.Delivery) agent.Res
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return failure(fmt.Errorf("%s is not confirmed off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.Target, s.Wait()+2*sbdmessage.QuietTime))
+			return failure(fmt.Errorf("%s is not confirmed off yet; confirmation may take %v: raise pcmk_reboot_timeout and pcmk_off_timeout", s.Target, s.Wait()+2*sbdmessage.QuietTime))
 		}
 	}
 }

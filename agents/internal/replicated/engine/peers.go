@@ -61,7 +61,7 @@ func (i *instance) ask(ctx context.Context, node string, first func(Conn, contex
 	if errors.Is(err, ErrPassword) {
 		p.err = fmt.Errorf("cannot log in to the server on %s: %w; give all nodes the same secret with 'crm secret set'", node, ErrPassword)
 	} else if _, network := errors.AsType[net.Error](err); network {
-		p.err = fmt.Errorf("the server on %s does not answer at %s: check that it runs and listens there, and the firewall", node, net.JoinHostPort(address, i.s.Port))
+		p.err = fmt.Errorf("the server on %s does not answer at %s: check that it is running, listens on that address, and is not blocked by a firewall", node, net.JoinHostPort(address, i.s.Port))
 	} else if err != nil {
 		p.err = fmt.Errorf("cannot query the server on %s: %w", node, err)
 	}

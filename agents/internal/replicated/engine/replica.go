@@ -138,7 +138,7 @@ func (i instance) beginCopy(copier Copier, own State, primary peer) error {
 		return fmt.Errorf("the copy from %s failed, and is repeated every minute: %w", primary.node, last.error)
 	}
 	if i.req.LeftAlone != nil && i.req.LeftAlone() {
-		return errors.New("this replica needs a copy, which begins after the maintenance")
+		return errors.New("this replica needs a copy of the primary's data; copying begins when maintenance mode is turned off")
 	}
 	i.Log.Warn("replacing the data with a copy", "from", primary.node, "position", own.Received, "primary_position", primary.Applied)
 	i.jobs.Begin(i.Log, func(ctx context.Context, j *replicated.Job) error {

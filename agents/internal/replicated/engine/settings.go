@@ -87,20 +87,20 @@ func (a *Agent) Owns(_ agents.Spec, values map[string]string) []agents.Possessio
 func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
 	p, m := a.product, a.product.Metadata
 	if spec.Type != p.Name {
-		return nil, fmt.Errorf("metadata of %s: this is the agent holdfast:%s", spec, p.Name)
+		return nil, fmt.Errorf("cannot provide metadata for %s: this agent is holdfast:%s", spec, p.Name)
 	}
 	m.Version, m.Actions = "1", replicated.Actions()
 	m.Parameters = append([]agents.Parameter{
 		{Name: "data", Type: "string", Unique: true, Default: "/var/lib/" + p.Name, Short: "the data directory; an empty one receives a copy from the primary"},
 		{Name: p.Password, Type: "string", Secret: true, Reloadable: true, Short: "the password with which the nodes log in to each other's servers; the agent sets it"},
-		{Name: "replication", Type: "select", Options: p.Modes, Default: p.Modes[0], Reloadable: true, Short: "strict: a primary without a replica confirms no writes"},
-		{Name: "first", Type: "string", Reloadable: true, Short: "the first primary, if the nodes hold data that cannot be compared"},
+		{Name: "replication", Type: "select", Options: p.Modes, Default: p.Modes[0], Reloadable: true, Short: "the replication mode; with strict, the primary acknowledges no writes while it has no replica"},
+		{Name: "first", Type: "string", Reloadable: true, Short: "the node that becomes the first primary if the nodes hold data that cannot be compared"},
 		{Name: "response-timeout", Type: "time", Default: "10s", Reloadable: true, Short: "a server that does not answer a monitor within this time is killed"},
 		{Name: "port", Type: "integer", Default: p.Port, Short: "the TCP port, the same on all nodes"},
 		{Name: "user", Type: "string", Default: p.Name, Short: "the system user who runs the server"},
 		{Name: "config", Type: "string", Short: "the server's configuration file"},
 		{Name: "bin", Type: "string", Short: "the directory of the server program, if it is not a standard one"},
-		{Name: replicated.AllowUntested, Type: "boolean", Default: "false", Reloadable: true, Short: "also start versions after " + p.Versions.Newest},
+		{Name: replicated.AllowUntested, Type: "boolean", Default: "false", Reloadable: true, Short: "allow server versions newer than " + p.Versions.Newest},
 	}, m.Parameters...)
 	return &m, nil
 }
