@@ -30,7 +30,7 @@ func (f *fixer) awaitAgent(r policy.Reason, node string) Change {
 			}
 		}
 		return Change{
-			Text: fmt.Sprintf("wait until the agent of %s %s %s on %s, which location %s reads", keeper, verb, attribute, node, r.Object),
+			Text: fmt.Sprintf("wait until the agent of %s %s %s on %s; location %s depends on that attribute", keeper, verb, attribute, node, r.Object),
 			do:   func(w *imagined) { w.remove(r.Object) }, // the good value is not known, only that the location then objects no more
 		}
 	}

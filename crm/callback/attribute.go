@@ -203,7 +203,7 @@ func attrdUpdater(ctx context.Context, c *call) error {
 	delay := f.StringP("delay", "d", "", "the change takes effect after this time, unless it is undone by then")
 	c.needless("all values are replicated to every node", "refresh R")
 	c.needless("specify --delay with each change", "update-delay Y")
-	c.needless("there is only one kind of transient attribute", "set s=", "section S=", "lifetime l=", "private p", "quiet q")
+	c.needless("Holdfast treats all transient attributes the same way", "set s=", "section S=", "lifetime l=", "private p", "quiet q")
 	if err := c.parse(); err != nil {
 		return err
 	}

@@ -23,8 +23,8 @@ var scopes = []string{
 func cibadmin(ctx context.Context, c *call) error {
 	f := c.flags
 	query := f.BoolP("query", "Q", false, "print the CIB")
-	create := f.BoolP("create", "C", false, "add the constraint of DRBD's fence-peer handler")
-	remove := f.BoolP("delete", "D", false, "remove the constraint of DRBD's fence-peer handler")
+	create := f.BoolP("create", "C", false, "add a fencing constraint (only for DRBD's fence-peer handler)")
+	remove := f.BoolP("delete", "D", false, "remove a fencing constraint that DRBD's fence-peer handler added")
 	text := f.StringP("xml-text", "X", "", "the constraint")
 	var s selection
 	f.StringVarP(&s.scope, "scope", "o", "", "print only this section")
@@ -37,7 +37,7 @@ func cibadmin(ctx context.Context, c *call) error {
 	c.replaced("'crm configure load update FILE' loads a CIB; 'load replace' also removes objects that are not in the file", "modify M", "patch P", "allow-create c", "xml-file x=", "xml-pipe p")
 	c.replaced("'crm configure delete NAME' deletes objects", "delete-all d", "erase E")
 	c.replaced("use 'crm history' and 'crm rollback' for configuration versions", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
-	c.replaced("every node has the same CIB, and root reads all of it", "node N=", "user U=", "show-access S")
+	c.replaced("omit the option; every node has the same CIB, and root can read all of it", "node N=", "user U=", "show-access S")
 	if err := c.parse(); err != nil {
 		return err
 	}

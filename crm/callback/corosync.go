@@ -25,7 +25,7 @@ func quorumtool(ctx context.Context, c *call) error {
 	f.BoolVarP(&q.parsable, "parsable", "p", false, "always show the Qdevice column")
 	f.BoolVarP(&q.addresses, "addresses", "i", false, "addresses instead of names")
 	f.BoolVarP(&q.hex, "hex", "H", false, "node ids in hexadecimal")
-	c.replaced("'crm watch' shows each change", "monitor m")
+	c.replaced("use 'crm watch' to follow changes", "monitor m")
 	c.replaced("'crm cluster status' lists the members with all addresses", "all a", "order o=")
 	c.replaced("votes are derived from the members; use 'crm cluster recover' to continue without quorum", "votes v=", "node n=", "expected e=", "unregister f")
 	if err := c.parse(); err != nil {
@@ -129,7 +129,7 @@ func cfgtool(ctx context.Context, c *call) error {
 	brief := c.flags.BoolP("brief", "b", false, "print one character per member: 3 connected, 1 disconnected, n this node")
 	c.replaced("'crm cluster links' shows each link to each member", "nodes n", "address a=", "link i=")
 	c.replaced("there is no file to reload: use 'crm apply' to change the configuration", "reload R", "reopen-logs L")
-	c.replaced("'crm node fence NODE', or 'systemctl stop holdfast' on that node", "kill k=", "halt H", "force")
+	c.replaced("use 'crm node fence NODE', or run 'systemctl stop holdfast' on that node", "kill k=", "halt H", "force")
 	if err := c.parse(); err != nil {
 		return err
 	}

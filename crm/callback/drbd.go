@@ -38,7 +38,7 @@ func untilAnswered(ctx context.Context, request func() error) error {
 	}
 }
 
-const onlyDRBD = usage("only the constraint of DRBD's handlers can be created or deleted: use 'crm configure load update FILE' or 'crm configure delete NAME'")
+const onlyDRBD = usage("this command can create or delete only DRBD fencing constraints: use 'crm configure load update FILE' or 'crm configure delete NAME'")
 
 // changeDRBDFence creates or deletes the constraint of crm-fence-peer.sh.
 func (c *call) changeDRBDFence(ctx context.Context, text string, create bool) error {

@@ -22,7 +22,7 @@ func crmFailcount(ctx context.Context, c *call) error {
 	quiet := f.BoolP("quiet", "q", false, "print only the value")
 	f.BoolP("query", "G", false, "print the fail count (default action)")
 	remove := f.BoolP("delete", "D", false, "reset the count")
-	c.replaced("--delete resets a count, and 'crm resource ban' keeps a resource off a node", "update v=")
+	c.replaced("use --delete to reset a fail count, or 'crm resource ban' to keep a resource off a node", "update v=")
 	if err := c.parse(); err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func operationKey(task, interval string) (string, error) {
 	case err != nil:
 		return "", usage("the interval " + interval + " is not a duration such as 10s")
 	case task == "" && every != 0:
-		return "", usage("an interval needs an operation")
+		return "", usage("an interval can only be specified together with an operation")
 	case task == "":
 		return "", nil
 	}

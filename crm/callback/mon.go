@@ -91,9 +91,9 @@ func (d *display) declare(c *call) func() error {
 	old := f.BoolP("as-xml", "X", false, "print XML in the format of older Pacemaker versions")
 	chosen := declareSections(c)
 	c.needless("there is only one text format", "disable-ncurses N", "quiet Q", "text-fancy", "show-detail R")
-	c.replaced("alerts report events and can call the same programs: add an 'alert' block to the configuration",
+	c.replaced("to run a program on cluster events, add an 'alert' block to the configuration",
 		"external-agent E=", "external-recipient e=", "watch-fencing W")
-	c.replaced("--output-as=html writes a plain page", "web-cgi w", "html-cgi", "html-stylesheet=", "html-title=")
+	c.replaced("use --output-as=html, which writes a plain HTML page", "web-cgi w", "html-cgi", "html-stylesheet=", "html-title=")
 	return func() error {
 		switch {
 		case *old:

@@ -22,7 +22,7 @@ func crmNode(ctx context.Context, c *call) error {
 	partition := f.BoolP("partition", "p", false, "list the members that this node reaches")
 	quorum := f.BoolP("quorum", "q", false, "print 1 with quorum, 0 without")
 	c.needless("only the result is printed", "quiet Q")
-	c.replaced("'crm cluster remove NODE' takes a node out of the cluster", "remove R=", "force f")
+	c.replaced("use 'crm cluster remove NODE' to remove a node from the cluster", "remove R=", "force f")
 	if err := c.parse(); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (c *call) whose(nodes []api.Member, meant func(api.Member) bool, what func(
 
 // crmadmin is crmadmin(8) --status.
 func crmadmin(ctx context.Context, c *call) error {
-	node := c.flags.StringP("status", "S", "", "print the state of the daemon on this node")
+	node := c.flags.StringP("status", "S", "", "print the state of the daemon on the specified node")
 	c.needless("the local daemon handles the request", "timeout t=")
 	c.replaced("'crm status' lists the nodes and the DC", "dc_lookup D", "nodes N")
 	if err := c.parse(); err != nil {
@@ -105,7 +105,7 @@ func pacemakerd(_ context.Context, c *call) error {
 	if err := c.parse(); err != nil {
 		return err
 	}
-	return usage("this cluster is run by Holdfast: 'systemctl start holdfast'")
+	return usage("this cluster is run by Holdfast: start it with 'systemctl start holdfast'")
 }
 
 func up(m api.Member) bool { return m.State == "up" || m.State == "suspect" }

@@ -189,7 +189,7 @@ func (p *pcsCall) values(names ...string) (map[string]string, error) {
 		case !ok:
 			rest = append(rest, word)
 		case !slices.Contains(names, name):
-			return nil, usage(fmt.Sprintf("'pcs %s' takes no %s=, only %s=", p.command, name, strings.Join(names, "= and ")))
+			return nil, usage(fmt.Sprintf("'pcs %s' does not accept %s=; it accepts only %s=", p.command, name, strings.Join(names, "= and ")))
 		default:
 			found[name] = value
 		}

@@ -101,7 +101,7 @@ func addEmptied(list []policy.Resource, names map[string]bool) {
 
 func (p *pcsCall) restart(ctx context.Context) error {
 	if len(p.words) > 1 {
-		return usage("all instances are restarted together: for one node, 'pcs resource ban RESOURCE NODE --wait' and then 'pcs resource clear RESOURCE NODE'")
+		return usage("this command restarts all instances together: for one node, run 'pcs resource ban RESOURCE NODE --wait' and then 'pcs resource clear RESOURCE NODE'")
 	}
 	if !p.has("wait") {
 		p.wait = "--wait"

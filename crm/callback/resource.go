@@ -70,7 +70,7 @@ func (r *resourceCall) declareOptions() {
 	r.needless("names are unique", "resource-type t=")
 	f.BoolVar(&r.promoted, "promoted", false, "with --move or --ban: apply only to the promoted role")
 	f.BoolVar(&r.promoted, "master", false, "the older name of --promoted")
-	r.replaced("'crm resource restart' restarts a resource, and 'crm plan --if' simulates a failure", "fail F")
+	r.replaced("use 'crm resource restart' to restart a resource, or 'crm plan --if' to simulate a failure", "fail F")
 	r.replaced("'crm plan FILE' shows whether a change restarts a resource", "digests")
 	r.replaced("use 'crm configure edit' to change individual attribute sets, or several resources together", "set-name s=", "nvpair i=", "recursive")
 	r.replaced("'crm ra info AGENT' describes an agent", "show-metadata=")
@@ -147,7 +147,7 @@ func (r *resourceCall) restart(ctx context.Context) error {
 		return r.change(ctx, "restart", api.ResourceRequest{})
 	}
 	if r.node != "" {
-		return usage("all instances are restarted together: for one node, --ban and then --clear")
+		return usage("this command restarts all instances together: to restart on one node, use --ban and then --clear")
 	}
 	r.wait = "--wait"
 	err := r.configure(ctx, "resource", "restart")

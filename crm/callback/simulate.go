@@ -73,12 +73,12 @@ func (s *simulation) declareAll() {
 		long, short, _ := strings.Cut(spec, " ")
 		f.FuncP(long, short, "simulate this event first, like 'crm simulate --if "+event+"=…'", func(value string) error { return s.imagine(event, value) })
 	}
-	s.replaced("--node-fail simulates a lost node, and 'crm plan --if node-standby=NODE' simulates draining a node", "node-down d=")
+	s.replaced("use --node-fail to simulate a lost node, or 'crm plan --if node-standby=NODE' to simulate draining a node", "node-down d=")
 	s.replaced("use --op-inject to simulate an operation's result", "op-fail F=")
-	s.replaced("--ticket-grant takes a ticket out of standby", "ticket-activate e=")
-	s.replaced("'crm simulate -o json' prints the whole decision", "in-place X", "save-input I=", "save-output O=", "save-graph G=", "all-actions a", "watchdog w=", "profile P=", "repeat N=")
+	s.replaced("use --ticket-grant to simulate taking a ticket out of standby", "ticket-activate e=")
+	s.replaced("use 'crm simulate -o json' to print the full result of the simulation", "in-place X", "save-input I=", "save-output O=", "save-graph G=", "all-actions a", "watchdog w=", "profile P=", "repeat N=")
 	if s.byAgent() {
-		s.needless("agents read only the transition", "show-utilization U", "show-attrs A")
+		s.needless("resource agents use only the list of planned actions", "show-utilization U", "show-attrs A")
 	} else {
 		s.replaced("crm_mon -A -f shows attributes and fail counts; 'crm explain' shows which resources exceed a node's capacity", "show-utilization U", "show-attrs A", "show-failcounts c")
 	}

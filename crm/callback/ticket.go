@@ -12,7 +12,7 @@ func crmTicket(ctx context.Context, c *call) error {
 	c.declare("get-attr G=", "print an attribute of a ticket")
 	other := c.flags.StringP("default", "d", "", "the value to print if the attribute is not set")
 	c.needless("there are no confirmation prompts or explanatory messages", "quiet Q", "force f")
-	c.replaced("this version has no tickets; 'crm resource start' and 'crm resource stop' switch the resources of a site",
+	c.replaced("this version has no tickets; to fail over between sites, use 'crm resource stop' on one site and 'crm resource start' on the other",
 		"grant g", "revoke r", "standby s", "activate a", "set-attr S=", "delete-attr D=", "cleanup C", "attr-value v=", "set-name n=", "nvpair i=")
 	if err := c.parse(); err != nil {
 		return err

@@ -189,7 +189,7 @@ func (h *shellHost) OpenDraft(ctx context.Context) error {
 	d, err := configure.OpenWorkingCopy(ctx, h.app, h.app.DraftInUse())
 	if err != nil {
 		if exit.CodeOf(err) == exit.NotConnected {
-			h.app.Note("cannot reach the local daemon: only help works at this level")
+			h.app.Note("cannot reach the local daemon: only help works at this level of the shell")
 			return nil
 		}
 		return err

@@ -179,7 +179,7 @@ func (p *play) comeBack(ctx context.Context, back, active string) error {
 	if err != nil {
 		return err
 	}
-	p.tale.tell(event{Event: "rejoined", Node: back, Text: "was started again by the fence device and is a member; nothing moves back"})
+	p.tale.tell(event{Event: "rejoined", Node: back, Text: "was started again by the fence device and has rejoined; the service does not move back"})
 	answer, err := p.asker.AwaitAnswer(wait, time.Now().Add(500*time.Millisecond))
 	if err != nil {
 		return err

@@ -155,7 +155,7 @@ func (s *Session) settle(ctx context.Context) int {
 		return s.Host.Run(ctx, []string{draftLevel, "commit"})
 	}
 	if s.Host.Confirm("Discard the changes?") != nil {
-		return s.usage("the changes are kept: 'commit', or 'refresh' to discard them")
+		return s.usage("the changes are kept: type 'commit' to apply them, or 'refresh' to discard them")
 	}
 	return codeOK
 }

@@ -83,7 +83,7 @@ func Abandon(ctx context.Context, name string) error {
 }
 
 func interrupted(name string) error {
-	return fail(api.Unavailable, "interrupted: nothing is left of lab %s", name)
+	return fail(api.Unavailable, "interrupted: lab %s was removed completely", name)
 }
 
 // missing is what the lab would miss on this machine.

@@ -148,7 +148,7 @@ func (t trouble) text(host string, others, links int) string {
 	case t.in == 100 && t.out == 0:
 		text = host + " cannot receive from " + who
 	default:
-		text = fmt.Sprintf("%s loses %d %% of the packets from %s and %d %% of those to them", host, t.in, who, t.out)
+		text = fmt.Sprintf("%s loses %d %% of the packets from %s and %d %% in the opposite direction", host, t.in, who, t.out)
 	}
 	if len(t.links) == links {
 		return text

@@ -129,7 +129,7 @@ func newCIBList(app *console.App) *cobra.Command {
 			}
 			return app.Show(list, func() string {
 				if len(list) == 0 {
-					return "There are no drafts: 'crm cib new NAME'\n"
+					return "There are no drafts. Create one with 'crm cib new NAME'.\n"
 				}
 				return console.Table(rows)
 			})
@@ -216,7 +216,7 @@ func newCIBDelete(app *console.App) *cobra.Command {
 	return onDraft(app, &cobra.Command{Use: "delete", Short: "Delete a draft"}, func(ctx context.Context, name string) error {
 		// Going back to the live cluster unasked would make the next lines of a script change it.
 		if app.InShell && name == app.DraftInUse() {
-			return exit.Errorf(exit.Usage, "the draft %s is in use: first 'cib use live'", name)
+			return exit.Errorf(exit.Usage, "the draft %s is in use: leave it first with 'cib use live'", name)
 		}
 		return changeDraft(ctx, app, state.SetDraft{Name: name, Delete: true})
 	})

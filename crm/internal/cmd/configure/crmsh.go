@@ -117,7 +117,7 @@ func agentOfLine(word string) string {
 var options = map[string]string{
 	"no-quorum-policy": "what to do without quorum: stop, freeze, demote, ignore, fence", "fencing-enabled": "disable only in test clusters",
 	"stonith-action": "reboot or off", "stonith-timeout": "time limit for one fencing attempt", "stop-all-resources": "keep everything stopped",
-	"maintenance-mode": "stop managing all resources", "start-failure-is-fatal": "a failed start bans the node", "symmetric-cluster": "resources may run everywhere",
+	"maintenance-mode": "stop managing all resources", "start-failure-is-fatal": "after a failed start, ban the resource from that node", "symmetric-cluster": "resources may run everywhere",
 	"placement-strategy": "default, utilization, minimal, balanced", "priority-fencing-delay": "delay before fencing the node with higher priority",
 	"cluster-recheck-interval": "how often time-based rules are evaluated", "concurrent-fencing": "fence several nodes concurrently",
 	"node-health-strategy": "how node health attributes affect placement", "stop-orphan-resources": "stop resources that are no longer configured",

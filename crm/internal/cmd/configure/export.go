@@ -87,7 +87,7 @@ func addPresent(ctx context.Context, a *console.App, doc *cib.Document) error {
 		}
 	}
 	if n := len(st.Settings.Resources) + len(st.Settings.Rules); n > 0 {
-		a.Note("note: not exported: %s that operators made outside the configuration, see 'crm status'", plain.Count(n, "order"))
+		a.Note("note: not exported: %s that operators made outside the configuration, such as stops and bans; see 'crm status'", plain.Count(n, "setting"))
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ be read; 78 when the result has errors that you must correct.`,
 	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "the user who owns the crontab")
 	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "each line of a crontab names its user, as in /etc/cron.d")
 	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the time zone of the crontab (default: this machine's)")
-	cmd.Flags().Var(dialect, "cron", "read crontabs as debian or cronie does (default: as on this machine)")
+	cmd.Flags().Var(dialect, "cron", "the cron implementation that the crontabs are written for: debian or cronie (default: this machine's)")
 	_ = cmd.RegisterFlagCompletionFunc("cron", cobra.FixedCompletions(dialect.forms, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	cmd.MarkFlagsMutuallyExclusive("user", "system")
 	return cmd
@@ -214,7 +214,7 @@ func usable(r *importer.Result, source string) error {
 	case r.Invalid:
 		return exit.Errorf(exit.Config, "the configuration of %s cannot be loaded as it is: correct the errors above", source)
 	case r.Altered:
-		return exit.Errorf(exit.Software, "the translation of %s does not read back as the same configuration: please report this with the file", source)
+		return exit.Errorf(exit.Software, "internal error: the translation of %s does not match the original configuration; please report this bug with the file", source)
 	}
 	return nil
 }

@@ -208,7 +208,7 @@ func readLoad(a *console.App, paths []string) (foreign *sources, docs []config.D
 		docs, err = documentsIn(a, paths, texts)
 	case len(paths):
 	default:
-		err = exit.Errorf(exit.Data, "%s needs translating, and other files do not: load them separately", foreign.files[0].Name)
+		err = exit.Errorf(exit.Data, "%s must be translated to HCL, but other files are HCL already: load them separately", foreign.files[0].Name)
 	}
 	return foreign, docs, err
 }

@@ -114,7 +114,7 @@ func (t template) renamed(text, name string) (string, error) {
 		return "", fmt.Errorf("--name %q: use letters, digits and _, and begin with a letter", name)
 	}
 	if !strings.Contains(string(t.text), `" "db" {`) {
-		return "", fmt.Errorf("--name replaces the name db, which the template %s does not have: edit the names in its file", t.Name)
+		return "", fmt.Errorf("--name renames the resource db, but the template %s has no such resource: edit the names in the generated file instead", t.Name)
 	}
 	if name != "db" { // each database has a password of its own
 		text = strings.NewReplacer(`secret("replicator")`, `secret("db_replicator")`, `secret "replicator"`, `secret "db_replicator"`, "secrets/replicator", "secrets/db_replicator").Replace(text)

@@ -45,7 +45,7 @@ confirmation if it has actions. 'crm history versions' lists all versions.`,
 			return rollback(cmd.Context(), app, n, secrets)
 		},
 	}
-	cmd.Flags().BoolVar(&secrets, "secrets", false, "also restore the secrets of files that 'crm secret set' has changed since")
+	cmd.Flags().BoolVar(&secrets, "secrets", false, "also restore the secrets used in managed files, if 'crm secret set' has changed them since that version")
 	return cmd
 }
 

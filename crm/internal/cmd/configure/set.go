@@ -154,9 +154,9 @@ preferences are cleared.`,
 			r := console.FindResource(st.Resources, old)
 			if r != nil && (r.Role != policy.RoleStopped || r.Pending != "") {
 				if r.Kind == policy.Group {
-					return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running: change its name in the file and apply that, which stops nothing, or stop it first", old)
+					return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running: stop it first, or rename it in the configuration file and apply the file, which stops nothing", old)
 				}
-				return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running, and could run twice under two names: crm resource stop %[1]s", old)
+				return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running, and could run twice under two names; stop it first: crm resource stop %[1]s", old)
 			}
 			return EditConfig(cmd.Context(), app, "rename "+old+" "+name, func(set config.Set) (config.Set, []string, error) {
 				if _, _, err := config.Source(set, name); err == nil {
@@ -167,7 +167,7 @@ preferences are cleared.`,
 					return set, nil, err
 				}
 				set, err = config.SetMeta(set, name, "target-role", "Stopped")
-				return set, []string{name + " stays stopped until: crm resource start " + name}, err
+				return set, []string{name + " stays stopped until you run: crm resource start " + name}, err
 			})
 		},
 	}

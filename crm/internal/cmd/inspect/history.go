@@ -82,7 +82,7 @@ func newHistoryDiff(app *console.App) *cobra.Command {
 		Use:     "diff VERSION [VERSION]",
 		Aliases: []string{"wdiff"},
 		Short:   "Show what changed between two configurations",
-		Long:    "Show what changed between two configurations, object by object; with one version, what changed since.",
+		Long:    "Show what changed between two configuration versions, object by object. A single version is compared with the active configuration.",
 		Example: "  crm history diff 41 42\n  crm history diff 41",
 		Args:    console.Takes(1, 2, "one or two versions"),
 		RunE: func(cmd *cobra.Command, args []string) error {

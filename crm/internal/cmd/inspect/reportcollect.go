@@ -38,7 +38,7 @@ func (c *collector) collect(ctx context.Context, hidden []string) error {
 	reports, err := c.app.API().Reports(ctx, c.query)
 	switch {
 	case exit.CodeOf(err) == exit.NotConnected && len(c.query.Nodes) == 0 && !c.app.IsRemote():
-		c.mask, c.missing = mask.New(hidden...), []string{"cannot reach the local daemon, so the report covers only this machine, and secrets are masked by name only"}
+		c.mask, c.missing = mask.New(hidden...), []string{"cannot reach the local daemon, so the report covers only this machine, and secrets are masked only where a parameter name identifies them"}
 		reports = []api.NodeReport{localReport(ctx, c.query, c.app.Version)}
 	case err != nil:
 		return err
@@ -97,7 +97,7 @@ func (c *collector) configurations(ctx context.Context, hidden []string) error {
 		} else if i > 0 && !c.query.Until.IsZero() && info.At.After(c.query.Until) {
 			continue
 		} else if len(versions) == maxVersions {
-			c.missing = append(c.missing, fmt.Sprintf("configurations up to version %d are omitted, and their secrets are masked by name only", info.Version))
+			c.missing = append(c.missing, fmt.Sprintf("configurations up to version %d are omitted, so their secrets are masked only where a parameter name identifies them", info.Version))
 			break
 		}
 		v, err := c.app.API().Version(ctx, info.Version)

@@ -56,7 +56,7 @@ func (m *margin) String() string {
 	if m == nil {
 		return ""
 	}
-	return fmt.Sprintf("Longest silence of a machine: %v. Of a daemon: %v.\n", m.Machine, m.Daemon)
+	return fmt.Sprintf("Longest time without a response from a machine: %v. From a daemon: %v.\n", m.Machine, m.Daemon)
 }
 
 // timeoutNotes tell where the failure timeout is tight, or does not apply.

@@ -78,7 +78,7 @@ func ResourcesText(list []api.Resource, members ...api.Node) string {
 	}
 	walk(list, "")
 	if len(rows) == 0 {
-		return "There are no resources: 'crm apply FILE'\n"
+		return "There are no resources. Add some with 'crm apply FILE'.\n"
 	}
 	return console.Table(rows)
 }

@@ -47,7 +47,7 @@ func next(app *console.App) *cobra.Command {
 	}
 	cmd.Flags().Uint16VarP(&count, "number", "n", 5, "number of run times to show")
 	cmd.Flags().StringVar(&zoneName, "timezone", "", "the time zone of the schedule (default: the job's, or UTC)")
-	cmd.Flags().StringVar(&from, "from", "", "begin at this time in UTC, not now")
+	cmd.Flags().StringVar(&from, "from", "", "list run times starting at this time in UTC (default: now)")
 	return cmd
 }
 

@@ -43,7 +43,7 @@ func loadKeys(ctx context.Context, a *console.App, keys *transfer.Stream, mode k
 		a.Note("Not changed: %s held by sessions of this cluster.", plain.Count(done.Skipped, "key"))
 	}
 	if err == nil && done.KeptOut > 0 {
-		a.Note("Warning: %s NOT restored, at or below the paths of ephemeral znodes. Restore again when their sessions have closed.", plain.Count(done.KeptOut, "znode"))
+		a.Note("Warning: %s NOT restored, because ephemeral znodes occupy their paths or parent paths. Restore again after the owning sessions have closed.", plain.Count(done.KeptOut, "znode"))
 	}
 	return done, err
 }
@@ -71,7 +71,7 @@ func loadError(ctx context.Context, err error) error {
 	case unfinished && answered && e.Kind == api.Unknown:
 		return exit.Errorf(code, "the daemon did not answer in time; the store is unchanged")
 	case !unfinished && slices.Contains([]exit.Code{exit.Timeout, exit.Unavailable, exit.NotConnected}, code):
-		return exit.Errorf(exit.Timeout, "the last step got no answer, so the store has either all new keys or none: repeat the command")
+		return exit.Errorf(exit.Timeout, "the daemon did not confirm the final step, so the store has either all new keys or none: repeat the command")
 	}
 	return exit.Errorf(code, "%w; the store is unchanged", err)
 }

@@ -51,7 +51,7 @@ the -w timeout, 69 if the lock was lost, and 126 or 127 if the command cannot be
 			case app.IsRemote():
 				return exit.Errorf(exit.Usage, "crm lock guards a command on a node: run it there, without --server, --certificate, HOLDFAST_SERVER and HOLDFAST_CERTIFICATE")
 			case app.InShell: // the daemon ends the children of the process that has asked
-				return exit.Errorf(exit.Usage, "crm lock needs a process of its own: run it from the system's shell")
+				return exit.Errorf(exit.Usage, "crm lock needs a process of its own: run it from the system's shell, not from the crm shell")
 			}
 			o.name, o.argv = args[0], args[1:]
 			o.noWait = app.NoWait && cmd.Flags().Changed("no-wait") // the preferences are about changes
@@ -61,7 +61,7 @@ the -w timeout, 69 if the lock was lost, and 126 or 127 if the command cannot be
 			return run(app, o)
 		},
 	}
-	cmd.Flags().Var(&o.ttl, "ttl", "kill the command if crm is suspended, or has no daemon or no quorum, for this long")
+	cmd.Flags().Var(&o.ttl, "ttl", "kill the command after crm has been suspended, disconnected from the daemon, or without quorum for this long")
 	cmd.Flags().Uint8VarP(&o.busy, "conflict-exit-code", "E", uint8(exit.Busy), "the exit code if the lock is not acquired with --no-wait or -w")
 	cmd.AddCommand(list(app))
 	return cmd

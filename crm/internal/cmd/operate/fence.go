@@ -74,7 +74,7 @@ func newFenceDevices(app *console.App) *cobra.Command {
 func newFenceHistory(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "history [NODE]",
-		Short:             "List what was fenced, when, by whom and with which proof",
+		Short:             "List past fencing operations: target, time, executing node and confirmation",
 		Example:           "  crm fence history\n  crm fence history n3 -o json",
 		Args:              console.Takes(0, 1, "at most a node"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),

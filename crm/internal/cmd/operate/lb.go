@@ -71,7 +71,7 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	if vs.Director == "" {
 		where, summary = "stopped", "no connections are forwarded"
 	} else if vs.Silent != "" {
-		where = "last known on " + vs.Director + ", which does not confirm it"
+		where = "last known on " + vs.Director + " (unconfirmed)"
 	}
 	text := fmt.Sprintf("%s  %s %s  %s  %s  %s", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, summary)
 	rows := [][]string{{"", "SERVER", "ADDRESS", "WEIGHT", "STATE", "CONNECTIONS", ""}}
@@ -92,7 +92,7 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 		text += "  " + uncounted(vs) + "; 'ss -tn' on a server shows all its connections\n"
 	}
 	if vs.Displaced > 0 {
-		text += "  a change of director would reset " + plain.Count(vs.Displaced, "connection") + " opened before the servers or the return path changed\n"
+		text += "  moving the virtual server would reset " + plain.Count(vs.Displaced, "connection") + " opened before the servers or the return path changed\n"
 	}
 	for _, set := range vs.Settings {
 		text += "  " + serverSettingText(vs, set, now) + "\n"
@@ -124,7 +124,7 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 
 // uncounted says which connections a director that has taken over cannot know.
 func uncounted(vs api.VirtualServer) string {
-	return fmt.Sprintf("until %s the count may miss connections that have been idle since the start on %s at %s",
+	return fmt.Sprintf("until %s the count may miss connections that have been idle since balancing started on %s at %s",
 		console.Stamp(time.UnixMilli(vs.Takeover.Until)), vs.Director, console.Stamp(time.UnixMilli(vs.Takeover.At)))
 }
 
@@ -154,7 +154,7 @@ func serversSummary(st balance.Status) string {
 		text += fmt.Sprintf(" (needs %d)", st.Quorum)
 	}
 	if silent := slices.DeleteFunc(slices.Clone(st.Servers), func(s balance.ServerStatus) bool { return !s.Silent }); len(silent) > 0 {
-		text += fmt.Sprintf(", but the clients of %d get no answer", len(silent))
+		text += fmt.Sprintf(", but clients get no answer from %d of the servers", len(silent))
 	}
 	return text
 }

@@ -104,7 +104,7 @@ func noteOtherUses(ctx context.Context, a *console.App, resource, server string)
 func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule, others ...string) error {
 	doubt := drainDoubt(vs, s)
 	if doubt == "" && len(others) > 0 {
-		a.Note("no connection of %s is left, and %s %s", vs.Resource, server, drainEnd(drain))
+		a.Note("%s has no open connections to the server; %s %s", vs.Resource, server, drainEnd(drain))
 		a.Note(otherUses, strings.Join(others, ", "))
 		return nil
 	}
@@ -118,7 +118,7 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 		}
 		return nil
 	}
-	a.Note("no connection to %s is counted, but %s", server, doubt)
+	a.Note("no open connections to %s were found, but %s", server, doubt)
 	a.Note("To be sure, run 'ss -tn state established' on the server. It stays drained, and %s", drainEnd(drain))
 	if len(others) > 0 {
 		a.Note(otherUses, strings.Join(others, ", "))
@@ -126,7 +126,7 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 	if a.Yes {
 		return nil
 	}
-	return exit.Refuse(exit.Failure, clicodes.DrainUncertain, "%s may still have connections; -y accepts the count", server)
+	return exit.Refuse(exit.Failure, clicodes.DrainUncertain, "%s may still have connections; use -y to treat the server as idle", server)
 }
 
 // awaitDrained counts a server's connections until there are none.
@@ -213,7 +213,7 @@ func awaitRemoved(ctx context.Context, a *console.App, resource, address string)
 		case nameAt(vs.Servers, address) != address:
 			return exit.Errorf(exit.Failure, "%s is a server of %s again, and is not drained", address, resource)
 		case vs.Director == "" || vs.Counted && left == 0:
-			a.Note("no connection of %s to %s is left", resource, address)
+			a.Note("%s has no more open connections to %s", resource, address)
 			return nil
 		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
 			return exit.Errorf(exit.Timeout, "%s may still have connections after %s: see 'crm lb %s'", address, time.Duration(a.Wait), resource)

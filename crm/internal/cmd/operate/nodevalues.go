@@ -139,7 +139,7 @@ func dropHoldingAttribute(ctx context.Context, a *console.App, nodes []string, v
 			return nil, err
 		}
 		if has(node) {
-			return nil, exit.Errorf(exit.Failure, "%s stays in %s because of its attribute: see 'crm configure show %[1]s'", node, name)
+			return nil, exit.Errorf(exit.Failure, "%s stays in %s because a node attribute in the configuration sets that state: see 'crm configure show %[1]s'", node, name)
 		}
 	}
 	return rest, nil

@@ -78,7 +78,7 @@ func traceCommand(a *console.App, off bool, cmd *cobra.Command) *cobra.Command {
 		case r.op != "" && !slices.Contains(configure.Operations, r.op):
 			return exit.Errorf(exit.Usage, "%q is not an operation; valid operations: %s", r.op, strings.Join(configure.Operations, ", "))
 		case (r.op == "stop" || r.op == "demote") && !off:
-			return exit.Errorf(exit.NotApplicable, "a %s uses the parameters of the start; to trace both, which restarts the resource: crm resource trace %s start", r.op, r.resource)
+			return exit.Errorf(exit.NotApplicable, "a %s can only be traced together with the start, and enabling that restarts the resource: crm resource trace %s start", r.op, r.resource)
 		case r.folder != "" && !plainFolder().MatchString(r.folder):
 			return exit.Errorf(exit.Usage, "the directory %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
 		}
@@ -99,7 +99,7 @@ func traceAgent(ctx context.Context, a *console.App, comment string, r traceRequ
 	case rsc.Kind != policy.Primitive:
 		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: specify one of its members", r.resource)
 	case rsc.Template != "" && !r.off:
-		return exit.Errorf(exit.NotApplicable, "%s takes its operations from a template; to trace all of them, which restarts it: crm resource param %[1]s set trace_ra 1", r.resource)
+		return exit.Errorf(exit.NotApplicable, "%s takes its operations from a template, so they can only be traced together, which restarts the resource: crm resource param %[1]s set trace_ra 1", r.resource)
 	case rsc.Class != "ocf" && !r.off:
 		return exit.Errorf(exit.NotApplicable, "only OCF agents can be traced; for %s see 'crm history logs', or run its agent with 'crm resource debug'", r.resource)
 	}

@@ -44,7 +44,7 @@ continues; see 'crm roll status'.`,
 	}
 	cmd.Flags().StringVar(&node, "node", "", "only the instance on this node")
 	_ = cmd.RegisterFlagCompletionFunc("node", app.CompleteNodes) // the flag exists
-	cmd.Flags().BoolVar(&rolling, "rolling", false, "one instance at a time, while the others serve")
+	cmd.Flags().BoolVar(&rolling, "rolling", false, "restart one instance at a time, while the others keep serving clients")
 	cmd.Flags().Var((*console.Duration)(&drainLimit), "drain", "with --rolling: how long to wait for the connections to an instance to close")
 	return cmd
 }

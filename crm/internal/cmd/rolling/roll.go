@@ -84,7 +84,7 @@ func (s *starter) addFlags(cmd *cobra.Command) {
 	f.StringVar(&s.req.On, "on", "@all", "these `nodes`, such as n[1-3], @web or @all!n1")
 	f.IntVar(&s.req.AtOnce, "at-once", 1, "update up to this many nodes at a time")
 	f.StringVar(&s.at, "at", "", "begin at this `time`: 03:00, \"Sun 03:00\" or \"2030-01-31 03:00\"")
-	f.Var((*console.Duration)(&s.settle), "settle", "how long a node must be healthy before the next one starts")
+	f.Var((*console.Duration)(&s.settle), "settle", "how long a node must be healthy before the roll continues with the next node")
 	f.BoolVarP(&s.dryRun, "dry-run", "n", false, "only show the plan")
 	_ = cmd.RegisterFlagCompletionFunc("on", s.app.CompleteNodes) // the flag exists
 }

@@ -119,7 +119,7 @@ func (f issueFlags) check(name string, replace bool) error {
 	case f.request != "" && f.browser != "":
 		return exit.Errorf(exit.Usage, "--browser needs the private key, which is not available with --csr")
 	case f.file == f.browser:
-		return exit.Errorf(exit.Usage, "--browser needs a file of its own")
+		return exit.Errorf(exit.Usage, "--browser needs a file of its own, separate from the PEM certificate file")
 	}
 	for _, path := range []string{f.file, f.browser} {
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !replace {
@@ -158,7 +158,7 @@ func issueCertificate(ctx context.Context, a *console.App, name string, f issueF
 		return nil, exit.Errorf(exit.CannotCreate, "%w; the certificate was registered anyway; to revoke it: crm access revoke %s", err, cert.ID)
 	}
 	for _, c := range cert.Others {
-		a.Note("note: the earlier certificate of %s with the role %s stays valid until: crm access revoke %s", c.Name, cmp.Or(strings.Join(c.Roles, ", "), "none"), c.ID)
+		a.Note("note: the earlier certificate of %s with the role %s stays valid until you run: crm access revoke %s", c.Name, cmp.Or(strings.Join(c.Roles, ", "), "none"), c.ID)
 	}
 	return out, nil
 }

@@ -28,22 +28,23 @@ func newClusterAdopt(app *console.App) *cobra.Command {
 	var back, dry bool
 	cmd := &cobra.Command{
 		Use:   "adopt [-|@FILE]",
-		Short: "Take over a running Pacemaker cluster, or give it back",
-		Long: `Take over a running Pacemaker cluster without stopping a service. Run this on each
-node, one after the other. The first run compares both managers' plans, asks, and
-puts Pacemaker into maintenance. Each run replaces the daemons of its node and prints
-a token, which the next one reads from standard input ("-") or a file ("@FILE").
-The last run commits the configuration, probes the services and ends maintenance.
+		Short: "Take over a running Pacemaker cluster, or return it to Pacemaker",
+		Long: `Take over a running Pacemaker cluster without stopping a service. Run this command on
+each node in turn. On the first node, it compares what Pacemaker and Holdfast would do,
+asks for confirmation, and puts Pacemaker into maintenance. On each node, it replaces the
+daemons and prints a token. Pass that token to the command on the next node, on standard
+input ("-") or in a file ("@FILE"). On the last node, the command commits the
+configuration, probes the services and turns maintenance off.
 
-With --back, again on each node, the cluster returns to Pacemaker with its present
-configuration. That also undoes an adoption that is not finished.
+To return the cluster to Pacemaker with its current configuration, run the command with
+--back on each node. This also undoes an unfinished adoption.
 
-A run that was interrupted can be repeated. If the new manager would start, stop or
-move a service, it stays in maintenance unless you accept that with -F.
+An interrupted command can be repeated. If the new manager would start, stop or move a
+service, the cluster stays in maintenance unless you accept those actions with -F.
 
 Exit codes: 0 this node is done; 107 refused, with the reasons.`,
 		Example: "  crm cluster adopt --dry-run\n  crm cluster adopt\n  echo 1-prod-8f3k… | crm cluster adopt -\n  crm cluster adopt --back",
-		Args:    console.Takes(0, 1, "at most the source of a token"),
+		Args:    console.Takes(0, 1, "at most one token source (- or @FILE)"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 0 && back:
@@ -62,7 +63,7 @@ Exit codes: 0 this node is done; 107 refused, with the reasons.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&back, "back", false, "return to Pacemaker")
-	f.BoolVar(&dry, "dry-run", false, "show what would be different, and change nothing")
+	f.BoolVar(&dry, "dry-run", false, "show how Holdfast and Pacemaker would behave differently, and change nothing")
 	f.StringSliceVar(&node.addresses, "address", nil, "address of this node, IP or IP:PORT, one per network (default: Corosync's)")
 	f.IntVar(&node.port, "port", 7413, "port for addresses that do not specify one")
 	return cmd

@@ -143,7 +143,7 @@ func serveDashboard(ctx context.Context, a *console.App, address string, s *sess
 	if err := printLink(a, &api.SignIn{Name: who.Name, Role: who.Role, Links: []string{link}, OpenUntil: openUntil, Expires: expires}); err != nil {
 		return err
 	}
-	a.Note("The dashboard is served until then, or until you sign out or press Ctrl-C.")
+	a.Note("The dashboard is served until the session expires, you sign out, or you press Ctrl-C.")
 	return server.Run(ctx)
 }
 

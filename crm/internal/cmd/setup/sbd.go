@@ -134,9 +134,9 @@ func newSBDMessage(app *console.App) *cobra.Command {
 		Use:   "message NODE WORD DISK…",
 		Short: "Write a message into a node's slot, on a majority of the disks",
 		Long: `Write a message into a node's slot: test, reset, off, crashdump, exit or clear. The write
-succeeds when a majority of the disks has it. The node acts on the message if its slot is
-monitored: by its daemon, if an "sbd" fence device uses these disks, or by its distribution's
-sbd service. 'crm sbd list' shows the former. A test message adds a line to the node's log.`,
+succeeds when a majority of the disks has it. The node acts on the message only if its slot is
+monitored, either by its distribution's sbd service or by Holdfast. Holdfast monitors the disks
+of "sbd" fence devices, as 'crm sbd list' shows. A test message adds a line to the node's log.`,
 		Example: "  crm sbd message n3 test /dev/disk/by-id/a\n  crm sbd message n3 clear /dev/disk/by-id/a",
 		Args:    console.Takes(3, 5, "a node, a message and one to three disks"),
 		RunE: func(_ *cobra.Command, args []string) error {

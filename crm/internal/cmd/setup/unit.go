@@ -64,9 +64,9 @@ automatically.`,
 		},
 	}
 	cmd.Flags().BoolVar(&install, "install", false, "write the unit to /etc/systemd/system")
-	cmd.Flags().BoolVar(&witness, "witness", false, "the unit of a witness, not of a node")
-	cmd.Flags().BoolVar(&retire, "retire", false, "for packages: remove the units that this program wrote earlier")
-	cmd.Flags().BoolVar(&idle, "idle", false, "for packages: fail if resources run on this node")
+	cmd.Flags().BoolVar(&witness, "witness", false, "use the systemd unit for a witness instead of a node")
+	cmd.Flags().BoolVar(&retire, "retire", false, "for package scripts: remove the systemd units that this program generated")
+	cmd.Flags().BoolVar(&idle, "idle", false, "for package scripts: exit with an error if resources are running on this node")
 	cmd.Flags().Lookup("retire").Hidden, cmd.Flags().Lookup("idle").Hidden = true, true
 	return cmd
 }
@@ -79,7 +79,7 @@ func retireUnits(a *console.App) error {
 		}
 		switch path, err := packaging.Retire("/", unit); {
 		case errors.Is(err, packaging.ErrChanged):
-			a.Note("holdfast: %s was edited, and hides the unit of the package: move your changes into a drop-in, and remove it", path)
+			a.Note("holdfast: %s was edited, and hides the unit of the package: move your changes into a drop-in, then remove the edited file", path)
 		case err != nil:
 			return exit.Errorf(exit.CannotCreate, "%w", err)
 		case path != "":

@@ -60,9 +60,9 @@ func effects(p *api.Plan) []string {
 		out = listed("Will not run anywhere", stopping(p))
 	}
 	out = slices.Concat(out, rolloutLines(p), listed("Will have no promoted instance", demoting(p)),
-		listed("Stopped until an instance is promoted, which its agent decides after the start", p.AfterPromotion), listed("Moves", moving(p)))
+		listed("Stopped until an instance is promoted (the agent selects the instance after it starts)", p.AfterPromotion), listed("Moves", moving(p)))
 	if len(moving(p)) > 0 && balancing(p) {
-		out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps running resources in place")
+		out = append(out, "  these moves only balance the nodes; to keep running resources in place, run 'crm configure rsc_defaults resource-stickiness=100'")
 	}
 	if p.Later != nil {
 		out = append(out, p.LaterText())

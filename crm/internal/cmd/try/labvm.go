@@ -70,7 +70,7 @@ image's directory.`,
 func newLabGuestAgent() *cobra.Command {
 	return &cobra.Command{
 		Use:     "guest-agent",
-		Short:   "Serve a lab's requests in a virtual machine",
+		Short:   "Run the lab's guest agent inside a virtual machine",
 		Example: "  crm lab guest-agent",
 		Hidden:  true,
 		Args:    console.NoArguments,

@@ -174,10 +174,10 @@ func simText(s simSummary) string {
 	if s.Seeds == 1 { // the same on every machine, at any speed
 		return fmt.Sprintf("seed %d: %d failed, %s of virtual time\n", s.Start, len(s.Failed), s.Stats.Virtual)
 	}
-	text := fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d takeovers by one of two, %d services moved\n",
+	text := fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d two-node takeovers, %d services moved\n",
 		s.Seeds, len(s.Failed), s.Stats.Virtual.Round(time.Second), s.Seconds, s.Stats.Acked, s.Stats.Leaders, s.Stats.Fencings, s.Stats.Takeovers, s.Stats.Moves)
 	if s.Stats.NodeSeconds > 0 {
-		text += fmt.Sprintf("fencing a node would have been justified by a recent fault for %d%% of the time\n", 100*s.Stats.Excused/s.Stats.NodeSeconds)
+		text += fmt.Sprintf("for %d%% of the simulated time, a node had a recent fault that would justify fencing it\n", 100*s.Stats.Excused/s.Stats.NodeSeconds)
 	}
 	if s.Stats.Calls > 0 {
 		text += fmt.Sprintf("%d application requests answered, %d events watched, %d guarded locks taken\n", s.Stats.Calls, s.Stats.Watched, s.Stats.Locks)

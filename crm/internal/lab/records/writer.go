@@ -92,7 +92,7 @@ func open(path string) (*os.File, error) {
 func read(f io.Reader) (found []int, err error) {
 	in := bufio.NewReader(f)
 	if start, _ := in.Peek(len(recordPrefix)); !strings.HasPrefix(recordPrefix, strings.TrimRight(string(start), "\x00")) {
-		return nil, errors.New("the file contains other data than records")
+		return nil, errors.New("the file contains data that 'crm lab writer' did not write")
 	}
 	for record := make([]byte, recordSize); ; {
 		if _, err := io.ReadFull(in, record); err == io.EOF || err == io.ErrUnexpectedEOF {

@@ -113,7 +113,7 @@ func (a *Adoption) withoutDaemon(ctx context.Context, rec *record, blocked bool,
 			return nil
 		}
 	}
-	return fmt.Errorf("the present configuration is not known: %w", silence)
+	return fmt.Errorf("cannot read the current configuration: %w", silence)
 }
 
 // beginBack marks the cluster and puts it into maintenance. The last nodes have no quorum any more,
@@ -143,7 +143,7 @@ func (a *Adoption) beginBack(ctx context.Context, st *state.State, status *api.S
 		return m, nil
 	}
 	if !begun {
-		if err := a.Confirm(out.Survey, "Nothing is monitored or recovered until this has run on every node. Return the cluster to Pacemaker?"); err != nil {
+		if err := a.Confirm(out.Survey, "Nothing is monitored or recovered until you have run this command on every node. Return the cluster to Pacemaker?"); err != nil {
 			return nil, err
 		}
 	}

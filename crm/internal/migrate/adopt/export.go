@@ -62,7 +62,7 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 		s.refuse("Holdfast has the nodes %s, and Pacemaker had %s: they must be the same", strings.Join(s.Nodes, ", "), strings.Join(old.nodes(), ", "))
 	}
 	if d.Cluster.Watchdog != nil {
-		s.refuse("the watchdog would reset the nodes that leave last: remove the watchdog block first")
+		s.refuse("the watchdog would reset the last nodes to return to Pacemaker, because they lose quorum: remove the watchdog block first")
 	}
 	if len(st.Removed) > 0 {
 		s.refuse("deleted resources have not stopped yet: see 'crm status'")
@@ -75,7 +75,7 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 		}
 	}
 	for _, need := range reach.Needs(d.Policy) {
-		s.remark(need.Top.ID, "Pacemaker ignores reaches: add a clone of ocf:pacemaker:ping and a location")
+		s.remark(need.Top.ID, "Pacemaker ignores the 'reaches' setting: add a clone of ocf:pacemaker:ping and a location constraint instead")
 	}
 	for _, r := range allResources(d.Policy) {
 		for _, set := range r.Params {

@@ -118,7 +118,7 @@ func (a *Adoption) translate(old *snapshot) (*translation, error) {
 }
 
 func (a *Adoption) begin(ctx context.Context, old *snapshot, node string, s *Survey) (*marker, error) {
-	if err := a.Confirm(s, "Nothing is monitored or recovered until this has run on every node. Move the cluster to Holdfast?"); err != nil {
+	if err := a.Confirm(s, "Nothing is monitored or recovered until you have run this command on every node. Move the cluster to Holdfast?"); err != nil {
 		return nil, err
 	}
 	m := &marker{ID: rand.Text(), Nodes: s.Nodes, First: node, Stay: old.inMaintenance()}
@@ -192,7 +192,7 @@ func (a *Adoption) resume(ctx context.Context, rec *record) error {
 	case err != nil:
 		return err
 	case !member || rec.Node == "":
-		return refusef("Pacemaker is blocked on this node, which is not part of an adoption: '%s --back' starts it again", a.Command)
+		return refusef("Pacemaker is blocked from starting on this node, but no adoption is in progress here: run '%s --back' to start Pacemaker again", a.Command)
 	case a.DryRun:
 		return nil
 	}
@@ -253,7 +253,7 @@ func (a *Adoption) replace(ctx context.Context, rec *record, old *snapshot) erro
 		}
 	}
 	if !now.inMaintenance() {
-		return refusef("Pacemaker has left maintenance: check that no service runs twice, then 'crm_attribute --name %s --update true', and run this again", maintenanceOption)
+		return refusef("Pacemaker has left maintenance: check that no service runs twice, run 'crm_attribute --name %s --update true', and repeat this command", maintenanceOption)
 	}
 	a.step("blocking the start of Pacemaker and Corosync")
 	if err := a.Pacemaker.block(ctx); err != nil {

@@ -179,7 +179,7 @@ func (a *Adoption) restoreDelays(ctx context.Context, rec *record, c *policy.Con
 			continue
 		}
 		if err := a.Pacemaker.do(ctx, "attrd_updater", "--update-delay", "--node="+rec.Node, "--name="+name, "--delay="+delay); err != nil {
-			a.step("%s is not dampened until you restart %s: %v", name, r.ID, err)
+			a.step("changes to the attribute %s take effect without the dampen delay until you restart %s: %v", name, r.ID, err)
 		}
 	}
 }

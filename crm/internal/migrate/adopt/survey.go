@@ -78,7 +78,7 @@ func (s *Survey) surveySelfFencing(old *snapshot) {
 		s.refuse("the cluster uses sbd, which holds the watchdog and resets a node that loses Pacemaker or its quorum: change to another fence device and disable sbd first")
 	}
 	if p := old.option("no-quorum-policy"); strings.EqualFold(p, "suicide") || strings.EqualFold(p, "fence") {
-		s.refuse("no-quorum-policy=%s could fence the nodes that move last: set it to stop first", p)
+		s.refuse("no-quorum-policy=%s could fence the nodes that are adopted last: set the option to 'stop' first", p)
 	}
 }
 
@@ -142,7 +142,7 @@ func (s *Survey) surveyStatus(old *snapshot) {
 // surveyCorosync checks that Corosync would form the same cluster again. With the file of a new
 // installation, this node would be a cluster of its own, and have a quorum.
 func (p *Pacemaker) surveyCorosync(s *Survey, nodes []string) {
-	const remedy = "restore the cluster's file, from another node or a backup"
+	const remedy = "restore this file from another node or a backup"
 	text, err := os.ReadFile(p.path(corosyncFile))
 	var listed []string
 	if err == nil {

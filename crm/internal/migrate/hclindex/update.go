@@ -257,7 +257,7 @@ func (u *update) keeps(after config.Set) error {
 		}
 	}
 	if slices.Sort(lost); len(lost) > 0 {
-		return fmt.Errorf("the update replaces a block that also defines %s: add that to the file, or use 'crm configure edit'", strings.Join(lost, ", "))
+		return fmt.Errorf("the update replaces a block that also defines %s: add the missing definitions to the file, or use 'crm configure edit'", strings.Join(lost, ", "))
 	}
 	return nil
 }

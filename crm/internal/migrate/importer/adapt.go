@@ -60,7 +60,7 @@ func inlineFenceTemplates(c *model.Cluster) {
 			users = append(users, r.ID)
 		}
 		c.At = t.Pos
-		c.Remark(t.ID, "fence devices have no templates: its values are copied into each device", "")
+		c.Remark(t.ID, "fence devices cannot use templates, so the values of this template are copied into each device", "")
 		dissolve(c, t, users)
 	}
 }
@@ -131,7 +131,7 @@ func nameCluster(c *model.Cluster) {
 	if s.Name, _ = model.Value(c.Config.Options, "cluster-name"); s.Name == "" {
 		s.Name = "cluster"
 		c.At = originOf(c, hclindex.Cluster).Pos
-		c.Remark("", "the cluster has no name; write the one that you give to 'crm cluster init':", `cluster "NAME" { … }`)
+		c.Remark("", "the cluster has no name; write the name that you pass to 'crm cluster init':", `cluster "NAME" { … }`)
 	}
 }
 

@@ -70,7 +70,7 @@ func (in *reader) command(c script.Command) (changed bool, err error) {
 		}
 		in.cluster.Remark("", "the configuration commands given to "+program+" are left out: put them on lines of their own", "")
 	case program == "." || program == "source":
-		in.cluster.Remark("", "the file that the script reads here is left out, with its commands and variables; put its lines in the place of this one", "")
+		in.cluster.Remark("", "the file that the script reads here is left out, with its commands and variables; to import them, replace this line with the file's contents", "")
 	case program == "?":
 		in.cluster.Remark("", "cannot determine from the script which command this is, so it is left out", "")
 	case runsScript(words, c.InputLine > 0):

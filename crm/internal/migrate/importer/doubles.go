@@ -67,7 +67,7 @@ func preferMainOptions(c *model.Cluster) {
 	c.Config.Options = without(sets, func(s policy.NVSet, p policy.Pair) bool {
 		winner, overruled := model.Value(main, p.Name)
 		if overruled = overruled && s.ID != model.MainOptions; overruled && winner != p.Value {
-			remarkOnPair(c, "", s, p, model.Overruled(p.Name, winner, p.Value)+", because Pacemaker takes "+model.MainOptions+" first")
+			remarkOnPair(c, "", s, p, model.Overruled(p.Name, winner, p.Value)+", because "+model.MainOptions+" takes precedence in Pacemaker")
 		}
 		return overruled
 	})

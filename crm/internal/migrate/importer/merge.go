@@ -172,7 +172,7 @@ func nothingLost(before, after config.Set, members []string) error {
 	}
 	lost := slices.DeleteFunc(slices.Concat(old.Names.Resources, old.Names.Constraints), func(name string) bool { return kept[name] })
 	if len(lost) > 0 {
-		return fmt.Errorf("the update replaces a block that also defines %s: add that to the file, or use 'crm configure edit'", strings.Join(lost, ", "))
+		return fmt.Errorf("the update replaces a block that also defines %s: add the missing definitions to the file, or use 'crm configure edit'", strings.Join(lost, ", "))
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func dropObsolete(c *model.Cluster) {
 		})
 		requires := func(p policy.Pair) bool {
 			if p.Name == "requires" {
-				c.Remark(r.ID, "requires of an operation is left out: only Pacemaker 1 has it; if it is still wanted, write in the meta block:", argument(p.Name, p.Value))
+				c.Remark(r.ID, "the operation attribute 'requires' is left out: only Pacemaker 1 has it; if it is still wanted, write in the meta block:", argument(p.Name, p.Value))
 			}
 			return p.Name == "requires"
 		}
@@ -64,7 +64,7 @@ func obsoleteOption(c *model.Cluster, s policy.NVSet, p policy.Pair) bool {
 	_, overruled := model.Value(*c.Section(section), moved.Name)
 	switch {
 	case section != hclindex.Options && overruled:
-		c.Remark("", p.Name+" is left out: the default of "+moved.Name+" overrules it", "")
+		c.Remark("", p.Name+" is left out: the configured default for "+moved.Name+" takes precedence", "")
 	case section != hclindex.Options && len(s.Rules) == 0:
 		model.Update(c.Section(section), moved)
 		c.Remark("", p.Name+" becomes the default of "+moved.Name+", as in Pacemaker 1; later versions ignore or refuse it", "")

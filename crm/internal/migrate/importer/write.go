@@ -127,7 +127,7 @@ func askAgents(text []byte, c *model.Cluster, catalog config.AgentCatalog) []byt
 		switch {
 		case d.Code == syntax.UnknownParameter && installed:
 			edits = append(edits, hclindex.Replace(e.Block.LabelRanges[0], hclformat.Quote("literal:"+label)))
-			c.Remark(e.Name, fmt.Sprintf("%s has no parameter %q, so its parameters are passed on unchecked; once that is corrected, write:", label, d.Object),
+			c.Remark(e.Name, fmt.Sprintf("%s has no parameter %q, so its parameters are passed on unchecked; after correcting the parameter, write:", label, d.Object),
 				fmt.Sprintf("%s %q %q { … }", e.Block.Type, label, e.Name))
 		case d.Code == syntax.UnknownParameter, d.Code == syntax.MissingParameter && !remarked(c, e.Name, d.Object):
 			c.Remark(e.Name, d.Text, "")

@@ -156,7 +156,7 @@ func (a action) rebased(ctx context.Context, c *api.Client, now *api.Configurati
 		return string(merged.Text), nil
 	}
 	return "", &conflict{merged: string(merged.Text), version: now.Version, list: conflicts, reason: &api.Error{Kind: api.Stale, Message: fmt.Sprintf(
-		"%s was changed while you edited it (version %d is by %s). The text below has those changes, and yours where the two do not collide.", a.Document, now.Version, now.Author)}}
+		"%s was changed while you edited it (version %d is by %s). The text below combines that version with those of your edits that do not conflict.", a.Document, now.Version, now.Author)}}
 }
 
 // conflict is an edit that can not be merged without its author.

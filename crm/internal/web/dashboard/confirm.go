@@ -38,7 +38,7 @@ func (a action) confirmation(nonce string) (api.Confirmation, error) {
 
 // These make Confirm look once more for another copy of the confirmation, which may be their cause.
 var (
-	errOutdated  = errors.New("the plan is not the one that was confirmed")
+	errOutdated  = errors.New("the plan has changed since it was confirmed")
 	errUnchanged = errors.New("no change was needed")
 )
 
@@ -134,7 +134,7 @@ func (d *Dashboard) cutsOff(r *http.Request, p *api.Plan) []string {
 	address := local.AddrPort().Addr().Unmap()
 	const then = ", the address that this page uses. The page then reconnects to a node's own address, if this browser trusts one."
 	if names := clusterChange(p, "remote-names"); lists(names.Old, address) && !lists(names.New, address) {
-		return []string{"This removes from remote-names " + address.String() + then}
+		return []string{"This removes the remote-names entry " + address.String() + then}
 	}
 	holders := d.server.Feed().Holders(address)
 	if slices.ContainsFunc(p.Actions, func(a policy.Action) bool {

@@ -86,7 +86,7 @@ func failoverRow(f timeline.Failover) eventRow {
 	}
 	for _, o := range f.Outages[:min(len(f.Outages), maxOutages)] {
 		if o.Back.IsZero() {
-			s.Outages = append(s.Outages, bar(bad, o.Service+" had not recovered by the end", o.From, axis.To))
+			s.Outages = append(s.Outages, bar(bad, o.Service+" had not recovered by the end of this period", o.From, axis.To))
 		} else {
 			s.Outages = append(s.Outages, bar(bad, o.Service+" was down", o.From, o.Back))
 		}

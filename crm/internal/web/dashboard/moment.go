@@ -62,7 +62,7 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 // refused, because the audit would record that as a try.
 func (d *Dashboard) tellChanges(r *http.Request, m *moment) {
 	if !d.rights(r).Has(api.RoleConfigure) {
-		m.Hidden = "The role configure is needed to see the difference."
+		m.Hidden = "You need the role configure to see the configuration changes."
 		return
 	}
 	changes, err := changesOf(r.Context(), d.client, m.Version)
@@ -91,7 +91,7 @@ func (m *moment) find(r *http.Request, events []history.Event) (int, error) {
 		}
 	}
 	if at < 0 {
-		return 0, &api.Error{Kind: api.NoSuch, Message: "the history of this node does not reach back to that moment: it keeps a month"}
+		return 0, &api.Error{Kind: api.NoSuch, Message: "the history of this node does not reach back to that moment: events are kept for one month"}
 	}
 	return at, nil
 }

@@ -35,7 +35,7 @@ func outages(st *api.Status, rows []resourceRow, failures map[string][]api.Findi
 		}
 		n := downNotice(st, row, causes, events)
 		if member := stopped[row.top]; member != "" {
-			n = n.remedy(member+" was stopped on purpose, and the members after it wait for it.", action{Do: "start", Resource: member})
+			n = n.remedy(member+" was stopped on purpose, and the later members of its group cannot start without it.", action{Do: "start", Resource: member})
 		}
 		out = append(out, n.bySettings(st, row).afterChange(st, causes))
 	}

@@ -180,9 +180,9 @@ func (s *site) current() *tls.Certificate {
 		s.cert = nil
 		s.leaf.Store(nil)
 	} else if cert, err := readPair(certFile, keyFile); err != nil {
-		s.log.Error("the site's certificate is not used", "directory", s.dir, "error", err)
+		s.log.Error("cannot load the custom HTTPS certificate", "directory", s.dir, "error", err)
 	} else {
-		s.log.Info("the site's certificate is in use", "names", cert.Leaf.DNSNames, "addresses", cert.Leaf.IPAddresses, "expires", cert.Leaf.NotAfter)
+		s.log.Info("using the custom HTTPS certificate", "names", cert.Leaf.DNSNames, "addresses", cert.Leaf.IPAddresses, "expires", cert.Leaf.NotAfter)
 		s.cert = &cert
 		s.leaf.Store(cert.Leaf)
 	}

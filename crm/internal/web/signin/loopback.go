@@ -92,7 +92,7 @@ func (b *Loopback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	refuse := func(status int, text string) { tellProblem(w, r, b.problem, status, text) }
 	switch {
 	case !isLoopbackName(hostOf(r.Host)):
-		refuse(http.StatusForbidden, "this port answers only as localhost or under a loopback address")
+		refuse(http.StatusForbidden, "this port accepts only requests addressed to localhost or a loopback address")
 	case checkSite(r) != nil:
 		refuse(http.StatusForbidden, errCrossSite.Error())
 	case r.URL.Path == signInPath && same(r.URL.Query().Get("link"), b.link) && time.Now().Before(b.openUntil):

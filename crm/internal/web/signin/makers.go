@@ -155,7 +155,7 @@ func (s *Server) checkAccounts(ctx context.Context) {
 	for _, x := range s.makers.list() {
 		lost, err := s.makers.lacks(ctx, x)
 		if err != nil {
-			s.cfg.Log.Warn("an account with a session could not be looked up", "error", err)
+			s.cfg.Log.Warn("cannot look up the local account of a signed-in user", "error", err)
 			continue
 		}
 		if s.makers.count(x, lost != "") && s.publish(ctx, s.cfg.Cluster.Cluster().Self+" ("+lost+")", state.EndSessions{Who: x.Who}) {

@@ -75,14 +75,14 @@ func (s *Server) tellSession(w http.ResponseWriter, r *http.Request, c *caller) 
 // signOut ends the session on this node at once, and on the others when the log takes it.
 func (s *Server) signOut(w http.ResponseWriter, r *http.Request, c *caller) {
 	if c.token == nil {
-		s.problem(w, r, http.StatusOK, "your browser shows a client certificate, so there is no session to end: close the browser, or remove the certificate from it")
+		s.problem(w, r, http.StatusOK, "your browser authenticates with a client certificate, so you cannot sign out: close the browser, or remove the certificate from it")
 		return
 	}
 	setCookie(w, r, s.cookieName(), "", time.Time{})
 	s.signOuts.add(c.token)
 	s.open.endVoid(s.stillCounts)
 	if !s.publishSignOut(r.Context(), c.token) {
-		s.problem(w, r, http.StatusOK, "you have signed out of this node. The other nodes follow when the cluster accepts changes again")
+		s.problem(w, r, http.StatusOK, "you have signed out of this node. Your session stays valid on the other nodes until the cluster accepts changes again")
 		return
 	}
 	s.problem(w, r, http.StatusOK, "you have signed out")

@@ -83,7 +83,7 @@ func (r *Reader) change(w model.Words) error {
 		}
 	case verb == "erase":
 		if len(c.Resources()) > 0 {
-			return errors.New("erase discards the lines before it: remove those, or this one")
+			return errors.New("erase discards the lines before it: remove either those lines or the erase command")
 		}
 	case verb == "modgroup":
 		return r.modgroup(w)

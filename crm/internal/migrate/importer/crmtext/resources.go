@@ -102,7 +102,7 @@ func (p *parser) op() (err error) {
 	for i, pair := range pairs {
 		if p.typed && (pair.Name == "on_fail" || pair.Name == "start_delay") {
 			pairs[i].Name = strings.ReplaceAll(pair.Name, "_", "-")
-			p.Notes = append(p.Notes, pair.Name+" is read as "+pairs[i].Name+", although crmsh passes it to the agent")
+			p.Notes = append(p.Notes, pair.Name+" is read as "+pairs[i].Name+"; crmsh would treat this spelling as an agent parameter")
 		}
 		if model.IsOpAttribute(pairs[i].Name) {
 			own = append(own, pairs[i])

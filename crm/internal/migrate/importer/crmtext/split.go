@@ -56,7 +56,7 @@ func Split(text string) (words []string, comment string, err error) {
 		return nil, "", errors.New("a quote is not closed")
 	}
 	if escaped {
-		return nil, "", errors.New("a backslash at the end of the line quotes nothing")
+		return nil, "", errors.New("the line ends with a backslash that has no character to escape")
 	}
 	end()
 	return words, "", nil
@@ -136,7 +136,7 @@ func (j *joiner) add(number int, raw string) {
 		return
 	case j.continued && j.beginsStatement(raw):
 		j.flush()
-		j.current = line{number: number, repair: "the line before ends with a backslash, but this one is read as a statement of its own"}
+		j.current = line{number: number, repair: "the previous line ends with a backslash, but this line is read as a separate statement"}
 	case j.continued:
 	case j.endsBrokenWord(raw):
 		name, _, _ := strings.Cut(raw, "=")

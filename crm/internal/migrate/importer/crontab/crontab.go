@@ -214,7 +214,7 @@ func (r *Reader) add(spec jobstate.Spec) error {
 	case spec.Command == "":
 		return errors.New("the command is missing")
 	case strings.EqualFold(spec.Schedule, "@reboot"):
-		r.remark("@reboot is not carried over: leave it in the node's crontab, or make a resource of it")
+		r.remark("@reboot is not carried over: leave the entry in the node's crontab, or configure the command as a resource")
 		return nil
 	case ownUpkeep().MatchString(spec.Command):
 		r.remark("this entry is per-machine housekeeping, and is not carried over: leave it in each node's crontab")
@@ -252,7 +252,7 @@ func (r *Reader) times(spec *jobstate.Spec) error {
 			fields[i] = random().ReplaceAllStringFunc(f, func(span string) string { return cmp.Or(random().FindStringSubmatch(span)[1], "00110"[i:i+1]) })
 		}
 		spec.Schedule = strings.Join(fields, " ")
-		r.remark("a random time becomes the first one of its range: %s", spec.Schedule)
+		r.remark("random times are not supported, so the start of the range is used: %s", spec.Schedule)
 	}
 	if schedule.IsQuartz(spec.Schedule) {
 		r.remark("%.40q is read as a Quartz expression, which begins with seconds; cron does not support that", spec.Schedule)

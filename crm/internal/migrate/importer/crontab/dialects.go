@@ -68,7 +68,7 @@ func (r *Reader) limitSteps(times string) string {
 			if n, _ := strconv.Atoi(found[1:]); n <= limit {
 				return found
 			}
-			r.remark("the step %.10s exceeds its field, so only the first value matches, as in cron; for an interval, use a schedule such as \"@every 90m\"", found)
+			r.remark("the step %.10s exceeds the field's range, so only the first value matches, as in cron; for an interval, use a schedule such as \"@every 90m\"", found)
 			return "/" + strconv.Itoa(limit)
 		})
 	}

@@ -187,7 +187,7 @@ func (t *translator) virtualMAC(in *instance, ip netip.Addr) string {
 		family = 2
 	}
 	if in.macs++; in.macs > 1 {
-		t.remark(source, "", "use_vmac: each address needs a MAC of its own. The first keeps that of VRRP; the others get new ones, which are announced")
+		t.remark(source, "", "use_vmac: each address needs its own MAC. The first address keeps the VRRP MAC; the others get new MACs, which are announced on the network")
 		return fmt.Sprintf("02:5e:%02x:%02x:%02x:%02x", in.macs>>8, in.macs&0xff, family, id)
 	}
 	t.remark(source, "", "use_vmac: the interface is named vmac-XXXXXXXX now; correct firewall rules and scripts that name the old one")
@@ -228,7 +228,7 @@ func (t *translator) countsAsFault(item *statement) bool {
 		return false
 	}
 	if at := slices.Index(item.words, "weight"); at > 0 && item.word(at+1) != "0" {
-		t.remark(item, "", "%s: its weight %s only changed the priority. Now its failure always moves the addresses, and stops them if it fails on every node", item.keyword(), item.word(at+1))
+		t.remark(item, "", "%s: weight %s only changed the priority. Now a failure of this interface moves the addresses, or stops them if it is down on all nodes", item.keyword(), item.word(at+1))
 	}
 	return true
 }

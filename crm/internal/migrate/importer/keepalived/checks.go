@@ -103,7 +103,7 @@ func (t *translator) slowerRetries(c checker) {
 	if now > before && !t.slower[c.service.statement] {
 		t.slower[c.service.statement] = true
 		t.remark(c.service.statement, fmt.Sprintf("interval = %q", duration(max((before/time.Duration(retry+1)).Truncate(time.Second), check.MinInterval))),
-			"%s: a failed check is repeated at its interval, so a dead server gets connections for up to %s instead of %s. To keep that, write:",
+			"%s: checks retry at the normal interval, so detecting a dead server takes up to %s instead of %s. To detect it sooner, write:",
 			c.service, duration(now), duration(before))
 	}
 }
@@ -159,7 +159,7 @@ func (t *translator) httpQuestion(b *block, c checker, url *statement) {
 	if path := url.last("path"); credentials().MatchString(path.word(1)) {
 		bare, _, _ := strings.Cut(path.word(1), "?")
 		b.setText("path", credentials().Split(bare, 2)[0])
-		t.remark(path, "", "path: the query seems to have a password, and is not copied; give the check a URL that needs none")
+		t.remark(path, "", "path: the query string seems to contain a password, and is not copied; give the check a URL that needs no password")
 	} else {
 		b.setText("path", t.value(path))
 	}
@@ -184,7 +184,7 @@ const absentText = `check "exec" { command = "/bin/sh -c 'page=$(curl -sf http:/
 func (t *translator) pattern(b *block, url *statement) {
 	if s := url.last("regex_no_match"); s != nil {
 		url.all("regex", "regex_options")
-		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot forbid a text, so a server that shows it stays in rotation. Use an exec check instead:")
+		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot fail on matching text, so such servers stay in rotation. Use an exec check instead:")
 		return
 	}
 	plain := !slices.ContainsFunc(url.children, func(s *statement) bool { return s.is("regex_options") })

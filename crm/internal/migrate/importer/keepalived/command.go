@@ -105,7 +105,7 @@ func (t *translator) scriptUser(s *statement, at int) string {
 	}
 	user, group := s.word(at), s.word(at+1)
 	if user == "" {
-		t.remark(&statement{}, "", "scripts that name no user run as root. keepalived took the user keepalived_script where it exists: then add script_user to global_defs and import again")
+		t.remark(&statement{}, "", "scripts that name no user run as root. If keepalived ran them as the user keepalived_script, add script_user to global_defs and import again")
 	} else if group != "" && group != user {
 		t.remark(s, "", "%s: the group %s is left out; the script runs with the groups of %s", s.keyword(), group, user)
 	}

@@ -106,7 +106,7 @@ func (e *expander) line(l line, depth int) error {
 }
 
 func tooMuch(pos policy.Pos) error {
-	return errorAt(pos, "parameters, repetitions and includes expand to too much here: the limits are %d lines, %d MiB and %d levels", maxLines, maxBytes>>20, maxDepth)
+	return errorAt(pos, "the file is too large after expanding parameters, repetitions and includes: the limits are %d lines, %d MiB and %d levels", maxLines, maxBytes>>20, maxDepth)
 }
 
 // define keeps a parameter's value. Its comments stay at the place of the definition, unless they
@@ -244,7 +244,7 @@ func (e *expander) includeFiles(pos policy.Pos, pattern string) error {
 		files = append(files, found...)
 	}
 	if len(files) == 0 {
-		missing := model.Remark{Pos: pos, Text: fmt.Sprintf("include %s: no such file was found; if the node has some, copy them along with this one", pattern)}
+		missing := model.Remark{Pos: pos, Text: fmt.Sprintf("include %s: no such file was found; if matching files exist on the keepalived node, copy them here too", pattern)}
 		e.remarks, e.missing = append(e.remarks, missing), cmp.Or(e.missing, errorAt(pos, "%s", missing.Text))
 	}
 	for _, f := range files {

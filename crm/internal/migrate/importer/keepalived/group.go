@@ -130,7 +130,7 @@ func (t *translator) notifications(g *group) {
 		b.head = newBlock("resource", "process", name).head
 		b.add(monitor())
 		g.add(b)
-		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on nodes that gain or lose the addresses, and ignores their results. If they start a service, add it to the group:", name)
+		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts only on nodes that gain or lose the addresses, and ignores their results. If they start a service, add it to the group:", name)
 	}
 }
 
@@ -213,7 +213,7 @@ func (t *translator) notifyUser(scripts []*statement) string {
 	user := t.scriptUser(scripts[0], 2)
 	for _, s := range scripts {
 		if other := t.scriptUser(s, 2); other != user {
-			t.remark(s, "", "%s runs as the user of %s, although it names another", s.keyword(), scripts[0].keyword())
+			t.remark(s, "", "%s runs as the same user as %s; its own user setting is ignored", s.keyword(), scripts[0].keyword())
 		} else if s.word(2) != "" && user != "" {
 			t.remark(s, "", "%s: as in keepalived, %q is taken as the user; an argument belongs inside the command's quotes", s.keyword(), user)
 		}

@@ -27,7 +27,7 @@ func (t *translator) handOver(s *statement, command string) {
 	switch {
 	case !endsKeepalived(command):
 	case s.is("script"):
-		t.remark(s, "exit 1", finding+"Track the script without a weight, and import again with this in place of that step:", s.keyword())
+		t.remark(s, "exit 1", finding+"Track the script without a weight, replace that step with the following, and import again:", s.keyword())
 	default:
 		t.remark(s, "crm resource ban GROUP NODE", finding+"Remove that step. If it reacts to a service that fails, put the service into the group "+
 			"as a resource, or track it. To hand over manually, run:", s.keyword())

@@ -116,7 +116,7 @@ func (t *translator) dropInside(block *statement) {
 			lists++
 		}
 		if s.block && (!among(inner, s.keyword()) || s.is("group") && lists > 1) {
-			t.remark(s, "", "%s: keepalived takes the } of this block for the end of %s, and misreads the lines around it; the import does not", s.keyword(), place)
+			t.remark(s, "", "%s: keepalived mistakes this block's } for the end of %s, and misreads the nearby lines; the import reads them as written", s.keyword(), place)
 		}
 	}
 	t.dropMisplaced(block, place)
@@ -141,7 +141,7 @@ func (t *translator) dropMisplaced(block *statement, place string) {
 		case s.is("sh-port", "mh-port") && s.keyword() != scheduler+"-port":
 			return "keepalived ignores it unless its lb_algo appears above it"
 		case !s.block && place != "top" && (among(trackLists, s.keyword()) || s.is("virtual_ipaddress", "virtual_ipaddress_excluded", "virtual_routes", "virtual_rules", "group")):
-			return "no { follows it, so keepalived ignores its words, and misreads the next lines"
+			return "the opening { is missing, so keepalived ignores this line and misreads the next lines"
 		}
 		return ""
 	})
@@ -175,7 +175,7 @@ func givenTwice(loser, winner *statement) string {
 	if winner.pos.File != loser.pos.File {
 		at = winner.pos.String()
 	}
-	return "it is given twice, and keepalived takes the one in " + at
+	return "it is given twice, and keepalived uses the definition in " + at
 }
 
 // dropItems removes what a block tracks a second time, and addresses with two devices.
@@ -192,7 +192,7 @@ func (t *translator) dropItems(block *statement) {
 			case tracks && first[key] != nil:
 				return givenTwice(item, first[key])
 			case twice == "dev" && strings.HasPrefix(list.keyword(), "virtual_ipaddress"):
-				return "keepalived skips an address that has dev twice"
+				return "keepalived skips an address that specifies 'dev' twice"
 			case twice != "":
 				t.remark(item, "", "%s: %s is given twice; keepalived takes the %s", item.keyword(), twice, map[bool]string{true: "first", false: "last"}[tracks])
 			}

@@ -129,7 +129,7 @@ func (t *translator) aboutTheCluster() {
 	t.remark(none, "options { fencing-enabled = false }",
 		"fencing: alternatively, disable fencing. That requires three voters (two nodes need a witness), and a hung node may then cause a duplicate address:")
 	if slices.ContainsFunc(t.top, func(s *statement) bool { return s.is("vrrp_instance") }) {
-		t.remark(none, `reaches = ["ROUTER"]`, "networks: a node that is cut off from the addresses' network keeps them while it has a carrier, unless you add to each group:")
+		t.remark(none, `reaches = ["ROUTER"]`, "networks: a node that is cut off from the network keeps its virtual addresses as long as its link is up. To move them in that case, add to each group:")
 	}
 	seen := map[model.Remark]bool{} // a line may have been translated several times
 	for _, r := range others {

@@ -34,9 +34,9 @@ var advice = []struct{ keywords, text, write string }{
 	{"alpha", "a server that has not been checked yet gets connections only while no other server is healthy", ""},
 	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
 	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
-	{"persistence_granularity persistence_engine", "sticky uses the client's full address", ""},
+	{"persistence_granularity persistence_engine", "sticky connections are always based on the client's full IP address", ""},
 	{"vrrp_script vrrp_track_process virtual_server_group", "nothing refers to it", ""},
-	{"SSL", "checks accept any certificate and present none. To verify the servers, replace insecure by", `ca-file = "/PATH"`},
+	{"SSL", "checks accept any server certificate and send no client certificate. To verify the servers, replace 'insecure' with", `ca-file = "/PATH"`},
 	{"enable_snmp_vrrp enable_snmp_checker enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_traps snmp_socket enable_dbus", "Holdfast has metrics, alerts and an API instead", ""},
 }
 

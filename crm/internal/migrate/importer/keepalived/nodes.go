@@ -34,7 +34,7 @@ func (t *translator) read(files []File, include Include) (nodes []node, err erro
 		}
 		ids := e.ids
 		if len(ids) > maxNodes {
-			return nil, errorAt(policy.Pos{File: f.Name, Line: 1}, "lines with @ name more than %d nodes", maxNodes)
+			return nil, errorAt(policy.Pos{File: f.Name, Line: 1}, "the conditional lines (@ID) refer to more than %d nodes", maxNodes)
 		}
 		if len(ids) < 2 { // the lines with @^ID are those of another node
 			ids = append(ids, "")
@@ -179,7 +179,7 @@ func (t *translator) rank(instance, s *statement, name string) {
 // pair notes another node's definition of an object that is taken.
 func (t *translator) pair(taken, other *statement, node string) {
 	if a, b := addressesOf(taken), addressesOf(other); len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(address string) bool { return slices.Contains(b, address) }) {
-		t.fail(other, "%s has no address in common with the one at %s; if they are two instances, rename one", other, taken.pos)
+		t.fail(other, "%s has no address in common with the instance of the same name at %s; if they are separate instances, rename one of them", other, taken.pos)
 	}
 	t.twins[taken] = append(t.twins[taken], &twin{statement: other, node: node})
 }

@@ -213,12 +213,12 @@ func (p *parser) line(pos policy.Pos, tokens []token) error {
 			current = &statement{pos: pos, words: []string{tok.text}, comments: p.comments}
 			inner.children, p.previous, p.comments = append(inner.children, current), current, nil
 		case tok.text == "{" && (p.previous == nil || len(p.open) > maxDepth):
-			return errorAt(pos, "this { follows no keyword, or is nested too deeply")
+			return errorAt(pos, "this { has no keyword before it, or is nested too deeply")
 		case tok.text == "{":
 			p.previous.block = true
 			p.open, p.previous, current = append(p.open, p.previous), nil, nil
 		case len(p.open) == 1:
-			return errorAt(pos, "this } closes no block: it is one too many, or a { is missing above")
+			return errorAt(pos, "this } closes no block: remove it, or add the missing { above")
 		default:
 			inner.comments = append(inner.comments, p.comments...)
 			p.open, p.previous, p.comments, current = p.open[:len(p.open)-1], nil, nil, nil

@@ -38,7 +38,7 @@ func (t *translator) groupRanks(g *group) []rank {
 			t.remark(g.sync, "", "%s: not every node has all its instances, so the group runs only on %s", g.sync, strings.Join(nodesOf(ranks), ", "))
 		}
 		if highest(own).node != highest(ranks).node {
-			t.remark(instance, "", "%s: its priorities favour %s, but those of %s apply to the whole group", instance, highest(own).node, first)
+			t.remark(instance, "", "%s: its priorities favour %s, but are ignored because the whole group uses the priorities of %s", instance, highest(own).node, first)
 		}
 	}
 	return ranks
@@ -67,7 +67,7 @@ func (t *translator) confine(resource string, nodes []string, s *statement) []*b
 	rule.set("when", strings.Join(others, " && "))
 	rule.set("score", "-INFINITY")
 	b.add(rule)
-	t.remark(&statement{}, "", "nodes: the names %s are guessed from the input; if the cluster's nodes have others, replace them throughout", strings.Join(t.nodes, ", "))
+	t.remark(&statement{}, "", "nodes: the names %s are guessed from the input; if the real node names differ, replace them throughout", strings.Join(t.nodes, ", "))
 	return []*block{b}
 }
 
@@ -82,7 +82,7 @@ func (t *translator) preferences(g *group, equal, weighted bool) {
 	case len(t.nodes) < 2:
 		return
 	case len(t.ranks[instance]) == 1:
-		t.remark(instance, "", "%s: only %s has it, so no other node takes over. To allow one, add it to the location %s_nodes", instance, g.ranks[0].node, g.name)
+		t.remark(instance, "", "%s: only %s defines this instance, so no other node takes over. To allow failover, add nodes to the location %s_nodes", instance, g.ranks[0].node, g.name)
 	}
 	backups := slices.ContainsFunc(g.ranks, func(r rank) bool { return !r.master })
 	var scores []string

@@ -62,7 +62,7 @@ func unsupported(s *statement, protocol string, listeners []netip.AddrPort) stri
 	case len(listeners) == 0:
 		return "a virtual server needs an address and a port, and cannot select by firewall mark"
 	case slices.ContainsFunc(listeners, func(a netip.AddrPort) bool { return a.Port() == 0 }):
-		return "a virtual server cannot take all ports; write one of them there, import again, and add the others to listen"
+		return "a virtual server cannot listen on all ports; specify one port, import again, and add the other ports to 'listen'"
 	case len(s.all("real_server")) == 0:
 		return "it has no real_server"
 	}
@@ -94,7 +94,7 @@ func (t *translator) listeners(s *statement, lists map[string]*statement) (found
 		first, last := t.addressRange(item)
 		for ip := first; ip.IsValid() && ip.Compare(last) <= 0 && t.err == nil; ip = ip.Next() {
 			if found = append(found, netip.AddrPortFrom(ip, t.port(item, item.word(1)))); len(found) > maxListeners {
-				t.fail(item, "this makes more than %d virtual servers", maxListeners)
+				t.fail(item, "this expands to more than %d virtual servers", maxListeners)
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func (t *translator) virtualServer(s service, protocol string) {
 	}
 	if g != nil {
 		if lacking := slices.DeleteFunc(nodesOf(g.ranks), func(node string) bool { return slices.Contains(t.owners[s.statement], node) }); len(lacking) > 0 {
-			t.remark(s.statement, "", "%s was missing on %s. Now it balances on whichever node has the address", s, strings.Join(lacking, ", "))
+			t.remark(s.statement, "", "%s was not defined on %s. Now it runs on whichever node has its address", s, strings.Join(lacking, ", "))
 		}
 		t.output[s.statement] = append(t.output[s.statement], b, t.orderBefore(g, name, s.statement))
 		for _, definition := range g.tracked {
@@ -165,8 +165,8 @@ func (t *translator) virtualServer(s service, protocol string) {
 		return
 	}
 	t.output[s.statement] = slices.Concat(t.output[s.statement], []*block{b}, t.confine(name, t.owners[s.statement], s.statement))
-	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address, and a virtual server "+
-		"runs on one node only. Put it into a group, before:", s)
+	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address. A virtual server "+
+		"runs on one node only, so put it into a group, followed by its address:", s)
 }
 
 // orderBefore starts a virtual server before its addresses: a node that has one and does not balance
@@ -187,12 +187,12 @@ func (t *translator) forwarding(b *block, s service) (method string) {
 		t.fail(kind, "%s %q is not NAT, DR or TUN", kind.keyword(), kind.word(1))
 	}
 	if kind.word(2) != "" && kind.word(3) != "ipip" {
-		t.remark(kind, "", "%s: the tunnel is plain IP in IP now", kind)
+		t.remark(kind, "", "%s: the tunnel now uses plain IP-in-IP encapsulation", kind)
 	}
 	b.setText("method", method, kind)
 	if method == "nat" {
 		b.setText("return", "route")
-		t.remark(&statement{}, "", "NAT: connections to the servers pass the firewall's forward chain now, and no longer its input chain: 'crm validate' on a node names the rules concerned")
+		t.remark(&statement{}, "", "NAT: connections to the servers now pass the firewall's forward chain instead of its input chain; run 'crm validate' on a node to list the affected rules")
 	}
 	return method
 }
@@ -206,12 +206,12 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 		b.set("sticky", true, persistence)
 	}
 	if persistence != nil && persistence.word(1) != "0" {
-		t.remark(persistence, "", "%s becomes a hash of the client's address, and no client is remembered: when the servers change, some clients get another one mid-session", persistence.keyword())
+		t.remark(persistence, "", "%s becomes a hash of the client's address. When the set of servers changes, some clients switch to another server mid-session", persistence.keyword())
 	}
 	switch name {
 	case "", "rr", "wrr", "sh", "mh":
 	case "fo", "ovf":
-		t.remark(algorithm, `sorry = "ADDRESS:PORT"`, "%s preferred the server with the highest weight. Now the standby servers get connections too. To keep one in reserve, replace it and all-failed by:", algorithm)
+		t.remark(algorithm, `sorry = "ADDRESS:PORT"`, "%s preferred the server with the highest weight. Now all servers get connections. To keep a server in reserve, replace its block and 'all-failed' with:", algorithm)
 	default:
 		t.remark(algorithm, "", "%s has no equivalent: a hash spreads new connections by the servers' weights, whatever their load", algorithm)
 	}
@@ -283,12 +283,12 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		}
 		if count > 1 {
 			b.set("quorum", count, quorum)
-			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer healthy servers the virtual server fails and moves; the rest keep serving", quorum, count)
+			t.remark(quorum, "", "%s was a sum of weights, and now means %d healthy servers. With fewer, the virtual server fails and moves; the healthy servers still get connections", quorum, count)
 			if weights[0] == 0 {
-				t.remark(quorum, "", "%s: a healthy server with weight 0 added nothing to the sum, but counts now. Remove such servers, or raise the quorum by their number", quorum)
+				t.remark(quorum, "", "%s: keepalived did not count servers with weight 0 toward the quorum, but Holdfast does. Remove such servers, or raise the quorum by their number", quorum)
 			}
 		} else {
-			t.remark(quorum, "", "%s is left out: it was a sum of weights that one server could reach, and quorum now counts servers. A sorry server is used only when all servers fail", quorum)
+			t.remark(quorum, "", "%s is left out: Holdfast counts servers instead of weights, and one server had enough weight. A sorry server is used only when all servers fail", quorum)
 		}
 	}
 	t.sorryServer(b, s)
@@ -303,7 +303,7 @@ func (t *translator) sorryServer(b *block, s service) {
 			b.setText("sorry", hostPort(at), sorry)
 			return
 		}
-		t.remark(sorry, fmt.Sprintf(`sorry = "ADDRESS:%d"`, at.Port()), "sorry_server is left out: connections cannot be passed to a loopback address or to the virtual one. Give it a vip of its own, and replace all-failed by:")
+		t.remark(sorry, fmt.Sprintf(`sorry = "ADDRESS:%d"`, at.Port()), "sorry_server is left out: it cannot use a loopback address or the virtual server's address. Give it a separate vip, and replace 'all-failed' with:")
 	}
 	b.setText("all-failed", "refuse", sorry)
 }

@@ -59,7 +59,7 @@ func (t *translator) serverChecks(s service, servers []realServer) (checks []*bl
 		return checks
 	}
 	for _, server := range unchecked {
-		t.remark(server.statement, "", "%s had no check. Now it has those of the other servers, and must pass them", server)
+		t.remark(server.statement, "", "%s had no check. Now it must pass the same checks as the other servers", server)
 	}
 	return checks
 }
@@ -164,7 +164,7 @@ func (t *translator) inPlaceOf(b *block, originals []ownCheck) *block {
 	for _, c := range originals {
 		b.comments = append(b.comments, c.comments...)
 		if slices.ContainsFunc(timings, func(name string) bool { return c.values()[name] != first.values()[name] }) {
-			t.remark(c.checker.statement, "", "%s of %s: its times and retries are not carried over; those of %s apply to all servers", c.checker.keyword(), c.checker.server, first.checker.server)
+			t.remark(c.checker.statement, "", "%s of %s: its timing and retries are not carried over; all servers use the settings of %s", c.checker.keyword(), c.checker.server, first.checker.server)
 		}
 	}
 	return b
@@ -216,8 +216,8 @@ func (t *translator) commandByServer(commands []ownCheck, servers []realServer) 
 	b := newBlock("check", string(check.Exec))
 	b.setText("command", shell+" -c "+shellQuote(script+" esac"))
 	b.setText("user", commands[0].values()["user"])
-	b.comments = []string{" Each server has a command of its own here. One that is not listed fails."}
-	t.remark(s.statement, "", "%s: its servers have different checks, so one command selects the check by server. Add each new server to that command, or its check fails", s)
+	b.comments = []string{" This check runs a different command for each server, and fails for unlisted servers."}
+	t.remark(s.statement, "", "%s: the servers' different checks are combined into one command. Add each new server to that command, or the server fails its check", s)
 	return t.inPlaceOf(b, commands)
 }
 

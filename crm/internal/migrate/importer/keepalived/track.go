@@ -256,5 +256,5 @@ func (t *translator) trackedProcess(definition *statement) probe {
 
 func (t *translator) adviseService(definition *statement, service string) {
 	t.remark(definition, fmt.Sprintf(`resource "systemd" %q { unit = "%s.service" }`, identifier(service), service),
-		"%s only looks for a process. The cluster can run that service, and restart it, if you remove all scripts that test it and put this into the group:", definition.word(1))
+		"%s only checks that a process exists. To let the cluster run and restart that service, remove all scripts that test it and add to the group:", definition.word(1))
 }

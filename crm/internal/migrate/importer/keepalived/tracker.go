@@ -119,6 +119,6 @@ func (t *translator) tested(name string, p probe) string {
 			all = append(all, m[1]+m[2])
 		}
 	}
-	t.remark(&statement{}, "", "tests: list the resources, units or ports that each tracked script tests, so that a command which stops one can warn. The import only guesses them")
+	t.remark(&statement{}, "", "tests: the import guessed which resources, units or ports each tracked script tests. Review 'tests', so that crm can warn before stopping any of them")
 	return strings.Join(all, " ")
 }

@@ -8,7 +8,7 @@ func (t *translator) udpQuestion(b *block, c checker) {
 	send, expect := hexPairs(c.last("payload")), hexPairs(reply)
 	if at := strings.IndexByte(expect, 'x'); at >= 0 {
 		expect = expect[:at-at%2]
-		t.remark(reply, "", "require_reply: only the bytes before the first X are looked for")
+		t.remark(reply, "", "require_reply: only the bytes before the first wildcard (X) are matched")
 	}
 	if send != "" || expect != "" {
 		b.set("hex", true)
@@ -17,7 +17,7 @@ func (t *translator) udpQuestion(b *block, c checker) {
 	b.setText("expect", expect)
 	if reply == nil {
 		b.set("one-way", true)
-		t.remark(c.statement, "", "UDP_CHECK without require_reply passes unless an ICMP error comes back, so a dead server may pass. If the service answers, remove one-way")
+		t.remark(c.statement, "", "UDP_CHECK without require_reply passes unless an ICMP error comes back, so a dead server may pass. If the service sends replies, remove the 'one-way' setting")
 	} else if send == "" {
 		t.remark(c.statement, `send = "TEXT"`, "UDP_CHECK without payload sends an empty datagram now, not a random one. If the service ignores that, write:")
 	}

@@ -35,7 +35,7 @@ func (t *translator) seconds(s *statement, fallback time.Duration) time.Duration
 	}
 	d, err := time.ParseDuration(t.value(s) + "s")
 	if err != nil || d < 0 || d > 24*time.Hour || strings.Trim(s.word(1), "0123456789.") != "" {
-		t.fail(s, "%s %q is not a number of seconds up to a day", s.keyword(), s.word(1))
+		t.fail(s, "%s %q is not a number of seconds, or is longer than a day", s.keyword(), s.word(1))
 	}
 	if d <= 0 {
 		t.remark(s, "", "%s is treated as unset, which means %s", s, duration(fallback))

@@ -184,7 +184,7 @@ func SetInNode(set config.Set, n policy.Node) (_ config.Set, err error) {
 		kind := [...]string{"attributes", "utilization"}[i]
 		for _, s := range sets {
 			if !Plain(s) {
-				return set, fmt.Errorf("the node %s is described already: add %s with a rule or score by 'crm configure edit %[1]s'", n.Name, kind)
+				return set, fmt.Errorf("the node %s is already defined: to add %s with a rule or score, use 'crm configure edit %[1]s'", n.Name, kind)
 			}
 			for _, p := range s.Pairs {
 				if set, err = config.SetArgument(set, n.Name, kind+"."+p.Name, p.Value); err != nil {

@@ -67,7 +67,7 @@ func Printed(file, text string) (string, []model.Remark) {
 	for _, scan := range [][2]int{{0, 1}, {len(lines) - 1, -1}} {
 		for i := scan[0]; i >= 0 && i < len(lines); i += scan[1] {
 			if around().MatchString(lines[i]) {
-				lines[i], remarks = "", append(remarks, remarkAt(file, i+1, "this line was copied with the file, and is left out"))
+				lines[i], remarks = "", append(remarks, remarkAt(file, i+1, "this line looks like a shell prompt or markup that was pasted with the file, and is left out"))
 			} else if strings.TrimSpace(lines[i]) != "" {
 				break
 			}

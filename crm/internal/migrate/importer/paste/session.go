@@ -109,7 +109,7 @@ func (s *session) command(from int, text string, afterHash bool) {
 	for s.goesOn(takesClauses().MatchString(text)) {
 		if !strings.HasSuffix(s.lines[s.next-1], `\`) {
 			s.lines[s.next-1] += ` \`
-			s.remarks = append(s.remarks, remarkAt(s.file, s.next, "no backslash ends this line, but the next one is read as a part of its command"))
+			s.remarks = append(s.remarks, remarkAt(s.file, s.next, "this line does not end with a backslash, but the next line is read as its continuation"))
 		}
 		s.take(afterHash)
 	}

@@ -43,8 +43,8 @@ func (c *call) defaultOps(r *model.Resource) {
 	monitorsOnly := c.has("no-default-ops") || r.Class == model.FenceClass
 	actions, known := c.actions(r)
 	if !known && !monitorsOnly && !(hasOp(given, "monitor") && hasOp(given, "start") && hasOp(given, "stop")) {
-		c.Cluster.RemarkOnce(r.ID, "pcs adds the operations that "+model.Spec(r.Resource).String()+
-			" advises, and the agent could not be queried here; import as root on a node, or write them:", `op "start" { timeout = "TIME" }`)
+		c.Cluster.RemarkOnce(r.ID, "cannot query "+model.Spec(r.Resource).String()+
+			" for the default operations that pcs would add; import as root on a node, or add them manually:", `op "start" { timeout = "TIME" }`)
 	}
 	intervals := map[time.Duration]bool{}
 	for _, a := range actions {

@@ -175,7 +175,7 @@ func (c *call) workingFiles(words model.Words) {
 	if words.Take("cib") {
 		c.files[path.Base(words.Peek())] = true
 	} else if words.Take("cib-push") && !slices.ContainsFunc(words, func(word string) bool { return c.files[path.Base(word)] }) {
-		c.Cluster.Remark("", "no pcs command of the script has made the file that is pushed here, so it is left out; import it too:", "crm import FILE "+c.Cluster.At.File)
+		c.Cluster.Remark("", "the file that is pushed here is left out, because no pcs command in the script created it; import that file too:", "crm import FILE "+c.Cluster.At.File)
 	}
 }
 

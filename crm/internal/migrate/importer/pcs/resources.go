@@ -57,7 +57,7 @@ func (c *call) moveToMaster(r *model.Resource, master *wrapper) {
 		if value, ok := model.Value(r.Meta, name); ok {
 			master.meta = slices.Insert(master.meta, 0, policy.Pair{Name: name, Value: value})
 			model.Update(&r.Meta, policy.Pair{Name: name})
-			c.Cluster.Remark(r.ID, name+" is given to the master, as by pcs up to 0.9.152; later versions left it on the primitive, without effect", "")
+			c.Cluster.Remark(r.ID, name+" is set on the promotable clone, as in pcs up to 0.9.152; later pcs versions left it on the primitive, where it has no effect", "")
 		}
 	}
 }
@@ -122,7 +122,7 @@ func (c *call) wrap(r *model.Resource, w wrapper) (*model.Resource, error) {
 	}
 	model.Update(&clone.Meta, w.meta...)
 	if c.Cluster.Rename(r.ID, clone.ID) { // pcs points the other constraints at the clone itself
-		c.Cluster.Remark(r.ID, "the resource sets that name it now name its clone "+clone.ID+", although pcs leaves them as they are", "")
+		c.Cluster.Remark(r.ID, "resource sets that referred to this resource now refer to its clone "+clone.ID+"; pcs would leave them unchanged", "")
 	}
 	return clone, clone.Insert(0, r)
 }

@@ -12,7 +12,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-var errSeveralBranches = errors.New("several branches configure the cluster, and the import cannot tell which one runs: remove the others")
+var errSeveralBranches = errors.New("several branches configure the cluster, and the import cannot tell which one runs: remove the unused branches")
 
 // branches follows alternatives whose condition cannot be evaluated. If only one
 // of them configures the cluster, as in "on the first node" or "unless it exists",
@@ -77,7 +77,7 @@ func (w *walker) selection(c *syntax.CaseClause) error {
 	}
 	err := w.branches(branches...)
 	if errors.Is(err, errSeveralBranches) && unknown != nil {
-		return fmt.Errorf("%w, or choose one: %w", err, unknown)
+		return fmt.Errorf("%w, or select a branch: %w", err, unknown)
 	}
 	return err
 }

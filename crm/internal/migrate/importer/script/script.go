@@ -153,7 +153,7 @@ func (w *walker) statement(s *syntax.Stmt) error {
 	w.depth++
 	defer func() { w.depth-- }()
 	if w.steps > maxSteps || w.depth > maxDepth {
-		return model.ErrorAt(at, errors.New("the script repeats or nests too much to be followed"))
+		return model.ErrorAt(at, errors.New("the script has too many loop iterations or nesting levels to be imported"))
 	}
 	w.cluster.At = at
 	before := len(w.cluster.Pending)

@@ -146,7 +146,7 @@ func (w *walker) knowable(word *syntax.Word) (err error) {
 	syntax.Walk(word, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.CmdSubst, *syntax.ProcSubst:
-			err = errors.New("this uses the output of a command, and the import runs nothing: write the value")
+			err = errors.New("this uses the output of a command, but the import does not run commands: replace the command with its output")
 		case *syntax.ParamExp:
 			if n.Param != nil {
 				err = cmp.Or(err, w.use(n.Param.Value, n.Exp != nil && slices.Contains(defaulting, n.Exp.Op)))
