@@ -43,21 +43,21 @@ func TestEachMistakeHasOneMessage(t *testing.T) {
 		`slots: the number of slots "9" is not a number from 4093`:    with("slots", "9"),
 		`slots: the method tunnel uses the IPVS table`:                with("slots", "8000", "method", "tunnel", "server", "a=10.0.1.11"),
 		`server is missing`: with("server", ""),
-		`servers: servers come either from a clone or from a list`: with("servers", "web"),
-		`port: this port applies only to a clone`:                  with("port", "80"),
-		`port: the port "0" is not`:                                with("server", "", "servers", "web", "port", "0"),
-		`address: "10.0.0.100/24" is not an IP address`:            with("address", "10.0.0.100/24"),
-		`listen: "tcp:70000": the port "70000" is not`:             with("listen", "tcp:70000"),
-		`listen: "443": specify protocol and port`:                 with("listen", "443"),
-		`listen: "tcp:9-8": the range ends before it begins`:       with("listen", "tcp:9-8"),
-		`listen: tcp:80-90 and tcp:85 have a port in common`:       with("listen", "tcp:80-90 udp:85 tcp:85"),
-		`listen: 65535 ports exceed the limit of 1024`:             with("listen", "tcp:1-65535"),
-		`listen: 33 items exceed the limit of 32`:                  with("listen", repeated("tcp:%d ", 33)),
-		`did you mean "masquerade"?`:                               with("return", "masquarade"),
-		`quorum: 3 can never be reached with 2 servers`:            with("quorum", "3"),
-		`all-failed: "sorry" needs a sorry server`:                 with("all-failed", "sorry"),
-		`sorry: 10.0.1.12:80 is already used by the server b`:      with("sorry", "10.0.1.12:80"),
-		`checks: 16 checks of 128 servers exceed the limit`:        with("server", repeated("s%d=10.0.1.%[1]d ", 128), "checks", repeated("; tcp port=%d", 16)[2:]),
+		`servers: servers come either from a clone or from a list`:  with("servers", "web"),
+		`port: this port applies only to a clone`:                   with("port", "80"),
+		`port: the port "0" is not`:                                 with("server", "", "servers", "web", "port", "0"),
+		`address: "10.0.0.100/24" is not an IP address`:             with("address", "10.0.0.100/24"),
+		`listen: "tcp:70000": the port "70000" is not`:              with("listen", "tcp:70000"),
+		`listen: "443": specify protocol and port`:                  with("listen", "443"),
+		`listen: "tcp:9-8": the range ends before it begins`:        with("listen", "tcp:9-8"),
+		`listen: tcp:80-90 and tcp:85 have a port in common`:        with("listen", "tcp:80-90 udp:85 tcp:85"),
+		`listen: 65535 ports exceed the limit of 1024`:              with("listen", "tcp:1-65535"),
+		`listen: 33 items exceed the limit of 32`:                   with("listen", repeated("tcp:%d ", 33)),
+		`did you mean "masquerade"?`:                                with("return", "masquarade"),
+		`quorum: a quorum of 3 can never be reached with 2 servers`: with("quorum", "3"),
+		`all-failed: the value "sorry" needs a fallback server`:     with("all-failed", "sorry"),
+		`sorry: 10.0.1.12:80 is already used by the server b`:       with("sorry", "10.0.1.12:80"),
+		`checks: 16 checks of 128 servers exceed the limit`:         with("server", repeated("s%d=10.0.1.%[1]d ", 128), "checks", repeated("; tcp port=%d", 16)[2:]),
 	} {
 		if _, problems := Parse(params); len(problems) != 1 || !strings.Contains(problems[0].Text, want) {
 			t.Errorf("got %q, want one problem with %q", agents.Sentence(problems), want)
@@ -130,7 +130,7 @@ func TestAdviceOnUnevenShares(t *testing.T) {
 		way   Return
 		slots int
 		want  string
-	}{{"route", 0, "deviates by 44 %; with slots = 16384 it would be at most 19 %"}, {"route", 16384, ""}, {"masquerade", 0, ""}} {
+	}{{"route", 0, "deviates by 44 %; slots = 16384 reduces that to 19 %"}, {"route", 16384, ""}, {"masquerade", 0, ""}} {
 		s.Return, s.Slots = c.way, c.slots
 		if got := strings.Join(sharesAdvice(s), ""); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)

@@ -218,7 +218,7 @@ var mutants = map[string]struct {
 		}
 		return m
 	}},
-	"stop leaves processes": {"a stop leaves no process, whichever died first", func() *mutant { return &mutant{leaks: true} }},
+	"stop leaves processes": {"a stop kills all remaining processes, regardless of which process died first", func() *mutant { return &mutant{leaks: true} }},
 	"a probe overlooks processes": {"a resource with leftover processes is not reported as stopped, and a start kills them", func() *mutant {
 		return &mutant{leaks: true}
 	}},

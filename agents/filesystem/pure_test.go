@@ -28,7 +28,7 @@ func TestOptions(t *testing.T) {
 		{"nosuid,noexec,suid", "flags=8 attrs=8"},
 		{"noatime,strictatime", "flags=1000000 attrs=20"},
 		{"noatime,atime,diratime,norelatime,silent,loud,iversion,symfollow,X-mount.owner=root", "flags=0 attrs=0"},
-		{"remount", "flags=0 attrs=0 refused: remount is an operation and not an option"},
+		{"remount", "flags=0 attrs=0 refused: remount is a mount operation and cannot be used as an option"},
 		{" noatime , , size=1m", "flags=400 attrs=10 data=size=1m"},
 	} {
 		o := parseOptions(c.text)

@@ -171,7 +171,7 @@ func TestNeverMounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectPart(t, a, req, agents.Start, "error: cannot mount "+device, "the device is in use")
-	expectRun(t, a, req, agents.Stop, strings.TrimSuffix(remark, ": ")+", and nothing on this host shows by whom: it was unmounted lazily, or a container or another host with the same kernel has it mounted")
+	expectRun(t, a, req, agents.Stop, strings.TrimSuffix(remark, ": ")+", although no process or mount on this host holds it: it was unmounted lazily, or is mounted in a container or host that shares this kernel")
 	unix.Close(fd)
 	expectRun(t, a, req, agents.Stop, "ok")
 }
@@ -205,9 +205,9 @@ func TestLoopDeviceHoldsIt(t *testing.T) {
 	loop := command(t, "losetup", "--find", "--show", image)
 	detach := func() { exec.Command("losetup", "--detach", loop).Run() }
 	t.Cleanup(detach)
-	expectPart(t, a, req, agents.Stop, "error: ", "no process holds it; it is used by "+loop+" on its file ")
+	expectPart(t, a, req, agents.Stop, "error: ", "no process holds it; it is used by the loop device "+loop+", which is backed by ")
 	lazily(t, req)
-	expectPart(t, a, req, agents.Stop, "error: ", "the device is still in use: it is used by "+loop+" on its file ")
+	expectPart(t, a, req, agents.Stop, "error: ", "the device is still in use: it is used by the loop device "+loop+", which is backed by ")
 	detach()
 	expectRun(t, a, req, agents.Stop, "ok")
 	expectFree(t, device)

@@ -32,7 +32,7 @@ func TestTypos(t *testing.T) {
 		{"options", "noatime nodev", `parameter options: "noatime nodev" contains a space; options are separated by commas`},
 		{"options", `context="a b,c d",ro`, ""},
 		{"options", `context="a b`, `parameter options: a quote " is not closed`},
-		{"options", "remount,ro", "parameter options: remount is an operation and not an option"},
+		{"options", "remount,ro", "parameter options: remount is a mount operation and cannot be used as an option"},
 		{"kill", "holder", `parameter kill: "holder" must be one of holders, none; did you mean "holders"?`},
 		{"create-directory", "ys", `parameter create-directory: "ys" is neither true nor false`},
 	} {
@@ -57,7 +57,7 @@ func TestInUseElsewhere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expectPart(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now, and nothing on this host shows by whom")
+	expectPart(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now, although no process or mount on this host holds it")
 	req.Elsewhere = true
 	expectRun(t, a, req, agents.ValidateAll, "ok")
 	unix.Close(fd)

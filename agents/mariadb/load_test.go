@@ -123,10 +123,10 @@ func checkRefusals(t *testing.T, primary *instance) {
 	s, _ := read(primary.req.Params)
 	for _, c := range []struct{ create, says, drop string }{
 		{"CREATE TABLE gone (a int); CREATE VIEW stale AS SELECT a FROM gone; DROP TABLE gone", "repair or drop the view `app`.`stale`", "DROP VIEW stale"},
-		{"REVOKE EXECUTE ON *.* FROM replicator", "`app`.`ones` calls a function, so GRANT EXECUTE", "GRANT EXECUTE ON *.* TO replicator"},
+		{"REVOKE EXECUTE ON *.* FROM replicator", "`app`.`ones` calls a function; on the primary, GRANT EXECUTE", "GRANT EXECUTE ON *.* TO replicator"},
 		{
 			"CREATE TABLE trx (a int, s bigint unsigned AS ROW START, e bigint unsigned AS ROW END, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING",
-			"`app`.`trx` is kept by transaction ID", "DROP TABLE trx",
+			"`app`.`trx` is versioned by transaction ID", "DROP TABLE trx",
 		},
 		{"CREATE TABLE mem (a int) ENGINE=MEMORY", "ALTER TABLE `app`.`mem` ENGINE=InnoDB", "DROP TABLE mem"},
 	} {

@@ -30,7 +30,7 @@ func TestLoweredLimits(t *testing.T) {
 	if silence, _ := view.silent("", time.Now()); silence != 0 {
 		t.Errorf("a new server counts as following nobody for %s", silence)
 	}
-	w.reports("n2", agents.OK, "max_connections = 20 is pending, and the server runs with 100")
+	w.reports("n2", agents.OK, "max_connections = 20 is configured, but the server still runs with 100")
 	w.do("n2", agents.Start) // with its watch
 	w.do("n1", agents.Promote)
 	w.code("n1", agents.RunningMaster)

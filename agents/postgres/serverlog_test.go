@@ -85,7 +85,7 @@ func TestADamagedReplica(t *testing.T) {
 
 func TestADataFolderOneLevelTooHigh(t *testing.T) {
 	s := settings{data: t.TempDir()}
-	if got := s.whyNoProgram("postgres"); !strings.Contains(got, "is it the right directory?") {
+	if got := s.whyNoProgram("postgres"); !strings.Contains(got, "is unknown: check the path") {
 		t.Error(got)
 	}
 	if err := os.MkdirAll(filepath.Join(s.data, "main", "global"), 0o700); err != nil {

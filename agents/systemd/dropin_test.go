@@ -195,7 +195,7 @@ func TestWarnings(t *testing.T) {
 	}
 	want := []string{
 		"job.service can be started by job.timer, outside the cluster; run: systemctl disable --now job.timer",
-		"part.service is started along with other.service, which wants it, outside the cluster",
+		"part.service is started outside the cluster whenever other.service starts, through a Wants= dependency",
 		"web.service is started at boot (enabled), outside the cluster; run: systemctl disable web.service",
 	}
 	if d := cmp.Diff(want, got); d != "" {

@@ -235,12 +235,12 @@ func TestMonitorDuringARestartByHand(t *testing.T) {
 // opposite. One that is managed all the same gets no order that would contradict its own.
 func TestUnitsTiedToOurDaemon(t *testing.T) {
 	h := newHost(t)
-	const advice = "; remove that setting: the cluster itself starts the unit, and stops it before the daemon exits"
+	const advice = "; remove that setting: the cluster itself starts and stops the unit"
 	late := h.add(fake.Unit{Name: "late.service", After: []string{"basic.target", "holdfast.service"}, Requires: []string{"holdfast.service"}})
 	bound := h.add(fake.Unit{Name: "bound.service", Requires: []string{"holdfast.service"}})
 	free := h.add(fake.Unit{Name: "free.service", After: []string{"basic.target"}})
-	expect(t, h.do(late, agents.ValidateAll, time.Second), "not installed: unit late.service has After=holdfast.service, and a shutdown could not stop them in order"+advice)
-	expect(t, h.do(bound, agents.ValidateAll, time.Second), "not installed: unit bound.service has Requires=holdfast.service, and a restart of the daemon would stop the service"+advice)
+	expect(t, h.do(late, agents.ValidateAll, time.Second), "not installed: unit late.service has After=holdfast.service, so systemd would stop the service before the daemon at shutdown"+advice)
+	expect(t, h.do(bound, agents.ValidateAll, time.Second), "not installed: unit bound.service has Requires=holdfast.service, so a restart of the daemon would stop the service"+advice)
 	expect(t, h.do(free, agents.ValidateAll, time.Second), "ok")
 	if err := h.agent.Sync(t.Context(), []string{"late", "bound", "free"}); err != nil {
 		t.Fatal(err)

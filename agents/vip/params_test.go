@@ -58,12 +58,12 @@ func TestValidate(t *testing.T) {
 	for params, want := range map[string]string{
 		"ip=10.77.0.30":                 "ok",
 		"ip=10.77.0.30 interface=lan1":  `not installed: parameter interface: there is no lan1 on this node (it has lo, lan0); did you mean "lan0"?`,
-		"ip=10.78.0.30":                 "not installed: parameter ip: no interface of this node has an address in the network of 10.78.0.30; if it is not mistyped, set the parameter interface (it has lo, lan0)",
+		"ip=10.78.0.30":                 "not installed: parameter ip: no interface of this node has an address in the network of 10.78.0.30; correct the address, or set the parameter interface (one of lo, lan0)",
 		"ip=10.77.0.255":                "not installed: parameter ip: 10.77.0.255 is the broadcast address of the network of lan0; use another address",
 		"ip=10.77.0.30 label=eth0:x":    `ok: parameter label: "eth0:x" does not begin with the interface's name; ifconfig and others expect a label such as "lan0:1"`,
 		"ip=10.77.0.0":                  "ok: parameter ip: 10.77.0.0 is the address of the network itself, which older machines cannot connect to",
 		"ip=10.77.0.1 interface=lan0":   "ok: parameter ip: 10.77.0.1 is on lan0 already; if it is this machine's own address, stopping the resource disconnects the machine",
-		"ip=10.77.0.1/24 interface=lo":  "ok: 10.77.0.1 is on lan0 of this node already; use another address if it is the machine's own, or remove it there if it is a leftover",
+		"ip=10.77.0.1/24 interface=lo":  "ok: 10.77.0.1 is on lan0 of this node already; use another address if this one is the machine's own, or remove the address if it is a leftover",
 		"ip=10.77.0.300":                `not configured: vip-10.77.0.300: parameter ip: "10.77.0.300" is not an IPv4 or IPv6 address, such as 192.0.2.10 or 192.0.2.10/24`,
 		"ip=10.77.0.30 interface=lan0 ": "ok",
 	} {

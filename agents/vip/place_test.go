@@ -42,8 +42,8 @@ func TestPlace(t *testing.T) {
 		{"2001:db8::5", "", "", "eth0/64 connected"},
 		{"2001:db9::5", "", "eth1", "eth1/128"},
 		{"fe80::9", "", "eth1", "eth1/64 connected"},
-		{"fe80::9", "", "", "error: parameter ip: no interface of this node has an address in the network of fe80::9; if it is not mistyped, set the parameter interface (it has lo, eth0, eth1, eth2)"},
-		{"10.2.0.1", "", "", "error: parameter ip: no interface of this node has an address in the network of 10.2.0.1; if it is not mistyped, set the parameter interface (it has lo, eth0, eth1, eth2)"},
+		{"fe80::9", "", "", "error: parameter ip: no interface of this node has an address in the network of fe80::9; correct the address, or set the parameter interface (one of lo, eth0, eth1, eth2)"},
+		{"10.2.0.1", "", "", "error: parameter ip: no interface of this node has an address in the network of 10.2.0.1; correct the address, or set the parameter interface (one of lo, eth0, eth1, eth2)"},
 		{"10.0.0.5", "", "eth7", "error: parameter interface: there is no eth7 on this node (it has lo, eth0, eth1, eth2); did you mean \"eth0\"?"},
 		{"10.9.9.9", "", "lo", "lo/32"},
 	} {

@@ -126,7 +126,7 @@ func TestRivalIsRefused(t *testing.T) {
 		})
 		req := request(map[string]string{"ip": c.ip})
 		r := run(a, req, agents.Start)
-		want := fmt.Sprintf("error: %s is held by another machine on lan0, MAC %s; not added", c.ip, mac)
+		want := fmt.Sprintf("error: %s is held by another machine on lan0, MAC %s; the address was not added", c.ip, mac)
 		if r.String() != want {
 			t.Errorf("got %s, want %s", r, want)
 		}
@@ -410,10 +410,10 @@ func TestReasons(t *testing.T) {
 	expectRun(t, a, req, agents.Start, "ok")
 	moved := request(map[string]string{"ip": "10.77.0.97", "interface": "lan0"})
 	expectRun(t, a, moved, agents.Monitor, "not running: 10.77.0.97 is on spare0, not on lan0")
-	expectRun(t, a, moved, agents.Start, "error: 10.77.0.97 is on spare0 of this node already; use another address if it is the machine's own, or remove it there if it is a leftover")
+	expectRun(t, a, moved, agents.Start, "error: 10.77.0.97 is on spare0 of this node already; use another address if this one is the machine's own, or remove the address if it is a leftover")
 	expectRun(t, a, req, agents.Stop, "ok")
 	gone := request(map[string]string{"ip": "10.99.0.1"})
-	expectRun(t, a, gone, agents.Start, "not installed: parameter ip: no interface of this node has an address in the network of 10.99.0.1; if it is not mistyped, set the parameter interface (it has lo, lan0, spare1, spare0)")
+	expectRun(t, a, gone, agents.Start, "not installed: parameter ip: no interface of this node has an address in the network of 10.99.0.1; correct the address, or set the parameter interface (one of lo, lan0, spare1, spare0)")
 	expectRun(t, a, gone, agents.Stop, "ok")
 	os.WriteFile("/proc/sys/net/ipv6/conf/spare0/disable_ipv6", []byte("1"), 0o644)
 	v6 := request(map[string]string{"ip": "fd99::1", "interface": "spare0"})

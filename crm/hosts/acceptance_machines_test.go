@@ -61,7 +61,7 @@ func TestACopiedStateDoesNotStart(t *testing.T) {
 	out := mustExec(t, c.lab, "n3", "sh", "-c", fmt.Sprintf(`systemctl stop holdfast; rm -rf /var/lib/holdfast/* /run/holdfast/*
 		tar -xf /root/state.tar.gz -C /var/lib/holdfast; ip address add %s/32 dev lo
 		timeout 10 crm agent 2>/dev/null; crm status 2>&1; true`, c.lab.Address("n2", 0)))
-	if !strings.Contains(out, "cannot start: this node's state comes from another machine") {
+	if !strings.Contains(out, "cannot start: this node's state was copied from another machine") {
 		t.Errorf("the status on the copy:\n%s", out)
 	}
 	c.await("n2 is undisturbed", 20*time.Second, func(s *api.Status) bool {

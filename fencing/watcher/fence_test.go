@@ -79,8 +79,8 @@ func TestAnUnfenceableNodeIsNotReportedOff(t *testing.T) {
 	}{
 		"silent and two of three lost": {3, 2, 7, cut, "watches for messages on 1 of 3 disks"},
 		"silent and one of two lost":   {2, 1, 7, cut, "watches for messages on 1 of 2 disks"},
-		"a later boot":                 {1, 0, 8, nil, "boot 7 watched the slot, but the fencing target is boot 8"},
-		"an unknown boot":              {1, 0, 0, nil, "it is not known which boot"},
+		"a later boot":                 {1, 0, 8, nil, "the node last watched its slot during boot 7, but the fencing request is for boot 8"},
+		"an unknown boot":              {1, 0, 0, nil, "its boot number is not known"},
 		"unwatched":                    {1, 0, 7, func(m *machine) { m.leave <- true; <-m.left }, "the node stopped watching its slot"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -82,12 +82,12 @@ func TestPage(t *testing.T) {
 	for _, step := range []struct{ keys, first, last string }{
 		{"", "1", "6 more lines below: space or arrows; q quits"},
 		{"k", "1", "6 more lines below: space or arrows; q quits"},
-		{"\x1b[B\x1bOBj", "4", "3 more lines below, 3 above: space, b, arrows; q quits"},
+		{"\x1b[B\x1bOBj", "4", "3 more lines below, 3 above: space, b or arrows scroll; q quits"},
 		{" ", "7", "6 more lines above: b or arrows; q quits"},
 		{"g", "1", "6 more lines below: space or arrows; q quits"},
 		{"\x1b[F", "7", "6 more lines above: b or arrows; q quits"},
-		{"b\x1b[A", "2", "5 more lines below, 1 above: space, b, arrows; q quits"},
-		{"\x1b[99;9x\x1b", "2", "5 more lines below, 1 above: space, b, arrows; q quits"},
+		{"b\x1b[A", "2", "5 more lines below, 1 above: space, b or arrows scroll; q quits"},
+		{"\x1b[99;9x\x1b", "2", "5 more lines below, 1 above: space, b or arrows scroll; q quits"},
 	} {
 		for _, key := range keys(step.keys) {
 			if p.press(key) {

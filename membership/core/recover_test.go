@@ -253,7 +253,7 @@ func oldCopy(t *testing.T, w *world) {
 	a.start(true)
 	w.runUntil(20*time.Second, "three voters", func() bool { return w.voters() == 3 && b.node != nil && b.node.View().Named(b.self.Name).Voter })
 	w.settle()
-	if got := w.saw("old copy: the log ends at"); got == 0 || w.saw("lapsed") > 2 {
+	if got := w.saw("old copy: its log ends at"); got == 0 || w.saw("lapsed") > 2 {
 		t.Errorf("it was told %d times, as %d events", got, w.saw("lapsed"))
 	}
 }
