@@ -263,7 +263,7 @@ func TestANodesOwnAddressIsNoResource(t *testing.T) {
 	for _, own := range []string{"192.0.2.11", "192.0.2.12/24", "2001:db8:0::12"} {
 		cand := document(strings.Replace(text, "192.0.2.100", own, 1))
 		cand.Base = f.State().Config.Version
-		if _, err := c.Commit(t.Context(), cand); kindOf(err) != Invalid || !strings.Contains(err.Error(), "would cut it off") {
+		if _, err := c.Commit(t.Context(), cand); kindOf(err) != Invalid || !strings.Contains(err.Error(), "would disconnect the node") {
 			t.Errorf("%s: %v", own, err)
 		}
 	}

@@ -35,7 +35,7 @@ func TestAdviceForReadersWaitsForTheAgent(t *testing.T) {
 	r := withReplicas(t, "")
 	r.must(t, state.Command{SetNode: &state.SetNode{Node: "n3", Standby: new(true)}})
 	r.report(t, "n3 master-db", "n3 db-serves")
-	want := []string{"crm node online n3", "wait until the agent of db sets db-serves on n3, which location db_reads_where_served reads"}
+	want := []string{"crm node online n3", "wait until the agent of db sets db-serves on n3; location db_reads_where_served depends on that attribute"}
 	if got := explained(t, r.c, "db_read_ip").Fixes["n3"]; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

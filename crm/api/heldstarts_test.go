@@ -18,7 +18,7 @@ func TestWhatIsMountedByHandElsewhereIsNotStopped(t *testing.T) {
 	_, ban := c.Resource(t.Context(), "web", "ban", ResourceRequest{Node: where}, false)
 	_, standby := c.Node(t.Context(), where, "standby", NodeRequest{}, false)
 	for _, err := range []error{move, ban, standby} {
-		if err == nil || !strings.Contains(err.Error(), "web would be interrupted, and could not start again: the disk of web is mounted for writing on /mnt of "+other) {
+		if err == nil || !strings.Contains(err.Error(), "web would be interrupted, and could not start again: the disk of web is mounted for writing at /mnt on "+other) {
 			t.Error(err)
 		}
 	}

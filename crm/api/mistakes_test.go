@@ -22,7 +22,7 @@ func TestAVerbRefusesWhatItWouldIgnore(t *testing.T) {
 	for _, x := range [][3]string{
 		{"resources/web/stop", `{"node":"n2"}`, "is for ban, cleanup, clear, move, prefer"},
 		{"resources/web/stop", `{"for":60}`, "is for ban, prefer"},
-		{"resources/web/move", `{"node":"n2","for":60}`, "move takes no"},
+		{"resources/web/move", `{"node":"n2","for":60}`, "move does not accept the field"},
 		{"resources/web/ban", `{"node":"n2","score":"5"}`, "is for prefer"},
 		{"resources/-/cleanup", `{"off":true}`, "is for maintenance"},
 		{"nodes/n2/maintenance", `{"off":true}`, "is for fence"},

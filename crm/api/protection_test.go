@@ -217,7 +217,7 @@ func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the notes", strings.Join(p.Notes, "\n"), "only its watchdog could fence n2, and that is not armed")
+	wantWords(t, "the notes", strings.Join(p.Notes, "\n"), "only its watchdog could fence n2, and the watchdog is not armed")
 }
 
 func TestNoFailoverIsPromisedWithoutADevice(t *testing.T) {

@@ -25,11 +25,11 @@ func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
 	for want, cmd := range map[string]state.Command{
 		"db runs on n1, and here too, where the cluster did not start it: umount /srv": {Alerted: &state.Alerted{}},
 
-		"'crm node ready n1'":   {SetNode: &state.SetNode{Node: "n1", Maintenance: new(true)}},
-		"'crm maintenance off'": {SetCluster: &state.SetCluster{Maintenance: new(true)}},
-		"'crm resource manage'": {SetUnwatched: &state.SetUnwatched{Add: []string{"db"}}},
-		"is back or fenced":     {Lost: &state.Lost{Node: "n1", Boot: 1}},
-		"runs it nowhere":       {SetResource: &state.SetResource{Resource: "db", TargetRole: new("Stopped")}},
+		"'crm node ready n1'":        {SetNode: &state.SetNode{Node: "n1", Maintenance: new(true)}},
+		"'crm maintenance off'":      {SetCluster: &state.SetCluster{Maintenance: new(true)}},
+		"'crm resource manage'":      {SetUnwatched: &state.SetUnwatched{Add: []string{"db"}}},
+		"is back or fenced":          {Lost: &state.Lost{Node: "n1", Boot: 1}},
+		"no managed copy is running": {SetResource: &state.SetResource{Resource: "db", TargetRole: new("Stopped")}},
 	} {
 		f, c := withStray(t)
 		if f.apply(cmd); cmd.SetResource != nil {
@@ -62,7 +62,7 @@ func TestAMoveIsRefusedWhileThereIsASecondCopy(t *testing.T) {
 func TestAWhatIfPlanNamesReportedCopies(t *testing.T) {
 	f, _ := withStray(t)
 	p, err := preview.Suppose(f.State(), f.Cluster(), []string{"node-fail=n1"}, time.Now())
-	if err != nil || !strings.Contains(strings.Join(p.Notes, "\n"), "n2 runs db, started manually") {
+	if err != nil || !strings.Contains(strings.Join(p.Notes, "\n"), "n2 runs a manually started copy of db") {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

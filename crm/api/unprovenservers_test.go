@@ -22,7 +22,7 @@ func (d halfProven) Directed(context.Context, string, string, uint64) (*balance.
 
 func TestTheLastServerThatHasAnsweredIsNotDrainedUnawares(t *testing.T) {
 	for want, b := range map[string]balance.ServerStatus{
-		"went to b have had no answer": {Connections: 1},
+		"sent to b have had no answer": {Connections: 1},
 		"no client has connected to b": {},
 		"[]":                           {Connections: 1, Answered: true},
 	} {

@@ -288,7 +288,7 @@ func TestAPlanSaysWhatAStopOfTheDirectorResets(t *testing.T) {
 	if _, err := c.SetServer(ctx, "lb", "b", "weight", ServerRequest{Weight: new(3)}); err != nil {
 		t.Fatal(err)
 	}
-	expect("older than the weight set for b")
+	expect("opened before the weight was set for b")
 	if _, err := c.SetServer(ctx, "lb", "a", "drain", ServerRequest{}); err != nil {
 		t.Fatal(err)
 	}
@@ -478,7 +478,7 @@ resource "virtual_server" "other" {
   return  = "route"
   server "a" { address = "10.0.1.1:`+port+`" }`)
 		dry, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true)
-		if err != nil || strings.Contains(strings.Join(dry.Plan.Resets, ""), "downloads may hang") != want {
+		if err != nil || strings.Contains(strings.Join(dry.Plan.Resets, ""), "downloads through it may hang") != want {
 			t.Errorf("port %s: %+v, %v", port, dry, err)
 		}
 	}
@@ -507,7 +507,7 @@ func TestAPlanTellsOfACloneThatHasYetToListen(t *testing.T) {
 func TestAPlanSaysWhyAClonesNodesAreNotEnough(t *testing.T) {
 	_, c, text := withBalancer(t, "servers = app")
 	for edit, want := range map[[2]string]string{
-		{"servers =", "quorum = 3\nservers ="}: "its quorum is 3, and it can reach 2",
+		{"servers =", "quorum = 3\nservers ="}: "its quorum is 3 servers, but it has at most 2 available",
 		{"10.0.0.100", "fd00::100"}:            "n1 has the address 10.0.1.11, in a different address family",
 	} {
 		plan, err := c.Plan(t.Context(), document(strings.Replace(text, edit[0], edit[1], 1)))

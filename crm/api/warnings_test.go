@@ -94,7 +94,7 @@ func TestTheStatusSaysWhatALeavingNodeWaitsFor(t *testing.T) {
 	f, _ := withWeb(t, "", "")
 	f.frozen = true
 	for node, want := range map[string]string{
-		"n1": "n1 is leaving (reboot) when these have stopped: web",
+		"n1": "n1 is leaving (reboot) when these resources have stopped: web",
 		"n2": "n2 is leaving (reboot)",
 	} {
 		f.must(t, state.Command{By: node, Leave: &state.Leave{Node: node, Reason: "reboot"}})

@@ -64,7 +64,7 @@ func (d *decoder) alert(b instance) {
 	a.Select = b.texts("select")
 	for _, s := range a.Select {
 		if known := selectable(a.Kind); !slices.Contains(known, s) {
-			d.errorf(b.Body.Attributes["select"].Expr.Range(), syntax.WrongValue, "Wrong value", "%q is not an event type that this alert can select.%s", s, orKnown(s, known))
+			d.errorf(b.Body.Attributes["select"].Expr.Range(), syntax.WrongValue, "Wrong value", "%q is not an event type for this alert.%s", s, orKnown(s, known))
 		}
 	}
 	a.SelectAttributes = b.texts("select-attributes")

@@ -100,7 +100,7 @@ func TestOneDiskTwoNames(t *testing.T) {
 		"handed over by another name": {
 			mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/sdb ext4", "/dev/vg/alias ext4"),
 			`Cannot run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" uses until this change, ` +
-				`so a start would not wait for its stop; write /dev/vg/data, or stop "fs0" first`,
+				`so both could be active together; write /dev/vg/data, or stop "fs0" first`,
 		},
 		"handed over by the same name":       {mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/sdb ext4", "/dev/vg/data ext4"), ""},
 		"its own disk by another name":       {mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/vg/alias ext4"), ""},

@@ -33,7 +33,7 @@ func TestTheWayBackNeedsASecondAddress(t *testing.T) {
 func TestUnlikelyServersDrawAWarning(t *testing.T) {
 	const heavy = "server \"a\" {\naddress = \"10.0.1.11\"\nweight = 100\n}\n"
 	for servers, want := range map[string]string{
-		"servers = app": "answer them directly",
+		"servers = app": "reply to clients directly",
 		heavy + `server "b" { address = "10.0.1.12" }`: "default weight 1",
 	} {
 		_, found := decodeText(fmt.Sprintf(`resource "process" "app" {

@@ -97,7 +97,7 @@ group "front" {
 	} {
 		old, _ := decodeText(fmt.Sprintf(text, c.before), config.Options{})
 		_, found := decodeText(fmt.Sprintf(text, c.after), config.Options{InForce: old.Policy, ToRun: true, Force: c.force})
-		if found.HasErrors() != c.refused || strings.Contains(fmt.Sprint(found), "never started again") != c.told {
+		if found.HasErrors() != c.refused || strings.Contains(fmt.Sprint(found), "can never restart") != c.told {
 			t.Errorf("%+v: %v", c, found)
 		}
 	}
