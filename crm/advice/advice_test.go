@@ -153,9 +153,9 @@ func TestAFailingScriptIsMendedAndNotIgnored(t *testing.T) {
 
 func TestALocationThatReadsAnAgentsAttributeIsNotRemoved(t *testing.T) {
 	for attribute, want := range map[string]string{
-		"proxy-status": "wait until the agent of proxy sets proxy-status on n2, which location where reads",
-		"master-proxy": "wait until the agent of proxy changes master-proxy on n2, which location where reads",
-		"pingd":        "wait until the agent of router sets pingd on n2, which location where reads",
+		"proxy-status": "wait until the agent of proxy sets proxy-status on n2; location where depends on that attribute",
+		"master-proxy": "wait until the agent of proxy changes master-proxy on n2; location where depends on that attribute",
+		"pingd":        "wait until the agent of router sets pingd on n2; location where depends on that attribute",
 		"rack":         "remove location where",
 	} {
 		in := cluster()

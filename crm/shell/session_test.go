@@ -140,7 +140,7 @@ run configure primitive x
 crm(live/n1)configure*# up
 ask There are changes pending. Do you want to commit them?
 ask Discard the changes?
-error: the changes are kept: 'commit', or 'refresh' to discard them
+error: the changes are kept: type 'commit' to apply them, or 'refresh' to discard them
 crm(live/n1)configure*# up
 ask There are changes pending. Do you want to commit them?
 run configure commit

@@ -20,7 +20,7 @@ func TestADamagedTableShowsInThefirstLine(t *testing.T) {
 
 func TestServersThatNoClientReachesShowInThefirstLine(t *testing.T) {
 	vs := api.VirtualServer{Director: "n1", Status: balance.Status{Good: 3, Servers: []balance.ServerStatus{{Silent: true}, {}, {Silent: true}}}}
-	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.HasSuffix(first, "3 of 3 servers good, but the clients of 2 get no answer") {
+	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.HasSuffix(first, "3 of 3 servers good, but clients get no answer from 2 of the servers") {
 		t.Error(first)
 	}
 }
@@ -60,7 +60,7 @@ func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
 		{api.VirtualServer{}, app1, ""},
 		{api.VirtualServer{Adopts: true}, app1, "is not running"},
 		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Removed: removed}}, app1, ""},
-		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, balance.ServerStatus{Server: app1.Server, Uncounted: true}, "idle since the start on n1"},
+		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, balance.ServerStatus{Server: app1.Server, Uncounted: true}, "idle since balancing started on n1"},
 		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, app1, ""},
 		{api.VirtualServer{Director: "n1", Status: balance.Status{Removed: removed}}, balance.ServerStatus{}, "the server was removed"},
 	} {
@@ -107,7 +107,7 @@ func TestAFailedServerShowsItsLatestAnswer(t *testing.T) {
 
 func TestADirectorThatDoesNotAnswerShowsInThefirstLine(t *testing.T) {
 	vs := api.VirtualServer{Resource: "web_lb", Director: "n1", Silent: "it does not run on this node"}
-	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.Contains(first, "last known on n1, which does not confirm it") {
+	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.Contains(first, "last known on n1 (unconfirmed)") {
 		t.Error(first)
 	}
 }

@@ -21,7 +21,7 @@ func TestLabInterrupted(t *testing.T) {
 		t.Run(stage.name, func(t *testing.T) {
 			l := newLab(t)
 			leftovers := l.watchLeftovers()
-			l.start("up --vm --nodes", stage.nodes, stackFile(t)).awaitOutput(stage.name).signal(os.Interrupt).finish(69, "interrupted: nothing is left")
+			l.start("up --vm --nodes", stage.nodes, stackFile(t)).awaitOutput(stage.name).signal(os.Interrupt).finish(69, "interrupted: lab "+l.name+" was removed completely")
 			leftovers.check()
 		})
 	}

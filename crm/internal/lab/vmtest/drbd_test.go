@@ -26,7 +26,7 @@ func TestStorageDRBD(t *testing.T) {
 		writers := len(l.records().Writers)
 		l.must("fencing stays-off", primary)
 		l.must("kill", primary)
-		l.awaitStatus(stale, "mirror is not promoted, because "+stale+" may lack writes that "+primary+" made alone")
+		l.awaitStatus(stale, "mirror is not promoted, because "+stale+" may lack writes that "+primary+" made while disconnected")
 		if s := l.status(stale); len(s.Failures)+len(s.Problems) > 0 { // DRBD would refuse a promotion too, but none may be tried
 			l.Errorf("failures %+v, problems %+v", s.Failures, s.Problems)
 		}

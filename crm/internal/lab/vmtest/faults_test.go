@@ -37,7 +37,7 @@ func testBadFaults(l testLab) {
 	l.expect(105, `no disk "/dev/x": it has .*/dev/shared`, "disk fails --disk /dev/x")
 	l.expect(64, "not a valid snapshot name", "snapshot n1 --as A/B")
 	l.expect(105, "has no snapshot", "revert n1")
-	l.expect(73, "other data than records", "exec n1 crm lab writer /etc/hosts")
+	l.expect(73, "data that 'crm lab writer' did not write", "exec n1 crm lab writer /etc/hosts")
 	out, err := exec.Command("crm", "__complete", "lab", "--name", l.name, "disk", "fails", "--disk", "/dev/").Output()
 	if !strings.HasPrefix(string(out), "/dev/local\n/dev/shared\n") {
 		l.Errorf("completion of --disk: %v:\n%s", err, out)

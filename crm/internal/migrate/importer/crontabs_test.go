@@ -35,7 +35,7 @@ func TestCrontabsKeepTheirMeaning(t *testing.T) {
 		{"cronie", "shop", daily + `echo 'a\\b'`, `'a\\\\b'`, "--cron cronie"},
 		{"", "shop", "CRON_TZ=Europe/Paris\n" + daily + "x", "ignores CRON_TZ", "!Paris"},
 		{"cronie", "shop", daily + "-n /bin/x", `command = "/bin/x"`, "option -n"},
-		{"", "shop", "*/90 * * * * shop x", `"*/60 * * * *"`, "exceeds its field"},
+		{"", "shop", "*/90 * * * * shop x", `"*/60 * * * *"`, "exceeds the field's range"},
 		{"", "shop", "0 0 12 * * ? shop /bin/x", `schedule = "0 0 12 * * ?"`, `command = "/bin/x"`, "Quartz"},
 		{"", "shop", "0 0 12 ? * MON-FRI 2040 shop /bin/x", `schedule = "0 0 12 ? * MON-FRI 2040"`, `user = "shop"`},
 		{"", "shop", "0 0 12 * * * shop /bin/x", "needs ? for either day or weekday"},

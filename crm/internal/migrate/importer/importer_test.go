@@ -121,7 +121,7 @@ var mistakes = [][2]string{
 	{"pcs stonith create f fence_ipmilan pcmk_host_list=$NODES\n", "f:1: cannot determine the value of $NODES"},
 	{"if test -f x; then\n" + create + "else\n" + create + "fi\n", "f:1: several branches"},
 	{"for n in a b; do\n[ $n = a ] && continue\npcs node attribute $n x=1\ndone\n", "f:1: line 2 may skip"},
-	{create + "f() { f; }; f\n", "f:2: the script repeats or nests too much"},
+	{create + "f() { f; }; f\n", "f:2: the script has too many loop iterations or nesting levels"},
 	{create + "X=ab; for i in {1..60}; do X=$X$X; done\npcs resource update a x=$X\n", "f:3: the variables of the script expand to too much"},
 	{"pcs resource create website Dummy\npcs constraint location webiste prefers n1\n", `f:2: there is no resource "webiste": did you mean "website"?`},
 	{"crm configure <<END\nprimitive a Dummy \\\n x=1\nprimitive a Dummy\nEND\n", `f:4: "a" is already defined at f:2`},

@@ -78,11 +78,11 @@ func TestMisplacedSettingsStayWithoutEffect(t *testing.T) {
 		{primitive + "params priority=5 notify=me", "!is passed"},
 		{primitive + "meta clone-max=1\nclone c a", "clone-max has an effect only on a clone"},
 		{primitive + "\ngroup g a target-role=Stopped", `params { target-role = "Stopped" }`, "g: target-role is passed"},
-		{primitive + "op start requires=nothing", "!nvpair", "requires of an operation is left out"},
+		{primitive + "op start requires=nothing", "!nvpair", "the operation attribute 'requires' is left out"},
 		{"property cluster-infrastructure=cman expected-quorum-votes=2 no_quorum_policy=ignore batch-limit=1", "options { batch-limit = 1 }", "expected-quorum-votes is left out"},
 		{"property cluster-infrastructure=corosync", `cluster-infrastructure = "corosync"`},
 		{"property default-resource-stickiness=5", `defaults "resource" { resource-stickiness = 5 }`, "!options", "as in Pacemaker 1"},
-		{"rsc_defaults resource-stickiness=1\nproperty default-resource-stickiness=5", "resource-stickiness = 1", "overrules it"},
+		{"rsc_defaults resource-stickiness=1\nproperty default-resource-stickiness=5", "resource-stickiness = 1", "the configured default for resource-stickiness takes precedence"},
 		{"totem {\ncluster_name: c\n}\nquorum {\ntoken: 9000\n}", "!9s", "f:5: token: is left out"},
 	})
 }
@@ -93,12 +93,12 @@ func TestPcsCommandsAsPcsReadsThem(t *testing.T) {
 		{tied + "pcs resource clone b", "with = b-clone", "!literal"},
 		{tied + "pcs resource master m b", "with = m", "!literal"},
 		{create + "pcs constraint location a prefers n1\npcs resource promotable a\npcs constraint location a-clone avoids n1", "-INFINITY", "!= INFINITY", "!literal"},
-		{create + other + "pcs constraint order set a b\npcs resource clone b", "[a, b-clone]", "although pcs leaves them"},
+		{create + other + "pcs constraint order set a b\npcs resource clone b", "[a, b-clone]", "pcs would leave them unchanged"},
 		{create + "pcs resource update a Dummy x=1 meta stray priority=2", "x = 1", "meta { priority = 2 }", `"Dummy" is skipped`, `"stray" is skipped`},
 		{create + other + "pcs constraint order a then b option kind=Optional", `"Optional"`, `"option" is skipped`},
-		{"pcs resource create a Stateful meta master-max=3 priority=1 --master", "meta { priority = 1 }", "master-max = 3", "master-max is given to the master", "!only on a clone"},
+		{"pcs resource create a Stateful meta master-max=3 priority=1 --master", "meta { priority = 1 }", "master-max = 3", "master-max is set on the promotable clone", "!only on a clone"},
 		{"pcs resource create a Dummy meta interleave=true --clone", "interleave has an effect only on a clone"},
-		{create + "pcs cluster cib-push other.xml", "f:2: no pcs command of the script has made the file"},
+		{create + "pcs cluster cib-push other.xml", "f:2: the file that is pushed here is left out"},
 		{"pcs -f my.xml resource create a Dummy\npcs cluster cib-push ./my.xml", "!pushed"},
 	})
 }
@@ -177,12 +177,12 @@ func TestPastedTextsComeIn(t *testing.T) {
 		{at + primitive + "\n" + at + "delete a^C\n" + at + "commit", `"a" {`, "f:2: this command was cancelled"},
 		{"$ pcs resource create a Dummy x='^C' --wait\n^C\n$ ^C", `x = "^C"`, "!cancelled"},
 		{"$ " + create + "$ pcs resource defaults\nresource-stickiness=5", "!resource-stickiness"},
-		{"$ pcs resource create a Dummy\n  op monitor interval=5", monitor, "f:1: no backslash ends this line"},
+		{"$ pcs resource create a Dummy\n  op monitor interval=5", monitor, "f:1: this line does not end with a backslash"},
 		{"$ crm configure <<END\n> " + primitive + "\n> END\n$ for r in b; do\n> pcs resource create $r Dummy\n> done", `"a"`, `"b"`},
 		{"# pcs resource create a Dummy \\\n#   op monitor interval=5", monitor},
 		{"#!/bin/sh\n" + create + "# " + other, `!"b" {`, "!" + session},
 		{"```sh\n" + create + "```", `"a"`},
-		{"[root@n1 ~]# cibadmin -Q -o resources\n<resources><primitive id='a' class='lsb' type='x'/></resources>\n[root@n1 ~]# ", `"lsb:x"`, "f:1: this line was copied"},
+		{"[root@n1 ~]# cibadmin -Q -o resources\n<resources><primitive id='a' class='lsb' type='x'/></resources>\n[root@n1 ~]# ", `"lsb:x"`, "f:1: this line looks like a shell prompt"},
 		{"$ cat corosync.conf\ntotem {\ncluster_name: c\n}", `cluster "c"`},
 
 		{primitive + "x=“one two” y=‘three’ z=\"four” op monitor interval=″5″", `x = "one two" y = "three" z = "four"`, monitor, "f:1: typographic quotes and dashes"},
@@ -192,8 +192,8 @@ func TestPastedTextsComeIn(t *testing.T) {
 		{"pcs\u00a0resource create\u202fa\u200b Dummy x='1\u00a02'", `"a"`, "no-break spaces"},
 		{"vrrp_script s {\nscript “/bin/killall –0 x”\n}\n" + instance("track_script {\ns\n}"), `"/bin/killall -0 x"`, "f:2: typographic"},
 
-		{primitive + "\nproperty batch-limit=1 \\\ncommit", "batch-limit = 1", "f:3: the line before ends with a backslash"},
-		{primitive + "params x=1 \\\nprimitive b Dummy", `"b"`, "f:2: the line before"},
+		{primitive + "\nproperty batch-limit=1 \\\ncommit", "batch-limit = 1", "f:3: the previous line ends with a backslash"},
+		{primitive + "params x=1 \\\nprimitive b Dummy", `"b"`, "f:2: the previous line"},
 		{"op_defaults mine \\\n timeout=9", `timeout = "9s"`, "mine is read as the name of the set"},
 		{primitive + "\nprimitive b Dummy\norder o Optional a b", `kind = "Optional"`, "!literal"},
 	}...))
@@ -213,7 +213,7 @@ func TestKeepalivedAsKeepalivedReadsIt(t *testing.T) {
 	const script, misc = "vrrp_script s {\nscript /bin/s\n}\n", "MISC_CHECK {\nmisc_path /bin/m\n"
 	const nobody, promotes = `environment = "MASTER='' BACKUP=''"`, `environment = "MASTER=/bin/up BACKUP=''"`
 	checkOutcomes(t, []outcome{
-		{instance("notify_master /bin/one\nnotify_master /bin/two"), "/bin/one", "!/bin/two", "f:5: notify_master is left out: it is given twice, and keepalived takes the one in line 4"},
+		{instance("notify_master /bin/one\nnotify_master /bin/two"), "/bin/one", "!/bin/two", "f:5: notify_master is left out: it is given twice, and keepalived uses the definition in line 4"},
 		{instance("interface eth1"), `interface = "eth1"`, "f:2: interface is left out"},
 		{instance("state MASTER\nstate BACKUP\nnopreempt"), "!resource-stickiness = 1000", "f:5: state is left out"},
 		{"net_namespace one\nnet_namespace two\n" + instance(""), `namespace = "one"`, "f:2: net_namespace is left out"},
@@ -221,9 +221,9 @@ func TestKeepalivedAsKeepalivedReadsIt(t *testing.T) {
 		{"global_defs {\nscript_user a\n}\nglobal_defs {\nscript_user b\n}\n" + instance("notify /bin/n"), `user = "b"`, "f:2: script_user is left out"},
 		{script + instance("track_script {\ns weight 5\ns weight 6\n}"), "score = 5", "!score = 6", "f:9: s is left out"},
 		{instance("track_script { s }") + script, `!"track"`, "its vrrp_script comes later"},
-		{script + instance("track_script s"), "no { follows it"},
-		{instance("virtual_ipaddress { 192.0.2.2 dev eth0 dev eth1 }"), "!192.0.2.2/", "has dev twice"},
-		{instance("url {\n}\npriority 5"), "takes the } of this block for the end of vrrp_instance"},
+		{script + instance("track_script s"), "the opening { is missing"},
+		{instance("virtual_ipaddress { 192.0.2.2 dev eth0 dev eth1 }"), "!192.0.2.2/", "specifies 'dev' twice"},
+		{instance("url {\n}\npriority 5"), "mistakes this block's } for the end of vrrp_instance"},
 		{server("", "TCP_CHECK {\nnb_get_retry 5\n}"), "fail-after = 2", "nb_get_retry is left out"},
 		{server("", "DNS_CHECK {\nname one\nname two\n}"), `name = "one"`},
 		{server("", "TCP_CHECK {\nconnect_port 3306\n}"), `check "mysql" { port = 3306`, `TCP_CHECK becomes check "mysql"`},

@@ -128,7 +128,7 @@ func TestAPlanWarnsOfCuttingThePageOff(t *testing.T) {
 	apply := "do=apply&base=1&document=shop.hcl&opened=shop.hcl&text="
 	for _, try := range []struct{ local, form, want string }{
 		{"192.0.2.100", "do=stop&resource=address", "This stops or moves 192.0.2.100"},
-		{"192.0.2.100", apply + url.QueryEscape(text), "This removes from remote-names 192.0.2.100"},
+		{"192.0.2.100", apply + url.QueryEscape(text), "This removes the remote-names entry 192.0.2.100"},
 		{"192.0.2.1", apply + url.QueryEscape(text+`cluster "test" { remote-access = false }`), "This turns remote access off"},
 		{"192.0.2.1", "do=stop&resource=address", ""},
 		{"192.0.2.100", "do=stop&resource=mailer", ""},

@@ -31,7 +31,7 @@ func TestLoopbackIsForTheHolderOfItsLink(t *testing.T) {
 	cookie := ask(b, "GET "+link).Result().Cookies()[0]
 	expect(t, ask(b, "GET "+origin+"/ui/nodes?x=1", cookie), 200, "http://crm/ui/nodes?x=1 []")
 	expect(t, ask(b, "GET "+origin+"/ui/session", cookie), 200, `"origins":[]`)
-	expect(t, ask(b, "GET http://rebound.example:8413/", cookie), 403, "only as localhost")
+	expect(t, ask(b, "GET http://rebound.example:8413/", cookie), 403, "only requests addressed to localhost")
 	expect(t, ask(b, "POST "+origin+"/ui/do", cookie, "Sec-Fetch-Site: same-site"), 403, "another site")
 	expect(t, ask(b, "POST "+origin+"/v1/access/link", cookie), 403, "cannot manage")
 	expect(t, ask(b, "POST "+origin+"/ui/sign-out", cookie), 200, "signed out")

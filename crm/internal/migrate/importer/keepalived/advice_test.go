@@ -84,17 +84,17 @@ func TestCommandsThatEndKeepalivedDrawARemark(t *testing.T) {
 func TestRemarksOnVirtualServers(t *testing.T) {
 	const onPort80 = "HTTP_GET {\n url { path /health }\n connect_port 80\n}"
 	for _, c := range []struct{ text, has, lacks string }{
-		{balanced("sorry_server 127.0.0.1 8090", ""), "a vip of its own", `"127.0.0.1:8090"`},
-		{balanced("sorry_server 192.0.2.1 8090", ""), "a vip of its own", `"192.0.2.1:8090"`},
-		{balanced("sorry_server 10.0.0.9 8090", ""), `"10.0.0.9:8090"`, "a vip of its own"},
+		{balanced("sorry_server 127.0.0.1 8090", ""), "a separate vip", `"127.0.0.1:8090"`},
+		{balanced("sorry_server 192.0.2.1 8090", ""), "a separate vip", `"192.0.2.1:8090"`},
+		{balanced("sorry_server 10.0.0.9 8090", ""), `"10.0.0.9:8090"`, "a separate vip"},
 		{balanced("quorum 3", "weight 3", "", ""), "quorum 3 is left out", "virtual server fails"},
-		{balanced("quorum 2", "", "", "weight 0"), "weight 0 added nothing to the sum", "quorum 2 is left out"},
+		{balanced("quorum 2", "", "", "weight 0"), "did not count servers with weight 0", "quorum 2 is left out"},
 		{balanced("delay_loop 0", "TCP_CHECK {\n}"), "delay_loop 0 is treated as unset, which means 60s", `"0s"`},
 		{balanced("alpha", ""), "alpha is left out", "not needed"},
 		{balanced("real_server 10.0.0.9 81 {\n"+onPort80+"\n}", onPort80), "port       = 80", `check "tcp"`},
 		{balanced("real_server 10.0.0.9 80 {\n" + onPort80 + "\n}\nreal_server 10.0.0.8 81 {\n" + onPort80 + "\n}"), "port       = 80", `check "tcp"`},
-		{balanced("lb_algo fo", "", ""), "standby servers get connections too", "whatever their load"},
-		{balanced("", "HTTP_GET {\n url {\n regex closed\n regex_no_match\n}\n}"), "cannot forbid a text", "body ="},
+		{balanced("lb_algo fo", "", ""), "Now all servers get connections", "whatever their load"},
+		{balanced("", "HTTP_GET {\n url {\n regex closed\n regex_no_match\n}\n}"), "cannot fail on matching text", "body ="},
 	} {
 		r := translated(t, c.text)
 		if all := fmt.Sprintf("%s%+v", r.Text, r.Remarks); !strings.Contains(all, c.has) || strings.Contains(all, c.lacks) {

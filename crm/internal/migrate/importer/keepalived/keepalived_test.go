@@ -21,7 +21,7 @@ var mistakes = [][2]string{
 	{"vrrp_instance a {\n interface eth0\n", "f:1: the block vrrp_instance is not closed"},
 	{"vrrp_instance b {\n track_script {\n}\n" + instanceWith(""), "f:1: the block vrrp_instance is not closed before vrrp_instance at f:4"},
 	{instanceWith("") + "}\n", "f:6: this } closes no block"},
-	{instanceWith("") + "{\n}\n", "f:6: this { follows no keyword"},
+	{instanceWith("") + "{\n}\n", "f:6: this { has no keyword before it"},
 	{"vrrp_instance a\n", "f:1: a { must follow vrrp_instance a"},
 	{instanceWith(" notify \"/bin/x\n"), "f:5: a quote is not closed"},
 	{instanceWith(" priority {{ p }}\n"), "f:5: this is a template"},
@@ -39,10 +39,10 @@ var mistakes = [][2]string{
 	{"virtual_server 192.0.2.1 80 {\n lb_kind FULLNAT\n real_server 10.0.0.1 80\n}\n", `f:2: lb_kind "FULLNAT" is not NAT, DR or TUN`},
 	{"virtual_server 192.0.2.1 80 {\n real_server 10.0.0.1 80 {\n HTTP_GET { url { status_code ok } }\n}}\n", `f:3: url: status "ok" is neither`},
 	{"virtual_server group g {\n}\n", `f:1: there is no virtual_server_group "g"`},
-	{"virtual_server_group g {\n 2001:db8::/64 80\n}\nvirtual_server group g {\n}\n", "f:2: this makes more than 100 virtual servers"},
-	{"$A=$A x\n$A\n", "f:2: parameters, repetitions and includes expand to too much"},
+	{"virtual_server_group g {\n 2001:db8::/64 80\n}\nvirtual_server group g {\n}\n", "f:2: this expands to more than 100 virtual servers"},
+	{"$A=$A x\n$A\n", "f:2: the file is too large after expanding parameters"},
 	{"~SEQ(A, 1, 0, 5) x\n", "f:1: ~SEQ takes a name and its values"},
-	{"~SEQ(A, 2000) ~SEQ(B, 2000) @nobody\n", "f:1: parameters, repetitions and includes expand to too much"},
+	{"~SEQ(A, 2000) ~SEQ(B, 2000) @nobody\n", "f:1: the file is too large after expanding parameters"},
 }
 
 func TestMistakesGiveOneErrorWithTheirLine(t *testing.T) {

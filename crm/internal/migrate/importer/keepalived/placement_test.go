@@ -39,7 +39,7 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 	}{
 		"a pair beside a third node": {
 			[]string{script + instanceWith(tracks), script + instanceWith(tracks), second},
-			[]string{"resource = a" + onPair, "resource = s" + onPair, "prefers = { n1 = 100, n2 = 100 }", `first = s then = a kind = "Optional"`, "only n3 has it"},
+			[]string{"resource = a" + onPair, "resource = s" + onPair, "prefers = { n1 = 100, n2 = 100 }", `first = s then = a kind = "Optional"`, "only n3 defines this instance"},
 		},
 		"a script that must pass":     {[]string{script + instanceWith(tracks)}, []string{"resource = a with = s score = INFINITY", `resource "track" "s"`}},
 		"a script with a weight":      {[]string{weighted + instanceWith(tracks)}, []string{"!colocation"}},
@@ -55,14 +55,14 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 		"a weight of the owner":       {[]string{weighted + instanceWith(tracks+"priority 255\n"), weighted + instanceWith(tracks)}, []string{`"passes" || node.name == "n1"`}},
 		"nopreempt on the best alone": {[]string{weighted + instanceWith(tracks+"priority 150\nnopreempt\n"), weighted + instanceWith(tracks)}, []string{"n2 no longer takes over"}},
 		"the same without a weight":   {[]string{instanceWith("priority 150\nnopreempt\n"), a}, []string{"!no longer takes over"}},
-		"a balancer on one node":      {[]string{a + balancer, a}, []string{"was missing on n2", "up to 120s instead of 33s"}},
+		"a balancer on one node":      {[]string{a + balancer, a}, []string{"was not defined on n2", "up to 120s instead of 33s"}},
 		"a balancer without a group":  {[]string{balancer, second}, []string{"resource = lb_tcp80" + onFirst}},
 		"a node with the defaults": {
 			[]string{"vrrp_script s {\n script /bin/x\n init_fail\n user u\n fall 3\n}\n" + instanceWith(tracks), "vrrp_script s {\n script /bin/y\n interval 5\n}\n" + instanceWith(tracks)},
 			[]string{`command = "/bin/y" user = "root" interval = "5s" fall = "1" initial = "none"`, "!timeout ="},
 		},
 		"init_fail, and a group":  {[]string{"vrrp_script s {\n script /bin/x\n init_fail\n user u g\n}\n" + instanceWith(tracks)}, []string{`initial = "fails"`, "the group g is left out", "!run as root"}},
-		"an address of one node":  {[]string{a, strings.Replace(a, "{ 192.0.2.1 }", "{\n192.0.2.1\n192.0.2.7/24\n}", 1)}, []string{"that one is taken, which leaves out 192.0.2.7"}},
+		"an address of one node":  {[]string{a, strings.Replace(a, "{ 192.0.2.1 }", "{\n192.0.2.1\n192.0.2.7/24\n}", 1)}, []string{"that definition is used, which leaves out 192.0.2.7"}},
 		"two pairs with one name": {[]string{a, strings.Replace(a, "192.0.2.1", "192.0.2.7", 1)}, []string{"n2.conf:1: vrrp_instance a has no address in common"}},
 	} {
 		got, err := translateNodes(c.files...)
