@@ -55,7 +55,7 @@ func (a *Agent) Begin(req agents.Request, now time.Time) *Operation {
 }
 
 // Refused is the reason of an answer that the parameter "refuse" asks for.
-const Refused = "the parameter refuse simulates this result"
+const Refused = "its parameters ask for this answer"
 
 // refusal is the answer to a request whose parameters ask for one, or need another
 // node, or nil.

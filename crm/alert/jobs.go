@@ -52,7 +52,7 @@ func jobs(before, after *state.State) (events []Event) {
 func ended(job string, r *jobstate.Run) Event {
 	e := Event{Kind: JobMissed, Job: job, Run: r.ID, Reason: r.Why, RC: 1, Status: policy.OpError}
 	if r.Result == jobstate.Missed {
-		e.Text = fmt.Sprintf("job %s missed its scheduled time, %s: %s", job, time.Unix(r.First, 0).UTC().Format("2006-01-02 15:04 MST"), r.Why)
+		e.Text = fmt.Sprintf("job %s missed its run at %s: %s", job, time.Unix(r.First, 0).UTC().Format("2006-01-02 15:04 MST"), r.Why)
 		return e
 	}
 	deciding := r.Deciding()

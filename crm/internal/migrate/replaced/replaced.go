@@ -72,7 +72,7 @@ func Words() map[string]string {
 		"crm options check-mode":          "errors block a change and warnings do not; -F overrides the checks whose message mentions it",
 		"crm options colorscheme":         "colours can only be turned on or off: crm options output",
 		"crm options manage-children":     "group members keep their own settings; crm resource start lists the members that stay stopped",
-		"crm options skill-level":         "there are no skill levels: anyone who can open the control socket can use every command",
+		"crm options skill-level":         "there are no skill levels: roles decide who may use which command",
 		"crm options sort-elements":       "the configuration keeps the order in which it was written",
 		"crm options user":                "run the command as root, for example with sudo",
 		"crm ra providers":                "providers are shown as part of each agent's name: crm ra list",
