@@ -6,8 +6,8 @@
 // returns a [Result] with the result codes and roles of the Open Cluster Framework (OCF) resource agent API
 // 1.1, which the policy engine also uses.
 //
-//	Request ──▶ Agent.Run ──▶ Result
-//	Request ──▶ Watcher.Watch ──▶ Event, Event, …   (something changed: monitor again)
+// An agent may also implement [Watcher]. It then sends an [Event] when the resource may have changed, so that
+// the caller can check the resource without waiting for the next periodic monitor.
 //
 // Package contract tests these guarantees for each class of agent:
 //

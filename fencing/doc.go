@@ -5,13 +5,9 @@
 // into levels, which are tried in order, or explains what to change if there are none. An [Operation] is the
 // state machine for fencing one node: it takes events and the time, and returns effects.
 //
-//	 Plan ──> Levels ──> New(Spec) ──> Operation
-//	                                    │   ▲
-//	              RunDevice, StopDevice │   │ DeviceResult, Tick, TargetBeat,
-//	              WakeAt, Report, Alarm │   │ ManualConfirm, Recorded, Cancel
-//	                                    ▼   │
-//	off on all of a level ─ status ─ silence ─ Confirmed ─ on ─ Done
-//	    └─ failed, hung or lying: next level; none left: Failed
+// An operation runs the "off" action on every device of a level, queries the devices to verify the result,
+// and checks that the target sends no more heartbeats. If a device fails, hangs or falsely reports success,
+// the operation tries the next level. It fails when no level remains.
 //
 // Guarantees:
 //

@@ -1,11 +1,7 @@
-// Package membership provides a cluster's failure detection, leader election and replicated log. It is the
-// runtime around package core: one loop goroutine that steps core.Node, one storage goroutine that writes,
-// and thin I/O.
-//
-//	transport ──▶ loop: core.Node.Step ──▶ transport, Application, events, views
-//	                     ▲      │
-//	             written │      ▼ writes
-//	               storage goroutine: log and snapshots, fsynced
+// Package membership provides a cluster's failure detection, leader election and replicated log. Package core
+// contains the logic, and this package performs its I/O. One goroutine passes incoming packets to core.Node,
+// sends the resulting messages, and delivers committed entries to the [Application]. A second goroutine
+// writes and syncs the log and snapshots.
 //
 // Usage:
 //
@@ -26,8 +22,8 @@
 //     ignored.
 //   - A starting daemon can call Speak to send heartbeats while it reads its log. It does not otherwise
 //     participate until the log is read; see core.Voice.
-//   - A member that cannot trust its disk or its log stops, falls silent and says why (Done, Err). It never
-//     retries a failed fsync.
+//   - A member that cannot trust its disk or its log shuts down and sends no more packets; Done signals the
+//     shutdown and Err returns the cause. It never retries a failed fsync.
 //
 // The package never concludes that a lost member is off, which requires fencing, and never acts without a
 // majority. It uses wall-clock time only to expire join tokens.

@@ -5,8 +5,8 @@
 // starts no goroutine and keeps nothing between calls, so that the plan shown before a commit, the plan that
 // is executed, and the plan replayed from history on a laptop are the same plan.
 //
-//	Config + Status + Now ──▶ Decide ──▶ Plan: actions with their orderings,
-//	                                     placement, reasons, what is blocked
+// A [Plan] lists the actions and their order, the node chosen for each resource, the reasons for those
+// choices, and any actions that are blocked.
 //
 // The meaning of every option, score and rule is the one that administrators
 // know from Pacemaker. Illegal configuration never aborts a decision: each
@@ -41,7 +41,8 @@
 //	explain  [Explain]
 //
 // Resources form a tree. Groups, clones, clone instances and bundles have children, and primitives are the
-// leaves that agents operate on. Each action belongs to a resource. Relations between actions carry flags,
-// which are propagated until a fixed point is reached. The plan contains the actions that are then both
-// required and possible.
+// leaves that agents operate on. Each action belongs to a resource. An ordering between two actions can make
+// one of them required or impossible: if a file system cannot start, for example, neither can the database
+// that needs it. These effects are propagated until nothing changes. The plan contains the actions that are
+// then both required and possible.
 package policy

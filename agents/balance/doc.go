@@ -1,13 +1,11 @@
 // Package balance implements the virtual_server resource agent, a load balancer in the kernel. It distributes
 // connections to an address across backend servers, and excludes servers that fail their health checks.
 //
-//	parameters ──▶ Service ─┐
-//	checks ──▶ verdicts ────┼──▶ decide ──▶ table ──▶ nftables or IPVS
-//	drains, weights, clones ┘
-//
 // The node that runs the resource is called the director. The daemon forwards no traffic itself. It keeps the
 // kernel's table up to date, and records each server's verdict (healthy or failed) in the replicated log. The
-// table maps hash buckets, called slots, to servers.
+// table, in nftables or IPVS, maps hash buckets, called slots, to servers. It is computed from the resource's
+// parameters and from each server's verdict and weight. An administrator can drain a server, which lets its
+// connections finish but sends it no new ones.
 //
 // Invariants:
 //

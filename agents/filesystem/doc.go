@@ -1,9 +1,13 @@
 // Package filesystem is the resource agent that mounts and unmounts a file system on the local node.
 //
-//	start   ──▶ what is there already? ──▶ build the mount ──▶ attach it ──▶ look
-//	stop    ──▶ unmount ──▶ busy? name the holders ──▶ TERM, KILL ──▶ unmount ──▶ is the device free?
-//	monitor ──▶ is this device at that directory, writable? does the disk respond? (deeper: write a file)
-//	watch   ──▶ the kernel's mount table changed, or went read-only ──▶ Event
+// The agent implements these operations:
+//
+//   - Start mounts the file system unless it is already mounted, and verifies the result.
+//   - Stop unmounts it. If the mount is busy, the agent sends SIGTERM and then SIGKILL to the processes that
+//     use it, and tries again. Finally it verifies that the device is no longer in use.
+//   - Monitor checks that the right device is mounted and writable, and that the disk responds. At a higher
+//     check level it also writes a file.
+//   - Watch sends an event when the mount table changes or the file system becomes read-only.
 //
 // In addition to the guarantees of all agents:
 //

@@ -1,8 +1,8 @@
 // Package lsb runs init scripts (/etc/init.d/NAME) as cluster resources, and detects whether a service has a
 // systemd unit or an init script.
 //
-//	lsb:NAME      ─▶ /etc/init.d/NAME ACTION ─▶ exit code of the Linux Standard Base ─▶ Code
-//	service:NAME  ─▶ the systemd unit NAME, or else the init script
+// The resource "lsb:NAME" always uses the init script. The resource "service:NAME" uses the systemd unit of
+// that name if there is one, and the init script otherwise.
 //
 // Exit codes follow "Init Script Actions" (LSB core 5.0, chapter 22.2). For the status action, 0 means
 // running, 1 to 3 mean stopped, and any other code is a failure. A broken script can also exit with 1 or 2,

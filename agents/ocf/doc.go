@@ -5,9 +5,9 @@
 // other input from its environment (API 1.0 and 1.1). This package runs agents ([Agent.Run]), parses their
 // metadata ([ParseMetadata]) and lists the installed ones ([Agent.List]).
 //
-//	Request ─▶ environment ─▶ process group of its own ─▶ exit code ─▶ Code
-//	                                 │      └─▶ stderr ─▶ Reason
-//	                     deadline: TERM, a grace, KILL
+// Each action runs in its own process group, which receives SIGTERM at the deadline and SIGKILL after a grace
+// period. The agent's exit code becomes the result code, and the reason for a failure is read from its
+// standard error.
 //
 // Many agents call Pacemaker commands such as crm_attribute and crm_master. Holdfast's replacements for these
 // commands are called shims.
@@ -20,10 +20,10 @@
 //     underscores; durations in milliseconds), OCF_RESKEY_crm_feature_set;
 //   - HA_RSCTMP, HA_SBIN_DIR (a directory with links to the shims and to the programs in /usr/sbin: agents
 //     look there for both);
-//   - HA_LOGFACILITY=none, HA_debug: log lines come to stderr, thus into [agents.Result.Output], and not into
-//     syslog;
+//   - HA_LOGFACILITY=none, HA_debug: these send the agent's log to standard error, and so to
+//     [agents.Result.Output], instead of syslog;
 //   - PCMK_debug, PCMK_logfacility=none, PCMK_service, HA_cluster_type and PCMK_cluster_type=corosync, as
-//     Pacemaker sets them: agents may ask these whether a cluster, and which kind, called them;
+//     Pacemaker sets them: agents read these variables to detect the cluster manager;
 //   - for an instance of a promotable clone, the limits on promoted instances, under both their old and new
 //     names. Agents test these variables to find out whether they may be promoted;
 //   - PATH with the shims' directory first, HOME, USER, LOGNAME, SHELL (bash, if there is one: a function of

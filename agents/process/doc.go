@@ -14,12 +14,12 @@
 // never mistaken for it. If the file is lost, the process is identified by HOLDFAST_PIDFILE in its
 // environment.
 //
-//	start   gate (sh, waiting on a pipe) ─▶ pid file written ─▶ gate opens ─▶ exec command ─▶ ready?
-//	stop    stop-signal to the group ─▶ kill-after ─▶ KILL ─▶ no descendant is left
-//	watch   pidfd: an event within milliseconds of the exit
+// To ensure that no command runs without a pid file, the agent first starts a shell that waits on a pipe. It
+// writes the pid file, and only then tells the shell to execute the command. If the daemon dies before then,
+// the pipe closes and the shell exits.
 //
-// The gate is a shell that executes the command only after the pid file is written. If the daemon dies before
-// then, the pipe closes and the shell exits.
+// Stop sends the signal named by the "stop-signal" parameter to the process group, followed by SIGKILL after
+// the "kill-after" period. Watch uses a pidfd to report the process's exit within milliseconds.
 //
 // In addition to the guarantees of all agents:
 //

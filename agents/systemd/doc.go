@@ -4,9 +4,9 @@
 // template instances are named in full ("data.mount", "web@1.service"). The
 // class "holdfast", type "systemd" is the same with the unit as a parameter.
 //
-//	start, stop ──▶ StartUnit/StopUnit ──▶ job ──▶ JobRemoved(result) ──▶ look at the unit
-//	monitor     ──▶ read the unit's state; wait for a transition until the deadline
-//	watch       ──▶ PropertiesChanged of that unit + pidfd of its main process ──▶ Event
+// To start or stop a unit, the agent queues a systemd job, waits for the JobRemoved signal, and then verifies
+// the unit's state. Monitor reads that state; if the unit is still starting or stopping, it waits, at most
+// until the deadline. Watch sends an event when the unit's properties change or its main process exits.
 //
 // In addition to the guarantees of all agents:
 //

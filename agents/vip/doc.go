@@ -6,10 +6,14 @@
 // is skipped if the cluster has only just stopped the address. A stop takes less than a millisecond, or tens
 // of milliseconds with a virtual MAC.
 //
-//	start   ──▶ choose interface ──▶ detect duplicates ──▶ add ──▶ routes, rules ──▶ announce ×7
-//	monitor ──▶ is it in the kernel's table, on that interface, with a carrier?
-//	stop    ──▶ stop announcing ──▶ delete ──▶ verify
-//	watch   ──▶ RTM_DELADDR ──▶ restore immediately, announce, report
+// The agent implements these operations:
+//
+//   - Start chooses an interface, checks that no other host has the address, and adds the address with its
+//     routes and routing rules. It then announces the address to the local network seven times.
+//   - Monitor checks that the address is on that interface and that the interface has a carrier.
+//   - Stop cancels the remaining announcements, deletes the address and verifies that it is gone.
+//   - Watch listens for the address's removal by another program. It restores and announces the address, and
+//     reports the repair.
 //
 // In addition to the guarantees of all agents:
 //

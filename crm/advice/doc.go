@@ -1,7 +1,8 @@
 // Package advice suggests the smallest change that would allow a resource to run on a node.
 //
-// It takes the obstacles in a policy engine explanation and proposes a change for each. It then reruns the
-// engine without each change in turn, and drops the unnecessary ones.
+// The policy engine can list the obstacles that keep a resource off a node, such as a ban or the node's
+// standby mode. This package proposes one change to remove each obstacle. It then reruns the engine, omitting
+// one change at a time, and drops the changes that prove unnecessary.
 //
 // The changes are evaluated on a copy of the input, so the cluster is never modified.
 //

@@ -4,8 +4,6 @@
 // An event is a difference between two replicated states, so every member derives the same events. The leader
 // sends them and records its progress in the replicated log, from which the next leader resumes.
 //
-//	state ────Of─────> events ──Wants──> one call per recipient: script, mail, webhook, OTLP
-//
 // Guarantees:
 //
 //   - Each event is delivered once, even if the leader changes. Only an event in transit when a leader fails

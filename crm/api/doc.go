@@ -5,12 +5,10 @@
 // certificate on the cluster port. Each of the [Routes] specifies the [Role] that a [Person] needs, and
 // whether other nodes may call it. This package routes and authorizes requests; package ops executes them.
 //
-//	crm ──▶ Client ──▶ socket ──▶ Server ──▶ ops ──▶ Backend (the daemon) ──▶ log
-//
 // Any member accepts any request. When a change succeeds, it has been committed to the replicated log and
 // applied on the responding node.
 //
 // Every error is an [Error]: a kind and a code that a program can branch on, and a sentence that says what to
-// do. Whatever a client sends is bounded in size and time. No response reveals a secret that is written as
+// do. Every request has a size limit and a read timeout. No response reveals a secret that is written as
 // secret("NAME").
 package api

@@ -1,11 +1,11 @@
 // Package callback emulates the commands of Pacemaker, Corosync and pcs that resource agents, scripts and
 // monitoring call: crm_mon, crm_resource, crm_attribute, cibadmin and the others that Tools lists.
 //
-//	agent ──> HA_SBIN_DIR/crm_master -v 100 ──> this program under that name ──> the daemon's socket
-//	script ─> pcs resource disable web ───────> the same ──> crm resource stop web ──> the socket
+// The crm binary emulates a command when it is invoked under that command's name, and sends the equivalent
+// request to the local daemon. For example, "pcs resource disable web" has the effect of "crm resource stop
+// web".
 //
-// Database agents, for example, need these commands to publish and compare the promotion scores of their
-// replicas.
+// Database agents need these commands to publish and compare the promotion scores of their replicas.
 //
 // Guarantees:
 //

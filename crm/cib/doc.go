@@ -1,10 +1,8 @@
 // Package cib converts between Pacemaker's cluster information base (CIB), an XML document of configuration
 // and status, and the types of package policy.
 //
-//	CIB XML ──▶ element tree ──▶ Document: policy.Config, policy.Status, Problems
-//	            (limits, lines)  (normalised from older schemas)
-//	CIB XML ◀── element tree ◀── Document: policy.Config, alerts, permissions
-//	            (valid ids)
+// An import also accepts older CIB schemas. An export writes the configuration, including alerts and
+// permissions, and ensures that all IDs are valid in XML.
 //
 // An import preserves values as written, the order of elements where the scheduler uses it to break ties, and
 // each object's line number. Anything unsupported is reported as a Problem. Malformed XML produces one error

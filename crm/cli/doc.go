@@ -4,5 +4,6 @@
 // The commands are implemented under crm/internal/cmd, grouped by task. To add a command, add a file there
 // and a row in tree.go.
 //
-//	arguments ──▶ tree ──▶ RunE ──▶ nil, or an error that [Main] turns into one line and an exit code
+// A command reports failure by returning an error. [Main] prints the error on one line and chooses the exit
+// code.
 package cli

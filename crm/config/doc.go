@@ -10,13 +10,10 @@
 //	   5:   with = [ngnix]
 //	there is no resource named "ngnix". Did you mean "nginx"?
 //
-// How a configuration is read:
-//
-//	documents ── checkLimits ── parse ── variables, locals
-//	                                          │
-//	          names of all objects  ◄── for_each expanded
-//	                  │
-//	  one reader per block ── agents' metadata ── lints ── Decoded
+// Decode checks the size limits, parses the documents, evaluates variables and locals, and expands for_each.
+// It then collects the names of all objects, and decodes each block with a function for that block type,
+// called a block reader. Finally it checks resource parameters against the agents' metadata and runs the
+// lints.
 //
 // The block readers define the schema: an argument that no reader requests is reported as unknown, with a
 // spelling suggestion. The codes of their diagnostics are in crm/internal/language/syntax. The lints, which
@@ -34,9 +31,8 @@
 // fill the memory: depth, size and repetition have limits (see limits.go). Functions of the language have no
 // side effects.
 //
-// It never reads a file, the network or the clock; it never asks an agent
-// anything itself (an AgentCatalog may); and it never resolves a secret:
-// secret("name") stays the reference "secret:name", and plain text that looks like one is
-// escaped (see crm/internal/access/secretref). Values that must not be shown are
+// The package never reads a file, the network or the clock. Information about agents comes from the caller's
+// AgentCatalog. Secrets are never resolved: secret("name") stays the reference "secret:name", and plain text
+// that looks like one is escaped (see crm/internal/access/secretref). Values that must not be shown are
 // masked in everything that this package renders.
 package config

@@ -1,7 +1,9 @@
 // Package control implements the controller, which runs on the cluster leader and turns the policy engine's
 // plan into orders for the nodes.
 //
-//	Lead, Follow, Changed, Members, Answered, Tick ──▶ Step ──▶ Propose, WakeAt, Decided, Note
+// An order tells one node to perform one operation, such as starting a resource. The caller passes events to
+// Step, such as a change of leader, membership or cluster state. Step returns effects for the caller to
+// execute, such as proposing an order or setting a timer.
 //
 // The controller is a deterministic state machine. It takes events and the time and returns effects, without
 // I/O, goroutines or a clock. Every order is proposed to the replicated log and takes effect only once a

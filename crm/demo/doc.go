@@ -1,11 +1,8 @@
 // Package demo implements "crm demo", which demonstrates a failover in a three-node cluster on one machine,
 // in one command and without privileges.
 //
-//	crm demo ─┬─ n1: crm agent  127.x.y.1 ─┐
-//	          ├─ n2: crm agent  127.x.y.2 ─┼─ real sockets, logs, certificates
-//	          ├─ n3: crm agent  127.x.y.3 ─┘
-//	          ├─ fence device: kills a node's processes, starts them again
-//	          └─ client: asks the service each 10 ms
+// The nodes n1, n2 and n3 each run a real daemon on a separate loopback address. A client sends a request to
+// the cluster's service every 10 ms to measure the outage.
 //
 // The nodes are processes of the same program in a temporary directory. The service is a tiny web server
 // ([Serve]) at one loopback address, run by the agent "process". The fence agent, fence_hosts, is the same

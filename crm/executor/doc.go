@@ -1,13 +1,11 @@
 // Package executor runs the resource operations that the leader assigns to the local node, and monitors the
 // node's resources.
 //
-//	state ──▶ Sync ──▶ lanes (one per resource) ──▶ agents ──▶ Report ──▶ the log
-//	                   recurring monitors, watches ──▶ check ──▶ Report, on change only
-//	                   health checks, outside the lanes ──▶ Report, on change only
-//
-// Orders are entries in the replicated log. Sync selects those for this node and this incarnation (run) of
-// its daemon. Each resource has a queue, called a lane, so its operations run sequentially and different
-// resources never wait for each other.
+// The leader assigns an operation by writing an order to the replicated log. Sync selects the orders for this
+// node and this incarnation (run) of its daemon. Each resource has a queue, called a lane, so its operations
+// run sequentially and different resources never wait for each other. Health checks bypass these queues. The
+// result of every order is reported to the log, whereas recurring monitors and health checks report only
+// changes.
 //
 // Guarantees:
 //

@@ -1,17 +1,15 @@
 // Package hosts simulates several hosts on one machine with Linux namespaces, for acceptance tests, for the
 // demo, and for users ('crm lab'). It needs root on Linux.
 //
-//	       switch namespace: one bridge per link, nftables for cuts
-//	      ┌───────┬───────┬───────┬────────┐
-//	    [n1]    [n2]    [n3]   [client]    │ veth pairs
-//	      │       │       │        └ probes the service from outside
-//	each: network namespace, PID namespace, overlay of this machine's root,
-//	      and, if asked for, a booted systemd of its own (systemd-nspawn)
+// Each host has its own network and PID namespaces and a writable overlay of this machine's root file system.
+// It can optionally boot systemd, using systemd-nspawn. The hosts are connected by a virtual switch: a
+// separate namespace with one bridge for each network, where nftables rules simulate network failures. A
+// client namespace on the same switch is used to test services from outside the cluster.
 //
-// A host can be powered off abruptly ([Lab.Kill]: its switch ports go down, then its init dies, and all its
-// processes with it), booted again ([Lab.Boot]: disk as it was, memory, /run and addresses gone),
-// disconnected and reconnected ([Lab.Cut], [Lab.Heal]). A [Lab] is a power switch for fencing/hostagent, so
-// fence agents inside the hosts can kill their peers.
+// [Lab.Kill] simulates a power failure by disconnecting a host and then killing all its processes. [Lab.Boot]
+// starts the host again with its disk intact, but without its previous addresses or the contents of /run.
+// [Lab.Cut] and [Lab.Heal] disconnect and reconnect a host. Fence agents inside the hosts can power off their
+// peers through package fencing/hostagent.
 //
 // Any root process can enter a host ([Inside]). A host cannot modify the real machine: shared interfaces are
 // read-only or inaccessible inside it.

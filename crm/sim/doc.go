@@ -1,14 +1,10 @@
 // Package sim is a deterministic cluster simulator. It runs all nodes in one goroutine under virtual time,
 // injects random faults, and checks invariants after every event.
 //
-//	seed ─▶ faults (a list, which can be reduced to a minimal failing case)
-//	          │
-//	events ─▶ hosts: power, disk, agents         the ground truth
-//	            └ daemons: membership/core, crm/state, crm/control, policy,
-//	              executor.Ledger, MonitoredResources and Runs, fencing.Operation, fenceloop: the code that the daemon runs
-//	          │
-//	          ▼
-//	        check invariants after every event; after the last fault, check that all resources run
+// A seed determines the list of faults, and the list of a failing run can be reduced to a minimal case. Each
+// simulated host runs the real daemon's logic for membership, replicated state, scheduling and fencing.
+// Invariants are checked against what actually runs on the hosts, not against what the daemons believe. After
+// the last fault, the simulator checks that all resources run again.
 //
 // docs/dev/testing.md lists the numbered invariants. In summary:
 //

@@ -1,12 +1,11 @@
 // Package state defines the replicated state of a cluster, which changes only by applying commands committed
 // to the Raft log.
 //
-//	Apply(state, entry) ──▶ new state, result        (the same on every node)
-//	state.Input(now)    ──▶ policy.Input             (what the engine decides on)
+// Apply takes a state and a log entry, and returns the next state and the command's result. [State.Input]
+// converts a state into the input of the policy engine.
 //
-// A State is immutable once made: Apply copies what it changes and shares the
-// rest, so any goroutine may keep a pointer and read it without a lock, and a
-// decision looks at one instant.
+// A State is immutable once made: Apply copies what it changes and shares the rest, so any goroutine may keep
+// a pointer and read it without a lock, and always sees a consistent snapshot.
 //
 // Guarantees:
 //

@@ -8,9 +8,8 @@
 // clusters are isolated: each [clusterMember] has its own identity, log and counters, in a directory named
 // after the cluster ID.
 //
-//	daemon.go   the clusters that it serves, joining and leaving
-//	member.go   the lifecycle of one membership, and the state that it stores without interpreting
-//	status.go   status notifications for systemd
+// The witness stores each cluster's replicated state without interpreting it, and reports its own status to
+// systemd.
 //
 // membership/core and docs/dev/membership.md explain when the vote counts and why a witness never remains
 // leader.

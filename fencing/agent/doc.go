@@ -4,10 +4,11 @@
 // An agent reads "name=value" lines, such as "action=off", from standard input. It responds with an exit code
 // and, for some actions, with output:
 //
-//	off, on, reboot, monitor, validate-all   0: done; anything else: not done
-//	status                                   0: on; 2: off; else: unknown
-//	list                                     0: lines "plug,alias"
-//	metadata                                 0: XML that describes the agent
+//   - "off", "on", "reboot", "monitor" and "validate-all" exit with 0 on success.
+//   - "status" exits with 0 if the node is on and 2 if it is off. Any other code means that the state is
+//     unknown.
+//   - "list" prints a line of the form "plug,alias" for each machine that the device controls.
+//   - "metadata" prints an XML description of the agent.
 //
 // Parameters are passed only on standard input, never in arguments or the environment. Secret values never
 // appear in results, errors or logs. The first 64 KiB of output are kept. Each agent runs in its own process

@@ -1,9 +1,6 @@
 // Package builtin is the single entry point for running fence devices. It dispatches short names such as
 // "ipmi" to built-in devices, and names such as "fence_ipmilan" to external programs through package agent.
 //
-//	executor, daemon ── Agents ─┬─ Device: ipmi, …    in this process
-//	                            └─ agent.Runner       one program for each request
-//
 // Both kinds use the same requests and results, so callers need not distinguish them. [Agents] validates each
 // request against the device's metadata, sets the deadline, redacts secrets from the output, and converts a
 // panic into a failure.

@@ -1,10 +1,9 @@
 // Package executor carries out fencing operations with real agents on this
 // node.
 //
-//	Run(spec) ─ one loop per operation ─ fencing.Operation
-//	   ▲ heartbeats, confirmations, answers, timer
-//	   └─> one agent at a time for an operation; different targets at the same
-//	       time; never more runs of a device than its pcmk_action_limit
+// Each call of Run drives one [fencing.Operation], passing it agent results, timer ticks, the target's
+// heartbeats and operator confirmations. An operation runs one agent at a time. Different nodes can be fenced
+// concurrently, up to the limit set by each device's pcmk_action_limit parameter.
 //
 // The receipt, which proves that the target was fenced, is passed to [Hooks.Record] once, and nothing is
 // powered on until Record returns. Repeating a finished operation only returns its receipt. An agent is

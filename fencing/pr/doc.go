@@ -1,9 +1,8 @@
 // Package pr manages SCSI and NVMe persistent reservations on shared disks: a host that is registered with a
 // disk may write to it, and may remove another host's registration.
 //
-//	machine a ── key a ──┐
-//	machine b ── key b ──┤ disk: "write exclusive, registrants only"
-//	machine c ───────────┘ no key: its writes are refused, whatever it does
+// A host registers by storing a key on the disk. The reservation type is "write exclusive, registrants only",
+// so the disk itself rejects writes from any host without a key.
 //
 // [Open] opens a local disk. Commands use the kernel's reservation ioctls, which handle all paths of a
 // multipath device. If the driver lacks those ioctls, SCSI commands are sent directly. The reservation state

@@ -2,9 +2,8 @@
 // each node has a slot that it watches, so that others can tell it to reset itself. The format is that of the
 // sbd program of Linux distributions, version 2: both can use the same disks.
 //
-//	sector 0       header: number of slots, timeouts     [Header]
-//	sector 1 + 2i  slot i: its owner                    [Slot]
-//	sector 2 + 2i  slot i: the message, with its sender   [Message]
+// Sector 0 holds the [Header], with the number of slots and the timeouts. Each slot occupies two of the
+// following sectors: the first names its owner ([Slot]), and the second holds a [Message] and its sender.
 //
 // [Disk] accesses one disk, bypassing caches and with a timeout. [Set] represents all of a cluster's disks. A
 // message counts as sent once a majority of them have it, because a node that reads a majority will then see

@@ -1,10 +1,10 @@
 // Package selffence decides whether a node may keep feeding its hardware watchdog or must reset itself. It is
 // a state machine without I/O that takes events and the time, and returns effects.
 //
-//	Looked (a disk) ──┐              ┌── Feed     no fencing is requested
-//	Vouched (cluster) ├──> [Watch] ──┼── End      a message fences this node
-//	Leave, Tick ──────┘              ├── Release  nobody relies on the watchdog any more
-//	                                 └── Ask, Report
+// The caller notifies a [Watch] when it has read a shared disk ([Looked]), when the cluster has confirmed the
+// node's membership ([Vouched]), when self-fencing is turned off ([Leave]), and as time passes ([Tick]). The
+// Watch tells the caller to feed the watchdog ([Feed]), reset the node ([End]), disarm the watchdog
+// ([Release]), request a confirmation of membership ([Ask]), or log a message ([Report]).
 //
 // Guarantees:
 //

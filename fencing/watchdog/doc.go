@@ -1,10 +1,9 @@
 // Package watchdog drives the machine's hardware watchdog: a timer that resets
 // the machine unless it is fed in time, whatever has become of its software.
 //
-//	[Open] ── counting ──┬─ [Device.Feed]      restarts the countdown
-//	                     ├─ [Device.Shorten]   final countdown: it is never fed again
-//	                     ├─ [Device.Disarm]    stops it
-//	                     └─ [Device.Abandon]   closes it and leaves it running
+// [Open] starts the countdown, [Device.Feed] restarts it, and [Device.Disarm] stops it. [Device.Shorten]
+// begins a final, shorter countdown, after which the watchdog is never fed again. [Device.Abandon] closes the
+// device and leaves the countdown running.
 //
 // The countdown also continues if the process dies, and a new process can open the device and resume feeding
 // it. The guarantee that an unfed watchdog resets the machine therefore holds across daemon restarts.

@@ -2,9 +2,8 @@
 // disks, feeds the hardware watchdog, and resets the machine when it receives a fencing message. Package
 // selffence makes the decisions.
 //
-//	disk ── slot ──┐
-//	disk ── slot ──┼── one loop ── selffence.Watch ── watchdog, machine
-//	disk ── slot ──┘      └── cluster: "is this node a member that nobody fences?"
+// A single loop passes two kinds of evidence to [selffence.Watch]: the contents of each disk's slot, and the
+// cluster's confirmation that this node is a member and is not being fenced.
 //
 // Guarantees:
 //

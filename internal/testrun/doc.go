@@ -6,7 +6,7 @@
 //
 //	go run ./internal/testrun [-tier T,T] [-area A,A] [-list] [-packages './a ./b/...'] -- GO-TEST-FLAGS
 //
-// 'go test' starts each test binary through this program, in three stages:
-//
-//	isolate (create namespaces) -> init (process 1) -> watch (select tests, detect stalls) -> the binary
+// 'go test' starts each test binary through this program, in three stages. The "isolate" stage creates the
+// namespaces, and "init" runs as their init process. The "watch" stage runs the binary with the selected
+// tests and detects hangs.
 package main

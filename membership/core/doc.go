@@ -5,16 +5,9 @@
 // takes an input and the time, and returns effects. The runtime in package membership executes them; a
 // simulator can do the same with virtual time, and then one seed gives one run.
 //
-//	       Tick, Datagram, Message, Propose, Read, Persisted, …
-//	                             │
-//	┌────────────────────────────▼─────────────────────────────┐
-//	│ Node   Detector   heartbeats, matrix, suspect, lost      │
-//	│        raft       one log, one leader: the DC            │
-//	│        Roster     members, tokens, revocations           │
-//	│        once       each proposal is applied at most once  │
-//	└────────────────────────────┬─────────────────────────────┘
-//	                             ▼
-//	SendDatagram, SendMessage, SetPeers, Persist, Apply, Notify, Fatal, …
+// Inputs include timer ticks, received packets, proposals and completed disk writes. Effects ask the caller
+// to send a packet, write to disk or apply a committed entry, for example. A Node combines a failure
+// detector, a Raft instance and the member list, and ensures that each proposal is applied at most once.
 //
 // Detection (detector.go, verdict.go). Members send each other a heartbeat per link every 100 ms, each
 // listing the peers that the sender can hear. Together these lists form the connectivity matrix. A link is up

@@ -5,11 +5,10 @@
 // CA and an X25519 key for datagrams, both stored under its state directory ([Load], [Identity.Save]). A
 // machine joins with a token that an operator copies from an existing member.
 //
-//	member                                    new machine
-//	NewToken ── 1-prod-8f3k… (copied) ──▶ ParseToken
-//	                                          Join: TLS, authority checked by the token's pin
-//	ServeJoin ◀── name, keys, proof of secret ──┘
-//	   └ AdmitFunc asks the roster ── certificate, authority, members ──▶ Identity.Save
+// The member creates the token with [NewToken], and the new machine reads it with [ParseToken]. Join connects
+// over TLS and verifies the CA against a fingerprint in the token. It sends the machine's name, its public
+// keys and proof that it knows the token's secret. On the member, ServeJoin asks an [AdmitFunc] whether to
+// accept the machine, and replies with a node certificate, the CA and the member list.
 //
 // A certificate is accepted only while the hash of its key is in the current member list ([Roster]). The CA's
 // signature alone is insufficient, so removing a node needs no revocation list.

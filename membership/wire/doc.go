@@ -2,11 +2,12 @@
 // One port carries datagrams on every link, ordered messages on any working link, and connections for other
 // protocols.
 //
-//	           link 0 ┌ UDP  sealed datagrams, one per link and beat
-//	node ── port ─────┤ TCP  TLS 1.3, by ALPN:
-//	           link 1 │        holdfast-peer/1   messages, one stream per direction
-//	             …    │        holdfast-join/1   new machines (package identity)
-//	                  └        http/1.1, …       the caller of Net.Listener
+// Datagrams, which carry heartbeats, use UDP. All other traffic uses TLS 1.3 over TCP, and is distinguished
+// by the negotiated application protocol (ALPN):
+//
+//   - "holdfast-peer/1" carries messages between members, on one stream in each direction.
+//   - "holdfast-join/1" is used by machines that join the cluster; see package identity.
+//   - Connections for other protocols, such as "http/1.1", are passed to [Net.Listener].
 //
 // [Listen] binds a TCP listener and a UDP socket to this node's own address on each link and sends from them,
 // so a packet of link 1 never travels on link 0. [Net.SetPeers] says which peers may talk; it takes effect

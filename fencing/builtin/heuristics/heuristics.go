@@ -1,10 +1,8 @@
 // Package heuristics provides a pseudo fence device that prevents a node from fencing others when it appears
 // isolated itself. If two halves of a cluster race to fence each other, the half that can still reach the
 // outside network should win. The device precedes the real one in a fencing level, a list of devices that
-// must all succeed:
-//
-//	level 1:  heuristics ──ok──> ipmi-n2 ──off──> the node counts as fenced
-//	               └─ failed: this node does not fence
+// must all succeed. It probes outside addresses, such as a router's, and fails if too few respond. The real
+// device is then not run.
 //
 // The device controls no power, so on its own it never counts as fencing a node. To minimize downtime, it
 // probes all addresses concurrently and returns as soon as enough have responded.

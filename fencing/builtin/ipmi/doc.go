@@ -1,11 +1,8 @@
 // Package ipmi is a fence device that controls a machine's power through its baseboard management controller
 // (BMC). It implements IPMI 2.0 over LAN natively, without fence_ipmilan or ipmitool.
 //
-//	device.go    parameters, power: chassis status and control
-//	login.go     a session: open, RAKP 1 to 4
-//	session.go   commands within it, sent again until answered
-//	packet.go    packet encoding and validation
-//	suite.go     keys and codes of cipher suites 17 and 3
+// Each request opens a session with IPMI's RAKP handshake, using cipher suite 17 or 3. It then sends chassis
+// commands to read or switch the power, and retransmits each command until the BMC responds.
 //
 // A response is accepted only if it is authenticated with the password and matches the current session and
 // request. No input can cause a panic or extend a timeout. The session is closed after each request, because

@@ -1,9 +1,8 @@
 // Package redfish is a fence device that controls a machine's power through the Redfish API of its management
 // controller, without the external fence_redfish program.
 //
-//	device.go   parameters
-//	system.go   finds the system, reads its power state, resets it
-//	client.go   HTTPS: login, limits on time and size, only ever to one host
+// The device logs in over HTTPS, finds the machine among the controller's systems, and reads or changes its
+// power state. Responses are subject to a timeout and a size limit.
 //
 // A machine counts as off only when the controller reports "Off". The device never requests a graceful
 // shutdown, which a hung system would ignore, and never guesses among several systems. The password is sent

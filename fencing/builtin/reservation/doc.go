@@ -2,10 +2,10 @@
 // node registers a key with the disks, only registered nodes may write, and the key of a lost node is
 // removed. The node stays powered on; this is known as fabric fencing.
 //
-//	on     the node itself registers its key with every disk, and reserves them
-//	off    another node takes the key away from every disk, and aborts its pending I/O,
-//	       then it reads back that the key is gone and that the disk is reserved
-//	status is a key of the node registered?
+// The action "on" runs on the target node: it registers the node's key with every disk and reserves the
+// disks. "off" runs on another node: it removes the target's key and aborts its pending I/O, and then
+// verifies that the key is gone and that each disk is still reserved. "status" reports whether the target has
+// a registered key.
 //
 // A [Key] identifies a node and one boot of it. A delayed "off" therefore never affects a later boot, and
 // each registration can be traced to its owner.

@@ -1,15 +1,20 @@
 // Package nft implements load balancing for the virtual_server agent with nftables and connection tracking.
 //
-// Each virtual server has one inet table, "holdfast-NAME", with the following chains, maps and sets. A slot
-// is a hash bucket, and the director is the node that runs the load balancer.
+// A virtual server accepts connections on a virtual address and forwards them to backend servers. The node
+// that runs it is called the director. Each new connection is hashed to a bucket, called a slot, and each
+// slot is assigned to a server.
 //
-//	prerouting, output   packets for the virtual address and its ports jump to choose
-//	choose               dnat to the server in the slot that the client's hash picks
-//	postrouting          rewrite source addresses, so that replies reach the client from the virtual address
-//	input                reject packets for which no server is available
-//	slots, hosts         maps from slot to address and port, or to an address alone; higher keys
-//	                     name the former server of a slot, for connections of an earlier director
-//	servers, serverhosts sets of all servers, for postrouting
+// Each virtual server has one nftables table, "holdfast-NAME", with these contents:
+//
+//   - The chains "prerouting" and "output" match packets for the virtual address and its ports, and pass them
+//     to the chain "choose".
+//   - The chain "choose" computes the slot and rewrites the packet's destination to that slot's server.
+//   - The chain "postrouting" rewrites source addresses, so that replies reach the client from the virtual
+//     address. It recognizes the servers by the sets "servers" and "serverhosts".
+//   - The chain "input" rejects packets for which no server is available.
+//   - The map "slots" holds the address and port of each slot's server; the map "hosts" holds only addresses.
+//     A second range of keys holds the server that each slot had previously, so that a connection opened
+//     before a failover still reaches its original server.
 //
 // After a failover, the first packet that the new director sees of a connection may come from the server. The
 // client would answer it with a reset, so postrouting gives it the virtual address as its source. With

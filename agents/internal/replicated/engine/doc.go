@@ -11,8 +11,8 @@
 //     writes cannot be checked, so only the last primary may be promoted.
 //   - A demotion records the old primary's final replication position, and the next primary must have reached
 //     that position.
-//   - A crashed primary is not restarted while a replica takes over, so its unacknowledged writes reach
-//     nobody.
+//   - A crashed primary is not restarted while a replica takes over, so no client or replica can read its
+//     unacknowledged writes.
 //   - A server's data is overwritten with a copy of the primary's only if it is empty or was replicated by
 //     this cluster. See [instance.admit].
 package engine

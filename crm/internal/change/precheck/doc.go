@@ -1,6 +1,8 @@
 // Package precheck verifies, before a change is applied, that the nodes can run the affected resources.
 //
-//	[Changes], [Place], [Arriving] ─▶ [Round] ─▶ []Question ─▶ [Machine.Answer] on each node ─▶ [Round.Take] ─▶ findings
+// A [Round] is the set of checks for one change. [Changes] creates a Round for a new configuration, [Place]
+// for resources that move to a node, and [Arriving] for a load balancer that moves. Each node runs its checks
+// with [Machine.Answer], and the caller passes the responses to [Round.Take].
 //
 // Each check is a [Question] sent to a node, and each problem is reported as a finding (a diagnostic). Nodes
 // also check themselves periodically: [Posts] lists those checks and converts failures into node faults.

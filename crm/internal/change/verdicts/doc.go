@@ -9,12 +9,12 @@
 //
 // A file has these sections:
 //
-//	cluster.hcl  the configuration; the variant NAME has the lines that begin with "#NAME ", and
-//	             lacks those that have the word "#-NAME"
-//	given        steps that lead to the healthy cluster
-//	commands     the commands to test, one per line; steps before a ";" prepare the command
-//	hazard NAME  steps that follow the preparation
-//	verdicts     the table of expected results
+//   - "cluster.hcl" is the configuration. A line that begins with "#NAME " is used only in the variant NAME,
+//     and a line with the word "#-NAME" is omitted from that variant.
+//   - "given" lists the steps that set up a healthy cluster.
+//   - "commands" lists the commands to test, one per line. Steps before a ";" prepare the command.
+//   - "hazard NAME" lists the steps that cause a hazard. They run after the command's preparation.
+//   - "verdicts" is the table of expected results.
 //
 // A step is either a crm command, which the test runs with force, or one of these:
 //

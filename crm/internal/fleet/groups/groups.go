@@ -1,9 +1,8 @@
 // Package groups resolves node selectors, as used by commands such as "crm run", to cluster members.
 //
-//	@all  @up  @voters  @standby  @failed
-//	@NAME        where a resource runs, or the resources of a tag
-//	@NAME=VALUE  the nodes with that attribute
-//	web*         the nodes whose names match
+// The selector @all matches every node, and @up, @voters, @standby and @failed match nodes by their state.
+// @NAME matches the nodes that run the resource NAME, or the resources with that tag. @NAME=VALUE matches
+// nodes by attribute, and a pattern such as web* matches them by name.
 //
 // Witnesses, which only vote and run no resources, are never selected.
 package groups

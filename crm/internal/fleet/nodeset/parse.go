@@ -1,9 +1,9 @@
 // Package nodeset parses and formats sets of node names in the notation of ClusterShell. It performs no I/O.
 //
-//	n[1-3,7]  n[01-10]  n[1-9/2]  r[1-2]n[1-4]
-//	a,b  in one or both     a!b  in a but not in b
-//	a&b  in both            a^b  in exactly one
+// Brackets enclose numeric ranges: n[1-3,7] means n1, n2, n3 and n7. A range may have leading zeros
+// (n[01-10]) or a step (n[1-9/2]), and a name may have several ranges (r[1-2]n[1-4]).
 //
+// Sets are combined by union (a,b), difference (a!b), intersection (a&b) and symmetric difference (a^b).
 // Operators apply from left to right.
 package nodeset
 

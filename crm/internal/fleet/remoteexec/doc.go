@@ -1,7 +1,8 @@
 // Package remoteexec executes one-off requests on cluster nodes: running a command, uploading a file or
 // downloading a file.
 //
-//	crm ─▶ receiving daemon: audit ─▶ each node's Host: journal ─▶ execute ─▶ Progress … Outcome
+// The daemon that receives a request records an audit entry and forwards the request to each target node.
+// There, a [Host] executes it, and sends back progress reports and a final outcome.
 //
 // Only a request's audit entry is replicated. A request therefore needs no quorum, and is cancelled when its
 // connection closes.

@@ -4,10 +4,14 @@
 //
 // One node's part of a roll is called a turn. For a command or reboot, a turn has these states:
 //
-//	queued ─▶ draining ─▶ running ─▶ returning ─▶ checking ─▶ done
-//	 │  ▲     standby     command    a member     online, and healthy
-//	 ▼  │                 or reboot  again        for a while
-//	asking ─▶ unneeded
+//   - queued: The node is waiting for its turn.
+//   - asking: In this optional state, the node is asked whether it needs a reboot. If so, the turn is queued
+//     again; otherwise it finishes as "unneeded".
+//   - draining: The node is in standby, and its resources are moving to other nodes.
+//   - running: The node is running the command or rebooting.
+//   - returning: The roll is waiting for the node to rejoin the cluster.
+//   - checking: The node is online again, and must stay healthy for a set time.
+//   - done: The turn has succeeded.
 //
 // Turns that begin together form a wave, and the next wave begins when all of them are done. Rollouts and
 // rolling restarts use the states described in service.go. Package roller chooses each step, and package

@@ -1,8 +1,10 @@
 // Package runner executes the commands of jobs and rolling updates on the local node. Each execution is
 // called an attempt. Jobs and rolling updates use separate runners.
 //
-//	daemon: lock the attempt's file ─▶ start the supervisor, which inherits the lock ─▶ wait for the lock ─▶ report
-//	supervisor: note its pid ─▶ start the command ─▶ keep its output ─▶ kill leftovers ─▶ note the result
+// For each attempt, the daemon locks a file and starts a supervisor process, which inherits the lock. The
+// supervisor writes its process ID to the file, runs the command and saves the output. When the command
+// exits, the supervisor kills any remaining processes, records the result and exits. That releases the lock,
+// which tells the daemon to report the result.
 //
 // The supervisor is the crm binary run under another name. It outlives the daemon and communicates only
 // through the attempt's file, so restarting or upgrading the daemon interrupts no command. Later versions

@@ -5,7 +5,6 @@
 // moves into a private network namespace. The cluster therefore never sees that interface, and
 // neither a network cut nor a firewall in the machine affects the agent.
 //
-// A connection carries one request as a sequence of frames:
-//
-//	client: request, input…, end of input        agent: started, output…, result
+// A connection carries one request. The client sends the request, any input, and an end-of-input marker. The
+// agent confirms that it has started, streams the output, and finally sends the result.
 package guest

@@ -1,9 +1,11 @@
 // Package vm runs the hosts of a test cluster ("crm lab") as QEMU virtual machines.
 //
-//	           ┌─ one tap per link ── the switch (package hosts)
-//	QEMU ──────┼─ management tap ──── the agent in the machine (package guest)
-//	(one for   ├─ NBD sockets ─────── the disks (package blockdev)
-//	each boot) └─ QMP socket ──────── pause, panic, and notice of a reset
+// Each running machine is one QEMU process, which is connected to the lab in four ways:
+//
+//   - A tap device for each cluster network leads to the virtual switch of package hosts.
+//   - Another tap device carries commands to the agent inside the machine (package guest).
+//   - Network Block Device sockets provide the disks (package blockdev).
+//   - QEMU's control socket (QMP) lets the lab pause the machine, cause a kernel panic and detect a reset.
 //
 // A power cut kills QEMU, which discards the machine's memory and page cache. A reset, whether by a
 // reboot or by the watchdog, starts a new QEMU process.

@@ -1,12 +1,14 @@
 // Package adopt moves a running cluster from Pacemaker to Holdfast, and back, while its
 // services keep running. The operator runs one command on each node.
 //
-//	Forward  first node  survey; Pacemaker into maintenance; make the Holdfast cluster
-//	         each node   join; save the CIB; block and stop Pacemaker; copy the attributes
-//	         last node   commit the configuration; probe; end maintenance
-//	Back     first node  Holdfast into maintenance
-//	         each node   export the CIB; stop Holdfast permanently; unblock and start Pacemaker
-//	         last node   wait for the probes; end maintenance
+// When migrating to Holdfast, the first node inspects the cluster, puts Pacemaker into maintenance mode and
+// creates the Holdfast cluster. Each node then joins, saves Pacemaker's configuration (the CIB), disables and
+// stops Pacemaker, and copies its node attributes. The last node commits the configuration, lets Holdfast
+// detect the running resources, and turns maintenance mode off.
+//
+// When migrating back, the first node puts Holdfast into maintenance mode. Each node then exports the CIB,
+// stops Holdfast permanently and starts Pacemaker. The last node waits until Pacemaker has detected the
+// running resources, and turns maintenance mode off.
 //
 // The two cluster managers are never active simultaneously, even after an interruption or reboot:
 //

@@ -1,11 +1,9 @@
 // Package importer translates the files of a Pacemaker cluster, of keepalived or of cron into one HCL document.
 //
-//	CIB ─────────── cib ───────┐
-//	crmsh text ──── crmtext ───┤
-//	shell script ── script, pcs ┼─ model.Cluster ─ adapt ─ config.Encode ─ layout ─ check
-//	corosync.conf ─ corosync ──┘
-//	keepalived.conf ─ keepalived ─ check
-//	crontabs ─ crontab ─ config.Encode ─ check
+// A Pacemaker cluster may be described by its XML configuration (CIB), crmsh commands, shell scripts with pcs
+// commands, and corosync.conf. Each format has its own parser package, and the results are combined in one
+// [model.Cluster]. The importer adjusts settings that would not work in Holdfast, and encodes the cluster as
+// HCL. Packages keepalived and crontab translate their formats separately.
 //
 // Package paste first removes copy-and-paste artifacts. The format of a file is recognised by its content.
 // Malformed input gives one error with its file and line. Anything changed or omitted is reported in a note.

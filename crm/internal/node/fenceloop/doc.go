@@ -2,9 +2,9 @@
 // unresponsive peer. The daemon and the simulator both drive it, so the simulator tests the decisions that
 // the daemon makes.
 //
-//	time, state, view, event ─▶ Loop.Step ─▶ Start, Cancel, Proceed, Log
-//	                     ▲                      │
-//	                     └────── driver ◀───────┘  devices, log, disk, timers, resources
+// The caller passes each event to [Loop.Step], with the time, the cluster state and the current membership.
+// Step returns effects, such as a request to run a fence device or write to disk. The caller executes them
+// and passes their results back as new events.
 //
 // The loop runs six kinds of job:
 //
@@ -15,8 +15,9 @@
 //	unfence.go    give this node access to its disks
 //	isolation.go  stop resources when this node has no majority, or was fenced and still runs
 //
-// The first two share attempt.go. A job is a sequence of functions, written top to
-// bottom. Each starts a request or a wait (wait.go) and names the function that continues.
+// The first two kinds share the code in attempt.go. Jobs never block: each step starts a request or a wait
+// (wait.go), and registers the next step as a callback. The steps appear in each file in the order in which
+// they run.
 //
 // The loop does no I/O and reads no clock. It does not choose the node to fence (crm/control and
 // membership/core do), nor evaluate a device's result (fencing.Operation does). docs/dev/fencing.md lists its

@@ -5,9 +5,9 @@
 // a failure. This package therefore queries the name servers directly, but only during a slow start, after a
 // failed start, and then until they respond again.
 //
-//	span := watch.Begin()     a start begins
-//	span.Missed(ctx)          it has failed: did no server answer meanwhile?
-//	watch.Await(ctx)          until one answers again
+//	span := watch.Begin() // call before starting a resource
+//	span.Missed(ctx)      // after a failed start, reports whether DNS was down during it
+//	watch.Await(ctx)      // blocks until a name server responds again
 //
 // It queries only the NS records of the root zone, never a user's host name.
 package nameserver

@@ -1,9 +1,9 @@
 // Package health builds the cluster status report, which includes a finding (a diagnostic with a code) for
 // each problem.
 //
-//	state, decision, membership ──▶ describe ──▶ checks ──▶ findings ──▶ Health, Reasons, Warnings
+// The report is computed from the cluster state, the current plan and the membership. The package first
+// describes the nodes, resources and settings, and then runs the checks listed in checks.go. Their findings
+// determine the cluster's overall health. 'crm doctor' and the dashboard select findings by code and subject.
 //
-// The status first describes nodes, resources and settings. Then each row of the table in checks.go adds its findings.
-// A new check is a function and a row there, and a code with its explanation in codes.go.
-// 'crm doctor' and the dashboard select findings by code and subject.
+// To add a check, write a function, list it in checks.go, and define its code and explanation in codes.go.
 package health

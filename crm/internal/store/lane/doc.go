@@ -1,10 +1,11 @@
 // Package lane batches a member's writes to the key-value store for the replicated log, and times the expiry
-// of sessions. It also derives the cluster information that the store needs. The data lane is the class of
-// log entries that carries these batches, as opposed to cluster management commands.
+// of sessions. It also extracts the parts of the cluster state that the store needs to apply a batch. The
+// package is named after the data lane: the log entries that carry application data rather than cluster
+// management commands.
 //
-//	clients ──▶ Queue ──▶ one batch at a time ──▶ log ──▶ kv.Store on every member
-//	              ▲                                          │
-//	              └──────── expiries, on the leader ◀── Timers
+// A [Queue] collects client writes and submits one batch at a time to the log, from which every member
+// applies it. On the leader, [Timers] detects expired sessions, and their expiry is submitted through the
+// same queue.
 //
 // The daemon and the simulator both use this package. It performs no I/O and takes the time as an argument.
 package lane

@@ -4,9 +4,9 @@
 // It is a deterministic state machine without I/O, driven by the daemon or the simulator. Writes are
 // submitted to the replicated log in batches called parcels.
 //
-//	Receive ──▶ a connection's queue ──▶ Parcels ──▶ log ──▶ znode.Step ──▶ Applied
-//	                   │ reads                                                 │ events, replies
-//	                   └──────────────────────▶ Output ◀───────────────────────┘
+// The caller passes client requests to Receive, which queues them per connection. Reads are answered from the
+// local copy of the data. The caller collects writes from Parcels, and calls Applied once the log has applied
+// them. Output returns the replies and watch events to send to clients.
 //
 // Guarantees:
 //

@@ -1,11 +1,12 @@
 // Package signin implements the HTTPS server that authenticates remote users of the API and the dashboard.
 //
-//	browser, curl, crm ─ TLS ─▶ Server ─ api.Person ─┬─▶ /v1/…  the API
-//	                                                 └─▶ /…     the pages
+// The server identifies each caller as an [api.Person]. It passes requests under /v1/ to the API, and all
+// others to the dashboard.
 //
-// A caller presents a client certificate, a session's cookie, or a session's token as bearer. A certificate
-// is valid only while the replicated state lists its key. A token is valid only while the nodes that signed
-// it are members. Neither check needs a quorum. The API performs authorization.
+// A caller presents a client certificate, or a session token in a cookie or a bearer Authorization header. A
+// certificate is valid only while the replicated state lists its key. A token is valid only while the nodes
+// that signed it are members. Neither check needs a quorum. The API performs authorization.
 //
-// [Loopback] serves the same pages on a local port, through a client's connection.
+// [Loopback] serves the dashboard on a local port of the user's machine, and reaches the cluster through an
+// existing API client.
 package signin

@@ -1,6 +1,7 @@
 // Package keepalived translates keepalived.conf(5) into HCL.
 //
-//	file ─ expand ─ parse ─ drop what keepalived ignores ─ merge ─ groups, virtual servers, alert ─ HCL
+// It preprocesses and parses each file, discards statements that keepalived itself ignores, and merges the
+// files. From the result it generates resource groups, load balancers and an alert.
 //
 // Each file is the configuration of one node, or of several if it has lines with @ID. If several nodes define
 // the same object, the first node's definition is used. Each node's priority becomes a location preference.

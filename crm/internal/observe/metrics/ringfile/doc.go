@@ -1,8 +1,8 @@
 // Package ringfile stores a node's metrics in fixed-size files, like a round-robin database.
 //
-// A file has one ring buffer for each resolution. A sample's timestamp alone determines its slot:
-//
-//	| 10 s × 370 | 1 min × 1800 | 15 min × 680 | 1 h × 750 | 12 h × 735 |
+// A file has five ring buffers, with resolutions of 10 seconds, 1 minute, 15 minutes, 1 hour and 12 hours.
+// They cover about an hour, a day, a week, a month and a year respectively. A sample's timestamp alone
+// determines its position, or slot, in each ring.
 //
 // Each sample is immediately merged into every ring, so nothing is buffered in memory or replayed at startup.
 // Each slot has its own timestamp, metric names and checksum, and the file has no header or index. Corruption
