@@ -15,8 +15,8 @@
 //
 //   - A proposal that Propose reported as done is on the disks of a majority and survives any failure that
 //     leaves a majority intact. It is applied at most once, even if it was sent twice.
-//   - The errors of Propose tell the three cases apart: certainly not done, done, and unknown
-//     (core.ErrOutcomeUnknown).
+//   - The errors of Propose distinguish a proposal that was certainly not applied from one whose outcome is
+//     unknown (core.ErrOutcomeUnknown).
 //   - The counters of host boots and daemon starts (incarnations) are on disk before the first packet leaves:
 //     a restarted daemon and a rebooted host can be told apart, and late packets of an earlier run are
 //     ignored.

@@ -17,9 +17,9 @@
 //     have acknowledged anything.
 //   - An entry in With identifies one run of a server process. A restart discards the relay log, so a
 //     restarted replica may have lost transactions that it acknowledged.
-//   - The record's field Whole states that the listed replicas together have every acknowledged commit. It
-//     becomes false before commits stop waiting for replicas. It becomes true after commits wait again and a
-//     replica has all earlier commits.
+//   - The record's field Whole states that the listed replicas together have every acknowledged commit. The
+//     primary clears it before switching to asynchronous replication. The primary sets it again once
+//     replication is semi-synchronous and a replica has all earlier commits.
 //
 // [replicated.Next] enforces these rules. If Whole is false or a listed replica does not respond, only the
 // last primary may be promoted. Without quorum the record cannot change and commits block, so an isolated
@@ -33,8 +33,8 @@
 // A crashed primary may have unacknowledged transactions in its binary log. It waits until another server has
 // taken over, and then starts with --init-rpl-role=SLAVE, which removes them. If its data has still diverged,
 // it is replaced by a copy, provided that the "return" parameter allows it. An empty data directory is filled
-// by a copy. The agent never modifies a different database, or a directory that it has never seen with this
-// database's identifier.
+// by a copy. The agent never modifies a data directory unless it is empty or has previously held this
+// database, as recognized by the database's identifier.
 //
 // # A full disk
 //

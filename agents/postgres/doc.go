@@ -12,9 +12,8 @@
 // Record.May lists the nodes that may be promoted, and a node is listed only while every commit waits for it.
 // The primary therefore
 //
-//   - takes a node out of the record before commits stop waiting for it, and
-//   - puts a node into the record after commits wait for it, and after it has all
-//     that was committed before.
+//   - removes a node from the record before it stops waiting for that node's acknowledgements, and
+//   - adds a node only after commits have begun to wait for it and it has received all earlier commits.
 //
 // [next] enforces both rules, and promote refuses a node that is neither listed nor the last primary. Without
 // quorum the record cannot change and commits block, so an isolated primary acknowledges nothing that its

@@ -1,8 +1,8 @@
 // Package process implements the "holdfast:process" resource agent, which runs and supervises a foreground
 // command.
 //
-// It is for machines without systemd, for the demo, and for anything that runs
-// in the foreground and needs no more than to be started, watched and stopped.
+// It is intended for machines without systemd, for the demo, and for programs that only need to be started,
+// monitored and stopped:
 //
 //	agent "process" {
 //	  command = "/usr/sbin/nginx -g 'daemon off;'"

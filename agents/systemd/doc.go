@@ -1,8 +1,8 @@
 // Package systemd manages systemd units as cluster resources, using D-Bus calls and signals.
 //
-// The resource "systemd:nginx" is the unit nginx.service; other unit types and
-// template instances are named in full ("data.mount", "web@1.service"). The
-// class "holdfast", type "systemd" is the same with the unit as a parameter.
+// The resource "systemd:nginx" is the unit nginx.service; other unit types and template instances are named
+// in full ("data.mount", "web@1.service"). The agent "holdfast:systemd" is equivalent, but takes the unit's
+// name as a parameter.
 //
 // To start or stop a unit, the agent queues a systemd job, waits for the JobRemoved signal, and then verifies
 // the unit's state. Monitor reads that state; if the unit is still starting or stopping, it waits, at most

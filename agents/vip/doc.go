@@ -22,8 +22,8 @@
 //     a minute, recovery is left to the cluster.
 //   - If the node's own address is added after the virtual one, the kernel would use the virtual address as
 //     the source of outgoing connections. The agent makes the node's own address the source again.
-//   - Such a repair never undoes a stop: both hold the address's lock, and a repair first checks that the
-//     address is still wanted.
+//   - Neither of these repairs can undo a stop: repairs and stops hold the address's lock, and a repair first
+//     checks that the address is still wanted.
 //   - No announcement is sent after a stop has begun.
 //   - A start first checks its effect on routing, and never makes another cluster node unreachable or routes
 //     it through a different interface.

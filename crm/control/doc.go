@@ -12,8 +12,9 @@
 // The whole plan is recomputed after every change. An action is ordered when its own prerequisites are
 // complete, unless it is already in progress. Actions in progress are part of the state, so a new plan can
 // keep, await or reverse them, and a slow start of one resource never delays the recovery of another. There
-// is one exception to recomputing. If a plan has more orders than the nodes can accept together, it is issued
-// in batches, and is kept as long as the results are those that it expected.
+// is one exception to recomputing. If a plan has more orders than the nodes can accept together, the
+// controller issues them in batches. It reuses the plan for the next batch as long as every operation returns
+// the expected result.
 //
 // The controller never
 //

@@ -10,9 +10,9 @@
 // it.
 //
 // [OwnSlot] is a node's own slot on one disk. In bytes that the sbd program does not use, a Holdfast node
-// writes a heartbeat ([Beat]) that identifies the boot during which it is watching the slot. A message alone
-// proves nothing, because the node might not be reading its slot. A message in a slot with that heartbeat
-// proves that the node will be reset ([Header.ResetTime]).
+// writes a heartbeat ([Beat]) to show that it is polling the slot. The heartbeat identifies the machine's
+// current boot. A message alone proves nothing, because the node might not be reading its slot. A message in
+// a slot with that heartbeat proves that the node will be reset ([Header.ResetTime]).
 //
 // Package watcher polls the slots and resets the node.
 //

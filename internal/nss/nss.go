@@ -1,8 +1,9 @@
 // Package nss looks up users and groups, including those of a directory service such as LDAP or sssd.
 //
-// A static binary cannot load the modules of the name service switch, so os/user reads only /etc/passwd
-// and /etc/group. This package reads those files first, and runs getent(1) for everything else.
-// It caches the answers, so a resource that was probed on a node can start there while the directory is down.
+// A static binary cannot load the modules of the name service switch, so os/user reads only /etc/passwd and
+// /etc/group. This package reads those files first, and runs getent(1) for everything else. It caches the
+// answers, so a resource whose user has been looked up before can start even while the directory service is
+// down.
 package nss
 
 import (

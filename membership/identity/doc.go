@@ -17,7 +17,7 @@
 //
 //   - the token's secret is never transmitted or printed, and the value stored in the roster cannot be used
 //     to join;
-//   - a mistyped token is told apart from a wrong one before anything is sent;
+//   - a typing error in a token is detected locally, before anything is sent;
 //   - all input is bounded in size and in time, and checked before use;
 //   - an expired certificate or a wrong wall clock never splits a running cluster: expiry
 //     ([Identity.NotAfter]) is not enforced.

@@ -9,13 +9,12 @@
 //
 //   - An error of write or fsync is final. The kernel may have dropped the data and will not report it again,
 //     so every later Write fails too.
-//   - A torn tail, that is a last write which a power cut interrupted before it was acknowledged, is zeroed
-//     at Open, with a log line.
-//   - Anything else that does not read back as it was written makes Open refuse, naming the file, the damage
-//     and how to recover. Log files are preallocated, so a file that is too short counts as damaged: an
-//     unknown number of records may be missing. There is one exception. Open itself briefly truncates the
-//     last file, after noting where its records end. If Open is interrupted, that note proves that the short
-//     file is complete.
+//   - If a power cut interrupted the last write before it was acknowledged, Open zeroes the partial data and
+//     logs a message.
+//   - For any other corruption, Open returns an error that names the file, the damage and how to recover. Log
+//     files are preallocated, so a file that is too short counts as damaged: an unknown number of records may
+//     be missing. There is one exception. Open itself briefly truncates the last file, after noting where its
+//     records end. If Open is interrupted, that note proves that the short file is complete.
 //   - If the newest snapshot is damaged, Open uses the previous one, but only if the log has all entries
 //     between the two.
 //

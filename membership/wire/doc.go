@@ -15,10 +15,10 @@
 // that are not nodes: [Net.HandleVisitors] accepts their connections, under separate limits.
 //
 // Messages are delivered at most once, in order while a stream lives, and dropped when the peer is
-// unreachable or the queue overflows: raft sends again. The stream takes the first link that answers, in the
-// order that [Net.Prefer] gives, leaves a link that stops making progress within a second, and returns to a
-// better one later. If a peer's datagrams arrive but connections to it fail, the peer is asked to open the
-// connection from its side (callback.go).
+// unreachable or the queue overflows; Raft retransmits them. A stream uses the first working link in the
+// order set by [Net.Prefer]. If that link stalls, the stream switches to another within a second, and returns
+// to the preferred link when it recovers. If a peer's datagrams arrive but connections to it fail, the peer
+// is asked to open the connection from its side (callback.go).
 //
 // Datagrams are sealed with AES-256-GCM under a key that belongs to one pair of
 // nodes, one direction and one run of the sending daemon (datagram.go). Forged,

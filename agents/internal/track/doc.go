@@ -10,8 +10,8 @@
 //
 //   - A start completes only after the cluster has recorded the first result.
 //   - A failing script does not fail the resource: the monitor reports "degraded", and nothing is restarted.
-//   - Restarting the daemon changes no result. An interrupted test is ignored, and the new daemon resumes
-//     from the file at its first monitor or watch.
+//   - Restarting the daemon changes no result. An interrupted test is ignored, and the new daemon reads the
+//     saved result and resumes testing when it first monitors or watches the resource.
 //   - Restarting the resource also keeps the result, until new tests contradict it.
 //   - After a stop, none of the script's processes remain.
 package track

@@ -5,7 +5,7 @@
 // The caller must guarantee that:
 //   - the fencing request is in the replicated log before the device is called;
 //   - the majority stops confirming a node's membership once that node is being fenced;
-//   - [Device.Watched] is based on the same log.
+//   - [Device.Watched] derives its result from that same log.
 package watchdogonly
 
 import (

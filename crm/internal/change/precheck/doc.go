@@ -15,8 +15,9 @@
 // when their data is on a shared disk that is not yet mounted. Their failure is therefore only a warning if a
 // resource that starts earlier, such as a file system, could provide what is missing.
 //
-// A finding has the level Warn if the change may still succeed, NeedsForce if no node could run the resource
-// as things are, and Refuse if none ever could. Its Object is the parameter that it is about.
+// A finding has the level Warn if the change may still succeed, NeedsForce if no node can currently run the
+// resource, and Refuse if no node ever could, as with an invalid parameter. The finding's Object field names
+// the parameter concerned.
 //
 // Checks modify nothing. Secrets stay on their node: requests carry references, and secret values are removed
 // from responses.

@@ -3,7 +3,8 @@
 // A run is triggered by a schedule, by another job or manually, or is submitted as a one-off job. It waits,
 // becomes active, and finally leaves a record of its result.
 //
-// A run consists of one part, or of one part per shard or node. Each part is executed in sequential attempts.
+// A run is divided into parts: a single part for an ordinary job, or one for each shard or node of a parallel
+// job. One execution of a part is called an attempt, and a retry is a new attempt.
 //
 // Invariants:
 //

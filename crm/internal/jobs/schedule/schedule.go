@@ -1,8 +1,9 @@
 // Package schedule computes the times at which a cron expression fires in a given time zone.
 //
 // Across daylight saving changes, a schedule with fixed hours fires once for each scheduled time, as soon as
-// the local clock reaches or passes it. If the hour field begins with *, the schedule follows elapsed hours,
-// including a repeated one.
+// the local clock reaches or passes it. For example, if the clock jumps from 02:00 to 03:00, a job scheduled
+// for 02:30 runs at 03:00. If the hour field begins with *, the schedule follows elapsed hours, including a
+// repeated one.
 package schedule
 
 import (

@@ -2,7 +2,8 @@
 // commands and services that they test.
 //
 // A tracked script runs on every node, and sets a node attribute, named after the script, to "passes" or
-// "fails". It is a resource of the agent "track", or the shell loop that older imports wrote (legacy.go).
+// "fails". It is normally a resource that uses the agent "track". Older versions of "crm import" generated a
+// shell loop instead, which legacy.go recognizes.
 package track
 
 import (

@@ -11,7 +11,8 @@
 // Guarantees:
 //
 //   - A connection's requests take effect and are answered in order, and none of its writes is skipped.
-//   - An event comes after the reply that set its watch, and before any reply that shows the change.
+//   - A client receives a watch event after the reply to the request that set the watch, and before any reply
+//     that contains the changed data.
 //   - A client that loses contact with the cluster sees its connection fail before its session can expire.
 //   - Memory is bounded, whatever clients send or fail to read.
 package zkserve

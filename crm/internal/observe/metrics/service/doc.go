@@ -6,6 +6,7 @@
 // Sampling, writing and sending run in independent goroutines, so a node with a hung disk still reports
 // metrics to its peers. Nothing else in the daemon waits for these goroutines.
 //
-// A query is forwarded to the members that it concerns, or, if one does not respond, to the holders of its
-// copies. A node that returns after a crash restores lost samples from those copies.
+// A query is forwarded to each member whose metrics it requests. If a member does not respond, the two
+// members that keep copies of its samples answer instead. A node that returns after a crash restores lost
+// samples from those copies.
 package service
