@@ -122,9 +122,7 @@ func commitSame(ctx context.Context, a *console.App, c api.Candidate) error {
 	if change.Changed {
 		return submit.Follow(ctx, a, change)
 	}
-	if r, err := a.API().Rollout(ctx); err == nil && len(r.Failures) > 0 {
-		a.Note("warning: an earlier rollout stopped (%s); 'crm roll resume' retries it", r.Failures[0])
-	}
+	submit.WarnOfFailedRollouts(ctx, a)
 	return a.Show(&api.Change{Version: change.Version, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
 }
 
@@ -151,6 +149,7 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	}
 	if len(plan.Turns) > 0 {
 		if err := submit.FollowRollouts(ctx, a, before); err != nil {
+			a.Note("The version before this change is %d.", plan.Base)
 			return cmp.Or(giveWay(ctx, a, settings, true), a.Show(change, func() string { return change.Text + "\n" }), err)
 		}
 	}
@@ -158,6 +157,7 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	if err := cmp.Or(giveWay(ctx, a, settings, true), followed); err != nil || a.NoWait {
 		return err
 	}
+	submit.WarnOfFailedRollouts(ctx, a)
 	tellStillFailed(ctx, a, plan.Changes)
 	tellFirstAnswers(ctx, a, plan)
 	return nil

@@ -65,7 +65,7 @@ func advice(r *apitypes.RollStatus) string {
 	if r.Resource != "" {
 		return "Fix the cause, then restart " + r.Resource + " again."
 	} else if r.Service {
-		return "Correct the change, undo it with 'crm rollback', or retry with 'crm roll resume'. No action is needed if a later change has replaced it."
+		return "Correct the change, undo it with 'crm rollback VERSION', or retry with 'crm roll resume'. No action is needed if a later change has replaced it."
 	}
 	for _, n := range r.Nodes {
 		if n.Failed != "" {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -43,6 +44,7 @@ func readPassphrase(app *console.App, path string, isNew bool) (_ string, err er
 
 // takeBackup never returns unencrypted secrets.
 func takeBackup(ctx context.Context, app *console.App, withSecrets bool, passphraseFile string) (*backupFile, error) {
+	submit.WarnOfFailedRollouts(ctx, app)
 	if !withSecrets {
 		b, err := app.API().Backup(ctx)
 		return &backupFile{Backup: b}, err

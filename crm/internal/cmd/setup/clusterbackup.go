@@ -133,6 +133,7 @@ Secrets in the backup require its passphrase, and are restored together with the
 					return err
 				}
 			}
+			before := submit.LatestRollout(cmd.Context(), app)
 			change, err := app.API().Restore(cmd.Context(), b, false)
 			if err != nil {
 				return err
@@ -141,6 +142,9 @@ Secrets in the backup require its passphrase, and are restored together with the
 				change.Changed, change.Text = true, "restored the keys of "+b.String()+"; everything else already matched the backup"
 			}
 			err = submit.FollowTolerating(cmd.Context(), app, change, true)
+			if err == nil && len(dry.Plan.Turns) > 0 {
+				err = submit.FollowRollouts(cmd.Context(), app, before)
+			}
 			if st, unknown := app.API().Status(cmd.Context()); unknown == nil && st.Options.Maintenance {
 				app.Note("Warning: the cluster is in maintenance, so nothing is monitored, started or fenced until you run 'crm maintenance off'")
 			}

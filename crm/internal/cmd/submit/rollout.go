@@ -67,7 +67,7 @@ func WatchRollouts(ctx context.Context, a *console.App, after uint64, each func(
 			printProgress(a, r, printed)
 			if each(r); r.State == apitypes.RollRunning {
 				continue
-			} else if r.State != apitypes.RollDone {
+			} else if superseded := r.Resource == "" && len(now.Failures) == 0; r.State != apitypes.RollDone && !superseded {
 				return rolloutError(r)
 			}
 		}
@@ -100,7 +100,7 @@ func rolloutError(r *apitypes.RollStatus) error {
 		code = exit.Timeout
 	}
 	if r.Resource == "" {
-		advice = "\nThe remaining nodes keep the previous version. Correct the change, undo it with 'crm rollback', or retry with 'crm roll resume'."
+		advice = "\nThe remaining nodes keep the previous version. Correct the change, undo it with 'crm rollback VERSION', or retry with 'crm roll resume'."
 	}
 	return exit.Errorf(code, "the %s stopped: %s%s", r.What, r.Why, advice)
 }
@@ -122,4 +122,11 @@ func rolloutLines(p *api.Plan) []string {
 		return nil
 	}
 	return append([]string{"Rolls out on one node at a time:"}, lists.Map(p.Turns, func(t apitypes.PlannedTurn) string { return "  " + t.Text })...)
+}
+
+// WarnOfFailedRollouts warns if the nodes do not use the whole current configuration.
+func WarnOfFailedRollouts(ctx context.Context, a *console.App) {
+	if r, err := a.API().Rollout(ctx); err == nil && len(r.Failures) > 0 {
+		a.Note("warning: the configuration contains a change whose rollout failed (%s); see 'crm roll status'", r.Failures[0])
+	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -217,12 +218,31 @@ func (l *look) verify(t *roll.Turn) state.StepRoll {
 		return state.StepRoll{}
 	}
 	if why = cmp.Or(why, l.whyUnhealthy(t.Node, t.Work.Watch...), l.whyServerFails(t)); why != "" {
-		l.well = time.Time{}
+		if l.well = (time.Time{}); l.givesUpEarly(t) {
+			return fail(why)
+		}
 	} else if l.well.IsZero() && len(t.Work.Watch) > 0 && l.r.Settle > 0 {
 		l.well = l.Now
 		return state.StepRoll{}
 	}
 	return l.healthyThen(why, roll.Returning, t)
+}
+
+// reloadLimit is how long an instance may fail its checks after a reload. It needs no time to start, and still has clients.
+const reloadLimit = 5 * time.Second
+
+// givesUpEarly reports whether an unhealthy turn fails before its timeout: if a reload has broken an instance, or
+// if a newer version of its files is waiting. A database replica gets the full time to catch up.
+func (l *look) givesUpEarly(t *roll.Turn) bool {
+	if l.Now.Sub(l.since) < reloadLimit || l.whyAway(t.Node) != "" {
+		return false
+	}
+	broken := func(name string) bool {
+		return !db.KeepsRecord(state.FindResource(l.st.Config.Policy, name)) && l.whyUnhealthy(t.Node, name) != ""
+	}
+	superseded := func(f state.File) bool { return f.Changed > t.Token && slices.Contains(t.Work.Files, f.Path) }
+	return len(t.Work.Restart)+len(t.Work.Parameters) == 0 && slices.ContainsFunc(within(t.Work.Watch, t.Work.Reload), broken) ||
+		slices.ContainsFunc(l.st.Deliveries.Files, superseded)
 }
 
 // whyHeldBack names a planned operation of a turn that still waits, as for a fencing or a job.

@@ -59,7 +59,7 @@ type ServiceTurn struct {
 	StoppedRuns []string // the same with on-drain = "stop"
 	Deferred    bool     // by a maintenance
 
-	idle, failing, command bool
+	idle, followed, failing, command bool
 }
 
 // String describes the turn in a plan.
@@ -103,7 +103,7 @@ func (t ServiceTurn) rank() int {
 		return 3
 	case t.failing:
 		return 0
-	case len(t.Bans) > 0:
+	case len(t.Bans) > 0 || t.followed:
 		return 2
 	}
 	return 1
@@ -164,6 +164,7 @@ func (j *judge) planTurns(nodes []string) (turns []ServiceTurn) {
 		if t := j.workOn(node); !t.Empty() {
 			j.planDiversions(&t)
 			j.planRuns(&t)
+			t.followed = j.hasFollowers(t)
 			turns = append(turns, t)
 		}
 	}
@@ -171,6 +172,17 @@ func (j *judge) planTurns(nodes []string) (turns []ServiceTurn) {
 		return cmp.Or(a.rank()-b.rank(), count(a.Node == j.Cluster.Leader)-count(b.Node == j.Cluster.Leader))
 	})
 	return turns
+}
+
+// hasFollowers reports whether the node of a turn has a promoted instance, or a single resource such as an address,
+// that is tied to the turn's resources.
+func (j *judge) hasFollowers(t ServiceTurn) bool {
+	var related decide.Relations
+	sets := lists.Map(t.Watch, func(name string) string { return related.Of(j.st, name) })
+	return slices.ContainsFunc(j.decision.Plan.Current, func(at policy.Placement) bool {
+		single := at.Role == policy.RolePromoted || at.Resource == state.BaseName(at.Resource)
+		return at.Node == t.Node && lookup.Active(at) && single && slices.Contains(sets, related.Of(j.st, at.Resource))
+	})
 }
 
 // workOn finds the changes that are due on a node. Watch lists all primitives that they may affect.

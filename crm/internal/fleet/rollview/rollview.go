@@ -100,7 +100,7 @@ func Headline(r *apitypes.RollStatus) string {
 			if finished++; step == roll.Skipped {
 				skipped += ", " + n.Node + " skipped"
 			}
-		} else if now == "" && step != roll.Queued && r.State == apitypes.RollRunning {
+		} else if now == "" && n.Failed == "" && step != roll.Queued && r.State == apitypes.RollRunning {
 			now = "; " + n.Node + " " + Doing(r, n)
 		}
 	}

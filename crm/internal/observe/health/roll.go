@@ -15,7 +15,7 @@ const RolloutFailed finding.Code = "rollout-failed"
 var rollCodes = []finding.Explanation{{
 	Code:    RolloutFailed,
 	Meaning: "New files or parameters failed on one node, or their rollout was aborted. That node was restored, and the nodes after it keep the previous version.",
-	Remedy:  "Apply a corrected configuration, or run 'crm rollback'. If the cause was outside the configuration, fix it and run 'crm roll resume'.",
+	Remedy:  "Apply a corrected configuration, or run 'crm rollback VERSION'. If the cause was outside the configuration, fix it and run 'crm roll resume'.",
 }, {
 	Code:    RollStopped,
 	Meaning: "A rolling change has stopped because of a failure on the current node or another node. A node whose change has failed stays in standby.",
