@@ -23,6 +23,18 @@ func TestRolloutsWithJobsLocksAndRolls(t *testing.T) {
 	}
 }
 
+func TestRolloutRegressions(t *testing.T) {
+	for name, o := range map[string]Options{
+		"a ban leaves the instances of a clone in place": {Seed: 32, Duration: 12 * time.Second},
+		"a plan names a resource that is about to start": {Seed: 197, Duration: 20 * time.Second},
+	} {
+		o.Files = true
+		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+			t.Errorf("%s: %v, %v", name, r.Violation, err)
+		}
+	}
+}
+
 // mutateCommands returns a mutant that changes commands before they are applied.
 func mutateCommands(change func(*state.Command)) mutant {
 	return mutant{entry: func(s *state.State, c *state.Command) *state.State {

@@ -111,7 +111,17 @@ func (t ServiceTurn) rank() int {
 
 // PlanRestart returns the turns of a rolling restart in their order.
 func PlanRestart(st *state.State, w preview.World, spec roll.Spec) []ServiceTurn {
-	return (&judge{World: w, st: st, spec: spec, withDeferred: true}).planTurns(mapkeys.Sorted(st.Nodes))
+	parts := st.PrimitivesOf(spec.Restart)
+	return (&judge{World: w, st: st, spec: spec}).predictTurns(lists.Filter(mapkeys.Sorted(st.Nodes), func(node string) bool { return st.MayRunAny(node, parts) }))
+}
+
+// predictTurns plans on the state after the actions that are already due, because the turns wait for those. A resource
+// that is about to start may then be interrupted.
+func (j *judge) predictTurns(nodes []string) []ServiceTurn {
+	if j.withDeferred = true; j.whyUndecided() == "" && len(j.decision.Plan.Actions) > 0 {
+		j.st, j.decision = state.Accomplished(j.st, slices.DeleteFunc(slices.Clone(j.decision.Plan.Actions), lookup.HeldIn(j.decision))), nil
+	}
+	return j.planTurns(nodes)
 }
 
 // PlanRollout returns the turns that follow the change from one state to another, in their order.
@@ -123,9 +133,7 @@ func PlanRollout(from, to *state.State, w preview.World) []ServiceTurn {
 	if !st.RolloutPending() {
 		return nil
 	}
-	j := rolloutJudge(st, w)
-	j.withDeferred = true
-	return j.planTurns(mapkeys.Sorted(st.Nodes))
+	return rolloutJudge(st, w).predictTurns(mapkeys.Sorted(st.Nodes))
 }
 
 // withWaitingFiles predicts the receipts with which the nodes answer a change.
