@@ -271,7 +271,7 @@ var routeTexts = map[string]routeText{
 		more: "A dry run reports which changes may be lost.",
 	},
 	"GET /v1/cluster/backup":              {id: "getBackup", summary: "Get a backup of the configuration and the settings", answer: Backup{}},
-	"GET /v1/cluster/backup-with-secrets": {id: "getBackupWithSecrets", summary: "Get a backup that includes the unencrypted values of the secrets", answer: Backup{}, errors: []Kind{Unavailable}},
+	"GET /v1/cluster/backup-with-secrets": {id: "getBackupWithSecrets", summary: "Get a backup that includes the unencrypted values of the secrets", answer: Backup{}, errors: []Kind{Unavailable}, try: "GET /v1/cluster/backup-with-secrets"},
 	"POST /v1/cluster/restore":            {id: "restoreBackup", summary: "Restore a backup", body: Backup{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale)},
 
 	"GET /v1/fencing/{node}/levels": {id: "getFenceLevels", summary: "List the devices with which this node would fence another", answer: FenceLevels{}, errors: []Kind{NoSuch}},

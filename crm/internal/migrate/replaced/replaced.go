@@ -156,7 +156,7 @@ func Arguments() map[string]map[string]string {
 		"crm resource move":    {`force`: force},
 		"crm status": {
 			`xml|html`:      "for machine-readable output: crm status -o json",
-			`timing|detail`: "use crm status full for details, and crm history for the times of operations",
+			`timing|detail`: "use 'crm status full' for details, and 'crm history' for the times of operations",
 			`tickets`:       "this version has no tickets",
 		},
 	}
