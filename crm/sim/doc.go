@@ -24,7 +24,10 @@
 //     cluster can spare (I32 to I36);
 //   - a service is not down for long while the healthy nodes are able to run it, and its recovery does not
 //     wait for unrelated work (I37, I38);
-//   - a wrong clock on one node does not change the time that the cluster uses for its decisions (I39).
+//   - a wrong clock on one node does not change the time that the cluster uses for its decisions (I39);
+//   - a job runs only with its resources, and only planned stops occur without a fault (I40 to I42);
+//   - a service reads whole sets of files, a broken version stays on one node, and all nodes converge (I43 to
+//     I45).
 //
 // The same seed always produces the same trace, byte for byte. Components that use goroutines or I/O are
 // replaced by models: the daemon's loops, the executor's queues, the network, the disk and the power switch.
