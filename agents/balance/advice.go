@@ -35,7 +35,7 @@ func Advice(s Service) []string {
 		unreachable = append(unreachable[:3], fmt.Sprintf("and %d more", n-3))
 	}
 	if len(unreachable) > 0 {
-		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route, unless a vip in the group adds it")
+		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address or add a route; ignore this if a vip in the group adds the route")
 	}
 	if s.Sorry != nil && s.AllFailed == Refuse {
 		advice = append(advice, `the sorry (fallback) server is never used while all-failed is "refuse": remove all-failed`)
@@ -59,7 +59,7 @@ func sharesAdvice(s Service) []string {
 		return nil
 	}
 	t.Size = table.MaxSize
-	return []string{fmt.Sprintf("a server's share of connections deviates by %.0f %%; slots = %d reduces that to %.0f %%: set it early, as a change moves clients between servers",
+	return []string{fmt.Sprintf("the load per server is uneven by up to %.0f %%; slots = %d reduces that to %.0f %%. Changing slots later moves clients between servers",
 		now*100, t.Size, t.Skew()*100)}
 }
 

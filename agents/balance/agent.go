@@ -136,7 +136,7 @@ func (a *Agent) AwaitHandOvers() {
 	pending := slices.Clone(a.handOvers)
 	a.mu.Unlock()
 	for _, done := range pending {
-		a.log.Info("waiting for the next director to receive the connection state")
+		a.log.Info("waiting for the next load balancer node to receive the connection state")
 		<-done
 	}
 }

@@ -259,7 +259,7 @@ func (d *director) raiseGuard() {
 	d.dropGuard()
 	guard, err := d.agent.nft.Guard(d.name, d.applied)
 	if err != nil {
-		d.agent.log.Warn("'nft flush ruleset' will reset busy connections; preventing that needs Linux 5.12", "resource", d.name, "error", err)
+		d.agent.log.Warn("cannot protect active connections from being reset by 'nft flush ruleset'; this protection requires Linux 5.12 or later", "resource", d.name, "error", err)
 	}
 	d.guard, d.guarded = guard, d.applied.Listen
 }

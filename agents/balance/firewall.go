@@ -59,7 +59,7 @@ func WatchFirewall(ctx context.Context, changed func()) error {
 func legacyTables() []Objection {
 	for _, file := range []string{"/proc/net/ip_tables_names", "/proc/net/ip6_tables_names"} {
 		if names, _ := os.ReadFile(file); slices.Contains(strings.Fields(string(names)), "filter") {
-			return []Objection{{Text: "iptables-legacy is loaded, and its rules could not be analyzed: try a connection to each virtual server"}}
+			return []Objection{{Text: "iptables-legacy is loaded, and its rules could not be analyzed: verify manually that clients can connect to each virtual server"}}
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func savedTables(files ...string) (out []Objection) {
 		text, _ := os.ReadFile(file) // a file that is absent has none
 		if m := savedTable().FindSubmatch(text); m != nil {
 			out = append(out, Objection{Certain: true, Text: fmt.Sprintf(
-				"%s contains the table %q, so the next boot may fail to load the firewall: delete all tables from it whose names begin with holdfast", file, m[1])})
+				"%s contains the table %q, so the next boot may fail to load the firewall: remove all holdfast* tables from that file", file, m[1])})
 		}
 	}
 	return out

@@ -57,7 +57,7 @@ func droppedChecks(rules *nft.Ruleset, l layout, sites []Site) (out []Objection)
 		cause, where := o.cause()
 		dropped := slices.Concat(o.passages[untranslated], o.passages[following])
 		servers := distinct(dropped, func(p passage) string { return p.server.String() })
-		text := fmt.Sprintf("%s drops the checks of %s to %s, so this node cannot detect server failures while it is the director: add %s %s",
+		text := fmt.Sprintf("%s drops the health checks from %s to %s, so this node cannot detect server failures: add %s %s",
 			cause, plain.Few(o.resources, 4), plain.Few(servers, 3), o.remedies(), where)
 		objection := Objection{Text: plain.OneLine(text), Resources: o.resources, Certain: true}
 		for _, p := range dropped {

@@ -45,13 +45,13 @@ func (d *director) health() agents.Result {
 	unanswered, _ := d.unanswered()
 	switch {
 	case notFailed < st.Quorum && d.quorate:
-		return outcome.Of(agents.ErrGeneric, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
+		return outcome.Of(agents.ErrGeneric, "%s, but the quorum parameter requires %d%s", count, st.Quorum, st.firstFailure())
 	case unforwarded != "":
 		return outcome.Of(agents.Degraded, "%s", unforwarded)
 	case unanswered != "":
 		return outcome.Of(agents.Degraded, "%s", unanswered)
 	case notFailed < st.Quorum:
-		return outcome.Of(agents.Degraded, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
+		return outcome.Of(agents.Degraded, "%s, but the quorum parameter requires %d%s", count, st.Quorum, st.firstFailure())
 	case st.Fallback != "":
 		return outcome.Of(agents.Degraded, "no server is available; new connections %s%s", st.Fallback.Effect(), st.firstFailure())
 	}

@@ -83,7 +83,7 @@ func (d *director) writeMemo(m memo) {
 		err = d.saveMemo(text)
 	}
 	if err != nil {
-		d.agent.log.Warn("cannot save the state of a virtual server for a restart of the daemon", "resource", d.name, "error", err)
+		d.agent.log.Warn("cannot save the state of a virtual server; the state will be lost if the daemon restarts", "resource", d.name, "error", err)
 	}
 }
 

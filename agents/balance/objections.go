@@ -106,7 +106,7 @@ func (o *objection) String() string {
 	case o.topic == bypassing:
 		return fmt.Sprintf("%s blocks some clients from %s, but does not apply to clients of %s: %s", cause, virtuals(o.passages[o.topic]), names, o.restriction())
 	case o.topic == perhapsBypassing:
-		return fmt.Sprintf("%s blocks some clients, but does not apply to clients of %s: if it should, %s", cause, names, o.restriction())
+		return fmt.Sprintf("%s blocks some clients, but does not apply to clients of %s: to block them there too, %s", cause, names, o.restriction())
 	case o.topic == forFew:
 		return fmt.Sprintf("%s drops the connections of %s except from some addresses, such as %s: to allow other clients, add %s %s",
 			cause, names, o.passages[forFew][0].address.Addr(), o.remedies(), where)
@@ -130,7 +130,7 @@ func (o *objection) restriction() string {
 	if o.ofIptables() {
 		match = fmt.Sprintf("-p %s -m conntrack --ctstate NEW --ctorigdst %s --ctorigdstport %d", p.listen.Protocol, p.virtual.Addr(), p.virtual.Port())
 	}
-	return fmt.Sprintf("drop them early in the %s chain, where '%s' matches that port", hook, match)
+	return fmt.Sprintf("add a drop rule at the top of the %s chain, using '%s' to match that port", hook, match)
 }
 
 // ofIptables reports whether the chain is named as those of iptables are.

@@ -90,7 +90,7 @@ func (r *reader) listen() {
 		if err != nil {
 			r.Wrong("listen", "%q: %v", item, err)
 		} else if i := slices.IndexFunc(r.Listen, overlaps); i >= 0 {
-			r.Wrong("listen", "%s and %s have a port in common; name each port once", r.Listen[i], l)
+			r.Wrong("listen", "%s and %s have a port in common; list each port only once", r.Listen[i], l)
 		} else {
 			r.Listen, ports = append(r.Listen, l), ports+int(l.Last-l.First)+1
 		}
@@ -131,7 +131,7 @@ func (r *reader) servers() {
 		if slices.ContainsFunc(r.Servers, func(o Server) bool { return o.Name == name }) {
 			r.Wrong("server", "%s is listed twice; remove one, or give it another name", name)
 		} else if twin := r.twin(s); twin != "" {
-			r.Wrong("server", "%s and %s are both %s; list it once, with a higher weight, or give each its own port", twin, name, s.Endpoint())
+			r.Wrong("server", "%s and %s have the same address %s; list the server once with a higher weight, or use different ports", twin, name, s.Endpoint())
 		} else {
 			r.Servers = append(r.Servers, s)
 		}
@@ -187,7 +187,7 @@ func (r *reader) clone() {
 	case r.Clone == "" && !listed:
 		r.Missing("server", "list the servers, or specify a clone in the parameter servers")
 	case r.Clone != "" && listed:
-		r.Wrong("servers", "servers come either from a clone or from a list; remove one of them")
+		r.Wrong("servers", "a clone and a list of servers cannot be combined; specify only one of them")
 	case r.Clone != "" && !validName(r.Clone):
 		r.Wrong("servers", "%q is not the name of a clone", r.Clone)
 	}
@@ -219,11 +219,11 @@ func (r *reader) fallback() {
 	}
 	s, err := r.server("sorry", text)
 	if err != nil && (s.Address.IsValid() && s.Address == r.Address || strings.HasPrefix(text, "127.") || strings.HasPrefix(text, "[::1]")) {
-		r.Wrong("sorry", "%v; for a server on the director, add a vip to the group and use its address", err)
+		r.Wrong("sorry", "%v; for a server on the load balancer node itself, add a vip to the group and use the vip's address", err)
 	} else if err != nil {
 		r.Wrong("sorry", "%v", err)
 	} else if twin := r.twin(s); twin != "" {
-		r.Wrong("sorry", "%s is already used by the server %s; use another address, or give each its own port, since an address without a port covers all ports", s.Endpoint(), twin)
+		r.Wrong("sorry", "%s is already used by the server %s; use another address, or give each server its own port (an address without a port covers all ports)", s.Endpoint(), twin)
 	}
 	r.Sorry = &s
 }
@@ -248,7 +248,7 @@ func (r *reader) checks() {
 		r.Wrong("checks", "%v", err)
 	}
 	if n := len(r.Checks) * max(len(r.Servers), 1); n > MaxChecks {
-		r.Wrong("checks", "%d checks of %d servers exceed the limit of %d on a node", len(r.Checks), len(r.Servers), MaxChecks)
+		r.Wrong("checks", "%d checks for each of %d servers exceed the limit of %d checks per node", len(r.Checks), len(r.Servers), MaxChecks)
 	}
 }
 

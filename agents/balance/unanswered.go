@@ -146,16 +146,16 @@ func (d *director) unanswered() (text string, all bool) {
 		return "", false
 	}
 	if client := d.unrouted.Load(); client != nil {
-		return fmt.Sprintf("clients sent to %s get no answer: this node has no route to the client %s; add one, or set routes on the vip", plain.Few(names, 4), client), all
+		return fmt.Sprintf("clients sent to %s get no answer: this node has no route to the client %s; add a route, or set the vip's routes parameter", plain.Few(names, 4), client), all
 	}
 	cause := "check that the server is running and that its firewall allows the traffic"
 	if d.refused.Load() {
 		cause = `the server's port refuses connections, and no check tests that port; add a check "tcp"`
 	} else if d.service.Return == table.Route {
-		cause = "each server's route to the clients must lead through this group's address, and its firewall must allow the clients"
+		cause = "each server must route replies to clients through this group's address, and its firewall must allow the clients"
 	}
 	if slices.ContainsFunc(d.service.Listen, func(l Listen) bool { return l.Protocol == table.UDP }) && !d.refused.Load() {
-		cause += "; with UDP it must answer from the address and port that received the request"
+		cause += "; a UDP server must reply from the address and port that received the request"
 	}
 	return fmt.Sprintf("clients sent to %s get no answer: %s ('crm lb drain %s %s' drains the server)", plain.Few(names, 4), cause, d.name, names[0]), all
 }

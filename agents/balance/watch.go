@@ -24,7 +24,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	}
 	if s.Method == table.NAT {
 		if err := a.listen(); err != nil {
-			return fmt.Errorf("watcher for %s: cannot listen to the kernel: %w", req.Resource, err)
+			return fmt.Errorf("watcher for %s: cannot subscribe to kernel events: %w", req.Resource, err)
 		}
 	}
 	r, w := a.resource(req.Resource), &watch{leftAlone: req.LeftAlone, events: make(chan agents.Event, 16)}
@@ -98,7 +98,7 @@ func (a *Agent) listen() error {
 	a.listening = true
 	a.busy.Go(func() {
 		if err := run(); err != nil {
-			a.log.Warn("the nftables event stream has closed; monitor operations still repair the tables", "error", err)
+			a.log.Warn("the nftables event stream has closed; modified tables will now be repaired only by the periodic monitor operation", "error", err)
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()

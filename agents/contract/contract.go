@@ -102,9 +102,9 @@ func Test(t *testing.T, s Subject) {
 		{"errors name the invalid parameter", badParameters},
 		{"a missing prerequisite is distinguished from a configuration error", whatANodeLacks},
 		{"a resource that could never start is reported as stopped, and a stop succeeds", neverStarted},
-		{"a check of the parameters changes nothing", validateChangesNothing},
-		{"parameters are validated without a node", judgedWithoutANode},
-		{"reasons are one printable line", reasonsAreText},
+		{"validating the parameters has no side effects", validateChangesNothing},
+		{"parameters can be validated without access to a node", judgedWithoutANode},
+		{"each failure reason is a single line of printable text", reasonsAreText},
 		{"two resources do not claim the same object", ownsItsOwn},
 		{"watch reports every failure promptly", watchNotices},
 		{"watch returns when cancelled", watchEnds},
@@ -145,7 +145,7 @@ func (s Subject) hanging(t *testing.T) agents.Request {
 func (s Subject) tidied(t *testing.T, req agents.Request) agents.Request {
 	t.Helper()
 	if req.Resource == "" || req.Agent.Type == "" || req.Timeout <= 0 {
-		t.Fatalf("the subject's request lacks a resource, an agent or a timeout: %+v", req)
+		t.Fatalf("the test subject's request must specify a resource, an agent and a timeout: %+v", req)
 	}
 	t.Cleanup(func() {
 		if r := s.run(t, req, agents.Stop); r.Status != agents.Done || r.Code != agents.OK {

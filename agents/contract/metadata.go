@@ -29,7 +29,7 @@ func metadataIsConsistent(t *testing.T, s Subject) {
 	for _, a := range []agents.Action{agents.Start, agents.Stop, agents.Monitor} {
 		i := slices.IndexFunc(m.Actions, func(d agents.ActionDef) bool { return d.Name == string(a) })
 		if i < 0 {
-			t.Errorf("the agent does not offer %s", a)
+			t.Errorf("the agent's metadata does not list the action %s", a)
 		} else if m.Actions[i].Timeout <= 0 {
 			t.Errorf("the agent does not suggest a timeout for %s", a)
 		}
@@ -51,7 +51,7 @@ func checkParameter(t *testing.T, p agents.Parameter) {
 	}
 	if p.Type == "select" {
 		if len(p.Options) == 0 {
-			t.Errorf("parameter %q is a select without options", p.Name)
+			t.Errorf("parameter %q has the type select, but lists no options", p.Name)
 		}
 		if p.Default != "" && !slices.Contains(p.Options, p.Default) {
 			t.Errorf("parameter %q: default %q is not among its options %q", p.Name, p.Default, p.Options)

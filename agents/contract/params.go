@@ -136,7 +136,7 @@ func judgedWithoutANode(t *testing.T, s Subject) {
 	for _, bad := range s.mistakes(t, req) {
 		p := checker.Check(req.Agent, bad.merged(req.Params))
 		if !slices.ContainsFunc(p, func(p agents.Problem) bool { return p.Parameter == bad.Names && strings.Contains(p.Text, bad.Names) }) {
-			t.Errorf("%v: the problem with %q is not found: %+v", bad.Params, bad.Names, p)
+			t.Errorf("%v: validation did not report the invalid parameter %q: %+v", bad.Params, bad.Names, p)
 		}
 	}
 }
@@ -169,7 +169,7 @@ func ownsItsOwn(t *testing.T, s Subject) {
 	}
 	for _, p := range owner.Owns(second.Agent, second.Params) {
 		if slices.Contains(owned, p) {
-			t.Errorf("both %s and %s own %s", first.Resource, second.Resource, p.Thing)
+			t.Errorf("resources %s and %s both claim ownership of %s", first.Resource, second.Resource, p.Thing)
 		}
 	}
 }

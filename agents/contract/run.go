@@ -27,7 +27,7 @@ func (s Subject) runIn(ctx context.Context, t *testing.T, req agents.Request, a 
 	r := s.Agent.Run(ctx, req)
 	took := time.Since(began)
 	if limit := max(req.Timeout, 0) + Grace; took > limit {
-		t.Errorf("%s %s took %s; timeout and grace are %s", a, req.Resource, took, limit)
+		t.Errorf("%s %s took %s, longer than its timeout plus grace period (%s)", a, req.Resource, took, limit)
 	}
 	if r.Status == "" {
 		t.Errorf("%s %s: the result has no status: %+v", a, req.Resource, r)

@@ -134,16 +134,16 @@ func awaitsWhatIsLacking(t *testing.T, s Subject) {
 	go func() { told <- awaiter.Await(ctx, req) }()
 	select {
 	case <-told:
-		t.Fatal("the wait returned although the prerequisite is still missing")
+		t.Fatal("the agent stopped waiting although the prerequisite is still missing")
 	case <-time.After(50 * time.Millisecond):
 	}
 	cancel()
 	select {
 	case back := <-told:
 		if back {
-			t.Error("the cancelled wait reported that the missing prerequisite is available")
+			t.Error("after cancellation, the agent wrongly reported that the missing prerequisite is available")
 		}
 	case <-time.After(Grace):
-		t.Errorf("the wait did not return within %s of being cancelled", Grace)
+		t.Errorf("the agent did not stop waiting within %s of being cancelled", Grace)
 	}
 }

@@ -140,7 +140,7 @@ func cloned(c config, s source) (int, error) {
 	}
 	if err := unix.MountSetattr(fd, "", how, attr); err != nil {
 		unix.Close(fd)
-		return -1, fmt.Errorf("options of the bind mount of %s: %w", s.name, err)
+		return -1, fmt.Errorf("cannot set the options of the bind mount of %s: %w", s.name, err)
 	}
 	return fd, nil
 }
@@ -161,7 +161,7 @@ func oldMount(c config, s source, dir string) error {
 		}
 		// A bind takes its options in a second step.
 		if err := unix.Mount("", dir, "", unix.MS_BIND|unix.MS_REMOUNT|flags, ""); err != nil {
-			return errors.Join(fmt.Errorf("options of the bind mount of %s: %w", s.name, err), unix.Unmount(dir, unix.UMOUNT_NOFOLLOW))
+			return errors.Join(fmt.Errorf("cannot set the options of the bind mount of %s: %w", s.name, err), unix.Unmount(dir, unix.UMOUNT_NOFOLLOW))
 		}
 		return nil
 	}

@@ -47,7 +47,7 @@ func (t table) writerBelow(directory string) error {
 	}
 	for _, pid := range processes() {
 		if how := writes(pid, below); how != "" {
-			return fmt.Errorf("%s is using local files in %s, and would write to the mounted file system instead: stop it first", holder{pid: pid, name: processName(pid), how: how}, dir)
+			return fmt.Errorf("%s is using local files in %s, which the mount would hide: stop that process first", holder{pid: pid, name: processName(pid), how: how}, dir)
 		}
 	}
 	return nil

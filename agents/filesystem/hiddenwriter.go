@@ -67,7 +67,7 @@ func hiddenWriter(dir string) string {
 			continue // in a container the same name is another file
 		}
 		if how := writes(pid, covered); how != "" {
-			return fmt.Sprintf("%s writes to the local disk, underneath the mount on %s: it started too early; save what it wrote, and restart it",
+			return fmt.Sprintf("%s writes to the local disk, underneath the mount on %s, because it started before the mount; save its files, then restart the process",
 				holder{pid: pid, name: processName(pid), how: how}, dir)
 		}
 	}

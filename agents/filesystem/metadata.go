@@ -31,9 +31,9 @@ func metadata() *agents.Metadata {
 			},
 			{
 				Name: "fstype", Type: "string", Short: "type of the file system",
-				Long: "Such as ext4, xfs, nfs, tmpfs or bind. By default it is read from the device (ext2-4, xfs, btrfs).",
+				Long: "The file system type, such as ext4, xfs, nfs, tmpfs or bind. By default it is detected from the device (ext2-4, xfs, btrfs).",
 			},
-			{Name: "options", Type: "string", Short: "mount options", Long: "Separated by commas, as in fstab."},
+			{Name: "options", Type: "string", Short: "mount options", Long: "Mount options, separated by commas as in fstab."},
 			{
 				Name: "kill", Type: "select", Default: "holders", Options: []string{"holders", "none"},
 				Short: "what to do with processes that keep the file system busy",

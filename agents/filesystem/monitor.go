@@ -165,7 +165,7 @@ func writeBack(name string) error {
 		return fmt.Errorf("cannot read %s: %w", name, err)
 	}
 	if !bytes.Equal(wrote, read) {
-		return fmt.Errorf("%s reads back differently from what was written: the disk or its driver is broken", name)
+		return fmt.Errorf("the data read from %s differs from the data written: the disk or its driver is faulty", name)
 	}
 	return nil
 }

@@ -126,7 +126,7 @@ func (u *unmounting) stillUsed(left remains) error {
 func (u *unmounting) others(left remains) string {
 	who := u.usersOf(left)
 	if len(who) == 0 {
-		return ", although no process or mount on this host holds it: it was unmounted lazily, or is mounted in a container or host that shares this kernel"
+		return ", although no process or mount on this host holds it: the device was unmounted lazily, or is mounted in another container or on the container host"
 	}
 	return ": " + strings.Join(who, "; ")
 }

@@ -44,7 +44,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 		return outcome.Of(agents.ErrGeneric, "%s has %s mounted on it already, not %s", dir, top.Source, c.device)
 	}
 	if hidden := t.under(dir); len(hidden) > 0 {
-		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s and would be hidden by a mount on %s; unmount it first, or order it after this resource", hidden[0].Source, hidden[0].Mountpoint, dir)
+		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s and would be hidden by a mount on %s; unmount it first, or configure it to start after this resource", hidden[0].Source, hidden[0].Mountpoint, dir)
 	}
 	if err := a.taken(c, s, t); err != nil {
 		return outcome.Of(agents.ErrConfigured, "%v", err)
@@ -90,7 +90,7 @@ func (a *Agent) attach(ctx context.Context, c config, s source, dir string) erro
 	}
 	if top != nil {
 		if left := unix.Unmount(dir, unix.UMOUNT_NOFOLLOW); left != nil {
-			return fmt.Errorf("%w; and it could not be unmounted again: %w", err, left)
+			return fmt.Errorf("%w; undoing the mount also failed: %w", err, left)
 		}
 	} else if ctx.Err() == nil && s.trace == nil {
 		a.traces.end(c) // it was refused: somebody else may have the device

@@ -122,7 +122,7 @@ func (u *unmounting) unmount(ctx context.Context) error {
 func (u *unmounting) tellWait(now time.Time, why func() error) {
 	if !u.told && now.Sub(u.began) > longWait {
 		u.told = true
-		u.agent.log.Warn("the stop is waiting to unmount the file system", "directory", u.cfg.directory, "why", why())
+		u.agent.log.Warn("the stop operation is waiting to unmount the file system", "directory", u.cfg.directory, "why", why())
 	}
 }
 
@@ -218,7 +218,7 @@ func (u *unmounting) busy(mounts table, all []holder) error {
 		users = append(users, kernelUsers(numberOf(m))...)
 	}
 	if len(users) == 0 {
-		users = []string{"by an NFS export, a mount in another namespace or the like"}
+		users = []string{"by something else, such as an NFS export or a mount in another namespace"}
 	}
 	return fmt.Errorf("%s is busy and cannot be unmounted: no process holds it; it is used %s", u.dir, strings.Join(users, ", "))
 }

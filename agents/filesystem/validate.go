@@ -78,7 +78,7 @@ func (a *Agent) room(c config, s source, t table) error {
 type errOtherType struct{ configured, device, found string }
 
 func (e errOtherType) Error() string {
-	return fmt.Sprintf("fstype %s: device %s has the file system %s", e.configured, e.device, e.found)
+	return fmt.Sprintf("fstype %s does not match device %s, which has the file system %s", e.configured, e.device, e.found)
 }
 
 // fits compares the type with what is on the device.

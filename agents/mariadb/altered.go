@@ -52,7 +52,7 @@ func (a *Agent) partial(op operation) string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("this replica has run with %s, so it may lack rows and needs a new copy (if you know that nothing was skipped, remove %s)", names, filteredFile(op.s))
+	return fmt.Sprintf("this replica has run with %s, so it may lack rows and must be recopied (if you are sure that no rows were skipped, remove %s)", names, filteredFile(op.s))
 }
 
 // alteration is a setting with which a replica could not take over with every commit, or "". Without GTIDs it

@@ -63,17 +63,17 @@ func (c session) idleEvents(ctx context.Context, s settings) string {
 		if on, _ := s.wantsEvents(ctx); !on { // a configuration that can not be read asks for nothing
 			return ""
 		}
-		return fmt.Sprintf("event %s does not run, because the scheduler is off; run here: SET GLOBAL event_scheduler=ON", event)
+		return fmt.Sprintf("event %s does not run, because the scheduler is off; run on this node: SET GLOBAL event_scheduler=ON", event)
 	}
 	if e["status"] == "ENABLED" {
 		return ""
 	}
 	which := "SLAVESIDE_DISABLED"
 	if e["alike"] != "1" {
-		which = "one of " + e["alike"] + " that are " + which
+		which = "one of " + e["alike"] + " events marked " + which
 	}
 	// Without DEFINER, the event would run as whoever alters it.
-	return fmt.Sprintf("event %s does not run (%s); to keep it off, DISABLE it; otherwise run here: ALTER DEFINER=%s EVENT %s ENABLE", event, which, account(e["definer"]), event)
+	return fmt.Sprintf("event %s does not run (%s); if that is intended, DISABLE it; otherwise run on this node: ALTER DEFINER=%s EVENT %s ENABLE", event, which, account(e["definer"]), event)
 }
 
 // identifier is a name in a statement.

@@ -62,7 +62,7 @@ func (a *Agent) unlike(ctx context.Context, op operation, c session) string {
 	case replicated.Everywhere(theirs["bind"]) && !replicated.Everywhere(mine["bind"]):
 		return fmt.Sprintf(effect+"the server runs with bind-address = %s, but the server on %s listens on all addresses", mine["bind"], n.Name)
 	case theirs["tls"] == "YES" && mine["tls"] != "YES":
-		return effect + "the server runs without TLS, but the server on " + n.Name + " has it"
+		return effect + "the server runs without TLS, but the server on " + n.Name + " uses TLS"
 	case theirs["frozen"] == "0" && mine["frozen"] == "1":
 		return effect + "the server runs with transaction-read-only, but the server on " + n.Name + " does not"
 	}
@@ -122,7 +122,7 @@ func (a *Agent) badOptions(ctx context.Context, op operation, c session) (option
 		return "", ""
 	}
 	if why = cmp.Or(last.why, missingPath(ctx, o, last.options)); why != "" {
-		why = fmt.Sprintf("%s: until that is corrected, in %s or a file that it includes, the server %s", why, op.s.configFile(), agents.CannotRestart)
+		why = fmt.Sprintf("%s: correct %s or a file that it includes; until then the server %s", why, op.s.configFile(), agents.CannotRestart)
 	}
 	return last.options, why
 }

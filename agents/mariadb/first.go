@@ -53,7 +53,7 @@ func (a *Agent) irreplaceable(op operation) string {
 	case rec.Primary == "":
 		return "there is no primary yet"
 	case restored(op.s):
-		return op.s.data + " holds a restored backup, so it is kept: to replace it with a copy of the primary, " + a.instance(op).HowToCopy()
+		return op.s.data + " holds a restored backup, so it was not overwritten: to replace it with a copy of the primary, " + a.instance(op).HowToCopy()
 	}
 	return a.instance(op).Irreplaceable(rec.System, rec.Primary)
 }

@@ -182,7 +182,7 @@ func sameTables(tables, defined []table) error {
 				"load that engine with plugin_load_add in each node's configuration file", tables[i].name, tables[i].engine, defined[i].engine)
 		}
 		if !both || !reflect.DeepEqual(tables[i], defined[i]) {
-			return errors.New("a table was created, altered or dropped when the copy began, or its storage engine is missing here")
+			return errors.New("a table was created, altered or dropped when the copy began, or its storage engine is missing on this node")
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	}
 	if pid != 0 {
 		if err := noteStopped(op.s); err != nil {
-			op.log.Info("the agent will not be able to detect a server started manually on this data", "error", err)
+			op.log.Info("the agent will not be able to detect whether a server is started manually on this data directory", "error", err)
 		}
 	}
 	if a.cfg.Cluster != nil {
@@ -168,7 +168,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		case restored(op.s):
 			return replicated.Says(agents.Degraded, "this server cannot replicate from the primary; %s", a.irreplaceable(op))
 		case op.s.returns == Manual: // another start would change nothing
-			return replicated.Says(agents.Degraded, "%s; with return = %q the data would be replaced with a new copy", why, Copy)
+			return replicated.Says(agents.Degraded, "%s; set return = %q to replace the data with a new copy automatically", why, Copy)
 		}
 		return errors.New(why) // the next start makes a copy
 	}

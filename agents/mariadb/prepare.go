@@ -101,7 +101,7 @@ func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 		switch rec, err := a.record(op.s); {
 		case ending || err != nil || rec.Primary == "":
 		case rec.Primary != op.Node:
-			op.hold.view.stray("a server outside the cluster has used the data", false)
+			op.hold.view.stray("the data directory was used by a server that the cluster did not start", false)
 		default:
 			if err := markUnlogged(op.s); err != nil {
 				return err
@@ -246,19 +246,19 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 		case occupied != "":
 			j.Now(true, "%v", a.wayOut(ctx, op, errors.New(occupied)))
 		case full != "" && hasData(op.s.data): // the copy might not fit either
-			j.Now(true, "%s: the data is kept as it is, and will be replaced with a new copy when there is enough space", full)
+			j.Now(true, "%s: the existing data is unchanged, and will be replaced with a new copy when there is enough space", full)
 		case err == nil && op.s.hasPrepared(ctx, n):
 			j.Now(true, "the copy from %s is postponed: %v", n.Name, errPrepared)
 		case err == nil:
 			return a.copyFrom(ctx, op, j, n)
 		case hasData(op.s.data):
-			j.Now(true, "%s is kept as it is, and the server waits for a primary to copy from: %v", op.s.data, err)
+			j.Now(true, "%s is left unchanged until there is a primary to copy from: %v", op.s.data, err)
 		case errors.Is(err, errNoPrimary):
 			j.Now(true, "%s", a.instance(op).BeforeFirst())
 		case errors.Is(err, errWasPrimary):
 			j.Now(true, "%s", a.instance(op).LastPrimaryEmpty(op.s.recordName()))
 		default:
-			j.Now(true, "%s has no database, and waits for a primary to copy from: %v", op.s.data, err)
+			j.Now(true, "%s has no database; waiting for a primary to copy from: %v", op.s.data, err)
 		}
 		if err := op.awaitRetry(ctx, err); err != nil {
 			return err

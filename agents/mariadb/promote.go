@@ -147,7 +147,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	if rec.Primary == "" && err != nil && op.s.first == "" {
-		return false, fmt.Errorf("there has been no primary yet, and only one node may have data: %w; if the data on %s is not needed, %s", err, op.Node, a.instance(op).HowToCopy())
+		return false, fmt.Errorf("cannot choose the first primary, because only one node may have data: %w; if the data on %s is not needed, %s", err, op.Node, a.instance(op).HowToCopy())
 	}
 	best := other{peer: peer{at: target}}
 	for _, o := range all {
@@ -156,7 +156,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	if best.Name != "" {
-		op.log.Info("another replica is ahead, so this one catches up first", "node", best.Name)
+		op.log.Info("another replica is ahead; catching up with it before promotion", "node", best.Name)
 		if err := op.s.awaitApplied(ctx, best); err != nil {
 			return false, fmt.Errorf("%s has received more transactions than this replica, but has not applied them: %w", best.Name, err)
 		}

@@ -24,7 +24,7 @@ func (a *Agent) deaf(ctx context.Context, op operation) string {
 	if !needed || !errors.Is(op.s.probe(ctx, Node{Address: address}), syscall.ECONNREFUSED) {
 		return ""
 	}
-	return fmt.Sprintf("clients and replicas cannot connect to this server, as %s refuses connections: it needs %s; after setting that, %s",
+	return fmt.Sprintf("clients and replicas cannot connect to this server, as %s refuses connections: set %s; then %s",
 		net.JoinHostPort(address, op.s.port), op.s.bindEverywhere(), a.instance(op).HowToRestart())
 }
 

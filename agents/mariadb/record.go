@@ -41,7 +41,7 @@ func (a *Agent) void(rec Record, op operation) string {
 	}
 	ended, _ := parsePosition(rec.End) // the server has written it
 	if mine := op.hold.view.applied.Load(); mine != nil && !mine.Covers(ended) {
-		return fmt.Sprintf("the data on %s is behind position %s, which it had reached as the primary: %s", op.Node, rec.End, remedy)
+		return fmt.Sprintf("the data on %s is older than position %s, which that node had reached as the primary: %s", op.Node, rec.End, remedy)
 	}
 	return ""
 }

@@ -39,7 +39,7 @@ func remedy(number uint16) string {
 	case 1130: // ER_HOST_NOT_PRIVILEGED
 		return "there is no such account for this node's address"
 	case 3159: // ER_SECURE_TRANSPORT_REQUIRED
-		return "that server needs a certificate that the others accept (ssl_cert, ssl_key), or require_secure_transport = OFF"
+		return "that server needs a certificate that the other nodes accept (ssl_cert, ssl_key), or require_secure_transport = OFF"
 	}
 	return ""
 }

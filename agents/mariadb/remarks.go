@@ -97,7 +97,7 @@ func (a *Agent) remarksOnData(ctx context.Context, op operation) string {
 	if c, err := op.s.source(ctx, n); err == nil { // monitors tell of a refused login
 		defer c.close()
 		if err := c.copyable(ctx); err != nil && ctx.Err() == nil {
-			found = append(found, fmt.Sprintf("no node can get a copy of this database: %v", err))
+			found = append(found, fmt.Sprintf("this database cannot be copied to other nodes: %v", err))
 		}
 	}
 	return strings.Join(found, "; ")

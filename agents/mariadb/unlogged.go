@@ -49,5 +49,5 @@ func unlogged(s settings) string {
 	if _, err := os.Stat(unloggedFile(s)); err != nil {
 		return ""
 	}
-	return fmt.Sprintf("a server ran on this data outside the cluster, and its writes were not replicated: if there were any, recopy the other nodes; then remove %s", unloggedFile(s))
+	return fmt.Sprintf("a server was started on this data outside the cluster, without replication. If it changed data, recopy the other nodes. To clear this warning, remove %s", unloggedFile(s))
 }

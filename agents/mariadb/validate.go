@@ -43,7 +43,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		return replicated.Says(agents.ErrInstalled, "%v", err)
 	}
 	if in := a.movedFrom(s); in != "" {
-		return replicated.Says(agents.ErrInstalled, "the database is in %s, and there is none in %s: is that the right directory? To move the data, stop the resource first", in, s.data)
+		return replicated.Says(agents.ErrInstalled, "the database is in %s, not in %s: check the parameter data. To move the data, stop the resource first", in, s.data)
 	}
 	if info != nil {
 		if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
@@ -58,7 +58,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		}
 		for _, n := range a.cfg.Cluster.Nodes() {
 			if n.Name != op.Node && mysqlconn.ServerID(n.Name) == mysqlconn.ServerID(op.Node) {
-				return replicated.Says(agents.ErrConfigured, "the names of %s and %s give both servers the same server_id: one of these nodes needs another name", n.Name, op.Node)
+				return replicated.Says(agents.ErrConfigured, "the node names %s and %s hash to the same server_id: rename one of the nodes", n.Name, op.Node)
 			}
 		}
 	}

@@ -33,7 +33,7 @@ func (s *settings) unsupported(ctx context.Context, o replicated.Owner, options 
 		return why
 	}
 	if engine, _ := option(wordsOf(options), "binlog-storage-engine"); engine != "" { // since 12.3
-		return "with binlog_storage_engine a commit cannot wait for a replica: remove that option from " + s.configFile() + " or its includes"
+		return "binlog_storage_engine prevents semi-synchronous replication: remove that option from " + s.configFile() + " or its includes"
 	}
 	return ""
 }
@@ -103,7 +103,7 @@ func (a *Agent) upgrade(ctx context.Context, op operation, j *job) {
 // notUpgraded is the warning about system tables of an earlier series, or "".
 func (c session) notUpgraded(ctx context.Context, s settings) string {
 	if version := adaptedTo(s.data); version != "" && c.newerThan(ctx, version) {
-		return fmt.Sprintf("the system tables are still those of MariaDB %d.%d: run mariadb-upgrade --socket=%s on this node", series(version)[0], series(version)[1], s.socket)
+		return fmt.Sprintf("the system tables have not been upgraded from MariaDB %d.%d: run mariadb-upgrade --socket=%s on this node", series(version)[0], series(version)[1], s.socket)
 	}
 	return ""
 }

@@ -54,7 +54,7 @@ func (v *server) Launches() int64 { return v.op.hold.started.Load() }
 func (v *server) LastWords() string {
 	why := whyEnded(v.agent.serverLog(v.op))
 	if v.op.hold.killed.Load() {
-		why = "the cluster killed it, as it did not shut down"
+		why = "the cluster killed the server because it did not shut down"
 	}
 	if full := replicated.NoRoom(v.op.s.data); full != "" {
 		why += "; " + full
@@ -441,7 +441,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		return nil
 	}
 	if op.hold.view.backlog.String() != "" {
-		op.hold.view.behind.Is("this replica is far behind, and is first applying the transactions that it has received")
+		op.hold.view.behind.Is("this replica is far behind, and must first apply its backlog of received transactions")
 		return nil
 	}
 	if err := c.reach(ctx, at); err != nil {
@@ -471,7 +471,7 @@ func (a *Agent) unrecorded(op operation, rec Record) string {
 	if a.cfg.Cluster.Attribute(rec.Primary, op.s.name+"-server") != "" {
 		return "the primary on " + rec.Primary + " has not registered this replica yet"
 	}
-	return fmt.Sprintf("the last primary, on %[1]s, is not running, and this replica may lack its commits: bring the server on %[1]s back (after a standby: crm node online)", rec.Primary)
+	return fmt.Sprintf("the last primary, on %[1]s, is not running, and this replica may lack its commits: bring the server on %[1]s back (if in standby, run crm node online)", rec.Primary)
 }
 
 // receive lets a replica connect again that has given up, for a reason that may have passed.
@@ -524,7 +524,7 @@ func (a *Agent) check(ctx context.Context, op operation, c session, status map[s
 		}
 	}
 	if first != "" {
-		why = fmt.Sprintf("transactions were written on this server that the primary lacks; a copy discards them, and leaves their binary log in %s.kept.*; %s", op.s.data, why)
+		why = fmt.Sprintf("transactions were written on this server that the primary lacks; recopying discards them, but saves the binary log in %s.kept.*; %s", op.s.data, why)
 	}
 	op.hold.view.ownLog.Set(ctx, first)
 	op.hold.view.stray(why, false)

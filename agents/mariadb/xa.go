@@ -12,7 +12,7 @@ import (
 // An XA transaction enters the binary log when it is prepared, and a snapshot's rows when it is
 // committed. One that is between the two when a copy begins would never reach the replica.
 
-var errPrepared = errors.New("the primary has a prepared XA transaction, which a copy would lack: if it persists, find it there with XA RECOVER FORMAT='SQL', and commit it or roll it back")
+var errPrepared = errors.New("the primary has a prepared XA transaction, which cannot be copied: if this persists, run XA RECOVER FORMAT='SQL' on the primary, then commit or roll back")
 
 // checkPrepared returns [errPrepared] while the server has such a transaction.
 func (c session) checkPrepared(ctx context.Context) error {

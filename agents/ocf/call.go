@@ -122,7 +122,7 @@ func (c *called) result(ctx context.Context, req agents.Request) agents.Result {
 		r.Status, r.Reason = c.interrupted(ctx, req)
 	case errors.Is(c.err, fs.ErrNotExist):
 		r.Status, r.Code = agents.NotInstalled, agents.ErrInstalled
-		r.Reason = fmt.Sprintf("agent %s cannot be run, is its interpreter installed? %v", req.Agent, c.err)
+		r.Reason = fmt.Sprintf("agent %s cannot be run (check that its interpreter is installed): %v", req.Agent, c.err)
 	case errors.Is(c.err, fs.ErrPermission):
 		r.Code, r.Reason = agents.ErrPermission, fmt.Sprintf("agent %s cannot be run: %v", req.Agent, c.err)
 	case c.err != nil:

@@ -39,7 +39,7 @@ func (a *Agent) environment(req agents.Request) ([]string, error) {
 		value := env[name]
 		if strings.ContainsAny(name, "=\x00 \n") || strings.ContainsRune(value, 0) {
 			plain := strings.TrimPrefix(strings.TrimPrefix(name, "OCF_RESKEY_"), "CRM_meta_")
-			return nil, fmt.Errorf("parameter %q: the name or value cannot be passed to an agent (no NUL; no =, space or newline in a name)", plain)
+			return nil, fmt.Errorf("parameter %q cannot be passed to an agent: NUL characters are not allowed, and the name must not contain =, spaces or newlines", plain)
 		}
 		list = append(list, name+"="+value)
 	}

@@ -192,7 +192,7 @@ func (a *Agent) find(spec agents.Spec) (path string, r agents.Result, missing bo
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		hint := "install the package that has it (usually resource-agents)"
+		hint := "install the package that provides the agent (usually resource-agents)"
 		if near := nearest.Name(spec.Type, a.Types(provider)); near != "" {
 			hint = fmt.Sprintf("did you mean ocf:%s:%s?", provider, near)
 		}

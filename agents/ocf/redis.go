@@ -21,7 +21,7 @@ import (
 // redisLooks is for how many looks in a row, a second apart, a start may be without a server.
 const redisLooks = 15
 
-var errNoRedis = errors.New("redis-server has exited, or has written no pid file: see its log, or run it with its configuration file manually to find an invalid line")
+var errNoRedis = errors.New("redis-server has exited, or has written no pid file: see its log, or start redis-server manually to check its configuration file for errors")
 
 // whileServerLives returns a context that ends with errNoRedis when the start of Redis waits in vain.
 func whileServerLives(ctx context.Context, req agents.Request) (context.Context, context.CancelFunc) {

@@ -85,7 +85,7 @@ func (a *Agent) offers(ctx context.Context, op operation, c session, extensions 
 func (o offer) shutsOut(theirs offer, primary string) string {
 	for _, rule := range theirs.rules {
 		if !slices.Contains(o.rules, rule) {
-			return fmt.Sprintf("pg_hba.conf lacks the rule for %q that %s has", rule, primary)
+			return fmt.Sprintf("pg_hba.conf lacks the rule for %q that exists on %s", rule, primary)
 		}
 	}
 	switch {
@@ -122,5 +122,5 @@ func (o offer) lacks(theirs offer, primary string) string {
 }
 
 func (o offer) differs(name string, theirs offer, primary string) string {
-	return fmt.Sprintf("the server runs with %s = '%s', but the server on %s with '%s'", name, o.settings[name], primary, theirs.settings[name])
+	return fmt.Sprintf("the server runs with %s = '%s', but the server on %s uses '%s'", name, o.settings[name], primary, theirs.settings[name])
 }

@@ -19,7 +19,7 @@ func (c session) configError(ctx context.Context) string {
 	if err != nil || len(rows) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: until that is corrected the server %s, and loads no new settings, so commits hang after a failover or the loss of a replica", rows[0][0], agents.CannotRestart)
+	return fmt.Sprintf("%s: until that is corrected the server %s, and cannot reload settings, so commits will hang after a failover or the loss of a replica", rows[0][0], agents.CannotRestart)
 }
 
 // misconfigured describes any error in the configuration of a running server, or is "".

@@ -35,6 +35,6 @@ func (a *Agent) roomRemedy(op operation) string {
 	case len(rec.May) == 0:
 		return "; free up space, but delete nothing in pg_wal: no replica is known to have all commits, so none can take over"
 	default:
-		return "; free up space, but delete nothing in pg_wal, or let " + rec.May[0] + " take over: crm resource move " + op.s.name + "-clone " + rec.May[0]
+		return "; free up space (delete nothing in pg_wal), or let " + rec.May[0] + " take over: crm resource move " + op.s.name + "-clone " + rec.May[0]
 	}
 }

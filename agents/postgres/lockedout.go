@@ -45,7 +45,7 @@ func (s *settings) remedy(refusal *pgconn.PgError) string {
 	case strings.HasPrefix(refusal.Code, "28"):
 		return fmt.Sprintf(`make "local all %s peer" the first rule in pg_hba.conf and reload the server`, s.user)
 	}
-	return fmt.Sprintf("let %s connect to the database postgres", s.user)
+	return fmt.Sprintf("allow %s to connect to the database postgres", s.user)
 }
 
 // arguments is the command line of a server.
@@ -68,7 +68,7 @@ func (a *Agent) isPrimary(ctx context.Context, op operation, r *running) (bool, 
 		return false, err
 	}
 	if c.state != "in production" && c.state != "in archive recovery" {
-		return false, fmt.Errorf("server %d refuses the login of %s, and its role is unknown: the state of its data is %q", r.pid, op.s.user, c.state)
+		return false, fmt.Errorf("server %d refuses the login of %s, and its role is unknown: pg_controldata reports the state %q", r.pid, op.s.user, c.state)
 	}
 	return c.state == "in production", nil
 }

@@ -58,9 +58,9 @@ func (c session) badFiles(ctx context.Context, s settings, files map[string]stri
 	switch sockets, set := files["unix_socket_directories"]; {
 	case why != "":
 	case strings.EqualFold(files["wal_level"], "minimal"):
-		why = "wal_level = minimal allows no replication"
+		why = "wal_level = minimal does not support replication"
 	case set && strings.TrimSpace(sockets) == "":
-		why = "unix_socket_directories is empty, and the agent logs in through a socket"
+		why = "unix_socket_directories is empty, but the agent needs a socket to log in"
 	default:
 		return ""
 	}
@@ -95,7 +95,7 @@ func (c session) pendingPort(ctx context.Context, op operation, next string) str
 	if err != nil || unreadable != nil || strconv.Itoa(port) == row[0] {
 		return ""
 	}
-	return fmt.Sprintf("port = %d is pending a restart, and the server runs on %s: undo the change, or make it on every node and run crm resource restart %s", port, row[0], op.s.name)
+	return fmt.Sprintf("port = %d is pending a restart, but the server still uses port %s: undo the change, or apply it on every node and run crm resource restart %s", port, row[0], op.s.name)
 }
 
 // missingPlace names a setting whose file or folder a start needs and does not find. A reload does not look at these.
@@ -209,7 +209,7 @@ func tooMuchMemory(buffers string) string {
 // openFolder describes a data folder whose mode the server refuses.
 func openFolder(data string) string {
 	if info, err := os.Stat(data); err == nil && info.Mode()&0o027 != 0 {
-		return fmt.Sprintf("%s has the mode %04o, and needs 0700 or 0750", data, info.Mode().Perm())
+		return fmt.Sprintf("%s has the mode %04o, but must have 0700 or 0750", data, info.Mode().Perm())
 	}
 	return ""
 }

@@ -362,7 +362,7 @@ func (s *settings) whyNoProgram(path string) string {
 			return fmt.Sprintf("parameter data: %s holds no database: did you mean %s?", s.data, below)
 		}
 	}
-	return fmt.Sprintf("parameter data: %s holds no database, so the version of %s to run is unknown: check the path, or set bin to copy the primary's data there", s.data, path)
+	return fmt.Sprintf("parameter data: %s holds no database, so the version of %s to run is unknown: check the path; if this is a new replica, set the parameter bin", s.data, path)
 }
 
 // unfit says what is wrong with the parameters as far as that shows in the cluster.
@@ -379,7 +379,7 @@ func (a *Agent) unfit(op operation) error {
 		return err
 	}
 	if now := op.hold.latest.Load(); now != nil && now.data != op.s.data && hasData(now.data) && !hasData(op.s.data) {
-		return replicated.Says(agents.ErrInstalled, "parameter data: %s holds no database, but this node has one in %s: is it the right directory?", op.s.data, now.data)
+		return replicated.Says(agents.ErrInstalled, "parameter data: %s holds no database, but this node has a database in %s: check the path", op.s.data, now.data)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ func (c session) expiry(ctx context.Context, s settings) string {
 	if rows[0][2] == "t" {
 		state = "has expired"
 	}
-	return fmt.Sprintf("the password of %s %s (valid until %s), and no replica can connect again; run on the primary: ALTER ROLE %s VALID UNTIL 'infinity'", role, state, until, role)
+	return fmt.Sprintf("the password of %s %s (valid until %s), which blocks replica logins; run on the primary: ALTER ROLE %s VALID UNTIL 'infinity'", role, state, until, role)
 }
 
 // md5Password describes a replication password that is stored as md5, the default up to version 13, while
@@ -41,7 +41,7 @@ func (c session) md5Password(ctx context.Context, s settings) string {
 // passwordHint explains a refused password. The server does not tell a client that it has expired.
 func passwordHint(err error) string {
 	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28P01" {
-		return ": replication-password is wrong on this node, or the role's password has expired (VALID UNTIL) or is md5"
+		return ": replication-password is wrong on this node, or the role's password has expired (VALID UNTIL) or is stored as md5"
 	}
 	return ""
 }

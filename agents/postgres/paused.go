@@ -13,7 +13,7 @@ import (
 // A replica pauses its replay when somebody calls pg_wal_replay_pause(), and since version 14 when the
 // primary has a higher max_connections or a similar limit ("Hot Standby", "Administrator's Overview").
 
-const pausedReplay = "replay is paused, so this replica's rows are stale: if its log names a setting as too low, raise it and %s; otherwise run SELECT pg_wal_replay_resume()"
+const pausedReplay = "replay is paused, so this replica's rows are stale: if the log says a setting is too low, raise it and %s; otherwise run SELECT pg_wal_replay_resume()"
 
 // paused says whether a replica's replay is paused.
 func (c session) paused(ctx context.Context) bool {
@@ -41,7 +41,7 @@ func (c session) delayed(ctx context.Context) string {
 	if err != nil || row[0] == "0" {
 		return ""
 	}
-	return "recovery_min_apply_delay = " + row[0] + " keeps this replica's rows stale, so it serves no readers; a promotion applies all received WAL"
+	return "recovery_min_apply_delay = " + row[0] + " delays this replica, so read traffic is not sent to it; if promoted, it first applies all received WAL"
 }
 
 // Covers reports whether position p is at or beyond q.

@@ -227,7 +227,7 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 		j.Now(true, "%s", a.instance(op).LastPrimaryEmpty(op.s.recordName()))
 		return false, nil
 	}
-	j.Now(true, "%s is empty, and waits for a primary to copy from (%v)", op.s.data, err)
+	j.Now(true, "%s is empty; waiting for a primary to copy from (%v)", op.s.data, err)
 	return false, nil
 }
 
@@ -236,7 +236,7 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c control) (done bool, err error) {
 	n, p, err := a.primary(ctx, op, rec)
 	if err != nil {
-		j.Now(true, "the server waits for the next primary (%v)", err) // which may be promoted only when this start has ended
+		j.Now(true, "the server is waiting for a new primary to be promoted (%v)", err) // which may be promoted only when this start has ended
 		return false, nil
 	}
 	if p.system != c.system {
@@ -259,14 +259,14 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return true, a.copyFrom(ctx, op, j, n)
 	}
 	if marked, err := a.marked(ctx, op, n, p); !marked {
-		j.Now(true, "the server waits for a checkpoint on %s%s", n.Name, inBrackets(err))
+		j.Now(true, "the server is waiting for a checkpoint on %s%s", n.Name, inBrackets(err))
 		return false, nil
 	}
 	if op.s.returns == Manual {
-		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or move the directory's contents away to have a copy made", n.Name)
+		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or move the directory's contents away so that the agent recopies the data", n.Name)
 	}
 	if full := noRoom(op.s.data); full != "" { // a rewind that breaks off leaves the data unusable
-		j.Now(true, "%s: the data is kept as it is, and will be rewound when there is enough space", full)
+		j.Now(true, "%s: the existing data is unchanged, and will be rewound when there is enough space", full)
 		return false, nil
 	}
 	j.Now(true, "the data is being rewound to match %s", n.Name)
@@ -275,9 +275,9 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return true, err
 	}
 	if op.s.returns != Copy {
-		return true, a.wayOut(ctx, op, fmt.Errorf("%w; with return = %q a new copy would be made", err, Copy))
+		return true, a.wayOut(ctx, op, fmt.Errorf("%w; set return = %q to recopy the data automatically", err, Copy))
 	}
-	op.log.Warn("the data cannot be rewound, so it is copied again", "error", err)
+	op.log.Warn("the data cannot be rewound; copying it from the primary instead", "error", err)
 	return true, a.copyFrom(ctx, op, j, n)
 }
 

@@ -187,7 +187,7 @@ func (a *Agent) gather(ctx context.Context, op operation, c session, r *running,
 			return err
 		}
 		if ahead.end > mine {
-			op.log.Info("another replica is ahead, so this one catches up first", "node", ahead.Name, "position", mine.String(), "node_position", ahead.end.String())
+			op.log.Info("another replica is ahead; catching up with it before promotion", "node", ahead.Name, "position", mine.String(), "node_position", ahead.end.String())
 			got, err := a.catchUp(ctx, op, c, r, ahead, limit)
 			if err == nil && !got && rec.Primary == "" {
 				err = fmt.Errorf("%s is ahead of this replica, which did not catch up in time", ahead.Name)
@@ -282,7 +282,7 @@ func (a *Agent) catchUp(ctx context.Context, op operation, c session, r *running
 			return false, err
 		}
 	}
-	op.log.Warn("this replica did not catch up with another one in time", "node", from.Name)
+	op.log.Warn("this replica did not catch up with a more advanced replica in time", "node", from.Name)
 	return false, nil
 }
 

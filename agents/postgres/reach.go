@@ -21,7 +21,7 @@ func (a *Agent) deaf(ctx context.Context, op operation) string {
 	if !errors.Is(probe(ctx, at), syscall.ECONNREFUSED) {
 		return ""
 	}
-	return fmt.Sprintf("clients and replicas cannot connect to this server, as %s refuses connections: %s needs listen_addresses = '*'; after setting that, %s",
+	return fmt.Sprintf("clients and replicas cannot connect to this server, as %s refuses connections: in %s, set listen_addresses = '*'; then %s",
 		at, op.s.configFile(), a.instance(op).HowToRestart())
 }
 
@@ -85,7 +85,7 @@ func (a *Agent) tryServer(ctx context.Context, op operation, n Node) string {
 		c.close()
 	}
 	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28000" { // a wrong password is this node's fault
-		return refusal.Message + ": correct pg_hba.conf there, and run SELECT pg_reload_conf()"
+		return refusal.Message + ": correct pg_hba.conf on that node, and run SELECT pg_reload_conf()"
 	}
 	return ""
 }

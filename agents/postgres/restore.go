@@ -65,7 +65,7 @@ var firstSegment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustComp
 // should go. alone says that no other node's server will send WAL.
 func (s *settings) wantsArchive(alone bool) string {
 	if s.has("recovery.signal") {
-		return "recovery.signal asks for a replay of the archive by restore_command"
+		return "recovery.signal requests archive recovery with restore_command"
 	}
 	label, _ := os.ReadFile(filepath.Join(s.data, "backup_label")) // only a backup that was never started has it
 	m := firstSegment().FindSubmatch(label)
@@ -74,11 +74,11 @@ func (s *settings) wantsArchive(alone bool) string {
 	}
 	for _, setting := range needed {
 		if name := setting[0]; strings.HasPrefix(name, "recovery_target") && setting[1] == "" && s.has("standby.signal") && s.setting(name) != "" {
-			return "standby.signal and " + name + " ask for a point-in-time recovery"
+			return "standby.signal and " + name + " request a point-in-time recovery"
 		}
 	}
 	if alone && !s.has("pg_wal/"+string(m[1])) {
-		return "pg_wal lacks the backup's WAL, so it needs restore_command"
+		return "pg_wal lacks the backup's WAL, so recovery requires restore_command"
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func (a *Agent) rewindTorn(ctx context.Context, op operation, o owner, n Node) (
 	}
 	out, err := a.runRewind(ctx, op, o, n)
 	if err == nil && !rewindBegan(out) {
-		err = fmt.Errorf("the data has diverged from that of %s, and pg_rewind finds nothing to undo", n.Name)
+		err = fmt.Errorf("the data has diverged from that of %s, but pg_rewind reports that no rewind is required", n.Name)
 	}
 	return out, err
 }

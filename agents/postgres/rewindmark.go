@@ -35,6 +35,6 @@ func rewindBegan(output string) bool {
 
 // errHalfRewound is the failure of a start on a marked folder.
 func errHalfRewound(data string) error {
-	return fmt.Errorf("an interrupted pg_rewind left %s unusable: move its contents away or set return = %q for a new copy; if you have restored it, remove %s",
+	return fmt.Errorf("an interrupted pg_rewind left %s unusable. To recopy the data, move it away or set return = %q. If you have restored the data, remove %s",
 		data, Copy, rewindMark(data))
 }

@@ -104,7 +104,7 @@ func (a *Agent) notReady(ctx context.Context, op operation, j *job) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	log := a.serverLog(op)
-	return a.wayOut(ctx, op, fmt.Errorf("the server is not ready: %s; startup continues, and a long recovery needs a longer timeout: %s", j.Doing(), log.Quote(startError(log.Lines())...)))
+	return a.wayOut(ctx, op, fmt.Errorf("the server is not ready: %s; startup continues; if recovery is slow, increase the timeout: %s", j.Doing(), log.Quote(startError(log.Lines())...)))
 }
 
 // wayOut adds to a failure what to do about damaged data.

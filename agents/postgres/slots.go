@@ -29,7 +29,7 @@ func (s *settings) slots(ctx context.Context) string {
 	if err != nil || row[0] == "" {
 		return ""
 	}
-	return fmt.Sprintf("replication slots (%s) stay here after a failover, and keep all WAL until the disk is full: set max_slot_wal_keep_size on every node", row[0])
+	return fmt.Sprintf("replication slots (%s) remain on this node after a failover, and retain WAL until the disk is full: set max_slot_wal_keep_size on every node", row[0])
 }
 
 const unlimited = "current_setting('max_slot_wal_keep_size') = '-1'"
@@ -46,5 +46,5 @@ func (c session) idleSlot(ctx context.Context, least int) string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("the unused replication slot %s keeps all WAL on this %s, %s so far: run SELECT pg_drop_replication_slot('%[1]s') here", row[0], row[2], row[1])
+	return fmt.Sprintf("the unused replication slot %s retains WAL on this %s (%s so far): run SELECT pg_drop_replication_slot('%[1]s') on this node", row[0], row[2], row[1])
 }

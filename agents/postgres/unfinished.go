@@ -41,7 +41,7 @@ func (a *Agent) Unfinished(ctx context.Context, resource string) string {
 		return ""
 	}
 	if waiting := unarchived(s.data); row[0] != "off" && len(waiting) > 0 && time.Since(waiting[0].since) > archiverBusy {
-		return fmt.Sprintf("the archiver fails or lags, and WAL has waited for it for %v", time.Since(waiting[0].since).Round(time.Second))
+		return fmt.Sprintf("WAL archiving is failing or slow, and is %v behind", time.Since(waiting[0].since).Round(time.Second))
 	}
 	if row[1] != "" {
 		return "process " + row[1] + " is sending a base backup, which would be interrupted"

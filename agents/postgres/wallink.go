@@ -42,7 +42,7 @@ func lostWALLink(data string) string {
 	if len(noted) == 0 || walLink(data) != "" {
 		return ""
 	}
-	return fmt.Sprintf("pg_wal was a link to %s but is now on the data disk: put the node in standby, move pg_wal back and recreate the link, or remove %s to accept this", noted, walNote(data))
+	return fmt.Sprintf("pg_wal was a link to %s but is now on the data disk: put the node in standby, move pg_wal back and recreate the link. To ignore this, remove %s", noted, walNote(data))
 }
 
 // unlikeWAL is the remark on a database without the link that another node's has, or "".
@@ -52,7 +52,7 @@ func (a *Agent) unlikeWAL(op operation) string {
 	}
 	for _, n := range a.cfg.Cluster.Nodes() {
 		if target := a.cfg.Cluster.Attribute(n.Name, op.s.name+"-wal"); target != "" && n.Name != op.Node {
-			return fmt.Sprintf("pg_wal is on the data disk here, but a link to %s on %s: copying does not keep the link; put this node in standby and recreate the link", target, n.Name)
+			return fmt.Sprintf("pg_wal is on this node's data disk, but is a link to %s on %s. Links are not copied: put this node in standby and recreate the link", target, n.Name)
 		}
 	}
 	return ""

@@ -38,7 +38,7 @@ func (a *Agent) lookOrClaim(req agents.Request, s settings) (found, error) {
 	}
 	for _, p := range f.census.WithDescendants(copies) {
 		if err := markOf(s.pidfile).Attach(p.PID); err != nil {
-			a.log.Warn("cannot tag the adopted process; a stop may not find it", "resource", req.Resource, "pid", p.PID, "error", err)
+			a.log.Warn("cannot tag the adopted process; the agent may be unable to find the process when stopping the resource", "resource", req.Resource, "pid", p.PID, "error", err)
 		}
 	}
 	main := slices.MinFunc(copies, func(p, q proc.Stat) int { return cmp.Or(cmp.Compare(p.Born, q.Born), p.PID-q.PID) })

@@ -48,7 +48,7 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter directory: %s is not a directory", s.directory)
 	}
 	if info, err := os.Stat(s.pidfile); err == nil && !info.Mode().IsRegular() {
-		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s is not a file; specify one that the agent may write", s.pidfile)
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s is not a file; specify a file that the agent can write to", s.pidfile)
 	} else if holdsOtherData(s.pidfile) {
 		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s holds no process id, and would be overwritten; specify another file, or omit the parameter", s.pidfile)
 	}

@@ -52,7 +52,7 @@ func (l *logs) open(name string) (*os.File, output, error) {
 		return nil, output{}, fmt.Errorf("cannot open the log: %w", err)
 	}
 	if path == spare && l.dir != l.spare {
-		l.log.Warn("the log directory is full or not writable, so this log will be lost at the next boot", "directory", l.dir, "log", path)
+		l.log.Warn("the log directory is full or not writable; using a temporary log file, which will be lost at the next boot", "directory", l.dir, "log", path)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

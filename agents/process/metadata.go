@@ -24,7 +24,7 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 			{Name: "pidfile", Type: "string", Unique: true, Short: "the pid file that the agent writes; default: in the daemon's run directory"},
 			{Name: "stop-signal", Type: "string", Default: "TERM", Short: "the signal sent to stop the process group"},
 			{Name: "kill-after", Type: "time", Default: "10s", Short: "how long to wait after the stop signal before sending SIGKILL; at most three quarters of the operation's timeout"},
-			{Name: "ready", Type: "string", Short: "tcp:HOST:PORT, http://URL or a path: the start completes when it responds; monitors of depth 10 or more also check it"},
+			{Name: "ready", Type: "string", Short: "the readiness check (tcp:HOST:PORT, http://URL or a path); the start completes when the check passes, and monitors of depth 10 or more repeat the check"},
 			{Name: "user", Type: "string", Short: "USER or USER:GROUP to run as; default: the daemon's own"},
 		},
 		Actions: []agents.ActionDef{

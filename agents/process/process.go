@@ -102,7 +102,7 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 		return r
 	}
 	if word := program.ShellOperator(s.command); word != "" {
-		return outcome.Of(agents.OK, "parameter command: it is run without a shell, so the program gets %q as an argument; remove that, or write sh -c '…'", word)
+		return outcome.Of(agents.OK, "parameter command: it is run without a shell, so the program gets %q as an argument; to use shell syntax, write sh -c '…'", word)
 	}
 	if req.Routine { // the rest connects to the service
 		return outcome.OK()

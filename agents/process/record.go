@@ -58,7 +58,7 @@ func (a *Agent) foreignPidfile(s settings, elsewhere bool) string {
 	if _, err := proc.Read(pid); err != nil {
 		return ""
 	}
-	return fmt.Sprintf("parameter pidfile: %s currently refers to %s, and the agent overwrites and removes that file; specify another file, or omit the parameter", s.pidfile, sockets.ProcessName(pid))
+	return fmt.Sprintf("parameter pidfile: %s currently refers to %s, but the agent would overwrite that file; specify another file, or omit the parameter", s.pidfile, sockets.ProcessName(pid))
 }
 
 // holdsOtherData reports whether a file is no pid file, by its name and by its content. A start would destroy it.

@@ -125,7 +125,7 @@ func (t *trial) ask(ctx context.Context) error {
 		return who
 	}
 	if from.remote && t.before.answered && age < doubtful { // as the address of a service on another node does
-		return fmt.Errorf("another machine answered at the ready address before the start, so the process counts as started only after running for %s", doubtful)
+		return fmt.Errorf("another machine was already answering the readiness check, so the process counts as started only after running for %s", doubtful)
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (s *foreignListener) String() string {
 }
 
 func (s *foreignListener) Error() string {
-	return s.String() + " answers instead of the started process"
+	return s.String() + " answers the readiness check instead of the started process"
 }
 
 // foreign returns the process that answered, if it is certainly neither main nor a
@@ -185,7 +185,7 @@ func (a *Agent) readyDoubt(ctx context.Context, s settings, elsewhere bool) stri
 	defer cancel()
 	from, err := askReady(ctx, s.ready, nil)
 	if err != nil && f.alive && ctx.Err() == nil {
-		return fmt.Sprintf("parameter ready: the running process does not pass this check (%v); its next start will fail unless that changes", err)
+		return fmt.Sprintf("parameter ready: the running process does not pass this check (%v); the next start will fail unless the check passes", err)
 	} else if err != nil {
 		return ""
 	}

@@ -103,7 +103,7 @@ func (a *Agent) secondCopy(ctx context.Context, u unit) (string, error) {
 	}
 	down, _, err := a.pulledIn(ctx, u)
 	if i := slices.IndexFunc(down, func(other string) bool { return apart(u.name, other) }); i >= 0 {
-		return fmt.Sprintf("%s would also start %s here, which the cluster runs as another resource: put both into one group, with the required unit first", u.name, down[i]), nil
+		return fmt.Sprintf("%s would also start %s, which the cluster manages as a separate resource: put both into one group, with the required unit first", u.name, down[i]), nil
 	}
 	return "", err
 }

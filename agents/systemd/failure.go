@@ -28,7 +28,7 @@ func (s snapshot) failure() string {
 	case "core-dump":
 		return s.ending("main process")
 	case "watchdog":
-		return "the service stopped feeding its watchdog"
+		return "the service's watchdog timeout expired"
 	case "oom-kill":
 		return "killed because memory ran out"
 	case "timeout":
@@ -36,7 +36,7 @@ func (s snapshot) failure() string {
 	case "start-limit-hit":
 		return "started too often (systemd's start limit)"
 	case "protocol":
-		return "the service broke its start protocol (wrong Type= or missing notification)"
+		return "the service did not signal startup as expected (wrong Type= or missing notification)"
 	case "resources":
 		return "systemd could not set up the unit: a file such as its EnvironmentFile= is missing, or system resources are exhausted"
 	}
@@ -74,7 +74,7 @@ func jobFailure(verb, result string) string {
 	case "dependency":
 		return "a required unit could not be started; see systemctl list-dependencies"
 	case "canceled":
-		return "the " + verb + " job was cancelled by another one; did somebody run systemctl?"
+		return "the " + verb + " job was cancelled by another systemd job, possibly from a manual systemctl command"
 	case "skipped":
 		return "systemd skipped the " + verb + " job: it does not apply to the unit's state"
 	case "assert":

@@ -154,7 +154,7 @@ func (l *link) unitJob(ctx context.Context, unitPath dbus.ObjectPath) (uint32, d
 		Path dbus.ObjectPath
 	}
 	if err := dbus.Store([]any{v.Value()}, &job); err != nil {
-		return 0, "", fmt.Errorf("property Job of %s: %w", unitPath, err)
+		return 0, "", fmt.Errorf("cannot read the Job property of %s: %w", unitPath, err)
 	}
 	return job.ID, job.Path, nil
 }

@@ -70,7 +70,7 @@ const takesOver = "reload-agent"
 // reloadOn is nothing to the unit itself. It stands for what the service reads from elsewhere,
 // so that a change of the cluster's configuration has it read that again.
 var reloadOn = agents.Parameter{
-	Name: "reload_on", Type: "string", Reloadable: true, Short: "any text: when it changes, the unit is reloaded",
+	Name: "reload_on", Type: "string", Reloadable: true, Short: "an arbitrary value; changing it reloads the unit",
 	Long: "Set this to a value that changes with the service's own configuration, such as its version. A unit without ExecReload= is restarted instead.",
 }
 

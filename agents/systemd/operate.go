@@ -126,7 +126,7 @@ func (a *Agent) stopUnit(ctx context.Context, u unit, now sight) agents.Result {
 	}
 	why := jobFailure("stop", result)
 	if why == "" {
-		why = "it was started again; did somebody run systemctl, or does another unit pull it in?"
+		why = "the unit was started again, possibly by a manual systemctl command or as a dependency of another unit"
 	}
 	return outcome.Of(agents.ErrGeneric, "%s did not stop: %s; it is %s", u.name, why, s)
 }

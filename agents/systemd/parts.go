@@ -177,7 +177,7 @@ func (a *Agent) wrapperWarning(ctx context.Context, u unit) string {
 	case len(names) > 0:
 		return fmt.Sprintf("%s is only a wrapper for %s: use that unit instead, so that a crash is detected immediately and its timeouts are checked", u.name, plain.Few(names, 4))
 	case len(services) == 0 && slices.Contains(a.installed(ctx), template+".service"):
-		return fmt.Sprintf("%s starts nothing on this node: specify an instance, as in %sNAME.service", u.name, template)
+		return fmt.Sprintf("%s starts no services on this node: specify an instance, as in %sNAME.service", u.name, template)
 	}
 	return ""
 }

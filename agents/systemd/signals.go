@@ -159,7 +159,7 @@ func (a *Agent) handle(l *link, s *dbus.Signal) {
 	case "org.freedesktop.DBus.NameOwnerChanged":
 		// systemd left the bus, or another instance of it came. Jobs may have
 		// ended unheard: start again with a fresh connection.
-		a.log.Debug("the systemd manager changed on the bus; connecting again")
+		a.log.Debug("systemd's D-Bus connection has changed; reconnecting")
 		l.close()
 	}
 }

@@ -40,5 +40,5 @@ func (s *stopping) endless(name string) string {
 	if s.timeout != math.MaxUint64 {
 		return ""
 	}
-	return fmt.Sprintf("systemd never kills %s: if it hangs, its stop fails and the node is fenced; give the unit a TimeoutStopSec", name)
+	return fmt.Sprintf("%s has no stop timeout in systemd: if the unit hangs, the stop fails and the node is fenced; give the unit a TimeoutStopSec", name)
 }

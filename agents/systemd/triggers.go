@@ -58,7 +58,7 @@ func (a *Agent) lastRun(trigger unit, began uint64, u unit, s snapshot, changed 
 	last := a.triggered[u.id]
 	switch isJob := suffixOf(trigger.id) == ".timer" || suffixOf(trigger.id) == ".path"; {
 	case !s.up() && s.failure() != "" && changed >= began && s.Active != "inactive":
-		last = triggering{began, u.name + ", which " + trigger.name + " starts, has failed: " + s.failure()}
+		last = triggering{began, u.name + ", which is triggered by " + trigger.name + ", has failed: " + s.failure()}
 		a.triggered[u.id] = last
 	case last.began != began, s.down(), s.up() && !isJob:
 		delete(a.triggered, u.id)

@@ -162,7 +162,7 @@ func (n *surroundings) take(r route) error {
 		n.networks = append(n.networks, connected{cmp.Or(r.to, r.everywhere()), cmp.Or(r.dev, n.iface.name)})
 	default:
 		if i := slices.IndexFunc(n.paths, func(p path) bool { return n.diverts(r, p) }); i >= 0 {
-			return fmt.Errorf("it would divert the traffic to the node at %s; make it more specific", n.paths[i].to)
+			return fmt.Errorf("the route would divert cluster traffic destined for the node at %s; make it more specific", n.paths[i].to)
 		}
 	}
 	return nil

@@ -161,7 +161,7 @@ func (a *Agent) removeAddress(cfg config) agents.Result {
 			}
 		}
 	}
-	return outcome.Of(agents.ErrGeneric, "%s comes back each time it is removed; which other program manages it?", cfg.ip)
+	return outcome.Of(agents.ErrGeneric, "%s reappears each time it is removed; check whether another program manages it", cfg.ip)
 }
 
 // monitor looks at the kernel's table.
@@ -209,7 +209,7 @@ func (cfg config) judge(table []iface) agents.Result {
 		return outcome.Of(agents.ErrGeneric, "%s is on this node more than once: on %s", cfg.ip, strings.Join(on, " and "))
 	}
 	if f := here[0]; f.entry.flags&unix.IFA_F_DADFAILED != 0 {
-		return outcome.Of(agents.ErrGeneric, "%s on %s is a duplicate: the kernel found another machine with it", cfg.ip, f.iface.name)
+		return outcome.Of(agents.ErrGeneric, "%s on %s is a duplicate: the kernel detected another machine with the same address", cfg.ip, f.iface.name)
 	}
 	if f := here[0]; cfg.checkLink && !f.iface.up() {
 		return lacking(outcome.Of(agents.ErrGeneric, "%s", noLink(f.iface)))

@@ -51,11 +51,11 @@ func (c *config) parseMAC(r *params.Reader) {
 	case err != nil || len(mac) != 6:
 		r.Wrong("mac", "%q is not a MAC such as 00:00:5e:00:01:33", text)
 	case mac[0]&1 != 0 || slices.Max(mac) == 0:
-		r.Wrong("mac", "%q cannot belong to an interface: it must not be zero, and its first byte must be even", text)
+		r.Wrong("mac", "%q is not a valid unicast MAC address: it must not be zero, and its first byte must be even", text)
 	case c.iface == "":
 		r.Wrong("mac", "%q needs the parameter interface", text)
 	case c.label != "":
-		r.Wrong("mac", "%q puts the address on an interface of its own; leave out the parameter label", text)
+		r.Wrong("mac", "the virtual MAC %q uses a separate interface, so it cannot be combined with the parameter label", text)
 	default:
 		c.mac = mac
 	}

@@ -63,7 +63,7 @@ func parse(values map[string]string) (config, []agents.Problem) {
 		r.Wrong("label", "%q is longer than %d characters", c.label, maxLabel)
 	}
 	if c.label != "" && c.ip.Is6() {
-		r.Wrong("label", "%q cannot be given to %s: only IPv4 addresses have labels; leave it out", c.label, c.ip)
+		r.Wrong("label", "the label %q cannot be set on %s: only IPv4 addresses have labels; remove the parameter", c.label, c.ip)
 	}
 	if c.namespace = values["namespace"]; strings.ContainsAny(c.namespace, "/\x00") || c.namespace == "." || c.namespace == ".." || len(c.namespace) > 255 {
 		r.Wrong("namespace", "%q is not a valid network namespace name; see ip netns list", c.namespace)
@@ -159,18 +159,18 @@ func metadata() *agents.Metadata {
 			},
 			{
 				Name: "interface", Type: "string", Short: "network interface",
-				Long: "The interface to hold the address on. By default the one that has an address in the same network.",
+				Long: "The interface to add the address to. The default is the interface that already has an address in the same network.",
 			},
 			{
 				Name: "label", Type: "string", Short: "label of an IPv4 address",
-				Long: "Shown by ip and ifconfig, at most 15 characters; it should begin with the interface's name, as in eth0:web.",
+				Long: "The address label shown by ip and ifconfig. It has at most 15 characters, and should begin with the interface's name, as in eth0:web.",
 			},
 			{
 				Name: "check-duplicate", Type: "boolean", Default: "true", Short: "refuse to start if the address is already in use",
 				Long: "Before adding the address, probes the network for 0.15 s (RFC 5227) to check whether another machine uses it.",
 			},
 			{
-				Name: "check-link", Type: "boolean", Default: "true", Short: "an interface without carrier is a failure",
+				Name: "check-link", Type: "boolean", Default: "true", Short: "treat a loss of carrier on the interface as a failure",
 				Long: "Start and monitor fail when the interface is down or has no carrier. A start waits briefly for the link, and the node can host the address again when the link is back.",
 			},
 			{
@@ -178,12 +178,12 @@ func metadata() *agents.Metadata {
 				Long: "Sets the preferred lifetime to 0 (RFC 6724, rule 3). Clients reach the address as before. The node needs another address in that network.",
 			},
 			{
-				Name: "link-wait", Type: "time", Default: "3s", Short: "how long a start waits for the link",
+				Name: "link-wait", Type: "time", Default: "3s", Short: "how long the start operation waits for the network link to come up",
 				Long: "The wait is limited to half of the start timeout. If this parameter is set, a start also waits for an interface that does not exist yet.",
 			},
 			{
 				Name: "track-interfaces", Type: "string", Short: "other interfaces that must be up",
-				Long: "Names, separated by spaces or commas. Start and monitor fail while one of them is missing, down or without a carrier.",
+				Long: "Interface names, separated by spaces or commas. The start and monitor operations fail if any of these interfaces is missing, is down or has no carrier.",
 			},
 			{
 				Name: "announce-every", Type: "time", Short: "interval for repeating the address announcement",
@@ -191,19 +191,19 @@ func metadata() *agents.Metadata {
 			},
 			{
 				Name: "mac", Type: "string", Short: "virtual MAC",
-				Long: "A MAC that moves with the address, such as 00:00:5e:00:01:33, on a macvlan on top of the interface. It needs the parameter interface.",
+				Long: "A virtual MAC address that moves with the IP address, such as 00:00:5e:00:01:33. It is set on a macvlan device, and requires the parameter interface.",
 			},
 			{
 				Name: "routes", Type: "string", Short: "routes added and removed with the address",
-				Long: "As for ip route add, separated by semicolons or newlines: a destination with via, dev, src, table, metric, mtu, scope, onlink, blackhole, unreachable or prohibit.",
+				Long: "Routes in the syntax of 'ip route add', separated by semicolons or newlines. Each needs a destination, and may use via, dev, src, table, metric, mtu, scope, onlink, blackhole, unreachable or prohibit.",
 			},
 			{
 				Name: "rules", Type: "string", Short: "routing rules added and removed with the address",
-				Long: "As for ip rule add, separated by semicolons or newlines: a table with from, to, iif, oif, fwmark, not or priority.",
+				Long: "Rules in the syntax of 'ip rule add', separated by semicolons or newlines. Each needs a table, and may use from, to, iif, oif, fwmark, not or priority.",
 			},
 			{
 				Name: "namespace", Type: "string", Short: "network namespace",
-				Long: "The namespace that has the interface, as ip netns list shows it. The agent does not create it.",
+				Long: "The network namespace that contains the interface, as shown by 'ip netns list'. The namespace must already exist.",
 			},
 		},
 		Actions: []agents.ActionDef{

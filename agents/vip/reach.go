@@ -140,7 +140,7 @@ func (c config) swallows(p place, table []iface) agents.Result {
 				continue
 			}
 			if brought.Bits() < own.Bits() || brought == own && p.iface.loopback() {
-				r := outcome.Of(agents.ErrInstalled, "%s and can no longer reach the machines there; %s", c.consequence(p, brought), c.instead(p, table))
+				r := outcome.Of(agents.ErrInstalled, "%s and can no longer reach the machines in that network; %s", c.consequence(p, brought), c.instead(p, table))
 				r.Lasting = true
 				return r
 			}
@@ -170,7 +170,7 @@ func (c config) instead(p place, table []iface) string {
 		}
 	}
 	if own, err := (config{ip: c.ip, prefix: -1}).locate(table); err == nil {
-		return fmt.Sprintf("write interface = %q and prefix = %d, or %s to add only this address to %s", own.iface.name, own.prefix, single, p.iface.name)
+		return fmt.Sprintf("write interface = %q and prefix = %d; alternatively, write %s to add only this address to %s", own.iface.name, own.prefix, single, p.iface.name)
 	}
 	return "write " + single
 }

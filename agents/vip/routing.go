@@ -68,7 +68,7 @@ func (a *Agent) addRouting(cfg config, home iface) error {
 			return err
 		}
 		if i := slices.IndexFunc(paths, path.changed); i >= 0 {
-			return errors.Join(fmt.Errorf("%s would divert the traffic to the node at %s; make it more specific", r, paths[i].to), r.remove())
+			return errors.Join(fmt.Errorf("%s would divert cluster traffic destined for the node at %s; make it more specific", r, paths[i].to), r.remove())
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func removeEntry(r routing) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%s comes back each time it is removed; which other program manages it?", r)
+	return fmt.Errorf("%s reappears each time it is removed; check whether another program manages it", r)
 }
 
 // path is how the kernel sends packets to another node.

@@ -21,14 +21,14 @@ type spot struct {
 }
 
 func (c config) takenBy(other string) string {
-	return fmt.Sprintf("%s is on %s of this node already", c.ip, other)
+	return fmt.Sprintf("%s is already assigned to %s on this node", c.ip, other)
 }
 
 // spot finds the address's place in the table.
 func (c config) spot(table []iface) spot {
 	s := spot{table: table}
 	if other := c.elsewhere(table); other != "" {
-		s.trouble = c.takenBy(other) + "; use another address if this one is the machine's own, or remove the address if it is a leftover"
+		s.trouble = c.takenBy(other) + "; if it is the machine's own address, use another address; if it is a leftover, remove it"
 		return s
 	}
 	s.place, s.missing = c.locate(table)

@@ -63,7 +63,7 @@ func (a *Agent) keepSysctls(cfg config) error {
 	}
 	changed, err := cfg.setSysctls(cfg.iface)
 	if err != nil {
-		return fmt.Errorf("%s needs settings that were changed, and cannot be restored: %w", cfg.ip, err)
+		return fmt.Errorf("the sysctl settings that %s needs were changed, and cannot be restored: %w", cfg.ip, err)
 	}
 	if len(changed) > 0 {
 		a.log.Info("the sysctl settings for a virtual MAC were changed; restoring them", "address", cfg.ip, "settings", changed)

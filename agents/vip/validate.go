@@ -35,7 +35,7 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 		}
 	}
 	if other := cfg.belongs(table); other != "" {
-		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, so the address would be unreachable on %s; omit it, or set prefix = %d", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
+		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s, so the address would be unreachable on %s; omit the parameter, or set prefix = %d", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
 		r.Lasting = true
 		return r
 	}

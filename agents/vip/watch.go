@@ -98,7 +98,7 @@ func (a *Agent) watch(ctx context.Context, req agents.Request, cfg config, emit 
 		news, err = feed.listen(cfg.ip)
 		return err
 	}); err != nil {
-		return fmt.Errorf("watcher for %s: cannot listen to the kernel: %w", req.Resource, err)
+		return fmt.Errorf("watcher for %s: cannot subscribe to kernel events: %w", req.Resource, err)
 	}
 	defer feed.leave(news)
 	w := &watch{agent: a, claim: a.claim(cfg.ip), cfg: cfg, news: news, resource: req.Resource, alone: req.LeftAlone}
@@ -189,7 +189,7 @@ func (w *watch) restore(now time.Time) {
 	if w.alone != nil && w.alone() { // asked last: the answer may cost a decision
 		return
 	}
-	err = fmt.Errorf("it happened %d times in a minute", maxRepairs)
+	err = fmt.Errorf("it was removed or changed %d times in a minute", maxRepairs)
 	if c.mayRepair(now) {
 		err = w.agent.complete(w.cfg, c.place, true)
 	}
@@ -220,7 +220,7 @@ func (w *watch) link(i iface) {
 	case !up:
 		w.tell("%s", noLink(i))
 	case known:
-		w.tell("interface %s has its carrier back", i.name)
+		w.tell("interface %s has regained its carrier", i.name)
 		w.announce() // the switch may have forgotten us
 	}
 }
@@ -230,7 +230,7 @@ func (w *watch) missing(table []iface, r removal) {
 	c := w.claim
 	if c.known && !c.wanted {
 		if c.stopper != "" && c.stopper != w.resource && w.begun && !w.absent { // two resources were forced to have one address
-			w.tell("%s was removed by the stop of %s, which has the same address", w.cfg.ip, c.stopper)
+			w.tell("%s was removed by stopping %s, which has the same address", w.cfg.ip, c.stopper)
 			w.absent = true
 		}
 		return // it was stopped
@@ -257,7 +257,7 @@ func (w *watch) missing(table []iface, r removal) {
 	if !slices.ContainsFunc(table, func(i iface) bool { return i.index == c.place.iface.index }) {
 		if !slices.ContainsFunc(table, func(i iface) bool { return i.name == r.from }) {
 			if !w.absent {
-				w.tell("interface %s is gone, and %s with it", r.from, w.cfg.ip)
+				w.tell("interface %s is gone, so the address %s was lost", r.from, w.cfg.ip)
 			}
 			w.absent = true
 			return

@@ -133,7 +133,7 @@ func (r *reader) rule(c *Check) {
 func (r *reader) http(c *Check) {
 	c.path = cmp.Or(r.args["path"], "/")
 	if _, err := url.ParseRequestURI(c.path); err != nil || c.path[0] != '/' || strings.Contains(c.path, " ") {
-		r.wrong("path", "path = %q must begin with / and contain no spaces; host and port belong in address", c.path)
+		r.wrong("path", "path = %q must begin with / and contain no spaces; specify the host and port in the address argument", c.path)
 	}
 	c.body = r.args["body"]
 	r.secure(c)

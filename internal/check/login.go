@@ -35,16 +35,16 @@ func (r *reader) login(c *Check) {
 	if text := r.args["password"]; text != "" {
 		name, isRef := strings.CutPrefix(text, secretPrefix)
 		if c.secret = name; !isRef || name == "" || strings.ContainsAny(name, "/= ") {
-			r.wrong("password", `checks are shown in plans, so the password must be a secret: write secret("NAME"), or secret:NAME in the parameter ask`)
+			r.wrong("password", `the password must be a secret, or it would appear in plan output: write secret("NAME") (in the "ask" parameter, write secret:NAME)`)
 		}
 	}
 	for _, name := range []string{"password", "query"} {
 		if r.args[name] != "" && c.user == "" {
-			r.wrong(name, "%s needs a user; without one the check does not log in", name)
+			r.wrong(name, "%s needs a user, because the check logs in only when user is set", name)
 		}
 	}
 	if c.expect != "" && c.query == "" {
-		r.wrong("expect", "expect needs a query: it is compared with the first value that the query returns")
+		r.wrong("expect", "the expect argument needs a query, whose first result value is compared with the expected text")
 	}
 	c.query = cmp.Or(c.query, "SELECT 1")
 	r.secure(c)
@@ -55,7 +55,7 @@ func (c Check) password() (string, error) {
 		return "", nil
 	}
 	if c.secrets == nil {
-		return "", unable{errors.New("this node has no secrets")}
+		return "", unable{errors.New("no secrets are available on this node")}
 	}
 	text, err := c.secrets(c.secret)
 	if err != nil {
@@ -75,4 +75,4 @@ func (c Check) judgeValue(value string) (string, error) {
 	return "", fmt.Errorf("the query returned %.80q, not %q", value, c.expect)
 }
 
-var errNoTLS = errors.New("the server does not speak TLS on this port")
+var errNoTLS = errors.New("the server does not support TLS on this port")

@@ -21,7 +21,7 @@ const maxText = 300
 // unable is an error of the asking side, which says nothing about the service.
 type unable struct{ error }
 
-var errNoPort = unable{errors.New("the check has no port")}
+var errNoPort = unable{errors.New("no port is specified for the check")}
 
 // programs holds one value for each exec check that runs in this process.
 var programs = make(chan struct{}, MaxPrograms)

@@ -66,7 +66,7 @@ func parseArguments(text string) (args map[string]string, rest string, err error
 		}
 		quoted, err := strconv.QuotedPrefix(rest)
 		if err != nil {
-			return nil, "", fmt.Errorf("the quote of %s is not closed", name)
+			return nil, "", fmt.Errorf("the value of %s has no closing quote", name)
 		}
 		args[name], _ = strconv.Unquote(quoted) // QuotedPrefix has checked it
 		rest = rest[len(quoted):]

@@ -52,7 +52,7 @@ func NewTracked(params map[string]string) (Tracked, []Problem) {
 	}
 	for name := range timing {
 		if _, given := args[name]; given {
-			r.wrong("ask", "the parameter ask cannot contain %s; use the parameters interval, timeout, fall and rise", name)
+			r.wrong("ask", "the parameter 'ask' cannot contain %s; set interval, timeout, fall and rise as separate parameters", name)
 		}
 	}
 	maps.Copy(args, timing)
@@ -79,14 +79,14 @@ func (r *reader) trackedQuestion() (kind Kind, args map[string]string, parameter
 		}
 		return Exec, args, "command"
 	case cmp.Or(command, user) != "":
-		r.wrong("ask", "the parameter ask cannot be combined with command or user; specify one or the other")
+		r.wrong("ask", "the parameter 'ask' cannot be combined with the parameters 'command' or 'user'")
 	default:
 		word, rest := bareWord(ask)
 		args, rest, err := parseArguments(rest)
 		if err != nil {
 			r.wrong("ask", "ask: %v", err)
 		} else if rest != "" {
-			r.wrong("ask", "the parameter ask accepts only one check")
+			r.wrong("ask", "the parameter 'ask' accepts only one check")
 		}
 		return Kind(word), args, "ask"
 	}

@@ -29,10 +29,10 @@ func (r *reader) udp(c *Check) {
 	}
 	c.send, c.expect, c.oneWay = data("send"), data("expect"), r.truth("one-way")
 	if len(c.send) > maxDatagram {
-		r.wrong("send", "send has %d bytes, and the limit is %d", len(c.send), maxDatagram)
+		r.wrong("send", "the value of send is %d bytes long, but the limit is %d bytes", len(c.send), maxDatagram)
 	}
 	if c.oneWay && c.expect != "" {
-		r.wrong("one-way", "one-way = true passes without an answer, so expect would have no effect; specify only one of them")
+		r.wrong("one-way", "with one-way = true the check does not require a reply, so expect would have no effect; specify only one of them")
 	}
 }
 
@@ -49,11 +49,11 @@ func (c Check) askUDP(ctx context.Context, t Target) (string, error) {
 		n, err := conn.Read(answer)
 		switch {
 		case c.oneWay && errors.Is(err, net.ErrClosed) && errors.Is(ctx.Err(), context.DeadlineExceeded):
-			return "the datagram was not refused", nil
+			return "the datagram was sent, and no error was returned", nil
 		case err != nil:
 			return "", err
 		case !bytes.Contains(answer[:n], []byte(c.expect)):
-			return "", fmt.Errorf("the answer lacks %q: %.80q", c.expect, answer[:n])
+			return "", fmt.Errorf("the reply does not contain %q: %.80q", c.expect, answer[:n])
 		}
 		return fmt.Sprintf("answered with %d bytes", n), nil
 	})

@@ -60,7 +60,7 @@ func (s *Delivery) Step(now time.Time, views []View) (write []int, proof string,
 		s.look(now, &s.disks[i], v)
 	}
 	if boot, ok := s.newer(); ok {
-		return nil, fmt.Sprintf("the node has restarted (boot %d) and is writing to its slot", boot), nil
+		return nil, fmt.Sprintf("the node has restarted (boot %d) and is writing to its SBD slot", boot), nil
 	}
 	relied, watched := 0, 0
 	for i, d := range s.disks {
@@ -90,7 +90,7 @@ func (s *Delivery) Step(now time.Time, views []View) (write []int, proof string,
 	case watched < majority && now.Sub(s.began) >= QuietTime:
 		return nil, "", s.unwatched(watched)
 	case !s.sent.IsZero() && quiet && now.Sub(s.sent) >= s.Wait():
-		return nil, fmt.Sprintf("the message was in the node's slot for %v, so the node has obeyed it or was reset by its watchdog", s.Wait()), nil
+		return nil, fmt.Sprintf("the fencing message was in the node's SBD slot for %v, so the node has fenced itself or was reset by its watchdog", s.Wait()), nil
 	}
 	return write, "", nil
 }
@@ -155,12 +155,12 @@ func (s *Delivery) unwatched(watched int) error {
 		case d.err != nil:
 			why = append(why, d.err.Error())
 		case d.beat.Boot == 0:
-			why = append(why, "no node of this cluster ever watched the target's slot")
+			why = append(why, "the target's SBD slot has never been monitored by a node of this cluster")
 		case d.beat.Boot != s.Message.Boot:
-			why = append(why, fmt.Sprintf("the node last watched its slot during boot %d, but the fencing request is for boot %d", d.beat.Boot, s.Message.Boot))
+			why = append(why, fmt.Sprintf("the node last monitored its SBD slot during boot %d, but the fencing request is for boot %d", d.beat.Boot, s.Message.Boot))
 		case d.beat.State == sbd.Unwatched:
-			why = append(why, "the node stopped watching its slot")
+			why = append(why, "the node stopped monitoring its SBD slot")
 		}
 	}
-	return fmt.Errorf("%s watches for messages on %d of %d disks, which is not a majority: %s", s.Target, watched, len(s.disks), strings.Join(why, "; "))
+	return fmt.Errorf("%s watches for fencing messages on %d of %d disks, which is not a majority: %s", s.Target, watched, len(s.disks), strings.Join(why, "; "))
 }

@@ -39,9 +39,9 @@ func start() (err error) {
 	flag.BoolVar(&r.isolated, "isolate", true, "as root, give each test binary its own PID, mount and network namespaces")
 	tiers := flag.String("tier", "", "the tiers to run (default all)")
 	areas := flag.String("area", "", "the areas to run (default all)")
-	patterns := flag.String("packages", "./...", "the packages to consider, in the order in which they start")
+	patterns := flag.String("packages", "./...", "the packages to test, in the order in which they are started")
 	list := flag.Bool("list", false, "list the package, name, tier and area of each selected test instead of running the tests")
-	stage := flag.String("stage", "", "the arguments are a test binary with its flags")
+	stage := flag.String("stage", "", "treat the arguments as a test binary to run, followed by its flags")
 	flag.Parse()
 	words := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
 	r.selection = selection{words(*tiers), words(*areas)}

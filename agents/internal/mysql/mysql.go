@@ -27,7 +27,7 @@ func (Dialect) Product() engine.Product {
 			Name: "mysql", Short: "a MySQL primary with replicas",
 			Long: "Runs Oracle MySQL on each node of a promotable clone, with GTIDs and lossless semi-synchronous replication. New replicas are cloned from the primary.",
 			Parameters: []agents.Parameter{
-				{Name: "listen", Type: "string", Short: "replaces bind-address in the server's configuration; * is all addresses"},
+				{Name: "listen", Type: "string", Short: "the address to listen on, overriding bind-address in the server's configuration; * means all addresses"},
 				{Name: "sync-timeout", Type: "time", Default: "3s", Reloadable: true, Short: "how long commits wait for a replica before the primary continues without synchronous replication"},
 			},
 		},
@@ -98,7 +98,7 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 	case strings.Contains(version, "MariaDB"):
 		return "", fmt.Errorf(`%s is MariaDB: use resource "mariadb", or set bin to the directory of MySQL`, in.command[0])
 	case twin >= 0:
-		err = fmt.Errorf("the node names %s and %s give the same server_id: rename one node", s.Node, s.Peers[twin])
+		err = fmt.Errorf("the node names %s and %s hash to the same server_id: rename one of the nodes", s.Node, s.Peers[twin])
 	case replicated.OnlyLoopback(listen) && !replicated.OnlyLoopback(s.Address):
 		err = fmt.Errorf(`the server would listen on %s only: set listen = "*"`, listen)
 	case dir != "" && d.HasData(dir) && filepath.Clean(dir) != s.Data && s.Params["data"] == "":

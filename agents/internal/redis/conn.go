@@ -96,7 +96,7 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 		Linked: f["master_link_status"] == "up" && number(f["master_last_io_seconds_ago"]) <= 3,
 	}
 	if f["master_port"] != "0" {
-		s.Source, s.LinkError = f["master_host"], "the link is down; see the server's log"
+		s.Source, s.LinkError = f["master_host"], "the replication link is down; see the server's log"
 	}
 	if f["master_sync_in_progress"] == "1" {
 		s.LinkError = "a full copy is in progress"

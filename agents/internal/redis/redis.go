@@ -27,8 +27,8 @@ func (Dialect) Product() engine.Product {
 			Name: "redis", Short: "a Redis or Valkey primary with replicas",
 			Long: "Runs Redis or Valkey on each node of a promotable clone. A write that WAIT 1 has confirmed survives the loss of any one node. Clients log in with the parameter password.",
 			Parameters: []agents.Parameter{
-				{Name: "settings", Type: "string", Short: "configuration lines that are applied after the file in the parameter config"},
-				{Name: "appendfsync", Type: "select", Options: []string{"always", "everysec"}, Default: "always", Short: "everysec is faster, but a primary that returns from a power cut may lack its last second of writes"},
+				{Name: "settings", Type: "string", Short: "additional Redis configuration lines, which override the configuration file"},
+				{Name: "appendfsync", Type: "select", Options: []string{"always", "everysec"}, Default: "always", Short: "how often writes are flushed to disk; everysec is faster, but the primary may lose its last second of writes in a power failure"},
 			},
 		},
 		Versions: replicated.Versions{Product: "Redis or Valkey", Oldest: "6.2", Newest: "9"},

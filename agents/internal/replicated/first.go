@@ -65,9 +65,9 @@ func (i Instance) NotFirst() string {
 	}
 	switch {
 	case len(filled) > 0:
-		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. If the data on %s is not needed, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
+		return fmt.Sprintf("cannot choose the first primary, because there is also a database on %s: only one node may have data. If the data on %s is not needed, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
 	case len(unknown) > 0:
-		return fmt.Sprintf(`there has been no primary yet, and it is not known whether there is a database on %s: wait, or choose the first primary with first = "NODE"`, strings.Join(unknown, ", "))
+		return fmt.Sprintf(`cannot choose the first primary until it is known whether there is a database on %s: wait, or set first = "NODE"`, strings.Join(unknown, ", "))
 	}
 	return ""
 }

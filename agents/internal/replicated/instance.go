@@ -42,9 +42,9 @@ func (i Instance) WayOut(failure error, live string) error {
 		return failure
 	}
 	if live == "" {
-		return fmt.Errorf("%w. Keep %s as it is: it may hold the only copy of confirmed commits. After a promotion run crm resource cleanup %s; see \"Damaged data\"", failure, i.Data, i.Name)
+		return fmt.Errorf("%w. Do not modify %s: it may hold the only copy of confirmed commits. After a failover, run crm resource cleanup %s; see \"Damaged data\"", failure, i.Data, i.Name)
 	}
-	return fmt.Errorf("%w. If the data is damaged, set it aside for a new copy from the primary on %s; %s", failure, live, i.HowToCopy())
+	return fmt.Errorf("%w. If the data is damaged, replace it with a new copy from the primary on %s; %s", failure, live, i.HowToCopy())
 }
 
 // Irreplaceable says why the data must not be replaced by a copy of the primary's, or is "".
@@ -52,7 +52,7 @@ func (i Instance) Irreplaceable(system, primary string) string {
 	if MemberOf(i.Data) == system {
 		return ""
 	}
-	return fmt.Sprintf("%s differs from the data on %s and was never replicated in this cluster, so it is kept: to replace it with a copy, %s", i.Data, primary, i.HowToCopy())
+	return fmt.Sprintf("%s differs from the data on %s and was never replicated in this cluster, so it was not overwritten: to replace it with a copy, %s", i.Data, primary, i.HowToCopy())
 }
 
 // PrimaryScore is the promotion score of a primary; the templates know it by this value. A replica has 900 at most, and

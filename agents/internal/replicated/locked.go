@@ -25,7 +25,7 @@ func LockedBy(path string) (who string, ending bool) {
 		return "", false
 	}
 	if unit := proc.Unit(int(lock.Pid)); unit != "" && unit != proc.Unit(os.Getpid()) {
-		return fmt.Sprintf("%s, which the cluster did not start: systemctl disable --now %s", unit, unit), false
+		return fmt.Sprintf("%s, which the cluster did not start: run systemctl disable --now %s", unit, unit), false
 	}
 	ending = lock.Pid > 0 && proc.Arguments(int(lock.Pid)) == nil // a process in another namespace has no number
 	return fmt.Sprintf("process %d, which must be stopped first", lock.Pid), ending

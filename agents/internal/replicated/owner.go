@@ -120,7 +120,7 @@ func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, e
 // means that another program stopped it.
 func EndedAtOnce(how error, lastWords string) error {
 	if how == nil {
-		return errors.New("another program shut the server down as it started: is a systemd unit or a script still managing it?")
+		return errors.New("another program shut the server down during startup: check whether a systemd unit or a script is still managing the server")
 	}
 	return fmt.Errorf("the server exited immediately (%w): %s", how, lastWords)
 }

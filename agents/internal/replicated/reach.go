@@ -123,9 +123,9 @@ func (i Instance) Unserved(list string) string {
 func (i Instance) NotServing(now, next, remedy string) string {
 	switch deaf, soon := i.Unserved(now), i.Unserved(next); {
 	case deaf != "":
-		return fmt.Sprintf("clients cannot connect at %s, as the server listens on %s only: every node needs %s; then run crm resource restart %s", deaf, now, remedy, i.Name)
+		return fmt.Sprintf("clients cannot connect at %s, as the server listens on %s only: on every node, set %s; then run crm resource restart %s", deaf, now, remedy, i.Name)
 	case soon != "":
-		return fmt.Sprintf("after the server's next start clients will be unable to connect at %s, as it will listen on %s only: every node needs %s", soon, next, remedy)
+		return fmt.Sprintf("after the server's next start clients will be unable to connect at %s, as it will listen on %s only: on every node, set %s", soon, next, remedy)
 	}
 	return ""
 }

@@ -71,7 +71,7 @@ func HasAny(text string, parts ...string) bool {
 
 // Killed is the remark of an operation that succeeded only by killing the server.
 func Killed(grace time.Duration, log, data string) error {
-	text := fmt.Sprintf("the server did not shut down within %v and was killed; its next start does crash recovery (log: %s)", grace, log)
+	text := fmt.Sprintf("the server did not shut down within %v and was killed; it will perform crash recovery at the next start (log: %s)", grace, log)
 	if full := NoRoom(data); full != "" {
 		text += "; " + full
 	}

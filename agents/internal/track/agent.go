@@ -132,7 +132,7 @@ func (a *Agent) begin(ctx context.Context, req agents.Request) (*loop, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.cluster == nil || a.closed {
-		return nil, errors.New("no daemon is running the tracked check")
+		return nil, errors.New("the tracked check is not being run by the cluster daemon")
 	}
 	t, _ := a.testOf(req)
 	if a.claim(t.attribute) && t.initial != "" {

@@ -15,20 +15,20 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 	}
 	return &agents.Metadata{
 		Name: "track", Version: "1",
-		Short: "keeps the result of a script in a node attribute",
+		Short: "runs a script periodically and stores its result in a node attribute",
 		Long: `Runs a script or check at an interval, and sets the node attribute named after the resource to "passes" or "fails". ` +
 			"Clone it, and use the attribute in a location rule.",
 		Parameters: []agents.Parameter{
 			{Name: "command", Type: "string", Short: "the program and its arguments, with shell-style quoting; it is run without a shell; exit code 0 means success"},
-			{Name: "ask", Type: "string", Short: "a check in place of a command, such as: http port=8080 path=/health"},
+			{Name: "ask", Type: "string", Short: "a built-in health check to run instead of a command, such as: http port=8080 path=/health"},
 			{Name: "user", Type: "string", Short: "USER or USER:GROUP to run the command as; default: the daemon's own"},
 			{Name: "interval", Type: "time", Default: "1s", Short: "time between the starts of consecutive runs; at least 500ms"},
-			{Name: "timeout", Type: "time", Short: "a run that takes longer is killed and counts as failed; default: the interval"},
+			{Name: "timeout", Type: "time", Short: "the time limit for each run, after which the script is killed and counts as failed; default: the interval"},
 			{Name: "fall", Type: "integer", Default: "1", Short: `number of consecutive failed runs that change the result to "fails"`},
 			{Name: "rise", Type: "integer", Default: "1", Short: `number of consecutive successful runs that change the result to "passes"`},
-			{Name: "initial", Type: "select", Default: check.NoResult, Options: []string{check.NoResult, check.Fails, check.Passes}, Short: "the result assumed at start; with none, the first run sets the result immediately"},
+			{Name: "initial", Type: "select", Default: check.NoResult, Options: []string{check.NoResult, check.Fails, check.Passes}, Short: `the result to assume at startup; if set to "none", the first run determines the result`},
 			{Name: "report", Type: "boolean", Default: "true", Short: "show failures in the status and health reports; set to false if the check normally fails on some nodes"},
-			{Name: "tests", Type: "string", Short: "the resources, units or ports that the script tests; used to warn before a command stops one of them"},
+			{Name: "tests", Type: "string", Short: "the resources, units or ports that the script checks; crm warns before running a command that would stop any of them"},
 		},
 		Actions: actions(),
 	}, nil

@@ -56,7 +56,7 @@ func readPing(values map[string]string) (test, []agents.Problem) {
 	case len(hosts) > maxHosts:
 		r.Wrong("host_list", "%d hosts exceed the limit of %d", len(hosts), maxHosts)
 	case p.failure > len(hosts)*p.multiplier:
-		r.Wrong("failure_score", "%d can never be reached: the score with all hosts answering is %d", p.failure, len(hosts)*p.multiplier)
+		r.Wrong("failure_score", "a score of %d can never be reached: the maximum, with all hosts answering, is %d", p.failure, len(hosts)*p.multiplier)
 	}
 	if t.interval < check.MinInterval {
 		r.Wrong("interval", "the value must be at least %s", check.MinInterval)
@@ -115,7 +115,7 @@ func (p pings) judge(v verdict) agents.Result {
 func pingMetadata() *agents.Metadata {
 	return &agents.Metadata{
 		Name: pingType, Version: "1",
-		Short: "keeps the number of hosts that answer pings in a node attribute",
+		Short: "pings hosts and stores the number of reachable hosts in a node attribute",
 		Long:  "Takes the parameters of ocf:pacemaker:ping. Clone this resource, and use its attribute in a location rule. Alternatively, use the argument 'reaches', which needs neither a clone nor a rule.",
 		Parameters: []agents.Parameter{
 			{Name: "host_list", Type: "string", Required: true, Short: "addresses or host names, separated by spaces"},
@@ -126,7 +126,7 @@ func pingMetadata() *agents.Metadata {
 			{Name: "timeout", Type: "time", Default: "2s", Short: "how long to wait for each ping reply"},
 			{Name: "interval", Type: "time", Default: "1s", Short: "time between the starts of consecutive rounds of pings; at least 500ms"},
 			{Name: "failure_score", Type: "integer", Short: "the resource fails while the attribute is below this value; default: never"},
-			{Name: "options", Type: "string", Deprecated: true, Short: "must be empty, since no ping program runs"},
+			{Name: "options", Type: "string", Deprecated: true, Short: "must be empty, because this agent does not run the ping program"},
 			{Name: "pidfile", Type: "string", Deprecated: true, Short: "no effect"},
 			{Name: "use_fping", Type: "string", Deprecated: true, Short: "no effect"},
 			{Name: "debug", Type: "string", Deprecated: true, Short: "no effect"},

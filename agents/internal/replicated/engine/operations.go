@@ -85,7 +85,7 @@ func (i *instance) awaitTakeover(ctx context.Context, j *replicated.Job) error {
 		case err != nil || rec.Primary != i.Node:
 			return err
 		case i.Replaceable(rec) && time.Since(began) < takeoverTime:
-			j.Now(true, "the former primary waits until a replica has taken over")
+			j.Now(true, "the former primary is waiting for a replica to take over")
 		case !i.HasData(i.Data):
 			j.Now(true, "%v", i.lostData())
 		default:

@@ -89,7 +89,7 @@ func (i *instance) drain(ctx context.Context, c Conn) (remark string) {
 	ctx, cancel = context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	if err := i.write(ctx, rec); err != nil { // without quorum this is a failover, for which the old record holds
-		i.Log.Warn("cannot record the final position", "error", err)
+		i.Log.Warn("cannot record the primary's final replication position", "error", err)
 	}
 	ctx, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -105,7 +105,7 @@ func (i *instance) launch(ctx context.Context) error {
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(s.Address, s.Port))
 	if err != nil {
-		return fmt.Errorf("%w: if %s runs, stop and disable it", err, i.product.Unit.Names[0])
+		return fmt.Errorf("%w: if %s is running, stop and disable it", err, i.product.Unit.Names[0])
 	}
 	listener.Close()
 	cmd, err := i.dialect.Command(ctx, s)

@@ -163,5 +163,5 @@ func (i *instance) mostAdvanced(ctx context.Context, rec record, own peer) (peer
 			return p, nil
 		}
 	}
-	return own, fmt.Errorf("no single replica has all writes of %s", rec.Primary)
+	return own, fmt.Errorf("none of the replicas has received all writes from %s", rec.Primary)
 }

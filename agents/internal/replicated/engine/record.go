@@ -77,5 +77,5 @@ func (i *instance) replaced(rec record, own State) error {
 }
 
 func (i *instance) lostData() error {
-	return fmt.Errorf(`%s lacks the data that %s had as the primary: restore that data, or see "Choosing the primary manually" in the manual`, i.Data, i.Node)
+	return fmt.Errorf(`%s no longer contains the data from when %s was the primary: restore that data, or see "Choosing the primary manually" in the manual`, i.Data, i.Node)
 }

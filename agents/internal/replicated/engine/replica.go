@@ -61,7 +61,7 @@ func (w *watch) unfit(rec record, own State) error {
 	case full != "" && rec.Primary != w.Node:
 		return errors.New(full)
 	case own.Fault != "":
-		return fmt.Errorf("%s. Fix that, or replace the data with a copy; %s", own.Fault, w.HowToCopy())
+		return fmt.Errorf("%s. Fix the problem, or replace the data with a copy from the primary; %s", own.Fault, w.HowToCopy())
 	case w.noted(divergedFile, rec):
 		return fmt.Errorf("this replica has writes that the primary lacks, so its data is kept. To replace it with a copy, %s", w.HowToCopy())
 	}
@@ -135,12 +135,12 @@ type failedCopy struct {
 // beginCopy replaces the data in the background. It returns why the server cannot follow yet.
 func (i instance) beginCopy(copier Copier, own State, primary peer) error {
 	if last := i.copyError.Load(); last != nil && time.Since(last.at) < time.Minute {
-		return fmt.Errorf("the copy from %s failed, and is repeated every minute: %w", primary.node, last.error)
+		return fmt.Errorf("the copy from %s failed, and will be retried every minute: %w", primary.node, last.error)
 	}
 	if i.req.LeftAlone != nil && i.req.LeftAlone() {
 		return errors.New("this replica needs a copy of the primary's data; copying begins when maintenance mode is turned off")
 	}
-	i.Log.Warn("replacing the data with a copy", "from", primary.node, "position", own.Received, "primary_position", primary.Applied)
+	i.Log.Warn("replacing the local data with a copy from the primary", "from", primary.node, "position", own.Received, "primary_position", primary.Applied)
 	i.jobs.Begin(i.Log, func(ctx context.Context, j *replicated.Job) error {
 		j.Now(true, "the data is being copied from %s", primary.node)
 		s, err := i.withOwner()

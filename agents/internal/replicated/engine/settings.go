@@ -91,11 +91,11 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 	}
 	m.Version, m.Actions = "1", replicated.Actions()
 	m.Parameters = append([]agents.Parameter{
-		{Name: "data", Type: "string", Unique: true, Default: "/var/lib/" + p.Name, Short: "the data directory; an empty one receives a copy from the primary"},
+		{Name: "data", Type: "string", Unique: true, Default: "/var/lib/" + p.Name, Short: "the data directory; if it is empty, the primary's data is copied into it"},
 		{Name: p.Password, Type: "string", Secret: true, Reloadable: true, Short: "the password with which the nodes log in to each other's servers; the agent sets it"},
 		{Name: "replication", Type: "select", Options: p.Modes, Default: p.Modes[0], Reloadable: true, Short: "the replication mode; with strict, the primary acknowledges no writes while it has no replica"},
-		{Name: "first", Type: "string", Reloadable: true, Short: "the node that becomes the first primary if the nodes hold data that cannot be compared"},
-		{Name: "response-timeout", Type: "time", Default: "10s", Reloadable: true, Short: "a server that does not answer a monitor within this time is killed"},
+		{Name: "first", Type: "string", Reloadable: true, Short: "the node to use as the initial primary if the agent cannot determine which node has the most recent data"},
+		{Name: "response-timeout", Type: "time", Default: "10s", Reloadable: true, Short: "how long the server may take to answer a health check before it is killed"},
 		{Name: "port", Type: "integer", Default: p.Port, Short: "the TCP port, the same on all nodes"},
 		{Name: "user", Type: "string", Default: p.Name, Short: "the system user who runs the server"},
 		{Name: "config", Type: "string", Short: "the server's configuration file"},

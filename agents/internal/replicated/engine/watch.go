@@ -173,7 +173,7 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 		w.current, w.rejected = true, nil
 		err = errors.Join(w.lead(ctx, remote, w.conn, rec, own), w.register(ctx), w.Score(ctx, replicated.PrimaryScore), w.Serves(ctx, true), w.NotDetached(ctx))
 	default: // the monitor reports the role, and the cluster demotes the server
-		err = errors.Join(errors.New("this server accepts writes, but is not the recorded primary"), w.Score(ctx, ""))
+		err = errors.Join(errors.New("this server accepts writes, but the cluster has not designated it as the primary"), w.Score(ctx, ""))
 	}
 	if w.surveying {
 		w.survey(ctx, remote, own)
