@@ -110,7 +110,7 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "utilization":
 		return Change{Text: "raise the capacity of " + node + ", or lower the utilization of the resource", do: func(w *imagined) { w.enlarge(node) }}
 	case "connection":
-		return Change{Text: "get the connection resource of the node running: crm explain " + r.Object}
+		return Change{Text: "make sure that the node's connection resource is running: crm explain " + r.Object}
 	case "location":
 		if script := f.failingScript(r.Object, node); script != "" {
 			return Change{Text: "make sure that the tracked script " + script + " runs and passes on " + node + ": crm check " + script, do: func(w *imagined) { w.pass(script, node) }}
@@ -124,9 +124,9 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "colocation", "colocation-follower", "colocation-preference":
 		return f.changeColocation(r, node, all)
 	case "resource-discovery":
-		return Change{Text: "add a location with resource-discovery=exclusive for " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "exclusive") }}
+		return Change{Text: "add a location constraint with resource-discovery=exclusive for " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "exclusive") }}
 	case "opt-in":
-		return Change{Text: "add a location that allows " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "") }}
+		return Change{Text: "add a location constraint that allows " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "") }}
 	case "failed-too-often", "failed", "blocked":
 		return command(func(w *imagined) { w.cleanup(name) }, strings.Fields("resource cleanup "+name)...)
 	case "clone-max":
@@ -134,7 +134,7 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "instances":
 		return Change{Text: "raise clone-node-max of " + r.Object + place(r), do: func(w *imagined) { w.setMeta(r.Object, "clone-node-max", "99") }}
 	case "ticket":
-		return Change{Text: "delete the constraint that needs ticket " + r.Object + " (in a Pacemaker cluster: grant it)", do: func(w *imagined) { w.grant(r.Object) }}
+		return Change{Text: "delete the constraint that needs ticket " + r.Object + " (in a Pacemaker cluster: grant the ticket)", do: func(w *imagined) { w.grant(r.Object) }}
 	}
 	return f.changeStopped(r, name)
 }
@@ -157,7 +157,7 @@ func (f *fixer) changeStopped(r policy.Reason, name string) Change {
 	case "no-fencing":
 		return Change{Text: "configure a fence device", do: func(w *imagined) { w.setOption("have-watchdog", "true") }}
 	case "multiple-active":
-		return Change{Text: "stop all but one instance manually, then crm resource cleanup " + name}
+		return Change{Text: "stop all but one instance manually, then run: crm resource cleanup " + name}
 	}
 	return Change{}
 }

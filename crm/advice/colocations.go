@@ -20,11 +20,11 @@ func (f *fixer) changeColocation(r policy.Reason, node string, all []policy.Reas
 		return Change{Text: "remove colocation " + c.ID + place(r), do: func(w *imagined) { w.remove(c.ID) }} // sets and tags make several of one
 	}
 	if active(c) != "run" {
-		return Change{Text: "let " + c.With + " " + active(c) + " there: crm explain " + c.With + " " + node}
+		return Change{Text: "make sure that " + c.With + " can " + active(c) + " on that node: crm explain " + c.With + " " + node}
 	}
 	other, err := policy.Explain(f.in, c.With, node)
 	if err != nil || len(other.Nodes) != 1 || !free(other.Nodes[0], all) {
-		return Change{Text: "let " + c.With + " run there: crm explain " + c.With + " " + node}
+		return Change{Text: "make sure that " + c.With + " can run on that node: crm explain " + c.With + " " + node}
 	}
 	return move(c.With, node, " ("+f.x.Resource+" follows)")
 }
@@ -52,7 +52,7 @@ func (f *fixer) leave(c *policy.Colocation, r policy.Reason) Change {
 	if c.Pos.Line == 0 || !slices.Contains(pairs, c.ID) {
 		return one
 	}
-	return Change{Text: "take " + f.x.Resource + " out of spread " + name + place(r), do: func(w *imagined) {
+	return Change{Text: "remove " + f.x.Resource + " from spread constraint " + name + place(r), do: func(w *imagined) {
 		for _, id := range pairs {
 			w.remove(id)
 		}
@@ -100,7 +100,7 @@ func (f *fixer) first(nodes []policy.NodeVerdict) Change {
 		if next == nil {
 			break
 		}
-		change.Text = "let " + next.With + " " + active(next) + " first: crm explain " + next.With
+		change.Text = "first make sure that " + next.With + " can " + active(next) + ": crm explain " + next.With
 		x, err := policy.Explain(f.in, next.With, "")
 		if err != nil {
 			break

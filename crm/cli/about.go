@@ -58,7 +58,7 @@ of nodes, resources, agents and their parameters.`,
 			case "fish":
 				err = root.GenFishCompletion(app.Out, true)
 			default:
-				return exit.Errorf(exit.Usage, "there is no completion for %q, only for bash, zsh and fish", args[0])
+				return exit.Errorf(exit.Usage, "there is no completion for %q; the supported shells are bash, zsh and fish", args[0])
 			}
 			if err != nil {
 				return exit.Errorf(exit.CannotCreate, "%w", err)

@@ -44,10 +44,10 @@ func Commands() []Command {
 		{"ungroup", "ID…", "Remove a group but keep its members running", "ungroup web", (*line).ungroup},
 		statement("bundle", "Show alternatives to bundles, which are not supported", "bundle b podman image=app", nil),
 		statement("monitor", "Add a monitor operation", "monitor web 10s:20s", (*line).monitor),
-		statement("alert", "Call a script when the cluster acts", "alert log /usr/local/bin/note select fencing to /var/log/fenced", (*line).alert),
+		statement("alert", "Run a script when cluster events occur", "alert log /usr/local/bin/note select fencing to /var/log/fenced", (*line).alert),
 		statement("role", "Add a role with Pacemaker-style permissions", "role watcher read xpath:/cib", (*line).role),
-		statement("acl_target", "Give roles to a user: look, operate, configure, all, or your own", "acl_target nagios look", (*line).subject),
-		statement("acl_group", "Give roles to a group: look, operate, configure, all, or your own", "acl_group oncall operate", (*line).subject),
+		statement("acl_target", "Assign roles to a user: look, operate, configure, all, or a custom role", "acl_target nagios look", (*line).subject),
+		statement("acl_group", "Assign roles to a group: look, operate, configure, all, or a custom role", "acl_group oncall operate", (*line).subject),
 	}
 }
 

@@ -141,7 +141,7 @@ func (l *line) insert(id, inner string) error {
 	text = strings.TrimRight(text, " \t\r\n")
 	end := strings.LastIndexByte(text, '}')
 	if end < 0 {
-		return fmt.Errorf("the block of %q cannot be extended", id)
+		return fmt.Errorf("cannot add settings to the block of %q, because it has no closing brace", id)
 	}
 	head := strings.TrimRight(text[:end], " \t\n")
 	if !strings.Contains(text, "\n") { // a block of one line can not hold another one

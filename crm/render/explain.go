@@ -22,7 +22,7 @@ func Explanation(w io.Writer, x *policy.Explanation, fixes map[string][]string) 
 	}
 	fmt.Fprintf(&b, "%s: %s%s\n", x.Resource, first, now)
 	if now != wanted {
-		fmt.Fprintf(&b, "Once everything is done: %s\n", wanted)
+		fmt.Fprintf(&b, "After all pending actions complete: %s\n", wanted)
 	}
 	for _, a := range x.Actions {
 		if a.Task != policy.TaskMonitor && a.Task != policy.TaskNotify && a.Task != policy.TaskCancel && !ofMigration(x.Actions, a) {

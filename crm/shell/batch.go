@@ -112,7 +112,7 @@ func (b *batch) run(ctx context.Context, l batchLine) {
 // beginning of a file, and the colours of what crmsh had shown.
 func asTyped(text string) (string, error) {
 	if !utf8.ValidString(text) {
-		return "", errors.New("is not valid UTF-8: save the file in that encoding")
+		return "", errors.New("is not valid UTF-8: convert the file to UTF-8")
 	}
 	return plain.Text(strings.TrimPrefix(text, "\ufeff")), nil
 }

@@ -13,8 +13,8 @@ import (
 
 // builtIns are the words of the shell itself.
 var builtIns = map[string]string{
-	"back": "go one level up", "bye": "leave the shell", "cd": "go to a level: cd .., cd resource, cd ../node",
-	"end": "go one level up", "exit": "leave the shell", "help": "describe this level, or a command", "ls": "list the commands of this level",
+	"back": "go one level up", "bye": "leave the shell", "cd": "change to another command level: cd .., cd resource, cd ../node",
+	"end": "go one level up", "exit": "leave the shell", "help": "show help for the current command level or for a command", "ls": "list the commands of this level",
 	"quit": "leave the shell", "up": "go one level up",
 }
 

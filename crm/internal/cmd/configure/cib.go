@@ -92,7 +92,7 @@ configuration. For a single command use 'crm -c NAME'; in a script, set CIB_shad
 			case app.Draft != nil && app.Draft.Dirty:
 				return exit.Errorf(exit.Usage, "there are changes pending: first 'commit' them, or discard them with 'refresh'")
 			case !app.InShell && name != state.LiveDraft:
-				return exit.Errorf(exit.Usage, "a draft stays selected only within the crm shell: use 'crm -c %s configure …', or type this in the shell", name)
+				return exit.Errorf(exit.Usage, "a draft stays selected only within the crm shell: use 'crm -c %s configure …', or run this command in the crm shell", name)
 			}
 			return useDraft(cmd.Context(), app, name)
 		},

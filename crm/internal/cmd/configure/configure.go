@@ -23,12 +23,12 @@ func Configure(app *console.App) *cobra.Command {
 func newConfigureShow(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show [xml | NAME | type:TYPE | tag:TAG | related:NAME | obscure:PATTERN | changed]…",
-		Short: "Print the configuration, or some documents or blocks of it",
-		Long: `Print the configuration, or some documents or blocks of it. type:TYPE selects the
-blocks of one type, by its name in HCL or in crmsh; tag:TAG the members of a tag;
-related:NAME a resource and its constraints; "changed" what the working copy changes.
-"xml" as the first word prints the selection as a Pacemaker CIB. obscure:PATTERN masks
-passwords, and the values of names that match the shell pattern.`,
+		Short: "Print the whole configuration, or selected documents or blocks",
+		Long: `Print the whole configuration, or selected documents or blocks. type:TYPE selects the
+blocks of one type, by its HCL or crmsh name. tag:TAG selects the members of a tag.
+related:NAME selects a resource and its constraints. "changed" selects the objects that
+were changed in the working copy. "xml" as the first word prints the selection as a
+Pacemaker CIB. obscure:PATTERN masks passwords, and values whose names match the shell pattern.`,
 		Example:           "  crm configure show\n  crm configure show web db\n  crm configure show type:order\n  crm configure show xml web",
 		ValidArgsFunction: completeSelectors(app),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -115,7 +115,7 @@ func agentOfLine(word string) string {
 
 // options are the cluster options, with what they are for.
 var options = map[string]string{
-	"no-quorum-policy": "what to do without quorum: stop, freeze, demote, ignore, fence", "fencing-enabled": "disable only in test clusters",
+	"no-quorum-policy": "what to do without quorum: stop, freeze, demote, ignore, fence", "fencing-enabled": "whether failed nodes are fenced; disable only in test clusters",
 	"stonith-action": "reboot or off", "stonith-timeout": "time limit for one fencing attempt", "stop-all-resources": "keep everything stopped",
 	"maintenance-mode": "stop managing all resources", "start-failure-is-fatal": "after a failed start, ban the resource from that node", "symmetric-cluster": "resources may run everywhere",
 	"placement-strategy": "default, utilization, minimal, balanced", "priority-fencing-delay": "delay before fencing the node with higher priority",

@@ -58,7 +58,7 @@ func deleteObjects(ctx context.Context, a *console.App, set config.Set, names []
 		if set = set.With(d); document == config.CommandDocument && len(bytes.TrimSpace(d.Text)) == 0 {
 			set = set.Without(document)
 		}
-		notes = append(notes, fmt.Sprintf("%s is still a member, with its fencing and constraints; to remove it permanently: crm cluster remove %[1]s", name))
+		notes = append(notes, fmt.Sprintf("%s is still a member, and keeps its fence devices and constraints; to remove it permanently: crm cluster remove %[1]s", name))
 	}
 	set, more, err := config.DeleteObjects(set, others)
 	return set, append(notes, more...), err
@@ -80,7 +80,7 @@ given or a draft is in use. 'crm rollback' restores the configuration.`,
 			}
 			for _, n := range st.Nodes {
 				if running := console.ServicesOn(st, n.Name); len(running) > 0 && !app.Force && app.DraftInUse() == "" {
-					return exit.Refuse(exit.Unsafe, clicodes.ResourcesRunning, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
+					return exit.Refuse(exit.Unsafe, clicodes.ResourcesRunning, "%s runs on %s: stop all resources first, or use -F to erase the configuration and stop them", running[0], n.Name)
 				}
 			}
 			return EditConfig(cmd.Context(), app, "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })

@@ -68,7 +68,7 @@ const inputName = "cluster.hcl"
 
 // takesName gives a command that reads files the flag that names their document.
 func takesName(a *console.App, cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.As, "as", "", "the document that the file or standard input replaces: NAME.hcl")
+	cmd.Flags().StringVar(&a.As, "as", "", "store the input as the configuration document with this name, such as web.hcl")
 }
 
 // nameless is whether a document came from standard input and nobody said its name.
@@ -88,7 +88,7 @@ func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	if !readable || 2*len(lost) <= len(before) {
 		return nil
 	}
-	return exit.Refuse(exit.Usage, clicodes.NamelessInput, "standard input has no name, so it would replace %s and remove %s: use --as NEW.hcl for a new document, or --as %s to replace that one",
+	return exit.Refuse(exit.Usage, clicodes.NamelessInput, "standard input has no name, so it would replace %s and remove %s: use --as NEW.hcl for a new document, or --as %s to confirm",
 		old.Name, strings.Join(lost, ", "), old.Name)
 }
 

@@ -21,7 +21,7 @@ import (
 func newConfigureEdit(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "edit [NAME…]",
-		Short: "Change the configuration, or some objects, in an editor",
+		Short: "Edit the configuration or selected objects in a text editor",
 		Long: `Edit the configuration, or the blocks of some objects, in the editor set by
 VISUAL or EDITOR (default: vi). If there are errors, they are shown and the editor
 reopens with your text. A line "# ---- NAME.hcl" begins a document.`,
@@ -171,7 +171,7 @@ func inEditor(ctx context.Context, a *console.App, text string) (string, error) 
 	run := exec.CommandContext(ctx, words[0], append(words[1:], file)...)
 	run.Stdin, run.Stdout, run.Stderr = a.In, a.Out, a.Err
 	if err := run.Run(); err != nil {
-		return "", exit.Errorf(exit.Unavailable, "the editor %s: %w (choose another one with EDITOR)", words[0], err)
+		return "", exit.Errorf(exit.Unavailable, "the editor %s failed: %w (set EDITOR to use a different editor)", words[0], err)
 	}
 	out, err := console.ReadFile(file)
 	return string(out), err
@@ -180,7 +180,7 @@ func inEditor(ctx context.Context, a *console.App, text string) (string, error) 
 func newConfigureFilter(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "filter COMMAND [NAME…]",
-		Short: "Change the configuration, or some objects, with a program",
+		Short: "Edit the configuration or selected objects with a filter command",
 		Long: `Pipe the configuration, or the blocks of some objects, through a shell command, and use
 its output. The text is the HCL that 'crm configure edit' shows. Nothing changes if
 the command fails or prints nothing.`,

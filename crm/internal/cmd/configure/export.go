@@ -52,7 +52,7 @@ for 'crm simulate --cib'.`,
 		},
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as xml, hcl or json")
-	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a configuration variable: NAME=VALUE")
 	return cmd
 }
 
@@ -87,7 +87,7 @@ func addPresent(ctx context.Context, a *console.App, doc *cib.Document) error {
 		}
 	}
 	if n := len(st.Settings.Resources) + len(st.Settings.Rules); n > 0 {
-		a.Note("note: not exported: %s that operators made outside the configuration, such as stops and bans; see 'crm status'", plain.Count(n, "setting"))
+		a.Note("note: the export omits %s that operators made outside the configuration, such as stops and bans; see 'crm status'", plain.Count(n, "setting"))
 	}
 	return nil
 }

@@ -76,11 +76,11 @@ be read; 78 when the result has errors that you must correct.`,
 		},
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
-	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
+	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the IDs of sets, name-value pairs, operations and rules, even if unreferenced")
 	cmd.Flags().StringToStringVar(&opt.Variables, "var", nil, "variables and arguments of an imported script: NAME=VALUE, or 1=VALUE for $1")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	cmd.Flags().StringVar(&opt.Crontab.User, "user", "", "the user who owns the crontab")
-	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "each line of a crontab names its user, as in /etc/cron.d")
+	cmd.Flags().BoolVar(&opt.Crontab.System, "system", false, "read crontabs in system format, with a user name on each line, as in /etc/cron.d")
 	cmd.Flags().StringVar(&opt.Crontab.Timezone, "timezone", "", "the time zone of the crontab (default: this machine's)")
 	cmd.Flags().Var(dialect, "cron", "the cron implementation that the crontabs are written for: debian or cronie (default: this machine's)")
 	_ = cmd.RegisterFlagCompletionFunc("cron", cobra.FixedCompletions(dialect.forms, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
@@ -128,7 +128,7 @@ func (s *sources) asUTF8(name string, text []byte) []byte {
 	for l := range bytes.Lines(text) {
 		if line++; !wide && !utf8.Valid(l) {
 			s.remarks = append(s.remarks, importer.Remark{
-				Pos: policy.Pos{File: name, Line: line}, Text: "this is not UTF-8, so the file is read as Windows-1252; if it has another encoding, convert it first:",
+				Pos: policy.Pos{File: name, Line: line}, Text: "the file is not UTF-8, so it is read as Windows-1252; if it has another encoding, convert it first:",
 				Write: "iconv -f ENCODING -t UTF-8 FILE",
 			})
 			break
@@ -155,7 +155,7 @@ func (s *sources) read(a *console.App, name string) (importer.File, error) {
 	case err != nil:
 		return importer.File{}, exit.Errorf(exit.Data, "%w", err)
 	case len(text) > cib.MaxSize:
-		return importer.File{}, exit.Errorf(exit.Data, "%s: larger than %d MiB: this is not a cluster's configuration", name, cib.MaxSize>>20)
+		return importer.File{}, exit.Errorf(exit.Data, "%s: larger than %d MiB, which is too large for a cluster configuration", name, cib.MaxSize>>20)
 	case !importer.Compressed(text):
 		text = s.asUTF8(name, text)
 	}
@@ -229,11 +229,11 @@ func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
 		a.Note("%s: the agent %s is built into Holdfast: Pacemaker cannot run it", r.ID, r.Type)
 	}
 	for _, j := range d.Jobs {
-		a.Note("%s: jobs exist in Holdfast only: left out", j.Name)
+		a.Note("%s: omitted, because Pacemaker does not support jobs", j.Name)
 	}
 	for _, alert := range d.Alerts {
 		if alert.Kind != "script" {
-			a.Note("%s: alerts of kind %s exist in Holdfast only: left out", alert.Name, alert.Kind)
+			a.Note("%s: omitted, because Pacemaker does not support alerts of kind %s", alert.Name, alert.Kind)
 		}
 	}
 	return a.PrintAsIs("%s", out.Bytes())

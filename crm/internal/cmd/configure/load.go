@@ -38,7 +38,7 @@ The files of a Pacemaker cluster are translated as by 'crm import'. With these,
 "replace" keeps what a CIB cannot express: the cluster block, the addresses of the nodes,
 and alerts other than scripts.`,
 		Example:   "  crm configure load update web.hcl\n  crm configure show web | sed s/10s/30s/ | crm -y configure load update -\n  crm configure load replace cluster/ -y",
-		Args:      console.Takes(2, -1, "replace, update or push, and files"),
+		Args:      console.Takes(2, -1, "a method (replace, update or push) and one or more files"),
 		ValidArgs: []string{"replace", "update", "push"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if comment == "" {
@@ -64,7 +64,7 @@ and alerts other than scripts.`,
 			}))
 		},
 	}
-	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a configuration variable: NAME=VALUE")
 	cmd.Flags().StringVar(&comment, "comment", "", "a comment to record in the history")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	takesName(app, cmd)

@@ -22,18 +22,18 @@ func merge(ctx context.Context, a *console.App, base, mine, theirs config.Set, d
 		return merged, nil
 	}
 	for _, c := range conflicts {
-		a.Note("%s in %s was changed on both sides", c.Object, c.Document)
+		a.Note("%s in %s was changed both by you and by another commit", c.Object, c.Document)
 	}
 	if err := showSides(ctx, a, base, mine, theirs); err != nil {
 		return merged, err
 	}
 	if a.Force {
 		for _, c := range conflicts {
-			a.Note("Your change to %s is discarded: the other version is kept.", c.Object)
+			a.Note("Your change to %s is discarded: the version that was committed first is kept.", c.Object)
 		}
 		return merged, nil
 	}
-	return merged, exit.Refuse(exit.Stale, clicodes.EditConflict, "%s changed on both sides: %s discards all of your changes; 'commit -F' discards only those that conflict", plain.Count(len(conflicts), "object"), drop)
+	return merged, exit.Refuse(exit.Stale, clicodes.EditConflict, "another commit also changed %s: %s discards all of your changes; 'commit -F' discards only those that conflict", plain.Count(len(conflicts), "object"), drop)
 }
 
 // showSides shows what each side has made of the objects that both have changed. It shows

@@ -69,7 +69,7 @@ with the file name (db_address in db.hcl), and a second database needs --name.`,
 			return writeTemplate(app, all[i], strings.Join(args[1:], ""), name, vars)
 		},
 	}
-	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of the template: NAME=VALUE")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a template variable: NAME=VALUE")
 	cmd.Flags().StringVar(&name, "name", "", "for a database template: the resource name to use instead of db")
 	_ = cmd.RegisterFlagCompletionFunc("name", cobra.NoFileCompletions) // the flag exists
 	return cmd

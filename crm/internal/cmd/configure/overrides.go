@@ -215,7 +215,7 @@ func giveWay(ctx context.Context, a *console.App, list []override, printed bool)
 			}
 			continue
 		}
-		a.Note("note: %s is cleared, equivalent to: %s", o, o.command())
+		a.Note("note: %s is cleared, as if you had run: %s", o, o.command())
 		var err error
 		switch o.Kind {
 		case "options":

@@ -38,9 +38,9 @@ Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do
 		},
 	}
 	cmd.Flags().StringArrayVar(&suppose, "if", nil, "simulate an event: node-fail=n2")
-	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when there is something to do")
-	cmd.Flags().BoolVar(&prune, "prune", false, "also plan the removal of documents that are not among the files")
-	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with code 2 if the plan contains changes or actions")
+	cmd.Flags().BoolVar(&prune, "prune", false, "also plan the removal of configuration documents that match none of the specified files")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a configuration variable: NAME=VALUE")
 	takesName(app, cmd)
 	takesSecrets(app, cmd)
 	return cmd
@@ -105,9 +105,9 @@ the output lists only what is removed, granted, stopped, moved and restarted.`,
 			}))
 		},
 	}
-	cmd.Flags().BoolVar(&prune, "prune", false, "remove documents that are not among the files")
+	cmd.Flags().BoolVar(&prune, "prune", false, "remove configuration documents that match none of the specified files")
 	cmd.Flags().StringVar(&comment, "comment", "", "a comment to record in the history")
-	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a configuration variable: NAME=VALUE")
 	takesName(app, cmd)
 	takesSecrets(app, cmd)
 	return cmd

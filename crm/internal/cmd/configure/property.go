@@ -64,7 +64,7 @@ The exit code is 105 for an option without a value or default.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return showOptions(cmd.Context(), app, args, asBoolean) },
 	}
-	cmd.Flags().BoolVarP(&asBoolean, "true", "t", false, "print true or false, however the value is spelled")
+	cmd.Flags().BoolVarP(&asBoolean, "true", "t", false, "normalize a boolean value to true or false")
 	return cmd
 }
 

@@ -121,7 +121,7 @@ func unmasked(set config.Set, text []byte) error {
 		return nil
 	}
 	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(text[:at], '\n')+1:at], []byte("="))
-	return exit.Refuse(exit.Data, clicodes.MaskedSecret, "the value of %s is the mask %s from a report or from 'show obscure:': replace it with the real value", bytes.TrimSpace(line), mask)
+	return exit.Refuse(exit.Data, clicodes.MaskedSecret, "the value of %s is the placeholder %s, which hides a password in reports and in 'show obscure:'; replace it with the real value", bytes.TrimSpace(line), mask)
 }
 
 // Several documents in one file, as 'configure save' writes and an editor gets them: each

@@ -74,7 +74,7 @@ func rollback(ctx context.Context, a *console.App, n int64, secrets bool) error 
 	}
 	a.Note("Rolling back to %s", text)
 	if n != now.Version && reflect.DeepEqual(old.Documents, now.Documents) { // as after a restore
-		a.Note("That version is identical. A rollback does not undo settings such as stops and bans; to go further back, specify a version from 'crm history versions'.")
+		a.Note("That version matches the active configuration. A rollback does not undo stops or bans. To go further back, specify a version from 'crm history versions'.")
 	}
 	c := api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10), RollbackTo: n, AllSecrets: secrets}
 	if _, err := a.API().Rollout(ctx); exit.CodeOf(err) == exit.NoSuchObject { // an older daemon keeps no previous secrets
@@ -91,7 +91,7 @@ func rollback(ctx context.Context, a *console.App, n int64, secrets bool) error 
 func noEarlier(versions []api.ConfigInfo, now int64) error {
 	for i, v := range versions {
 		if v.Version == now && strings.HasPrefix(v.Comment, api.RollbackComment) && i+1 < len(versions) {
-			return exit.Errorf(exit.NoSuchObject, "already rolled back to version %s, and there is none before it: 'crm rollback %d' undoes the rollback",
+			return exit.Errorf(exit.NoSuchObject, "already rolled back to version %s, which is the oldest version: 'crm rollback %d' undoes the rollback",
 				strings.TrimPrefix(v.Comment, api.RollbackComment), versions[i+1].Version)
 		}
 	}

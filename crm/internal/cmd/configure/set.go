@@ -20,10 +20,10 @@ func newConfigureSet(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "set NAME.PATH VALUE",
 		Short: "Set one argument of an object",
-		Long: `Set one argument of an object. PATH is a parameter or argument ("ip", "score"), or
-leads into a block: "meta.priority", "op.monitor.timeout", "op.monitor.10s.timeout",
-"attributes.rack". A cluster option is "options.NAME", a default
-"defaults.resource.NAME" or "defaults.op.NAME".`,
+		Long: `Set one argument of an object. PATH is the name of a parameter or argument ("ip", "score"),
+or a dotted path into a nested block: "meta.priority", "op.monitor.timeout",
+"op.monitor.10s.timeout", "attributes.rack". For a cluster option, use "options.NAME".
+For a default, use "defaults.resource.NAME" or "defaults.op.NAME".`,
 		Example:           "  crm configure set ip.ip 10.0.0.9\n  crm configure set web.meta.priority 10\n  crm configure set options.no-quorum-policy stop",
 		Args:              console.Takes(2, 2, "NAME.PATH and a value"),
 		ValidArgsFunction: completeSet(app),
@@ -40,7 +40,7 @@ func newConfigureUnset(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "unset NAME.PATH",
 		Short:             "Remove one argument of an object",
-		Long:              "Remove one argument of an object. The paths are those of 'crm configure set'.",
+		Long:              "Remove one argument of an object. PATH has the same format as in 'crm configure set'.",
 		Example:           "  crm configure unset web.meta.priority\n  crm configure unset options.no-quorum-policy",
 		Args:              console.Takes(1, 1, "NAME.PATH"),
 		ValidArgsFunction: completeSet(app),
@@ -154,7 +154,7 @@ preferences are cleared.`,
 			r := console.FindResource(st.Resources, old)
 			if r != nil && (r.Role != policy.RoleStopped || r.Pending != "") {
 				if r.Kind == policy.Group {
-					return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running: stop it first, or rename it in the configuration file and apply the file, which stops nothing", old)
+					return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running: stop it first; to rename it without a stop, change the name in the configuration file and apply the file", old)
 				}
 				return exit.Refuse(exit.Unsafe, clicodes.RenameRunning, "%s is running, and could run twice under two names; stop it first: crm resource stop %[1]s", old)
 			}

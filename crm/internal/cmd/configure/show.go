@@ -185,7 +185,7 @@ func SelectBlocks(ctx context.Context, a *console.App, set config.Set, word stri
 		return changedBlocks(ctx, a, blocksOf(set, d))
 	case selector == "type":
 		if !slices.Contains(typeNames(), value) {
-			return nil, exit.Errorf(exit.Usage, "there is no type %q; there are: %s", value, strings.Join(typeNames(), ", "))
+			return nil, exit.Errorf(exit.Usage, "there is no type %q; valid types: %s", value, strings.Join(typeNames(), ", "))
 		}
 		kinds = append([]string{value}, crmshTypes[value]...)
 	case word == "cluster", word != "" && word == d.Cluster.Name:

@@ -51,7 +51,7 @@ Exit codes: 0 valid, 78 invalid.`,
 		},
 	}
 	cmd.Flags().BoolVar(&alone, "alone", false, "check the files on their own, without contacting the cluster")
-	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a configuration variable: NAME=VALUE")
 	takesName(app, cmd)
 	return cmd
 }

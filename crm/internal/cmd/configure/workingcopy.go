@@ -23,7 +23,7 @@ func errNoDraft(name string) error {
 func newConfigureVerify(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "verify",
-		Short:   "Check the configuration, or the working copy, again",
+		Short:   "Validate the active configuration or the working copy",
 		Example: "  crm configure verify",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -63,8 +63,8 @@ func printVerdict(a *console.App, v *api.Verdict) error {
 func newConfigureDiff(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "diff [FILE…]",
-		Short:   "Show what files, or the working copy, would change",
-		Long:    "Show what files would change in the configuration, object by object. In the shell, without files, show the changes in the working copy.",
+		Short:   "Compare files or the working copy with the active configuration",
+		Long:    "Compare files with the active configuration, object by object. In the crm shell, if no files are specified, show the changes in the working copy.",
 		Example: "  crm configure diff web.hcl",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := candidateOf(cmd.Context(), app, args, false)
@@ -230,7 +230,7 @@ func noteUnsaved(ctx context.Context, a *console.App) {
 	if err != nil || a.DraftInUse() != "" || len(st.Manual) == 0 {
 		return
 	}
-	a.Note("note: not saved: %s such as stop, standby and ban; 'crm status' lists them, and 'crm cluster backup' keeps them", plain.Count(len(st.Manual), "setting"))
+	a.Note("note: the saved file omits %s made by commands such as stop, standby and ban; 'crm cluster backup' saves such settings, and 'crm status' lists them", plain.Count(len(st.Manual), "setting"))
 }
 
 // savedText is the configuration as a file of this name is to hold it. A file is read as the

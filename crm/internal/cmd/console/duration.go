@@ -125,7 +125,7 @@ func PeriodFlags(cmd *cobra.Command, since string) func() (nodelog.Period, error
 			return p, exit.Errorf(exit.Usage, "--until: %v", err)
 		}
 		if !p.Until.IsZero() && p.Until.Before(p.Since) {
-			return p, exit.Errorf(exit.Usage, "the period ends at %s, before it begins at %s: set --since too", Stamp(p.Until), Stamp(p.Since))
+			return p, exit.Errorf(exit.Usage, "the period ends at %s, before it begins at %s: specify an earlier start with --since", Stamp(p.Until), Stamp(p.Since))
 		}
 		return p, nil
 	}

@@ -81,7 +81,7 @@ func (a *App) AddGlobalFlags(root *cobra.Command) {
 	f.VarP(&a.Output, "output", "o", "print results as text or json")
 	f.BoolVarP(&a.Yes, "yes", "y", a.Yes, "answer every question with yes")
 	f.BoolVarP(&a.Force, "force", "F", a.Force, "override all safety checks that can be overridden")
-	f.VarP(&a.Wait, "wait", "w", "wait until a change has taken effect, at most this long: -w 90s")
+	f.VarP(&a.Wait, "wait", "w", "wait up to this long for a change to take effect, as in -w 90s")
 	f.Lookup("wait").NoOptDefVal = "forever"
 	f.BoolVar(&a.NoWait, "no-wait", a.NoWait, "return as soon as a change is accepted")
 	f.BoolVar(&a.probe, "probe-first", a.probe, "with --no-wait: still probe the nodes before leaving maintenance")

@@ -115,7 +115,7 @@ func (a *App) page(text string) error {
 	run := exec.Command("/bin/sh", "-c", pager) // an interrupt is the pager's own business
 	run.Stdin, run.Stdout, run.Stderr = strings.NewReader(text), a.Out, a.Err
 	if err := run.Run(); err != nil {
-		return fmt.Errorf("the pager %s: %w (choose another one with 'crm options pager')", pager, err)
+		return fmt.Errorf("the pager %s failed: %w (select a different pager with 'crm options pager')", pager, err)
 	}
 	return nil
 }

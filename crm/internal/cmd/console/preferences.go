@@ -57,7 +57,7 @@ func checkPreference(name string, value ...string) (string, error) {
 			return name, nil
 		}
 	}
-	return "", exit.Errorf(exit.Usage, "there is no preference %q: there are editor, output, pager and wait (for cluster options: crm configure property)", name)
+	return "", exit.Errorf(exit.Usage, "there is no preference %q: use editor, output, pager or wait (for cluster options: crm configure property)", name)
 }
 
 // preferencesFile is "" for a user without a home.

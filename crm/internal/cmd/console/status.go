@@ -22,7 +22,7 @@ func KnownNode(ctx context.Context, a *App, name string) error {
 		return err
 	}
 	if !slices.Contains(n.Nodes, name) && !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Name == name }) {
-		return exit.Errorf(exit.NoSuchObject, "there is no node %s: the cluster knows %s", name, strings.Join(n.Nodes, ", "))
+		return exit.Errorf(exit.NoSuchObject, "there is no node %s: the nodes of the cluster are %s", name, strings.Join(n.Nodes, ", "))
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ func aboutFile(app *console.App, cmd *cobra.Command, flag string, run func(ctx c
 		}
 		return run(cmd.Context(), args[0], nodes)
 	}
-	cmd.Flags().StringVar(&on, flag, "", "a set of nodes (default: those where the file is not as configured)")
+	cmd.Flags().StringVar(&on, flag, "", "the nodes to act on (default: nodes where the file differs from the configuration)")
 	_ = cmd.RegisterFlagCompletionFunc(flag, app.CompleteNodes) // the flag exists
 	return cmd
 }

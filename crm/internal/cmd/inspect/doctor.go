@@ -69,7 +69,7 @@ intentional, is reported as a note and does not change the exit code.`,
 
 func doctorText(wrong, notes finding.List) (text string) {
 	if len(wrong) == 0 {
-		text = "Every node can be fenced by every other one, and has what its resources need.\n"
+		text = "Every node can be fenced by every other node, and meets the requirements of its resources.\n"
 	}
 	for _, f := range wrong {
 		text += "  * " + console.WithCode(f.Text, f.Code) + "\n"

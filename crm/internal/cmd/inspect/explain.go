@@ -28,7 +28,7 @@ func Explain(app *console.App) *cobra.Command {
 	var file, now string
 	cmd := &cobra.Command{
 		Use:   "explain RESOURCE [NODE] | job:JOB | CODE | codes",
-		Short: "Explain the placement of a resource, or the code of a finding",
+		Short: "Explain the placement of a resource, or an error or warning code",
 		Long: `Explain why a resource runs where it does. For every other node, show what prevents the
 resource from running there, or how its score compares with the chosen node, and the smallest
 change that would let it run there. With --cib, explain the cluster in a CIB file.
@@ -63,7 +63,7 @@ the same name takes precedence, and code:CODE always means the code.`,
 		},
 	}
 	cmd.Flags().StringVar(&file, "cib", "", "explain the cluster of a CIB file, \"-\" for standard input")
-	cmd.Flags().StringVar(&now, "now", "", "with --cib: the time of the decision, RFC 3339 (default: when the CIB was recorded, else the present)")
+	cmd.Flags().StringVar(&now, "now", "", "with --cib: evaluate the cluster at this RFC 3339 time (default: the CIB's timestamp, or the current time)")
 	return cmd
 }
 
@@ -148,7 +148,7 @@ func codeInstead(a *console.App, word string, failure error) error {
 		return explainCode(a, word)
 	}
 	if near := nearest.Name(word, codeNames()); near != "" && strings.Contains(word, "-") {
-		a.Note("note: if you meant the code: crm explain %s", near)
+		a.Note("note: a message code has the same name; to look it up: crm explain %s", near)
 	}
 	return failure
 }

@@ -18,7 +18,7 @@ import (
 
 // History is "crm history".
 func History(app *console.App) *cobra.Command {
-	cmd := console.Noun("history", "See what happened and why, who changed what, and earlier configurations",
+	cmd := console.Noun("history", "Show past events, configuration changes and earlier versions",
 		newHistoryEvents(app), newHistoryVersions(app), newHistoryShow(app), newHistoryDiff(app),
 		newHistoryTransitions(app), newHistoryTransition(app), newHistoryLogs(app),
 		newHistoryOf(app, "resource", app.CompleteResources), newHistoryOf(app, "node", app.CompleteNodes))

@@ -22,7 +22,7 @@ func newHistoryEvents(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "events",
 		Aliases: []string{"log"},
-		Short:   "List what happened and why, oldest first",
+		Short:   "List cluster events and their causes, oldest first",
 		Long: `List failures, starts, stops, fencings and changes with their reasons, oldest first.
 Every node keeps events for a month. Repeated events are shown once.
 
@@ -96,7 +96,7 @@ func moreEvents(cmd *cobra.Command, limit int) string {
 			command += " --" + name + " " + value
 		}
 	}
-	return fmt.Sprintf("These are the newest %d events, and there are older ones: %s --limit %d\n", limit, command, 4*limit)
+	return fmt.Sprintf("Showing the newest %d events. To see older events: %s --limit %d\n", limit, command, 4*limit)
 }
 
 func eventsText(events []history.Event) string {

@@ -26,9 +26,10 @@ func newHistoryTransitions(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "transitions",
 		Aliases: []string{"peinputs"},
-		Short:   "List the transitions: their causes and numbers of actions",
-		Long: `List the transitions. A transition is a change, a failure, or a node joining or leaving, with
-the actions that followed until the next one. Transition numbers are the same on every node.`,
+		Short:   "List cluster transitions, with the cause and action count of each",
+		Long: `List cluster transitions. A transition consists of a triggering event (a change, a failure, or
+a node joining or leaving) and the actions that the cluster took before the next such event.
+Transition numbers are the same on every node.`,
 		Example: "  crm history transitions\n  crm history transitions --since 7d",
 		Args:    console.NoArguments,
 	}
@@ -55,7 +56,7 @@ func transitionsIn(events []history.Event, p nodelog.Period) []transitions.Trans
 
 func transitionsText(list []transitions.Transition) string {
 	if len(list) == 0 {
-		return "The cluster did nothing in that time.\n"
+		return "The cluster took no actions in that period.\n"
 	}
 	rows := [][]string{{"NUMBER", "BEGAN", "TOOK", "ACTIONS", "AFTER"}}
 	for _, t := range list {
@@ -76,9 +77,9 @@ func newHistoryTransition(app *console.App) *cobra.Command {
 		Use:     "transition [log] [NUMBER|-N]",
 		Aliases: []string{"latest"},
 		Short:   "Show one transition: its cause, its actions and their reasons",
-		Long: `Show one transition: its cause, what that changed in the configuration, and the actions
-with their reasons. Without a number it is the last one, and -1 is the one before.
-With "log", show what the daemons of all nodes logged meanwhile.`,
+		Long: `Show one transition: its cause, any configuration changes, and the resulting actions with
+their reasons. The default is the latest transition; -1 selects the transition before it.
+With "log", show the daemon logs of all nodes for the duration of the transition.`,
 		Example:            "  crm history transition\n  crm history transition 1183\n  crm history transition log 1183",
 		DisableFlagParsing: true, // -1 is a number
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -160,7 +161,7 @@ func changesIn(ctx context.Context, a *console.App, t transitions.Transition) ([
 func newHistoryOf(app *console.App, kind string, complete console.Completer) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               kind + " NAME…",
-		Short:             "List the events of some " + kind + "s",
+		Short:             "List the events of the specified " + kind + "s",
 		Example:           "  crm history " + kind + " " + map[string]string{"node": "n1", "resource": "web db"}[kind] + " --since 3h",
 		Args:              console.Takes(1, -1, "a "+kind),
 		ValidArgsFunction: complete,
@@ -187,7 +188,7 @@ func newHistoryOf(app *console.App, kind string, complete console.Completer) *co
 		events = slices.Compact(events) // of a group and of its member
 		return app.Show(events, func() string {
 			if len(events) == 0 {
-				return "No matching events in that period: see --since.\n"
+				return "No matching events in that period. Use --since to search further back.\n"
 			}
 			return eventsText(events)
 		})

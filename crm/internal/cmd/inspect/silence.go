@@ -56,14 +56,14 @@ func (m *margin) String() string {
 	if m == nil {
 		return ""
 	}
-	return fmt.Sprintf("Longest time without a response from a machine: %v. From a daemon: %v.\n", m.Machine, m.Daemon)
+	return fmt.Sprintf("Longest time without a response from a machine: %v. Longest time without a response from a daemon: %v.\n", m.Machine, m.Daemon)
 }
 
 // timeoutNotes tell where the failure timeout is tight, or does not apply.
 func timeoutNotes(c *api.Cluster) (out finding.List) {
 	m := marginOf(c)
 	if m != nil && 2*m.Machine.MS > m.TimeoutMS {
-		out = append(out, finding.New(health.TimeoutTight, finding.Note, "the machine of %s was unresponsive for %v and then recovered; failure-timeout is %v, and %v would leave a margin",
+		out = append(out, finding.New(health.TimeoutTight, finding.Note, "the machine of %s was unresponsive for %v and then recovered; failure-timeout is %v: raise it to %v to avoid unnecessary fencing",
 			m.Machine.Node, millis(m.Machine.MS), millis(m.TimeoutMS), millis(2*m.Machine.MS)))
 	}
 	for _, n := range c.Members {

@@ -15,10 +15,10 @@ import (
 
 // statusWords are the words that choose what a status shows.
 var statusWords = map[string]string{
-	"full": "everything", "bynode": "group resources by node", "inactive": "stopped resources too (the default)",
+	"full": "everything", "bynode": "group resources by node", "inactive": "also show stopped resources (the default)",
 	"active": "running resources only", "brief": "count resources by agent and node", "ops": "running and upcoming operations",
 	"failcounts": "fail counts of resources", "fencing": "the whole fencing history", "attributes": "attributes of nodes",
-	"noheaders": "omit the headings", "simple": "one line for monitoring, exit code 0, 1 or 2", "verbose": "the same as full",
+	"noheaders": "omit the headings", "simple": "print one line for monitoring systems, and exit with 0, 1 or 2", "verbose": "the same as full",
 	"quiet": "the same as brief",
 }
 

@@ -98,7 +98,7 @@ func rollLines(st *api.Status) []string {
 func jobLines(st *api.Status) (out []string) {
 	for _, j := range st.Jobs {
 		if now := j.Now(); now != "" && len(out) == 10 {
-			return append(out, "and more: see 'crm job list'")
+			return append(out, "more jobs are not shown: see 'crm job list'")
 		} else if now != "" {
 			out = append(out, j.Name+": "+now)
 		}
@@ -236,7 +236,7 @@ func cleanupLines(st *api.Status) []string {
 	for _, name := range mapkeys.Sorted(failed) {
 		what := fmt.Sprintf("%s has failed on %s", name, strings.Join(failed[name], ", "))
 		if len(barred[name]) > 0 {
-			what = fmt.Sprintf("the failures of %s ban it from %s", name, strings.Join(barred[name], ", "))
+			what = fmt.Sprintf("%s is banned from %s because of failures", name, strings.Join(barred[name], ", "))
 		}
 		out = append(out, fmt.Sprintf("%s: fix the cause, then run 'crm resource cleanup %s'", what, name))
 	}

@@ -83,7 +83,7 @@ func topQuery(ctx context.Context, a *console.App, p nodelog.Period, args []stri
 		q.Span = p.Until.Sub(p.Since)
 	}
 	if q.Span < metrics.Shortest || q.Span > metrics.Longest {
-		return q, exit.Errorf(exit.Usage, "the period from --since to --until, or to now, must be between a minute and a year")
+		return q, exit.Errorf(exit.Usage, "the period between --since and --until (default: now) must be at least a minute and at most a year")
 	}
 	if a.Output != console.JSON {
 		q.Points = graphWidth

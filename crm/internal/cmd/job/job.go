@@ -77,9 +77,9 @@ func pause(app *console.App) *cobra.Command {
 	var until, reason string
 	cmd := &cobra.Command{
 		Use:   "pause JOB",
-		Short: "Skip a job's scheduled runs, and hold its queue",
-		Long: `Skip a job's scheduled runs, and hold its queue and retries. Runs in progress continue,
-and "crm job run" still works.`,
+		Short: "Pause a job: skip its scheduled runs and start no queued runs",
+		Long: `Pause a job. Scheduled runs are skipped, and queued runs and retries wait until the job is
+resumed. Runs in progress continue, and "crm job run" still works.`,
 		Example: "  crm job pause backup --reason migration\n  crm job pause backup --until 2027-04-02\n  crm job pause backup --until 3h",
 		Args:    console.Takes(1, 1, "a job"), ValidArgsFunction: completeJob(app),
 		RunE: func(cmd *cobra.Command, args []string) error {

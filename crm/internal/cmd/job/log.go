@@ -37,7 +37,7 @@ type piece struct {
 func log(app *console.App) *cobra.Command {
 	v := &logView{app: app}
 	cmd := &cobra.Command{
-		Use: "log JOB [RUN]", Short: "Print the output of a run, from whichever node has it",
+		Use: "log JOB [RUN]", Short: "Print the output of a job run, fetched from the node that stores it",
 		Long: `Print the standard output and standard error of a run's last attempt, for each shard.
 Without a run number, use the most recently started run.`,
 		Example: "  crm job log backup\n  crm job log -f backup\n  crm job log backup 17 --attempt 1",
@@ -97,7 +97,7 @@ func (v *logView) print(ctx context.Context, job string, id uint64) (over bool, 
 		}
 	}
 	if done := r.Over() || !v.follow; done && len(v.offsets) == 0 {
-		return true, exit.Errorf(exit.NotApplicable, "run %d has no such attempt; it is %s", r.ID, because(r.State, r.Why))
+		return true, exit.Errorf(exit.NotApplicable, "run %d has no such attempt; the run is %s", r.ID, because(r.State, r.Why))
 	} else if done && v.last == 0 {
 		v.app.Note("run %d has printed nothing; %s", r.ID, outcome(r))
 	}
@@ -112,7 +112,7 @@ func (v *logView) printAttempt(ctx context.Context, r *apitypes.Run, a apitypes.
 			return err
 		}
 		if out.Tail != "" {
-			v.app.Note("%s, so only the end of the output is shown, from the record of the run", out.Tail)
+			v.app.Note("%s, so only the end of the output is shown, as saved in the job history", out.Tail)
 		} else if out.Offset > offset && v.app.Output != console.JSON { // or the lines around the gap would read as one
 			fmt.Fprintf(v.app.Out, "\n==> %s of the output were not kept <==\n", bytesize.About(out.Offset-offset))
 		}

@@ -69,7 +69,7 @@ func firingsText(times []time.Time) string {
 		row := []string{t.Format("Mon 2006-01-02 15:04:05 MST"), console.Stamp(t)}
 		morning := time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, t.Location())
 		if morning.AddDate(0, 0, 1).Sub(morning) != 24*time.Hour {
-			row = append(row, "the clocks change on this day")
+			row = append(row, "the time zone's UTC offset changes on this day")
 		}
 		rows = append(rows, row)
 	}

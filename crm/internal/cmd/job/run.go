@@ -62,7 +62,7 @@ func asking(app *console.App, req *apitypes.RunRequest) *cobra.Command {
 		}
 		return &exit.Error{Code: exit.Code(max(r.ExitCode, 1))}
 	}}
-	cmd.Flags().StringVar(&req.Key, "key", "", "idempotency key: do not create a run if one with this key is on record")
+	cmd.Flags().StringVar(&req.Key, "key", "", "idempotency key: do not create a run if a run with this key already exists")
 	return cmd
 }
 

@@ -26,7 +26,7 @@ func newImport(app *console.App) *cobra.Command {
 	var prefix string
 	cmd := &cobra.Command{
 		Use:   "import ENDPOINT",
-		Short: "Copy the keys of a running etcd",
+		Short: "Import the keys from a running etcd cluster",
 		Long: `Copy the keys of a running etcd, all at the same revision. Stop its writers first: later
 writes are not copied. Keys with a lease are skipped, since their owners recreate them.
 
@@ -58,7 +58,7 @@ a compaction. A key that exists here with another value is overwritten only with
 				return err
 			}
 			return app.Show(imported{*done, keys.Revision, keys.Leased}, func() string {
-				return fmt.Sprintf("imported %s of etcd's revision %d; the store is at revision %d\n", plain.Count(done.Written, "key"), keys.Revision, done.Revision)
+				return fmt.Sprintf("imported %s from etcd at revision %d; the store is at revision %d\n", plain.Count(done.Written, "key"), keys.Revision, done.Revision)
 			})
 		},
 	}
@@ -67,6 +67,6 @@ a compaction. A key that exists here with another value is overwritten only with
 	f.StringVar(&from.authority, "cacert", "", "verify etcd's certificate with the CA in this file")
 	f.StringVar(&from.certificate, "cert", "", "authenticate to etcd with the client certificate in this file")
 	f.StringVar(&from.key, "key", "", "the private key of the client certificate, if it is in a separate file")
-	f.StringVar(&from.user, "user", "", "log in to etcd as NAME:PASSWORD, or as NAME with ETCDCTL_PASSWORD")
+	f.StringVar(&from.user, "user", "", "log in to etcd as NAME:PASSWORD, or as NAME with the password in ETCDCTL_PASSWORD")
 	return cmd
 }

@@ -24,7 +24,7 @@ import (
 
 // KV is "crm kv".
 func KV(app *console.App) *cobra.Command {
-	return console.Noun("kv", "Read, write and watch the keys of applications", newGet(app), newPut(app), newDel(app), newWatch(app), newStatus(app), newImport(app))
+	return console.Noun("kv", "Read, write and watch keys in the key-value store", newGet(app), newPut(app), newDel(app), newWatch(app), newStatus(app), newImport(app))
 }
 
 func newStatus(app *console.App) *cobra.Command {

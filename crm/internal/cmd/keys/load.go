@@ -37,10 +37,10 @@ func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.Lo
 func loadKeys(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
 	done, err := load(ctx, a, keys, mode)
 	if err == nil && keys.Leased > 0 {
-		a.Note("Skipped: %s with a lease. Their owners recreate such keys.", plain.Count(keys.Leased, "key"))
+		a.Note("Skipped: %s with a lease. Applications recreate their leased keys when they connect.", plain.Count(keys.Leased, "key"))
 	}
 	if err == nil && done.Skipped > 0 {
-		a.Note("Not changed: %s held by sessions of this cluster.", plain.Count(done.Skipped, "key"))
+		a.Note("Not changed: %s owned by active client sessions in this cluster.", plain.Count(done.Skipped, "key"))
 	}
 	if err == nil && done.KeptOut > 0 {
 		a.Note("Warning: %s NOT restored, because ephemeral znodes occupy their paths or parent paths. Restore again after the owning sessions have closed.", plain.Count(done.KeptOut, "znode"))
@@ -71,7 +71,7 @@ func loadError(ctx context.Context, err error) error {
 	case unfinished && answered && e.Kind == api.Unknown:
 		return exit.Errorf(code, "the daemon did not answer in time; the store is unchanged")
 	case !unfinished && slices.Contains([]exit.Code{exit.Timeout, exit.Unavailable, exit.NotConnected}, code):
-		return exit.Errorf(exit.Timeout, "the daemon did not confirm the final step, so the store has either all new keys or none: repeat the command")
+		return exit.Errorf(exit.Timeout, "the daemon did not confirm the final step, so it is unknown whether the keys were written (all or none were): repeat the command")
 	}
 	return exit.Errorf(code, "%w; the store is unchanged", err)
 }
@@ -123,7 +123,7 @@ func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (st
 	case err != nil:
 		return "", fmt.Errorf("%w; use --no-store to skip the store", err)
 	}
-	return fmt.Sprintf("  the store: has %s, and is ROLLED BACK to the backup's %s; sessions and locks are kept (--no-store skips the store)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes)), nil
+	return fmt.Sprintf("  the store: its %s will be ROLLED BACK to the backup's %s; sessions and locks are kept (--no-store skips the store)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes)), nil
 }
 
 // Restore replaces the keys of the store by those of a backup.

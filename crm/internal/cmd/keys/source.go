@@ -141,9 +141,9 @@ func sourceError(err error) error {
 	case s.Code() == codes.Canceled:
 		return errors.New("interrupted")
 	case errors.Is(err, rpctypes.ErrGRPCCompacted):
-		return exit.Errorf(exit.Stale, "etcd has compacted the revision that was being copied: stop its writers, and try again")
+		return exit.Errorf(exit.Stale, "etcd has compacted the revision that was being copied: stop the applications that write to etcd, and try again")
 	case s.Code() == codes.PermissionDenied, s.Code() == codes.Unauthenticated, errors.Is(err, rpctypes.ErrGRPCUserEmpty), errors.Is(err, rpctypes.ErrGRPCAuthFailed):
-		return exit.Errorf(exit.NoPermission, "etcd refused the request (%.80s): check --user, or --cert and --prefix", why)
+		return exit.Errorf(exit.NoPermission, "etcd refused the request (%.80s): check that the credentials in --user or --cert may read the keys under --prefix", why)
 	}
 	return exit.Errorf(exit.Unavailable, "etcd does not answer: %.200s", why)
 }

@@ -23,7 +23,7 @@ func newWatch(app *console.App) *cobra.Command {
 	var count uint
 	cmd := &cobra.Command{
 		Use:   "watch [PREFIX]",
-		Short: "Print each change of the keys with a prefix",
+		Short: "Watch the keys that begin with a prefix, and print each change",
 		Long: `Print each change to the keys with a prefix, once and in order, until Ctrl-C. If the daemon
 becomes unavailable, the watch waits for it and misses nothing. If the next change is no longer
 in the history, as after a restore, the exit code is 113. With -o json each change is one line.`,

@@ -41,7 +41,7 @@ func newPut(app *console.App) *cobra.Command {
 				r.Compare = []*pb.Compare{{Key: span.Key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: expected}}}
 			}
 			if len(span.Key) > kv.MaxKey || kv.Check(r) != nil {
-				return exit.Errorf(exit.Data, "the key has %d bytes and the value %d; the limits are 1 KiB and 1 MiB", len(span.Key), len(value))
+				return exit.Errorf(exit.Data, "the key is %d bytes long, and the value is %d bytes long; the limits are 1 KiB for a key and 1 MiB for a value", len(span.Key), len(value))
 			}
 			answer, err := ask(cmd.Context(), app, "kv/txn", r, &pb.TxnResponse{})
 			if err != nil {
@@ -54,7 +54,7 @@ func newPut(app *console.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "", "take the value from this file, - for standard input")
-	cmd.Flags().Var(revisionFlag{&expected}, "if-revision", "write only if the key was last changed at this revision; 0: if it does not exist")
+	cmd.Flags().Var(revisionFlag{&expected}, "if-revision", "write only if the key was last changed at this revision; 0 means that the key must not exist")
 	return cmd
 }
 
@@ -124,9 +124,9 @@ deleted in one revision, after confirmation. The keys of guarded locks are kept.
 				return err
 			}
 			if left := answer.Responses[1].GetResponseRange().GetCount(); left > 0 && !prefix {
-				return exit.Errorf(exit.NotApplicable, "%.60q is the key of a guarded lock, and is deleted only when its command has exited", span.Key)
+				return exit.Errorf(exit.NotApplicable, "%.60q is the key of a guarded lock ('crm lock'), and is deleted only when the command that holds the lock exits", span.Key)
 			} else if left > 0 {
-				app.Note("Not deleted: %s of guarded locks", plain.Count(int(left), "key"))
+				app.Note("Not deleted: %s in use by 'crm lock'", plain.Count(int(left), "key"))
 			}
 			return showDeletion(app, deletion{answer.Header.Revision, answer.Responses[0].GetResponseDeleteRange().GetDeleted()})
 		},

@@ -36,7 +36,7 @@ func newZKImport(app *console.App) *cobra.Command {
 	var logins []string
 	cmd := &cobra.Command{
 		Use:   "import HOST:PORT[/PATH]",
-		Short: "Copy the tree of a running ZooKeeper",
+		Short: "Import the znodes from a running ZooKeeper ensemble",
 		Long: `Copy the tree of a running ZooKeeper with data, ACLs, stats and sequence counters; with a
 path, copy only that subtree. Stop the applications first: everything is read twice, and any
 difference aborts the import. Ephemeral znodes and ZooKeeper's internal znodes are skipped. The
@@ -75,7 +75,7 @@ New zxids are higher than those of the source.`,
 				return err
 			}
 			if tree.Leased > 0 {
-				app.Note("Skipped: %s. Their owners may still be running.", plain.Count(tree.Leased, "ephemeral znode"))
+				app.Note("Skipped: %s. The applications that created them may still be running.", plain.Count(tree.Leased, "ephemeral znode"))
 			}
 			return app.Show(importedTree{done.Znodes, tree.Leased}, func() string {
 				return fmt.Sprintf("imported %s; containers and TTL znodes among them are now persistent\n", plain.Count(done.Znodes, "znode"))
@@ -109,7 +109,7 @@ func zooKeeperError(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return errors.New("interrupted")
 	case errors.Is(err, transfer.ErrChanged):
-		return exit.Errorf(exit.Stale, "%w: stop its applications, wait for their sessions to expire, and try again", err)
+		return exit.Errorf(exit.Stale, "%w: stop the ZooKeeper clients, wait for their sessions to expire, and try again", err)
 	case errors.Is(err, transfer.ErrUnreadable):
 		return exit.Errorf(exit.NoPermission, "%w: log in with --auth as a user with read and admin permissions", err)
 	case errors.Is(err, transfer.ErrUnfit):

@@ -49,7 +49,7 @@ the -w timeout, 69 if the lock was lost, and 126 or 127 if the command cannot be
 			case cmd.ArgsLenAtDash() != 1 || len(args) < 2:
 				return console.WrongWords(cmd)
 			case app.IsRemote():
-				return exit.Errorf(exit.Usage, "crm lock guards a command on a node: run it there, without --server, --certificate, HOLDFAST_SERVER and HOLDFAST_CERTIFICATE")
+				return exit.Errorf(exit.Usage, "crm lock must run directly on a cluster node, without --server, --certificate, HOLDFAST_SERVER and HOLDFAST_CERTIFICATE")
 			case app.InShell: // the daemon ends the children of the process that has asked
 				return exit.Errorf(exit.Usage, "crm lock needs a process of its own: run it from the system's shell, not from the crm shell")
 			}
@@ -78,7 +78,7 @@ func names(ctx context.Context, app *console.App, _ []string) (all []string) {
 func list(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "List the locks, who holds them, and who waits",
+		Short: "List the locks with their holders and waiters",
 		Long: `List the locks with their holders and waiters. Locks of etcd clients are not guarded: they
 are released when their lease expires. Only users with the role "all" see them.`,
 		Example:           "  crm lock list\n  crm lock list -o json",

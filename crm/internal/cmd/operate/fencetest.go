@@ -21,7 +21,7 @@ func newFenceTest(app *console.App) *cobra.Command {
 	var typed string
 	cmd := &cobra.Command{
 		Use:   "test NODE",
-		Short: "Test whether a node can be fenced, without doing it",
+		Short: "Test whether a node can be fenced, without fencing it",
 		Long: `Test whether a node can be fenced. Every other member checks that each device it would use
 responds, and queries the node's power state. The power is not switched. The last successful
 test is recorded; 'crm status' warns when it is 30 days old.
@@ -34,7 +34,7 @@ resources are killed immediately, so you must type its name or pass it with --ty
 		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if typed != "" && !reallyFence {
-				return exit.Errorf(exit.Usage, "--typed confirms a real fencing: add --shoot")
+				return exit.Errorf(exit.Usage, "--typed is only used to confirm that the node should really be fenced: add --shoot")
 			}
 			if err := testFencing(cmd.Context(), app, args[0]); err != nil || !reallyFence {
 				return err
@@ -139,7 +139,7 @@ func fenceTestText(t *api.FenceTest) string {
 func newFenceLevels(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "levels NODE",
-		Short: "List the devices that would fence a node, in their order",
+		Short: "List the devices that would fence a node, in the order they are tried",
 		Long: `List the devices that would fence a node, in the order that the responding node would use:
 all devices of a level in sequence, then the next level if one of them fails.
 Unused devices are listed with the reason.`,

@@ -117,14 +117,14 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	}
 	if vs.Silent != "" {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
-		text += "  the kernel of the director may still use the old settings: the states, drains and weights above may not be in effect\n"
+		text += "  the load balancer's kernel may still use the old settings: the states, drains and weights above may not be in effect\n"
 	}
 	return text
 }
 
 // uncounted says which connections a director that has taken over cannot know.
 func uncounted(vs api.VirtualServer) string {
-	return fmt.Sprintf("until %s the count may miss connections that have been idle since balancing started on %s at %s",
+	return fmt.Sprintf("until %s the connection count may omit connections that have been idle since balancing started on %s at %s",
 		console.Stamp(time.UnixMilli(vs.Takeover.Until)), vs.Director, console.Stamp(time.UnixMilli(vs.Takeover.At)))
 }
 
@@ -137,7 +137,7 @@ func serverSettingText(vs api.VirtualServer, set api.ManualRule, now time.Time) 
 	_, name, _ := strings.Cut(set.ID, "-"+vs.Resource+"-")
 	if !vs.Outdated && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
 		if vs.Clone != "" {
-			return text + "; " + vs.Clone + " does not run there now"
+			return text + "; " + vs.Clone + " is not running on that server"
 		}
 		text += "; no server has that name now, and '" + set.Undo + "' clears the setting"
 	}
@@ -176,7 +176,7 @@ func serverRemark(s balance.ServerStatus, now time.Time) string {
 	case s.State == balance.Failed:
 		return s.Reason
 	case s.Silent:
-		return "its clients get no answer"
+		return "clients get no answer from this server"
 	case s.Answer != "":
 		return "last answer: " + s.Answer
 	}

@@ -120,7 +120,7 @@ func setServer(ctx context.Context, a *console.App, resource, server, verb strin
 	vs, s, err := confirmation(ctx, a, resource, server)
 	why := notInForce(vs)
 	if err != nil {
-		why = "the director could not be queried"
+		why = "the load balancer node could not be queried"
 	}
 	if why != "" {
 		c.Text, c.Held = "the change of server "+server+" of "+resource+" is recorded, but not in effect", append(c.Held, why)
@@ -133,17 +133,17 @@ func setServer(ctx context.Context, a *console.App, resource, server, verb strin
 	case err != nil:
 		return err
 	case why != "" && verb == "ready":
-		return exit.Errorf(exit.Failure, "%s may still be drained: %s; repeat the command when 'crm lb %s' no longer reports this", server, why, resource)
+		return exit.Errorf(exit.Failure, "%s may still be drained: %s; repeat the command when 'crm lb %s' no longer reports this problem", server, why, resource)
 	case why != "":
-		return exit.Errorf(exit.Failure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer reports this", server, why, resource)
+		return exit.Errorf(exit.Failure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer reports this problem", server, why, resource)
 	case verb == "drain" && undrainedGood(vs) < vs.Quorum:
 		a.Note("note: do NOT STOP the drained servers: %s would fall below its quorum of %d, and fail; lower the quorum first", resource, vs.Quorum)
 	case req.Weight != nil && *req.Weight == 0 && s.State == balance.Good && s.Connections > 0:
-		a.Note("note: the server still has %s; before you stop it: 'crm lb drain %s %s --wait'", plain.Count(s.Connections, "connection"), resource, server)
+		a.Note("note: the server still has %s; before you stop the server, run 'crm lb drain %s %s --wait'", plain.Count(s.Connections, "connection"), resource, server)
 	case verb == "ready" && s.State == balance.Failed:
 		a.Note("note: the server gets no connections while it fails its checks: %s", s.Reason)
 	case verb == "ready" && s.Name == "" && vs.Clone != "":
-		a.Note("note: the server gets no connections while %s does not run there", vs.Clone)
+		a.Note("note: the server gets no connections while %s is not running on it", vs.Clone)
 	case verb == "ready" && s.Answer != "":
 		a.Note("note: the last check of the server did not pass: %s", s.Answer)
 	case verb == "ready" && s.Name != "" && s.Weight == 0:

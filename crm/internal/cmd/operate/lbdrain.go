@@ -86,7 +86,7 @@ func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus)
 	return commands
 }
 
-const otherUses = "Other virtual servers still use the address of this server. Before you work on that machine: %s"
+const otherUses = "Other virtual servers still use the address of this server. Before you work on that machine, also run %s"
 
 // noteOtherUses names the drains that a server needs besides this one. The drain stands whether that is known or not.
 func noteOtherUses(ctx context.Context, a *console.App, resource, server string) {
@@ -111,15 +111,15 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 	if doubt == "" {
 		a.Note("no connection is left: %s is ready for maintenance, and %s", server, drainEnd(drain))
 		if vs.Clone != "" && server == vs.Director {
-			a.Note("%s is still the director: before a reboot, run 'crm node standby %[1]s'", server)
+			a.Note("%s still runs the load balancer: before a reboot, run 'crm node standby %[1]s'", server)
 		}
 		if vs.Clone != "" {
-			a.Note("Stop %s there with 'crm resource ban %[1]s %s', and start it with 'crm resource clear %[1]s %[2]s': a manual stop counts as a failure", vs.Clone, server)
+			a.Note("A manual stop of %s counts as a failure. Stop it with 'crm resource ban %[1]s %s', and start it with 'crm resource clear %[1]s %[2]s'", vs.Clone, server)
 		}
 		return nil
 	}
 	a.Note("no open connections to %s were found, but %s", server, doubt)
-	a.Note("To be sure, run 'ss -tn state established' on the server. It stays drained, and %s", drainEnd(drain))
+	a.Note("To check for open connections, run 'ss -tn state established' on the server. The server stays drained, and %s", drainEnd(drain))
 	if len(others) > 0 {
 		a.Note(otherUses, strings.Join(others, ", "))
 	}

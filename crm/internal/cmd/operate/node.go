@@ -47,7 +47,7 @@ func nodeVerb(a *console.App, verb, short, long string, shows bool) *cobra.Comma
 // same command empties. As in crmsh, no node means this one.
 func changeNodes(ctx context.Context, a *console.App, nodes []string, verb string, req api.NodeRequest, shows bool) error {
 	if len(nodes) == 0 && a.IsRemote() {
-		return exit.Errorf(exit.Usage, "specify the node: a remote connection has no local node to default to")
+		return exit.Errorf(exit.Usage, "specify a node name: there is no default node when crm connects over the network")
 	}
 	if len(nodes) == 0 {
 		c, err := a.API().Cluster(ctx)
@@ -176,7 +176,7 @@ func confirmFence(ctx context.Context, a *console.App, node string, off bool) er
 		return err
 	}
 	if ends := console.ServicesOn(st, node); len(ends) > 0 {
-		a.Note("Running on %s, and will be killed: %s", node, strings.Join(ends, ", "))
+		a.Note("These resources are running on %s and will be killed: %s", node, strings.Join(ends, ", "))
 	} else {
 		a.Note("No service is known to run on %s.", node)
 	}
@@ -205,7 +205,7 @@ continue with the state that it has.`,
 	}
 	var typed string
 	loss := cmd.Flags().Bool("accept-loss", false, "in a two-node cluster: continue although the other node may have newer state")
-	forced := cmd.Flags().CountP("insist", "i", "confirm although the node responded a moment ago; must be given twice")
+	forced := cmd.Flags().CountP("insist", "i", "confirm that the node is off even though it responded recently; specify this flag twice")
 	cmd.Flags().StringVar(&typed, "typed", "", "repeat the node's name to confirm without a prompt")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if typed == "" {
@@ -227,7 +227,7 @@ func newNodeStatus(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "status [NODE…]",
 		Aliases:           []string{"show", "list"},
-		Short:             "Show the nodes and what each of them runs",
+		Short:             "Show the nodes and the resources that run on each node",
 		Example:           "  crm node status\n  crm node status n1 -o json",
 		Args:              console.Takes(0, -1, "nodes"),
 		ValidArgsFunction: app.CompleteNodes,

@@ -21,7 +21,7 @@ import (
 
 // newNodeValue is "node attribute", "node utilization" or "node status-attr".
 func newNodeValue(app *console.App, word string) *cobra.Command {
-	const edits = "A change edits the node's block in the configuration."
+	const edits = "Setting or deleting a value changes the node's block in the configuration."
 	about := map[string]struct{ kind, what, effect, example string }{
 		"attribute":   {"attributes", "a permanent attribute", edits, "rack a"},
 		"utilization": {"utilization", "a capacity", edits, "memory 65536"},
@@ -133,7 +133,7 @@ func dropHoldingAttribute(ctx context.Context, a *console.App, nodes []string, v
 		} else if err := editValue(ctx, &own, "attributes", configure.NamedValue{Object: node, Name: name}, ""); err != nil { // it ends a setting too
 			return nil, err
 		} else {
-			a.Note("note: the attribute %s of %s is removed from the configuration; applying a file that contains it restores it", name, node)
+			a.Note("note: the attribute %s of %s is removed from the configuration; remove it from your files too, or the next apply will restore it", name, node)
 		}
 		if err := dropOverride(ctx, a, api.Attribute{Node: node, Name: name, Lasting: true}, nil); err != nil && exit.CodeOf(err) != exit.NoSuchObject {
 			return nil, err

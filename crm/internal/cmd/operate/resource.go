@@ -19,7 +19,7 @@ func Resource(app *console.App) *cobra.Command {
 		newResourceCleanup(app), newResourceMaintenance(app),
 		resourceVerb(app, "start", "Start a resource", "Allow a resource to run, undoing an earlier stop.", false),
 		newResourceRestart(app),
-		resourceVerb(app, "promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
+		resourceVerb(app, "promote", "Promote a promotable clone", "Promote the configured number of instances of a promotable clone.", false),
 		resourceVerb(app, "demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them unpromoted until 'crm resource promote'.", true),
 		newResourceClear(app), newResourceTrace(app), newResourceUntrace(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
 		newResourceValue(app, "param"), newResourceValue(app, "meta"), newResourceValue(app, "utilization"),
@@ -62,7 +62,7 @@ refuses instead.`,
 			return submit.Resources(cmd.Context(), app, args, "stop", api.ResourceRequest{}, true)
 		},
 	}
-	cmd.Flags().BoolVar(&safe, "safe", false, "refuse when anything else would stop or move")
+	cmd.Flags().BoolVar(&safe, "safe", false, "refuse the command if other resources would stop or move")
 	return cmd
 }
 
@@ -105,7 +105,7 @@ func newResourceMaintenance(app *console.App) *cobra.Command {
 		Short:             "Turn maintenance mode on or off for a resource",
 		Long:              "Put a resource into maintenance: it keeps running, and is not started, stopped, monitored or recovered until maintenance is turned off.",
 		Example:           "  crm resource maintenance web on\n  crm resource maintenance web off",
-		Args:              console.Takes(1, 2, "a resource and on or off"),
+		Args:              console.Takes(1, 2, "a resource name, followed by on or off"),
 		ValidArgsFunction: app.CompleteResources,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			on, err := onOff(args[1:])

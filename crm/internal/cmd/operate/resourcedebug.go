@@ -126,14 +126,14 @@ func unsafeByHand(st *api.Status, action, name string) string {
 		elsewhere := p.Node != "" && p.Node != st.Node
 		if elsewhere && (action == "start" && !strings.Contains(p.Resource, ":") && p.Role != policy.RoleStopped || action == "promote" && p.Role == policy.RolePromoted) {
 			if p.Unmanaged {
-				return "the resource was last seen running on " + p.Node + ", and both instances would write the same data. If you have stopped it there: crm resource refresh " + name
+				return "the resource was last seen running on " + p.Node + ", and two instances would write the same data. If it has stopped, run: crm resource refresh " + name
 			}
 			return "the resource is running on " + p.Node + ", and both instances would write the same data"
 		}
 	}
 	switch {
 	case !free:
-		return "the cluster manages the resource, and would undo this: first run 'crm resource maintenance " + name + "'"
+		return "the cluster manages the resource, and would undo this action: first run 'crm resource maintenance " + name + "'"
 	case action == "stop" || action == "demote":
 		return ""
 	case !st.Cluster.Quorum:

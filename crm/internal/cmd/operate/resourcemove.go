@@ -21,14 +21,15 @@ func newResourceMove(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "move NAME [NODE] [LIFETIME]",
 		Aliases: []string{"migrate"},
-		Short:   "Move a resource to another node, once",
-		Long: `Move a resource once, to the specified node or to the best other node. For a promotable
-clone, the promoted role moves. No rule is left behind: stickiness keeps the resource there
-or, if it has none, the move itself does. The move is refused, with the reason, if the resource
-cannot run there. It is also refused if the target node reports a problem; -F overrides that.
+		Short:   "Move a resource to another node without adding a permanent rule",
+		Long: `Move a resource to the specified node, or to the best other node. For a promotable clone,
+the promoted role moves. No rule is left behind, but the resource stays on the new node,
+even if it has no stickiness. The move is refused, with the reason, if the resource cannot
+run on the target node. It is also refused if that node reports a problem, unless you use -F.
 
-With a lifetime, a rule applies for that long or until 'crm resource clear': a preference for
-the node with the score INFINITY or, if no node is specified, a ban from the current node.`,
+If you specify a lifetime, the command adds a rule that lasts for that long or until
+'crm resource clear'. The rule prefers the target node with the score INFINITY. If no node
+is specified, the rule bans the resource from its current node.`,
 		Example:           "  crm resource move web n2\n  crm resource move web\n  crm resource move web n2 PT30M",
 		Args:              console.Takes(1, 3, "a resource and, optionally, a node and a lifetime"),
 		ValidArgsFunction: app.CompleteResourceThenNode,
@@ -85,7 +86,7 @@ func newResourceRule(app *console.App, verb string) *cobra.Command {
 	cmd.Short = "Prefer a node for a resource"
 	cmd.Long = "Prefer a node for a resource, with a score, until the rule expires or you run 'crm resource clear'. 'crm status' lists the rule."
 	cmd.Example = "  crm resource prefer web n1\n  crm resource prefer web n1 --score INFINITY --for 1h"
-	cmd.Flags().StringVar(&req.Score, "score", "", "the preference score (default 100, or less if that would outweigh a tracked script)")
+	cmd.Flags().StringVar(&req.Score, "score", "", "the preference score (default 100, reduced if needed so that tracked health scripts still decide placement)")
 	return cmd
 }
 

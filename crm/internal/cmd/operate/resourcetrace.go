@@ -78,7 +78,7 @@ func traceCommand(a *console.App, off bool, cmd *cobra.Command) *cobra.Command {
 		case r.op != "" && !slices.Contains(configure.Operations, r.op):
 			return exit.Errorf(exit.Usage, "%q is not an operation; valid operations: %s", r.op, strings.Join(configure.Operations, ", "))
 		case (r.op == "stop" || r.op == "demote") && !off:
-			return exit.Errorf(exit.NotApplicable, "a %s can only be traced together with the start, and enabling that restarts the resource: crm resource trace %s start", r.op, r.resource)
+			return exit.Errorf(exit.NotApplicable, "a %s operation is traced only if the start operation is traced, which restarts the resource: crm resource trace %s start", r.op, r.resource)
 		case r.folder != "" && !plainFolder().MatchString(r.folder):
 			return exit.Errorf(exit.Usage, "the directory %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
 		}

@@ -92,9 +92,9 @@ func newResourceConstraints(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "constraints NAME",
 		Short: "Show the constraints on a resource",
-		Long: `Show the constraints that apply to a resource, or to any part of its group or clone:
-by name, tag, template or pattern. 'crm explain' shows their effect, and also the
-rules that 'ban' and 'prefer' have made.`,
+		Long: `Show the constraints that apply to a resource, or to any part of its group or clone, whether
+they refer to it by name, tag, template or pattern. 'crm explain' shows the effect of these
+constraints, and of the rules created by 'ban' and 'prefer'.`,
 		Example:           "  crm resource constraints web",
 		Args:              console.Takes(1, 1, "a resource"),
 		ValidArgsFunction: console.CompleteOne(app.CompleteResources),
@@ -161,11 +161,11 @@ type failCount struct {
 func newResourceFailcount(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "failcount NAME [show [NODE] | delete [NODE] | set NODE 0]",
-		Short: "Show or reset how often a resource has failed",
+		Short: "Show or reset the fail count of a resource",
 		Long: `Show or reset how often a resource and its members have failed, on one node or on all.
 A count cannot be raised manually: use 'crm resource ban' to keep a resource off a node.`,
 		Example:           "  crm resource failcount web show n1\n  crm resource failcount web delete n1",
-		Args:              console.Takes(1, 4, "a resource, show or delete, and a node"),
+		Args:              console.Takes(1, 4, "a resource, an action (show or delete) and a node"),
 		ValidArgsFunction: completeVerb(app.CompleteResources, func(cmd *cobra.Command, _ string) []string { return app.Names(cmd).Nodes }),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w := model.Words(args)

@@ -185,7 +185,7 @@ func newResourceValue(app *console.App, word string) *cobra.Command {
 		Short: "Show, set or delete " + about.what + " of a resource",
 		Long: "Show, set or delete " + about.what + ` of a resource. A change edits the configuration,
 as 'crm configure set' does. "show" exits with 105 if the resource itself has no such value.
-It also finds what 'stop', 'unmanage' and 'maintenance' have set.`,
+"show" also reports values that were set by 'stop', 'unmanage' and 'maintenance'.`,
 		Example: fmt.Sprintf("  crm resource %s web set %s\n  crm resource %[1]s web show %[3]s", word, about.example, strings.Fields(about.example)[0]),
 		ValidArgsFunction: completeVerb(app.CompleteResources, func(cmd *cobra.Command, name string) []string {
 			sets, _ := resourceSets(cmd.Context(), app, name, about.kind)

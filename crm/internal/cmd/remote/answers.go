@@ -173,7 +173,7 @@ func (all answers) worst() error {
 	}
 	text := "did not succeed on " + plain.Line(nodeset.Fold(failed), 80)
 	if len(failed) < len(all) {
-		text += fmt.Sprintf(" (%d of %d nodes); to try again only there: --on @failed", len(failed), len(all))
+		text += fmt.Sprintf(" (%d of %d nodes); to retry only on those nodes, use --on @failed", len(failed), len(all))
 	}
 	return exit.Errorf(exit.Code(outcomes.Code()), "%s", text)
 }

@@ -28,7 +28,7 @@ type copying struct {
 func Copy(app *console.App) *cobra.Command {
 	c := &copying{}
 	cmd := &cobra.Command{
-		Use: "cp --on NODES FILE [PATH]", Short: "Copy a file or directory to several nodes, once",
+		Use: "cp --on NODES FILE [PATH]", Short: "Copy a file or directory to several nodes",
 		Long: `Copy a file of up to 4GiB to several nodes, once. The file is replaced atomically on each
 node. To keep a file identical on all nodes, use a file block.
 

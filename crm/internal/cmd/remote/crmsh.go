@@ -22,7 +22,7 @@ func ClusterRun(app *console.App) *cobra.Command {
 // ClusterCopy is crmsh's "cluster copy".
 func ClusterCopy(app *console.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "copy FILE [NODE...]", Short: "Copy a file to the other nodes, or to some (see: crm cp)",
+		Use: "copy FILE [NODE...]", Short: "Copy a file to all other nodes or to selected nodes (see: crm cp)",
 		Example: "  crm cluster copy /etc/motd\n  crm cluster copy /etc/motd n2",
 		Args:    console.Takes(1, -1, "a file, and optionally nodes"), ValidArgsFunction: thenNodes(app, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,8 +43,8 @@ func ClusterCopy(app *console.App) *cobra.Command {
 func ClusterDiff(app *console.App) *cobra.Command {
 	c := &comparing{}
 	cmd := &cobra.Command{
-		Use: "diff FILE [NODE...]", Short: "Compare a file between all nodes, or some (see: crm diff)",
-		Long:    "Compare a file between all nodes, or some. A single node is compared with this one.",
+		Use: "diff FILE [NODE...]", Short: "Compare a file across all nodes or selected nodes (see: crm diff)",
+		Long:    "Compare a file across all nodes or selected nodes. If you specify only one node, its file is compared with the file on the local node.",
 		Example: "  crm cluster diff /etc/hosts\n  crm cluster diff --checksum /etc/hosts n2",
 		Args:    console.Takes(1, -1, "a file, and optionally nodes"), ValidArgsFunction: thenNodes(app, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {

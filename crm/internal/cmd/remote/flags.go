@@ -29,7 +29,7 @@ type where struct {
 func (w *where) addFlags(app *console.App, cmd *cobra.Command, otherwise string) {
 	cmd.Long += nodesHelp
 	cmd.Flags().StringArrayVar(&w.on, "on", nil, "the `NODES`, such as n[1-3] or @all"+otherwise)
-	cmd.Flags().Var(&w.timeout, "timeout", "how long each node may take")
+	cmd.Flags().Var(&w.timeout, "timeout", "time limit for the operation on each node")
 	cmd.Flags().Lookup("timeout").DefValue = "10m"
 	_ = cmd.RegisterFlagCompletionFunc("on", completeSet(app)) // the flag exists
 }

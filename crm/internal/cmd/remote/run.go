@@ -57,7 +57,7 @@ timed out, otherwise the highest exit code of the command.`,
 	f.Lookup("wait").DefValue = ""
 	f.StringVar(&r.user, "as", "", "run the command as this `USER` instead of root")
 	f.BoolVar(&r.live, "live", false, "print each line immediately, prefixed with its node")
-	f.BoolVar(&r.diff, "diff", false, "show the most common output, and the others as differences from it")
+	f.BoolVar(&r.diff, "diff", false, "show the most common output in full, and the output of other nodes as a diff against it")
 	f.BoolVar(&r.stdin, "stdin", false, "give standard input to the command on each node, up to 4MiB")
 	return cmd
 }

@@ -69,10 +69,10 @@ func advice(r *apitypes.RollStatus) string {
 	}
 	for _, n := range r.Nodes {
 		if n.Failed != "" {
-			return fmt.Sprintf("See 'crm roll log %s'. Then: crm roll resume --again | resume (if fixed manually) | skip %[1]s | abort", n.Node)
+			return fmt.Sprintf("See 'crm roll log %s'. Then run 'crm roll' with 'resume --again' (to retry), 'resume' (if you fixed the node), 'skip %[1]s' or 'abort'.", n.Node)
 		}
 	}
-	return "After fixing the problem: crm roll resume | abort"
+	return "Fix the problem and run 'crm roll resume', or cancel with 'crm roll abort'."
 }
 
 // follower tells what is new in a roll.
@@ -126,7 +126,7 @@ func follow(ctx context.Context, app *console.App, r *apitypes.RollStatus) error
 		case ctx.Err() != nil:
 			return exit.Errorf(exit.Failure, "interrupted: roll %d continues; 'crm roll status -f' follows it, and 'crm roll abort' aborts it", r.ID)
 		case err == nil && now.ID > r.ID:
-			return exit.Errorf(exit.Failure, "roll %d is over, and another one has begun: see 'crm history'", r.ID)
+			return exit.Errorf(exit.Failure, "roll %d is no longer running, and a newer roll has started: see 'crm history'", r.ID)
 		case err == nil && now.ID == r.ID:
 			r, answered = now, time.Now()
 		case exit.CodeOf(err) == exit.NoPrivilege || time.Since(answered) > roller.Limit: // the roll itself may restart or reboot the node that is asked

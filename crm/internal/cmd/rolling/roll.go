@@ -27,7 +27,7 @@ type starter struct {
 func Roll(app *console.App) *cobra.Command {
 	s := &starter{app: app}
 	cmd := &cobra.Command{
-		Use: "roll [flags] -- COMMAND [ARGUMENT...]", Short: "Run a command or reboot on one node after the other",
+		Use: "roll [flags] -- COMMAND [ARGUMENT...]", Short: "Run a command on the nodes, or reboot them, one node at a time",
 		Long: `Run a command as root on one node after the other. A node is updated only if the cluster keeps
 quorum without it and its standby would be safe. It must be healthy again before the next node
 starts. The roll stops at the first failure. The cluster runs the roll, so it continues without
@@ -81,7 +81,7 @@ func reboot(app *console.App) *cobra.Command {
 func (s *starter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	s.settle = 30 * time.Second
-	f.StringVar(&s.req.On, "on", "@all", "these `nodes`, such as n[1-3], @web or @all!n1")
+	f.StringVar(&s.req.On, "on", "@all", "the `nodes` to update, such as n[1-3], @web or @all!n1")
 	f.IntVar(&s.req.AtOnce, "at-once", 1, "update up to this many nodes at a time")
 	f.StringVar(&s.at, "at", "", "begin at this `time`: 03:00, \"Sun 03:00\" or \"2030-01-31 03:00\"")
 	f.Var((*console.Duration)(&s.settle), "settle", "how long a node must be healthy before the roll continues with the next node")

@@ -121,7 +121,7 @@ type piece struct {
 
 func log(app *console.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "log [NODE...]", Short: "Print what the latest roll's command has written so far",
+		Use: "log [NODE...]", Short: "Print the command output of the latest rolling update",
 		Example: "  crm roll log\n  crm roll log n2", Args: cobra.ArbitraryArgs, ValidArgsFunction: app.CompleteNodes,
 		RunE: func(cmd *cobra.Command, nodes []string) error {
 			r, err := app.API().Roll(cmd.Context())
@@ -155,7 +155,7 @@ func printOutput(ctx context.Context, app *console.App, node string, headed bool
 			head = "==> " + node + " <==\n"
 		}
 		if out.Tail != "" {
-			app.Note("%s, so this is only the end of its output", out.Tail)
+			app.Note("%s, so only the end of the output is shown", out.Tail)
 		} else if out.Offset > offset {
 			head += fmt.Sprintf("\n==> %s of the output were not kept <==\n", bytesize.About(out.Offset-offset))
 		}

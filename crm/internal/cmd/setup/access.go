@@ -125,7 +125,7 @@ func accessText(list *api.AccessList) string {
 		if h.Role != "" {
 			may = slices.Insert(may, 0, string(h.Role))
 		} else if h.Kind == "certificate" && len(h.Roles) == 0 {
-			may = append(may, "use its part of the store")
+			may = append(may, "access its assigned keys in the store")
 		}
 		rows = append(rows, []string{h.Kind, plain.OneLine(h.Name), plain.OneLine(strings.Join(h.Roles, ", ")), cmp.Or(strings.Join(may, "; "), "nothing")})
 	}
@@ -149,7 +149,7 @@ type try struct {
 func newAccessAudit(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "audit",
-		Short:   "List who changed what, and who was refused and why, on all nodes",
+		Short:   "Show the audit log of changes and refused requests on all nodes",
 		Example: "  crm access audit\n  crm access audit --refused --since 7d",
 		Args:    console.NoArguments,
 	}

@@ -19,8 +19,8 @@ func newAlertTest(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "test [ALERT]",
 		Short: "Send a test message to everyone who would be alerted",
-		Long: `Send a test message to the recipients of one alert, or of all, from this node. Real
-alerts are sent by the leader, so test it from each node that may lead.`,
+		Long: `Send a test message from this node to the recipients of one alert, or of all alerts. Real
+alerts are sent by the leader, so run this test on each node that can become the leader.`,
 		Example: "  crm alert test\n  crm alert test pager",
 		Args:    console.Takes(0, 1, "an alert"),
 		ValidArgsFunction: console.CompleteOne(func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {

@@ -63,7 +63,7 @@ func takeBackup(ctx context.Context, app *console.App, withSecrets bool, passphr
 	}
 	var text bytes.Buffer
 	if err = f.write(&text); text.Len() > limits.MaxRequest-1024 { // room for "store-follows"
-		return nil, exit.Errorf(exit.Data, "the configuration and the secrets exceed %s, and could not be restored: back up without secrets", bytesize.Text(limits.MaxRequest))
+		return nil, exit.Errorf(exit.Data, "the configuration and the secrets exceed %s, so the backup would be too large to restore: back up without secrets", bytesize.Text(limits.MaxRequest))
 	}
 	return f, err
 }
@@ -112,7 +112,7 @@ func (f *backupFile) decryptSecrets(app *console.App, passphraseFile string) err
 
 // noteOmitted lists the secrets that the operator must keep elsewhere.
 func (f *backupFile) noteOmitted(app *console.App) {
-	reason := "'crm cluster backup --secrets' includes them"
+	reason := "use 'crm cluster backup --secrets' to include secrets"
 	if f.EncryptedSecrets != nil {
 		reason = "not all nodes reported the same value"
 	}

@@ -50,7 +50,7 @@ func clusterText(c *api.Cluster, now time.Time) string {
 	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, cmp.Or(c.Leader, "NONE"), c.Term)
 	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plain.Count(c.Voters, "voter"), c.Needed)
 	if off := resting(c); len(off) > 0 && len(c.Awaited) == 0 {
-		fmt.Fprintf(&b, "%s not counted for quorum until back online and healthy for 10s\n", strings.Join(off, ", "))
+		fmt.Fprintf(&b, "%s will count toward quorum again after being online and healthy for 10s\n", strings.Join(off, ", "))
 	}
 	switch {
 	case !c.Quorum:
@@ -181,7 +181,7 @@ running. Offline nodes learn of the change when they return.`,
 func newClusterLinks(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "links",
-		Short: "Show how this node reaches the other members, link by link",
+		Short: "Show the state of each network link from this node to the other members",
 		Long: `Show how this node reaches the other members, link by link. A link is degraded while it
 loses 15 % of its packets, has a round-trip time of 100 ms, or passes only small packets;
 other links are then preferred. Each node measures only the traffic that it receives, so

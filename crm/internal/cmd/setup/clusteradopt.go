@@ -209,7 +209,7 @@ func adoptionText(r *adopt.Result, command string) string {
 	case r.Token != "":
 		command = "echo " + r.Token + " | " + command + " -"
 	}
-	return fmt.Sprintf("This node is done. The cluster is in maintenance and recovers nothing; still to do: %s.\nNext, on %s:\n  %s\n", remaining, plain.OneLine(r.Remaining[0]), command)
+	return fmt.Sprintf("This node is done. The cluster is in maintenance and will not recover failed services. Remaining nodes: %s.\nNext, on %s:\n  %s\n", remaining, plain.OneLine(r.Remaining[0]), command)
 }
 
 // adoptedNode is this machine's Holdfast, as an adoption needs it.

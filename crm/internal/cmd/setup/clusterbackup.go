@@ -161,7 +161,7 @@ Secrets in the backup require its passphrase, and are restored together with the
 func settingsText(saved *state.State, nodes []string) string {
 	var b strings.Builder
 	if saved.InMaintenance() {
-		b.WriteString("  the whole cluster: MAINTENANCE, as when the backup was taken\n")
+		b.WriteString("  the whole cluster: will be in MAINTENANCE, as it was when the backup was taken\n")
 	}
 	for _, name := range mapkeys.Sorted(saved.Settings.Nodes) {
 		set := saved.Settings.Nodes[name]

@@ -37,7 +37,7 @@ func (m *member) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&m.stateDir, "state-dir", console.StateDir(), "directory for the node's identity, log and secrets (HOLDFAST_STATE)")
 	f.StringVar(&m.name, "name", "", "name of this node (default: the host's name)")
-	f.StringSliceVar(&m.addresses, "address", nil, "address of this node, IP or IP:PORT, one per network (default: that of the default route)")
+	f.StringSliceVar(&m.addresses, "address", nil, "address of this node, IP or IP:PORT, one per network (default: the source address of the default route)")
 	f.StringSliceVar(&m.links, "link", nil, "network interfaces to use, instead of --address: eth0,eth1")
 	f.IntVar(&m.port, "port", 7413, "port for addresses that do not specify one")
 	f.BoolVar(&m.noStart, "no-start", false, "do not start the daemon")
@@ -124,7 +124,7 @@ func newClusterInit(app *console.App) *cobra.Command {
 		Long: `Create a cluster with this machine as its first node, start the daemon if systemd
 is running, and print the command that other machines use to join.`,
 		Example: "  crm cluster init prod\n  crm cluster init prod --link eth0,eth1\n  crm cluster init lab --name n1 --address 127.0.0.1:7501 --state-dir /tmp/n1",
-		Args:    console.Takes(0, 1, "at most the cluster's name"),
+		Args:    console.Takes(0, 1, "at most one argument, the cluster name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := "holdfast"
 			if len(args) > 0 {
@@ -148,7 +148,7 @@ func clusterInit(ctx context.Context, a *console.App, name string, m *member) er
 		return err
 	}
 	if node, at := daemon.StillThere(ctx, m.stateDir, name); node != "" && !a.Force {
-		return exit.Refuse(exit.Unsafe, clicodes.ClusterExists, "this machine has left cluster %s, whose node %s still answers at %s: to rejoin, run 'crm cluster token' there (-F creates a new one anyway)", name, node, at)
+		return exit.Refuse(exit.Unsafe, clicodes.ClusterExists, "this machine has left cluster %s, whose node %s still answers at %s: to rejoin, run 'crm cluster token' on that node; -F creates a new cluster", name, node, at)
 	}
 	if err := m.writable(); err != nil {
 		return err
@@ -172,12 +172,12 @@ func clusterInit(ctx context.Context, a *console.App, name string, m *member) er
 func foundedText(f *Founded, m *member) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Links      %s\n", strings.Join(f.Addresses, "   "))
-	b.WriteString("Fencing    none yet: resources do not start before a fence device works (see 'crm configure')\n")
+	b.WriteString("Fencing    none yet: resources will not start until a working fence device is configured (see 'crm configure')\n")
 	if !f.Started {
 		fmt.Fprintf(&b, "Cluster %q was created, with node %s. Start its daemon:\n  %s\nThen, for each other machine: crm cluster token\n", f.Cluster, f.Node, agentCommand(m))
 		return b.String()
 	}
-	fmt.Fprintf(&b, "Cluster %q is up. On the next machine, within 1 h:\n  %s\nEach machine needs its own token: crm cluster token\n", f.Cluster, f.Token.Command)
+	fmt.Fprintf(&b, "Cluster %q is up. To add a machine, run this on it within 1 h:\n  %s\nEach machine needs its own token: crm cluster token\n", f.Cluster, f.Token.Command)
 	return b.String()
 }
 

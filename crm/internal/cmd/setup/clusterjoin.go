@@ -97,9 +97,9 @@ func joinCode(err error) exit.Code {
 }
 
 // tokenHelp says how a command takes a join token.
-const tokenHelp = `The token that 'crm cluster token' printed is read from standard input ("-"), from
-a file ("@FILE"), or asked for on a terminal. It may be an argument as well, but
-while the command runs every user of this machine can read its arguments.`
+const tokenHelp = `The token from 'crm cluster token' is read from standard input ("-"), from a file
+("@FILE"), or from a prompt. You can also pass the token as an argument, but other
+users of this machine can then see it in the process list.`
 
 // joinToken finds the token of a join command. Its text comes back without what
 // terminals and mail programs add.
@@ -126,7 +126,7 @@ func tokenText(a *console.App, command string, args []string) (string, error) {
 	case word == "" && !a.Interactive:
 		return "", exit.Errorf(exit.Usage, "%s needs a token: pipe it in, 'echo TOKEN | %s -'", command, command)
 	case word != "" && word != "-":
-		a.Note("note: other users of this machine can read the token while this runs; next time: echo TOKEN | %s -", command)
+		a.Note("note: other users of this machine can read the token in the process list; next time, use: echo TOKEN | %s -", command)
 		return word, nil
 	case a.Interactive:
 		return askToken(a)

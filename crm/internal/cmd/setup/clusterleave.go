@@ -74,7 +74,7 @@ func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 		return err
 	}
 	if ends := console.ServicesOn(st, c.Self); len(ends) > 0 {
-		a.Note("Will stop on this node: %s", strings.Join(ends, ", "))
+		a.Note("These resources will stop on this node: %s", strings.Join(ends, ", "))
 	}
 	if err := confirmGivingUp(a, c.Self, c.Name); err != nil {
 		return err
@@ -109,7 +109,7 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 		a.Note("Cannot determine which resources are still running here: %v", err)
 	}
 	if len(left) > 0 {
-		a.Note("Will keep running here, unmanaged: %s. To have these resources stopped, start the daemon first.", strings.Join(left, ", "))
+		a.Note("These resources will keep running on this node, unmanaged: %s. To have them stopped, start the daemon first.", strings.Join(left, ", "))
 	}
 	if err := confirmGivingUp(a, id.Node(), id.ClusterName()); err != nil {
 		return err

@@ -49,12 +49,12 @@ be a majority of the old cluster.`,
 				return err
 			}
 			return app.Show(r, func() string {
-				return fmt.Sprintf("Node %s now runs the cluster alone. Switch the others on when they can reach it; remove lost nodes with 'crm cluster remove'.\n", r.Node)
+				return fmt.Sprintf("Node %s now runs the cluster alone. Power on the other nodes only if they can reach this node; remove lost nodes with 'crm cluster remove'.\n", r.Node)
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&minority, "from-minority", false, "accept the loss of changes that only the other nodes have")
-	cmd.Flags().StringSliceVar(&off, "off", nil, "the names of all other nodes, to confirm without a prompt that they are off")
+	cmd.Flags().StringSliceVar(&off, "off", nil, "list all other nodes to confirm, without a prompt, that they are powered off")
 	_ = cmd.RegisterFlagCompletionFunc("off", app.CompleteNodes) // fails only for a flag that is not there
 	return cmd
 }
@@ -76,7 +76,7 @@ func whoIsOff(a *console.App, off []string, r *api.Recovery) ([]string, error) {
 	}
 	for _, name := range off {
 		if !slices.Contains(names, name) {
-			return nil, exit.Errorf(exit.NoSuchObject, "%s is not one of the other members: they are %s", name, strings.Join(names, ", "))
+			return nil, exit.Errorf(exit.NoSuchObject, "%s is not one of the other members, which are %s", name, strings.Join(names, ", "))
 		}
 	}
 	return off, nil
@@ -92,7 +92,7 @@ func recoveryText(r *api.Recovery, now time.Time) string {
 	}
 	fmt.Fprintf(&b, "  config   version %d\n", r.Config)
 	if !r.Voter {
-		b.WriteString("This node has NO VOTE, so it may be far behind: recover on a voting node if possible.\n")
+		b.WriteString("This node has NO VOTE, so its copy of the cluster state may be outdated: recover on a voting node if possible.\n")
 	}
 	if len(r.Others) == 0 {
 		return b.String()

@@ -95,7 +95,7 @@ func stoppingText(st *api.Status) string {
 	case !st.Cluster.Quorum:
 		return "Waiting for quorum"
 	case len(waits) == 0:
-		return "Waiting for jobs, lock holders or a node: see 'crm status'"
+		return "Waiting for jobs, 'crm lock' commands or a node to stop: see 'crm status'"
 	}
 	return "Waiting for: " + strings.Join(waits, ", ")
 }
@@ -127,7 +127,7 @@ func stopNode(ctx context.Context, a *console.App) error {
 	}
 	conn, err := systemd.NewSystemConnectionContext(ctx)
 	if err != nil {
-		return exit.Errorf(exit.Unavailable, "asking systemd to stop %s: %w", packaging.Node, err)
+		return exit.Errorf(exit.Unavailable, "cannot stop %s through systemd: %w", packaging.Node, err)
 	}
 	defer conn.Close()
 	done := make(chan string, 1)
@@ -141,7 +141,7 @@ func stopNode(ctx context.Context, a *console.App) error {
 		return exit.Errorf(exit.Failure, "interrupted: node %s is still stopping", c.Self)
 	}
 	if left, _ := daemon.LeftRunning(console.RunDir()); len(left) > 0 {
-		a.Note("note: left running here: %s", strings.Join(left, ", "))
+		a.Note("note: these resources are still running on this node: %s", strings.Join(left, ", "))
 	}
 	return a.ShowChange(&api.Change{Changed: true, Object: c.Self, Text: "the daemon of " + c.Self + " has stopped; 'systemctl start holdfast' starts it"}, nil)
 }

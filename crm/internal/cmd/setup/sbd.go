@@ -181,7 +181,7 @@ refused without -F.`,
 		Example: "  crm sbd create /dev/disk/by-id/a --watchdog 15s",
 		Args:    console.Takes(1, 3, "one to three disks"),
 	}
-	cmd.Flags().Var((*console.Duration)(&h.Watchdog), "watchdog", "reset a node that cannot read a majority of the disks for this long; msgwait is twice that")
+	cmd.Flags().Var((*console.Duration)(&h.Watchdog), "watchdog", "watchdog timeout: a node resets if it cannot read a majority of the disks for this long; msgwait is set to twice this value")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		h.MessageWait = 2 * h.Watchdog
 		if err := h.Validate(); err != nil {

@@ -58,9 +58,9 @@ automatically.`,
 			case err != nil:
 				return exit.Errorf(exit.CannotCreate, "%w", err)
 			case len(wrote) == 0:
-				return exit.Errorf(exit.Exists, "this machine has a unit %s already", unit)
+				return exit.Errorf(exit.Exists, "the systemd unit %s already exists on this machine", unit)
 			}
-			return app.Show(wrote, func() string { return "wrote " + wrote[0] + "; now: systemctl daemon-reload\n" })
+			return app.Show(wrote, func() string { return "wrote " + wrote[0] + "; now run: systemctl daemon-reload\n" })
 		},
 	}
 	cmd.Flags().BoolVar(&install, "install", false, "write the unit to /etc/systemd/system")
@@ -79,7 +79,7 @@ func retireUnits(a *console.App) error {
 		}
 		switch path, err := packaging.Retire("/", unit); {
 		case errors.Is(err, packaging.ErrChanged):
-			a.Note("holdfast: %s was edited, and hides the unit of the package: move your changes into a drop-in, then remove the edited file", path)
+			a.Note("holdfast: %s was edited, and overrides the packaged unit: move your changes into a drop-in, then remove the edited file", path)
 		case err != nil:
 			return exit.Errorf(exit.CannotCreate, "%w", err)
 		case path != "":
@@ -99,7 +99,7 @@ func requireIdle(ctx context.Context, a *console.App) error {
 		running, err = daemon.LeftRunning(console.RunDir())
 	}
 	if err == nil && len(running) > 0 {
-		return exit.Refuse(exit.Unsafe, clicodes.ResourcesRunning, "resources run on this node: %s", strings.Join(running, ", "))
+		return exit.Refuse(exit.Unsafe, clicodes.ResourcesRunning, "resources are still running on this node: %s", strings.Join(running, ", "))
 	}
 	return err
 }
@@ -126,7 +126,7 @@ func startsUnits() bool { return os.Geteuid() == 0 && sdutil.IsRunningSystemd() 
 func startUnit(ctx context.Context, a *console.App, unit string) error {
 	conn, err := systemd.NewSystemConnectionContext(ctx)
 	if err != nil {
-		return exit.Errorf(exit.Unavailable, "asking systemd to start %s: %w", unit, err)
+		return exit.Errorf(exit.Unavailable, "cannot start %s through systemd: %w", unit, err)
 	}
 	defer conn.Close()
 	if err := installUnit(ctx, a, conn, unit); err != nil {

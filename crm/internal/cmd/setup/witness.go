@@ -92,9 +92,9 @@ nodes is even.
 	}
 	f := cmd.Flags()
 	f.StringVar(&m.name, "name", "", "name of this witness in the cluster (default: the host's name)")
-	f.StringSliceVar(&m.addresses, "address", nil, "address of this witness, IP or IP:PORT, one per network (default: that of the default route)")
+	f.StringSliceVar(&m.addresses, "address", nil, "address of this witness, IP or IP:PORT, one per network (default: the source address of the default route)")
 	f.StringSliceVar(&m.links, "link", nil, "network interfaces to use, instead of --address: eth0,eth1")
-	f.IntVar(&m.port, "port", witnessPort, "port for addresses that do not specify one; all clusters share it")
+	f.IntVar(&m.port, "port", witnessPort, "port for addresses that do not specify one; the witness uses the same port for all clusters")
 	return cmd
 }
 
@@ -179,7 +179,7 @@ cluster that no longer responds.`,
 		Args:              console.Takes(1, 1, "a cluster"),
 		ValidArgsFunction: console.CompleteOne(completeVotes(app)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := app.Confirm(clicodes.MemberLeaves, "Cluster "+args[0]+" loses its witness. Continue?"); err != nil {
+			if err := app.Confirm(clicodes.MemberLeaves, "Cluster "+args[0]+" will lose its witness. Continue?"); err != nil {
 				return err
 			}
 			client := witnessAPI(app, cmd)

@@ -62,7 +62,7 @@ func effects(p *api.Plan) []string {
 	out = slices.Concat(out, rolloutLines(p), listed("Will have no promoted instance", demoting(p)),
 		listed("Stopped until an instance is promoted (the agent selects the instance after it starts)", p.AfterPromotion), listed("Moves", moving(p)))
 	if len(moving(p)) > 0 && balancing(p) {
-		out = append(out, "  these moves only balance the nodes; to keep running resources in place, run 'crm configure rsc_defaults resource-stickiness=100'")
+		out = append(out, "  these moves only balance the load; to keep running resources in place, run 'crm configure rsc_defaults resource-stickiness=100'")
 	}
 	if p.Later != nil {
 		out = append(out, p.LaterText())

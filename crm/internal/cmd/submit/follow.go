@@ -32,7 +32,7 @@ func FollowTolerating(ctx context.Context, a *console.App, c *api.Change, tolera
 		if err := a.ShowChange(c, nil); err != nil || !held {
 			return err
 		}
-		a.Note("note: accepted, and WITHOUT EFFECT for now: %s. Other resources may still stop or move: see 'crm status'", strings.Join(c.Held, "; "))
+		a.Note("note: the change was accepted, but has NO EFFECT yet: %s. Other resources may still stop or move: see 'crm status'", strings.Join(c.Held, "; "))
 		return nil
 	}
 	if a.Output == console.Text {
@@ -184,7 +184,7 @@ func TellAnswers(ctx context.Context, a *console.App, names []string) {
 			case r.Server != "":
 				a.Note("note: no server of %s passes its checks from %s yet (%s: %s). To check again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
 			default:
-				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and fails unless it passes in time. To check again: crm check %[1]s",
+				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and will be marked failed if this persists. To check again: crm check %[1]s",
 					r.Resource, r.Node, r.Asked, r.Answer)
 			}
 			told[r.Resource] = true

@@ -12,7 +12,7 @@ func Demo(app *console.App) *cobra.Command {
 	cfg := demo.Config{Out: app.Out, Version: app.Version}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Show a cluster of three nodes, a failure and a failover on this machine",
+		Short: "Demonstrate a failover in a three-node cluster on this machine",
 		Long: `Demonstrate a cluster of three nodes on this machine. The nodes run a small web service;
 the active node is killed, another one takes over, and the first one rejoins.
 The demo needs no privileges, takes a few seconds, and leaves nothing behind.

@@ -47,7 +47,7 @@ to rehearse power cuts, panics, pauses, disk failures, wrong clocks and snapshot
 func newLabStatus(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show the hosts of a lab, their cluster, and the network cuts",
+		Short: "Show a lab's hosts, cluster state and disconnected network links",
 		Long: `Show the hosts of a lab, each host's view of the cluster, and the network cuts. Links
 are numbered from 0, as in 'crm cluster links': eth0, eth1 and so on.`,
 		Example: "  crm lab status\n  crm -o json lab status",

@@ -96,7 +96,7 @@ persists across boots, like that of a wrong hardware clock. An offset of 0 corre
 the clock.`,
 		Example: "  crm lab clock n2 --offset 24h\n  crm lab clock n2 --offset -10m\n  crm lab clock n2 --offset 0",
 	})
-	offset := cmd.Flags().String("offset", "", "how far ahead the clock is; negative for behind")
+	offset := cmd.Flags().String("offset", "", "offset from the true time; a negative value sets the clock back")
 	cmd.PreRunE = func(*cobra.Command, []string) (err error) {
 		length, behind := strings.CutPrefix(strings.TrimPrefix(*offset, "+"), "-")
 		if change.Offset, err = console.ParseDuration(length); err != nil || length == "" {

@@ -94,7 +94,7 @@ func probeText(r *lab.Report) string {
 	case r.Gaps[n-1].Open:
 		return text + "and does not answer now: " + gapText(r.Gaps[n-1])
 	default:
-		return text + fmt.Sprintf("and was down %s, for %.2f s at most\n", times(n), float64(r.Longest)/1000)
+		return text + fmt.Sprintf("and was down %s; the longest outage lasted %.2f s\n", times(n), float64(r.Longest)/1000)
 	}
 }
 
@@ -119,7 +119,7 @@ until Ctrl-C.`,
 			return forwardLab(cmd.Context(), app, *name, args[0], listen)
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address on this machine; with port 0 a free one is chosen")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "local address to listen on; port 0 selects a free port")
 	return cmd
 }
 

@@ -19,7 +19,7 @@ func newLabWriter() *cobra.Command {
 	interval := console.Duration(200 * time.Millisecond)
 	cmd := &cobra.Command{
 		Use:   "writer FILE",
-		Short: "On a host: write synced records, and report them to the lab",
+		Short: "Write test records on a lab host, to detect data loss",
 		Long: `Append numbered records to a file until stopped, and report each one to the lab after
 fsync. Run this on the hosts as a cluster resource, with the file on shared storage.
 Every host has the unit lab-writer@NAME.service, which writes /srv/NAME/records.
@@ -48,7 +48,7 @@ Every host has the unit lab-writer@NAME.service, which writes /srv/NAME/records.
 func newLabRecords(app *console.App, name *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "records",
-		Short: "Show whether synced records were lost, or had two writers",
+		Short: "Check the test records for data loss and concurrent writers",
 		Long: `Show what each 'crm lab writer' has reported. The exit code is 1 if a synced record
 was lost, or if a file had two writers at the same time. A loss is detected when the
 next writer starts and reads the file.`,
@@ -83,7 +83,7 @@ func recordsText(r *records.Report) string {
 			rows = append(rows, []string{w.Host, timeOfDay(w.Started), timeOfDay(w.Last), fmt.Sprint(w.Synced), fmt.Sprint(w.Errors)})
 		}
 		summary := fmt.Sprintf("%s: %s synced, longest gap %.1f s\n", f.Path, plain.Count(f.Synced, "record"), float64(f.LongestGapMS)/1000)
-		files = append(files, summary+console.Table(rows)+linesOr(violations(f), "OK: no record lost, never two writers"))
+		files = append(files, summary+console.Table(rows)+linesOr(violations(f), "OK: no records were lost, and no file had concurrent writers"))
 	}
 	return strings.Join(files, "\n")
 }

@@ -54,7 +54,7 @@ blank disk /dev/local. Their image is built on first use; see 'crm lab image'.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&up.nodes, "nodes", "3", "how many hosts, or their names: db1,db2")
+	f.StringVar(&up.nodes, "nodes", "3", "the number of hosts, or a list of host names such as db1,db2")
 	f.IntVar(&up.options.Links, "links", up.options.Links, "number of networks between the hosts")
 	f.StringArrayVar(&up.disks, "disk", nil, "a disk that all nodes share, PATH[:MIB[:TYPE]], or none (default /dev/shared:64:ext4)")
 	f.BoolVar(&up.options.Witness, "witness", false, "add a witness host, which only votes")
@@ -156,8 +156,8 @@ type labFiles struct {
 }
 
 func (f *labFiles) flags(cmd *cobra.Command) {
-	cmd.Flags().StringToStringVar(&f.vars, "var", nil, "values of variable blocks: NAME=VALUE")
-	cmd.Flags().BoolVar(&f.asIs, "own-fencing", false, "use the files' fence devices instead of the lab's power switch")
+	cmd.Flags().StringToStringVar(&f.vars, "var", nil, "set a configuration variable: NAME=VALUE")
+	cmd.Flags().BoolVar(&f.asIs, "own-fencing", false, "use the fence devices in the configuration files instead of the lab's simulated power switch")
 }
 
 func newLabApply(app *console.App, name *string) *cobra.Command {
@@ -196,7 +196,7 @@ func applyInLab(ctx context.Context, a *console.App, name string, docs []config.
 	if empty, err := c.YieldClusterBlock(ctx, docs); err != nil {
 		return err
 	} else if empty != nil {
-		a.Note("your cluster block replaces the lab's; with a failure-timeout below %s, busy emulated machines may be fenced", lab.EmulatedTimeout)
+		a.Note("your cluster block replaces the lab's settings; with a failure-timeout below %s, slow virtual machines may be fenced unnecessarily", lab.EmulatedTimeout)
 		docs = append(docs, *empty)
 	}
 	command := append([]string{"crm"}, globalArguments(a)...)

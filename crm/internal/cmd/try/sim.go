@@ -49,7 +49,7 @@ Nothing outside of this process is touched.`,
 			case o.Nodes != 0 && (o.Nodes < 2 || o.Nodes > 7):
 				return exit.Errorf(exit.Usage, "--nodes %d: a simulated cluster has 2 to 7 nodes", o.Nodes)
 			case o.Watchdogs && o.Nodes == 2:
-				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: with two, the surviving node also loses quorum")
+				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: in a two-node cluster, the surviving node would also lose quorum")
 			case o.Watchdogs && o.Disks:
 				return exit.Errorf(exit.Usage, "specify either --watchdogs or --disks")
 			case o.SBD && (o.Watchdogs || o.Disks):
@@ -72,19 +72,19 @@ Nothing outside of this process is touched.`,
 	f.Uint64Var(&o.Seed, "seed", 1, "run this seed only")
 	f.Uint64Var(&seeds, "seeds", 100, "run this many seeds")
 	f.Uint64Var(&o.Seed, "start", 1, "begin with this seed")
-	f.IntVar(&o.Nodes, "nodes", 0, "members of each cluster (default: the seed chooses 3 to 5)")
+	f.IntVar(&o.Nodes, "nodes", 0, "number of nodes in each cluster (default: 3 to 5, depending on the seed)")
 	o.Duration = 2 * time.Minute
 	f.Var((*console.Duration)(&o.Duration), "duration", "how long faults are injected in each run")
 	f.Var((*console.Duration)(&o.FailureTimeout), "failure-timeout", "failure timeout of the clusters, at least 200ms; also injects brief daemon pauses and restarts (default: 3s)")
 	f.IntVar(&jobs, "jobs", 0, "number of clusters to run in parallel (default: one per CPU)")
 	f.BoolVar(&o.Witness, "witness", false, "add a witness, which only votes")
-	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
-	f.BoolVar(&o.SBD, "sbd", false, "nodes are fenced by messages on one to three SBD disks")
-	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced only by reservations on their shared disks, and keep running")
-	f.BoolVar(&o.Clients, "clients", false, "applications use the store meanwhile, and the seed chooses 2 to 5 nodes")
-	f.BoolVar(&o.Jobs, "with-jobs", false, "the clusters run jobs of every kind, and the seed chooses 2 to 5 nodes")
-	f.BoolVar(&o.Files, "with-files", false, "an operator rolls out good and bad files and parameters, and the seed chooses 2 to 5 nodes")
-	f.BoolVar(&o.Rolls, "with-rolls", false, "an operator runs rolling commands and reboots, and the seed chooses 2 to 5 nodes")
+	f.BoolVar(&o.Watchdogs, "watchdogs", false, "simulate fencing by watchdog only")
+	f.BoolVar(&o.SBD, "sbd", false, "simulate fencing through one to three SBD disks")
+	f.BoolVar(&o.Disks, "disks", false, "simulate fencing by disk reservations only, which leaves fenced nodes running")
+	f.BoolVar(&o.Clients, "clients", false, "also simulate clients of the key-value store (2 to 5 nodes, depending on the seed)")
+	f.BoolVar(&o.Jobs, "with-jobs", false, "also simulate jobs of every kind (2 to 5 nodes, depending on the seed)")
+	f.BoolVar(&o.Files, "with-files", false, "also simulate rollouts of working and faulty files and parameters (2 to 5 nodes, depending on the seed)")
+	f.BoolVar(&o.Rolls, "with-rolls", false, "also simulate rolling commands and reboots (2 to 5 nodes, depending on the seed)")
 	f.BoolVar(&trace, "trace", false, "print every simulated event")
 	return cmd
 }
@@ -186,7 +186,7 @@ func simText(s simSummary) string {
 		text += fmt.Sprintf("%d job commands started\n", s.Stats.Attempts)
 	}
 	if s.Stats.Turns > 0 {
-		text += fmt.Sprintf("%d rolls done, %d commands and reboots of rolls started\n", s.Stats.Rolls, s.Stats.Turns)
+		text += fmt.Sprintf("%d rolling updates completed, %d commands and reboots started\n", s.Stats.Rolls, s.Stats.Turns)
 	}
 	if s.Stats.Rollouts > 0 {
 		text += fmt.Sprintf("%d rollouts and rolling restarts, of which %d stopped early\n", s.Stats.Rollouts, s.Stats.StoppedRollouts)
@@ -203,7 +203,7 @@ const simBatch = 50
 func spreadSeeds(ctx context.Context, o sim.Options, seeds uint64, jobs int, tell func(simSummary)) error {
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("cannot find this program to start %d worker processes: %w", jobs, err)
+		return fmt.Errorf("cannot find the crm executable to start %d worker processes: %w", jobs, err)
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

@@ -27,9 +27,9 @@ func Simulate(app *console.App) *cobra.Command {
 	var events []string
 	cmd := &cobra.Command{
 		Use:   "simulate --cib FILE",
-		Short: "Show what a cluster in the state of a CIB file would do",
-		Long: `Show what a cluster in the state of a Pacemaker CIB file would do, in which
-order and why, and how it would look afterwards. Nothing is executed.
+		Short: "Show the actions that a cluster would take for the state in a CIB file",
+		Long: `Read the state of a cluster from a Pacemaker CIB file, and show the actions that the cluster
+would take, their order and reasons, and the resulting state. Nothing is executed.
 
 --if simulates an event first, and may be repeated:
   node-fail=NODE, node-up=NODE, node-standby=NODE, node-online=NODE
@@ -59,7 +59,7 @@ order and why, and how it would look afterwards. Nothing is executed.
 	}
 	cmd.Flags().StringVar(&file, "cib", "", "the CIB to read, \"-\" for standard input (required)")
 	cmd.Flags().Var(&app.Output, "format", "the same as --output")
-	cmd.Flags().StringVar(&now, "now", "", "the time of the decision, RFC 3339 (default: when the CIB was recorded, else the present)")
+	cmd.Flags().StringVar(&now, "now", "", "evaluate the cluster at this RFC 3339 time (default: the CIB's timestamp, or the current time)")
 	cmd.Flags().StringArrayVar(&events, "if", nil, "simulate an event first: node-fail=n2")
 	cmd.Flags().StringVar(&svg, "svg", "", "draw the plan's graph into a file, \"-\" for standard output, and print nothing else")
 	cmd.Flags().StringVar(&dot, "dot", "", "like --svg, but in Graphviz DOT format")

@@ -49,7 +49,7 @@ func (g *imagining) event(text string) error {
 		g.say("the time is %s", at.UTC().Format(time.RFC3339))
 		return nil
 	}
-	return exit.Errorf(exit.Usage, "there is no event %q: use one of those in 'crm simulate --help', such as node-fail=NODE", text)
+	return exit.Errorf(exit.Usage, "there is no event %q: 'crm simulate --help' lists the valid events, such as node-fail=NODE", text)
 }
 
 func (g *imagining) say(format string, args ...any) {
