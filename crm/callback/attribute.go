@@ -32,7 +32,7 @@ func crmAttribute(ctx context.Context, c *call) error {
 	f.Lookup("promotion").NoOptDefVal = "-"
 	f.StringVarP(&a.Node, "node", "N", "", "the node")
 	f.StringVarP(&a.lifetime, "lifetime", "l", "", "reboot or forever")
-	f.StringVarP(&a.section, "type", "t", "", "nodes, status, crm_config, rsc_defaults or op_defaults")
+	f.StringVarP(&a.section, "type", "t", "", "the CIB section: nodes, status, crm_config, rsc_defaults or op_defaults")
 	value := f.StringP("update", "v", "", "set the attribute to this value")
 	f.BoolP("query", "G", false, "print the attribute's value (default action)")
 	remove := f.BoolP("delete", "D", false, "delete the attribute")
@@ -41,7 +41,7 @@ func crmAttribute(ctx context.Context, c *call) error {
 	f.StringVarP(&a.other, "default", "d", "", "the value to print if the attribute is not set")
 	f.StringVarP(&a.setName, "set-name", "s", "", "with crm_config: use a cluster attribute instead of a cluster option")
 	f.BoolVarP(&a.Utilization, "utilization", "z", false, "use a utilization attribute (a capacity of the node)")
-	c.replaced("specify one attribute with --name; crm_mon -A lists them", "pattern P=", "id i=")
+	c.replaced("specify one attribute with --name; crm_mon -A lists the node attributes", "pattern P=", "id i=")
 	if err := c.parseFlags(); err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func attrdUpdater(ctx context.Context, c *call) error {
 	query := f.BoolP("query", "Q", false, "print the attribute's value")
 	all := f.BoolP("all", "A", false, "on all nodes")
 	remove := f.BoolP("delete", "D", false, "delete the attribute")
-	delay := f.StringP("delay", "d", "", "the change takes effect after this time, unless it is undone by then")
+	delay := f.StringP("delay", "d", "", "wait this long before applying the change; a change that is reverted during the wait is discarded")
 	c.needless("all values are replicated to every node", "refresh R")
 	c.needless("specify --delay with each change", "update-delay Y")
 	c.needless("Holdfast treats all transient attributes the same way", "set s=", "section S=", "lifetime l=", "private p", "quiet q")

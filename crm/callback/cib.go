@@ -30,13 +30,13 @@ func cibadmin(ctx context.Context, c *call) error {
 	f.StringVarP(&s.scope, "scope", "o", "", "print only this section")
 	f.StringVarP(&s.path, "xpath", "A", "", "print the elements that an XPath selects")
 	f.BoolVarP(&s.alone, "no-children", "n", false, "omit the children of the selected elements")
-	f.BoolVarP(&s.asPaths, "node-path", "e", false, "print the paths of the selected elements instead")
+	f.BoolVarP(&s.asPaths, "node-path", "e", false, "print the paths of the selected elements instead of their XML")
 	seconds := f.IntP("timeout", "t", int(answerLimit.Seconds()), "timeout in seconds")
 	c.needless("every node has the whole CIB, and there are no confirmation prompts", "local l", "sync-call s", "force f")
 	c.replaced("use 'crm configure load replace FILE' for a whole CIB, or 'crm configure load update FILE' for individual objects", "replace R")
 	c.replaced("'crm configure load update FILE' loads a CIB; 'load replace' also removes objects that are not in the file", "modify M", "patch P", "allow-create c", "xml-file x=", "xml-pipe p")
 	c.replaced("'crm configure delete NAME' deletes objects", "delete-all d", "erase E")
-	c.replaced("use 'crm history' and 'crm rollback' for configuration versions", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
+	c.replaced("use 'crm history' to list configuration versions, and 'crm rollback' to restore a version", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
 	c.replaced("omit the option; every node has the same CIB, and root can read all of it", "node N=", "user U=", "show-access S")
 	if err := c.parse(); err != nil {
 		return err

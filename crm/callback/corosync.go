@@ -27,7 +27,7 @@ func quorumtool(ctx context.Context, c *call) error {
 	f.BoolVarP(&q.hex, "hex", "H", false, "node ids in hexadecimal")
 	c.replaced("use 'crm watch' to follow changes", "monitor m")
 	c.replaced("'crm cluster status' lists the members with all addresses", "all a", "order o=")
-	c.replaced("votes are derived from the members; use 'crm cluster recover' to continue without quorum", "votes v=", "node n=", "expected e=", "unregister f")
+	c.replaced("the number of votes is determined by the cluster membership; use 'crm cluster recover' to continue without quorum", "votes v=", "node n=", "expected e=", "unregister f")
 	if err := c.parse(); err != nil {
 		return err
 	}

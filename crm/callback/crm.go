@@ -72,7 +72,7 @@ func (c *call) changeBy(ctx context.Context, args ...string) error {
 // its output is shown only after a failure. A refusal of crm stands for both.
 func (c *call) carryOut(ctx context.Context, l crmLine) error {
 	if slices.Contains(l.args, "-h") || slices.Contains(l.args, "--help") {
-		return usage("crm would read this value as a request for help: set it with 'crm configure edit'")
+		return usage("crm would interpret this value as a request for help: set the value with 'crm configure edit'")
 	}
 	var printed bytes.Buffer
 	l.out = c.out

@@ -250,7 +250,7 @@ func (c *call) showInBackground(ctx context.Context, d display, pidfile string) 
 	cmd.Args = append(append([]string{c.name}, c.args...), "--daemonize=false")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("show the status in the background: %w", err)
+		return fmt.Errorf("cannot start the background status process: %w", err)
 	}
 	if pidfile == "" {
 		return nil

@@ -56,15 +56,15 @@ func (s sections) set(list string, on bool) error {
 func declareSections(c *call) func(*display) (sections, error) {
 	f := c.flags
 	asked := sections{}
-	f.FuncP("include", "I", "show these `sections` too, such as attributes,bans", func(list string) error { return asked.set(list, true) })
-	f.FuncP("exclude", "U", "leave these `sections` out, such as all", func(list string) error { return asked.set(list, false) })
+	f.FuncP("include", "I", "include these additional `sections`, such as attributes,bans", func(list string) error { return asked.set(list, true) })
+	f.FuncP("exclude", "U", "exclude these `sections`; 'all' excludes every section", func(list string) error { return asked.set(list, false) })
 	shortcuts := map[string]string{
 		"failcounts f": "failcounts", "operations o": "operations", "tickets c": "tickets", "neg-locations L": "bans", "show-node-attributes A": "attributes",
 	}
 	for spec, name := range shortcuts {
 		f.BoolFuncP(strings.Fields(spec)[0], strings.Fields(spec)[1], "the same as --include="+name, func(string) error { return asked.set(name, true) })
 	}
-	level := f.IntP("fence-history", "m", 1, "fencing history to show: 0 none; 1 failed and pending; 2 and 3 all")
+	level := f.IntP("fence-history", "m", 1, "amount of fencing history to show: 0 for none, 1 for failed and pending actions, 2 or 3 for all actions")
 	f.Lookup("fence-history").NoOptDefVal = "2"
 	for i, arg := range c.args { // pflag takes an optional value only behind "="
 		if len(arg) == 3 && strings.HasPrefix(arg, "-m") && strings.Contains("0123", arg[2:]) {

@@ -19,8 +19,8 @@ func crmNode(ctx context.Context, c *call) error {
 	id := f.BoolP("cluster-id", "i", false, "print the number of this node")
 	named := f.Uint64P("name-for-id", "N", 0, "print the name of the node with this number")
 	list := f.BoolP("list", "l", false, "list the members: number, name, state")
-	partition := f.BoolP("partition", "p", false, "list the members that this node reaches")
-	quorum := f.BoolP("quorum", "q", false, "print 1 with quorum, 0 without")
+	partition := f.BoolP("partition", "p", false, "list the members that are reachable from this node")
+	quorum := f.BoolP("quorum", "q", false, "print 1 if this node has quorum, and 0 otherwise")
 	c.needless("only the result is printed", "quiet Q")
 	c.replaced("use 'crm cluster remove NODE' to remove a node from the cluster", "remove R=", "force f")
 	if err := c.parse(); err != nil {
@@ -169,7 +169,7 @@ func (c *call) switchNode(ctx context.Context, node, what, value string, untilRe
 	case on && untilReboot && what == "standby":
 		return c.changeBy(ctx, "node", what, "--until-reboot", node)
 	case on && untilReboot:
-		return usage("maintenance lasts until 'crm node ready': leave out the lifetime")
+		return usage("maintenance lasts until you run 'crm node ready': omit the lifetime")
 	case on:
 		return c.changeBy(ctx, "node", what, node)
 	}

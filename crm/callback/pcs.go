@@ -137,7 +137,7 @@ func (p *pcsCall) check(command pcsCommand) error {
 		return usage("usage: " + written)
 	}
 	if format, ok := p.options["output-format"]; ok && format != "text" && (format != "json" || pcsJSON[p.command] == nil) {
-		return usage("only text is printed: 'crm -o json status' and 'crm export -o json' print JSON")
+		return usage("this command prints only text: for JSON, use 'crm -o json status' or 'crm export -o json'")
 	}
 	taken := append(strings.FieldsFunc(command.syntax, func(r rune) bool { return strings.ContainsRune(" []|=", r) }), "--force", "--yes", "--output-format")
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {

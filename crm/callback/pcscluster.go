@@ -107,7 +107,7 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 	}
 	others := slices.ContainsFunc(v.Nodes, func(n api.Node) bool { return n.Name != self.Name && n.Online })
 	if others && v.Cluster.Voters > 2 && self.Needed && !p.yes {
-		return usage("without " + self.Name + " the other nodes lose quorum, and stop their resources: use --force to continue")
+		return usage("without " + self.Name + " the other nodes would lose quorum and stop their resources: use --force to continue")
 	}
 	p.line("%s: Stopping Cluster...", self.Name)
 	return p.systemctl(ctx, "stop")
@@ -162,7 +162,7 @@ func (p *pcsCall) awaitOthers(ctx context.Context, nodes []api.Node, self string
 		case !time.Now().Before(end):
 			return usage(names + " cannot be stopped from here, so nothing was stopped: run 'pcs cluster stop --all' on all nodes at the same time")
 		case !told && p.byPerson():
-			p.line("Waiting up to %v for the same command on %s...", limit, names)
+			p.line("Waiting up to %v for the same command to be run on %s...", limit, names)
 		}
 		select {
 		case <-time.After(togetherPoll):

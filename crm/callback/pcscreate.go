@@ -107,7 +107,7 @@ func (p *pcsCall) joinGroup(st *api.Status, group, resource string) ([]string, e
 		return append([]string{"modgroup", r.ID, "add", resource}, place...), nil
 	}
 	if place != nil {
-		return nil, usage("--" + place[0] + " needs a group that exists")
+		return nil, usage("--" + place[0] + " requires an existing group")
 	}
 	return nil, nil
 }

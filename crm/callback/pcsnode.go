@@ -140,7 +140,7 @@ func (p *pcsCall) confirmNode(ctx context.Context) error {
 	if p.yes {
 		args = append(args, "--typed", node)
 	} else if !p.byPerson() {
-		return usage("if " + node + " is not really off, data can be lost: check the machine, then use --force")
+		return usage("if " + node + " is not actually powered off, data can be lost: check the machine, then use --force")
 	}
 	if err := p.changeBy(ctx, args...); err != nil {
 		return err

@@ -38,7 +38,7 @@ func (p *pcsCall) keepFencing(ctx context.Context) error {
 			return err
 		}
 		if len(devices) > 0 && !slices.ContainsFunc(devices, func(d string) bool { return !going[d] }) {
-			return usage("no device would be left that can fence " + n.Name + ": use --force to continue")
+			return usage("no remaining device would be able to fence " + n.Name + ": use --force to continue")
 		}
 	}
 	return nil

@@ -65,8 +65,8 @@ func (r *resourceCall) declareOptions() {
 	f.BoolVarP(&r.quiet, "quiet", "Q", false, "print only the result")
 	f.BoolVarP(&r.meta, "meta", "m", false, "use a meta-attribute instead of a parameter")
 	f.BoolVarP(&r.utilization, "utilization", "z", false, "use a utilization attribute instead of a parameter")
-	f.BoolVarP(&r.expired, "expired", "e", false, "with --clear: keep active bans and moves; expired ones are removed automatically")
-	r.needless("there are no confirmation prompts; to override a refusal, use crm with -F", "force f")
+	f.BoolVarP(&r.expired, "expired", "e", false, "with --clear: clear only expired bans and moves (Holdfast already removes these automatically)")
+	r.needless("there are no confirmation prompts; to override a safety check, run the equivalent crm command with -F", "force f")
 	r.needless("names are unique", "resource-type t=")
 	f.BoolVar(&r.promoted, "promoted", false, "with --move or --ban: apply only to the promoted role")
 	f.BoolVar(&r.promoted, "master", false, "the older name of --promoted")
@@ -97,8 +97,8 @@ func (r *resourceCall) declareChanges() {
 			return r.about(ctx, "resource", "debug", action)
 		})
 	}
-	r.verbs[r.declare("set-parameter p=", "set a parameter (with --meta or --utilization: an attribute of that kind)").Name] = r.set
-	r.verbs[r.declare("delete-parameter d=", "delete a parameter (with --meta or --utilization: an attribute of that kind)").Name] = r.remove
+	r.verbs[r.declare("set-parameter p=", "set a parameter, a meta-attribute (with --meta) or a utilization attribute (with --utilization)").Name] = r.set
+	r.verbs[r.declare("delete-parameter d=", "delete a parameter, a meta-attribute (with --meta) or a utilization attribute (with --utilization)").Name] = r.remove
 }
 
 // about prints what a crm command says of the resource.
@@ -174,7 +174,7 @@ func (c *call) settle(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return fmt.Errorf("the cluster still has actions in progress (see 'crm status'): %w", ctx.Err())
 	case err == nil:
-		return &api.Error{Kind: api.NotConnected, Message: "the daemon exited before the cluster had finished"}
+		return &api.Error{Kind: api.NotConnected, Message: "the daemon exited before the cluster had finished its actions"}
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func (r *resourceCall) constraints(ctx context.Context, stack bool) error {
 	if len(cfg.Tags) > 0 || slices.ContainsFunc(cfg.Constraints, func(c policy.Constraint) bool {
 		return len(c.Sets()) > 0 || c.Location != nil && (c.Location.Node == "" || c.Location.Pattern != "")
 	}) {
-		fmt.Fprintf(r.errs, "Constraints with sets, rules, patterns or tags are not listed: crm resource constraints %s\n", name)
+		fmt.Fprintf(r.errs, "Constraints with sets, rules, patterns or tags are not listed; to see them, run: crm resource constraints %s\n", name)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func isPromotable(c *policy.Config, name string) bool {
 // that 'crm resource clear' deletes.
 func (c *call) banPromoted(ctx context.Context, name, node, lifetime string) error {
 	if lifetime != "" || c.byAgent() {
-		return usage("a ban of the promoted role is a constraint in the configuration: it has no lifetime, and an agent cannot create it")
+		return usage("a ban of the promoted role is stored in the configuration, so it cannot have a lifetime or be created by a resource agent")
 	}
 	all, err := c.daemon.StateAsAllowed(ctx)
 	if err != nil {

@@ -24,13 +24,13 @@ func (r *resourceCall) declareQueries() {
 	r.verb("query-xml-raw w", "the same as --query-xml", r.queryXML)
 	r.verb("why Y", "report whether the resource is running, followed by the output of 'crm explain'", r.why)
 	r.verb("constraints a", "list the resource's locations and colocations", func(ctx context.Context) error { return r.constraints(ctx, false) })
-	r.verb("stack A", "list the locations and colocations of the resource and of those colocated with it", func(ctx context.Context) error { return r.constraints(ctx, true) })
+	r.verb("stack A", "list the location and colocation constraints of the resource and of the resources colocated with it", func(ctx context.Context) error { return r.constraints(ctx, true) })
 	r.verb("list-standards", "list the classes of agents", func(ctx context.Context) error { return r.listAgents(ctx, "", 0) })
 	r.verb("list-ocf-providers", "list the providers of OCF agents", func(ctx context.Context) error { return r.listAgents(ctx, "ocf:", 1) })
 	r.verbs[r.declare("list-agents=", "list the agents of CLASS or CLASS:PROVIDER").Name] = func(ctx context.Context, of string) error {
 		return r.listAgents(ctx, of+":", -1)
 	}
-	r.verbs[r.declare("get-parameter g=", "print a parameter (with --meta or --utilization: an attribute of that kind)").Name] = r.get
+	r.verbs[r.declare("get-parameter g=", "print a parameter, a meta-attribute (with --meta) or a utilization attribute (with --utilization)").Name] = r.get
 }
 
 // places are where the resource is active, each node once.

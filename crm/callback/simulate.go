@@ -61,11 +61,11 @@ func crmSimulate(ctx context.Context, c *call) error {
 func (s *simulation) declareAll() {
 	f := s.flags
 	s.declareSource()
-	f.BoolVarP(&s.run, "simulate", "S", false, "show the actions, and the status after them")
+	f.BoolVarP(&s.run, "simulate", "S", false, "show the planned actions and the resulting cluster status")
 	s.declare("run R", "show what would change (always enabled)")
 	f.BoolVarP(&s.scores, "show-scores", "s", false, "show the score of each resource on each node")
 	f.BoolVarP(&s.silent, "quiet", "Q", false, "omit the initial cluster status")
-	f.StringVarP(&s.dotFile, "save-dotfile", "D", "", "write the graph of the actions for Graphviz")
+	f.StringVarP(&s.dotFile, "save-dotfile", "D", "", "write the action graph to this file in Graphviz format")
 	for spec, event := range map[string]string{
 		"node-up u": "node-up", "node-fail f": "node-fail", "op-inject i": "op", "quorum q": "quorum", "set-datetime t": "now",
 		"ticket-grant g": "ticket-grant", "ticket-revoke r": "ticket-revoke", "ticket-standby b": "ticket-standby",

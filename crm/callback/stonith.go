@@ -65,8 +65,8 @@ func (s *stonithCall) declareAll() (verbs []string) {
 	for spec, help := range map[string]string{
 		"list l=": "list the devices that can fence a node", "list-registered L": "list the devices",
 		"list-installed I": "list the fence agents of this node", "list-targets s=": "list the nodes that a device can fence",
-		"history H=": "show how a node was last fenced; * for all nodes", "last h=": "show when a node was last fenced",
-		"fence F=": "switch a node off, and wait until that is confirmed", "reboot B=": "reboot a node, and wait until that is confirmed",
+		"history H=": "show the most recent fencing action for a node; specify * for all nodes", "last h=": "show when a node was last fenced",
+		"fence F=": "power off a node and wait for confirmation", "reboot B=": "reboot a node and wait for confirmation",
 		"confirm C=": "confirm that a node is powered off",
 	} {
 		verbs = append(verbs, s.declare(spec, help).Name)
@@ -78,7 +78,7 @@ func (s *stonithCall) declareAll() (verbs []string) {
 	f.BoolVarP(&s.cleanup, "cleanup", "c", false, "with --history: clear failed fencing attempts")
 	f.StringVar(&s.tolerance, "tolerance", "0", "with --fence and --reboot: do nothing if the node was fenced within this period")
 	f.StringVarP(&s.delay, "delay", "y", "0", "only 0 is supported: set delays as parameters of the fence devices")
-	s.needless("every node has the same fencing history, which records the requester", "broadcast b", "tag T=")
+	s.needless("the fencing history is the same on every node, and already records who requested each action", "broadcast b", "tag T=")
 	s.replaced("devices and levels are part of the configuration: use 'crm configure edit'",
 		"register R=", "deregister D=", "register-level r=", "deregister-level d=", "device v=", "index i=", "option o=", "env-option e=")
 	s.replaced("use 'crm fence test NODE' to query the devices", "query Q=", "validate K")

@@ -116,7 +116,7 @@ func sections(root *element) map[string][]*element {
 func (in *importer) section(name string) *element {
 	list := in.sections[name]
 	if len(list) > 1 {
-		in.fail(list[1], name, "<%s> occurs %d times: all are ignored", name, len(list))
+		in.fail(list[1], name, "<%s> occurs %d times: all occurrences are ignored", name, len(list))
 	}
 	if len(list) != 1 {
 		return &element{name: name}

@@ -61,7 +61,7 @@ func (in *importer) dateTest(e *element) *policy.DateTest {
 		case c.name == "date_spec" && !t.HasSpec:
 			t.HasSpec, t.SpecID, t.Spec = true, c.attr("id"), c.pairs("id", "moon")
 			if _, ok := c.lookup("moon"); ok {
-				in.warn(c, c.attr("id"), "phases of the moon are not supported and left out")
+				in.warn(c, c.attr("id"), "moon phase conditions are not supported and are left out")
 			}
 		case c.name == "duration" && !t.HasDuration:
 			t.HasDuration, t.DurationID, t.Duration = true, c.attr("id"), c.pairs("id")

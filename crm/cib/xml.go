@@ -103,7 +103,7 @@ func parse(r io.Reader, file string, limit int64) (*element, error) {
 	text, err := io.ReadAll(io.LimitReader(r, limit+1))
 	switch {
 	case int64(len(text)) > limit:
-		return nil, fmt.Errorf("%s: larger than %d MiB: this is not a cluster's CIB", file, limit>>20)
+		return nil, fmt.Errorf("%s: larger than %d MiB: the file is too large to be a CIB", file, limit>>20)
 	case err != nil:
 		return nil, fmt.Errorf("%s:%d: %w", file, 1+bytes.Count(text, []byte("\n")), err)
 	}

@@ -120,7 +120,7 @@ func (d *decoder) checkACLs() {
 	}
 	if !ACLsEnabled(d.out.Policy) {
 		first := d.firstACL()
-		d.warnf(d.lineRange(first), syntax.WithoutEffect, "Permission without effect", "acl blocks grant nothing until you write options { enable-acl = true }")
+		d.warnf(d.lineRange(first), syntax.WithoutEffect, "Permission without effect", "acl blocks grant no permissions until you set options { enable-acl = true }")
 		return
 	}
 	var inForce []ACLRole

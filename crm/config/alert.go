@@ -55,7 +55,7 @@ func (d *decoder) alert(b instance) {
 		}
 		a.URL = d.alertSecret(b, "url")
 		if strings.HasSuffix(a.URL, "/v1/traces") || strings.HasSuffix(a.URL, "/v1/logs") {
-			d.errorf(b.Body.Attributes["url"].Expr.Range(), syntax.WrongValue, "Wrong address", "url is the collector's address without /v1/traces or /v1/logs, which are appended")
+			d.errorf(b.Body.Attributes["url"].Expr.Range(), syntax.WrongValue, "Wrong address", "url must be the collector's base address; /v1/traces and /v1/logs are appended automatically")
 		}
 	default:
 		d.errorf(b.LabelRanges[0], syntax.UnknownArgument, "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, []string{"script", "mail", "webhook", "otlp"}))

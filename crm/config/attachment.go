@@ -91,7 +91,7 @@ func WithContent(set Set, path string, content []byte) (_ Set, source string, er
 			}
 			text, ok := textExpression(content)
 			if !ok {
-				return set, "", fmt.Errorf("the new content is too long or is not text: fetch it with 'crm get', and specify it as source in %s", doc.Name)
+				return set, "", fmt.Errorf("the new content is too long or is not text: fetch the file with 'crm get', and specify it as the source in %s", doc.Name)
 			}
 			return set.With(replaceRange(doc, inline.Expr.Range(), text)), "", nil
 		}
@@ -220,6 +220,6 @@ func (d *decoder) attachedContent(b *block) ([]byte, bool) {
 			}
 		}
 	}
-	d.errorf(b.head(), syntax.WrongValue, "Wrong attachment", "an attachment needs either text (with ${ escaped as $${) or base64; apply the document again from the directory of its source files")
+	d.errorf(b.head(), syntax.WrongValue, "Wrong attachment", "an attachment needs either text (with ${ escaped as $${) or base64; to use source files, apply the document from their directory")
 	return nil, false
 }

@@ -100,7 +100,7 @@ func (b *block) one(typ string) *block {
 		return nil
 	}
 	for _, extra := range all[1:] {
-		b.d.errorf(extra.head(), syntax.WrittenTwice, "Duplicate block", "%s takes one %q block; the first is in line %d", article(b.Type), typ, all[0].TypeRange.Start.Line)
+		b.d.errorf(extra.head(), syntax.WrittenTwice, "Duplicate block", "%s can have only one %q block; the first is in line %d", article(b.Type), typ, all[0].TypeRange.Start.Line)
 	}
 	return all[0]
 }

@@ -33,7 +33,7 @@ func (d *decoder) checkBlocks(b *block) []*block {
 // healthCheck reads the arguments that all checks have. The caller reads its own and calls done.
 func (d *decoder) healthCheck(b *block) (check.Check, bool) {
 	if b.Body.Attributes["url"] != nil {
-		d.errorf(b.rangeOf("url"), syntax.UnknownArgument, "Unknown argument", `a check has no url; write its parts, as in address = "127.0.0.1:8443", path = "/health" and tls = true`)
+		d.errorf(b.rangeOf("url"), syntax.UnknownArgument, "Unknown argument", `a check has no url argument; specify the parts of the URL separately, as in address = "127.0.0.1:8443", path = "/health" and tls = true`)
 		b.takeRest()
 		return check.Check{}, false
 	}
@@ -73,7 +73,7 @@ func checkArgumentText(b *block, name string) string {
 			b.d.warnf(b.rangeOf(name), syntax.DoubtfulValue, "Seconds, not milliseconds", `%s = %d means %s; write "%[2]dms" or "%[2]ds"`, name, n, length)
 		}
 		if name == "timeout" && length > 0 && length < 50*time.Millisecond {
-			b.d.warnf(b.rangeOf(name), syntax.DoubtfulValue, "Very short timeout", "with a timeout of %s a healthy service fails whenever it or the node is busy", length)
+			b.d.warnf(b.rangeOf(name), syntax.DoubtfulValue, "Very short timeout", "with a timeout of %s, the check fails whenever the service or the node is busy, even if the service is healthy", length)
 		}
 		if same, err := time.ParseDuration(text); text != "" && (err != nil || same != length) {
 			return length.String()
@@ -129,7 +129,7 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 		case c.Kind == check.Ping && c.Host == "":
 			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", `a check "ping" needs an address; to move the resource off a node that is cut off, write reaches = ["10.0.0.1"] instead`)
 		case !d.promotable && (role != "" || onFail == "demote"):
-			d.errorf(inner.head(), syntax.WrongBlock, "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is not promotable", r.ID)
+			d.errorf(inner.head(), syntax.WrongBlock, "Not promotable", "role and on-fail = \"demote\" apply only to promotable resources, and %q is not promotable", r.ID)
 		case role == "Unpromoted" && onFail == "demote":
 			d.errorf(inner.rangeOf("on-fail"), syntax.WrongValue, "Wrong value", "an unpromoted instance cannot be demoted")
 		}

@@ -48,7 +48,7 @@ func (d *decoder) fenceTest(b *block) {
 	text, v := b.duration("fence-test", true)
 	if text != "" && v < MinFenceTest {
 		d.errorf(b.Body.Attributes["fence-test"].Expr.Range(), syntax.WrongValue, "Wrong duration",
-			"fence-test = %q is too often: below %s the devices would be busy with tests", text, MinFenceTest)
+			"fence-test = %q is too frequent: an interval shorter than %s would keep the fence devices busy with tests", text, MinFenceTest)
 		return
 	}
 	d.out.Cluster.FenceTest = v
@@ -67,7 +67,7 @@ func (d *decoder) failureTimeout(b *block) {
 		}
 		if v < ShortestFailureTimeout {
 			d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong duration",
-				"%s = %q is too short: below %s a busy node would be mistaken for a dead one", name, text, ShortestFailureTimeout)
+				"%s = %q is too short: with less than %s, a busy node would be mistaken for a failed node", name, text, ShortestFailureTimeout)
 			continue
 		}
 		if v > usualFailureTimeout {
@@ -77,7 +77,7 @@ func (d *decoder) failureTimeout(b *block) {
 		d.out.Cluster.FailureTimeout, d.out.Cluster.NamesTimeout = v, true
 	}
 	if one, two := b.Body.Attributes["failure-timeout"], b.Body.Attributes["failure-detection"]; one != nil && two != nil {
-		d.errorf(two.NameRange, syntax.WrittenTwice, "Duplicate argument", "failure-detection is another name for failure-timeout, which line %d sets", one.NameRange.Start.Line)
+		d.errorf(two.NameRange, syntax.WrittenTwice, "Duplicate argument", "failure-detection is another name for failure-timeout, which is already set in line %d", one.NameRange.Start.Line)
 	}
 }
 
@@ -98,7 +98,7 @@ func (d *decoder) networks(b *block) {
 		net.Priority = n.integer("priority", 0, 0, math.MaxInt16)
 		n.done()
 		if len(all) == maxNetworks {
-			d.errorf(n.head(), syntax.TooLarge, "Too many networks", "at most %d networks connect the nodes", maxNetworks)
+			d.errorf(n.head(), syntax.TooLarge, "Too many networks", "a cluster can have at most %d networks", maxNetworks)
 			break
 		}
 		all = append(all, net)
@@ -125,7 +125,7 @@ func (d *decoder) watchdog(b *block) *Watchdog {
 	if text, v := b.duration("timeout", true); text != "" {
 		w.Timeout = v
 		if v < time.Second || v%time.Second != 0 {
-			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), syntax.WrongValue, "Wrong duration", "the watchdog timeout must be whole seconds, at least 1s")
+			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), syntax.WrongValue, "Wrong duration", "the watchdog timeout must be a whole number of seconds, and at least 1s")
 		}
 	}
 	b.done()
@@ -178,7 +178,7 @@ func (d *decoder) addresses(b *block) []string {
 		}
 	}
 	if have, most := len(list), len(d.out.Cluster.Networks); have > most && d.clusterAt.Filename != "" {
-		d.errorf(a.Expr.Range(), syntax.TooLarge, "Too many addresses", "the node has %d addresses, but the cluster has %s; each network takes one address, in order",
+		d.errorf(a.Expr.Range(), syntax.TooLarge, "Too many addresses", "the node has %d addresses, but the cluster has %s; specify one address per network, in the order of the networks",
 			have, plain.Count(most, "network"))
 	}
 	return list

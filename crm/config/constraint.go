@@ -128,7 +128,7 @@ func (d *decoder) order(b instance) {
 	if okFirst && okThen {
 		d.notSelf(then, first.text, first.means)
 		if o.ThenAction == "" && o.FirstAction != "" && o.FirstAction != "start" {
-			d.warnf(then.rng, syntax.DoubtfulValue, "Inherited action", "%q without an action means %s.%s here, because it inherits the action of first; write %s.start if you mean that",
+			d.warnf(then.rng, syntax.DoubtfulValue, "Inherited action", "%q without an action means %s.%s here, because it inherits the action of 'first'; to order the start action, write %s.start",
 				then.text, then.text, o.FirstAction, then.text)
 		}
 	}
@@ -207,7 +207,7 @@ func (d *decoder) spread(b instance) {
 	}
 	score := cmp.Or(b.score("score"), "-"+static.Infinity)
 	if score[0] != '-' {
-		d.errorf(b.Body.Attributes["score"].Expr.Range(), syntax.WrongValue, "Wrong score", "a spread needs a negative score; %s would pull the resources together", score)
+		d.errorf(b.Body.Attributes["score"].Expr.Range(), syntax.WrongValue, "Wrong score", "a spread needs a negative score; %s would place the resources on the same node", score)
 	}
 	b.done()
 	for j := range all {

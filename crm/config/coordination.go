@@ -42,7 +42,7 @@ func (d *decoder) loopbacks(b *block) (out []string) {
 		case err != nil || a.Port() == 0:
 			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:2379\"", text)
 		case !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not a loopback address; clients on other machines use the cluster's port with a certificate", text)
+			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not a loopback address; clients on other machines must use the cluster's port with a certificate", text)
 		case !slices.Contains(out, a.String()):
 			out = append(out, a.String())
 		}
@@ -89,7 +89,7 @@ func (d *decoder) space(b *block, earlier []settings.Space) settings.Space {
 	if s.Prefix == "" {
 		d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "a space needs a prefix, such as \"/service/\"")
 	} else if i := slices.IndexFunc(earlier, s.Overlaps); i >= 0 {
-		d.errorf(b.LabelRanges[0], syntax.DuplicateName, "Overlapping spaces", "a key could be in %q and in %q; key spaces must not overlap", s.Prefix, earlier[i].Prefix)
+		d.errorf(b.LabelRanges[0], syntax.DuplicateName, "Overlapping spaces", "the same key could belong to both %q and %q; key spaces must not overlap", s.Prefix, earlier[i].Prefix)
 	}
 	b.done()
 	return s

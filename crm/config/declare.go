@@ -201,8 +201,8 @@ func (d *decoder) declareRemote(raw *hclsyntax.Block, name string) {
 // absentBlocks are whole blocks, with what to do instead.
 var absentBlocks = map[string]string{
 	"witness":     "a witness joins like a node: run 'crm witness join' on its machine",
-	"site":        "each site is a cluster of its own",
-	"fence_level": "write a fence_topology with level blocks",
+	"site":        "run a separate cluster at each site",
+	"fence_level": "use a fence_topology block that contains level blocks",
 }
 
 // absentQuorum are the arguments of quorum beside plain majority, and what holds
@@ -210,7 +210,7 @@ var absentBlocks = map[string]string{
 var absentQuorum = []struct{ name, instead string }{
 	{"tie-breaker", "quorum is always a majority of the nodes"},
 	{"wait-for-all", "a starting node waits automatically when necessary"},
-	{"two-node", "the surviving node of two continues automatically once the other is fenced"},
+	{"two-node", "in a two-node cluster, the surviving node continues automatically once the other is fenced"},
 }
 
 // absentAgents are reserved names of built-in agents, each with the agent to use instead.

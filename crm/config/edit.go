@@ -141,7 +141,7 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 	if at.wrapper != nil { // the clone's own arguments are its meta-attributes
 		arg, ok := strings.CutPrefix(path, "meta.")
 		if !ok || !hclsyntax.ValidIdentifier(arg) {
-			return nil, place{}, "", fmt.Errorf("the clone %q has meta-attributes only: meta.NAME", id)
+			return nil, place{}, "", fmt.Errorf("the clone %q has only meta-attributes: use the path meta.NAME", id)
 		}
 		return s, place{doc: at.doc, block: at.wrapper}, arg, nil
 	}

@@ -89,7 +89,7 @@ func Group(set Set, id string, members []string) (Set, error) {
 		}
 		switch {
 		case at.block.Type != "resource" || at.wrapper != nil:
-			return set, fmt.Errorf("%q is %s; a group is made of resources", m, article(at.block.Type))
+			return set, fmt.Errorf("%q is %s; a group can contain only resources", m, article(at.block.Type))
 		case len(at.outer) > 0:
 			return set, fmt.Errorf("%q is already inside %s", m, blockTitle(at.outer[len(at.outer)-1]))
 		case wrapperOf(at.block) != nil:

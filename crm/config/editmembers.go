@@ -29,9 +29,9 @@ func AddMember(set Set, group, member, where, beside string) (Set, error) {
 	}
 	switch {
 	case at.block.Type != "resource" || at.wrapper != nil:
-		return set, fmt.Errorf("%q is %s; a group is made of resources", member, article(at.block.Type))
+		return set, fmt.Errorf("%q is %s; a group can contain only resources", member, article(at.block.Type))
 	case from == group && where == "":
-		return set, fmt.Errorf("%q is in %q already", member, group)
+		return set, fmt.Errorf("%q is already in %q", member, group)
 	case member == beside:
 		return set, fmt.Errorf("%q cannot be placed before or after itself", member)
 	case from != "" && from != group && countResources(at.outer[len(at.outer)-1]) == 1:

@@ -168,7 +168,7 @@ func (s *source) dropIn(p place, gone map[string]bool) (Set, string, bool) {
 		if hit.of-1 < keep {
 			return s.dropBlock(p, gone), title + " is deleted: nothing is left in " + name, true
 		}
-		return s.dropItem(p, a, hit), fmt.Sprintf("%s: %s is taken out of %s", title, hit.name, name), true
+		return s.dropItem(p, a, hit), fmt.Sprintf("%s: %s is removed from %s", title, hit.name, name), true
 	}
 	if len(p.outer) == 0 && emptied(p.block) {
 		return s.dropBlock(p, gone), title + " is deleted: it would be empty", true

@@ -42,8 +42,8 @@ func (d *decoder) fence(b instance) {
 func (d *decoder) twoWatchdogs() {
 	for _, f := range d.out.Fences {
 		if f.Agent == "watchdog" && len(d.out.Cluster.Members) == 2 {
-			d.errorf(d.ranges[f.Name], syntax.TwoWatchdogs, "Two nodes", "when one of two nodes is lost, the other has no majority, and its watchdog resets it as well; "+
-				"add a node, disks (fence \"sbd\"), or a device that switches power")
+			d.errorf(d.ranges[f.Name], syntax.TwoWatchdogs, "Two nodes", "when one of two nodes is lost, the other loses quorum and is reset by its watchdog; "+
+				"add a node, disks (fence \"sbd\"), or a power fence device")
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (d *decoder) twoWatchdogs() {
 func (d *decoder) hostList(b instance, r *policy.Resource, targets []string) {
 	a := b.Body.Attributes["targets"]
 	if _, ok := static.Value(r.Params, "pcmk_host_list"); ok {
-		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate setting", "targets and pcmk_host_list mean the same; keep targets")
+		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate setting", "targets and pcmk_host_list are the same setting; remove pcmk_host_list")
 		return
 	}
 	pair := policy.Pair{ID: r.ID + "-params-pcmk_host_list", Name: "pcmk_host_list", Value: strings.Join(targets, " "), Pos: posOf(a.NameRange)}
@@ -115,7 +115,7 @@ func (d *decoder) fenceLevel(b *block, name string, level policy.FenceLevel, see
 		d.errorf(b.LabelRanges[0], syntax.WrongValue, "Wrong level", "levels are numbered 1 to 9, not %q", b.label(0))
 	}
 	if first, ok := seen[n]; ok {
-		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate level", "level %d is already in line %d", n, first.Start.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate level", "level %d is already defined in line %d", n, first.Start.Line)
 	}
 	seen[n] = b.head()
 	level.ID, level.Index, level.Pos = name+"-level-"+strconv.Itoa(n), n, posOf(b.head())

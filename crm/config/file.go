@@ -92,7 +92,7 @@ func (d *decoder) fileDirectory(b *block, f *File) {
 		d.errorf(b.head(), syntax.WrongValue, "Wrong directory", "%v", err)
 	}
 	if i := slices.IndexFunc(f.Entries, func(e nodefile.Entry) bool { return bytes.Contains(e.Content, []byte("PRIVATE KEY-----")) }); i >= 0 {
-		d.warnf(b.head(), syntax.SecretInTheOpen, "Key in the configuration", "the private key in %.40q would be in the log and in backups; use secret() in a file block outside the directory", f.Entries[i].Name)
+		d.warnf(b.head(), syntax.SecretInTheOpen, "Key in the configuration", "the private key in %.40q would be stored in the replicated log and in backups; use secret() in a file block outside the directory", f.Entries[i].Name)
 	}
 }
 
@@ -144,7 +144,7 @@ func (d *decoder) fileContent(b *block, f *File) {
 	}
 	if bytes.Contains(f.Content, []byte("PRIVATE KEY-----")) {
 		f.Masked = true
-		d.warnf(cmp.Or(content, source).NameRange, syntax.SecretInTheOpen, "Key in the configuration", "this private key would be in the log and in backups; use 'crm secret set NAME', and content = \"${secret(\"NAME\")}\\n\"")
+		d.warnf(cmp.Or(content, source).NameRange, syntax.SecretInTheOpen, "Key in the configuration", "this private key would be stored in the replicated log and in backups; use 'crm secret set NAME', and content = \"${secret(\"NAME\")}\\n\"")
 	}
 }
 
@@ -171,7 +171,7 @@ type SecretBlock struct {
 // secretBlock reads one. Two documents may ask for the same secret.
 func (d *decoder) secretBlock(b instance) {
 	if !validName(b.name) {
-		d.errorf(b.head(), syntax.WrongName, "Wrong name", "%q cannot name a secret; use letters, digits, _ - and .", b.name)
+		d.errorf(b.head(), syntax.WrongName, "Wrong name", "%q is not a valid secret name; use letters, digits, _ - and .", b.name)
 	}
 	if b.done(); !slices.ContainsFunc(d.out.Secrets, func(s SecretBlock) bool { return s.Name == b.name }) {
 		d.out.Secrets = append(d.out.Secrets, SecretBlock{b.name, posOf(b.head())})

@@ -37,7 +37,7 @@ func (d *decoder) checkFileResources(f File) {
 				if d.opt.ToRun && !d.opt.Force {
 					report = d.errorf
 				}
-				report(d.lineRange(f.Pos), syntax.WrongValue, "File on a cluster disk", "%s overlaps the file system %s, whose mount would hide it; keep the file on a local disk, and link to it", f.Path, r.ID)
+				report(d.lineRange(f.Pos), syntax.WrongValue, "File on a cluster disk", "%s overlaps the file system %s, and would be hidden when that file system is mounted; keep the file on a local disk, and link to it", f.Path, r.ID)
 			}
 		}
 	}

@@ -44,7 +44,7 @@ func functions() map[string]function.Function {
 // secretFunc makes a reference to a secret: the value itself stays on the
 // nodes and is put in when an agent runs.
 var secretFunc = function.New(&function.Spec{
-	Description: "A reference to a secret that the nodes keep.",
+	Description: "A reference to a secret that is stored on the nodes.",
 	Params:      []function.Parameter{{Name: "name", Type: cty.String}},
 	Type:        function.StaticReturnType(cty.String),
 	Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
@@ -71,7 +71,7 @@ func modestFormat() function.Function {
 			for _, verb := range padding().FindAllString(args[0].AsString(), -1) {
 				for _, n := range digits().FindAllString(verb, -1) {
 					if v, err := strconv.Atoi(n); err != nil || v > maxPadding {
-						return cty.NilVal, function.NewArgErrorf(0, "a width of %s is more than the %d allowed", n, maxPadding)
+						return cty.NilVal, function.NewArgErrorf(0, "a width of %s exceeds the maximum of %d", n, maxPadding)
 					}
 				}
 			}

@@ -44,7 +44,7 @@ func (d *decoder) innerOnly(b *block) {
 		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a member of a group cannot be cloned individually; put %s {} into the group", inner.Type)
 	}
 	if a := b.Body.Attributes["for_each"]; a != nil {
-		d.errorf(a.NameRange, syntax.WrongExpression, "Wrong for_each", "for_each belongs to the outermost block")
+		d.errorf(a.NameRange, syntax.WrongExpression, "Wrong for_each", "for_each is allowed only in the outermost block")
 		b.asked = append(b.asked, "for_each")
 	}
 }

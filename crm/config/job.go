@@ -67,7 +67,7 @@ func (d *decoder) jobCommand(b *block, j *jobstate.Spec) {
 	case line != "" && (len(words) == 0 || words[0] == ""):
 		wrong(name, "%s names no program", name)
 	case j.Shell == "" && meantForShell(words, line) != "":
-		wrong(name, "the command is not run by a shell, so %.20s would be an argument: add shell = \"/bin/sh\", or put it into single quotes", meantForShell(words, line))
+		wrong(name, "the command is not run by a shell, so %.20s would be passed as an argument: add shell = \"/bin/sh\", or use single quotes if this is intended", meantForShell(words, line))
 	}
 	if j.Directory != "" && !strings.HasPrefix(j.Directory, "/") {
 		wrong("directory", "directory must be an absolute path")
@@ -121,7 +121,7 @@ func (d *decoder) environment(b *block, job string) map[string]string {
 		case !named || !ok || value.null:
 			continue
 		case !variable().MatchString(name.text) || strings.HasPrefix(name.text, program.MarkPrefix):
-			d.errorf(p.Key.Range(), syntax.WrongName, "Wrong name", "%q cannot name a variable; use letters, digits and _, and do not begin with %s", name.text, program.MarkPrefix)
+			d.errorf(p.Key.Range(), syntax.WrongName, "Wrong name", "%q is not a valid variable name; use letters, digits and _, and do not begin with %s", name.text, program.MarkPrefix)
 		case out == nil:
 			out = map[string]string{name.text: value.param()}
 		default:
@@ -168,7 +168,7 @@ func (d *decoder) jobPlaces(b *block, j *jobstate.Spec) {
 	}
 	j.EveryNode, j.Shards = b.word("on", "one-node", "every-node") == "every-node", b.integer("shards", 0, 1, jobstate.MaxShards)
 	if j.EveryNode && j.Shards > 0 {
-		d.errorf(b.rangeOf("shards"), syntax.WrongBlock, "Wrong block", "a job runs on every node, or in shards; not both")
+		d.errorf(b.rangeOf("shards"), syntax.WrongBlock, "Wrong block", "a job can run either on every node or in shards, but not both")
 	}
 }
 
@@ -211,7 +211,7 @@ func (d *decoder) checkJobs() {
 		for _, t := range j.With {
 			i := slices.IndexFunc(d.out.Policy.Resources, func(r policy.Resource) bool { return r.ID == t.Name })
 			if t.Role == "Stopped" || t.Role != "" && t.Role != "Started" && (i < 0 || !static.True(d.out.Policy.Resources[i].Meta, "promotable")) {
-				d.errorf(d.ranges[j.Name], syntax.WrongReference, "Wrong reference", "%s never runs as %s, so job %s would never start", t.Name, t.Role, j.Name)
+				d.errorf(d.ranges[j.Name], syntax.WrongReference, "Wrong reference", "%s never has the role %s, so job %s would never start", t.Name, t.Role, j.Name)
 			}
 		}
 	}
@@ -224,7 +224,7 @@ func (d *decoder) checkJobRenames() {
 		switch former := j.RenamedFrom; {
 		case former == "":
 		case d.names.entries[former].kind == "job":
-			d.errorf(d.ranges[j.Name], syntax.WrongReference, "Wrong reference", "job %s is still defined; remove that job, or renamed-from in job %s", former, j.Name)
+			d.errorf(d.ranges[j.Name], syntax.WrongReference, "Wrong reference", "job %s is still defined; either remove that job, or remove renamed-from from job %s", former, j.Name)
 		case successors[former] != "":
 			d.errorf(d.ranges[j.Name], syntax.WrittenTwice, "Duplicate rename", "jobs %s and %s are both renamed from %.40s", successors[former], j.Name, former)
 		default:

@@ -45,7 +45,7 @@ type depths struct {
 func checkLimits(text []byte, file string) (hcl.Range, string) {
 	if len(text) > maxDocument {
 		return hcl.Range{Filename: file, Start: hcl.InitialPos, End: hcl.InitialPos},
-			fmt.Sprintf("the document has %d bytes, and the limit is %d: split it", len(text), maxDocument)
+			fmt.Sprintf("the document is %d bytes long, and the limit is %d bytes: split it into several documents", len(text), maxDocument)
 	}
 	tokens, _ := hclsyntax.LexConfig(text, file, hcl.InitialPos)
 	d := depths{stack: []frame{{}}}

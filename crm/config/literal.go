@@ -30,7 +30,7 @@ const literalPrefix = "literal:"
 
 // literalFunc marks a text as one that is taken as it stands.
 var literalFunc = function.New(&function.Spec{
-	Description: "A value or name that is kept unchanged, although validation would reject it.",
+	Description: "Marks a value or name to be accepted as written, even if validation would reject it.",
 	Params:      []function.Parameter{{Name: "text", Type: cty.String}},
 	Type:        function.StaticReturnType(cty.String),
 	Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {

@@ -78,7 +78,7 @@ const DuplicateName = "Duplicate name"
 func (d *decoder) duplicate(rng hcl.Range, name string, first hcl.Range) {
 	other := ""
 	if first.Filename != rng.Filename {
-		other = ", in another document (a file replaces only the document of its own name)"
+		other = ", in another document (applying a file replaces only the document with the same name)"
 	}
 	d.errorOn(first.Filename, rng, syntax.DuplicateName, DuplicateName, "%q is already defined at %s:%d,%d-%d%s",
 		name, first.Filename, first.Start.Line, first.Start.Column, first.End.Column, other)
@@ -223,7 +223,7 @@ func (d *decoder) checkNode(ref scalar) bool {
 		return true
 	}
 	if ref.literal || d.opt.Former != nil && d.opt.Former(d.reading, name) {
-		d.warnf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q; a rule for that node has no effect, and a rule for all other nodes applies to every node", name)
+		d.warnf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q; a rule that selects this name matches no node, and a rule that excludes it matches every node", name)
 		return true
 	}
 	d.errorf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q.%s", name, orKnown(name, mapkeys.Sorted(d.names.nodes)))

@@ -178,6 +178,6 @@ func (d *decoder) defaults(b instance) {
 	case "op":
 		p.OpDefaults = append(p.OpDefaults, d.nvset(b.block, numbered("defaults-op", len(p.OpDefaults)), setOpDefaults))
 	default:
-		d.errorf(b.LabelRanges[0], syntax.WrongBlock, "Wrong label", "there are defaults for \"resource\" and for \"op\", not for %q", b.label(0))
+		d.errorf(b.LabelRanges[0], syntax.WrongBlock, "Wrong label", "a defaults block must be labelled \"resource\" or \"op\", not %q", b.label(0))
 	}
 }

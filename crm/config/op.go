@@ -37,7 +37,7 @@ func (d *decoder) operations(b *block, owner string) policy.Operations {
 				out.List = append(out.List, op)
 				continue
 			}
-			hint := "give them different intervals, for example 10s and 11s"
+			hint := "give the operations different intervals, for example 10s and 11s"
 			if interval == 0 {
 				hint = "merge the two blocks"
 			}
@@ -149,6 +149,6 @@ func (d *decoder) checkOnFail(s scalar, op policy.Op) {
 	case op.Name == "stop" && slices.Contains([]string{"standby", "demote", "stop", "restart"}, s.text):
 		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "a failed stop leaves the resource in an unknown state: on-fail must be fence, block or ignore, not %s", s.text)
 	case s.text == "demote" && op.Name != "promote" && op.Name != "monitor":
-		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "on-fail = \"demote\" is for promote and for the monitor of the promoted role")
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "on-fail = \"demote\" is allowed only for the promote operation and for the monitor of the promoted role")
 	}
 }

@@ -98,7 +98,7 @@ func (d *decoder) checkKnown(s scalar, name, what string, kinds map[string]value
 			d.unfit(s, s.rng, syntax.UnknownOption, "Unknown "+what, "there is no %s %q. Did you mean %q?", what, name, near)
 			return
 		}
-		d.warnf(s.rng, syntax.UnknownOption, "Unknown "+what, "there is no %s %q; it is kept and has no effect%s", what, name, meantByPart(name, known))
+		d.warnf(s.rng, syntax.UnknownOption, "Unknown "+what, "there is no %s %q; the setting is stored but has no effect%s", what, name, meantByPart(name, known))
 		return
 	}
 	if s.text == "#default" {

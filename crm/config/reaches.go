@@ -32,7 +32,7 @@ func (d *decoder) withReaches(b *block, id string, meta []policy.NVSet) []policy
 		d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong address", "reaches: %v", err)
 	}
 	if _, twice := static.Value(meta, reach.Meta); twice {
-		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate argument", "reaches is also in a meta block of %q; write it once", id)
+		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate argument", "'reaches' is also set in a meta block of %q; remove one of the two settings", id)
 	}
 	if len(meta) == 0 {
 		meta = []policy.NVSet{{ID: id + "-meta", Pos: posOf(a.SrcRange)}}

@@ -79,7 +79,7 @@ func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	for _, word := range reservedInResource {
 		if a := b.Body.Attributes[word]; a != nil && !slices.Contains(b.asked, word) {
 			b.attr(word)
-			d.errorf(a.NameRange, syntax.UnknownArgument, "Reserved word", "%q means nothing here; a parameter of that name goes into params { %s = … }", word, word)
+			d.errorf(a.NameRange, syntax.UnknownArgument, "Reserved word", "%q is reserved and not allowed here; to pass an agent parameter with this name, use params { %s = … }", word, word)
 		}
 	}
 	kind := setParams.of(r.ID)
@@ -158,10 +158,10 @@ func (d *decoder) spec(label string, rng hcl.Range) (agents.Spec, bool) {
 		if provider, typ, ok := strings.Cut(rest, ":"); ok && provider != "" && typ != "" && !strings.Contains(typ, ":") {
 			return agents.Spec{Class: class, Provider: provider, Type: typ}, true
 		}
-		d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "an ocf agent has three parts, for example \"ocf:heartbeat:%s\"", cmp.Or(rest, "IPaddr2"))
+		d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "the name of an OCF agent must have three parts, for example \"ocf:heartbeat:%s\"", cmp.Or(rest, "IPaddr2"))
 		return agents.Spec{}, false
 	case "stonith":
-		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", cmp.Or(rest, "fence_ipmilan"))
+		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device must be defined in a fence block: fence %q \"NAME\" { … }", cmp.Or(rest, "fence_ipmilan"))
 		return agents.Spec{}, false
 	}
 	d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))
@@ -181,7 +181,7 @@ func (d *decoder) shortSpec(label string, rng hcl.Range) (agents.Spec, bool) {
 		return agents.Spec{}, false
 	}
 	if strings.HasPrefix(label, "fence_") {
-		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", label)
+		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device must be defined in a fence block: fence %q \"NAME\" { … }", label)
 		return agents.Spec{}, false
 	}
 	d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))

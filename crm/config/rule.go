@@ -61,7 +61,7 @@ func (d *decoder) rule(b *block, id string, scope ruleScope) (policy.Rule, bool)
 		return rule, true
 	}
 	if when == nil {
-		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a rule needs when, for example when = node.attr.rack == \"r1\"")
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a rule needs a 'when' condition, for example when = node.attr.rack == \"r1\"")
 		b.attr("score")
 		b.attr("role")
 		b.done()
@@ -87,7 +87,7 @@ func (d *decoder) ruleScore(b *block, rule *policy.Rule, scope ruleScope) {
 		}
 		for _, x := range []*hclsyntax.Attribute{a, b.Body.Attributes["role"]} {
 			if x != nil {
-				d.errorf(x.NameRange, syntax.UnknownArgument, "Unknown argument", "only the rule of a location can have a %s; put the score of a set outside the rule block", x.Name)
+				d.errorf(x.NameRange, syntax.UnknownArgument, "Unknown argument", "only a location rule can have a %s; to give an attribute set a score, put the score outside the rule block", x.Name)
 			}
 		}
 	case a == nil:

@@ -131,7 +131,7 @@ func (d *decoder) afterSugar(e hcl.Expression, ctx *hcl.EvalContext, name, self 
 // notSelf refuses a resource that depends on itself.
 func (d *decoder) notSelf(t target, name, self string) bool {
 	if t.means == self && !t.literal {
-		d.errorf(t.rng, syntax.WrongReference, "Depends on itself", "%q cannot depend on %q: that is the same object", name, t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Depends on itself", "%q cannot depend on %q: both names refer to the same object", name, t.text)
 		return false
 	}
 	return true

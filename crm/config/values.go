@@ -60,7 +60,7 @@ func (d *decoder) value(e hcl.Expression, ctx *hcl.EvalContext) (v cty.Value, di
 			rng := e.Range()
 			v, diags = cty.DynamicVal, hcl.Diagnostics{{
 				Severity: hcl.DiagError, Summary: "Cannot compute",
-				Detail: fmt.Sprintf("this expression cannot be computed (%v); write it in a simpler way", p), Subject: &rng,
+				Detail: fmt.Sprintf("this expression cannot be evaluated (%v); simplify the expression", p), Subject: &rng,
 			}}
 		}
 	}()
@@ -106,7 +106,7 @@ func (d *decoder) unknownRoot(t hcl.Traversal, ctx *hcl.EvalContext) bool {
 	case "each":
 		d.errorf(rng, syntax.WrongExpression, "No for_each here", "each.key and each.value exist only in a block with for_each")
 	case "node", "role", "agent", "site":
-		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q can be used in the \"when\" of a rule only", traversalText(t))
+		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q can be used only in the \"when\" condition of a rule", traversalText(t))
 	default:
 		text := traversalText(t)
 		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q is not a value here; put text in quotes: %q.%s", text, text, didYouMean(text, []string{static.Infinity}))

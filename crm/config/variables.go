@@ -60,7 +60,7 @@ func (d *decoder) workOut(name string, locals map[string]*declared, values map[s
 		return
 	}
 	if l.state == 1 || depth > 1000 {
-		d.errorf(l.rng, syntax.WrongExpression, "Cycle in locals", "local.%s needs its own value to be computed", name)
+		d.errorf(l.rng, syntax.WrongExpression, "Cycle in locals", "local.%s is defined in terms of itself", name)
 		values[name] = cty.DynamicVal
 		return
 	}
@@ -205,7 +205,7 @@ func (d *decoder) validation(b *block, name string, value cty.Value) {
 	message := b.required("error_message", `"must be …"`)
 	b.done()
 	if cond == nil {
-		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a validation needs condition, for example condition = var.%s != \"\"", name)
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a validation block needs a condition, for example condition = var.%s != \"\"", name)
 		return
 	}
 	v, ok := d.eval(cond.Expr, ctx)
@@ -255,7 +255,7 @@ func (b *block) expand() []each {
 		}
 		key, _ = key.Unmark()
 		if key.IsNull() || !key.IsKnown() || !validName("x"+key.AsString()) {
-			b.d.errorf(a.Expr.Range(), syntax.WrongExpression, "Wrong for_each", "every key becomes part of a name, so it can have letters, digits, _ - and . only")
+			b.d.errorf(a.Expr.Range(), syntax.WrongExpression, "Wrong for_each", "for_each keys become part of object names, so they may contain only letters, digits, underscores, dashes and dots")
 			return nil
 		}
 		ctx := b.ctx.NewChild()

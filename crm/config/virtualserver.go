@@ -21,7 +21,7 @@ import (
 // the flat parameters that its agent takes. The agent judges their values.
 func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
 	if d.cloned || b.Type == "template" {
-		d.errorf(b.head(), syntax.WrongBlock, "Wrong block", "a virtual server has one director and its own servers, so it cannot be cloned or be a template")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong block", "a virtual server cannot be cloned or be a template, because it runs on a single node and has its own list of backend servers")
 	}
 	var pairs []policy.Pair
 	add := func(name, value string, at hcl.Range) {
@@ -71,7 +71,7 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 		case len(addresses) == 0:
 			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
 		default:
-			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `the group has the addresses %s; specify the one to balance with address = "…"`, listed(addresses))
+			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `the group has the addresses %s; specify the address to load-balance with address = "…"`, listed(addresses))
 		}
 	}
 }

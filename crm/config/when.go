@@ -193,7 +193,7 @@ func (w *whenReader) reference(e hcl.Expression, test *policy.AttributeTest) boo
 		switch root := t.RootName(); root {
 		case "param", "meta":
 			if !w.scope.location {
-				return w.errorf(e.Range(), syntax.WrongCondition, "Unknown name in condition", "%s.NAME exists in the rule of a location only", root)
+				return w.errorf(e.Range(), syntax.WrongCondition, "Unknown name in condition", "%s.NAME can be used only in a location rule", root)
 			}
 			test.ValueSource = root
 			test.Value = strings.TrimPrefix(traversalText(t), root+".")

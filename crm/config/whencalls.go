@@ -162,7 +162,7 @@ func (w *whenReader) date(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool
 		test.End, okEnd = w.momentOrOpen(x.Args[1])
 		ok = ok && okEnd
 		if ok && test.Start == "" && test.End == "" {
-			ok = w.errorf(x.Range(), syntax.WrongValue, "Wrong date", "date_between needs a beginning or an end")
+			ok = w.errorf(x.Range(), syntax.WrongValue, "Wrong date", "date_between needs a start date or an end date")
 		}
 	case "date_for":
 		test.Operation = "in_range"

@@ -16,9 +16,9 @@ func (d *decoder) zooKeeper(b *block, c *settings.Coordination) *settings.ZooKee
 	if text := b.text("local"); text != "" {
 		switch a, err := netip.ParseAddrPort(text); {
 		case err != nil || a.Port() == 0 || !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is not a loopback address with a port; write for example \"127.0.0.1:2181\", or use port for other machines", text)
+			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is not a loopback address with a port; write for example \"127.0.0.1:2181\", or set 'port' to accept clients on other machines", text)
 		case slices.ContainsFunc(slices.Concat(c.Listen, c.DNS), func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }):
-			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is taken by listen or dns; give it another port", text)
+			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is already used by the 'listen' or 'dns' setting; choose another port", text)
 		default:
 			z.Local = a.String()
 		}

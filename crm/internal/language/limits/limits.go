@@ -55,7 +55,7 @@ func (s Size) Excess(inForce Size) (out finding.List) {
 		what, remedy   string
 	}{
 		{s.Documents, inForce.Documents, maxDocuments, "documents", "merge some of the documents"},
-		{s.Bytes, inForce.Bytes, MaxRequest, "bytes in a request", "shorten it with for_each or templates"},
+		{s.Bytes, inForce.Bytes, MaxRequest, "bytes in a request", "shorten the configuration with for_each or templates"},
 		{s.Nodes, inForce.Nodes, core.MaxMembers, "nodes", "divide them among several clusters"},
 		{s.Resources, inForce.Resources, maxResources, "resources", "divide them among several clusters"},
 	} {

@@ -44,7 +44,7 @@ func strayBalancers(c *config) (out finding.List) {
 	for _, d := range c.directors() {
 		address, given := d.params["address"]
 		if addresses, _ := static.Addresses(d.members); given && !slices.Contains(addresses, address) {
-			out = append(out, d.warn("no vip in a group with %q has the address %s, so clients may be unable to reach it; if a vip elsewhere has it, add with = [THAT_VIP]", d.ID, address))
+			out = append(out, d.warn("no vip grouped with %q has the address %s, so clients may be unable to connect; if another vip has the address, add with = [THAT_VIP]", d.ID, address))
 		}
 	}
 	return out
@@ -52,7 +52,7 @@ func strayBalancers(c *config) (out finding.List) {
 
 // addressFirst finds a virtual server whose address may start before it.
 func addressFirst(c *config) (out finding.List) {
-	const harm = "while a node has the address and does not balance yet, it resets the clients' connections"
+	const harm = "if the address starts before the virtual server, the node resets client connections"
 	for _, d := range c.directors() {
 		_, index := static.Addresses(d.members)
 		ordered := func(o *policy.Order) bool { return o.First == d.ID || len(o.Sets) > 0 }
@@ -89,7 +89,7 @@ func serverQuorums(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		threshold := static.Score(thresholds[p.ID])
 		if p.is(trait.Balancer) && cmp.Or(p.params["quorum"], "0") != "0" && threshold > 0 && threshold < static.Score(static.Infinity) && timeouts[p.ID] == "" {
-			out = append(out, p.warn(`backend outages count towards migration-threshold, and ban %q from one node after the other until a cleanup; add failure-timeout = "1min" to its meta`, p.ID))
+			out = append(out, p.warn(`backend outages count towards migration-threshold and eventually ban %q from every node; add failure-timeout = "1min" to its meta block`, p.ID))
 		}
 	}
 	return out
@@ -106,7 +106,7 @@ func clientNetwork(c *config) finding.List {
 			network, ok := vip.network()
 			if ok && network.Addr().String() == lb.params["address"] && c.heardOutside(network) && !c.mustReach(vip.top, lb.top) &&
 				!slices.ContainsFunc(slices.Concat(c.attributeLocations(vip.top), c.attributeLocations(lb.top)), testsNetwork) {
-				return finding.List{lb.warn("heartbeats also use a network other than %s, so a director that loses only the client network keeps the address; add reaches = [ROUTER]", network.Addr())}
+				return finding.List{lb.warn("heartbeats also use a network other than %s, so the virtual server does not fail over if its node loses only the client network; add reaches = [ROUTER]", network.Addr())}
 			}
 		}
 	}

@@ -15,7 +15,7 @@ var kindByPort = map[int]check.Kind{3306: check.MySQL, 3307: check.MySQL, 5432: 
 func harmfulChecks(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		if port, kind := p.bareCheck(); kind == check.MySQL {
-			out = append(out, p.warn("the tcp check of %s on port %d may get the node blocked by MySQL or MariaDB; write mysql in place of tcp", p.ID, port))
+			out = append(out, p.warn("the tcp check of %s on port %d may cause MySQL or MariaDB to block the node; write mysql in place of tcp", p.ID, port))
 		}
 	}
 	return out
@@ -25,7 +25,7 @@ func harmfulChecks(c *config) (out finding.List) {
 func shallowChecks(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		if port, kind := p.bareCheck(); kind != "" && kind != check.MySQL {
-			out = append(out, p.warn("the tcp check of %s on port %d passes while the server refuses all clients; write %s in place of tcp", p.ID, port, kind))
+			out = append(out, p.warn("the tcp check of %s on port %d passes even while the server refuses all clients; write %s in place of tcp", p.ID, port, kind))
 		}
 	}
 	return out

@@ -107,7 +107,7 @@ func writeAddresses(c *config) (out finding.List) {
 	for _, pair := range follows {
 		if address, clone := pair[0], pair[1]; address != nil && clone != nil && static.True(clone.Meta, "promotable") && !followed[clone] && hasAddress(address) {
 			followed[clone] = true // once is enough
-			out = append(out, warnOf(address, "%q may run beside a replica of %q, where clients cannot write; if it is meant for the primary, write with = [%[2]s.Promoted]", address.ID, clone.ID))
+			out = append(out, warnOf(address, "%q may run on a node with a read-only replica of %q; to keep the address with the primary, write with = [%[2]s.Promoted]", address.ID, clone.ID))
 		}
 	}
 	return out

@@ -45,7 +45,7 @@ func sharedBoards(c *config) (out finding.List) {
 			if !taken || old.node == node || told {
 				continue
 			}
-			f := warnOf(&r, "%q for %s has the address of %q for %s (%s): %s; use the address of the node's own BMC", r.ID, node, old.device.ID, old.node, old.device.Pos, harm)
+			f := warnOf(&r, "%q for %s has the same address as %q for %s (%s): %s; use the address of the node's own BMC", r.ID, node, old.device.ID, old.node, old.device.Pos, harm)
 			if old.device.ID == r.ID {
 				f = warnOf(&r, "%q controls one machine, but targets %s and %s: %s; give each node a fence block of its own", r.ID, old.node, node, harm)
 			}
@@ -120,7 +120,7 @@ func mixedPlugs(c *config) (out finding.List) {
 				continue
 			}
 			out = append(out, raise(finding.NeedsForce, warnOf(&r,
-				"%q fences %s by switching %q off, which %s: the wrong machine would be fenced; use the plug of %[2]s itself",
+				"%q fences %s by switching off the plug %q, which %s: the wrong machine would be fenced; use the plug of %[2]s itself",
 				r.ID, node, plug, which), node, plug))
 		}
 	}

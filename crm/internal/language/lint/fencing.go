@@ -51,7 +51,7 @@ func fencingDisabled(c *config) (out finding.List) {
 		return nil
 	}
 	for _, p := range pairs(c.Config.Options, fencingOptions...) {
-		out = append(out, warn(p.Pos, "a lost node is not fenced: its resources start elsewhere while they may still run there, and both copies write the same data; use only for testing"))
+		out = append(out, warn(p.Pos, "a lost node is not fenced: its resources start elsewhere while possibly still running on that node, which can corrupt data; use only for testing"))
 	}
 	return out
 }
@@ -60,7 +60,7 @@ func noFencing(c *config) finding.List {
 	if FencingOff(c.Config) || len(c.Config.Resources) == 0 || len(c.fences()) > 0 {
 		return nil
 	}
-	return finding.List{warnOf(&c.Config.Resources[0], "there is no fence device: when a node is lost, its resources cannot start elsewhere until an operator confirms that it is off")}
+	return finding.List{warnOf(&c.Config.Resources[0], "there is no fence device: when a node is lost, its resources cannot start elsewhere until an operator confirms that the node is off")}
 }
 
 func twoNodesUnfenced(c *config) finding.List {
@@ -68,13 +68,13 @@ func twoNodesUnfenced(c *config) finding.List {
 		return nil
 	}
 	last := c.Members[1]
-	return finding.List{warn(last.Pos, "the surviving node of two continues only after it has fenced the other, and there is no fence device: add a fence block, or a third node").About("", last.Name)}
+	return finding.List{warn(last.Pos, "a two-node cluster needs fencing to survive the loss of a node, but there is no fence device: add a fence block, or a third node").About("", last.Name)}
 }
 
 func majorityIgnored(c *config) (out finding.List) {
 	harm := "; only fencing prevents them from running twice"
 	if FencingOff(c.Config) {
-		harm = ", and without fencing the other nodes start them as well: both copies write the same data"
+		harm = ", and without fencing the other nodes also start these resources, so two copies write to the same data"
 	}
 	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
 		if strings.EqualFold(p.Value, "ignore") {
@@ -140,7 +140,7 @@ func (c *config) earlyStarts() map[*primitive]string {
 	out, requires := map[*primitive]string{}, c.inheritedMeta("requires")
 	for _, p := range c.primitives {
 		if v := strings.ToLower(requires[p.ID]); (v == "quorum" || v == "nothing") && !p.cloned {
-			out[p] = fmt.Sprintf("with requires = %q, %q starts elsewhere before its lost node is off", v, p.ID)
+			out[p] = fmt.Sprintf("with requires = %q, %q starts elsewhere before its lost node is confirmed to be powered off", v, p.ID)
 		}
 	}
 	return out

@@ -75,7 +75,7 @@ func nestedMounts(c *config) (out finding.List) {
 				how = "shows " + m.source
 			}
 			out = append(out, raise(finding.NeedsForce, m.warnAt("directory",
-				"%q %s, which is under %s of %q (%s), and is not tied to it: group them, %[4]q first",
+				"%q %s, which is under %s of %q (%s), but does not depend on that file system: put both into one group, %[4]q first",
 				m.ID, how, lower.directory, lower.ID, lower.at("directory")), lower.ID))
 		}
 	}
@@ -119,10 +119,10 @@ func removedMounts(c *config) (out finding.List) {
 				continue
 			}
 			if i := slices.IndexFunc(now, func(s mount) bool { return s.cloned || c.ties().carries(s, p) }); i < 0 {
-				out = append(out, p.warn("%q may run without %q after this change: in %s it would read and write the node's own disk", p.ID, m.ID, m.directory))
+				out = append(out, p.warn("%q may run without %q after this change, and would then access %s on the node's local disk", p.ID, m.ID, m.directory))
 				break
 			} else if now[i].params["device"] != m.params["device"] {
-				out = append(out, p.warn("%q gets another device in %s: unless that is the same disk or a copy, the service will see different data", p.ID, m.directory))
+				out = append(out, p.warn("%q would use a different device for %s: unless the new device is the same disk or a copy, the service will see different data", p.ID, m.directory))
 				break
 			}
 		}
@@ -157,7 +157,7 @@ func lateMounts(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		near := beside[t.place.find(p.ID)]
 		if len(near) > 0 && !p.cloned && p.mayKeepData() && !slices.ContainsFunc(near, func(m mount) bool { return t.carries(m, p) }) {
-			out = append(out, p.warn("%q does not wait for %q: if it uses %s, it reads and writes the node's own disk; write the file system first, or add after = [%[2]s]",
+			out = append(out, p.warn("%q does not wait for %q: it may access %s on the local disk before the mount; list the file system first, or add after = [%[2]s]",
 				p.ID, near[0].ID, near[0].directory))
 		}
 	}

@@ -22,7 +22,7 @@ func otherCluster(c *config) finding.List {
 		return nil
 	}
 	return finding.List{raise(finding.NeedsForce, warn(c.NameAt,
-		"this is the configuration of cluster %q, and this cluster is %q: neither the cluster name nor any node address matches", c.Name, c.ClusterNames[0]))}
+		"the configuration is for cluster %q, but this cluster is %q: neither the cluster name nor any node address matches", c.Name, c.ClusterNames[0]))}
 }
 
 func (c *config) compareAddresses() (wrong finding.List, right int) {
@@ -32,7 +32,7 @@ func (c *config) compareAddresses() (wrong finding.List, right int) {
 			if slices.ContainsFunc(has, func(own string) bool { return describesAddress(text, own) }) {
 				right++
 			} else if len(has) > 0 { // else it has not joined yet, or nobody was asked
-				wrong = append(wrong, warn(m.Pos, "node %q is reached at %s; editing its block cannot change that to %s: run 'crm cluster leave' there, and rejoin with --address %[3]s",
+				wrong = append(wrong, warn(m.Pos, "node %q has the address %s; editing its block cannot change it to %s: run 'crm cluster leave' on that node, and rejoin with --address %[3]s",
 					m.Name, strings.Join(has, ", "), text).About("", m.Name))
 			}
 		}

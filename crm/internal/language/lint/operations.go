@@ -70,7 +70,7 @@ func shortTimeouts(c *config) (out finding.List) {
 				if name == "stop" && p.Class == "systemd" && def.Timeout >= 10*time.Minute {
 					other = ", or shorten the unit's TimeoutStopSec on every node and run 'systemctl daemon-reload', so that a hung stop is detected sooner"
 				}
-				out = append(out, p.warn("%s advises %s for %s, and %q has %s%s; write op %[3]q { timeout = %[2]q }%[7]s",
+				out = append(out, p.warn("%s recommends a timeout of %s for %s, but %q has %s%s; write op %[3]q { timeout = %[2]q }%[7]s",
 					static.AgentName(p.Resource), static.Spell(def.Timeout), name, p.ID, static.Spell(have), harm, other))
 			}
 		}
@@ -156,7 +156,7 @@ func cloneChecks(c *config) (out finding.List) {
 			checks, _ := check.Parse(op.Check()) // the decoder reports a wrong one
 			for _, k := range checks {
 				if address := floating[static.IP(k.Host)]; address != "" && k.Kind != check.Exec {
-					out = append(out, raise(finding.NeedsForce, p.warn("each instance of %q would check %s, which %q puts on one node; omit address, so that each instance checks its own node", p.ID, k.Host, address), k.Host))
+					out = append(out, raise(finding.NeedsForce, p.warn("each instance of %q would check %s, which %q assigns to only one node; omit address, so that each instance checks its own node", p.ID, k.Host, address), k.Host))
 				}
 			}
 		}
@@ -178,7 +178,7 @@ func checkPorts(c *config) (out finding.List) {
 			continue
 		}
 		if asked := p.defaultPortBesides(own); asked > 0 {
-			out = append(out, p.warn("a check of %q tests port %d, which may belong to another service; write port = %d in it, or port = %[2]d if that is intended", p.ID, asked, own))
+			out = append(out, p.warn("a check of %q tests port %d, which may belong to another service; set port = %d in the check, or port = %[2]d to confirm the current port", p.ID, asked, own))
 		}
 	}
 	return out

@@ -59,20 +59,20 @@ func twoOwners(c *config) (out finding.List) {
 
 // conflictText says who has the thing, and what comes of a second owner.
 func conflictText(first, second owner) string {
-	harm := "stopping one resource would take it away from the other"
+	harm := "stopping either resource would also disrupt the other"
 	switch {
 	case first.node:
 		return fmt.Sprintf("node %q itself uses %s: stopping the resource would disconnect the node", first.id, second.what)
 	case first.id == second.id && !first.isDevice():
-		return fmt.Sprintf("%q is cloned, and %s may be on one node only: all copies but one would fail", first.id, second.what)
+		return fmt.Sprintf("%q is cloned, but %s can be active on only one node: all instances but one would fail", first.id, second.what)
 	case first.id == second.id:
-		return fmt.Sprintf("%q is cloned, and %s may be mounted on one node only: when two machines mount it, its file system is destroyed", first.id, second.what)
+		return fmt.Sprintf("%q is cloned, but %s may be mounted on one node only: mounting the device on two machines destroys its file system", first.id, second.what)
 	case second.isCommand():
 		return fmt.Sprintf("%q has %s (%s): the command will run twice; if you are renaming the resource, remove the old block", first.id, second.what, first.pos)
 	case first.top == slotsTop || second.top == slotsTop:
 		harm = "SBD slots and a file system overwrite each other"
 	case second.isDevice():
-		harm = "when two machines mount it, its file system is destroyed"
+		harm = "mounting the device on two machines destroys its file system"
 	}
 	return fmt.Sprintf("%q has %s already (%s): %s", first.id, second.what, first.pos, harm)
 }

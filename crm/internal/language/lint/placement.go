@@ -31,7 +31,7 @@ func groupStickiness(c *config) (out finding.List) {
 		if v := stickiness(g.Meta, c.Config.ResourceDefaults); v == "" || v == "0" {
 			out = append(out, warnOf(g, `the group %q moves back as soon as its old node returns, and is down during the move; write defaults "resource" { resource-stickiness = 100 }`, g.ID))
 		} else if positive, negative := strings.CutPrefix(v, "-"); negative {
-			out = append(out, warnOf(g, "with resource-stickiness = %s the group %q leaves its node whenever it can, and is down meanwhile; write %s", v, g.ID, positive))
+			out = append(out, warnOf(g, "with resource-stickiness = %s the group %q moves to another node whenever possible, and is down during each move; write %s", v, g.ID, positive))
 		}
 	}
 	return out
@@ -102,7 +102,7 @@ func tornApart(c *config) (out finding.List) {
 			if other := inGroup[group]; other != "" && group != "" {
 				out = append(out, raiseIf(true, warn(k.Pos, "%q keeps %s and %s apart, but all members of the group %q must run on one node", k.ID, other, name, group), k.ID, name))
 			} else if other := inSet[set]; other != "" && single[name] && k.Score == "-"+static.Infinity && !direct[pairOf(other, name)] {
-				out = append(out, raiseIf(false, warn(k.Pos, "%q keeps %s and %s apart, and other colocations tie them to one node: one of them cannot run, or a colocation has no effect", k.ID, other, name), k.ID, name))
+				out = append(out, raiseIf(false, warn(k.Pos, "%q keeps %s and %s apart, but other colocations keep them together: either one resource cannot run, or a colocation has no effect", k.ID, other, name), k.ID, name))
 			}
 			inGroup[group], inSet[set] = name, name
 		}
@@ -164,7 +164,7 @@ func unorderedAddresses(c *config) (out finding.List) {
 		follower, clone := c.tops[k.Resource], c.tops[k.With]
 		if cmp.Or(k.Score, static.Infinity) == static.Infinity && follower != nil && clone != nil &&
 			clone.Kind == policy.Clone && !ordered[clone] && !static.True(clone.Meta, "promotable") && hasAddress(follower) {
-			out = append(out, warnOf(follower, "%q runs with %q and does not wait for it, so clients can reach a node where the service is not running; add after = [%[2]s]", follower.ID, k.With))
+			out = append(out, warnOf(follower, "%q runs with %q but is not ordered after it, so clients can reach a node where the service is not running; add after = [%[2]s]", follower.ID, k.With))
 		}
 	}
 	return out
@@ -173,7 +173,7 @@ func unorderedAddresses(c *config) (out finding.List) {
 // untiedAddresses finds an address that a change parts from all services which it ran with, while one of them stays.
 func untiedAddresses(c *config) (out finding.List) {
 	for _, x := range c.partedAddresses() {
-		out = append(out, c.byID[x.Resource].warn("%q and %q may run on different nodes after this change, and clients would then reach no service; put both into one group, or add with = [%[2]s]", x.Resource, x.From))
+		out = append(out, c.byID[x.Resource].warn("%q and %q may run on different nodes after this change, making the service unreachable; put both into one group, or add with = [%[2]s]", x.Resource, x.From))
 	}
 	return out
 }

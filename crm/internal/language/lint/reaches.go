@@ -28,7 +28,7 @@ func ownReaches(c *config) (out finding.List) {
 	for _, need := range reach.Needs(c.Config) {
 		outside := func(text string) bool { return !own[static.IP(text)] && !static.IP(text).IsLoopback() }
 		if !slices.ContainsFunc(need.Addresses, outside) {
-			out = append(out, warnOf(need.Top, "'reaches' of %q lists only the cluster's own addresses, so it cannot detect that a node is cut off; specify the router", need.Top.ID))
+			out = append(out, warnOf(need.Top, "'reaches' of %q lists only the cluster's own addresses, so it cannot detect that a node is cut off; list a router's address", need.Top.ID))
 		}
 	}
 	return out

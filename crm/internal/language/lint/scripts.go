@@ -67,7 +67,7 @@ func addedStickiness(c *config) (out finding.List) {
 		}
 		for _, l := range c.attributeLocations(primary) {
 			if slices.ContainsFunc(l.Rules, isWeight) {
-				out = append(out, warnOf(follower, "the stickiness %s of %q also applies to %q, so the location %q may no longer move it; write meta { resource-stickiness = 0 } here",
+				out = append(out, warnOf(follower, "the stickiness %s of %q also applies to %q, so the location %q may fail to cause a move; write meta { resource-stickiness = 0 } here",
 					added, follower.ID, primary.ID, l.ID))
 				break
 			}
@@ -89,10 +89,10 @@ func outweighedScripts(c *config) (out finding.List) {
 		}
 		outweighed := func(r policy.Rule) bool { return static.Score(r.Score) > 0 && static.Score(r.Score) <= held+lead }
 		if i := slices.IndexFunc(l.Rules, outweighed); held > 0 && i >= 0 {
-			out = append(out, warnOf(top, "the total stickiness of %q is %d, so it may stay on a node that loses the score %s of the location %q; raise that score above %d",
+			out = append(out, warnOf(top, "the total stickiness of %q is %d, so the score %s of the location %q may be too low to move the resource; raise that score above %d",
 				top.ID, held, l.Rules[i].Score, l.ID, held+lead))
 		} else if held <= 0 && len(l.Rules) == 1 && isWeight(l.Rules[0]) && c.weightsOf(top) <= lead {
-			out = append(out, warnOf(top, "%q prefers its best node by %d, so it stays even if that node loses the score %s of the location %q; raise that score above %[2]d",
+			out = append(out, warnOf(top, "%q has a node preference of %d, so the score %s of the location %q is too low to move the resource; raise that score above %[2]d",
 				top.ID, lead, l.Rules[0].Score, l.ID))
 		}
 	}

@@ -71,9 +71,9 @@ func Standing(inForce *policy.Config, parted []Separation) (out finding.List) {
 	c := index(Input{Config: inForce, InForce: inForce})
 	c.old = c
 	for _, x := range parted {
-		f := finding.New(UntiedAddress, finding.Warn, "%s is no longer colocated with %s, so its clients may reach no service: put both into one group", x.Resource, x.From)
+		f := finding.New(UntiedAddress, finding.Warn, "%s is no longer colocated with %s, so clients may be unable to reach the service: put both into one group", x.Resource, x.From)
 		if from := c.byID[x.From]; from != nil && from.is(trait.Mount) {
-			f = finding.New(MountRemoved, finding.Warn, "%s is no longer tied to %s, and may run on a node's own disk: put both into one group, %[2]s first", x.Resource, x.From)
+			f = finding.New(MountRemoved, finding.Warn, "%s no longer depends on %s, and may use a node's local disk instead: put both into one group, %[2]s first", x.Resource, x.From)
 		}
 		f.Resource, f.Object = x.Resource, x.From
 		out = append(out, f)

@@ -94,7 +94,7 @@ var table = []lint{
 	},
 	{
 		TwoOwners, "Two owners", objection | standsIfCertain, twoOwners,
-		"An address, device, unit or server has two owners: two resources, two instances of a clone, or a resource and a node. Stopping one owner would also take it away from the other.",
+		"An address, device, unit or server has two owners: two resources, two instances of a clone, or a resource and a node. Stopping either owner would also disrupt the other.",
 		"Give each resource its own address, device, unit or server, or remove one resource.",
 	},
 	{
@@ -105,37 +105,37 @@ var table = []lint{
 	{
 		RemovedDatabase, "Attribute of a removed database", objection, removedDatabases,
 		"A rule tests an attribute of a database that the change removes or renames. The resources placed by that rule would stop.",
-		"Write the database's new name into the rule.",
+		"Update the rule to use the database's new name.",
 	},
 	{
 		FloatingCheck, "One address for all instances", objection | stands, cloneChecks,
-		"All instances of a clone check an address that only one node has, so all are restarted for one fault.",
-		"Leave address out of the check.",
+		"Every instance of a clone checks the same address, which is active on only one node. A failure on that node would restart all instances.",
+		"Remove the 'address' argument from the check.",
 	},
 	{
 		NestedMounts, "Nested mounts", objection | stands, nestedMounts,
-		"A file system is mounted inside another without a constraint between them. One can hide the other or block its unmount, which gets the node fenced.",
-		"Put both into one group, the outer one first, or write an order and a colocation.",
+		"A file system is mounted inside another without a constraint between them. The outer file system can hide the inner file system or fail to unmount. A failed unmount causes the node to be fenced.",
+		"Put both file systems into one group, with the outer file system first. Alternatively, add an order and a colocation constraint.",
 	},
 	{
 		PathOnMount, "Not tied to its file system", objection | stands, pathsOnMounts,
-		"A resource has a path on a file system that may be mounted on another node. It would use the node's own disk.",
-		"Put both into one group, the file system first, or write an order and a colocation.",
+		"A resource uses a path on a cluster-managed file system, but can run on a node where that file system is not mounted. The resource would then use the node's local disk.",
+		"Put the file system and the resource into one group, with the file system first. Alternatively, add an order and a colocation constraint.",
 	},
 	{
 		MountRemoved, "Without its file system", objection | grave, removedMounts,
-		"The change removes a file system from a service that remains, or changes its device. The service would run on different data.",
-		"Keep the file system before the service, or stop the service and move its data first. To separate them on purpose, write a colocation with the score 0.",
+		"After this change, a service would run without its file system, or the file system would use a different device. The service would no longer see its current data.",
+		"Keep the file system ordered before the service, or stop the service and move its data first. If the service no longer needs the file system, add a colocation between the two with a score of 0.",
 	},
 	{
 		WrongTrackedScript, "Wrong tracked script", objection, wrongLoops,
-		"An earlier version imported a keepalived script as a shell loop, and an environment variable of that resource is invalid. The script would count as always failing or always passing.",
+		"A resource that runs a keepalived tracking script in a shell loop has an invalid environment variable. Earlier versions of 'crm import' created such resources. The script would count as always failing or always passing.",
 		"Correct the variable, or replace the shell loop with a resource that uses the built-in agent \"track\".",
 	},
 	{
 		WrongMachine, "Wrong machine", objection | stands, all(sharedBoards, mixedPlugs),
-		"Two nodes are configured with the same BMC or power plug, or a node is configured with another node's. A healthy node would be fenced, and the lost node considered off while it still runs.",
-		"Give each node the address or the plug of its own machine.",
+		"The fence device of one node points to the BMC or power plug of another node. Fencing would power off a healthy node, and the cluster would treat the lost node as powered off although it may still be running.",
+		"Configure each node's fence device with the BMC address or power plug of that node.",
 	},
 	{
 		BalancerWithoutAddress, "Address not in the group", advice, strayBalancers,
@@ -149,13 +149,13 @@ var table = []lint{
 	},
 	{
 		NoWayBack, "No return path", advice, noWayBack,
-		`With return = "route", clients hang unless the servers answer through the director.`,
+		`With return = "route", clients hang unless the backend servers route their replies through the node that runs the virtual server.`,
 		`Add a vip as the servers' gateway, or write return = "masquerade".`,
 	},
 	{syntax.WithoutEffect, "Parameter without effect", advice, fenceActionParams, "", ""},
 	{
 		FencingDisabled, "Fencing disabled", advice | grave, fencingDisabled,
-		"Fencing is disabled. A lost node's resources start elsewhere while they may still run there. With two nodes and no witness, neither takes over.",
+		"Fencing is disabled. The resources of a lost node are started elsewhere although they may still be running on that node. In a two-node cluster without a witness, no failover takes place.",
 		"Except in a test cluster, add a fence device and remove fencing-enabled = false.",
 	},
 	{
@@ -165,17 +165,17 @@ var table = []lint{
 	},
 	{
 		FencePlan, "Fencing", advice, fencePlans,
-		"The devices and levels leave a node without fencing, or a setting of a device is wrong.",
+		"A node cannot be fenced with the configured fence devices and levels, or a fence device has an invalid setting.",
 		"Correct the device or the topology, and run 'crm fence test NODE'.",
 	},
 	{
 		MajorityIgnored, "Majority ignored", advice | grave, majorityIgnored,
 		`With no-quorum-policy = "ignore", a node that is cut off keeps running its resources. Only fencing prevents them from running twice.`,
-		"Remove the option. Two nodes with a fence device do not need it.",
+		"Remove the option. A two-node cluster with a fence device does not need it.",
 	},
 	{
 		TwoNodesUnfenced, "Two nodes", advice, twoNodesUnfenced,
-		"The surviving node of two continues only after it has fenced the other, and there is no fence device.",
+		"In a two-node cluster, the surviving node can take over only after it has fenced the failed node, but no fence device is configured.",
 		"Add a fence block or a third node.",
 	},
 	{
@@ -185,45 +185,45 @@ var table = []lint{
 	},
 	{
 		OtherCluster, "Another cluster", advice, otherCluster,
-		"The documents name another cluster. If they belong to that cluster, their fence devices would power off its machines.",
+		"The configuration specifies the name of a different cluster. If the files were written for that cluster, the fence devices that they define would power off that cluster's machines.",
 		"Check that the files are meant for this cluster.",
 	},
 	{Contradiction, "Contradiction", advice, opposedColocations, "", ""},
 	{
 		CheckWithoutPort, "Check without a port", advice, checkPorts,
 		"A check uses its protocol's default port, but the resource specifies a different one. The check may be testing another service.",
-		"Write the port into the check.",
+		"Set the port explicitly in the check.",
 	},
 	{
 		BareCheck, "Check without the protocol", advice | stands, harmfulChecks,
 		"A tcp check only opens a connection, so it passes even while a database or mail server refuses all clients. MySQL and MariaDB may also count the check's connections as errors and block the node, if the node is busy or connects through a proxy.",
-		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server unblocks a node.`,
+		`Use a "mysql", "postgres" or "smtp" check instead; these checks need no credentials. If MySQL has already blocked a node, run FLUSH HOSTS on the database server.`,
 	},
 	{BareCheck, "Check without the protocol", advice, shallowChecks, "", ""},
 	{
 		QuorumWithoutTimeout, "Quorum without failure-timeout", advice, serverQuorums,
-		"Outages of the servers count as failures of the virtual server, and ban it from one node after the other.",
-		"Add a failure-timeout to its meta block.",
+		"Outages of the backend servers count as failures of the virtual server. Repeated outages eventually ban the virtual server from every node.",
+		"Add a failure-timeout to the virtual server's meta block.",
 	},
 	{
 		StickinessAddsUp, "Stickiness adds up", advice, addedStickiness,
-		"The stickiness of a colocated resource is added to a resource's own. The total may exceed the score of a location rule, which then no longer moves the resource.",
+		"A resource's stickiness includes the stickiness of the resources that are colocated with it. The total may exceed the score of a location rule, which then no longer moves the resource.",
 		"Set resource-stickiness = 0 on the dependent resource.",
 	},
 	{
 		ScriptOutweighed, "Script outweighed", advice, outweighedScripts,
 		"A preference or stickiness has a higher score than a tracked script, so the resource stays on a node where the script fails.",
-		"Raise the score of the script's location, or lower the preference or the stickiness.",
+		"Raise the score of the location constraint that uses the script's result, or lower the resource's node preference or stickiness.",
 	},
 	{
 		ClientNetwork, "Clients' network not tested", advice, all(clientNetwork, ownReaches),
-		"The cluster uses a different network from the clients. A director that loses only the client network, but still has a carrier, keeps the address.",
-		`Write reaches = ["10.0.0.1"] into the group, with the clients' router and, if the servers are on a separate network, a machine on that network.`,
+		"Cluster heartbeats and client traffic use different networks. If the node that runs the virtual server loses connectivity to the clients while its link stays up, the virtual server does not fail over.",
+		`Add reaches = ["10.0.0.1"] to the group, using the address of the clients' router. If the backend servers are on a separate network, also list a host on that network.`,
 	},
 	{
 		ServiceUnderScript, "Service under a tracked script", advice, trackedServices,
 		"A service may start only on nodes where a tracked script passes. If the script tests that same service, the script keeps failing once the service is down, so the service never restarts.",
-		"Remove the script with its location, colocation and order blocks, and give the service a check. If the script tests something else, use -F.",
+		"Replace the tracked script and its location, colocation and order blocks with a check block in the service. If the script does not test this service, apply the change with -F.",
 	},
 	{
 		UnorderedAddress, "No order", advice, unorderedAddresses,
@@ -232,13 +232,13 @@ var table = []lint{
 	},
 	{
 		UntiedAddress, "Without its service", advice, untiedAddresses,
-		"The change separates an address from the services that it ran with.",
-		"Put both into one group, or add with = [THE_SERVICE] to the address. To separate them on purpose, write a colocation with the score 0.",
+		"After this change, a virtual IP address may run on a different node from the services that use it.",
+		"Put the address and the service into one group, or add with = [THE_SERVICE] to the address. If the separation is intended, add a colocation between the two with a score of 0.",
 	},
 	{
 		NoWriteAddress, "No address for the primary", advice, writeAddresses,
-		"No address follows the promoted instance, so clients may reach a replica and cannot write.",
-		"Write with = [THE_CLONE.Promoted] in the address for writers.",
+		"No virtual IP address is colocated with the promoted instance, so clients may connect to a read-only replica.",
+		"Add with = [THE_CLONE.Promoted] to the address resource that clients use for writes.",
 	},
 	{
 		LateMount, "Before its file system", advice, lateMounts,
@@ -247,12 +247,12 @@ var table = []lint{
 	},
 	{
 		MayRunTwice, "May run twice", advice | objection | stands, mayRunTwice,
-		`With requires = "quorum" or "nothing", a resource starts elsewhere before its lost node is off.`,
+		`With requires = "quorum" or "nothing", a resource starts elsewhere before its lost node is confirmed to be powered off.`,
 		"Remove the 'requires' setting, unless the resource can safely run on two nodes.",
 	},
 	{
 		NotOnePrimary, "Not exactly one primary", advice | objection | stands, primaries,
-		"A built-in database would have no primary, or several.",
+		"A database managed by a built-in agent would have either no primary or more than one primary.",
 		"Add promotable {}, and leave promoted-max at 1.",
 	},
 	{
@@ -266,7 +266,7 @@ var table = []lint{
 	},
 	{
 		NoStickiness, "No stickiness", advice, groupStickiness,
-		"A group without a positive stickiness moves when a node returns, and is down meanwhile.",
+		"A group without a positive resource-stickiness moves back when its previous node rejoins the cluster, and is unavailable during the move.",
 		`Write defaults "resource" { resource-stickiness = 100 }. If the group should move back, set its own stickiness to 0.`,
 	},
 	{
@@ -277,21 +277,21 @@ var table = []lint{
 	{
 		BusyMonitor, "Busy monitor", advice, busyMonitor,
 		"A monitor runs more than once a second, which keeps a CPU busy.",
-		"Use 10s. The built-in agents detect most failures immediately anyway.",
+		"Use an interval of 10s. The built-in agents detect most failures immediately anyway.",
 	},
 	{
 		HopelessTimeout, "Hopeless timeout", advice | grave | stands, all(hopelessFencing, hopelessTimeouts),
-		"A timeout is below one second, which no agent or fence device can reliably meet. A failed stop fences the node.",
+		"A timeout is below one second, which no agent or fence device can reliably meet. If a stop times out, the node is fenced.",
 		"Check the timeout's unit: \"ms\" means milliseconds.",
 	},
 	{
 		ShortTimeout, "Short timeout", advice, shortTimeouts,
-		"The timeout of a start or stop is shorter than the agent advises. A failed stop fences the node.",
-		"Write the advised timeout into the op block.",
+		"The timeout of a start or stop is shorter than the agent recommends. If a stop times out, the node is fenced.",
+		"Set the recommended timeout in the op block.",
 	},
 	{
 		DataAtRisk, "Data at risk", advice | standsIfCertain, dataAtRisk,
-		"A non-cluster file system may be mounted elsewhere before its lost node is off. Mounting it twice destroys it.",
+		"A non-cluster file system may be mounted elsewhere before its lost node is confirmed to be powered off. Mounting it twice destroys it.",
 		"Add a fence device, and remove the 'requires' setting from the resource.",
 	},
 }
@@ -300,7 +300,7 @@ var table = []lint{
 var ocfRedis = finding.Explanation{
 	Meaning: "The agent ocf:heartbeat:redis does not compare the replicas' data, so a stale replica can be promoted and overwrite the others.",
 	Remedy: "Switch to the built-in agent: note the primary, stop the resource, run 'crm secret set redis' with the existing password, " +
-		"move the replicas' files out of their data directories, replace the document with that of 'crm new redis', and apply it. " +
+		"move the replicas' files out of their data directories, replace the document with the output of 'crm new redis', and apply it. " +
 		`See "Switching from the OCF agent" in docs/redis.md.`,
 }
 

@@ -17,7 +17,7 @@ const InsteadOfBundles = "run the containers from systemd units, or with ocf:hea
 // unsupported finds remote nodes, guests, bundles and tickets.
 func unsupported(c *config) (out finding.List) {
 	remote := func(name string, at policy.Pos) {
-		out = append(out, raise(finding.Refuse, warn(at, "this version does not have remote nodes and guests: let the machine behind %q join as a node of its own ('crm cluster join')", name), "node", name))
+		out = append(out, raise(finding.Refuse, warn(at, "this version does not have remote nodes and guests: add the machine of %q as a full cluster node ('crm cluster join')", name), "node", name))
 	}
 	guests := func(meta []policy.NVSet) {
 		for _, p := range pairs(meta, "remote-node") {
@@ -52,7 +52,7 @@ func unsupported(c *config) (out finding.List) {
 			for _, s := range t.Sets {
 				held = append(held, s.Resources...)
 			}
-			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: nothing can grant %q, so resources that need it would be stopped. Remove it, and use 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
+			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: %q cannot be granted, so resources that need it would stop. Remove the ticket, and use 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
 		}
 	}
 	return out
@@ -63,7 +63,7 @@ var idleOptions = []struct {
 	instead string
 	names   []string
 }{
-	{"node-action-limit limits the concurrent actions on each node", []string{"batch-limit", "load-threshold"}},
+	{"use node-action-limit to limit the concurrent actions on each node", []string{"batch-limit", "load-threshold"}},
 	{"only an operation's own timeout applies", []string{"cluster-delay"}},
 	{"there is no such limit", []string{"cluster-ipc-limit"}},
 	{"the cluster rechecks automatically when a rule or a time limit requires it", []string{"cluster-recheck-interval"}},
@@ -72,7 +72,7 @@ var idleOptions = []struct {
 	{"a node that is still running after being fenced stops its resources", []string{"fence-reaction", "fencing-reaction"}},
 	{"failed fencing is retried until the node is off or has rejoined", []string{"fencing-max-attempts", "stonith-max-attempts"}},
 	{"there are no remote nodes", []string{"fence-remote-without-quorum"}},
-	{"write a watchdog block into the cluster block, and fence \"watchdog\" or fence \"sbd\"", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
+	{"add a watchdog block to the cluster block, and define a fence \"watchdog\" or fence \"sbd\" device", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
 	{"scheduling decisions are not saved to files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
 	{"a node that shuts down has five minutes to hand over its resources", []string{"shutdown-escalation"}},
 	{"the resources of a node that shuts down move to other nodes", []string{"shutdown-lock", "shutdown-lock-limit"}},

@@ -266,7 +266,7 @@ func (a *Adoption) rejoin(ctx context.Context, rec *record) (now *snapshot, err 
 	if rec.Node == "" {
 		return a.Pacemaker.query(ctx)
 	}
-	a.step("waiting for Pacemaker; this takes 20 s on a node without peers")
+	a.step("waiting for Pacemaker; this takes 20 s if no other node runs Pacemaker yet")
 	err = await(ctx, func() error {
 		if now, err = a.Pacemaker.query(ctx); err == nil && (slices.Contains(now.absent(), rec.Node) || now.Status.DC == "") {
 			return fmt.Errorf("%s has not joined Pacemaker's cluster: see 'crm_mon -1'", rec.Node)
@@ -289,7 +289,7 @@ func (a *Adoption) rejoin(ctx context.Context, rec *record) (now *snapshot, err 
 		have := now.attributes(rec.Node)
 		for name, value := range rec.Attributes {
 			if _, ok := have[name]; !ok && value != "" {
-				return fmt.Errorf("the attribute %s has not reached the CIB", name)
+				return fmt.Errorf("the attribute %s has not been written to the CIB", name)
 			}
 		}
 		return nil

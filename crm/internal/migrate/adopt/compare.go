@@ -114,7 +114,7 @@ func graphSteps(text []byte, failed string) ([]string, error) {
 		Events     []action `xml:"synapse>action_set>crm_event"`
 	}
 	if err := xml.Unmarshal(text, &graph); err != nil {
-		return nil, fmt.Errorf("the graph of crm_simulate: %w", err)
+		return nil, fmt.Errorf("cannot read the transition graph from crm_simulate: %w", err)
 	}
 	steps := []string{}
 	for _, a := range slices.Concat(graph.Operations, graph.Events) {

@@ -59,10 +59,10 @@ func (s *Survey) export(st *state.State, m *marker, old *snapshot, installed hea
 // plugin of cluster-glue becomes that plugin again.
 func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot) {
 	if !slices.Equal(s.Nodes, old.nodes()) {
-		s.refuse("Holdfast has the nodes %s, and Pacemaker had %s: they must be the same", strings.Join(s.Nodes, ", "), strings.Join(old.nodes(), ", "))
+		s.refuse("Holdfast has the nodes %s, and Pacemaker had %s: the two node lists must match", strings.Join(s.Nodes, ", "), strings.Join(old.nodes(), ", "))
 	}
 	if d.Cluster.Watchdog != nil {
-		s.refuse("the watchdog would reset the last nodes to return to Pacemaker, because they lose quorum: remove the watchdog block first")
+		s.refuse("the last nodes in Holdfast would lose quorum during the return to Pacemaker and be reset by the watchdog: remove the watchdog block first")
 	}
 	if len(st.Removed) > 0 {
 		s.refuse("deleted resources have not stopped yet: see 'crm status'")
@@ -86,7 +86,7 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 		s.remark(f.Name, "Pacemaker does not manage files: the file stays on the nodes unchanged")
 	}
 	for _, j := range d.Jobs {
-		s.remark(j.Name, "Pacemaker has no jobs: left out")
+		s.remark(j.Name, "Pacemaker does not support jobs, so the job is left out")
 	}
 	for _, alert := range d.Alerts {
 		if alert.Kind != "script" {

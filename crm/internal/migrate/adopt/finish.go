@@ -32,7 +32,7 @@ func (a *Adoption) joinedState(ctx context.Context, node string) (st *state.Stat
 func notMembers(st *state.State, nodes ...string) error {
 	for _, name := range nodes {
 		if n := st.Nodes[name]; n == nil || n.Phase != state.PhaseMember {
-			return refusef("node %s is not online in Holdfast: see 'crm cluster status', and run this again when it is", name)
+			return refusef("node %s is not online in Holdfast: see 'crm cluster status', and repeat this command when the node is online", name)
 		}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (a *Adoption) configure(ctx context.Context, st *state.State, m *marker, ol
 			return err
 		}
 	}
-	a.step("copying standby, bans and promotion scores")
+	a.step("copying standby states, bans and promotion scores")
 	if err := a.copySettings(ctx, t); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (a *Adoption) commit(ctx context.Context, t *translation) error {
 	case refused.Kind == api.Stale: // the commit of an interrupted run has arrived meanwhile
 		return nil
 	case refused.Kind == api.Invalid:
-		return refusef("the configuration was refused; correct %s, 'crm apply' it, and run this again: %v", path, err)
+		return refusef("the configuration was refused; correct %s, apply it with 'crm apply', and repeat this command: %v", path, err)
 	}
 	return err
 }
@@ -165,7 +165,7 @@ func (a *Adoption) probe(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	if len(dry.Notes) > 0 {
-		return nil, refusef("Holdfast stays in maintenance: %s; run this again", strings.Join(dry.Notes, "; "))
+		return nil, refusef("Holdfast stays in maintenance: %s; repeat this command", strings.Join(dry.Notes, "; "))
 	}
 	return planSteps(dry.Plan.Actions, st.Config.Policy, ""), nil
 }
@@ -197,7 +197,7 @@ func (a *Adoption) accept(manager string, steps []string) error {
 	case a.Force:
 		a.step("ending maintenance; %s will %s", manager, strings.Join(steps, ", "))
 	default:
-		return refusef("%s stays in maintenance, because it would %s; run this again with -F to accept that", manager, strings.Join(steps, ", "))
+		return refusef("%s stays in maintenance, because it would otherwise %s; to allow these actions, repeat this command with -F", manager, strings.Join(steps, ", "))
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (a *Adoption) Forward(ctx context.Context) (*Result, error) {
 }
 
 func (a *Adoption) goingBack() error {
-	return refusef("the cluster is being returned to Pacemaker: finish that with '%s --back' on each node", a.Command)
+	return refusef("the cluster is being returned to Pacemaker: to finish, run '%s --back' on each node", a.Command)
 }
 
 // prepare does all that comes before Pacemaker is blocked on this node, and saves the record.
@@ -142,7 +142,7 @@ func (a *Adoption) pause(ctx context.Context, old *snapshot, m *marker, node str
 		case err != nil:
 			return err
 		case !now.inMaintenance():
-			return errors.New("a second maintenance-mode in the CIB prevents Pacemaker from entering maintenance: delete it")
+			return errors.New("a second maintenance-mode property in the CIB prevents Pacemaker from entering maintenance: delete that property")
 		}
 		return now.busy()
 	})

@@ -42,7 +42,7 @@ func parseMarker(text string) (*marker, error) {
 	}
 	m := &marker{}
 	if err := json.Unmarshal([]byte(text), m); err != nil {
-		return nil, fmt.Errorf("%s has a value that this program did not write: %w", markerName, err)
+		return nil, fmt.Errorf("%s has a value that was not written by Holdfast: %w", markerName, err)
 	}
 	return m, nil
 }

@@ -75,7 +75,7 @@ func (s *Survey) surveySelfFencing(old *snapshot) {
 		sbd = sbd || r.Class == model.FenceClass && slices.Contains([]string{"external/sbd", "fence_sbd", "fence_watchdog"}, r.Type)
 	}
 	if sbd {
-		s.refuse("the cluster uses sbd, which holds the watchdog and resets a node that loses Pacemaker or its quorum: change to another fence device and disable sbd first")
+		s.refuse("the cluster uses sbd, which would reset a node when Pacemaker stops or loses quorum: change to another fence device and disable sbd first")
 	}
 	if p := old.option("no-quorum-policy"); strings.EqualFold(p, "suicide") || strings.EqualFold(p, "fence") {
 		s.refuse("no-quorum-policy=%s could fence the nodes that are adopted last: set the option to 'stop' first", p)

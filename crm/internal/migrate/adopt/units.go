@@ -91,7 +91,7 @@ func (p *Pacemaker) surveyUnits(ctx context.Context, s *Survey) error {
 		return err
 	}
 	if mode != "process" && mode != "none" {
-		s.refuse("%s has KillMode=%s, so its stop would kill the services that it has started: set KillMode=process", units[0], mode)
+		s.refuse("%s has KillMode=%s, so stopping the unit would kill the services that it has started: set KillMode=process", units[0], mode)
 	}
 	seen := slices.Concat(units, companions)
 	for _, unit := range units {

@@ -59,7 +59,7 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 		out = out.With(config.Document{Name: d.Name, Text: text})
 	}
 	if !found {
-		return set, fmt.Errorf("%q is a node, which gets its name when it joins", old)
+		return set, fmt.Errorf("%q is a node and cannot be renamed: a node's name is set when it joins the cluster", old)
 	}
 	if isJob {
 		return config.SetExpression(out, name, "renamed-from", hclformat.Quote(old))

@@ -118,7 +118,7 @@ func dissolve(c *model.Cluster, r *model.Resource, successors []string) {
 // writes a message, and relies on the sbd daemon that runs with Pacemaker.
 func remarkFenceSBD(c *model.Cluster, r *model.Resource) {
 	if r.Type == "fence_sbd" {
-		c.Remark(r.ID, "fence_sbd relies on the sbd daemon, which stops with Pacemaker; so that Holdfast watches the disks itself, write:", fmt.Sprintf(`fence "sbd" %q { … }`, r.ID))
+		c.Remark(r.ID, "fence_sbd relies on the sbd daemon, which stops with Pacemaker; to have Holdfast monitor the SBD disks instead, write:", fmt.Sprintf(`fence "sbd" %q { … }`, r.ID))
 	}
 }
 
@@ -152,7 +152,7 @@ func remarkLeftovers(c *model.Cluster) {
 	for _, k := range c.Config.Constraints {
 		if k.Location != nil && strings.HasPrefix(k.ID(), "cli-") {
 			c.At = originOf(c, k.ID()).Pos
-			c.Remark(k.ID(), "a move or ban has left this constraint, and each apply of this file restores it; to remove it, run:", "crm configure delete "+k.ID())
+			c.Remark(k.ID(), "this constraint was created by a move or ban, and is restored whenever this file is applied; to remove the constraint, run:", "crm configure delete "+k.ID())
 		}
 	}
 }

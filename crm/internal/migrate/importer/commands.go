@@ -44,7 +44,7 @@ func (in *reader) readScript(file, text string) error {
 		return changed, err
 	})
 	if err == nil && changes == 0 {
-		return fmt.Errorf("%s: the script runs no pcs or crm command that configures a cluster; commands behind ssh or in other files are not followed", file)
+		return fmt.Errorf("%s: the script runs no pcs or crm command that configures a cluster; commands run through ssh or from other files are not imported", file)
 	}
 	return err
 }
@@ -70,9 +70,9 @@ func (in *reader) command(c script.Command) (changed bool, err error) {
 		}
 		in.cluster.Remark("", "the configuration commands given to "+program+" are left out: put them on lines of their own", "")
 	case program == "." || program == "source":
-		in.cluster.Remark("", "the file that the script reads here is left out, with its commands and variables; to import them, replace this line with the file's contents", "")
+		in.cluster.Remark("", "the commands and variables in the file sourced here are left out; to import them, replace this line with the file's contents", "")
 	case program == "?":
-		in.cluster.Remark("", "cannot determine from the script which command this is, so it is left out", "")
+		in.cluster.Remark("", "cannot determine which command this line runs, so the line is left out", "")
 	case runsScript(words, c.InputLine > 0):
 		in.cluster.Remark("", "the script that is run here is left out; if it configures the cluster, import it too:", "crm import "+in.cluster.At.File+" FILE")
 	}

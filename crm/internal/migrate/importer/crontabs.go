@@ -24,7 +24,7 @@ func importCrontabs(files []File, opt Options) (*Result, error) {
 			continue
 		}
 		if !isCrontab(f) && firstStatement(f.Text) != "" {
-			return nil, fmt.Errorf("%s:1: this is not a crontab, but other files are: import them separately", f.Name)
+			return nil, fmt.Errorf("%s:1: this is not a crontab, but other input files are: import them separately", f.Name)
 		}
 		if err := withinLimit(f); err != nil {
 			return nil, err

@@ -192,7 +192,7 @@ func (in *reader) mended(file, text string, repairs ...func(file, text string) (
 
 func withinLimit(f File) error {
 	if len(f.Text) > MaxText {
-		return fmt.Errorf("%s:%d: the file exceeds %d MiB here, the limit for anything but a CIB", f.Name, 1+bytes.Count(f.Text[:MaxText], []byte("\n")), MaxText>>20)
+		return fmt.Errorf("%s:%d: the file exceeds %d MiB here, which is the limit for all formats except a CIB", f.Name, 1+bytes.Count(f.Text[:MaxText], []byte("\n")), MaxText>>20)
 	}
 	return nil
 }
@@ -214,7 +214,7 @@ func importKeepalived(files []File, opt Options) (*Result, error) {
 	var own []keepalived.File
 	for _, f := range files {
 		if !isKeepalived(f) {
-			return nil, fmt.Errorf("%s:1: this is not a keepalived.conf, but other files are: import them separately", f.Name)
+			return nil, fmt.Errorf("%s:1: this is not a keepalived.conf, but other input files are: import them separately", f.Name)
 		}
 		if err := withinLimit(f); err != nil {
 			return nil, err

@@ -39,13 +39,13 @@ func dropObsolete(c *model.Cluster) {
 		r.Meta = without(r.Meta, func(_ policy.NVSet, p policy.Pair) bool {
 			isolates := p.Name == "isolation" || strings.HasPrefix(p.Name, "isolation-")
 			if isolates {
-				c.Remark(r.ID, p.Name+" is left out: only Pacemaker 1 has it", "")
+				c.Remark(r.ID, p.Name+" is left out: it exists only in Pacemaker 1", "")
 			}
 			return isolates
 		})
 		requires := func(p policy.Pair) bool {
 			if p.Name == "requires" {
-				c.Remark(r.ID, "the operation attribute 'requires' is left out: only Pacemaker 1 has it; if it is still wanted, write in the meta block:", argument(p.Name, p.Value))
+				c.Remark(r.ID, "the operation attribute 'requires' is left out: it exists only in Pacemaker 1; if it is still wanted, write in the meta block:", argument(p.Name, p.Value))
 			}
 			return p.Name == "requires"
 		}
@@ -67,11 +67,11 @@ func obsoleteOption(c *model.Cluster, s policy.NVSet, p policy.Pair) bool {
 		c.Remark("", p.Name+" is left out: the configured default for "+moved.Name+" takes precedence", "")
 	case section != hclindex.Options && len(s.Rules) == 0:
 		model.Update(c.Section(section), moved)
-		c.Remark("", p.Name+" becomes the default of "+moved.Name+", as in Pacemaker 1; later versions ignore or refuse it", "")
+		c.Remark("", p.Name+" becomes the default of "+moved.Name+", as in Pacemaker 1; later versions ignore or reject this option", "")
 	case slices.Contains(oldSpellings, p.Name) && config.IsOption(dashed):
 		c.Remark("", p.Name+" is left out: only Pacemaker 1 has this spelling; if it is still wanted, write in the options block:", argument(dashed, p.Value))
 	case slices.Contains(removedOptions, dashed), slices.Contains(oldSpellings, p.Name), p.Name == "cluster-infrastructure" && slices.Contains(oldStacks, p.Value):
-		c.Remark("", p.Name+" is left out: only Pacemaker 1 has it", "")
+		c.Remark("", p.Name+" is left out: it exists only in Pacemaker 1", "")
 	default:
 		return false
 	}

@@ -116,7 +116,7 @@ func declared(r *Result, open []openVariable) (*Result, error) {
 		blocks = fmt.Appendf(blocks, "variable %q {\n  type = string\n}\n\n", name)
 		r.Remarks = append(r.Remarks, Remark{
 			Pos: model.PosOf(v.missing), Object: "$" + v.name,
-			Text:  "its value cannot be determined from the script, so it becomes a variable; give it a default, or run:",
+			Text:  "this value cannot be determined from the script, so it becomes a variable; give the variable a default, or run:",
 			Write: "crm apply --var " + name + "=VALUE FILE",
 		})
 	}

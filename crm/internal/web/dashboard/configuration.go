@@ -114,7 +114,7 @@ func (a action) candidate(ctx context.Context, c *api.Client) (api.Candidate, er
 	}
 	present, exists := now.Set().Document(a.Document)
 	if exists && a.Document != a.Opened {
-		return api.Candidate{}, &api.Error{Kind: api.Exists, Message: "there is a document " + a.Document + " already: choose another name, or edit that one"}
+		return api.Candidate{}, &api.Error{Kind: api.Exists, Message: "the document " + a.Document + " already exists: choose another name, or edit the existing document"}
 	}
 	text, err := a.rebased(ctx, c, now, present)
 	if err != nil {

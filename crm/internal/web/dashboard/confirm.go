@@ -101,7 +101,7 @@ func undecidedPage(p *proposal, digest string, err error) *page {
 	e := apiError(err)
 	p.Plan, p.Refused = &planView{Digest: digest}, e.Message
 	if e.Kind == api.Unknown || e.Kind == api.Timeout {
-		p.Refused = "the cluster has not answered in time"
+		p.Refused = "the cluster did not respond in time"
 	}
 	return &page{Title: p.Title, Template: "undecided", Data: p, Status: e.HTTPStatus()}
 }
@@ -132,7 +132,7 @@ func (d *Dashboard) cutsOff(r *http.Request, p *api.Plan) []string {
 		return []string{"This turns remote access off, and disconnects this page. To turn it on again you need a shell on a node."}
 	}
 	address := local.AddrPort().Addr().Unmap()
-	const then = ", the address that this page uses. The page then reconnects to a node's own address, if this browser trusts one."
+	const then = ", the address that this page uses. The page then reconnects to a node's own address, if this browser trusts that node's certificate."
 	if names := clusterChange(p, "remote-names"); lists(names.Old, address) && !lists(names.New, address) {
 		return []string{"This removes the remote-names entry " + address.String() + then}
 	}

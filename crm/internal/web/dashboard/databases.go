@@ -93,9 +93,9 @@ func outlook(st *api.Status, silent, primaries, heirs []string, dataUnknown bool
 	case dataUnknown && against != "":
 		return badge{warning, heir + " could be promoted, but " + against + "."}
 	case dataUnknown:
-		return badge{warning, "It is unknown whether " + heir + " has the data to take over from " + primary + "."}
+		return badge{warning, "It is unknown whether " + heir + " has recent enough data to take over from " + primary + "."}
 	case against != "":
-		return badge{warning, heir + " has the data to take over from " + primary + ", but " + against + "."}
+		return badge{warning, heir + " has recent enough data to take over from " + primary + ", but " + against + "."}
 	}
 	return badge{good, "If " + primary + " fails now, " + heir + " takes over."}
 }

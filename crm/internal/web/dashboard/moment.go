@@ -62,7 +62,7 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 // refused, because the audit would record that as a try.
 func (d *Dashboard) tellChanges(r *http.Request, m *moment) {
 	if !d.rights(r).Has(api.RoleConfigure) {
-		m.Hidden = "You need the role configure to see the configuration changes."
+		m.Hidden = "You need the configure role to see the configuration changes."
 		return
 	}
 	changes, err := changesOf(r.Context(), d.client, m.Version)

@@ -55,7 +55,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 	for _, n := range nodes {
 		if n.Silent && st.Cluster.Quorum {
 			silent := notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Since: unheardSince(st, n.Name)}
-			silent.Detail = st.Node + " receives no heartbeats from this node. The node will be fenced if no other member receives them either."
+			silent.Detail = st.Node + " receives no heartbeats from this node. If no other member receives its heartbeats either, the node will be fenced."
 			out = append(out, silent.inMaintenance(st))
 		}
 	}

@@ -64,7 +64,7 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Code, n.Detail = health.AwaitsFencing, row.ID+" was on "+row.Places[0].Node+", which does not answer."
 		n.waitsFor = row.Places[0].Node
 	case row.badge == notPromoted && len(st.Fencing) > 0:
-		n.Code, n.Detail = health.AwaitsFencing, "No instance of "+row.primitive+" is promoted before "+st.Fencing[0].Target+" is fenced."
+		n.Code, n.Detail = health.AwaitsFencing, "No instance of "+row.primitive+" can be promoted until "+st.Fencing[0].Target+" is fenced."
 		n.waitsFor = st.Fencing[0].Target
 	case row.badge == crashing:
 		n.Code, n.Since, n.Detail = f.Code, f.Since, f.Text
@@ -124,7 +124,7 @@ func (n notice) bySettings(st *api.Status, row resourceRow) notice {
 		case m.Undo == start.command() && (m.Undo == row.blocked.Fix || own && lookup.Meta(state.FindResource(st.Shape, m.Object), "target-role") == string(policy.RoleUnpromoted)):
 			n = n.remedy("Set manually: "+m.Text+".", start)
 		case m.Undo == ready.command() && own && !st.Options.Maintenance:
-			n = n.remedy(m.Object+" is in maintenance, so it is not started until that ends.", ready)
+			n = n.remedy(m.Object+" is in maintenance, so it is not started until maintenance ends.", ready)
 		}
 	}
 	return n.inMaintenance(st)
@@ -139,7 +139,7 @@ func (n notice) afterChange(st *api.Status, failures []api.Finding) notice {
 		return n
 	}
 	if after := n.Since.Sub(st.Config.At.Truncate(time.Second)); after >= 0 && after < soon {
-		n.Advice = strings.TrimSpace(fmt.Sprintf("This began within a minute of configuration version %d, by %s. %s", st.Config.Version, st.Config.Author, n.Advice))
+		n.Advice = strings.TrimSpace(fmt.Sprintf("The outage began within a minute of configuration version %d, applied by %s. %s", st.Config.Version, st.Config.Author, n.Advice))
 		n.Remedies = append(n.Remedies, action{Do: "rollback", Version: strconv.FormatInt(st.Config.Version-1, 10)}.button())
 	}
 	return n

@@ -105,7 +105,7 @@ func (v *planView) markDown(primitives []string, now *api.Status) {
 // Gist is the plan in a few words.
 func (v *planView) Gist() string {
 	if len(v.Down) > 0 {
-		return "Goes down and stays down: " + plain.Few(v.Down, 8)
+		return "Will stop and remain stopped: " + plain.Few(v.Down, 8)
 	}
 	var parts []string
 	for _, o := range v.Outcomes {
@@ -155,7 +155,7 @@ func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 	}
 	for _, m := range p.Moves {
 		if m.Stops() && !slices.Contains(p.AfterPromotion, m.Resource) {
-			add(m.Resource, badge{bad, "Stops"}, "runs nowhere afterwards; now on "+placesText(m.From))
+			add(m.Resource, badge{bad, "Stops"}, "will not run on any node; currently on "+placesText(m.From))
 		}
 	}
 	for _, name := range p.AfterPromotion {

@@ -214,7 +214,7 @@ func (d *Dashboard) askChecks(ctx context.Context, p *progress, f followed, step
 		}
 		r := results[at]
 		p.Lines = append(p.Lines, outcome{badge: checkFails, Text: r.Resource + " on " + r.Node + ": " + r.Asked + ": " + r.Answer})
-		if p.badge = (badge{warning, "Done, but a check fails"}); justStarted(name, events) {
+		if p.badge = (badge{warning, "Done, but a check is failing"}); justStarted(name, events) {
 			p.badge, p.Over = badge{busy, "In progress"}, false
 			return
 		}

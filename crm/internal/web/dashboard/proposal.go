@@ -67,7 +67,7 @@ func (p *proposal) aboutAction(st *api.Status) []string {
 		}
 	case "rollback":
 		if to, err := version(p.Version); err == nil && st.Config.Version-to > 1 {
-			return []string{fmt.Sprintf("This undoes all of the versions %d to %d.", to+1, st.Config.Version)}
+			return []string{fmt.Sprintf("This reverts configuration versions %d through %d.", to+1, st.Config.Version)}
 		}
 	}
 	return nil

@@ -141,7 +141,7 @@ func (s *Server) checkCertificate(key string) error {
 	}
 	switch who, expires := c.Name+" (certificate)", time.UnixMilli(c.Expires); {
 	case !known:
-		return refusef("", "the certificate %.12s is not among those that this node knows: see 'crm access certificates'", key)
+		return refusef("", "the certificate %.12s is not known to this node: see 'crm access certificates'", key)
 	case c.Revoked != 0:
 		return refusef(who, "the certificate %s of %s was revoked at %s", c.ID(), c.Name, when(time.UnixMilli(c.Revoked)))
 	case !time.Now().Before(expires):

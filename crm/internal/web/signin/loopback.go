@@ -109,7 +109,7 @@ func (b *Loopback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusOK, "you have signed out, and 'crm dashboard --listen' has exited")
 		b.signOut()
 	case strings.HasPrefix(r.URL.Path, "/v1/access/"):
-		refuse(http.StatusForbidden, "a session cannot manage links, tokens or certificates")
+		refuse(http.StatusForbidden, "a browser session cannot manage sign-in links, tokens or certificates")
 	default:
 		clear(w.Header()) // the proxy adds the daemon's headers, and each must appear once
 		b.proxy.ServeHTTP(w, r)

@@ -108,7 +108,7 @@ func (s *Server) Obtain(conn io.ReadWriter) error {
 	}
 	file := s.cfg.ObtainedFile
 	if err := durable.WriteFile(file, answer, 0o600); err != nil {
-		s.cfg.Log.Warn("after a restart, this observer serves HTTPS only once it reaches a voter", "error", err)
+		s.cfg.Log.Warn("after a restart, this observer will be unable to serve HTTPS until it connects to a voting node", "error", err)
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (o *obtainedCertificates) use(text []byte) error {
 			return err
 		}
 		if !o.key.PublicKey.Equal(leaf.PublicKey) {
-			return fmt.Errorf("the certificate of %.80q is for another key", host)
+			return fmt.Errorf("the certificate of %.80q was issued for a different key", host)
 		}
 		set.byHost[host] = tls.Certificate{Certificate: [][]byte{der}, PrivateKey: o.key, Leaf: leaf}
 	}

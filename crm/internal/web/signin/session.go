@@ -82,7 +82,7 @@ func (s *Server) signOut(w http.ResponseWriter, r *http.Request, c *caller) {
 	s.signOuts.add(c.token)
 	s.open.endVoid(s.stillCounts)
 	if !s.publishSignOut(r.Context(), c.token) {
-		s.problem(w, r, http.StatusOK, "you have signed out of this node. Your session stays valid on the other nodes until the cluster accepts changes again")
+		s.problem(w, r, http.StatusOK, "you have signed out of this node. Your session stays valid on the other nodes until the cluster is able to record the sign-out")
 		return
 	}
 	s.problem(w, r, http.StatusOK, "you have signed out")

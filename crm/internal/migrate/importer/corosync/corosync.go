@@ -66,7 +66,7 @@ func Read(c *model.Cluster, file, text string) error {
 	nodes := root.all("nodelist", "node")
 	if len(nodes) == 0 {
 		c.At = policy.Pos{File: file}
-		c.Remark("", "there is no nodelist, so no node is described; each node is added when it joins:", "crm cluster join TOKEN")
+		c.Remark("", "there is no nodelist, so no nodes are imported; each node is added when it joins:", "crm cluster join TOKEN")
 	}
 	seen := map[string]int{}
 	for _, n := range nodes {
@@ -153,7 +153,7 @@ func node(c *model.Cluster, n *entry, seen map[string]int) error {
 		c.NeedsWitness("quorum_votes of " + name)
 	}
 	if _, err := netip.ParseAddr(name); err == nil && n.get("name") == "" {
-		c.Remark(name, "this node has no name, and is left out; with its host name, write:", `node "NAME" { address = ["`+strings.Join(addresses, `", "`)+`"] }`)
+		c.Remark(name, "this node has no name, and is left out; to add the node, fill in its host name and write:", `node "NAME" { address = ["`+strings.Join(addresses, `", "`)+`"] }`)
 		return nil
 	}
 	c.AddMember(name, addresses)
@@ -188,11 +188,11 @@ func parse(file, text string) (*entry, error) {
 			m := token().FindStringSubmatch(rest)
 			switch inside := open[len(open)-1]; {
 			case m == nil:
-				return fail(i+1, `%q is not understood: corosync.conf has "NAME {", "NAME: VALUE" and "}"`, rest)
+				return fail(i+1, `%q is not understood: expected "NAME {", "NAME: VALUE" or "}"`, rest)
 			case m[0][0] == '#':
 				comments = append(comments, m[5])
 			case m[4] != "" && len(open) == 1:
-				return fail(i+1, `this "}" closes no section`)
+				return fail(i+1, `this "}" has no matching "{"`)
 			case m[4] != "":
 				open, comments = open[:len(open)-1], nil
 			default:
@@ -206,7 +206,7 @@ func parse(file, text string) (*entry, error) {
 		}
 	}
 	if last := open[len(open)-1]; len(open) > 1 {
-		return fail(last.line, "the section %q is not closed: is the file cut off?", last.name)
+		return fail(last.line, "the section %q is not closed: is the file truncated?", last.name)
 	}
 	return open[0], nil
 }

@@ -100,7 +100,7 @@ func (r *Reader) change(w model.Words) error {
 	case w.At("param", "meta", "utilization", "attribute"):
 		return r.setValue(verb, w)
 	default:
-		c.Remark("", "this command operates a running cluster, and is left out; if it is still wanted, run:", "crm "+typed)
+		c.Remark("", "this command acts on a running cluster, and is left out; if you still need its effect, run:", "crm "+typed)
 	}
 	return nil
 }

@@ -191,7 +191,7 @@ func narrow(right *config.Permission, word string) error {
 	}
 	steps, ok := shortcuts[kind]
 	if !ok {
-		return fmt.Errorf("%q names no part of the configuration: write xpath:PATH, ref:ID or type:ELEMENT", word)
+		return fmt.Errorf("%q does not select any part of the configuration: write xpath:PATH, ref:ID or type:ELEMENT", word)
 	}
 	for _, argument := range strings.Split(word, ":")[1:] {
 		steps = strings.Replace(steps, "?", "'"+argument+"'", 1)

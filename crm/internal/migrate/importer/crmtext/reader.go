@@ -39,7 +39,7 @@ func (r *Reader) Read(text string, start policy.Pos) error {
 		at := policy.Pos{File: start.File, Line: start.Line + l.number}
 		c.At = at
 		if i == len(all)-1 && !complete { // crmsh accepts this too
-			c.Remark("", "this statement ends with a backslash, and no line follows: is the file cut off?", "")
+			c.Remark("", "this statement ends with a backslash, and no line follows: is the file truncated?", "")
 		}
 		if l.repair != "" {
 			c.Remark("", l.repair, "")
@@ -122,11 +122,11 @@ func (r *Reader) resource(s *Statement) error {
 	for i, op := range s.Resource.Operations.List {
 		if op.Name == "monitor" && op.Interval == "" {
 			s.Resource.Operations.List[i].Interval = "0s"
-			c.Remark(s.ID, "a monitor without an interval only sets up the probe, and does not repeat; to watch the resource, write:", `op "monitor" { interval = "10s" }`)
+			c.Remark(s.ID, "a monitor without an interval runs only once, as a probe; to monitor the resource regularly, write:", `op "monitor" { interval = "10s" }`)
 		}
 	}
 	for _, name := range s.Valueless() {
-		c.Remark(s.ID, "the parameter "+name+" has no value, and so no effect; remove it, or write:", name+` = "VALUE"`)
+		c.Remark(s.ID, "the parameter "+name+" has no value and therefore has no effect; remove it, or write:", name+` = "VALUE"`)
 	}
 	if len(s.Members) > 0 {
 		r.waiting = append(r.waiting, reference{s, c.At})

@@ -118,11 +118,11 @@ func (r *Reader) Read(file, text string) error {
 		case set != nil:
 			r.set(unquoted(set[1]), unquoted(set[2]))
 		default:
-			return fmt.Errorf("%s:%d: this is neither NAME=VALUE, nor five fields of a schedule with a command; cron does not support continuation lines", file, r.at.Line)
+			return fmt.Errorf("%s:%d: expected NAME=VALUE, or five schedule fields followed by a command; cron does not support continuation lines", file, r.at.Line)
 		}
 	}
 	if r.at.Line = 1; len(r.Jobs) > before {
-		r.remark("each job runs on one node, never overlaps its previous run, and runs once to catch up on missed times; remove its line from the crontabs of all nodes")
+		r.remark("each job runs on one node, without overlapping runs, and catches up once after missed runs; remove the imported lines from the crontabs of all nodes")
 	}
 	return nil
 }
@@ -152,9 +152,9 @@ func (r *Reader) form(file string, all []string) (owner string, system bool) {
 	case may && known:
 		r.remark("the word after each schedule is read as a user; if this is a user's own crontab, import it with --user NAME")
 	case may:
-		r.remark("the word after each schedule is read as a program, which runs as root; import it with --user NAME, or with --system if that word is a user")
+		r.remark("the word after each schedule is read as a program to run as root; use --user NAME to run as another user, or --system if that word is a user name")
 	default:
-		r.remark("the file does not say whose crontab it is, so its jobs run as root; import it with --user NAME to change that")
+		r.remark("the owner of this crontab is unknown, so its jobs run as root; to run them as another user, import it with --user NAME")
 	}
 	return "", may && known
 }
@@ -261,7 +261,7 @@ func (r *Reader) times(spec *jobstate.Spec) error {
 	}
 	switch _, err := schedule.Parse(spec.Schedule, time.UTC); {
 	case errors.Is(err, schedule.ErrNever):
-		r.remark("%s never occurs, so the job has no schedule", spec.Schedule)
+		r.remark("%s never occurs, so the job is imported without a schedule", spec.Schedule)
 		spec.Schedule = ""
 	case err != nil:
 		return fmt.Errorf("%.40q: %w", spec.Schedule, err)

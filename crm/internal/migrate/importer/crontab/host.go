@@ -95,7 +95,7 @@ func hostZone(host fs.FS) (string, error) {
 			return "", nil
 		}
 		if zone = zoneWithData(host, data); zone == "" {
-			return "", errors.New("/etc/localtime does not match a known time zone: name cron's zone with --timezone")
+			return "", errors.New("/etc/localtime does not match a known time zone: specify cron's time zone with --timezone")
 		}
 	}
 	return strings.TrimPrefix(strings.TrimPrefix(zone, "posix/"), "Etc/UTC"), nil

@@ -190,7 +190,7 @@ func (t *translator) virtualMAC(in *instance, ip netip.Addr) string {
 		t.remark(source, "", "use_vmac: each address needs its own MAC. The first address keeps the VRRP MAC; the others get new MACs, which are announced on the network")
 		return fmt.Sprintf("02:5e:%02x:%02x:%02x:%02x", in.macs>>8, in.macs&0xff, family, id)
 	}
-	t.remark(source, "", "use_vmac: the interface is named vmac-XXXXXXXX now; correct firewall rules and scripts that name the old one")
+	t.remark(source, "", "use_vmac: the interface is now named vmac-XXXXXXXX; update firewall rules and scripts that use the old name")
 	for _, word := range []string{in.vmac.word(1), in.vmac.word(2)} {
 		switch strings.Count(strings.TrimSuffix(word, ":"), ":") {
 		case 5:
@@ -228,7 +228,7 @@ func (t *translator) countsAsFault(item *statement) bool {
 		return false
 	}
 	if at := slices.Index(item.words, "weight"); at > 0 && item.word(at+1) != "0" {
-		t.remark(item, "", "%s: weight %s only changed the priority. Now a failure of this interface moves the addresses, or stops them if it is down on all nodes", item.keyword(), item.word(at+1))
+		t.remark(item, "", "%s: weight %s only changed the VRRP priority. Now the addresses move if this interface fails, and stop if it fails on all nodes", item.keyword(), item.word(at+1))
 	}
 	return true
 }

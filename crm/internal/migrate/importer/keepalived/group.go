@@ -70,7 +70,7 @@ func (t *translator) syncGroups() map[*statement]*group {
 			for _, name := range item.words {
 				switch instance := instances[name]; {
 				case instance == nil:
-					t.remark(item, "", "%s: there is no vrrp_instance %s, so it is not a member", s, name)
+					t.remark(item, "", "%s: there is no vrrp_instance %s, so that group member is left out", s, name)
 				case groupOf[instance] != nil:
 					t.fail(item, "the instance %s is already in %s", name, groupOf[instance].sync)
 				default:
@@ -130,7 +130,7 @@ func (t *translator) notifications(g *group) {
 		b.head = newBlock("resource", "process", name).head
 		b.add(monitor())
 		g.add(b)
-		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts only on nodes that gain or lose the addresses, and ignores their results. If they start a service, add it to the group:", name)
+		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts only on nodes that gain or lose the addresses, ignoring failures. Add any service that they start to the group:", name)
 	}
 }
 
@@ -154,7 +154,7 @@ func (t *translator) notifier(owner, s *statement) (parameters *block, first *st
 	if down == nil {
 		down = s.last("notify_stop")
 	} else if stop := s.last("notify_stop"); stop != nil {
-		t.remark(stop, "", "notify_stop is left out: notify_backup runs whenever the node gives up the addresses, also when Holdfast is stopped there")
+		t.remark(stop, "", "notify_stop is left out: notify_backup runs whenever the node gives up the addresses, including when Holdfast stops on that node")
 	}
 	b := newBlock("params")
 	scripts := slices.DeleteFunc([]*statement{up, down, both}, func(s *statement) bool { return s == nil })

@@ -27,9 +27,9 @@ func (t *translator) handOver(s *statement, command string) {
 	switch {
 	case !endsKeepalived(command):
 	case s.is("script"):
-		t.remark(s, "exit 1", finding+"Track the script without a weight, replace that step with the following, and import again:", s.keyword())
+		t.remark(s, "exit 1", finding+"Track the script without a weight, replace the keepalived command with the following, and import again:", s.keyword())
 	default:
-		t.remark(s, "crm resource ban GROUP NODE", finding+"Remove that step. If it reacts to a service that fails, put the service into the group "+
-			"as a resource, or track it. To hand over manually, run:", s.keyword())
+		t.remark(s, "crm resource ban GROUP NODE", finding+"Remove that command. If it handles a service failure, put the service into the group "+
+			"as a resource, or track it. To fail over manually, run:", s.keyword())
 	}
 }

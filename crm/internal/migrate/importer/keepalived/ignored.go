@@ -67,7 +67,7 @@ func (t *translator) dropIgnored(root *statement) {
 			if kind := map[string]string{"track_script": "vrrp_script", "track_process": "vrrp_track_process"}[list.keyword()]; kind != "" {
 				t.drop(list, func(item *statement) string {
 					if key := kind + " " + item.keyword(); later[key] && !defined[key] {
-						return "keepalived ignores it, because its " + kind + " comes later in the file; to use it, move that definition up and import again"
+						return "keepalived ignores this entry, because its " + kind + " comes later in the file; to use it, move that definition up and import again"
 					}
 					return ""
 				})
@@ -137,9 +137,9 @@ func (t *translator) dropMisplaced(block *statement, place string) {
 		}
 		switch homes, listed := places[s.keyword()]; {
 		case listed && !among(homes, place):
-			return "keepalived ignores it in this place"
+			return "keepalived ignores this keyword at this position"
 		case s.is("sh-port", "mh-port") && s.keyword() != scheduler+"-port":
-			return "keepalived ignores it unless its lb_algo appears above it"
+			return "keepalived ignores this option unless the matching lb_algo comes first"
 		case !s.block && place != "top" && (among(trackLists, s.keyword()) || s.is("virtual_ipaddress", "virtual_ipaddress_excluded", "virtual_routes", "virtual_rules", "group")):
 			return "the opening { is missing, so keepalived ignores this line and misreads the next lines"
 		}
@@ -175,7 +175,7 @@ func givenTwice(loser, winner *statement) string {
 	if winner.pos.File != loser.pos.File {
 		at = winner.pos.String()
 	}
-	return "it is given twice, and keepalived uses the definition in " + at
+	return "the setting appears twice, and keepalived uses the definition in " + at
 }
 
 // dropItems removes what a block tracks a second time, and addresses with two devices.
@@ -194,7 +194,7 @@ func (t *translator) dropItems(block *statement) {
 			case twice == "dev" && strings.HasPrefix(list.keyword(), "virtual_ipaddress"):
 				return "keepalived skips an address that specifies 'dev' twice"
 			case twice != "":
-				t.remark(item, "", "%s: %s is given twice; keepalived takes the %s", item.keyword(), twice, map[bool]string{true: "first", false: "last"}[tracks])
+				t.remark(item, "", "%s: %s is given twice; keepalived uses the %s value", item.keyword(), twice, map[bool]string{true: "first", false: "last"}[tracks])
 			}
 			first[key] = item
 			return ""

@@ -125,9 +125,9 @@ func (t *translator) aboutTheCluster() {
 	none, others := &statement{}, t.remarks
 	t.remarks = nil
 	t.remark(none, fmt.Sprintf(`fence "AGENT" "power" { targets = [%s] }`, nodes),
-		"fencing: unlike keepalived, Holdfast takes over from a lost node only when that node is certainly off. Add a fence device ('crm ra list stonith'):")
+		"fencing: unlike keepalived, Holdfast takes over from a lost node only after that node is powered off. Add a fence device ('crm ra list stonith'):")
 	t.remark(none, "options { fencing-enabled = false }",
-		"fencing: alternatively, disable fencing. That requires three voters (two nodes need a witness), and a hung node may then cause a duplicate address:")
+		"fencing: alternatively, disable fencing. You then need three nodes, or two nodes and a witness, and a hung node may cause a duplicate address:")
 	if slices.ContainsFunc(t.top, func(s *statement) bool { return s.is("vrrp_instance") }) {
 		t.remark(none, `reaches = ["ROUTER"]`, "networks: a node that is cut off from the network keeps its virtual addresses as long as its link is up. To move them in that case, add to each group:")
 	}

@@ -19,21 +19,21 @@ var needless = model.Pattern(`^(virtual_router_id|advert_int|authentication|unic
 // advice is what to do about the keywords that are left out and matter.
 var advice = []struct{ keywords, text, write string }{
 	{"static_ipaddress static_routes static_rules", "static settings belong in the node's own network configuration", ""},
-	{"notify_fault notify_deleted notify_master_rx_lower_pri", "Holdfast has no such state; an alert can report failures to a script", `alert "script" "NAME" { path = "/PATH" }`},
+	{"notify_fault notify_deleted notify_master_rx_lower_pri", "Holdfast has no equivalent of this VRRP event; to run a script on failures, use an alert", `alert "script" "NAME" { path = "/PATH" }`},
 	{
 		"notify_up notify_down quorum_up quorum_down notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script",
-		"an alert can call a script, with CRM_alert_* variables in place of arguments", `alert "script" "NAME" { path = "/PATH" }`,
+		"use an alert to call the script, which then receives CRM_alert_* environment variables instead of arguments", `alert "script" "NAME" { path = "/PATH" }`,
 	},
-	{"lvs_sync_daemon lvs_sync_daemon_interface", "the connections of a virtual server are no longer synchronized to other nodes, so they are lost whenever the director changes", ""},
+	{"lvs_sync_daemon lvs_sync_daemon_interface", "the connections of a virtual server are no longer synchronized to other nodes, so they are lost whenever the virtual server moves", ""},
 	{"preempt_delay", "the addresses return to the preferred node as soon as it is ready. To keep them where they are, add to the group", "meta { resource-stickiness = 1000 }"},
-	{"vrrp_strict strict_mode no_accept", "packets to the addresses are always accepted; use the firewall if they must not be", ""},
+	{"vrrp_strict strict_mode no_accept", "packets sent to the virtual addresses are always accepted; use a firewall to block them", ""},
 	{"digest", "checks cannot compare digests. Specify a text that the page contains", `body = "TEXT"`},
 	{"regex regex_options", "checks match only plain text", `body = "TEXT"`},
 	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that performs this test instead, and import again", ""},
 	{"FILE_CHECK BFD_CHECK", "an exec check can perform this test instead", `check "exec" { command = "/PATH" }`},
 	{"alpha", "a server that has not been checked yet gets connections only while no other server is healthy", ""},
-	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
-	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
+	{"misc_dynamic", "every non-zero exit code now counts as a failure. To change a server's weight from a script, run", "crm lb weight RESOURCE SERVER WEIGHT"},
+	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. Before planned maintenance, drain the server", "crm lb drain RESOURCE SERVER"},
 	{"persistence_granularity persistence_engine", "sticky connections are always based on the client's full IP address", ""},
 	{"vrrp_script vrrp_track_process virtual_server_group", "nothing refers to it", ""},
 	{"SSL", "checks accept any server certificate and send no client certificate. To verify the servers, replace 'insecure' with", `ca-file = "/PATH"`},
@@ -85,5 +85,5 @@ func (t *translator) leftOut(same []*statement) {
 			return
 		}
 	}
-	t.remark(same[0], "", "%s is left out: it has no equivalent, or is not a keyword in this place", what)
+	t.remark(same[0], "", "%s is left out: it has no equivalent, or is not a valid keyword at this position", what)
 }

@@ -27,7 +27,7 @@ func (t *translator) mail() {
 		return
 	}
 	b := newBlock("alert", "mail", t.name("notification_email", list))
-	b.comments = []string{` Also mails every start and stop. For fewer mails, add select = ["nodes", "fencing", "servers"].`}
+	b.comments = []string{` This alert also sends mail for every resource start and stop. To receive less mail, add select = ["nodes", "fencing", "servers"].`}
 	b.setText("to", recipients[0], list)
 	b.setText("from", t.value(sender), sender)
 	b.setText("smtp", net.JoinHostPort(relay.word(1), strconv.Itoa(int(cmp.Or(t.port(relay, relay.word(2)), 25)))), relay)

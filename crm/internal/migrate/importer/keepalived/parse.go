@@ -123,7 +123,7 @@ func split(l line) (tokens []token, comment string, err error) {
 		case unicode.IsSpace(c):
 			rest = rest[1:]
 		case template().MatchString(string(rest[:min(len(rest), 2)])):
-			return nil, "", errorAt(l.pos, "this is a template with placeholders; import the file that is made from it")
+			return nil, "", errorAt(l.pos, "this is a template with placeholders; import the rendered file instead")
 		case c == '{' || c == '}':
 			tokens, rest = append(tokens, token{string(c), true}), rest[1:]
 		default:

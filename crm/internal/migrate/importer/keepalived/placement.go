@@ -28,14 +28,14 @@ func (t *translator) groupRanks(g *group) []rank {
 	for _, instance := range g.instances[1:] {
 		ranks = slices.DeleteFunc(ranks, func(r rank) bool { return !slices.Contains(t.owners[instance], r.node) })
 		if len(ranks) == 0 {
-			t.fail(g.sync, "no node has all instances of %s", g.sync)
+			t.fail(g.sync, "no node defines all VRRP instances of %s", g.sync)
 			return t.ranks[first]
 		}
 	}
 	for _, instance := range g.instances {
 		own := slices.DeleteFunc(slices.Clone(t.ranks[instance]), func(r rank) bool { return !slices.Contains(nodesOf(ranks), r.node) })
 		if len(own) < len(t.ranks[instance]) {
-			t.remark(g.sync, "", "%s: not every node has all its instances, so the group runs only on %s", g.sync, strings.Join(nodesOf(ranks), ", "))
+			t.remark(g.sync, "", "%s: some nodes do not define all of its VRRP instances, so the group runs only on %s", g.sync, strings.Join(nodesOf(ranks), ", "))
 		}
 		if highest(own).node != highest(ranks).node {
 			t.remark(instance, "", "%s: its priorities favour %s, but are ignored because the whole group uses the priorities of %s", instance, highest(own).node, first)
@@ -55,7 +55,7 @@ func nodesOf(ranks []rank) (names []string) {
 // keepalived had, such as a third voter. One node's file does not name the others, so it gives none.
 func (t *translator) confine(resource string, nodes []string, s *statement) []*block {
 	if len(t.nodes) < 2 {
-		t.remark(s, "avoids = [NODE]", "%s may run on every node of the cluster: one node's file does not name the others. Import all nodes' files together, or write:", resource)
+		t.remark(s, "avoids = [NODE]", "%s may run on every node of the cluster, because a single file does not list the nodes. Import all nodes' files together, or write:", resource)
 		return nil
 	}
 	var others []string
@@ -77,7 +77,7 @@ func (t *translator) preferences(g *group, equal, weighted bool) {
 	instance := g.instances[0]
 	switch {
 	case len(t.nodes) < 2 && g.ranks[0].preempts:
-		t.remark(instance, "prefers = { NODE = 100 }", "%s: one node's file does not show which node is preferred. Import the files of all nodes together, or add to the group:", instance)
+		t.remark(instance, "prefers = { NODE = 100 }", "%s: the preferred node cannot be determined from a single file. Import the files of all nodes together, or add to the group:", instance)
 		return
 	case len(t.nodes) < 2:
 		return

@@ -40,7 +40,7 @@ func (t *translator) virtualServers() {
 			continue
 		}
 		if s.last("protocol") == nil {
-			t.remark(s, "protocol UDP", "%s names no protocol, and is read as TCP. keepalived 2 takes UDP: if that is meant, import again with:", s)
+			t.remark(s, "protocol UDP", "%s names no protocol, and is read as TCP. keepalived 2 defaults to UDP; if you need UDP, import again with:", s)
 		}
 		for _, listen := range listeners {
 			key := protocol + " " + listen.String()
@@ -58,7 +58,7 @@ func (t *translator) virtualServers() {
 func unsupported(s *statement, protocol string, listeners []netip.AddrPort) string {
 	switch {
 	case protocol != "tcp" && protocol != "udp":
-		return "only TCP and UDP are balanced"
+		return "only TCP and UDP can be load-balanced"
 	case len(listeners) == 0:
 		return "a virtual server needs an address and a port, and cannot select by firewall mark"
 	case slices.ContainsFunc(listeners, func(a netip.AddrPort) bool { return a.Port() == 0 }):
@@ -149,7 +149,7 @@ func (t *translator) virtualServer(s service, protocol string) {
 	b.add(monitor())
 	b.comments = takeComments(s.statement)
 	if len(t.namespaces) > 0 {
-		t.remark(s.statement, "", "%s: a virtual server works in the node's own network namespace, and not in that of net_namespace", s)
+		t.remark(s.statement, "", "%s: a virtual server runs in the node's default network namespace; net_namespace does not apply to it", s)
 	}
 	if g != nil {
 		if lacking := slices.DeleteFunc(nodesOf(g.ranks), func(node string) bool { return slices.Contains(t.owners[s.statement], node) }); len(lacking) > 0 {
@@ -165,8 +165,8 @@ func (t *translator) virtualServer(s service, protocol string) {
 		return
 	}
 	t.output[s.statement] = slices.Concat(t.output[s.statement], []*block{b}, t.confine(name, t.owners[s.statement], s.statement))
-	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address. A virtual server "+
-		"runs on one node only, so put it into a group, followed by its address:", s)
+	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has this address. A virtual server "+
+		"runs on one node only, so put it into a group, followed by a vip:", s)
 }
 
 // orderBefore starts a virtual server before its addresses: a node that has one and does not balance
@@ -213,7 +213,7 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 	case "fo", "ovf":
 		t.remark(algorithm, `sorry = "ADDRESS:PORT"`, "%s preferred the server with the highest weight. Now all servers get connections. To keep a server in reserve, replace its block and 'all-failed' with:", algorithm)
 	default:
-		t.remark(algorithm, "", "%s has no equivalent: a hash spreads new connections by the servers' weights, whatever their load", algorithm)
+		t.remark(algorithm, "", "%s has no equivalent: new connections are distributed by a weighted hash, regardless of server load", algorithm)
 	}
 	return name != "rr" && name != "lc"
 }
@@ -283,12 +283,12 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		}
 		if count > 1 {
 			b.set("quorum", count, quorum)
-			t.remark(quorum, "", "%s was a sum of weights, and now means %d healthy servers. With fewer, the virtual server fails and moves; the healthy servers still get connections", quorum, count)
+			t.remark(quorum, "", "%s now means %d healthy servers, not a sum of weights. Below that number, the virtual server fails over, but still forwards to healthy servers", quorum, count)
 			if weights[0] == 0 {
 				t.remark(quorum, "", "%s: keepalived did not count servers with weight 0 toward the quorum, but Holdfast does. Remove such servers, or raise the quorum by their number", quorum)
 			}
 		} else {
-			t.remark(quorum, "", "%s is left out: Holdfast counts servers instead of weights, and one server had enough weight. A sorry server is used only when all servers fail", quorum)
+			t.remark(quorum, "", "%s is left out: a single healthy server had enough weight to reach this quorum. A sorry server is used only when all servers fail", quorum)
 		}
 	}
 	t.sorryServer(b, s)

@@ -43,7 +43,7 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 		if one.weight == 0 && len(one.nodes) == len(g.ranks) {
 			g.constraints = append(g.constraints, t.withTracker(g, one.item, definition))
 		} else if len(one.nodes) < len(g.ranks) {
-			t.remark(one.item, "", "%s is tracked with these settings only on %s, as before: the other nodes' files differ", one.item.keyword(), strings.Join(one.nodes, ", "))
+			t.remark(one.item, "", "%s is tracked with these settings only on %s, because the other nodes' keepalived files differ", one.item.keyword(), strings.Join(one.nodes, ", "))
 		}
 		if !slices.Contains(g.tracked, definition) {
 			g.constraints = append(g.constraints, t.afterFirstResults(g.name, one.item, definition))

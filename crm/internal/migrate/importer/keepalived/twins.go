@@ -68,7 +68,7 @@ func (t *translator) lostDifferences() {
 			case taken.pos == other.pos:
 				t.remark(other.statement, "", "%s: the nodes differ in %s; a cluster has one configuration, so the first node's settings are used%s", other, list, other.lostAddresses(taken))
 			default:
-				t.remark(other.statement, "", "%s differs in %s from %s; that definition is used%s", other, list, taken.pos, other.lostAddresses(taken))
+				t.remark(other.statement, "", "%s differs in %s from %s; the latter definition is used%s", other, list, taken.pos, other.lostAddresses(taken))
 			}
 		}
 	}

@@ -19,7 +19,7 @@ func (t *translator) udpQuestion(b *block, c checker) {
 		b.set("one-way", true)
 		t.remark(c.statement, "", "UDP_CHECK without require_reply passes unless an ICMP error comes back, so a dead server may pass. If the service sends replies, remove the 'one-way' setting")
 	} else if send == "" {
-		t.remark(c.statement, `send = "TEXT"`, "UDP_CHECK without payload sends an empty datagram now, not a random one. If the service ignores that, write:")
+		t.remark(c.statement, `send = "TEXT"`, "UDP_CHECK without payload sends an empty datagram instead of random data. If the service ignores empty datagrams, write:")
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 func (c *Cluster) Delete(id string) {
 	if !c.Has(id) {
 		// Scripts often begin by deleting what an earlier run has left.
-		c.Remark(id, "the input deletes this object without defining it first: nothing is deleted", "crm configure delete "+id)
+		c.Remark(id, "the input deletes an object that it has not defined, so nothing is deleted", "crm configure delete "+id)
 		return
 	}
 	delete(c.defined, id)

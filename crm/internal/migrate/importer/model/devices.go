@@ -73,7 +73,7 @@ func ReplacePlugin(r *policy.Resource, sbdDevices []string) []Remark {
 	p, ok := replacement(r)
 	if !ok {
 		if strings.Contains(old, "/") || slices.Contains(otherPlugins, old) {
-			remark(fmt.Sprintf(`fence "ipmi" %q { … }`, r.ID), old+" cannot run here and has no equivalent, so it fences nothing; see 'crm ra list stonith', for example:")
+			remark(fmt.Sprintf(`fence "ipmi" %q { … }`, r.ID), old+" cannot run here and has no equivalent, so it cannot fence; choose an agent from 'crm ra list stonith', for example:")
 		}
 		return remarks
 	}
@@ -82,7 +82,7 @@ func ReplacePlugin(r *policy.Resource, sbdDevices []string) []Remark {
 	if dropped := p.translate(r); len(dropped) > 0 {
 		text += ", without " + strings.Join(dropped, ", ")
 	}
-	remark("crm fence test NODE", text+"; test it before you rely on it:")
+	remark("crm fence test NODE", text+"; test the device before you rely on it:")
 	if _, has := Value(r.Params, "devices"); p.agent == "sbd" && !has {
 		Update(&r.Params, policy.Pair{Name: "devices", Value: strings.Join(sbdDevices, ",")})
 	}
@@ -92,7 +92,7 @@ func ReplacePlugin(r *policy.Resource, sbdDevices []string) []Remark {
 		}
 		text := p.agent + " needs " + name + ", which the input does not have; add:"
 		if name == "devices" {
-			text = "sbd needs the disks of SBD_DEVICE: import /etc/sysconfig/sbd (or /etc/default/sbd) too, or add:"
+			text = "sbd needs the disks listed in SBD_DEVICE: import /etc/sysconfig/sbd (or /etc/default/sbd) too, or add:"
 		}
 		remark(name+" = "+cmp.Or(placeholders[name], `"`+strings.ToUpper(name)+`"`), text)
 	}

@@ -48,7 +48,7 @@ func (c *Cluster) SetCorosync(name, value string) error {
 		c.Settings.KeepVotes = !policy.IsTrue(value)
 	case "two_node":
 		if policy.IsTrue(value) {
-			c.Remark(name, "needs no setting: one of two nodes continues once it has fenced the other, so fencing must work:", "crm fence test NODE")
+			c.Remark(name, "is not needed: in a two-node cluster, the surviving node continues after fencing the other. To verify that fencing works, run:", "crm fence test NODE")
 		}
 	case "auto_tie_breaker":
 		if policy.IsTrue(value) {
@@ -60,7 +60,7 @@ func (c *Cluster) SetCorosync(name, value string) error {
 
 // NeedsWitness remarks on a Corosync feature that a witness replaces.
 func (c *Cluster) NeedsWitness(feature string) {
-	c.Remark(feature, "is left out: a witness breaks ties in Holdfast; on a machine outside the cluster, run:", "crm witness join TOKEN")
+	c.Remark(feature, "is left out: Holdfast uses a witness as the tie-breaker; on a machine outside the cluster, run:", "crm witness join TOKEN")
 }
 
 // SetSBD takes the disks from SBD_DEVICE. Without disks, sbd fences by watchdog alone.

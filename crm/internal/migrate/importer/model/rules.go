@@ -30,7 +30,7 @@ func (w *Words) Expression(r *policy.Rule) error { return w.expression(r, 0) }
 func (w *Words) expression(r *policy.Rule, depth int) error {
 	for {
 		if depth > maxNesting {
-			return fmt.Errorf("a rule is nested more than %d deep", maxNesting)
+			return fmt.Errorf("a rule is nested more than %d levels deep", maxNesting)
 		}
 		c, err := w.condition(depth)
 		if err != nil {

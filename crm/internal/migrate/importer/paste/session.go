@@ -60,7 +60,7 @@ func Script(file, text string) (string, []model.Remark) {
 	for s.next < len(s.lines) {
 		s.read()
 	}
-	what := "this is a pasted session: its prompts are left out"
+	what := "the input is a pasted terminal session: its prompts are left out"
 	if len(s.output) > 0 {
 		what += ", and so is the output in " + lineList(s.output)
 	}

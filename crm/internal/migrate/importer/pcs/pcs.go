@@ -99,8 +99,8 @@ var commands = map[string]func(*call) error{
 	"cluster setup":           (*call).setup,
 	"cluster config update":   (*call).corosyncOptions,
 	"cluster node add":        (*call).addNodes,
-	"cluster node add-remote": absent("remote nodes: let the machine join with 'crm cluster join'"),
-	"cluster node add-guest":  absent("guest nodes: let the machine join with 'crm cluster join'"),
+	"cluster node add-remote": absent("remote nodes: add the machine as a full node with 'crm cluster join'"),
+	"cluster node add-guest":  absent("guest nodes: add the machine as a full node with 'crm cluster join'"),
 	"quorum update":           (*call).corosyncOptions,
 	"quorum device add":       func(c *call) error { c.Rest(); c.Cluster.NeedsWitness("quorum device"); return nil },
 
@@ -110,7 +110,7 @@ var commands = map[string]func(*call) error{
 	"alert delete":        (*call).deleteObjects,
 	"alert recipient add": (*call).recipient,
 	"acl":                 leftOut("write acl blocks instead: see 'crm access --help'"),
-	"booth":               leftOut("this version has no tickets"),
+	"booth":               leftOut("this version does not support tickets"),
 }
 
 // passive matches the commands that leave the configuration as it is.
@@ -200,7 +200,7 @@ func (c *call) skipStray() bool {
 	if !c.More() || c.AtPair() {
 		return false
 	}
-	c.Cluster.Remark("", fmt.Sprintf("the word %q is skipped, as pcs does here: it is not NAME=VALUE", secretive.Remark(c.Next())), "")
+	c.Cluster.Remark("", fmt.Sprintf("the word %q is skipped because it is not of the form NAME=VALUE; pcs skips it too", secretive.Remark(c.Next())), "")
 	return true
 }
 
@@ -285,7 +285,7 @@ func (c *call) unmanage() error {
 // operates is a command for a running cluster, which has no place in a configuration.
 func operates(instead string) func(*call) error {
 	return func(c *call) error {
-		c.Cluster.Remark("", "'"+c.typed+"' operates a running cluster, and is left out; if it is still wanted, run:",
+		c.Cluster.Remark("", "'"+c.typed+"' acts on a running cluster, and is left out; if you still need its effect, run:",
 			instead+" "+cmp.Or(strings.Join(c.Names("master"), " "), "NODE"))
 		c.Rest()
 		return nil

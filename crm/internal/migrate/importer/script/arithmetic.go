@@ -9,7 +9,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-var errArithmetic = errors.New("the import cannot compute this expression: replace it with its value")
+var errArithmetic = errors.New("the import cannot evaluate this expression: replace it with its value")
 
 // calculate carries out an expression of let, (( )) or for (( )). If that fails, what it assigns is unknown.
 func (w *walker) calculate(e syntax.ArithmExpr) (int, error) {

@@ -115,7 +115,7 @@ func (w *walker) declareWord(word *syntax.Word) {
 	if name, value, assigns := strings.Cut(expanded, "="); assigns {
 		w.set(name, text(value))
 	} else if err != nil {
-		w.cluster.Remark("", "cannot determine from the script which variables this sets: they keep their earlier values", "")
+		w.cluster.Remark("", "cannot determine which variables this command sets, so all variables keep their earlier values", "")
 	}
 }
 

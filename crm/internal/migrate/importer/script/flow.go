@@ -40,7 +40,7 @@ func (w *walker) branches(branches ...[]*syntax.Stmt) error {
 	}
 	if taken > 0 && w.conditional == 1 {
 		w.cluster.At = at
-		w.cluster.Remark("", "the commands under this condition are imported as if they ran once", "")
+		w.cluster.Remark("", "the import cannot evaluate this condition, so the commands that depend on it are imported as if they ran once", "")
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (w *walker) turns(body []*syntax.Stmt, begin func(turn int) (bool, error)) 
 		w.leaving = ""
 	}
 	if w.mayLeave > 0 && w.changes > before {
-		return fmt.Errorf("line %d may skip a part of this loop, and the import cannot tell when: write the commands out", w.mayLeave)
+		return fmt.Errorf("line %d may skip a part of this loop, and the import cannot tell when: replace the loop with the individual commands", w.mayLeave)
 	}
 	if w.mayLeave > 0 {
 		w.forgetAssigned(&syntax.Block{Stmts: body}, nil)

@@ -47,7 +47,7 @@ func (w *walker) eval(c Command) error {
 		return w.run(c)
 	}
 	if w.bytes += len(text); w.bytes > maxBytes || tooDeep(text) > 0 {
-		return errors.New("eval is given too much text")
+		return errors.New("the argument of eval is too long")
 	}
 	parsed, err := parse(text)
 	if err != nil {
@@ -86,7 +86,7 @@ func (w *walker) uncalled() {
 		})
 		if configures {
 			w.cluster.At.Line = f.line
-			w.cluster.Remark(name, "the import sees no call of this function, so its pcs or crm commands are left out", "")
+			w.cluster.Remark(name, "no call to this function was found, so its pcs or crm commands are left out", "")
 		}
 	}
 }

@@ -116,7 +116,7 @@ func (w *walker) input(c *Command, redirects []*syntax.Redirect) {
 			c.InputLine = w.lineOf(r)
 			c.Input, err = w.expand(r.Word, expand.Literal)
 		case r.Op == syntax.RdrIn && i+1 < len(redirects) && redirects[i+1].OpPos == r.End():
-			err = fmt.Errorf("<%s> is a placeholder: write the value", r.Word.Lit())
+			err = fmt.Errorf("<%s> is a placeholder: replace it with the actual value", r.Word.Lit())
 		}
 		c.Unknown = cmp.Or(c.Unknown, err)
 	}
@@ -195,7 +195,7 @@ func (w *walker) use(name string, hasDefault bool) error {
 	case !value.Set && syntax.ValidName(string(source)):
 		return source // giving that one serves all that are made of it
 	case !value.Set && changes && assigned:
-		return fmt.Errorf("cannot determine the value of $%s, which changes as the script runs: write the commands out with their values", name)
+		return fmt.Errorf("cannot determine the value of $%s, which changes as the script runs: replace the variable with literal values", name)
 	case !value.Set:
 		return unknownVariable(name)
 	}
