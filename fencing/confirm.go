@@ -22,7 +22,7 @@ func CheckManual(target string, c ManualConfirm, lastBeat, now time.Time) error 
 		return fmt.Errorf("cannot confirm that %s is off: the typed name is %q; type %s exactly", target, c.Typed, target)
 	}
 	if age, fresh := beatAge(lastBeat, now); fresh && c.Forced < 2 {
-		return fmt.Errorf("cannot confirm that %s is off: it sent a heartbeat %v ago, so it may be on; switch it off and wait %v, or insist twice (--insist --insist)", target, age.Round(time.Millisecond), FreshBeat)
+		return fmt.Errorf("cannot confirm that %s is off: it sent a heartbeat %v ago, so it may be on; switch it off and wait %v, or override with --insist --insist", target, age.Round(time.Millisecond), FreshBeat)
 	}
 	return nil
 }

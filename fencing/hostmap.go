@@ -29,7 +29,7 @@ func parseHostMap(text string) (map[string]string, error) {
 			return fmt.Errorf("%q is not of the form node:plug", key.String()+word.String())
 		}
 		if old, twice := result[key.String()]; twice && old != word.String() {
-			return fmt.Errorf("%s is given two values, %s and %s", key.String(), old, word.String())
+			return fmt.Errorf("%s is mapped twice, to %s and to %s", key.String(), old, word.String())
 		}
 		result[key.String()] = word.String()
 		return nil

@@ -86,7 +86,7 @@ func Plan(target string, devices []Device, topologies []Topology, attrs map[stri
 	var levels []Level
 	switch {
 	case action != Off && action != On && action != Reboot:
-		p.problem(target, "cannot plan %q: it is not one of off, on, reboot", action)
+		p.problem(target, "invalid fencing action %q: use off, on or reboot", action)
 		return nil, p.problems
 	case action == On:
 		levels = p.unfencing()

@@ -62,7 +62,7 @@ func (o *Operation) heard(now, at time.Time) {
 	case recording, restoring, done:
 		if !o.alarmed && o.contradicts(at, o.receipt.Class, o.receipt.At) {
 			o.alarmed = true
-			o.emit(Alarm{Text: fmt.Sprintf("%s boot %d sends heartbeats %v after it was confirmed off (%s): "+
+			o.emit(Alarm{Text: fmt.Sprintf("%s (boot %d) is still sending heartbeats %v after it was confirmed off (%s): "+
 				"switch it off manually now, then test its fence devices", o.spec.Target, o.spec.Boot, at.Sub(o.receipt.At), o.receipt.Proof)})
 		}
 	case fresh, identifying, acting, failed:
@@ -76,7 +76,7 @@ func (o *Operation) confirmUnlessAnswering(now time.Time) {
 		o.confirm(now)
 		return
 	}
-	o.levelFailed(now, o.powerDevices(), "reported off, but the node's address still answers: check that the device controls this machine, and that no firewall resets connections for it")
+	o.levelFailed(now, o.powerDevices(), "reported off, but the node's address still answers: check that the device controls that node, and that no firewall replies on the node's behalf")
 }
 
 // keepsOff reports whether the current level leaves its target off. After a reset, the next kernel may answer.
@@ -97,7 +97,7 @@ func (o *Operation) contradicts(at time.Time, class Class, said time.Time) bool 
 func (o *Operation) failContradicted(now, at time.Time) {
 	names, age := o.powerDevices(), at.Sub(o.lastSaid)
 	for _, name := range names {
-		d := Doubt{Device: name, Text: fmt.Sprintf("%s reported that %s is off, but its boot %d sent a heartbeat %v later: "+
+		d := Doubt{Device: name, Text: fmt.Sprintf("%s reported that %s is off, but the node (boot %d) sent a heartbeat %v later: "+
 			"the device is faulty, or the wrong plug is configured", name, o.spec.Target, o.spec.Boot, age)}
 		if silent := o.silent(); len(silent) > 0 {
 			d.Hit, d.HitBoot = silent[0], o.before[silent[0]].Boot

@@ -112,7 +112,7 @@ func (o *Operation) settle(now time.Time) {
 		o.confirmUnlessAnswering(now)
 	case now.Before(until):
 		if o.othersDeadline.IsZero() {
-			o.report("waiting for heartbeats from %s to verify that the wrong node was not fenced", strings.Join(silent, ", "))
+			o.report("waiting for heartbeats from %s to verify that no other node was switched off by mistake", strings.Join(silent, ", "))
 		}
 		o.othersDeadline = until
 	default:
@@ -175,14 +175,14 @@ const (
 //     not switch it off. If it is "off", that executor must return first.
 func (o *Operation) examine(now time.Time, device string) (q question, why string) {
 	if slices.ContainsFunc(o.doubts, func(d Doubt) bool { return d.Device == device && d.Foreign }) {
-		return notNow, "is skipped, because a test found another machine on the plug of " + o.spec.Target
+		return notNow, "is skipped, because a test showed that the plug configured for " + o.spec.Target + " controls another machine"
 	}
 	for _, d := range o.openDoubts(now, device) {
 		switch {
 		case !d.Unsure && !o.there(now, d.Hit):
 			return notNow, fmt.Sprintf("is skipped while %s is offline, because it seems to have switched that node off", d.Hit)
 		case o.current().Verify.Action == "":
-			return notNow, fmt.Sprintf("is skipped, because it may switch %s off and has no status action to verify its target", d.Hit)
+			return notNow, fmt.Sprintf("is skipped, because it might switch %s off by mistake and has no status action to verify its target", d.Hit)
 		}
 		q = askStatus
 	}
@@ -239,11 +239,11 @@ func (o *Operation) identified(now time.Time, r DeviceResult) {
 			innocent = IsOn // while that machine is silent
 		}
 		if r.Outcome != innocent {
-			o.levelFailed(now, []string{name}, fmt.Sprintf("is not used to power off, because it may control %s: its status %s", d.Hit, r.text()))
+			o.levelFailed(now, []string{name}, fmt.Sprintf("is skipped, because it might switch %s off by mistake (status query: %s)", d.Hit, r.text()))
 			return
 		}
 	}
-	o.report("%s does not control another member: its status is %s", name, r.text())
+	o.report("%s is no longer suspected of controlling the wrong node: its status is %s", name, r.text())
 	o.doubts = slices.DeleteFunc(o.doubts, func(d Doubt) bool { return d.Device == name || d.Unsure })
 	o.stage = acting
 	o.call(now)

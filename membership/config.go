@@ -95,7 +95,7 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("membership: %s is missing", what))
 		}
 	}
-	need(c.Dir != "", "Dir, the directory of this member's files")
+	need(c.Dir != "", "Dir (the state directory of this member)")
 	need(c.RunDir != "", "RunDir, a directory that does not survive a reboot")
 	need(c.Transport != nil, "Transport")
 	need(c.App != nil, "App, the application")

@@ -254,7 +254,7 @@ func (m *model) fenceGuest(n *node) {
 	case stop != nil && stop.is(actPseudo) && stop.node != nil:
 		host := m.fenceAction(stop.node, m.opt.fencingAction)
 		host.flags &^= actOptional
-		host.setReason(Reason{Rule: "fencing", Object: stop.node.name, Text: n.name + " is guest on failed node"}, false)
+		host.setReason(Reason{Rule: "fencing", Object: stop.node.name, Text: n.name + " is a guest node on a failed host"}, false)
 		m.orderActions(host, a, unrunnableFirstBlocks|firstImpliesThen)
 	case stop != nil:
 		m.orderActions(stop, a, unrunnableFirstBlocks|firstImpliesThen)

@@ -56,7 +56,7 @@ func (k *checker) id(id string, pos Pos, what string) {
 	if first, dup := k.seen[id]; dup {
 		text := fmt.Sprintf("id %q is used twice", id)
 		if first.String() != "" {
-			text += "; the first is at " + first.String()
+			text += "; the first use is at " + first.String()
 		}
 		k.errorf(id, pos, "%s", text)
 	}
@@ -195,7 +195,7 @@ func (k *checker) sets(constraint string, sets []ResourceSet, pos Pos) {
 
 func (k *checker) score(constraint, text string, pos Pos) {
 	if _, ok := (healthColours{}).parseScore(text, 0); !ok && text != "" {
-		k.errorf(constraint, pos, "score %q of constraint %q is not a score; use a number or INFINITY", text, constraint)
+		k.errorf(constraint, pos, "score %q of constraint %q is not valid; use a number or INFINITY", text, constraint)
 	}
 }
 

@@ -58,7 +58,7 @@ func (k *checker) loops() {
 	for i := range k.problems[before:] {
 		k.problems[before+i].Grave = true
 	}
-	k.loop(together, "%s form a loop: the resulting placement depends on their order; remove one of them")
+	k.loop(together, "%s form a loop, so placement depends on the order in which they are evaluated; remove one of them")
 }
 
 // recoveryLoops warns of a stop that waits for the start of what it depends on. That one cannot restart: its
@@ -76,7 +76,7 @@ func (k *checker) recoveryLoops(orders map[string][]bond) {
 	}
 	for _, c := range awaiting {
 		if other, found := awaitedBy(orders, c.Then, oneWay)[TaskStart+" "+c.First]; found {
-			k.warnf(c.ID, c.Pos, "%s, %s wait for each other when %s has to restart, which blocks its recovery; remove one of these constraints", other, c.ID, c.First)
+			k.warnf(c.ID, c.Pos, "%s, %s deadlock when %s has to restart, which blocks its recovery; remove one of these constraints", other, c.ID, c.First)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (k *checker) recoveryLoops(orders map[string][]bond) {
 func (k *checker) promotionLoops(orders map[string][]bond, followers []*Colocation) {
 	for _, c := range followers {
 		if order, found := awaitedBy(orders, c.With, nil)[TaskStart+" "+c.Resource]; found {
-			k.warnf(c.ID, c.Pos, "%s, %s wait for each other at a failover: every instance of %s stops with %s, which needs a promoted instance; reverse the order",
+			k.warnf(c.ID, c.Pos, "%s, %s deadlock at a failover: all instances of %s stop with %s, which needs a promoted instance to start again; reverse the order",
 				order, c.ID, c.With, c.Resource)
 		}
 	}

@@ -28,7 +28,7 @@ func (t *trace) forbidden(x *traced, n *node) []Reason {
 		}
 	}
 	if r.allowed.at(n) == nil && len(list) == 0 {
-		list = append(list, Reason{Rule: "node", Object: n.name, Text: "it may not run on this kind of node"})
+		list = append(list, Reason{Rule: "node", Object: n.name, Text: "the resource may not run on this kind of node"})
 	}
 	if len(list) == 0 {
 		return nil

@@ -19,10 +19,10 @@ func (t *trace) whyChosen(x *traced, n *node) []Reason {
 		return []Reason{{Rule: "structure", Object: n.name, Text: "it runs in this container"}}
 	}
 	if clone := x.cloneOf(); clone.isClone() && t.m.everywhere(clone) {
-		return []Reason{{Rule: "everywhere", Object: clone.id, Text: clone.id + " has an instance on each node that may run one"}}
+		return []Reason{{Rule: "everywhere", Object: clone.id, Text: clone.id + " already has an instance on every eligible node"}}
 	}
 	if whole := r.outermost(); whole.kind == Bundle && t.m.everywhere(whole) {
-		return []Reason{{Rule: "everywhere", Object: whole.name, Text: whole.name + " has a container on each node that may run one"}}
+		return []Reason{{Rule: "everywhere", Object: whole.name, Text: whole.name + " already has a container on every eligible node"}}
 	}
 	var list []Reason
 	for i := range x.steps {
@@ -111,7 +111,7 @@ func (t *trace) whyBeaten(x *traced, n *node) []Reason {
 func (r *resource) usedUp() Reason {
 	return Reason{
 		Rule: "clone-max", Object: r.id, Pos: r.cfg.Pos,
-		Text: fmt.Sprintf("clone-max %d of %s is used up by other nodes", r.cloneMax, r.id),
+		Text: fmt.Sprintf("the limit clone-max %d of %s is reached by instances on other nodes", r.cloneMax, r.id),
 	}
 }
 
@@ -242,7 +242,7 @@ func (m *model) whyRole(r *resource, n *node) []Reason {
 		}
 	}
 	if clone.ticketForbidsPromotion() {
-		list = append(list, Reason{Rule: "ticket", Object: clone.id, Text: "a ticket that promotion needs is not granted here"})
+		list = append(list, Reason{Rule: "ticket", Object: clone.id, Text: "a ticket required for promotion is not granted to this cluster"})
 	}
 	barred := banned || slices.ContainsFunc(list, func(r Reason) bool { return r.Rule != "promotion-location" })
 	switch score, set := m.promotionScore(r, n); {
@@ -266,7 +266,7 @@ func (m *model) whyRole(r *resource, n *node) []Reason {
 			})
 		}
 		if len(where) >= max(clone.promotedMax, 1) {
-			list = append(list, Reason{Rule: "promoted-max", Object: clone.id, Pos: clone.cfg.Pos, Text: fmt.Sprintf("promoted-max %d is used up by %s", clone.promotedMax, strings.Join(where, ", "))})
+			list = append(list, Reason{Rule: "promoted-max", Object: clone.id, Pos: clone.cfg.Pos, Text: fmt.Sprintf("the limit promoted-max %d is already reached by %s", clone.promotedMax, strings.Join(where, ", "))})
 		}
 	}
 	return list

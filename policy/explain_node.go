@@ -20,7 +20,7 @@ func (t *trace) reason(x *traced, s *step) Reason {
 	case "stickiness":
 		r.Object, r.Pos, r.Text = x.r.id, x.r.cfg.Pos, "it is running there (resource-stickiness)"
 		if x.r.kind == Primitive && len(x.r.active) == 0 {
-			r.Text = "it was stopped there for a restart (resource-stickiness)"
+			r.Text = "the resource is being restarted on this node (resource-stickiness)"
 		}
 	case "colocation":
 		r.Rule, r.Text = t.colocationText(x, s, up)
@@ -35,7 +35,7 @@ func (t *trace) reason(x *traced, s *step) Reason {
 	case "utilization":
 		r.Object, r.Text = s.n.name, s.note
 	case "resource-discovery":
-		r.Text = "resource-discovery=exclusive restricts it to other nodes"
+		r.Text = "resource-discovery=exclusive restricts the resource to other nodes"
 	case "clone-max":
 		r.Text = fmt.Sprintf("clone-max %d of %s is reached", x.cloneOf().cloneMax, s.object)
 	case "instances":
@@ -46,13 +46,13 @@ func (t *trace) reason(x *traced, s *step) Reason {
 		}
 	case "shutdown-lock":
 		r.Object = nodeName(x.r.lockNode)
-		r.Text = "shutdown-lock pins it to " + r.Object + ", which was shut down on purpose"
+		r.Text = "shutdown-lock pins the resource to " + r.Object + ", which was shut down on purpose"
 	case "status":
 		return x.whyStatus(s, up)
 	default:
 		r = x.misplaced()
 		if up {
-			r.Text = "it belongs inside this container"
+			r.Text = "the resource must run inside this container"
 		}
 	}
 	return r
@@ -67,13 +67,13 @@ func (x *traced) misplaced() Reason {
 	text := "a resource that starts a guest node cannot run on a guest node"
 	switch {
 	case x.r.connection:
-		text = "connections to remote nodes run on cluster nodes"
+		text = "connections to remote nodes can run only on full cluster nodes"
 	case x.r.fenceDevice:
-		text = "fence devices run on cluster nodes"
+		text = "fence devices can run only on full cluster nodes"
 	case x.r.inContainer():
-		text = "it runs inside its own containers"
+		text = "the resource runs only inside the containers of its bundle"
 	case x.r.inside() != nil:
-		text = "it runs inside " + x.r.inside().name + " only (container)"
+		text = "the resource runs only inside the container " + x.r.inside().name
 	}
 	return Reason{Rule: "structure", Text: text}
 }
@@ -105,7 +105,7 @@ func prefers(up bool, to int) string {
 	case to <= -infinity:
 		return "forbids it there"
 	}
-	return "keeps it away from there"
+	return "lowers the resource's score on this node"
 }
 
 // The rules of colocations, by what they ask now: what is to be done differs.
@@ -126,15 +126,15 @@ func (t *trace) colocationText(x *traced, s *step, up bool) (rule, text string) 
 	}
 	switch {
 	case s.dependent && t.m.apart(x.r, s):
-		return rulePreference, s.with.id + ", which is kept apart from it, " + map[bool]string{true: "prefers other nodes", false: "prefers to be there"}[up] + ", by " + by
+		return rulePreference, s.with.id + ", which is kept apart from this resource, " + map[bool]string{true: "prefers other nodes", false: "prefers this node"}[up] + ", due to " + by
 	case s.dependent && up && s.note != "":
-		return rulePreference, s.note + ", which is colocated with it through " + s.with.id + ", prefers to be there"
+		return rulePreference, s.note + ", which is colocated with this resource through " + s.with.id + ", prefers this node"
 	case s.dependent && up:
-		return rulePreference, s.with.id + ", which is colocated with it, prefers to be there, by " + by
+		return rulePreference, s.with.id + ", which is colocated with this resource, prefers this node, due to " + by
 	case s.dependent && s.to <= -infinity:
-		return ruleFollower, s.with.id + ", which must be with it, may not run there, by " + by
+		return ruleFollower, s.with.id + ", which must run with this resource, may not run on this node, due to " + by
 	case s.dependent:
-		return rulePreference, s.with.id + ", which is colocated with it, prefers other nodes, by " + by
+		return rulePreference, s.with.id + ", which is colocated with this resource, prefers other nodes, due to " + by
 	}
 	for _, c := range t.m.thisWithOf(x.r) {
 		if c.id == s.object && c.primary == s.with {
@@ -180,7 +180,7 @@ func (m *model) together(c *colocation) (rule, text string) {
 	}
 	homes := m.homes(c)
 	if len(homes) == 0 {
-		return ruleWaits, verb + be + who + ", which has no node"
+		return ruleWaits, verb + be + who + ", which cannot run on any node"
 	}
 	names := make([]string, len(homes))
 	for i, n := range homes {
@@ -215,9 +215,9 @@ func (x *traced) whyStatus(s *step, up bool) Reason {
 	case r.removed:
 		out.Rule, out.Text, out.Pos = "removed", r.id+" is no longer configured", Pos{}
 	case up && r.bundled():
-		out.Rule, out.Text = "structure", "it belongs inside this container"
+		out.Rule, out.Text = "structure", "the resource must run inside this container"
 	case up:
-		out.Rule, out.Text = "unmanaged", "it is running there and is not managed"
+		out.Rule, out.Text = "unmanaged", "the resource is running on this node and is not managed"
 	case failed:
 		out.Text = why
 	case len(r.active) > 1:

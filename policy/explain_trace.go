@@ -181,12 +181,12 @@ func (m *model) needText(r *resource, n *node) string {
 	var parts []string
 	for i, need := range r.utilization {
 		if left := n.utilization.of(i); need.given && need.value > left {
-			parts = append(parts, fmt.Sprintf("needs %s %d, %s has %d left", m.amountNames[i], need.value, n.name, left))
+			parts = append(parts, fmt.Sprintf("needs %s %d, but %s has only %d left", m.amountNames[i], need.value, n.name, left))
 		}
 	}
 	slices.Sort(parts)
 	if len(parts) == 0 {
-		return "together with its colocated resources, it needs more capacity than " + n.name + " has left"
+		return "the resource and its colocated resources need more capacity than " + n.name + " has left"
 	}
 	return strings.Join(parts, "; ")
 }

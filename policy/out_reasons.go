@@ -147,7 +147,7 @@ func (m *model) whyMoved(r *resource) []Reason {
 	}
 	which, text := CaseOutscored, to.name+" scores "+scoreText(mine)+", "+from.name+" "+scoreText(theirs)
 	if mine == theirs {
-		which, text = CaseBalances, "nothing keeps it on "+from.name+": "+to.name+" scores the same and is less loaded, or comes first"
+		which, text = CaseBalances, "no preference for "+from.name+": "+to.name+" has the same score, and is less loaded or is listed first"
 	}
 	return []Reason{{Rule: "placement", Case: which, Object: to.name, Text: text}}
 }
@@ -172,7 +172,7 @@ func (m *model) whyDrawnAway(r *resource, n *node) []Reason {
 			continue
 		}
 		for _, why := range m.dependentBans(c.dependent, n) {
-			why.Text = c.dependent.id + " must be with it, and " + why.Text
+			why.Text = c.dependent.id + " must run on the same node, and " + why.Text
 			list = addReason(list, why)
 		}
 	}
@@ -260,7 +260,7 @@ func (m *model) whyBanned(r *resource, n *node) []Reason {
 		failed := m.failedTooOften(r, n)
 		text := failed.name + " failed on " + n.name + " as often as migration-threshold allows"
 		if m.fatal(failed, n) {
-			text = m.fatalText(failed, n) + ": 'crm resource cleanup " + failed.name + "' lets it try again"
+			text = m.fatalText(failed, n) + ": run 'crm resource cleanup " + failed.name + "' to retry"
 		}
 		list = append(list, Reason{Rule: "failed-too-often", Object: r.name, Pos: r.cfg.Pos, Text: text})
 	}
@@ -469,7 +469,7 @@ func (m *model) keptStopped(r *resource, on *node) []Reason {
 		if why, failed := r.failures[n.index]; failed && !slices.Contains(r.lackedOn, n.index) {
 			list = append(list, Reason{
 				Rule: "failed", Object: r.name, Pos: r.cfg.Pos,
-				Text: why + ", which bans it from all nodes: 'crm resource cleanup " + r.name + "' lets it run again",
+				Text: why + ", which bans it from all nodes: run 'crm resource cleanup " + r.name + "' to retry",
 			})
 		}
 	}

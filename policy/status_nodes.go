@@ -180,7 +180,7 @@ func (m *model) readFencibleNode(n *node, s *NodeState, since, online int64, exp
 	case terminate:
 		m.fenceNode(n, "fencing was requested", false)
 	case expectedDown && m.pendingTooLong(since, online):
-		m.fenceNode(n, "peer pending timed out on joining the process group", false)
+		m.fenceNode(n, "the node did not finish joining the cluster in time", false)
 	case expectedDown && (member || online > 0):
 		n.pending, n.standby = true, true
 	case expectedDown:

@@ -21,7 +21,7 @@ func (m *model) readColocation(c *Colocation) {
 	if c.Score != "" {
 		var ok bool
 		if score, ok = m.colours.parseScore(c.Score, 0); !ok {
-			m.problem(true, c.ID, c.Pos, "score %q of constraint %q is not a score; it is ignored", c.Score, c.ID)
+			m.problem(true, c.ID, c.Pos, "score %q of constraint %q is not valid and is ignored", c.Score, c.ID)
 		}
 	}
 	sets := c.Sets

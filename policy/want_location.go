@@ -87,13 +87,13 @@ func (m *model) addLocation(c *Location, r *resource, score, roleText string, ma
 		n := m.nodeByName(c.Node)
 		s, ok := m.colours.parseScore(score, 0)
 		if !ok {
-			m.problem(true, c.ID, c.Pos, "score %q of constraint %q is not a score; 0 is used", score, c.ID)
+			m.problem(true, c.ID, c.Pos, "score %q of constraint %q is not valid; 0 is used", score, c.ID)
 		}
 		if n == nil {
 			return
 		}
 		if !l.filter(roleText) {
-			m.problem(true, c.ID, c.Pos, "role %q of constraint %q is not a role; it is ignored", roleText, c.ID)
+			m.problem(true, c.ID, c.Pos, "role %q of constraint %q is not valid; the constraint is ignored", roleText, c.ID)
 			return
 		}
 		l.nodes.put(n, entry{score: s})
@@ -150,7 +150,7 @@ func (m *model) evalLocationRule(l *location, rule *Rule, r *resource, matches [
 	if attribute == "" {
 		var ok bool
 		if score, ok = m.colours.parseScore(rule.Score, 0); !ok {
-			m.problem(true, l.id, l.pos, "score %q of constraint %q is not a score; the constraint is ignored", rule.Score, l.id)
+			m.problem(true, l.id, l.pos, "score %q of constraint %q is not valid; the constraint is ignored", rule.Score, l.id)
 			return false
 		}
 	}

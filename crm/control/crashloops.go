@@ -139,7 +139,7 @@ func (t *turn) pausing(d *decide.Decision, a policy.Action) bool {
 	t.wake(until)
 	if said := fmt.Sprint(a.Node, " ", decide.HistoryName(a), " ", c.row); c.pause() > shortPause && t.c.paused != said {
 		t.c.paused = said
-		t.note("start of %s on %s waits for %v: it has failed %d times in a row", a.Resource, a.Node, c.pause(), c.row)
+		t.note("the start of %s on %s is delayed by %v: the resource has failed %d times in a row", a.Resource, a.Node, c.pause(), c.row)
 	}
 	return true
 }

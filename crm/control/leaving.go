@@ -30,7 +30,7 @@ func (t *turn) finishLeaving(d *decide.Decision, moved *search) {
 			continue
 		}
 		if len(left.Kept) > 0 {
-			t.note("node %s may leave; it could not stop %s", name, strings.Join(d.Remaining(name), "; "))
+			t.note("node %s may leave, although it could not stop %s", name, strings.Join(d.Remaining(name), "; "))
 		} else {
 			t.note("node %s is drained and may leave", name)
 		}

@@ -103,7 +103,7 @@ func (t *turn) expireOperations() {
 			continue
 		}
 		if t.propose("expire "+id, state.Command{Expire: &state.Expire{Op: id}}) {
-			t.note("operation %s on %s was not answered in time", op.Key, op.Node)
+			t.note("operation %s on %s did not return a result in time", op.Key, op.Node)
 		}
 	}
 }

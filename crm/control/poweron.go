@@ -43,7 +43,7 @@ func (t *turn) assignPowerOn(d *decide.Decision) {
 			if w.LastError == "" && !w.Running {
 				found = "has not joined since it was switched on"
 			}
-			t.note("node %s was fenced and %s: %s switches it on, attempt %d", target, found, executor, wake.Attempt)
+			t.note("node %s was fenced and %s: asking %s to switch it on, attempt %d", target, found, executor, wake.Attempt)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (t *turn) endQuarantines(d *decide.Decision) {
 		delete(quarantined, p.Node) // said once
 		off := false
 		if t.propose("end quarantine "+p.Node, state.Command{SetNode: &state.SetNode{Node: p.Node, Standby: &off}}) {
-			t.note("node %s leaves standby, though it was %s: %s %s", p.Node, s.Settings.Nodes[p.Node].Quarantine, why, p.Resource)
+			t.note("node %s is taken out of standby although it was %s, because %s %s", p.Node, s.Settings.Nodes[p.Node].Quarantine, why, p.Resource)
 		}
 	}
 }

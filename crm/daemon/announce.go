@@ -77,7 +77,7 @@ func (s *addressService) announceAfterDoubts(ctx context.Context) {
 
 func (s *addressService) announce(ctx context.Context) {
 	if err := s.vip.Announce(ctx); err != nil {
-		s.log.Warn("addresses could not be announced again", "error", err)
+		s.log.Warn("cannot announce this node's virtual IP addresses to the network again", "error", err)
 	}
 }
 

@@ -205,7 +205,7 @@ func (d *Daemon) ProbeHost(ctx context.Context, node string) string {
 func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, time.Time, error) {
 	addresses := joinAddresses(d.member.View(), d.id.CanAdmit())
 	if len(addresses) == 0 {
-		return "", time.Time{}, &api.Error{Kind: api.NotApplicable, Message: "an observer cannot admit nodes, and no node with the cluster's CA key is up"}
+		return "", time.Time{}, &api.Error{Kind: api.NotApplicable, Message: "this node is an observer and cannot accept join requests, and no node that holds the cluster's CA key is online"}
 	}
 	token, err := d.id.NewToken(addresses)
 	if err != nil {

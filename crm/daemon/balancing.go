@@ -58,7 +58,7 @@ func (s *balancingService) unmended() (lines []string) {
 }
 
 func unmendedText(resource, damage string) string {
-	return damage + ", so " + resource + " does not balance as configured until its maintenance ends"
+	return damage + ", so " + resource + " will not distribute connections as configured until its maintenance ends"
 }
 
 // faults are this node's objections to its firewall, the virtual servers that are down here, and their silent servers.
@@ -74,7 +74,7 @@ func (s *balancingService) faults() (out fault.List) {
 		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: unmendedText(name, removed[name])})
 	}
 	for _, name := range s.balance.Unanswered() {
-		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: "no server of " + name + " answers its clients"})
+		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: "no backend server of " + name + " is responding to clients"})
 	}
 	for _, name := range slices.Sorted(maps.Keys(silent)) {
 		for _, endpoint := range slices.Compact(slices.Sorted(slices.Values(silent[name]))) {

@@ -36,11 +36,11 @@ func (d *Daemon) cutOffFrom(m core.MemberView) bool {
 			carrier, err := carrierByAddress()
 			return err == nil && lacksCarrier(carrier, addresses[d.name], s.Nodes[d.name])
 		},
-		"no address in 'reaches' answers": func() bool { return allSilent(reach.Addresses(reach.Needs(s.Config.Policy))) },
+		"none of the addresses in the 'reaches' setting answers pings": func() bool { return allSilent(reach.Addresses(reach.Needs(s.Config.Policy))) },
 	}
 	fault := d.firstFault(checks)
 	if fault != "" {
-		d.log.Warn("this node's own network has failed, so the peer may fence first", "peer", m.Name, "reason", fault)
+		d.log.Warn("this node's own network has failed: delaying fencing so that the peer can fence this node first", "peer", m.Name, "reason", fault)
 	}
 	return fault != ""
 }
@@ -63,7 +63,7 @@ func (d *Daemon) firstFault(checks map[string]func() bool) string {
 				return fault
 			}
 		case <-limit:
-			d.log.Warn("the check of this node's network has not finished, and counts as passed", "limit", connectivityLimit)
+			d.log.Warn("the check of this node's network did not finish in time; assuming that the network works", "limit", connectivityLimit)
 			return ""
 		}
 	}

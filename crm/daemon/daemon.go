@@ -103,7 +103,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 		if ctx.Err() != nil || !errors.As(err, &s) {
 			return err
 		}
-		cfg.Logger.Warn("this node is starting over with an empty log", "reason", s.Why)
+		cfg.Logger.Warn("this node is discarding its copy of the cluster log and will resynchronize from the other nodes", "reason", s.Why)
 	}
 }
 

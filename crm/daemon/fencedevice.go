@@ -82,7 +82,7 @@ func (f *fenceDevice) Run(ctx context.Context, req agents.Request) agents.Result
 		}
 		return agents.Result{Status: agents.Done}
 	}
-	return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("a fence device has no action %q", req.Action)}
+	return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("fence devices do not support the action %q", req.Action)}
 }
 
 // validate judges the parameters, and asks a device that has to work from here. Only a device that
@@ -139,7 +139,7 @@ func (f *fenceDevice) askPlug(ctx context.Context, req agents.Request) agents.Re
 	params := dev.AgentParams()
 	params[arg] = plug
 	if out := f.run.Run(ctx, agent.Request{Agent: dev.Agent, Action: action, Params: params, Timeout: req.Timeout}); out.Outcome == fencing.Failure {
-		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Lasting: true, Reason: fmt.Sprintf("parameter %s: no status of plug %s: %s; the device could not fence %s", source, plug, out.Reason, target)}
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Lasting: true, Reason: fmt.Sprintf("parameter %s: cannot get the status of plug %s: %s; the device would be unable to fence %s", source, plug, out.Reason, target)}
 	}
 	return agents.Result{Status: agents.Done}
 }

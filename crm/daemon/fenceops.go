@@ -165,7 +165,7 @@ func logEffect(log logger, e fencing.Effect) {
 func fenceLock(runDir string) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(runDir, "fence-agents.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("lock of the fence agents: %w", err)
+		return nil, fmt.Errorf("cannot acquire the lock for running fence agents: %w", err)
 	}
 	return f, nil
 }

@@ -30,7 +30,7 @@ func (d *Daemon) runFenceTests(ctx context.Context) {
 			d.work.Go(func() {
 				answer := d.testFencing(ctx, s, test.Target)
 				if err := d.proposeWithRetry(ctx, state.Command{By: d.name, FenceTested: &state.FenceTested{ID: test.ID, Node: d.name, Answer: answer, Remember: true}}); err != nil && ctx.Err() == nil {
-					d.log.Warn("the answer to a fencing test came too late", "target", test.Target, "error", err)
+					d.log.Warn("the result of a fencing test arrived too late to be recorded", "target", test.Target, "error", err)
 				}
 			})
 		}

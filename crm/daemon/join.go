@@ -74,7 +74,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	if n := d.machine.State().Nodes[d.name]; n != nil && n.Boot < v.Boot {
 		d.locks.EndEarlier(wait)
 		if err := d.jobs.runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
-			d.log.Warn("a job of an earlier boot still runs", "error", err)
+			d.log.Warn("a job that was started during an earlier boot is still running", "error", err)
 			return told
 		}
 	}

@@ -167,7 +167,7 @@ func (w *waiting) tell(d *Daemon) {
 	}
 	if text := strings.Join(remaining, "; "); text != "" && text != w.last {
 		w.last = text
-		d.log.Warn("the node leaves when these resources have stopped: "+text, "limit", d.cfg.DrainLimit)
+		d.log.Warn("this node will leave after these resources have stopped: "+text, "limit", d.cfg.DrainLimit)
 	}
 }
 
@@ -197,7 +197,7 @@ func (d *Daemon) giveVoteBack(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, giveBackLimit)
 	defer cancel()
 	if err := d.member.SuspendVote(ctx); err != nil {
-		d.log.Warn("this node could not give up its vote: the other node may fence it in order to continue", "error", err)
+		d.log.Warn("this node could not give up its quorum vote before leaving: the other node may fence this node to regain quorum", "error", err)
 	}
 }
 

@@ -84,9 +84,9 @@ func unheard(v core.View) string {
 		}
 	}
 	if len(names) == 0 {
-		return "the voters had no leader"
+		return "no cluster leader was elected"
 	}
-	return fmt.Sprintf("it had no contact with %s of %d voters", strings.Join(names, ", "), v.Voters())
+	return fmt.Sprintf("it had no contact with %s (the cluster has %d voters)", strings.Join(names, ", "), v.Voters())
 }
 
 // lastHeard is when a node's last heartbeat came, in Unix milliseconds, or 0.

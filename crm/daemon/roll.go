@@ -184,7 +184,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	default:
 		o.Words = runner.Expand(r.Command, own)
 	}
-	s.log.Info("a rolling change has reached this node", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
+	s.log.Info("starting this node's step of a rolling change", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
 	return o, nil
 }
 

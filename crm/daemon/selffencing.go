@@ -78,7 +78,7 @@ func (f *selfFencingFault) text(want selfFencing, now time.Time) string {
 	if f == nil || f.want != want || now.Sub(f.at) > selfFencingRetry*3/2 {
 		return ""
 	}
-	return "no watchdog resets this node if it hangs: " + plain.OneLine(f.why)
+	return "no watchdog will reset this node if it hangs: " + plain.OneLine(f.why)
 }
 
 // notWatched warns that the configured self-fencing does not run here, or is "".
@@ -107,7 +107,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 		if recorded == nil || *recorded != want {
 			recorded = &want
 			if err := record.write(want); err != nil {
-				d.log.Warn("cannot record the watchdog's configuration for the next daemon", "error", err)
+				d.log.Warn("cannot save the watchdog configuration for the next daemon start", "error", err)
 			}
 		}
 		return want

@@ -54,7 +54,7 @@ func (d *Daemon) getReadyToStop(ctx context.Context) {
 		return
 	}
 	if !d.locks.EndAll() {
-		d.log.Warn("the cluster waits for processes that hold a lock here: see 'crm lock list'")
+		d.log.Warn("the cluster shutdown is waiting for processes that hold a lock on this node: see 'crm lock list'")
 		return
 	}
 	if err := d.proposeOnce(ctx, state.Command{SetShutdown: &state.SetShutdown{Ready: d.name, Incarnation: v.Incarnation}}); err != nil {

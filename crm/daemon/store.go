@@ -95,7 +95,7 @@ func (s *storeService) notListening(u unopened[settings.Endpoint]) fault.Fault {
 	if u.first {
 		s.log.Error("the store cannot serve applications", "error", u.err)
 	}
-	return fault.Fault{Code: fault.StoreUnserved, Object: u.at.Address, Text: fmt.Sprintf("the store does not answer applications (%v): free that address, or configure another one", u.err)}
+	return fault.Fault{Code: fault.StoreUnserved, Object: u.at.Address, Text: fmt.Sprintf("the store cannot listen for client connections (%v): free that address, or configure a different address", u.err)}
 }
 
 // ZooKeeper has the figures of this node's clients, for the API.
@@ -130,7 +130,7 @@ func (s *storeService) withStore(server *api.Server, pages http.Handler) http.Ha
 		case credential.Certificate != "":
 			caller.Client = credential.Who
 		default:
-			etcd.Refuse(w, r, status.Errorf(codes.PermissionDenied, "the store needs the role all, which %s does not have", p.Name))
+			etcd.Refuse(w, r, status.Errorf(codes.PermissionDenied, "access to the store requires the role 'all', which %s does not have", p.Name))
 			return
 		}
 		s.etcd.Answer(w, r, caller)

@@ -315,7 +315,7 @@ func (s *scanService) publishAside(ctx context.Context, resource string) error {
 	}
 	s.publishFaults(ctx)
 	if me := s.machine.State().Nodes[s.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
-		return errors.New("the resource's disk was mounted manually on this node, which is not yet recorded in the cluster log")
+		return errors.New("the resource's disk was mounted manually on this node, and the cluster has not recorded the mount yet")
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func (s *scanService) probeAgain(ctx context.Context, resource string) {
 		return
 	}
 	if err := s.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: s.name, Forget: true}}); err != nil {
-		s.log.Debug("cannot request a new probe of a resource with a missing prerequisite", "resource", resource, "error", err)
+		s.log.Debug("cannot ask the cluster to probe a resource again after one of its prerequisites was missing", "resource", resource, "error", err)
 	}
 }
 

@@ -82,7 +82,7 @@ func (d *Daemon) markRunning() (unmark func()) {
 	_, err := os.Stat(path)
 	d.afterCrash.Store(err == nil)
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
-		d.log.Warn("the history will not distinguish a crash of this daemon from a restart", "error", err)
+		d.log.Warn("cannot record the daemon's run state, so the history will not show whether the daemon crashed or was restarted", "error", err)
 	}
 	return func() { _ = os.Remove(path) }
 }

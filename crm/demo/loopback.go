@@ -114,7 +114,7 @@ func freeNetwork() ([2]byte, error) {
 			return candidate, nil
 		}
 	}
-	return [2]byte{}, fmt.Errorf("the demo needs addresses of 127.0.0.0/8: %w", last)
+	return [2]byte{}, fmt.Errorf("the demo needs loopback addresses in 127.0.0.0/8: %w", last)
 }
 
 // open makes the cluster on n1 and has the others join.

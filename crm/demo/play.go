@@ -118,7 +118,7 @@ func (p *play) failover(ctx context.Context, active string) (string, error) {
 	}
 	next := servedBy(answer)
 	if next == active {
-		return "", fmt.Errorf("%s answers, but it was killed", active)
+		return "", fmt.Errorf("%s is still responding although it was killed", active)
 	}
 	last := before[len(before)-1].Asked
 	p.tale.tellAt(answer.At, event{Event: "answering", Node: next, Text: fmt.Sprintf("serves: the client waited %.2f s", answer.At.Sub(last).Seconds())})
@@ -190,7 +190,7 @@ func (p *play) comeBack(ctx context.Context, back, active string) error {
 	if err := p.show(ctx, active); err != nil {
 		return err
 	}
-	p.tale.tellAt(answer.At, event{Event: "done", Node: active, Text: "still serves, without a pause"})
+	p.tale.tellAt(answer.At, event{Event: "done", Node: active, Text: "still runs the service, which was not interrupted"})
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (n *process) kill() error {
 			break
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("processes %v of %s do not exit", pids, n.name)
+			return fmt.Errorf("processes %v of %s did not exit", pids, n.name)
 		}
 		for _, pid := range pids {
 			if err := unix.Kill(pid, unix.SIGKILL); err != nil && !errors.Is(err, unix.ESRCH) {

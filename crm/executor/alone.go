@@ -107,7 +107,7 @@ func (e *Executor) keepEndedAlone(name, task string) {
 		return
 	}
 	if err := writeKept(e.cfg.RunDir, name, aloneFile, what); err != nil {
-		e.cfg.Logger.Warn("after a daemon restart, this operation will be treated as a failure", "resource", name, "action", task, "error", err)
+		e.cfg.Logger.Warn("cannot save the record of an operation performed without quorum; if the daemon restarts, the resource will be reported as failed", "resource", name, "action", task, "error", err)
 	}
 }
 

@@ -15,7 +15,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 	s := checkedService{health: check.Health{Good: true}, began: time.Now()}
 	checks, err := check.Parse(r.Op.Action.Params[policy.CheckParameter])
 	if err != nil || len(checks) != 1 { // only a parameter that was written by hand can be wrong
-		a := check.Answer{Unable: true, Asked: policy.CheckParameter, Text: "the value must describe exactly one check; write a check block"}
+		a := check.Answer{Unable: true, Asked: policy.CheckParameter, Text: "this parameter must define exactly one health check; use a check block instead of setting the parameter directly"}
 		e.judgeCheck(ctx, name, r, &s, a)
 		return
 	}
@@ -27,7 +27,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 			return
 		}
 		if a.OK && !s.answered {
-			e.cfg.Logger.Info("a check has passed, which ends its grace period", "resource", name, "check", a.String())
+			e.cfg.Logger.Info("a health check has passed; its startup grace period is over", "resource", name, "check", a.String())
 		}
 		e.renewGrace(name, r, &s, a.OK, previous)
 		previous = asked

@@ -194,7 +194,7 @@ func (e *Executor) carryOut(op *state.Operation) {
 		return
 	}
 	if e.outdated(op) {
-		log.Info("operation skipped: it was scheduled before the cluster knew which resources this node had stopped without quorum")
+		log.Info("skipping an outdated operation: the cluster scheduled it before learning that this node had stopped resources after losing quorum")
 		e.send(a.HistoryID, state.Result{Op: op.ID, Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: a.HistoryID, Void: true}, nil)
 		return
 	}

@@ -55,7 +55,7 @@ func (e *Executor) endSuperseded(s *state.State) {
 			start.end(errors.New("its parameters have changed"))
 		case start.follows:
 			if primary, replica := otherInstances(s, op); !primary && replica {
-				start.end(errors.New("its primary is gone, and this start was delaying the promotion of another replica"))
+				start.end(errors.New("the primary was lost, and starting this replica was delaying the promotion of another replica"))
 			}
 		default:
 			if failed := s.RecoveryHeldBy(op); failed != "" {

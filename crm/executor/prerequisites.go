@@ -167,7 +167,7 @@ func (e *Executor) keepLack(name string) {
 		what = l
 	}
 	if err := writeKept(e.cfg.RunDir, name, lackFile, what); err != nil {
-		e.cfg.Logger.Warn("cannot save this resource's missing prerequisite for the next daemon start", "resource", name, "error", err)
+		e.cfg.Logger.Warn("cannot record on disk that this resource lacks a prerequisite; this information will be lost if the daemon restarts", "resource", name, "error", err)
 	}
 }
 
@@ -185,7 +185,7 @@ func (e *Executor) resume(me *state.Node) {
 			err = json.Unmarshal(b, l)
 		}
 		if err != nil || l.Op == nil {
-			e.cfg.Logger.Warn("the record of a resource's missing prerequisite was lost: clean up the resource if it does not start", "file", file, "error", err)
+			e.cfg.Logger.Warn("cannot read the record of which prerequisite a resource lacks: if the resource does not start, run 'crm resource cleanup'", "file", file, "error", err)
 			continue
 		}
 		name := l.Op.Action.HistoryID

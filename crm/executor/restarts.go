@@ -108,7 +108,7 @@ func (e *Executor) deferFailure(name string, r *Recurring, res agents.Result) bo
 	}
 	if c.deferred[r] == nil {
 		c.deferred[r] = &deferredFailure{since: time.Now()}
-		e.cfg.Logger.Info("a resource stopped while the cluster was running a roll's command or a file's 'then' command; waiting for the resource to restart", "resource", name, "result", res.String())
+		e.cfg.Logger.Info("a resource stopped while a command from 'crm roll' or from a managed file's 'then' setting was running; waiting for the resource to restart", "resource", name, "result", res.String())
 	}
 	failure := c.deferred[r]
 	if time.Since(failure.since) >= restartLimit {
@@ -129,7 +129,7 @@ func (e *Executor) deferFailure(name string, r *Recurring, res agents.Result) bo
 
 // repeatMonitor queues another run of a monitor. A health check repeats by itself. e.mu is held.
 func (e *Executor) repeatMonitor(name string, c *monitorSet, r *Recurring) {
-	const why = "it stopped during a roll's command or a file's 'then' command"
+	const why = "the resource stopped while a command from 'crm roll' or from a managed file's 'then' setting was running"
 	if r == nil {
 		e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, why) })
 	} else if b := c.recurring[r]; b != nil && !r.isCheck() {

@@ -175,11 +175,11 @@ func (e *Executor) askRunning(ctx context.Context, agent agents.Agent, op *state
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if first[name] != now[name] {
-			res.Code, res.Reason = degraded(res.Code), fmt.Sprintf("the secret %s has changed since the start: the next start uses the new value", name)
+			res.Code, res.Reason = degraded(res.Code), fmt.Sprintf("the secret %s has changed since the resource started: the new value takes effect at the next start", name)
 		}
 	}
 	if missing != nil {
-		res.Code, res.Reason = degraded(res.Code), "it could not be started here again: "+missing.Error()
+		res.Code, res.Reason = degraded(res.Code), "a restart on this node would fail: "+missing.Error()
 	}
 	return res
 }

@@ -173,7 +173,7 @@ var machineRights = map[uintptr]string{unix.CAP_SYS_TIME: "sys_time", unix.CAP_S
 func giveUpMachineRights() error {
 	for right, name := range machineRights {
 		if err := unix.Prctl(unix.PR_CAPBSET_DROP, right, 0, 0, 0); err != nil {
-			return fmt.Errorf("drop the capability %s: %w", name, err)
+			return fmt.Errorf("cannot drop the capability %s: %w", name, err)
 		}
 	}
 	return nil

@@ -98,7 +98,7 @@ func lockMachineFiles() error {
 		}
 	}
 	if err := remount("/proc/sys/net", 0); err != nil {
-		return fmt.Errorf("make the host's network settings writable: %w", err)
+		return fmt.Errorf("cannot make the host's network settings writable: %w", err)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func (l *Lab) Plug(name string, link int) (*os.File, Interface, error) {
 		return nil, Interface{}, err
 	}
 	if !h.external() || link < 0 || link >= l.net.links {
-		return nil, Interface{}, errors.New("hosts: only an external host can be plugged in, and only to an existing link")
+		return nil, Interface{}, errors.New("hosts: Plug requires an external host and an existing network link")
 	}
 	l.net.mu.Lock()
 	l.net.numbers[name] = h.number

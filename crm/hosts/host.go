@@ -124,7 +124,7 @@ func (h *host) begin(l *life, init int) error {
 	}
 	l.init = init
 	if err := Inside(init, lockMachineFiles); err != nil {
-		return fmt.Errorf("isolate the host from this machine: %w", err)
+		return fmt.Errorf("cannot isolate the host from this machine: %w", err)
 	}
 	if err := h.giveDisks(l); err != nil {
 		return err

@@ -63,10 +63,10 @@ var needed = append([]string{"/", "/proc", "/sys", "/dev", "/dev/pts", "/dev/shm
 // leaveMounts moves the calling thread into a mount namespace of its own.
 func leaveMounts() error {
 	if err := unix.Unshare(unix.CLONE_NEWNS | unix.CLONE_FS); err != nil {
-		return fmt.Errorf("create a mount namespace: %w", err)
+		return fmt.Errorf("cannot create a mount namespace: %w", err)
 	}
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("create a mount namespace: %w", err)
+		return fmt.Errorf("cannot create a mount namespace: %w", err)
 	}
 	points, err := mountPoints("/proc/thread-self/mountinfo")
 	if err != nil {

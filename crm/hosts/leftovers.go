@@ -47,7 +47,7 @@ func Sweep(pid int) ([]string, error) {
 			break
 		}
 		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("processes %v do not exit", running)
+			return nil, fmt.Errorf("processes %v did not exit", running)
 		}
 		for _, p := range running {
 			killed[p] = true

@@ -42,7 +42,7 @@ func (c *Config) complete() error {
 		c.Count = len(c.Machines)
 	}
 	if c.Count < 1 || c.Count > 32 || c.Links < 1 || c.Links > 8 {
-		return fmt.Errorf("%d hosts with %d links: 1 to 32 hosts with 1 to 8 links are possible", c.Count, c.Links)
+		return fmt.Errorf("cannot create %d hosts with %d links: specify 1 to 32 hosts and 1 to 8 links", c.Count, c.Links)
 	}
 	if len(c.Machines) == 0 {
 		c.Machines = usual(c.Count, c.Links)

@@ -43,7 +43,7 @@ func Missing(withSystemd bool) []string {
 	if roots, err := hierarchies(); err == nil && os.Geteuid() == 0 {
 		for _, root := range roots {
 			if errors.Is(unix.Access(root, unix.W_OK), unix.EROFS) {
-				return append(reasons, fmt.Sprintf("needs cgroups of its own, and %s is read-only, as in a container", root))
+				return append(reasons, fmt.Sprintf("needs to create cgroups, but %s is read-only (this is common in containers)", root))
 			}
 		}
 	}

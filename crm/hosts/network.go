@@ -61,7 +61,7 @@ func newSpace() (netns.NsHandle, error) {
 	})
 	a := <-ch
 	if a.err != nil {
-		return netns.None(), fmt.Errorf("create a network namespace: %w", a.err)
+		return netns.None(), fmt.Errorf("cannot create a network namespace: %w", a.err)
 	}
 	return a.ns, nil
 }
@@ -97,7 +97,7 @@ func newNetwork(links int, client *host) (n *network, err error) {
 		attrs.Name = bridgeName(link)
 		quiet := false
 		if err := n.nl.LinkAdd(&netlink.Bridge{LinkAttrs: attrs, MulticastSnooping: &quiet}); err != nil {
-			return n, fmt.Errorf("the bridge of link %d: %w", link, orModule(err, "bridge"))
+			return n, fmt.Errorf("cannot create the bridge for link %d: %w", link, orModule(err, "bridge"))
 		}
 		bridge, err := n.nl.LinkByName(attrs.Name)
 		if err != nil {
@@ -131,7 +131,7 @@ func (n *network) connect(h *host, ns netns.NsHandle) error {
 	n.mu.Unlock()
 	for link := range n.links {
 		if err := n.plug(h, link, ns, inside); err != nil {
-			return fmt.Errorf("connect %s to link %d: %w", h.name, link, err)
+			return fmt.Errorf("cannot connect %s to link %d: %w", h.name, link, err)
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func (p power) On(_ context.Context, name string) error {
 	}
 	p.lab.working.Go(func() {
 		if err := h.boot(p.lab.ctx); err != nil && p.lab.ctx.Err() == nil {
-			p.lab.log.Error("a host does not boot", "host", name, "error", err)
+			p.lab.log.Error("a host failed to boot", "host", name, "error", err)
 		}
 	})
 	return nil

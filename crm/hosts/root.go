@@ -24,7 +24,7 @@ const (
 // mountLab makes the place for everything that the hosts write: memory.
 func mountLab() error {
 	if err := unix.Mount("holdfast-hosts", labDir, "tmpfs", 0, "mode=0755"); err != nil {
-		return fmt.Errorf("mount a tmpfs for the hosts: %w", err)
+		return fmt.Errorf("cannot mount a tmpfs for the hosts: %w", err)
 	}
 	return os.Mkdir(commonDir, 0o755)
 }
@@ -100,7 +100,7 @@ func (h *host) overlay(folder string) error {
 	}
 	options := fmt.Sprintf("lowerdir=%s,upperdir=%s/upper,workdir=%s/work", lower, place, place)
 	if err := unix.Mount("overlay", root, "overlay", 0, options); err != nil {
-		return fmt.Errorf("an overlay over %s: %w", folder, orModule(err, "overlay"))
+		return fmt.Errorf("cannot mount an overlay on %s: %w", folder, orModule(err, "overlay"))
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func (w *world) watchServices() {
 		was := w.truth.waits[rsc]
 		is := waits{lasts(was.withQuorum, down && w.canDecide()), lasts(was.withoutCause, down && w.membersAreSettled())}
 		if w.truth.waits[rsc] = is; is.withQuorum > outageLimit {
-			w.violate("I37", "%s has been down for %v, although healthy nodes have quorum or could get it", rsc, outageLimit)
+			w.violate("I37", "%s has been down for %v, although enough nodes are healthy to form a quorum", rsc, outageLimit)
 		}
 		if is.withoutCause > startLimit && !w.opts.Disks { // an unfencing waits for all stops on its node
 			w.violate("I38", "%s has waited %v to start, although all its dependencies are running", rsc, startLimit)

@@ -120,7 +120,7 @@ func (w *world) settle(limit time.Duration) {
 			return
 		}
 		if !w.now.Before(end) {
-			w.violate("I6", "%v after the last fault %s", limit, missing)
+			w.violate("I6", "the cluster has not recovered %v after the last fault: %s", limit, missing)
 		}
 	}
 }
@@ -143,7 +143,7 @@ func (w *world) missing() string {
 		case !h.witness && (n == nil || !h.daemon.joined()):
 			return h.name + " has not joined"
 		case h.daemon.view.Leader != l.id:
-			return h.name + " does not follow the leader"
+			return h.name + " is not replicating the leader's log"
 		case l.daemon.view.Named(h.name).Rests:
 			return "the vote of " + h.name + " is still suspended"
 		}
@@ -167,7 +167,7 @@ func (w *world) missing() string {
 		return replica + " is promoted nowhere"
 	}
 	if store := w.apps.store; store.SessionCount()+store.Tree.SessionCount() > 0 {
-		return "an application that is dead still has a session"
+		return "a terminated application still has a session"
 	}
 	if len(s.Pending)+len(s.Fencing) > 0 {
 		return fmt.Sprintf("operations are still in progress: %v, fencing of %v", mapkeys.Sorted(s.Pending), mapkeys.Sorted(s.Fencing))

@@ -104,7 +104,7 @@ func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBeg
 	case !ran && first != bootOf{}:
 		w.violate("I12", "%s is fenced, although %s was already fenced for the same reason: %s", f.Target, first.node, f.Reason)
 	case !ran:
-		w.violate("I11", "%s is fenced for a resource that never ran there in boot %d: %s", f.Target, n.Boot, f.Reason)
+		w.violate("I11", "%s was fenced because of a resource that never ran on that node during boot %d: %s", f.Target, n.Boot, f.Reason)
 	}
 }
 

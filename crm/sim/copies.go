@@ -81,7 +81,7 @@ func (h *host) startOver(s *core.StartOver) {
 // original keeps its resources until the end of the fault.
 func cloneDisk(w *world, f Fault, h, _ *host) {
 	if err := machineid.Check(h.name, "another machine", "machine"); !h.up || err != nil && !w.opts.mutant.startsAnywhere {
-		w.log(h.name, "its clone does not start: %v", err)
+		w.log(h.name, "the cloned machine failed to start: %v", err)
 		return
 	}
 	w.originals = append(w.originals, &host{w: w, name: "the original " + h.name, up: true, agent: h.agent})

@@ -72,7 +72,7 @@ func (h *host) startDaemon() {
 		Config: h.w.timing, Self: h.self, Boot: h.boot, Incarnation: h.starts, Stored: h.disk.read(), Seed: h.seed, Format: h.format,
 	})
 	if err != nil {
-		h.w.violate("I2", "%s does not start from its own disk: %v", h.name, err)
+		h.w.violate("I2", "%s cannot start from the state on its own disk: %v", h.name, err)
 		return
 	}
 	if h.voice != nil {

@@ -64,7 +64,7 @@ var kinds = map[string]kind{
 		h.broken = false
 		h.start()
 	}},
-	"crash-entry": {"the leader loses power as it applies an entry", 3, 20 * time.Second, nobody, func(w *world, f Fault, _, _ *host) {
+	"crash-entry": {"the leader loses power while applying a log entry", 3, 20 * time.Second, nobody, func(w *world, f Fault, _, _ *host) {
 		if l := w.leader(); l != nil {
 			l.crashAfter, l.outage = 1+f.With, f.For
 		}
@@ -84,8 +84,8 @@ var kinds = map[string]kind{
 	"cut":     {"NODE is cut off", 3, 20 * time.Second, theLinks, cutAll(1, 1), cutAll(-1, -1)},
 	"deaf":    {"NODE hears nobody", 1, 15 * time.Second, theLinks, cutAll(0, 1), cutAll(0, -1)},
 	"mute":    {"nobody hears NODE", 1, 15 * time.Second, theLinks, cutAll(1, 0), cutAll(-1, 0)},
-	"one-way": {"WITH does not hear NODE", 1, 20 * time.Second, both, cutPair(1, 0), cutPair(-1, 0)},
-	"pair":    {"NODE and WITH do not hear each other", 1, 20 * time.Second, both, cutPair(1, 1), cutPair(-1, -1)},
+	"one-way": {"packets from NODE to WITH are dropped", 1, 20 * time.Second, both, cutPair(1, 0), cutPair(-1, 0)},
+	"pair":    {"all packets between NODE and WITH are dropped", 1, 20 * time.Second, both, cutPair(1, 1), cutPair(-1, -1)},
 	"split":   {"a network partition separates nodes n1 to NODE from the other nodes", 2, 20 * time.Second, everybody, split(1), split(-1)},
 	"loss": {
 		"a third of all packets is lost", 1, 15 * time.Second, nobody,
@@ -93,7 +93,7 @@ var kinds = map[string]kind{
 		func(w *world, _ Fault, _, _ *host) { w.net.loss, w.net.dup = 0, 0 },
 	},
 	"delay": {
-		"packets are up to 300ms late", 1, 15 * time.Second, nobody,
+		"packets are delayed by up to 300ms", 1, 15 * time.Second, nobody,
 		func(w *world, _ Fault, _, _ *host) { w.net.slowest = 300 * time.Millisecond },
 		func(w *world, _ Fault, _, _ *host) { w.net.slowest = usual },
 	},
@@ -110,39 +110,39 @@ var kinds = map[string]kind{
 	"disk-full":  {"the disk of NODE is full", 1, 12 * time.Second, theNode, fill, nothing},
 	"bridge":     {"the network splits into two halves, and only NODE can reach both", 1, 20 * time.Second, everybody, bridge(1), bridge(-1)},
 	"upgrade":    {"the daemon of NODE restarts with a newer version", 1, 3 * time.Second, theNode, upgrade, nothing},
-	"configure":  {"an operator changes a parameter of web", 1, time.Second, nobody, reconfigure, nothing},
+	"configure":  {"an operator changes a parameter of the resource web", 1, time.Second, nobody, reconfigure, nothing},
 	"leave":      {"NODE is drained and offline", 1, 20 * time.Second, nobody, leave, comeBack},
 	"exchange":   {"NODE leaves permanently, and another machine takes its name", 0, 20 * time.Second, nobody, leave, exchange},
 	"fence-dead": {"the fence device does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.dead = w.now.Add(f.For) }, nothing},
 	"fence-sick": {"the fence device refuses", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.failing = w.now.Add(f.For) }, nothing},
 	"fence-slow": {
-		"the fence device acts and answers late", 1, 25 * time.Second, pendingTargets,
+		"the fence device executes requests and responds only after a delay", 1, 25 * time.Second, pendingTargets,
 		func(w *world, _ Fault, _, _ *host) { w.power.slow, w.power.late = 8*time.Second, 8*time.Second },
 		func(w *world, _ Fault, _, _ *host) { w.power.slow, w.power.late = 0, 0 },
 	},
-	"fence-lies":  {"the fence device reports off and does nothing", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
-	"fence-mute":  {"the fence device acts and does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.mute = w.now.Add(f.For) }, nothing},
-	"fence-moody": {"the fence device refuses every other time", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.flaky = w.now.Add(f.For) }, nothing},
+	"fence-lies":  {"the fence device reports success without powering the node off", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
+	"fence-mute":  {"the fence device executes requests but never responds", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.mute = w.now.Add(f.For) }, nothing},
+	"fence-moody": {"the fence device rejects every second request", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.flaky = w.now.Add(f.For) }, nothing},
 	"fence-dark":  {"the fence device fails to power nodes on", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.noPowerOn = w.now.Add(f.For) }, nothing},
 	// The next two are never drawn at random. A node that is hit by mistake stays off until an
 	// operator acts.
 	"fence-swapped": {
-		"the fence device mistakes NODE for WITH, and WITH for NODE", 0, 20 * time.Second, both,
+		"the fence device's plugs for NODE and WITH are swapped", 0, 20 * time.Second, both,
 		func(w *world, _ Fault, h, with *host) { w.power.swaps = [2]*host{h, with} },
 		func(w *world, _ Fault, _, _ *host) { w.power.swaps = [2]*host{} },
 	},
 	// The lie can not be detected if the target is silent.
-	"fence-blind": {"the fence device reports all nodes as off and does nothing", 0, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.blind = w.now.Add(f.For) }, nothing},
+	"fence-blind": {"the fence device reports all nodes as off without powering them off", 0, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.blind = w.now.Add(f.For) }, nothing},
 	// Not drawn either: a node that can not unfence for long breaks I6.
 	"barred": {
-		"the disks refuse to unfence NODE", 0, 20 * time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.power.bars = h },
+		"restoring the access of NODE to the shared disks (unfencing) fails", 0, 20 * time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.power.bars = h },
 		func(w *world, _ Fault, _, _ *host) { w.power.bars = nil },
 	},
-	"slow-stop":  {"stops take long on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Stop, 30*time.Second, agents.OK), behave},
-	"slow-start": {"starts take long on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Start, 8*time.Second, agents.OK), behave},
+	"slow-stop":  {"resources are slow to stop on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Stop, 30*time.Second, agents.OK), behave},
+	"slow-start": {"resources are slow to start on NODE", 1, 15 * time.Second, theNode, agentsAre(agents.Start, 8*time.Second, agents.OK), behave},
 	"no-stop":    {"stops fail on NODE", 1, 10 * time.Second, theNode, agentsAre(agents.Stop, time.Second, agents.ErrGeneric), behave},
-	"half-start": {"starts fail on NODE but leave the resource running", 1, 10 * time.Second, theNode, agentsAre(agents.Start, time.Second, agents.ErrGeneric), behave},
-	"break":      {"a resource on NODE breaks", 2, time.Second, nobody, breakOne, nothing},
+	"half-start": {"start operations fail on NODE but leave the resource running", 1, 10 * time.Second, theNode, agentsAre(agents.Start, time.Second, agents.ErrGeneric), behave},
+	"break":      {"a resource fails on NODE", 2, time.Second, nobody, breakOne, nothing},
 	"standby": {
 		"NODE is on standby", 1, 15 * time.Second, nobody,
 		func(w *world, f Fault, h, _ *host) {
@@ -154,7 +154,7 @@ var kinds = map[string]kind{
 			w.insist("standby "+h.name, state.Command{SetNode: &state.SetNode{Node: h.name, Standby: new(false)}})
 		},
 	},
-	"fence": {"an operator has NODE fenced", 1, time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.askToFence(h) }, nothing},
+	"fence": {"an operator requests fencing of NODE", 1, time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.askToFence(h) }, nothing},
 	"move": {"an operator moves web to NODE", 1, 20 * time.Second, nobody, func(w *world, f Fault, h, _ *host) {
 		w.concern("web", f.For)
 		w.operate(state.Command{StartMove: &state.Move{Resource: "web", Node: h.name, Until: w.now.Add(f.For).Unix()}})
@@ -172,29 +172,29 @@ var kinds = map[string]kind{
 
 	// These are drawn by drawLate.
 	"streams":       {"the TCP streams of NODE are cut, but its heartbeats still arrive", 0, 45 * time.Second, theLinks, blockAll(1, 1), blockAll(-1, -1)},
-	"streams-in":    {"the streams to NODE are cut", 0, 45 * time.Second, theLinks, blockAll(0, 1), blockAll(0, -1)},
-	"streams-out":   {"the streams from NODE are cut", 0, 45 * time.Second, theLinks, blockAll(1, 0), blockAll(-1, 0)},
-	"streams-pair":  {"the stream from NODE to WITH is cut", 0, 45 * time.Second, both, blockOneWay(1), blockOneWay(-1)},
+	"streams-in":    {"the TCP connections to NODE are blocked", 0, 45 * time.Second, theLinks, blockAll(0, 1), blockAll(0, -1)},
+	"streams-out":   {"the TCP connections from NODE are blocked", 0, 45 * time.Second, theLinks, blockAll(1, 0), blockAll(-1, 0)},
+	"streams-pair":  {"the TCP connection from NODE to WITH is blocked", 0, 45 * time.Second, both, blockOneWay(1), blockOneWay(-1)},
 	"streams-all":   {"all streams are cut", 0, 30 * time.Second, everybody, blockEverybody(1), blockEverybody(-1)},
 	"disk-dead":     {"the disk of NODE hangs", 0, time.Minute, theNode, hangDisk, nothing},
 	"break-primary": {"the promoted instance breaks", 0, time.Second, nobody, breakPrimary, nothing},
-	"slow-roles":    {"promotions and demotions take long", 0, 40 * time.Second, nobody, slowRoles, allBehave},
+	"slow-roles":    {"promote and demote operations are slow", 0, 40 * time.Second, nobody, slowRoles, allBehave},
 
 	// These are drawn by drawLostPaths.
 	"sbd-path":  {"NODE cannot reach one SBD disk", 0, 30 * time.Second, pendingTargets, breakPaths(1, 1), breakPaths(1, -1)},
 	"sbd-paths": {"NODE cannot reach any SBD disk", 0, 30 * time.Second, pendingTargets, breakPaths(3, 1), breakPaths(3, -1)},
 
 	// These are drawn by drawPair.
-	"carrier":         {"the cable of NODE is pulled", 0, 30 * time.Second, theNode, pullCable(1), pullCable(-1)},
+	"carrier":         {"the network cable of NODE is unplugged", 0, 30 * time.Second, theNode, pullCable(1), pullCable(-1)},
 	"outage":          {"the network is down", 0, 6 * time.Second, everybody, cutEverybody(1), cutEverybody(-1)},
 	"disks-full":      {"all disks are full", 0, time.Minute, nobody, fillAll, nothing},
 	"revert":          {"NODE is reverted to an earlier snapshot of its disk", 0, 15 * time.Second, theNode, revert, nothing},
-	"revert-survivor": {"NODE is reverted to a disk snapshot taken during an outage of WITH", 0, 20 * time.Second, both, revertSurvivor, nothing},
+	"revert-survivor": {"NODE is reverted to a disk snapshot that was taken while node WITH was offline", 0, 20 * time.Second, both, revertSurvivor, nothing},
 	"clone-disk":      {"another machine runs with a copy of the disk of NODE", 0, 15 * time.Second, nobody, cloneDisk, nothing},
 	"clock":           {"the clock of NODE is wrong by a day", 0, 15 * time.Second, theNode, setClock(1), setClock(-1)},
 	"slow-replay":     {"the daemon of NODE restarts and reads its log", 0, 12 * time.Second, theNode, replaySlowly, nothing},
-	"long-stop":       {"the stop of web takes long", 0, 30 * time.Second, nobody, takesLong("web", agents.Stop), allBehave},
-	"slow-device":     {"the start of the fence device takes long", 0, 30 * time.Second, nobody, takesLong("power", agents.Start), allBehave},
+	"long-stop":       {"the resource web is slow to stop", 0, 30 * time.Second, nobody, takesLong("web", agents.Stop), allBehave},
+	"slow-device":     {"the fence device is slow to start", 0, 30 * time.Second, nobody, takesLong("power", agents.Start), allBehave},
 	// Not drawn: as with fence-blind, nothing can tell if the machine is also cut off.
 	"migrated": {"NODE migrates to a hypervisor that its fence device does not control, and its daemon freezes", 0, 20 * time.Second, theNode, migrate, nothing},
 }

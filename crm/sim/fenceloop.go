@@ -194,7 +194,7 @@ func (o *fenceOp) stepAfterLatest(e fencing.Event) {
 func (o *fenceOp) proceed(err error) {
 	o.recording, o.result.Err = false, err
 	if err != nil {
-		o.step(fencing.Cancel{Why: "the receipt could not be recorded: " + err.Error()})
+		o.step(fencing.Cancel{Why: "the fencing result could not be recorded: " + err.Error()})
 		return
 	}
 	o.step(fencing.Recorded{})

@@ -100,5 +100,5 @@ func (t *truth) checkClock(w *world, c *state.Command) {
 			return
 		}
 	}
-	w.violate("I39", "%s has moved the cluster's time by %v", c.By, off.Round(time.Minute))
+	w.violate("I39", "%s caused the cluster time to jump by %v", c.By, off.Round(time.Minute))
 }

@@ -33,7 +33,7 @@ func (w *world) checkDependencies(h *host) {
 		p := h.processes[token]
 		for _, tie := range p.Job.With {
 			if p.end == nil && h.agent.State(tie.Name) != fake.Started {
-				w.violate("I40", "run %d of %s runs on %s without %s", p.Run.ID, p.Job.Name, h.name, tie.Name)
+				w.violate("I40", "run %d of job %s is active on %s, where the required resource %s is not running", p.Run.ID, p.Job.Name, h.name, tie.Name)
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func (w *world) checkJobOrders(d *daemon, before, after *state.State, c *state.C
 			}
 		}
 		if run.Halt != "" && run.Run.Stop == "" && !w.jobTruth.faulted && !w.jobTruth.named[run.Token] {
-			w.violate("I41", "run %d of %s was stopped, although no plan announced the stop: %s", run.Run.ID, run.Job.Name, run.Halt)
+			w.violate("I41", "run %d of job %s was stopped, although the change plan did not list that stop: %s", run.Run.ID, run.Job.Name, run.Halt)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (w *world) notePlan(d *daemon, from, to *state.State) {
 		p, err = world.Compare(from, before, to)
 	}
 	if err != nil {
-		w.violate("I41", "the change has no plan: %v", err)
+		w.violate("I41", "cannot compute a plan for the change: %v", err)
 		return
 	}
 	if w.opts.mutant.plansOmitRestarts {

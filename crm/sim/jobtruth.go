@@ -84,7 +84,7 @@ func (t *jobTruth) checkFirings(w *world, j *jobstate.Job) {
 			continue
 		}
 		if whole := int64(r.ID) > t.armed[j.Name+" runs"]; whole && (r.First != next || r.Count < jobstate.MaxCount && r.Last != r.First+period*int64(r.Count-1)) {
-			w.violate("I29", "run %d of %s covers %d scheduled times from %d to %d, but should cover every scheduled time starting at %d", r.ID, j.Name, r.Count, r.First, r.Last, next)
+			w.violate("I29", "run %d of job %s accounts for %d scheduled start times (%d to %d), but should account for all start times since %d", r.ID, j.Name, r.Count, r.First, r.Last, next)
 		}
 		next = r.Last + period
 	}

@@ -87,7 +87,7 @@ func loadsProxy(a policy.Action) bool {
 func (h *host) loadProxy(a policy.Action) {
 	h.checkFileSet()
 	read, answer := release{h.disk.files.installed[0], a.Params["version"]}, fake.Answer{Delay: h.w.between(0, time.Second)}
-	h.w.log(h.name, "the %s of %s reads %v", a.Task, proxy, read)
+	h.w.log(h.name, "the %s operation of %s reads the configuration %v", a.Task, proxy, read)
 	h.reachedBy(read.parameters)
 	switch running := h.agent.State(proxy) == fake.Started; {
 	case running == (a.Task == policy.TaskStart): // the operation has no effect

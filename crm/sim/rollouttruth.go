@@ -60,7 +60,7 @@ func (w *world) rolloutApplied(d *daemon, before, next *state.State, out state.O
 	}
 	if step := c.StepRoll; step != nil && step.Service && step.To != "" {
 		if step.To == roll.Running && (before.InMaintenance() || before.Settings.Nodes[step.Nodes[0]].Maintenance) {
-			w.violate("I15", "roll %d changes %s in maintenance", r.ID, step.Nodes[0])
+			w.violate("I15", "rolling operation %d changed %s during maintenance", r.ID, step.Nodes[0])
 		}
 		if step.To == roll.Running || w.rng.IntN(4) == 0 {
 			w.loseAtStep(step.Nodes[0])
@@ -90,7 +90,7 @@ func (w *world) notePlannedStops(d *daemon, from, to *state.State, c *state.Comm
 		p, err = world.Compare(from, before, to)
 	}
 	if err != nil {
-		w.violate("I42", "the change has no plan: %v", err)
+		w.violate("I42", "cannot compute a plan for the change: %v", err)
 		return
 	}
 	t.active = w.now
@@ -102,7 +102,7 @@ func (w *world) notePlannedStops(d *daemon, from, to *state.State, c *state.Comm
 		turns = roller.PlanRestart(to, world, c.StartRoll.Spec)
 	}
 	for _, turn := range turns {
-		w.log("", "the plan has the turn %v", turn)
+		w.log("", "the rollout plan contains the step %v", turn)
 		t.planned[instance{proxy, turn.Node}] += count(slices.Contains(slices.Concat(turn.Restart, turn.Parameters), proxy))
 		for _, name := range turn.Stops {
 			t.planned[instance{resource: name}] += count(name != proxy)
@@ -119,7 +119,7 @@ func (w *world) checkPlanned(op *state.Operation) {
 	case t.planned[instance{name, op.Node}] > 0:
 		t.planned[instance{name, op.Node}]--
 	case t.planned[instance{resource: name}] == 0:
-		w.violate("I42", "%s is stopped on %s, and no plan has named that: %v", name, op.Node, op.Action.Reasons)
+		w.violate("I42", "%s was stopped on %s, although the change plan did not list that stop: %v", name, op.Node, op.Action.Reasons)
 	}
 }
 
@@ -167,7 +167,7 @@ func (h *host) reachedBy(version string) {
 		return
 	}
 	if t.reached[version] = cmp.Or(t.reached[version], h.name); t.reached[version] != h.name {
-		w.violate("I44", "%s has reached %s and %s", version, t.reached[version], h.name)
+		w.violate("I44", "the faulty version %s was deployed to both %s and %s", version, t.reached[version], h.name)
 	}
 }
 
@@ -176,7 +176,7 @@ func (w *world) settleRollouts() {
 	const limit = 3 * time.Minute
 	for end := w.now.Add(limit); w.opts.Files && w.violation == nil && w.whyNotConverged() != ""; w.run(500 * time.Millisecond) {
 		if r := cmp.Or(w.truth.state.ServiceRoll, &roll.Roll{}); w.now.After(end) {
-			w.violate("I45", "%v after the last fault %s (last roll: %q)", limit, cmp.Or(w.missing(), w.whyNotConverged()), r.Stopped+r.Waits)
+			w.violate("I45", "the rollout has not converged %v after the last fault: %s (last roll: %q)", limit, cmp.Or(w.missing(), w.whyNotConverged()), r.Stopped+r.Waits)
 		}
 	}
 }
@@ -186,11 +186,11 @@ func (w *world) whyNotConverged() string {
 	for _, h := range w.nodes() {
 		switch k := h.disk.files; {
 		case k.installed != [2]string{want.files, want.files}:
-			return fmt.Sprintf("%s has %q instead of %s", h.name, k.installed, want.files)
+			return fmt.Sprintf("node %s has the file contents %q instead of %s", h.name, k.installed, want.files)
 		case h.runsProxy() && h.loaded != want:
 			return fmt.Sprintf("%s on %s uses %v instead of %v", proxy, h.name, h.loaded, want)
 		case len(k.journal) > 0:
-			return "the files of " + h.name + " are still on trial"
+			return "the new files on " + h.name + " have been neither confirmed nor rolled back"
 		}
 		eligible += count(!st.InStandby(h.name) && len(st.DoubtsAbout(h.name)) == 0)
 	}

@@ -69,7 +69,7 @@ func (a *applications) applied(d *daemon, index uint64, before *kv.Store) {
 	own := digest{s.Revision, s.Stamps, s.Tree.Zxid, s.Bytes(), int64(s.SessionCount() + s.Tree.SessionCount())}
 	if index <= a.index {
 		if own != a.digests[index] {
-			w.violate("I4", "the store of %s differs after entry %d: %v, not %v", d.h.name, index, own, a.digests[index])
+			w.violate("I4", "the store on %s has diverged after log entry %d: got %v, expected %v", d.h.name, index, own, a.digests[index])
 		}
 		return
 	}
@@ -118,7 +118,7 @@ func (w *world) checkLease(id int64) {
 	switch l := w.apps.leases[id]; {
 	case l.ended.IsZero() || l.revoked:
 	case l.ended.Before(l.trusted):
-		w.violate("I21", "session %d expires %v before its client can know", id, l.trusted.Sub(l.ended))
+		w.violate("I21", "session %d expired %v earlier than its client expected", id, l.trusted.Sub(l.ended))
 	case len(w.opts.Faults) == 0 && !w.rolls.disrupted && l.ended.Sub(l.stamped) > l.ttl+2*time.Second:
 		w.violate("I21", "session %d with a TTL of %v expires %v after its last keepalive", id, l.ttl, l.ended.Sub(l.stamped))
 	}
@@ -134,13 +134,13 @@ func (w *world) checkNews(news kv.News, next int) int {
 	all := w.apps.changes
 	for _, e := range news.Events {
 		if next == len(all) || e.Kv.ModRevision != all[next].ModRevision || string(e.Kv.Key) != string(all[next].Key) {
-			w.violate("I20", "a watch gets %q of revision %d out of order", e.Kv.Key, e.Kv.ModRevision)
+			w.violate("I20", "a watch received the event for key %q at revision %d out of order", e.Kv.Key, e.Kv.ModRevision)
 			return next
 		}
 		next++
 	}
 	if w.stats.Watched += len(news.Events); !news.More && next < len(all) && all[next].ModRevision <= news.Revision {
-		w.violate("I20", "a watch has missed %q of revision %d", all[next].Key, all[next].ModRevision)
+		w.violate("I20", "a watch missed the event for key %q at revision %d", all[next].Key, all[next].ModRevision)
 	}
 	return next
 }
@@ -174,7 +174,7 @@ func (w *world) checkStep(step znode.Step) {
 // checkAnswered is due when a node has written to a client.
 func (w *world) checkAnswered(l *link) {
 	if l.connected && l.client.link == l && l.client.lives() && w.apps.store.Tree.Session(l.client.hello.Session) == nil {
-		w.violate("I27", "%s answers %s, whose session has ended", l.d.h.name, l.client.name)
+		w.violate("I27", "%s replied to client %s after the client's session had ended", l.d.h.name, l.client.name)
 	}
 }
 

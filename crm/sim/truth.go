@@ -108,7 +108,7 @@ func (t *truth) agrees(d *daemon, e core.Entry) bool {
 		t.log[e.Index] = e
 		d.h.w.stats.Entries++
 	} else if old.Term != e.Term || !bytes.Equal(old.Data, e.Data) {
-		d.h.w.violate("I4", "%s applies an entry %d that differs from the one applied earlier", d.h.name, e.Index)
+		d.h.w.violate("I4", "%s applied a log entry at index %d that differs from the entry previously applied at that index", d.h.name, e.Index)
 	}
 	return known
 }
@@ -149,7 +149,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 func (t *truth) checkCommand(w *world, before *state.State, e core.Entry, out state.Outcome) {
 	if c := out.Command; c != nil {
 		if c.Term != 0 && c.Term != e.Term {
-			w.violate("I5", "a decision of term %d takes effect in term %d: %.200s", c.Term, e.Term, e.Data)
+			w.violate("I5", "a decision made in Raft term %d took effect in term %d: %.200s", c.Term, e.Term, e.Data)
 		}
 		t.checkClock(w, c)
 		if c.FenceBegin != nil {
@@ -212,7 +212,7 @@ func (t *truth) checkFencing(w *world, s *fenceOp, target *host, seen uint64) {
 	w.stats.Fencings++
 	t.checkCause(w, s, target)
 	if target.boot > s.Fencing.Boot && seen > s.Fencing.Boot && !w.opts.Disks {
-		w.violate("I9", "%s fenced %s during boot %d on a request meant for boot %d, despite having seen the newer boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
+		w.violate("I9", "%s fenced %s (boot number %d) on an outdated request for boot number %d, although it had already seen boot number %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
 	}
 }
 

@@ -81,7 +81,7 @@ func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation) {
 		}
 		open := n.Phase == state.PhaseMember && !n.Leaving && !set.Standby && !set.Maintenance && n.Unfencing.LastError == ""
 		if open && !slices.ContainsFunc(named, bars) && !forbidden(n, rsc) {
-			w.violate("I16", "%s is scheduled to start on %s, which cannot run it, although %s can", rsc, op.Node, name)
+			w.violate("I16", "%s is scheduled to start on %s, which cannot run the resource, although %s is a suitable node", rsc, op.Node, name)
 		}
 	}
 }

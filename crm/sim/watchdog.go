@@ -102,7 +102,7 @@ func (d *daemon) stepSelfFencing(e selffence.Event) {
 			d.after(d.h.w.between(0, time.Millisecond), d.h.feed)
 		case selffence.End:
 			d.h.writeSlots(sbd.Ending)
-			d.h.reset("it obeys a message on the SBD disks")
+			d.h.reset("it received a fencing request through the SBD disks")
 		case selffence.Ask:
 			d.confirmMembership()
 		}

@@ -134,15 +134,15 @@ func (c *zkClient) takeReply(l *link, frame []byte) {
 	switch err := zkwire.Decode(frame, &reply); {
 	case err == nil && reply.Xid == zkwire.EventXid:
 		if !c.watched {
-			c.w.violate("I26", "%s gets an event without a watch", c.name)
+			c.w.violate("I26", "client %s received an event for which it had set no watch", c.name)
 		}
 		c.watched = false
 		return
 	case err != nil || reply.Xid != call.Xid:
-		c.w.violate("I24", "%s gets the reply %d in place of %d (%v)", c.name, reply.Xid, call.Xid, err)
+		c.w.violate("I24", "client %s received the reply to request %d, but expected the reply to request %d (%v)", c.name, reply.Xid, call.Xid, err)
 		return
 	case reply.Zxid < c.seen:
-		c.w.violate("I25", "%s sees the zxid %d after %d", c.name, reply.Zxid, c.seen)
+		c.w.violate("I25", "client %s saw the transaction ID (zxid) go back to %d from %d", c.name, reply.Zxid, c.seen)
 	case c.watched && reply.Stat.Version > c.version:
 		c.w.violate("I26", "%s read version %d before receiving the event for the watch that it set at version %d", c.name, reply.Stat.Version, c.version)
 	}

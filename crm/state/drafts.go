@@ -85,7 +85,7 @@ func draftsFit(drafts map[string]Draft) *Refusal {
 		size += d.size()
 	}
 	if len(drafts) > MaxDrafts || size > MaxDraftBytes {
-		return refuse(Conflict, "a cluster keeps at most %d drafts, of %d MiB together: see 'crm cib list', and delete one", MaxDrafts, MaxDraftBytes>>20)
+		return refuse(Conflict, "a cluster keeps at most %d drafts, with a total size of %d MiB: see 'crm cib list', and delete a draft", MaxDrafts, MaxDraftBytes>>20)
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (t *transition) mayFenceFor(f *FenceBegin) *Refusal {
 		return nil
 	}
 	if other := t.s.Away(f.Target); other != nil {
-		return refuse(Stale, "node %s is not fenced for %s while node %s is offline", f.Target, strings.Join(f.Causes, ", "), other.Name)
+		return refuse(Stale, "node %s will not be fenced because of %s while node %s is offline", f.Target, strings.Join(f.Causes, ", "), other.Name)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (t *transition) survived(c *Survived) *Refusal {
 		t.node(c.Node).Proven = FenceProof{}
 		return nil
 	}
-	return refuse(Stale, "no fence device is left to mark as unreliable for boot %d of %s", c.Boot, c.Node)
+	return refuse(Stale, "there is no further fence device to mark as unreliable after the fencing of boot %d of node %s", c.Boot, c.Node)
 }
 
 // FenceDoubt is evidence against a fence device for one node: it said that the node is off,

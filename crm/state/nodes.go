@@ -42,7 +42,7 @@ func (t *transition) join(j *Join) *Refusal {
 				j.Node, n.Boot, n.Incarnation, j.Boot, j.Incarnation)
 		}
 		if n.Phase == PhaseDown && j.Boot == n.Boot && n.Fenced {
-			return refuse(Conflict, "boot %d of node %s was confirmed off: it must boot again before it may join", j.Boot, j.Node)
+			return refuse(Conflict, "node %[2]s was confirmed off (boot number %[1]d): it must boot again before it may join", j.Boot, j.Node)
 		}
 		if n.Phase == PhaseMember && j.Boot == n.Boot && j.Incarnation == n.Incarnation {
 			return nil // a duplicate
@@ -173,7 +173,7 @@ func (t *transition) mayGo(l *Left) *Refusal {
 	}
 	for _, topic := range mapkeys.Sorted(t.s.Changed) {
 		if l.Seen != 0 && t.s.Changed[topic] > l.Seen {
-			return refuse(Stale, "node %s cannot leave yet: it was drained at log index %d, but %s changed at %d", l.Node, l.Seen, topic, t.s.Changed[topic])
+			return refuse(Stale, "node %s cannot leave yet: it was drained at log index %d, but %s changed later, at index %d", l.Node, l.Seen, topic, t.s.Changed[topic])
 		}
 	}
 	return nil
@@ -206,7 +206,7 @@ func (t *transition) watched(w *Watched) *Refusal {
 	case w.TimeoutMS < 0:
 		return refuse(Invalid, "invalid watchdog timeout of %d ms", w.TimeoutMS)
 	case n.Phase != PhaseMember || n.Boot != w.Boot || n.Incarnation != w.Incarnation || w.Count <= n.Watchdog.Count:
-		return refuse(Stale, "outdated watchdog report from node %s: boot %d, daemon %d has sent a newer report, or is not a member", w.Node, n.Boot, n.Incarnation)
+		return refuse(Stale, "outdated watchdog report from node %s (boot %d, daemon instance %d): the sender has sent a newer report, or is not a member", w.Node, n.Boot, n.Incarnation)
 	}
 	t.node(w.Node).Watchdog = Watchdog{TimeoutMS: w.TimeoutMS, Count: w.Count}
 	return nil
@@ -226,7 +226,7 @@ func stillRuns(n *Node) *Refusal {
 	for i, k := range n.Kept {
 		names[i] = k.Resource
 	}
-	return refuse(Conflict, "node %s left without stopping %s, which would run twice: start its daemon, 'crm node fence %s', or if it is off: crm node confirm-off %s",
+	return refuse(Conflict, "node %s left without stopping %s, which could run twice: start its daemon, run 'crm node fence %s', or if it is off: crm node confirm-off %s",
 		n.Name, strings.Join(names, ", "), n.Name, n.Name)
 }
 

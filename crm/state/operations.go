@@ -75,15 +75,15 @@ func (t *transition) mayBegin(b *Begin, op *Operation, flying inFlight) *Refusal
 	name := op.Action.HistoryID
 	switch {
 	case op.Key == "" || name == "" || op.Action.Task == "":
-		return refuse(Invalid, "an operation needs key, resource and task")
+		return refuse(Invalid, "an operation requires the fields key, resource and task")
 	case n == nil || n.Phase != PhaseMember:
 		return refuse(Stale, "%s: node %s is not a member", op.Key, op.Node)
 	case n.Unfencing.Index > b.Seen:
-		return refuse(Stale, "%s is outdated: it was decided at index %d, but unfencing of node %s was requested at %d", op.Key, b.Seen, op.Node, n.Unfencing.Index)
+		return refuse(Stale, "%s is outdated: it was scheduled at log index %d, but unfencing of node %s was requested at index %d", op.Key, b.Seen, op.Node, n.Unfencing.Index)
 	}
 	for _, topic := range []string{"config", "nodes", "rsc:" + name} {
 		if t.s.Changed[topic] > b.Seen {
-			return refuse(Stale, "%s is outdated: it was decided at index %d, but %s changed at %d", op.Key, b.Seen, topic, t.s.Changed[topic])
+			return refuse(Stale, "%s is outdated: it was scheduled at log index %d, but %s changed at index %d", op.Key, b.Seen, topic, t.s.Changed[topic])
 		}
 	}
 	for _, other := range slices.Concat(flying[name], flying[op.Action.Resource]) {

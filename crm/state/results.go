@@ -68,7 +68,7 @@ func (t *transition) results(c *Results) *Refusal {
 func (t *transition) result(r *Result) *Refusal {
 	n := t.s.Nodes[r.Node]
 	if n == nil || n.Incarnation != r.Incarnation {
-		return refuse(Stale, "result of %s on %s: sent by a daemon that is not the node's current one", r.Resource, r.Node)
+		return refuse(Stale, "result of %s on %s: sent by an outdated instance of the node's daemon", r.Resource, r.Node)
 	}
 	rec := r.Record
 	rec.CallID = int64(t.s.Index)

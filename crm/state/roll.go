@@ -90,12 +90,12 @@ func (t *transition) startRoll(c *StartRoll) *Refusal {
 	case t.s.WhyNoRoll() != "" && !t.ofServices:
 		return refuse(Conflict, "%s", t.s.WhyNoRoll())
 	case len(c.Nodes) == 0 || c.AtOnce < 1:
-		return refuse(Invalid, "a roll requires a list of nodes, and must change at least one at a time")
+		return refuse(Invalid, "a roll requires a list of nodes and a batch size of at least 1")
 	}
 	r := &roll.Roll{ID: max(last.ID, service.ID) + 1, By: t.c.By, Spec: c.Spec, Began: t.c.At, Moved: t.s.Index, Token: last.Token}
 	for _, node := range c.Nodes {
 		if t.s.Nodes[node] == nil || r.Turn(node) != nil {
-			return refuse(NoSuch, "there is no node %.80s, or it is named twice", node)
+			return refuse(NoSuch, "node %.80s does not exist, or is listed twice", node)
 		}
 		r.Turns = append(r.Turns, roll.Turn{Node: node, Step: roll.Queued})
 	}
@@ -112,11 +112,11 @@ func (t *transition) stepRoll(c *StepRoll) *Refusal {
 	t.ofServices = c.Service
 	switch r := *t.rollSlot(); {
 	case !r.Open() || max(r.Moved, t.s.Changed["nodes"], t.s.Changed["config"]) > c.Seen, !c.Service && c.To == roll.Draining && t.s.ServiceRoll.Open():
-		return refuse(Stale, "a roll's step was decided at index %d, and the roll or the cluster has changed since", c.Seen)
+		return refuse(Stale, "this step of the roll is outdated: the roll or the cluster has changed since log index %d", c.Seen)
 	case slices.ContainsFunc(c.Nodes, func(node string) bool {
 		return r.Turn(node) == nil || t.s.Nodes[node] == nil && c.To != "" && !(c.Service && c.To.Over())
 	}):
-		return refuse(NoSuch, "not all of %v are in roll %d", c.Nodes, r.ID)
+		return refuse(NoSuch, "some of the nodes %v are not part of roll %d", c.Nodes, r.ID)
 	case c.Service && c.Stop != "":
 		t.roll().TimedOut = r.TimedOut || c.TimedOut && r.Stopped == ""
 		t.stopServiceRoll(c.Stop)
@@ -243,7 +243,7 @@ func (t *transition) steerRoll(c *SteerRoll) *Refusal {
 	case t.s.ServiceRoll != nil && t.s.ServiceRoll.ID == c.Roll:
 		return t.steerServiceRoll(c)
 	case !r.Open() || r.ID != c.Roll:
-		return refuse(Conflict, "no roll is in progress, or it is not the specified roll: see 'crm roll status'")
+		return refuse(Conflict, "no roll is in progress, or a different roll has started: see 'crm roll status'")
 	case c.Abort:
 		t.abortRoll()
 		return nil
@@ -281,7 +281,7 @@ func (t *transition) skipTurn(node string) *Refusal {
 	case turn == nil || turn.Step.Over():
 		return refuse(NoSuch, "roll %d has nothing left to do on %.80s", t.s.Roll.ID, node)
 	case t.underWay(turn) && (turn.Failed == "" || t.s.Nodes[node].Phase == PhaseMember):
-		return refuse(Conflict, "the change of %s is in progress: wait for it to finish, or cancel the roll with 'crm roll abort'", node)
+		return refuse(Conflict, "node %s is being updated: wait for the update to finish, or cancel the roll with 'crm roll abort'", node)
 	}
 	r := t.roll()
 	t.spare(r.Turn(node))

@@ -15,7 +15,7 @@ import (
 // stepServiceTurn applies one step of a turn in a rollout or a rolling restart.
 func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	if len(c.Nodes) != 1 {
-		return refuse(Invalid, "a service roll changes one node at a time")
+		return refuse(Invalid, "a rolling update of a service can change only one node at a time")
 	}
 	turn := t.roll().Turn(c.Nodes[0])
 	if c.Work != nil {
@@ -224,7 +224,7 @@ func (t *transition) steerServiceRoll(c *SteerRoll) *Refusal {
 	case c.Skip != "":
 		return refuse(Conflict, "roll %d (%s) cannot skip a node: put the node in maintenance instead", r.ID, r.What())
 	case c.Abort && r.Stopped != "" && r.Active() != nil && t.s.TurnReadsFiles(r.Active()):
-		return refuse(Conflict, "roll %d has stopped, and restores %s as soon as a start or reload there has finished", r.ID, r.Active().Node)
+		return refuse(Conflict, "roll %d has stopped; %s will be rolled back when the start or reload in progress on that node has finished", r.ID, r.Active().Node)
 	case c.Abort && r.Open():
 		t.roll().Aborted = true
 		t.stopServiceRoll("aborted by " + t.c.By)

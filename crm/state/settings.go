@@ -123,7 +123,7 @@ func (t *transition) addRule(c *ManualRule) *Refusal {
 	r := *c
 	switch {
 	case r.ID == "" || r.Score == "":
-		return refuse(Invalid, "a manual rule needs id and score")
+		return refuse(Invalid, "a manual location rule requires an id and a score")
 	case tree.FindResource(t.s.Config.Policy, r.Resource) == nil:
 		return refuse(NoSuch, "there is no resource %s", r.Resource)
 	case !t.knownNode(r.Node):

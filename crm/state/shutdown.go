@@ -86,7 +86,7 @@ func (t *transition) cancelShutdown() {
 
 func (t *transition) readyForShutdown(node string, incarnation uint64) *Refusal {
 	if n := t.s.Nodes[node]; n == nil || n.Phase != PhaseMember || n.Incarnation != incarnation {
-		return refuse(Stale, "daemon %d of node %s is not a member", incarnation, node)
+		return refuse(Stale, "the sender (daemon instance %d of node %s) is not a member", incarnation, node)
 	}
 	t.s.Shutdown = &Shutdown{Ready: clone(t.s.Shutdown.Ready)}
 	t.s.Shutdown.Ready[node] = incarnation

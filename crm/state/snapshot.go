@@ -64,7 +64,7 @@ func Restore(b []byte) (*State, error) {
 		return nil, fmt.Errorf("the snapshot of the state cannot be read: %w", err)
 	}
 	if head.Format < 1 || head.Format > Format {
-		return nil, fmt.Errorf("the snapshot has format %d, and this binary reads up to %d: use the newer binary that wrote it", head.Format, Format)
+		return nil, fmt.Errorf("the snapshot has format %d, but this binary supports formats only up to %d: use the newer binary that wrote it", head.Format, Format)
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()

@@ -68,7 +68,7 @@ func (t *transition) unfence(c *Unfence) *Refusal {
 	case c.Attempt != u.Attempt+1:
 		return refuse(Stale, "attempt %d to unfence node %s is out of sequence", c.Attempt, c.Node)
 	case t.s.Changed["config"] > c.Seen || n.Joined > c.Seen:
-		return refuse(Stale, "unfencing of node %s was decided at index %d, but the configuration has changed or the node has joined since", c.Node, c.Seen)
+		return refuse(Stale, "the request to unfence node %s is outdated: the configuration has changed or the node has rejoined since log index %d", c.Node, c.Seen)
 	}
 	for _, id := range mapkeys.Sorted(t.s.Pending) {
 		if op := t.s.Pending[id]; op.Node == c.Node && Changes(op.Action.Task) {
@@ -77,7 +77,7 @@ func (t *transition) unfence(c *Unfence) *Refusal {
 	}
 	for _, name := range mapkeys.Sorted(n.History) {
 		if at := t.s.Changed["rsc:"+name]; at > c.Seen {
-			return refuse(Stale, "unfencing of node %s was decided at index %d, but %s changed at %d", c.Node, c.Seen, name, at)
+			return refuse(Stale, "the request to unfence node %s is outdated: it was made at log index %d, but %s changed at index %d", c.Node, c.Seen, name, at)
 		}
 	}
 	t.node(c.Node).Unfencing = Unfencing{
@@ -112,7 +112,7 @@ func present(n *Node, name string, boot, incarnation uint64) *Refusal {
 func (t *transition) unfenced(c *Unfenced) *Refusal {
 	n := t.s.Nodes[c.Node]
 	if n == nil || n.Boot != c.Boot {
-		return refuse(Stale, "boot %d of node %s is no longer current", c.Boot, c.Node)
+		return refuse(Stale, "outdated request: %d is no longer the current boot number of node %s", c.Boot, c.Node)
 	}
 	u := n.Unfencing
 	if !u.Running || u.Attempt != c.Attempt || u.Incarnation != c.Incarnation {

@@ -120,13 +120,13 @@ func ParseMetadata(data []byte) (Metadata, error) {
 	}
 	for _, p := range x.Params {
 		if p.Name == "" {
-			return Metadata{}, errors.New("a parameter without a name")
+			return Metadata{}, errors.New("a parameter in the metadata has no name")
 		}
 		m.Params = append(m.Params, p.param())
 	}
 	for _, a := range x.Actions {
 		if a.Name == "" {
-			return Metadata{}, errors.New("an action without a name")
+			return Metadata{}, errors.New("an action in the metadata has no name")
 		}
 		info := ActionInfo{Name: fencing.Action(a.Name), Automatic: truth(a.Automatic), OnTarget: truth(a.OnTarget)}
 		if a.Timeout != "" {

@@ -147,7 +147,7 @@ func (r *run) record(ctx context.Context, receipt fencing.Receipt) error {
 // afterRecord is the event that Record's answer makes.
 func (r *run) afterRecord(err error) fencing.Event {
 	if err != nil {
-		return fencing.Cancel{Why: fmt.Sprintf("the receipt could not be recorded: %v", err)}
+		return fencing.Cancel{Why: fmt.Sprintf("the fencing result could not be recorded: %v", err)}
 	}
 	r.written = true
 	return fencing.Recorded{}

@@ -103,7 +103,7 @@ func readArgs(params map[string]string, stderr io.Writer, args []string) error {
 		{"o", "action", "off, on, reboot, status, list, monitor, metadata or validate-all"},
 		{"n", "plug", "name of the host"},
 		{"s", "socket", "unix socket of the daemon"},
-		{"t", "timeout", "longest wait for the daemon in seconds; 0 waits without limit"},
+		{"t", "timeout", "seconds to wait for the daemon; 0 means no timeout"},
 	} {
 		set := func(value string) error { params[o.name] = value; return nil }
 		flags.Func(o.name, o.about, set)

@@ -97,7 +97,7 @@ func answer(ctx context.Context, p Power, req request) (rep reply, err error) {
 		case setFault == nil:
 			err = errors.New("this device does not support simulated faults (moods)")
 		case req.Fault == nil:
-			err = errors.New("the mood request needs the name of a simulated fault")
+			err = errors.New("a request of type 'mood' must name the fault to simulate")
 		default:
 			setFault(req.Host, *req.Fault)
 		}

@@ -134,7 +134,7 @@ func DecodeSlot(b []byte) (string, error) {
 	}
 	name, err := decodeName(b[1 : 1+nameSize])
 	if err == nil && name == "" {
-		err = fmt.Errorf("the slot is taken by a node without a name")
+		err = fmt.Errorf("the slot is marked as used, but its node name is empty")
 	}
 	return name, err
 }

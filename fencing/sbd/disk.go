@@ -74,7 +74,7 @@ func (d *Disk) Path() string { return d.path }
 // behind, and nothing else is asked of the disk meanwhile.
 func (d *Disk) within(what string, access func() error) error {
 	if !d.hanging.CompareAndSwap(false, true) {
-		return fmt.Errorf("%s %s: an earlier access still hangs", what, d.path)
+		return fmt.Errorf("%s %s: an earlier I/O request is still blocked", what, d.path)
 	}
 	done := make(chan error, 1)
 	go func() {

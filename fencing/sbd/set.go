@@ -65,7 +65,7 @@ func (s Set) Send(node string, m Message) error {
 		}
 	}
 	if written <= len(s)/2 {
-		return fmt.Errorf("%s for %s is on %d of %d disks, which is not a majority: %w", m.Kind, node, written, len(s), errors.Join(errs...))
+		return fmt.Errorf("the %s message for %s was written to only %d of %d disks, which is not a majority: %w", m.Kind, node, written, len(s), errors.Join(errs...))
 	}
 	return nil
 }

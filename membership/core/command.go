@@ -252,13 +252,13 @@ func CheckPeer(p Peer) error {
 		errs = append(errs, fmt.Errorf("node name %q: must be 1 to 63 characters without spaces or slashes", p.Name))
 	}
 	if len(p.Addresses) < 1 || len(p.Addresses) > MaxLinks {
-		errs = append(errs, fmt.Errorf("node %q: has %d addresses, needs 1 to %d", p.Name, len(p.Addresses), MaxLinks))
+		errs = append(errs, fmt.Errorf("node %q: has %d addresses, but must have between 1 and %d", p.Name, len(p.Addresses), MaxLinks))
 	}
 	if slices.Contains(p.Addresses, "") {
 		errs = append(errs, fmt.Errorf("node %q: has an empty address", p.Name))
 	}
 	if len(p.Key) != 32 || len(p.Cert) != 32 {
-		errs = append(errs, fmt.Errorf("node %q: key and certificate fingerprint must have 32 bytes, have %d and %d", p.Name, len(p.Key), len(p.Cert)))
+		errs = append(errs, fmt.Errorf("node %q: the key and the certificate fingerprint must each be 32 bytes long, but are %d and %d bytes long", p.Name, len(p.Key), len(p.Cert)))
 	}
 	return errors.Join(errs...)
 }

@@ -106,7 +106,7 @@ func (n *Node) forgot(k readmitRequest) string {
 	case k.OldCopy, n.leads() && k.From.Boot > n.boots[k.From.ID] && n.progress(k.From.ID).Match > k.Disk.Last:
 		return "the node's disk is an old copy: another member has a newer log"
 	case n.diverged(k):
-		return "the node's log differs from the cluster's, because one node continued alone from an old copy of its disk"
+		return "this node's log has diverged from the cluster's log, because a node ran alone after being restored from an old copy of its disk"
 	}
 	return ""
 }

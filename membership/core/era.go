@@ -100,7 +100,9 @@ type StartOver struct {
 	Why   string
 }
 
-func (s *StartOver) Error() string { return s.Why + ": the node resynchronizes as a learner" }
+func (s *StartOver) Error() string {
+	return s.Why + ": the node will resynchronize as a non-voting member"
+}
 
 // lapsed records a member whose log is no longer valid.
 type lapsed struct {

@@ -177,7 +177,7 @@ func (n *Node) load(s Stored) error {
 	last := n.applied
 	for _, e := range s.Entries {
 		if e.GetIndex() != last+1 {
-			return fmt.Errorf("log: entry %d follows %d", e.GetIndex(), last)
+			return fmt.Errorf("the log is out of sequence: entry %d follows %d", e.GetIndex(), last)
 		}
 		last = e.GetIndex()
 		if e.GetType() != raftpb.EntryNormal {

@@ -171,7 +171,7 @@ func (n *Node) failOlderTerms() {
 func (n *Node) settleProposals() {
 	for _, p := range slices.Clone(n.proposals) {
 		if n.once.applied(n.self.ID, n.inc, p.key) {
-			n.fail(p, fmt.Errorf("%w (the change took effect, but its result was lost: this node caught up by snapshot)", ErrOutcomeUnknown))
+			n.fail(p, fmt.Errorf("%w (the change took effect, but its result is unavailable because this node resynchronized from a snapshot)", ErrOutcomeUnknown))
 		}
 	}
 	n.failOlderTerms()

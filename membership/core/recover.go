@@ -71,7 +71,7 @@ func (n *Node) checkAbsent(off []string) error {
 		silent := n.now.Sub(latest(a.Heard, n.det.observing))
 		switch {
 		case silent < n.cfg.slowTimeout() && a.Heard.IsZero():
-			errs = append(errs, fmt.Errorf("%s: this node has listened for heartbeats for only %v: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
+			errs = append(errs, fmt.Errorf("%s: this node has been listening for heartbeats for only %v, which is too short to be sure: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
 		case silent < n.cfg.slowTimeout():
 			errs = append(errs, fmt.Errorf("%s sent a heartbeat %v ago: %w", a.Name, silent.Round(time.Millisecond), ErrStillOn))
 		case !slices.Contains(off, a.Name):

@@ -47,7 +47,7 @@ func decodeSnapshot(b []byte) (r replicated, app []byte, hasApp bool, err error)
 		return r, nil, false, errors.New("snapshot: unrecognized format")
 	}
 	if f := binary.BigEndian.Uint16(b); f > SnapshotFormat {
-		return r, nil, false, fmt.Errorf("%w: it has format %d, this program reads up to %d; install the newer version on this node", ErrSnapshotNewer, f, SnapshotFormat)
+		return r, nil, false, fmt.Errorf("%w: it has format %d, but this program supports formats only up to %d; install the newer version on this node", ErrSnapshotNewer, f, SnapshotFormat)
 	}
 	n := binary.BigEndian.Uint64(b[2:])
 	b = b[10:]

@@ -75,7 +75,7 @@ func (id *Identity) ServeJoin(ctx context.Context, conn *tls.Conn, admit AdmitFu
 		return request, sendRefusal(conn, err)
 	}
 	if err := writeDocument(conn, reply); err != nil {
-		return request, fmt.Errorf("answering the join of %s at %s: %w", request.Name, request.Remote, err)
+		return request, fmt.Errorf("cannot answer the join request of %s at %s: %w", request.Name, request.Remote, err)
 	}
 	return request, nil
 }
@@ -96,7 +96,7 @@ func readJoin(conn *tls.Conn) (JoinRequest, error) {
 		if body.Protocol < joinVersion {
 			code = VersionTooOld
 		}
-		return request, &Refusal{code, fmt.Sprintf("join protocol %d, this member supports %d", body.Protocol, joinVersion)}
+		return request, &Refusal{code, fmt.Sprintf("the request uses join protocol %d, but this member supports protocol %d", body.Protocol, joinVersion)}
 	}
 	if err := body.check(); err != nil {
 		return request, &Refusal{BadRequest, err.Error()}
@@ -134,7 +134,7 @@ func (id *Identity) reply(request JoinRequest, answer JoinAnswer) ([]byte, error
 	}
 	data, err := json.Marshal(reply)
 	if err == nil && len(data) > maxJoinAnswer {
-		err = fmt.Errorf("%d members do not fit into a join answer", len(answer.Peers))
+		err = fmt.Errorf("the list of %d members is too large for a join response", len(answer.Peers))
 	}
 	return data, err
 }

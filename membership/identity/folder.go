@@ -79,7 +79,7 @@ func (id *Identity) Save(stateDir string) error {
 		}
 	}
 	if err := os.Remove(filepath.Join(dir, applicantFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("removing the keys of the finished join: %w", err)
+		return fmt.Errorf("cannot remove the temporary keys after joining: %w", err)
 	}
 	return errors.Join(durable.SyncDir(dir), durable.SyncName(dir)) // the directory may be new
 }
@@ -197,11 +197,11 @@ func readPair(dir, name string, needCert, needKey bool) (*x509.Certificate, any,
 	switch {
 	case err != nil:
 	case needCert && len(certs) != 1:
-		err = fmt.Errorf("%d certificates instead of one", len(certs))
+		err = fmt.Errorf("found %d certificates, expected one", len(certs))
 	case needKey && len(keys) != 1:
-		err = fmt.Errorf("%d keys instead of one", len(keys))
+		err = fmt.Errorf("found %d keys, expected one", len(keys))
 	case len(keys) > 1:
-		err = fmt.Errorf("%d keys instead of at most one", len(keys))
+		err = fmt.Errorf("found %d keys, expected at most one", len(keys))
 	}
 	if err != nil {
 		return nil, nil, broken(dir, name, err)

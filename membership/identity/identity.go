@@ -91,7 +91,7 @@ func (id *Identity) LinkKey() []byte { return id.linkKey.PublicKey().Bytes() }
 func (id *Identity) SharedSecret(theirs []byte) ([]byte, error) {
 	pub, err := ecdh.X25519().NewPublicKey(theirs)
 	if err != nil {
-		return nil, fmt.Errorf("link key of %d bytes: %w", len(theirs), err)
+		return nil, fmt.Errorf("invalid link key (%d bytes long): %w", len(theirs), err)
 	}
 	return id.linkKey.ECDH(pub)
 }

@@ -39,7 +39,7 @@ type JoinAnswer struct {
 // after an error is safe: the cluster knows it again by its keys.
 func Join(ctx context.Context, t Token, me Applicant) (JoinAnswer, error) {
 	if me.nodeKey == nil || me.linkKey == nil {
-		return JoinAnswer{}, errors.New("join: the applicant has no keys: create it with NewApplicant")
+		return JoinAnswer{}, errors.New("join: the Applicant value has no keys: create it with NewApplicant")
 	}
 	var failures []error
 	for _, addr := range t.Addresses {

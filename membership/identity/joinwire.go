@@ -130,7 +130,7 @@ func (b joinBody) check() error {
 		}
 	}
 	if len(b.NodeKey) != ed25519.PublicKeySize || len(b.LinkKey) != 32 {
-		return fmt.Errorf("keys of %d and %d bytes, expected %d and 32", len(b.NodeKey), len(b.LinkKey), ed25519.PublicKeySize)
+		return fmt.Errorf("the keys are %d and %d bytes long, but must be %d and 32 bytes long", len(b.NodeKey), len(b.LinkKey), ed25519.PublicKeySize)
 	}
 	if len(b.Version) > maxVersion || !utf8.ValidString(b.Version) {
 		return errors.New("program version is too long")
@@ -157,7 +157,7 @@ func decodeReply(data []byte, me Applicant, ca *x509.Certificate, cluster string
 	}
 	if len(r.CAKey) != 0 {
 		if len(r.CAKey) != ed25519.SeedSize {
-			return JoinAnswer{}, fmt.Errorf("join answer: CA key of %d bytes, expected %d", len(r.CAKey), ed25519.SeedSize)
+			return JoinAnswer{}, fmt.Errorf("join answer: the CA key is %d bytes long, expected %d bytes", len(r.CAKey), ed25519.SeedSize)
 		}
 		id.caKey = ed25519.NewKeyFromSeed(r.CAKey)
 	}
@@ -166,7 +166,7 @@ func decodeReply(data []byte, me Applicant, ca *x509.Certificate, cluster string
 	}
 	answer := JoinAnswer{ID: core.ID(r.ID), Identity: id}
 	if r.ID == 0 {
-		return JoinAnswer{}, errors.New("join answer: no raft id")
+		return JoinAnswer{}, errors.New("join answer: the Raft ID is missing")
 	}
 	for _, p := range r.Peers {
 		if p.ID == 0 || len(p.Key) != 32 || len(p.Cert) != 32 || len(p.Addresses) > maxLinks || CheckName("node name", p.Name) != nil {

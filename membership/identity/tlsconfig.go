@@ -109,7 +109,7 @@ func (id *Identity) verifyNode(cert *x509.Certificate) (node string, hash []byte
 		return "", nil, err
 	}
 	if cluster != id.clusterID {
-		return "", nil, fmt.Errorf("%w: it is node %s of cluster %s, this is node %s of cluster %s (%s)",
+		return "", nil, fmt.Errorf("%w: the peer is node %s of cluster %s, but this is node %s of cluster %s (%s)",
 			ErrOtherCluster, node, cluster, id.node, id.clusterID, id.clusterName)
 	}
 	if err := signedBy(cert, id.ca); err != nil {
@@ -155,7 +155,7 @@ func verifyPinned(certs []*x509.Certificate, pin [pinSize]byte) (ca *x509.Certif
 	}
 	leaf, ca := certs[0], certs[1]
 	if got := pinOf(ca); !bytes.Equal(got[:], pin[:]) {
-		return nil, "", "", fmt.Errorf("%w than the token's: check the address", ErrOtherCluster)
+		return nil, "", "", fmt.Errorf("%w than the cluster that issued the token: check the address", ErrOtherCluster)
 	}
 	if err := signedBy(leaf, ca); err != nil {
 		return nil, "", "", fmt.Errorf("the peer's certificate was not signed by its cluster CA: %w", err)

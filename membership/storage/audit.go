@@ -47,7 +47,7 @@ func segments(dir string) ([]segment, error) {
 	for _, n := range names {
 		s := segment{path: n}
 		if _, err := fmt.Sscanf(strings.TrimSuffix(filepath.Base(n), ".wal"), "%016x-%016x", &s.seq, &s.index); err != nil {
-			return nil, damaged(n, errors.New("not the name of a log file"))
+			return nil, damaged(n, errors.New("the file name is not valid for a log file"))
 		}
 		out = append(out, s)
 	}
@@ -133,7 +133,7 @@ func record(b []byte) (int, *walpb.Record, error) {
 		return size, nil, whole{errors.New("a record's length is damaged")}
 	}
 	if size > len(b) {
-		return size, nil, errors.New("record does not fit the file")
+		return size, nil, errors.New("a record extends past the end of the file")
 	}
 	rec := &walpb.Record{}
 	if err := proto.Unmarshal(b[8:8+length], rec); err != nil {
@@ -185,7 +185,7 @@ func repair(path string, b []byte, off int, crc uint32, cause error, logger hclo
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	logger.Warn("the log ended in an unfinished write, which was never acknowledged; removed it", "file", path, "byte", off, "bytes", end-off)
+	logger.Warn("removed an incomplete, unacknowledged write from the end of the log", "file", path, "byte", off, "bytes", end-off)
 	return nil
 }
 

@@ -14,7 +14,7 @@ import (
 func InUse(dir string) (bool, error) {
 	segments, err := filepath.Glob(filepath.Join(logDir(dir), "*.wal"))
 	if err != nil {
-		return false, fmt.Errorf("segments of the log: %w", err)
+		return false, fmt.Errorf("cannot list the log's segment files: %w", err)
 	}
 	for _, path := range segments {
 		l, err := fileutil.TryLockFile(path, os.O_WRONLY, fileutil.PrivateFileMode)
@@ -22,10 +22,10 @@ func InUse(dir string) (bool, error) {
 		case errors.Is(err, fileutil.ErrLocked):
 			return true, nil
 		case err != nil:
-			return false, fmt.Errorf("lock of the log: %w", err)
+			return false, fmt.Errorf("cannot check the lock on the log: %w", err)
 		}
 		if err := l.Close(); err != nil {
-			return false, fmt.Errorf("lock of the log: %w", err)
+			return false, fmt.Errorf("cannot check the lock on the log: %w", err)
 		}
 	}
 	return false, nil

@@ -162,7 +162,7 @@ func (l *Log) read(snap *raftpb.Snapshot, end tail) (core.Stored, error) {
 	entries = dropStale(entries, m.GetTerm())
 	last := m.GetIndex() + uint64(len(entries))
 	if hs.GetCommit() > last {
-		return core.Stored{}, damaged(logDir(l.dir), fmt.Errorf("entries up to %d were committed, but only those up to %d are left", hs.GetCommit(), last))
+		return core.Stored{}, damaged(logDir(l.dir), fmt.Errorf("entries up to index %d were committed, but the log ends at index %d", hs.GetCommit(), last))
 	}
 	if l.snaps, err = l.setAside(m.GetIndex()); err != nil {
 		return core.Stored{}, err
@@ -206,7 +206,7 @@ func (l *Log) Write(w core.Write) error {
 // then the removal of what it replaces.
 func (l *Log) write(w core.Write) error {
 	if n := len(l.snaps); w.Snapshot != nil && n > 0 && w.Snapshot.GetMetadata().GetIndex() < l.snaps[n-1] {
-		return fmt.Errorf("snapshot %d comes after snapshot %d", w.Snapshot.GetMetadata().GetIndex(), l.snaps[n-1])
+		return fmt.Errorf("cannot save snapshot %d, because the newer snapshot %d already exists", w.Snapshot.GetMetadata().GetIndex(), l.snaps[n-1])
 	}
 	size := 0
 	for _, e := range w.Entries {

@@ -79,7 +79,7 @@ func restoreLength(dir string) error {
 		}
 		if end <= info.Size() && info.Size() < wal.SegmentSizeBytes {
 			if err := os.Truncate(path, wal.SegmentSizeBytes); err != nil {
-				return fmt.Errorf("restore the length of the last log file: %w", err)
+				return fmt.Errorf("cannot restore the length of the last log file: %w", err)
 			}
 		}
 	}

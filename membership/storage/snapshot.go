@@ -104,7 +104,7 @@ func readSnapshot(dir string, index, term uint64) (*raftpb.Snapshot, error) {
 	}
 	body, ok := bytes.CutPrefix(b, snapMagic)
 	if !ok || len(body) < 4 {
-		return nil, damaged(name, errors.New("not a snapshot, or truncated"))
+		return nil, damaged(name, errors.New("the file is truncated or is not a snapshot"))
 	}
 	if binary.LittleEndian.Uint32(body) != crc32.Checksum(body[4:], castagnoli) {
 		return nil, damaged(name, errors.New("checksum mismatch"))
@@ -114,7 +114,7 @@ func readSnapshot(dir string, index, term uint64) (*raftpb.Snapshot, error) {
 		return nil, damaged(name, err)
 	}
 	if m := s.GetMetadata(); m.GetIndex() != index || m.GetTerm() != term {
-		return nil, damaged(name, fmt.Errorf("holds index %d term %d instead of %d and %d", m.GetIndex(), m.GetTerm(), index, term))
+		return nil, damaged(name, fmt.Errorf("the snapshot has index %d and term %d, expected index %d and term %d", m.GetIndex(), m.GetTerm(), index, term))
 	}
 	return s, nil
 }

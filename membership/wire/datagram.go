@@ -144,7 +144,7 @@ type sealer struct {
 func newSealer(key pairKey, cluster [clusterSize]byte, r run) (*sealer, error) {
 	aead, err := key.cipherFor(r)
 	if err != nil {
-		return nil, fmt.Errorf("datagram key for peer %d: %w", r.to, err)
+		return nil, fmt.Errorf("cannot derive the datagram key for peer %d: %w", r.to, err)
 	}
 	s := &sealer{aead: aead}
 	t := s.template[:]

@@ -138,7 +138,7 @@ func (n *Net) Addresses() []string {
 func (n *Net) UseIdentity(id *identity.Identity) error {
 	old := n.identity.Load()
 	if id.ClusterID() != old.ClusterID() || !bytes.Equal(id.CertHash(), old.CertHash()) || !bytes.Equal(id.LinkKey(), old.LinkKey()) {
-		return fmt.Errorf("wire: %v cannot replace %v while it runs: its keys differ", id, old)
+		return fmt.Errorf("wire: cannot switch to the identity %v from %v without a restart, because the keys differ", id, old)
 	}
 	n.identity.Store(id)
 	return nil

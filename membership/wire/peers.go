@@ -139,13 +139,13 @@ func (n *Net) startOutboxes(t *table) {
 
 func (n *Net) newPeer(self core.ID, info core.Peer) (*peer, error) {
 	if len(info.Cert) != len(hash{}) || len(info.Key) != 32 {
-		return nil, fmt.Errorf("certificate hash of %d bytes and key of %d bytes, expected 32 and 32", len(info.Cert), len(info.Key))
+		return nil, fmt.Errorf("the certificate hash is %d bytes long and the key is %d bytes long, but both must be 32 bytes long", len(info.Cert), len(info.Key))
 	}
 	p := &peer{info: info}
 	for link, a := range info.Addresses {
 		ap, err := netip.ParseAddrPort(a)
 		if err != nil || link >= MaxLinks {
-			n.log.Error("a link of a member cannot be used", "peer", info.Name, "link", link, "address", a)
+			n.log.Error("a network link to a member cannot be used", "peer", info.Name, "link", link, "address", a)
 			ap = netip.AddrPort{}
 		}
 		p.addrs = append(p.addrs, netip.AddrPortFrom(ap.Addr().Unmap(), ap.Port()))

@@ -66,7 +66,7 @@ func answerOf(err error, address string, foreign bool) string {
 	case identity.IsRefusal(err):
 		return "it answers at " + address + ", and refuses this node's certificate"
 	case errors.As(err, &a):
-		return fmt.Sprintf("something answers at %s (%v)", address, a.error)
+		return fmt.Sprintf("an unidentified service answers at %s (%v)", address, a.error)
 	case errors.Is(err, syscall.ECONNREFUSED) && !foreign:
 		return "its machine answers at " + address + ", but no daemon listens there (or a firewall rejects the connection)"
 	}

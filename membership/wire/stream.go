@@ -90,7 +90,7 @@ func (o *outbox) pump(ctx context.Context, life *keepaliveConn, broken <-chan er
 	}
 }
 
-var errUnread = errors.New("the link failed, and the last messages may be lost with it")
+var errUnread = errors.New("the link failed, and the most recent messages may have been lost")
 
 // finish lets the peer read what was written, before conn is closed. It returns an
 // error if that may not be so.

@@ -77,7 +77,7 @@ func (c *Client) Host(ctx context.Context, name string) (*Host, error) {
 	}
 	switch h := &s.Hosts[i]; {
 	case !h.On:
-		return nil, fail(api.NotApplicable, "%s is off: 'crm lab boot %s' switches it on", name, name)
+		return nil, fail(api.NotApplicable, "%s is off: run 'crm lab boot %s' to switch it on", name, name)
 	case h.responsive():
 	case h.VM.State == vm.Paused:
 		return nil, fail(api.NotApplicable, "%s is paused: run 'crm lab resume %s' first", name, name)
@@ -103,7 +103,7 @@ func (c *Client) Node(ctx context.Context) (*Host, error) {
 	if s.Accel != "" {
 		return nil, fail(api.NotApplicable, "no node of lab %s is running: see 'crm lab status'", s.Name)
 	}
-	return nil, fail(api.NotApplicable, "all hosts of lab %s are off: 'crm lab boot' switches them on", s.Name)
+	return nil, fail(api.NotApplicable, "all hosts of lab %s are off: run 'crm lab boot' to switch them on", s.Name)
 }
 
 // Hosts are the names of a lab's hosts, for completion. Everybody may ask.
@@ -167,7 +167,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		}
 		return fail(api.NotConnected, "there is no lab %s: create one with 'crm lab up%s'", name, named(name))
 	}
-	return fail(api.NotConnected, "lab %s has crashed (%v): 'crm lab down%s' removes its leftovers; its log is %s", name, err, named(name), c.place.log())
+	return fail(api.NotConnected, "lab %s has crashed (%v): run 'crm lab down%s' to clean up; its log is %s", name, err, named(name), c.place.log())
 }
 
 // fail makes an error that says how it differs from others.

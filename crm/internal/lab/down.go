@@ -65,11 +65,11 @@ func (p place) takeOver(ctx, inTime context.Context) (*os.File, error) {
 			late = nil
 			if pid := p.pid(); pid > 0 { // it has the lock, so the number is still its own
 				if err := unix.Kill(pid, unix.SIGKILL); err != nil {
-					return nil, fmt.Errorf("stop the supervisor process of lab %s: %w", p.name(), err)
+					return nil, fmt.Errorf("cannot stop the supervisor process of lab %s: %w", p.name(), err)
 				}
 			}
 		case <-ctx.Done():
-			return nil, fail(api.Unavailable, "interrupted: lab %s may not be removed yet", p.name())
+			return nil, fail(api.Unavailable, "interrupted: lab %s may not have been removed completely", p.name())
 		}
 	}
 }
@@ -97,10 +97,10 @@ func (p place) clean() (*Removed, error) {
 	r := &Removed{Name: p.name()}
 	var err error
 	if r.What, err = hosts.Sweep(p.pid()); err != nil {
-		return r, fmt.Errorf("remove the leftovers of lab %s: %w", p.name(), err)
+		return r, fmt.Errorf("cannot clean up lab %s: %w", p.name(), err)
 	}
 	if err := os.RemoveAll(string(p)); err != nil {
-		return r, fmt.Errorf("remove the leftovers of lab %s: %w", p.name(), err)
+		return r, fmt.Errorf("cannot clean up lab %s: %w", p.name(), err)
 	}
 	r.What = append(r.What, string(p))
 	return r, nil

@@ -183,7 +183,7 @@ func (o *Options) nameInterface(link int, name string) string {
 		o.Interfaces = append(o.Interfaces, "")
 	}
 	if has := o.Interfaces[link]; has != "" && has != name {
-		return fmt.Sprintf("the hosts cannot have the interface %s in the same network as %s", name, has)
+		return fmt.Sprintf("the lab cannot create the interface %s, because its network already uses the interface %s", name, has)
 	}
 	o.Interfaces[link] = name
 	return ""
@@ -206,7 +206,7 @@ func (o *Options) imitateDisk(r policy.Resource) string {
 	case slices.Contains([]string{"bind", "tmpfs"}, kind):
 		return ""
 	case !strings.HasPrefix(device, "/dev/"):
-		return fmt.Sprintf("the hosts do not have %s", device)
+		return fmt.Sprintf("%s does not exist on the lab's hosts", device)
 	case slices.ContainsFunc(o.Disks, func(d Disk) bool { return d.Path == device }):
 		return ""
 	}

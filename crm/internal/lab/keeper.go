@@ -134,7 +134,7 @@ func (k *keeper) open(ctx context.Context) error {
 	}
 	var err error
 	if k.back, err = hosts.LeaveSession(); err != nil {
-		return fmt.Errorf("detach from the terminal session: %w", err)
+		return fmt.Errorf("cannot detach from the terminal session: %w", err)
 	}
 	if err := k.startMachines(ctx); err != nil {
 		return err

@@ -135,7 +135,7 @@ func (o *Options) check() error {
 		case !strings.HasPrefix(d.Path, "/dev/") || path.Clean(d.Path) != d.Path:
 			return fail(api.BadRequest, "a shared disk must be a path below /dev, such as /dev/shared, not %q", d.Path)
 		case d.Size < 1 || d.Size > maxDisk:
-			return fail(api.BadRequest, "the disk %s can have 1 to %d MiB, not %d", d.Path, maxDisk, d.Size)
+			return fail(api.BadRequest, "the size of the disk %s must be between 1 and %d MiB, not %d", d.Path, maxDisk, d.Size)
 		case slices.ContainsFunc(o.Disks[:i], func(e Disk) bool { return e.Path == d.Path }):
 			return fail(api.BadRequest, "the disk %s is specified twice", d.Path)
 		}

@@ -148,7 +148,7 @@ func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 func (k *keeper) checkChange(c Change) error {
 	for _, name := range slices.Concat(c.Hosts, c.From) {
 		if !slices.Contains(k.everybody(), name) {
-			return fail(api.NoSuch, "there is no host %q in lab %s: it has %s", name, k.options.Name, list(k.everybody()))
+			return fail(api.NoSuch, "there is no host %q in lab %s: the hosts are %s", name, k.options.Name, list(k.everybody()))
 		}
 	}
 	if slices.Contains(c.Hosts, hosts.Client) && c.Verb != Cut && c.Verb != Heal {

@@ -100,7 +100,7 @@ func isTerminal(f *os.File) bool {
 func runOnTerminal(ctx context.Context, cmd *exec.Cmd, in, out *os.File) error {
 	ours, theirs, err := screen.NewTerminal()
 	if err != nil {
-		return fmt.Errorf("open a terminal on the host: %w", err)
+		return fmt.Errorf("cannot open a terminal on the host: %w", err)
 	}
 	defer ours.Close()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs, theirs, theirs

@@ -45,7 +45,7 @@ func Up(ctx context.Context, o Options, tell func(string)) (*Status, error) {
 		return nil, err
 	}
 	if lock == nil {
-		return nil, fail(api.Exists, "there is a lab %s already: see 'crm lab status%s', or name another one with --name", o.Name, named(o.Name))
+		return nil, fail(api.Exists, "lab %s already exists: see 'crm lab status%s', or choose a different name with --name", o.Name, named(o.Name))
 	}
 	defer lock.Close()
 	if left {
@@ -109,7 +109,7 @@ func (o *Options) missing() []string {
 	}
 	// The hosts' disks are in memory.
 	if has, err := hosts.FreeMemory(); err == nil && has < wanted {
-		missing = append(missing, fmt.Sprintf("needs about %d MiB of memory for its hosts and their disks, and %d MiB are free", wanted>>20, has>>20))
+		missing = append(missing, fmt.Sprintf("needs about %d MiB of memory for its hosts and their disks, but only %d MiB are free", wanted>>20, has>>20))
 	}
 	return missing
 }

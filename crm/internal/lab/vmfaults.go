@@ -66,12 +66,12 @@ func (c *Change) checkMachine(name string, s *vm.Status) error {
 		return fail(api.NotApplicable, "'crm lab %s' does not apply to %s, which is %s", c.Verb, name, s.State)
 	}
 	if c.Verb == Revert && !slices.Contains(s.Snapshots, c.Snapshot) {
-		return fail(api.NoSuch, "%s has no snapshot %q: it has %s", name, c.Snapshot, cmp.Or(list(s.Snapshots), "none; 'crm lab snapshot' takes one"))
+		return fail(api.NoSuch, "%s has no snapshot %q; available snapshots: %s", name, c.Snapshot, cmp.Or(list(s.Snapshots), "none (create a snapshot with 'crm lab snapshot')"))
 	}
 	disks := mapkeys.Sorted(s.Disks)
 	for _, disk := range c.Disks {
 		if !slices.Contains(disks, disk) {
-			return fail(api.NoSuch, "%s has no disk %q: it has %s", name, disk, list(disks))
+			return fail(api.NoSuch, "%s has no disk %q; available disks: %s", name, disk, list(disks))
 		}
 	}
 	for _, disk := range disks {

@@ -35,7 +35,7 @@ func reach(ctx context.Context, targets []string, needed int, timeout time.Durat
 			return nil
 		}
 	}
-	return fmt.Errorf("this node reaches %d of %d addresses and needs %d: %s", reached, len(targets), needed, strings.Join(silent, "; "))
+	return fmt.Errorf("this node reaches only %d of %d addresses, but must reach %d: %s", reached, len(targets), needed, strings.Join(silent, "; "))
 }
 
 func ping(ctx context.Context, target string) error {

@@ -32,13 +32,13 @@ func (Device) Metadata() agent.Metadata {
 		{Name: "privlvl", Type: "select", Options: privileges, Default: "administrator", HasDefault: true, ShortDesc: "Privilege level; operator is enough"},
 		{Name: "cipher", Type: "select", Options: []string{"17", "3"}, ShortDesc: "Cipher suite; by default 17, or 3 if the BMC does not support 17"},
 		{Name: "hexadecimal_kg", Type: "string", ShortDesc: "Key of the BMC (Kg) in hexadecimal digits, if it has one"},
-		{Name: "login_timeout", Type: "second", Default: "5", HasDefault: true, ShortDesc: "How long a login may take"},
-		{Name: "shell_timeout", Type: "second", Default: "3", HasDefault: true, ShortDesc: "How long the answer to a command may take"},
+		{Name: "login_timeout", Type: "second", Default: "5", HasDefault: true, ShortDesc: "Timeout for logging in to the BMC"},
+		{Name: "shell_timeout", Type: "second", Default: "3", HasDefault: true, ShortDesc: "Timeout for the BMC's response to a command"},
 		{Name: "port_as_ip", Type: "boolean", ShortDesc: "Use the parameter plug as the address of the BMC"},
-		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "Not needed, because a BMC controls one machine; with port_as_ip, the address of the BMC"},
+		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The address of the BMC if port_as_ip is set; otherwise unused, because a BMC controls only one machine"},
 	}
 	for _, old := range []string{"ipaddr", "login", "passwd", "port"} {
-		params = append(params, agent.Param{Name: old, Type: "string", Deprecated: true, ShortDesc: "Old name of another parameter"})
+		params = append(params, agent.Param{Name: old, Type: "string", Deprecated: true, ShortDesc: "Deprecated alias of another parameter"})
 	}
 	return agent.Metadata{
 		Name: Name, ShortDesc: "Controls the power of a machine through its BMC, using IPMI 2.0 over LAN",

@@ -179,7 +179,7 @@ func (h *handshake) readRAKP4(b []byte) error {
 	}
 	want := h.code(h.common(), h.consoleRandom[:], binary.LittleEndian.AppendUint32(nil, h.bmc), h.guid[:])
 	if !hmac.Equal(b[8:8+h.size], want[:h.size]) {
-		return errors.New("the device has a different key: check hexadecimal_kg")
+		return errors.New("the configured key does not match the BMC key (Kg): check hexadecimal_kg")
 	}
 	return nil
 }

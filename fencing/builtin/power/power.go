@@ -26,7 +26,7 @@ func Params(unused ...string) []agent.Param {
 		{Name: "delay", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long before switching off"},
 		{Name: "power_wait", Type: "second", Default: "0", HasDefault: true, ShortDesc: "Wait this long after a command before checking the power state"},
 		{Name: "power_timeout", Type: "second", Default: "20", HasDefault: true, ShortDesc: "How long a machine may take to power off or on"},
-		{Name: "disable_timeout", Type: "string", ShortDesc: "If true, only the pcmk_*_timeout parameters limit the time"},
+		{Name: "disable_timeout", Type: "string", ShortDesc: "If true, the agent's own timeouts are disabled, and only the pcmk_*_timeout parameters apply"},
 	}
 	for _, name := range append([]string{
 		"debug", "debug_file", "plug_separator", "quiet", "retry_on", "stonith_status_sleep", "verbose", "verbose_level",

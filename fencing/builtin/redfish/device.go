@@ -25,14 +25,14 @@ func (Device) Metadata() agent.Metadata {
 		{Name: "username", Type: "string", Obsoletes: "login", ShortDesc: "User name for the controller"},
 		{Name: "password", Type: "string", Obsoletes: "passwd", ShortDesc: "Password for the controller"},
 		{Name: "redfish_uri", Type: "string", Obsoletes: "redfish-uri", Default: "/redfish/v1", HasDefault: true, ShortDesc: "Root path of the Redfish service"},
-		{Name: "systems_uri", Type: "string", Obsoletes: "systems-uri", ShortDesc: "The system, for example /redfish/v1/Systems/1; by default the controller's only system"},
+		{Name: "systems_uri", Type: "string", Obsoletes: "systems-uri", ShortDesc: "Redfish path of the system to control, for example /redfish/v1/Systems/1; optional if the controller manages only one system"},
 		{Name: "ssl_insecure", Type: "boolean", ShortDesc: "Do not check the controller's certificate"},
-		{Name: "shell_timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "How long the answer to one request may take"},
+		{Name: "shell_timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "Timeout for each request to the controller"},
 		{Name: "port_as_ip", Type: "boolean", ShortDesc: "Use the parameter plug as the address of the controller"},
 		{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The Id of the system, if the controller manages several"},
 	}
 	for _, old := range []string{"ipaddr", "login", "passwd", "port", "redfish-uri", "systems-uri"} {
-		params = append(params, agent.Param{Name: old, Type: "string", Deprecated: true, ShortDesc: "Old name of another parameter"})
+		params = append(params, agent.Param{Name: old, Type: "string", Deprecated: true, ShortDesc: "Deprecated alias of another parameter"})
 	}
 	return agent.Metadata{
 		Name: Name, ShortDesc: "Controls the power of a machine through its controller, using Redfish",

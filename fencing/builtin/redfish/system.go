@@ -66,7 +66,7 @@ func (s *system) find(ctx context.Context) error {
 	if len(ids) == 0 {
 		return fmt.Errorf("%s lists no systems", s.base.Host)
 	}
-	return fmt.Errorf("%s has the systems %s, and none is %q: select one with plug, pcmk_host_map or systems_uri", s.base.Host, strings.Join(ids, ", "), s.id)
+	return fmt.Errorf("%s manages the systems %s, but none matches %q: select a system with plug, pcmk_host_map or systems_uri", s.base.Host, strings.Join(ids, ", "), s.id)
 }
 
 // maxPages bounds a collection that goes in circles.

@@ -120,7 +120,7 @@ func (d Device) self(req agent.Request, node string) (Key, error) {
 	}
 	name, boot := d.Self()
 	if req.Action == fencing.On && (!strings.EqualFold(name, node) || req.Boot != 0 && req.Boot != boot) {
-		return 0, fmt.Errorf("only boot %d of %s can unfence itself, but the request reached boot %d of %s", req.Boot, node, boot, name)
+		return 0, fmt.Errorf("a node can only unfence itself: the request is for boot %d of %s, but was received by boot %d of %s", req.Boot, node, boot, name)
 	}
 	if req.Action == fencing.Off && strings.EqualFold(name, node) {
 		return 0, errors.New("a node cannot revoke its own disk access")
@@ -138,7 +138,7 @@ func (d Device) each(ctx context.Context, paths []string, do func(pr.Disk) error
 	}
 	for _, path := range paths {
 		if err := ctx.Err(); err != nil {
-			return fmt.Errorf("no time is left for %s", path)
+			return fmt.Errorf("timed out before accessing the disk %s", path)
 		}
 		disk, err := open(path)
 		if err != nil {

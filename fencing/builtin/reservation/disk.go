@@ -16,7 +16,7 @@ func register(disk pr.Disk, self Key) error {
 	}
 	for _, k := range keys {
 		if k&^bootMask == self&^bootMask && k > self {
-			return fmt.Errorf("boot %d of this node is registered, but this is boot %d: another machine may use this node name; once it is gone, preempt key %#x (sg_persist)", k.boot(), self.boot(), uint64(k))
+			return fmt.Errorf("the disk has a key for this node's boot %d, not the current boot %d: stop any other machine with this name, then preempt key %#x (sg_persist)", k.boot(), self.boot(), uint64(k))
 		}
 	}
 	if err := disk.Register(uint64(self)); err != nil {
@@ -131,7 +131,7 @@ func known(disk pr.Disk) ([]Key, error) {
 	keys, err := read(disk)
 	for _, k := range keys {
 		if err == nil && !k.ours() {
-			return nil, fmt.Errorf("the key %#x was registered by another program, so fencing cannot be guaranteed; each node replaces its own key when it joins", uint64(k))
+			return nil, fmt.Errorf("the key %#x was registered by another program, so fencing cannot be guaranteed until the node that owns the key joins and replaces it", uint64(k))
 		}
 	}
 	return keys, err

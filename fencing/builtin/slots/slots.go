@@ -38,7 +38,7 @@ func (Device) Metadata() agent.Metadata {
 		Params: []agent.Param{
 			{Name: "devices", Type: "string", Required: true, ShortDesc: "One to three disks, separated by commas; the same on every node"},
 			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog device on each target node"},
-			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow virtual machines. A paused virtual machine is considered off, but continues running when it is resumed"},
+			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow use on virtual machines. This is risky: a paused virtual machine is considered fenced, but continues running when it is resumed"},
 			{Name: "crashdump", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Write a crash dump instead of a plain reset"},
 			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The name of the target node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},

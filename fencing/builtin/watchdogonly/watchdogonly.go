@@ -45,7 +45,7 @@ func (Device) Metadata() agent.Metadata {
 		Params: []agent.Param{
 			{Name: "timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "The watchdog timeout; with 10 seconds, a lost node is considered fenced after 23 seconds"},
 			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog device on each target node"},
-			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow virtual machines. A paused virtual machine is considered off, but continues running when it is resumed"},
+			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow use on virtual machines. This is risky: a paused virtual machine is considered fenced, but continues running when it is resumed"},
 			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The name of the target node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
 		},
@@ -85,7 +85,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 // that cannot be relied on.
 func (d Device) wait(node string, req agent.Request) (time.Duration, error) {
 	if d.Watched == nil {
-		return 0, errors.New("only a node's daemon knows which nodes have an active watchdog")
+		return 0, errors.New("only the daemon can perform this action, because it requires the watchdog status of the nodes")
 	}
 	boot, timeout, err := d.Watched(node)
 	if err != nil {
@@ -97,9 +97,9 @@ func (d Device) wait(node string, req agent.Request) (time.Duration, error) {
 	}
 	switch {
 	case req.Action == fencing.Reboot && boot != req.Boot:
-		return 0, fmt.Errorf("the watchdog is active for boot %d of %s, but the fencing target is boot %d", boot, node, req.Boot)
+		return 0, fmt.Errorf("the watchdog was armed during boot number %d of %s, but the fencing request is for boot number %d", boot, node, req.Boot)
 	case limit > 0 && limit <= wait:
-		return 0, fmt.Errorf("it takes %v until %s is certain to have reset, but the timeout is only %v: set pcmk_reboot_timeout", wait, node, limit)
+		return 0, fmt.Errorf("fencing must wait %v for %s to reset itself, but the timeout is only %v: set pcmk_reboot_timeout", wait, node, limit)
 	}
 	return wait, nil
 }

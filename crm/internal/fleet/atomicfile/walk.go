@@ -101,7 +101,7 @@ func (f *folder) follow(user uint32, last bool) error {
 	case !trusted(user) || !trusted(st.Uid):
 		return fmt.Errorf("%s is a symbolic link that a user other than root can change: specify the real path", link)
 	case len(f.rest) == 1 && !last:
-		return fmt.Errorf("it is a symbolic link to %q: name that file, or remove the link", target)
+		return fmt.Errorf("the path is a symbolic link to %q: specify the link's target instead, or remove the link", target)
 	default:
 		if f.rest = append(names(target), f.rest[1:]...); filepath.IsAbs(target) {
 			return f.enter("/")

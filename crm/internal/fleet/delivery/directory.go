@@ -47,7 +47,7 @@ type directory struct {
 
 func (d *directory) sums() (want, have string, err error) {
 	if file.Within(d.block.StateDir, d.block.Path) {
-		return "", "", errors.New("the directory contains the cluster's own directory")
+		return "", "", errors.New("the directory contains a directory that is reserved for Holdfast")
 	}
 	*d = directory{block: d.block, tree: d.tree, members: map[string]*disk{}, want: manifest{}, have: manifest{}}
 	if text, err := os.ReadFile(d.block.manifestPath(d.block.Path)); err == nil {
@@ -142,7 +142,7 @@ func (d *directory) findUnmanaged(root *os.Root) error {
 		}
 		for above := name; above != "."; above = filepath.Dir(above) {
 			if needed[name] || d.want[above] != "" {
-				return fmt.Errorf("%.80q is in the way of a managed file, and the cluster did not install it: move it away", name)
+				return fmt.Errorf("%.80q conflicts with a managed file and was not installed by the cluster: move or remove it", name)
 			}
 		}
 		if d.unmanaged = append(d.unmanaged, name); e.IsDir() {

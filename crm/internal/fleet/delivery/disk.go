@@ -55,7 +55,7 @@ func (n Node) disk(ctx context.Context, spec file.Spec, facts file.Facts) (d *di
 		d.dir = &directory{block: d, tree: atomicfile.NewTree(spec.Path)}
 	}
 	if file.Within(spec.Path, n.StateDir) {
-		return d, errors.New("the path is inside the cluster's own directory")
+		return d, errors.New("the path is inside a directory that is reserved for Holdfast")
 	}
 	for _, name := range spec.Secrets {
 		if d.secrets[name], err = n.Secret(name); err != nil {
@@ -166,7 +166,7 @@ func (d *disk) compare() (difference string, content []byte, err error) {
 		return "", nil, d.discreet(err)
 	}
 	if wanted, _ := is.With(atomicfile.Mode(d.Mode), d.Owner); wanted != is { // a missing owner is a fault of its own
-		difference = fmt.Sprintf("mode and owner are %v, not %v\n", is, wanted)
+		difference = fmt.Sprintf("mode and owner are %v, but should be %v\n", is, wanted)
 	}
 	switch {
 	case bytes.Equal(content, d.content):
@@ -177,7 +177,7 @@ func (d *disk) compare() (difference string, content []byte, err error) {
 	case d.Private() || is.Mode&0o004 == 0:
 		difference += "the contents differ (not shown: the file is not world-readable)\n"
 	default:
-		difference += cmp.Or(linediff.Unified(file.Mask(string(d.content)), file.Mask(string(content))), "the contents differ in a hidden value\n")
+		difference += cmp.Or(linediff.Unified(file.Mask(string(d.content)), file.Mask(string(content))), "the contents differ in a sensitive value, which is not shown\n")
 	}
 	if len(d.secrets) > 0 {
 		content = nil

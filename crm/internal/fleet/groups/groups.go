@@ -48,7 +48,7 @@ func (s Source) Resolve(expr string) ([]string, error) {
 	case err != nil:
 		return nil, apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	case len(names) == 0:
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "no node is in %s now", plain.Line(expr, 80))
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s currently contains no nodes", plain.Line(expr, 80))
 	}
 	return names, nil
 }
@@ -94,7 +94,7 @@ func (s Source) named(pattern string) ([]string, error) {
 	case len(names) > 0:
 		return names, nil
 	case slices.ContainsFunc(s.Cluster.Members, func(m apitypes.Member) bool { return m.Name == pattern }):
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is a witness: it runs nothing", pattern)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is a witness and cannot run commands or resources", pattern)
 	}
 	return nil, unknown("node", pattern, s.all())
 }

@@ -81,7 +81,7 @@ func (r *Run) Check() error {
 	case len(r.Command) == 0 || r.Command[0] == "":
 		return errors.New("the command is missing")
 	case slices.ContainsFunc(r.Command, func(word string) bool { return strings.Contains(word, "\x00") }):
-		return errors.New("a command cannot hold a NUL character")
+		return errors.New("a command cannot contain a NUL character")
 	case len(r.Input) > MaxInput:
 		return fmt.Errorf("the input is larger than %s: copy it to the nodes with 'crm cp'", bytesize.Text(MaxInput))
 	}

@@ -73,7 +73,7 @@ func (l *look) divert(t *roll.Turn) state.StepRoll {
 	for _, name := range t.Work.Drains {
 		counted := l.answers.Counted(l.balancers(), name)
 		if counted == nil || counted.Damage != "" {
-			return l.waitUpTo(l.r.Timeout+l.r.DrainLimit, "the director of "+name+" has not confirmed the drain")
+			return l.waitUpTo(l.r.Timeout+l.r.DrainLimit, "the load balancer of "+name+" has not confirmed that it is draining connections")
 		}
 		if open := serverIn(counted, t.Node).Connections; open > 0 && l.Now.Sub(l.since) < l.r.DrainLimit {
 			return state.StepRoll{Waits: fmt.Sprintf("%s has %s to %s", name, plain.Count(open, "open connection"), t.Node)}

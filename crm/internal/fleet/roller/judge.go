@@ -70,7 +70,7 @@ func (j *judge) whyAway(node string) string {
 	case n == nil || i < 0 || n.Phase != state.PhaseMember || n.Leaving:
 		return node + " is not a member"
 	case j.Cluster.Members[i].State != "up" || j.Cluster.Members[i].Incarnation != n.Incarnation:
-		return "the daemon of " + node + " is silent, or has not joined yet"
+		return "the daemon of " + node + " is not responding, or has not joined yet"
 	}
 	return ""
 }
@@ -90,7 +90,7 @@ func (j *judge) whyNeeded(nodes []string) string {
 	case votes == 2 && left == 1:
 		return "the other node of this two-node cluster cannot continue alone yet"
 	}
-	return "there is no quorum without " + strings.Join(nodes, " and ")
+	return "the cluster would lose quorum without " + strings.Join(nodes, " and ")
 }
 
 // mayGo previews the standby of some nodes, and says what speaks against it.
@@ -112,7 +112,7 @@ func (j *judge) mayGo(nodes []string) (p *preview.Preview, why string) {
 		}
 	}
 	if name := j.serviceOn(p.After.Plan.Placement, nodes...); name != "" && j.spec.Drain {
-		return p, name + " would stay there, since it is in maintenance, unmanaged or blocked"
+		return p, name + " cannot be moved off the node, because it is in maintenance, unmanaged or blocked"
 	}
 	return p, j.whyInMaintenance(nodes...)
 }
@@ -139,7 +139,7 @@ func (j *judge) whyNotOnline(node string) string {
 		return why
 	}
 	if _, why := j.hear(guard.Online, []string{node}, state.SetNode{Node: node, Standby: new(false)}); why != "" {
-		return node + " may not leave its standby: " + why
+		return node + " cannot be taken out of standby: " + why
 	}
 	return ""
 }

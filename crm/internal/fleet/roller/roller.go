@@ -160,7 +160,7 @@ func (l *look) follow(t roll.Turn) state.StepRoll {
 	case t.Step == roll.Asking:
 		return asked(t, n)
 	case t.Step == roll.Draining && l.r.Drain && !l.st.InStandby(t.Node):
-		return fail("an operator ended the standby of " + t.Node)
+		return fail("an operator took " + t.Node + " out of standby")
 	case t.Step == roll.Draining:
 		return l.unless(l.whyNotReady(t.Node), roll.Running, t.Node)
 	case t.Step == roll.Running && l.r.Reboots():

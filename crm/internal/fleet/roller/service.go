@@ -35,7 +35,7 @@ func (l *look) nextOfServices() state.StepRoll {
 		case !t.Tried || t.Step == roll.Returning:
 			return advance(roll.Skipped, t.Node)
 		default: // the change may be the cause
-			return fail(t.Node + " left the cluster during its turn")
+			return fail(t.Node + " left the cluster while it was being updated")
 		}
 	}
 	if why := l.whyUndecided(); why != "" {
@@ -270,7 +270,7 @@ func (l *look) whyTurnFailed(t *roll.Turn) string {
 		switch {
 		case l.whyFilesBehind(t.Node) != "" || !slices.Contains(t.Work.Files, f.Object):
 		case f.Code == fault.ThenFailed:
-			return fmt.Sprintf("'then' of %s failed on %s: %s", f.Object, t.Node, f.Text)
+			return fmt.Sprintf("the 'then' command of %s failed on %s: %s", f.Object, t.Node, f.Text)
 		case f.Code == fault.FileNotPlaced:
 			return fmt.Sprintf("cannot install %s on %s: %s", f.Object, t.Node, f.Text)
 		}

@@ -22,13 +22,13 @@ func (j *judge) whyNotWell(wave []string, before roll.Baseline) string {
 		if why := j.whyAway(node); why != "" {
 			return why
 		} else if j.st.FilesBehind(node) {
-			return "the managed files of " + node + " are not in place"
+			return "the managed files on " + node + " are not up to date"
 		}
 		for _, f := range j.st.Nodes[node].Receipt.Faults.Of(fault.FileNotPlaced) {
-			return f.Object + " is not in place on " + node
+			return f.Object + " is not up to date on " + node
 		}
 		for _, name := range mapkeys.Sorted(j.st.Nodes[node].Strays()) {
-			return name + " runs on " + node + ", where the cluster has not started it"
+			return name + " is running on " + node + ", but was not started by the cluster"
 		}
 	}
 	if why := j.whyBusy(); why != "" {
@@ -78,7 +78,7 @@ func (j *judge) whyMissing(before roll.Baseline, back []string) string {
 		case slices.Contains(before.Promoted, name) && !slices.Contains(promoted, name):
 			return name + " is promoted nowhere"
 		case len(is) < len(was) && len(within(back, is)) < len(within(back, was)):
-			return name + " has not restarted on " + within(back, was)[0] + "; a failed start needs 'crm resource cleanup'"
+			return name + " has not restarted on " + within(back, was)[0] + "; if its start failed, run 'crm resource cleanup'"
 		}
 	}
 	return ""

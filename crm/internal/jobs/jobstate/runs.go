@@ -46,7 +46,7 @@ func (e *Edit) Ask(q Request, by string) (id uint64, repeated bool, err error) {
 	case q.Queue && e.book.Waiting() >= MaxWaiting:
 		return 0, false, fmt.Errorf("%w: the queue is full with %d runs; try again when some have finished", ErrBusy, MaxWaiting)
 	case !q.Queue && len(j.Active) >= j.AtOnce():
-		return 0, false, fmt.Errorf("%w: run %d has not finished; 'crm job submit %s' queues another", ErrBusy, j.Active[0].ID, j.Name)
+		return 0, false, fmt.Errorf("%w: run %d has not finished; to queue another run, use 'crm job submit %s'", ErrBusy, j.Active[0].ID, j.Name)
 	}
 	j = e.job(q.Job)
 	r := e.newRun(j, ByHand)
@@ -66,7 +66,7 @@ func (q *Request) check(j *Job) error {
 	all := strings.Join(q.Arguments, " ")
 	switch {
 	case len(all) > MaxArguments:
-		return fmt.Errorf("the arguments have %d bytes, and the limit is %d; pass the name of a file or key instead", len(all), MaxArguments)
+		return fmt.Errorf("the arguments are %d bytes long, but the limit is %d bytes; put the data in a file or in the store, and pass its name instead", len(all), MaxArguments)
 	case strings.ContainsRune(all, 0) || !utf8.ValidString(all):
 		return errors.New("an argument must be text in UTF-8, without NUL")
 	case len(q.Key) > MaxKey:

@@ -39,7 +39,7 @@ func Explain(out *apitypes.JobDetails, s *state.State, j *jobstate.Job, d *decid
 		}
 	}
 	if missing := slices.DeleteFunc(slices.Clone(j.After), func(name string) bool { return slices.Contains(j.Succeeded, name) }); len(missing) > 0 {
-		out.Why = append(out.Why, "a run follows the next success of "+strings.Join(missing, " and "))
+		out.Why = append(out.Why, "the job will run after the next successful run of "+strings.Join(missing, " and "))
 	}
 }
 
@@ -48,7 +48,7 @@ func standing(s *state.State, j *jobstate.Job, r *jobstate.Run, p *jobstate.Part
 	_, paused := s.Paused(j.Name, now)
 	switch a := p.Latest(); {
 	case p.Running() && s.Nodes[a.Node] != nil && s.Nodes[a.Node].Phase == state.PhaseLost:
-		return fmt.Sprintf("may still run on %s, which is lost: it waits until %[1]s is back, fenced or confirmed off", a.Node)
+		return fmt.Sprintf("may still be running on the lost node %s: waiting until %[1]s is back, fenced or confirmed off", a.Node)
 	case p.Running() && a.Halt != "":
 		return fmt.Sprintf("is being stopped on %s: %s", a.Node, a.Halt)
 	case p.Running():
@@ -56,9 +56,9 @@ func standing(s *state.State, j *jobstate.Job, r *jobstate.Run, p *jobstate.Part
 	case paused && r.Cause != jobstate.ByHand:
 		return "waits: the job is paused"
 	case p.Due > now.UnixMilli():
-		return fmt.Sprintf("has failed (%s), and is tried again in %v", a.Why, time.UnixMilli(p.Due).Sub(now).Round(time.Second))
+		return fmt.Sprintf("has failed (%s), and will be retried in %v", a.Why, time.UnixMilli(p.Due).Sub(now).Round(time.Second))
 	case r.Began() == 0 && len(j.Active) >= j.AtOnce():
-		return fmt.Sprintf("waits for another run to finish: the job's limit is %d", j.AtOnce())
+		return fmt.Sprintf("waits for another run to finish: the job's limit of concurrent runs is %d", j.AtOnce())
 	}
-	return "waits: " + cmp.Or(scheduler.Obstacle(s, places, p), "it starts in a moment, if the cluster has a leader")
+	return "waits: " + cmp.Or(scheduler.Obstacle(s, places, p), "the run will start shortly, provided that the cluster has a leader")
 }

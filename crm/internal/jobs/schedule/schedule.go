@@ -58,7 +58,7 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 	case len(fields) > 0 && fields[0] == "@every":
 		s.every, _ = time.ParseDuration(strings.Join(fields[1:], ""))
 		if s.every < MinEvery || s.every%time.Second != 0 {
-			return nil, errors.New(`@every takes whole seconds, at least ten: write for example "@every 90s" or "@every 2h"`)
+			return nil, errors.New(`@every requires a whole number of seconds, at least 10: for example, "@every 90s" or "@every 2h"`)
 		}
 		return s, nil
 	case text == "@reboot":
@@ -66,7 +66,7 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 	case len(fields) == 6 || len(fields) == 7:
 		read = s.readQuartz
 	case len(fields) != 5:
-		return nil, errors.New(`write minute, hour, day, month and weekday, as in "30 2 * * *"; or "@daily", or "@every 10m"`)
+		return nil, errors.New(`specify five cron fields (minute, hour, day, month, weekday) such as "30 2 * * *", or a shortcut such as "@daily" or "@every 10m"`)
 	}
 	if err := read(fields); err != nil {
 		return nil, err

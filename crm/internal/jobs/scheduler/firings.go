@@ -60,7 +60,7 @@ func (t *turn) fire(j *jobstate.Job) {
 	if _, paused := t.state.Paused(j.Name, latest); paused {
 		step.Why = "the job was paused"
 	} else if t.replacesInMaintenance(j) {
-		step.Why = "a run is not replaced during maintenance"
+		step.Why = "a new run cannot replace the active run during maintenance"
 	}
 	t.order(step)
 }

@@ -35,7 +35,7 @@ func Serve(ctx context.Context) error {
 	}
 	a := &agent{ctx: ctx}
 	if a.ns, err = isolate(link); err != nil {
-		return fmt.Errorf("configure the management interface: %w", err)
+		return fmt.Errorf("cannot configure the management interface: %w", err)
 	}
 	daemon, err := netdev.Listen(a.ns, DaemonPort)
 	if err != nil {

@@ -27,7 +27,7 @@ func NewNamespace() (ns netns.NsHandle, err error) {
 func In(ns netns.NsHandle, f func() error) error {
 	return onThread(func() error {
 		if err := netns.Set(ns); err != nil {
-			return fmt.Errorf("enter a network namespace: %w", err)
+			return fmt.Errorf("cannot enter a network namespace: %w", err)
 		}
 		return f()
 	})
@@ -55,7 +55,7 @@ func NewTap(ns netns.NsHandle, name string, configure func(netlink.Link) error) 
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("create the tap device %s: %w", name, err)
+		return nil, fmt.Errorf("cannot create the tap device %s: %w", name, err)
 	}
 	return tap.Fds[0], nil
 }

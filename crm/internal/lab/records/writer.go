@@ -48,7 +48,7 @@ func Write(ctx context.Context, observer io.ReadWriter, path string, interval ti
 	out, in := json.NewEncoder(observer), json.NewDecoder(observer)
 	for next, message := len(found), any(greeting{f.Name(), found}); ; {
 		if err := errors.Join(out.Encode(message), in.Decode(&writer)); err != nil {
-			return fmt.Errorf("report to the lab's observer: %w", err)
+			return fmt.Errorf("cannot report to the lab's observer: %w", err)
 		}
 		select {
 		case <-ctx.Done():

@@ -147,7 +147,7 @@ func (m *Machine) start() error {
 	}
 	p, err := m.startProcess()
 	if err != nil {
-		return fmt.Errorf("start QEMU for %s: %w", m.name, err)
+		return fmt.Errorf("cannot start QEMU for %s: %w", m.name, err)
 	}
 	m.process = p
 	m.status.Boots++

@@ -57,7 +57,7 @@ func (b basicBackend) GiveUp(ctx context.Context) error { return b.Leave(ctx) }
 func (basicBackend) ProbeHost(context.Context, string) string { return "" }
 
 func (basicBackend) Check(context.Context, string, []precheck.Question, time.Duration) ([]precheck.Answer, error) {
-	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon cannot check resources in advance")
+	return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon does not support validating resources before they start")
 }
 
 func (basicBackend) Describe(context.Context, string, string) (*agents.Metadata, error) {

@@ -52,7 +52,7 @@ func NoResource(st *state.State, name string) error {
 	state.EachResource(st.Config.Policy, func(r *policy.Resource) { names = append(names, r.ID) })
 	hint := ""
 	if st.Nodes[name] != nil {
-		hint = fmt.Sprintf(": that is a node; 'crm resource ban RESOURCE %s' stops a resource there, and 'crm resource clear RESOURCE %[1]s' lets it return", name)
+		hint = fmt.Sprintf(": that is a node; to stop a resource on that node, run 'crm resource ban RESOURCE %s'; to undo the ban, run 'crm resource clear RESOURCE %[1]s'", name)
 	} else if near := nearest.Name(name, names); near != "" {
 		hint = ": did you mean " + near + "?"
 	}

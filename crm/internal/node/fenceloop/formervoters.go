@@ -84,7 +84,7 @@ func (v *formerVoter) attempt() {
 	v.attempts, v.off = v.attempts+1, false
 	a := &attempt{loop: l, job: &v.job, state: s, takeover: true, record: v.record, failed: v.failed, fencing: state.Fencing{
 		ID: fencejob.TakeOverID(v.begun), Attempt: v.attempts, Target: v.name, Boot: max(s.Nodes[v.name].Boot, l.in.View.Named(v.name).Boot),
-		Action: string(fencejob.Action(s.Config.Policy)), Reason: "it does not answer, and may have continued without " + l.self, Begun: l.in.Now.UnixMilli(),
+		Action: string(fencejob.Action(s.Config.Policy)), Reason: "it is unreachable, and may have kept running the cluster without " + l.self, Begun: l.in.Now.UnixMilli(),
 	}}
 	// Invariant: a member that is heard is not fenced, and a node whose own network has failed fences nobody.
 	a.statusOnly = v.attempts == 1 || l.in.Now.Sub(v.begun) < control.ColdStartWait(s) || SparesFormerVoter(s, v.name) != "" || l.isUp(v.name) || l.cutOffFrom(v.name)
@@ -119,6 +119,6 @@ func (v *formerVoter) failed(a *attempt, err error) {
 	if !a.statusOnly {
 		v.loop.startFailure = fmt.Sprintf("fencing of %s failed: %v", v.name, err)
 	}
-	a.log(Warn, "this node does not start alone before the other node answers or is off", "reason", err)
+	a.log(Warn, "this node will not start resources until the other node responds or is confirmed off", "reason", err)
 	v.loop.sleep(min(fencejob.Backoff(v.attempts), longestPause), v.attempt)
 }

@@ -128,7 +128,7 @@ func (l *Loop) reportFailure(a *attempt, err error) {
 		case d.Err == nil:
 			delete(l.findings, a.fencing.Target) // the log has them now
 		case !a.job.cancelled:
-			a.log(Error, "the failure of a fencing could not be recorded", "error", d.Err)
+			a.log(Error, "cannot record a failed fencing attempt", "error", d.Err)
 		}
 	})
 }

@@ -146,14 +146,14 @@ func takeoverLevels(s *state.State, self, target string, boot uint64, all []fenc
 func (t *takeover) record(a *attempt) {
 	r := *a.receipt
 	if !r.Class.Dead() {
-		a.proceed(fmt.Errorf("%s is cut off, but may not be off: taking over needs a device that switches its power", r.Target))
+		a.proceed(fmt.Errorf("%s was isolated, but may still be running: taking over requires a power fence device", r.Target))
 		return
 	}
 	t.confirmed = true
 	cmd := state.Command{By: t.loop.self, TakeOver: &state.TakeOver{Reason: a.fencing.Reason, Begun: t.begun, Receipt: r, Wakes: a.powersOn}}
 	t.loop.request(TakeOver{r, cmd}, func(d Done) {
 		if d.Err != nil {
-			a.log(Error, "the other node is off, and this one could not take over", "error", d.Err)
+			a.log(Error, "the other node is off, but this node could not take over", "error", d.Err)
 		}
 		a.proceed(nil)
 	})
@@ -162,6 +162,6 @@ func (t *takeover) record(a *attempt) {
 func (t *takeover) failed(a *attempt, err error) {
 	t.failure = err
 	backoff := fencejob.Backoff(t.attempts)
-	a.log(Error, "fencing failed: no takeover happens, and running resources keep running", "error", err, "next", backoff)
+	a.log(Error, "fencing failed: this node will not take over, and resources that are already running stay up", "error", err, "next", backoff)
 	t.attemptAfter(backoff)
 }

@@ -41,5 +41,5 @@ func Check(recorded, current, file string) error {
 	if recorded = strings.TrimSpace(recorded); recorded == "" || strings.EqualFold(recorded, current) {
 		return nil
 	}
-	return fmt.Errorf("this node's state was copied from another machine: if that machine stays off and the fence device controls this machine, remove %s", file)
+	return fmt.Errorf("this node's state was copied from another machine: make sure that the original stays off and that fencing targets this machine, then remove %s", file)
 }

@@ -121,7 +121,7 @@ func parseJournal(text string) Excerpt {
 		}
 	}
 	if size > maxBytes || len(e.Lines) >= maxLines {
-		e.Note = fmt.Sprintf("only the newest %d lines are included: choose a shorter period for the others", len(e.Lines))
+		e.Note = fmt.Sprintf("only the newest %d lines are included: to see older lines, choose a shorter period", len(e.Lines))
 	}
 	slices.Reverse(e.Lines)
 	return e

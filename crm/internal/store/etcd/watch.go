@@ -117,7 +117,7 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 	revision, refusal := ws.store.Store().Revision, ws.refusal(w)
 	ws.store.Watches(func(all *kv.Watches) {
 		if refusal == "" && all.Len() >= maxWatches {
-			refusal = fmt.Sprintf("this node has %d watches, which is the limit", maxWatches)
+			refusal = fmt.Sprintf("this node has reached the limit of %d watches", maxWatches)
 		} else if refusal == "" {
 			revision = all.Add(&w.Watch)
 			w.Wake()

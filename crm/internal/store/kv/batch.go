@@ -65,17 +65,17 @@ var errCutShort = errors.New("the data is truncated")
 func DecodeBatch(b []byte) (Batch, error) {
 	at, n := protowire.ConsumeVarint(b)
 	if n < 0 {
-		return Batch{}, fmt.Errorf("a batch of data: %w", errCutShort)
+		return Batch{}, fmt.Errorf("cannot decode a batch of store operations: %w", errCutShort)
 	}
 	batch := Batch{At: int64(at)}
 	for b = b[n:]; len(b) > 0; b = b[1+n:] {
 		var body []byte
 		if body, n = protowire.ConsumeBytes(b[1:]); n < 0 {
-			return Batch{}, fmt.Errorf("a batch of data: %w", errCutShort)
+			return Batch{}, fmt.Errorf("cannot decode a batch of store operations: %w", errCutShort)
 		}
 		op, err := decodeOp(b[0], body)
 		if err != nil {
-			return Batch{}, fmt.Errorf("a batch of data: operation %d: %w", len(batch.Ops)+1, err)
+			return Batch{}, fmt.Errorf("cannot decode a batch of store operations: operation %d: %w", len(batch.Ops)+1, err)
 		}
 		batch.Ops = append(batch.Ops, op)
 	}

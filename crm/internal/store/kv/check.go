@@ -62,7 +62,7 @@ func checkStep(step *pb.RequestOp) error {
 	case sortTargets[get.GetSortTarget()] == nil, pb.RangeRequest_SortOrder_name[int32(get.GetSortOrder())] == "":
 		return rpctypes.ErrGRPCInvalidSortOption
 	case len(put.GetKey()) > MaxKey:
-		return status.Errorf(codes.InvalidArgument, "the key has %d bytes, and the limit is %d", len(put.Key), MaxKey)
+		return status.Errorf(codes.InvalidArgument, "the key is %d bytes long, but the limit is %d bytes", len(put.Key), MaxKey)
 	case put.GetIgnoreValue() && len(put.Value) > 0:
 		return rpctypes.ErrGRPCValueProvided
 	case put.GetIgnoreLease() && put.Lease != 0:

@@ -107,18 +107,18 @@ func CheckLoad(l *Load) error {
 			return status.Errorf(codes.InvalidArgument, "the znode %.60q %v", k.Znode.Path, k.Znode.Check())
 		case k.Znode != nil:
 		case len(k.Key) == 0 || len(k.Key) > MaxKey:
-			return status.Errorf(codes.InvalidArgument, "the key %.60q has %d bytes, but must have 1 to %d", k.Key, len(k.Key), MaxKey)
+			return status.Errorf(codes.InvalidArgument, "the key %.60q is %d bytes long, but must be 1 to %d bytes long", k.Key, len(k.Key), MaxKey)
 		case len(k.Key)+len(k.Value) > MaxRequest:
-			return status.Errorf(codes.InvalidArgument, "the value of %.60q has %d bytes, and the limit is 1 MiB", k.Key, len(k.Value))
+			return status.Errorf(codes.InvalidArgument, "the value of %.60q is %d bytes long, but the limit is 1 MiB", k.Key, len(k.Value))
 		case k.Version < 1 || k.Version > maxSourceRev || k.Create > k.Mod:
-			return status.Errorf(codes.InvalidArgument, "the key %.60q has an impossible version or revision", k.Key)
+			return status.Errorf(codes.InvalidArgument, "the key %.60q has an invalid version or revision", k.Key)
 		}
 	}
 	if size > MaxRequest+keyCost {
 		return status.Error(codes.InvalidArgument, "each chunk of an import or restore must be at most 1 MiB")
 	}
 	if f := l.Finish; f != nil && (f.Revision < 0 || f.Revision > maxSourceRev || f.At <= 0) {
-		return status.Error(codes.InvalidArgument, "the source has an impossible revision or time")
+		return status.Error(codes.InvalidArgument, "the imported data has an invalid revision or timestamp")
 	}
 	if !l.Cancel && !slices.Contains([]LoadMode{Add, Overwrite, Replace}, l.Mode) {
 		return status.Errorf(codes.InvalidArgument, "the import mode must be add, overwrite or replace, not %.20q", l.Mode)
@@ -135,7 +135,7 @@ func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
 	switch {
 	case l.Cancel:
 	case !own || s.loading.Count+s.loading.Znodes != l.Before:
-		err = status.Error(codes.Aborted, "the keys sent so far were discarded, because another import or restore has begun or this one has paused too long")
+		err = status.Error(codes.Aborted, "the keys sent so far were discarded, because another import or restore has begun or the transfer was idle for too long")
 	default:
 		if err = s.stage(l, at); err == nil && l.Finish == nil {
 			return done, nil
@@ -161,7 +161,7 @@ func (s *Store) stage(l *Load, at int64) error {
 		}
 		k := &Key{Key: saved.Key, Value: saved.Value, CreateRevision: saved.Create, ModRevision: saved.Mod, Version: saved.Version}
 		if w.Count > 0 && bytes.Compare(w.keys[w.Count-1].Key, k.Key) >= 0 {
-			return status.Errorf(codes.InvalidArgument, "the key %.60q is out of order, or comes twice", k.Key)
+			return status.Errorf(codes.InvalidArgument, "the key %.60q is out of order or duplicated", k.Key)
 		}
 		if err := l.Mode.permits(k, s.Get(k.Key)); err != nil {
 			return err
@@ -170,9 +170,9 @@ func (s *Store) stage(l *Load, at int64) error {
 	}
 	switch w.At = at; {
 	case w.Bytes > settings.MaxQuota+MaxRequest || l.Mode != Replace && w.Bytes > s.spaces.Whole().Quota:
-		return status.Errorf(codes.ResourceExhausted, "the data is more than the store's quota of %s", bytesize.Text(s.spaces.Whole().Quota))
+		return status.Errorf(codes.ResourceExhausted, "the data exceeds the store's quota of %s", bytesize.Text(s.spaces.Whole().Quota))
 	case s.overloaded():
-		return status.Errorf(codes.ResourceExhausted, "the present keys, their history and the new keys exceed %s together: delete some first", bytesize.Text(maxWithLoad))
+		return status.Errorf(codes.ResourceExhausted, "the existing keys, their history and the new keys together exceed %s: delete some keys first", bytesize.Text(maxWithLoad))
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (s *Store) grant(session Session, at int64, c Cluster) (*Session, error) {
 	case session.ID == 0 || s.Session(session.ID) != nil:
 		return nil, rpctypes.ErrGRPCLeaseExist
 	case s.sessions.Len() >= MaxSessions:
-		return nil, status.Errorf(codes.ResourceExhausted, "the store has %d sessions, which is the limit", MaxSessions)
+		return nil, status.Errorf(codes.ResourceExhausted, "the store has reached the limit of %d sessions", MaxSessions)
 	}
 	session.TTL, session.Since, session.Ending = max(session.TTL, MinTTL), at, false
 	if session.Guard != nil {

@@ -49,7 +49,7 @@ func (s *Store) stageZnodes(l *Load) (err error) {
 	case w.Import && s.Tree.SessionCount() > 0:
 		return status.Errorf(codes.FailedPrecondition, "this cluster's ZooKeeper tree has %s: stop the clients, and let the sessions expire", plain.Count(s.Tree.SessionCount(), "open session"))
 	case l.Mode == Add && s.Tree.Len() > 0:
-		return status.Error(codes.AlreadyExists, "the tree has znodes already")
+		return status.Error(codes.AlreadyExists, "the ZooKeeper tree is not empty")
 	}
 	if w.tree, err = cmp.Or(w.tree, znode.New()).With(nodes); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())

@@ -57,7 +57,7 @@ type Queue[C any] struct {
 // Add queues a request, unless too many wait. Writers can not crowd out keepalives.
 func (q *Queue[C]) Add(now time.Time, r *Request[C]) error {
 	if r.cost.free && q.free >= maxWaiting || !r.cost.free && (q.paid >= maxWaiting || q.bytes >= maxWaitingBytes) {
-		return status.Error(codes.ResourceExhausted, "too many requests wait on this node: try again")
+		return status.Error(codes.ResourceExhausted, "too many requests are queued on this node: try again")
 	}
 	r.since = now
 	q.waiting = append(q.waiting, r)

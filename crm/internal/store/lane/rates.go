@@ -155,7 +155,7 @@ func (r *rates) refusal(now time.Time, s *settings.Coordination, c cost) error {
 			rate = bytesize.Text(space.BytesPerSecond)
 		}
 		if b.empty() {
-			return status.Errorf(codes.ResourceExhausted, "%s is limited to %s a second: write more slowly, or raise its rate", what, rate)
+			return status.Errorf(codes.ResourceExhausted, "%s is limited to %s per second: write more slowly, or raise the configured rate", what, rate)
 		}
 	}
 	return status.Error(codes.ResourceExhausted, "too many writes")

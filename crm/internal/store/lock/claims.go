@@ -35,7 +35,7 @@ func (k *Keeper) Join(ctx context.Context, peer accounts.IDs, r apitypes.LockReq
 	case r.TTL < kv.MinTTL || r.TTL > kv.MaxTTL:
 		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.BadRequest, "the TTL of a lock must be between %d s and one day", kv.MinTTL)
 	case err != nil || !proc.SameNamespace(peer.PID):
-		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.NotApplicable, "the daemon cannot watch this process, as in a container: run 'crm lock' on the node itself")
+		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.NotApplicable, "the daemon cannot monitor this process, which may be in a container: run 'crm lock' directly on the node")
 	case k.leaving():
 		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.Unavailable, "%v", errLeaving)
 	}

@@ -14,9 +14,9 @@ import (
 var (
 	errReleased = errors.New("it was released")
 	errEnded    = errors.New("its session has expired, or was revoked")
-	errSilent   = errors.New("no keepalive has reached a majority within its TTL")
+	errSilent   = errors.New("its session could not be renewed with a majority of the nodes before the TTL expired")
 	errNoClient = errors.New("its client has exited")
-	errRebooted = errors.New("it belongs to an earlier boot")
+	errRebooted = errors.New("it was requested before the node rebooted")
 	errLeaving  = errors.New("the daemon of this node is stopping")
 )
 

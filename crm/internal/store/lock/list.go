@@ -103,7 +103,7 @@ func waitsFor(holder *kv.Session, st *state.State) string {
 	case n.Phase == state.PhaseLost:
 		return fmt.Sprintf("until %s is back, or confirmed off", node)
 	case n.Phase == state.PhaseDown:
-		return fmt.Sprintf("until %s is back or removed: it is not known to be off", node)
+		return fmt.Sprintf("until %s rejoins or is removed, because the node is not confirmed off", node)
 	case holder.Ending:
 		return fmt.Sprintf("until its processes on %s have exited", node)
 	}

@@ -33,7 +33,7 @@ func (t *Table) registered(name string, store *kv.Store) Service {
 	for k := range store.Keys(kv.Prefix(prefix)) {
 		id := string(k.Key[len(prefix):])
 		if len(s.Endpoints)+len(s.Skipped) == maxRegistrations {
-			s.Skipped = append(s.Skipped, Skipped{id, fmt.Sprintf("only the first %d keys of a name are read", maxRegistrations)})
+			s.Skipped = append(s.Skipped, Skipped{id, fmt.Sprintf("only the first %d keys registered under a DNS name are used", maxRegistrations)})
 			break
 		}
 		if e, why := t.registration(k, store); why != "" {
@@ -48,7 +48,7 @@ func (t *Table) registered(name string, store *kv.Store) Service {
 // registration reads one key, or says why it does not count.
 func (t *Table) registration(k *kv.Key, store *kv.Store) (e Endpoint, why string) {
 	if session := store.Session(k.Lease); session == nil || session.Ending {
-		return e, "it has no lease, so it would outlive its application"
+		return e, "the key has no lease, so it would remain registered after its application exits"
 	}
 	if len(k.Value) > maxValue {
 		return e, fmt.Sprintf("its value has more than %d bytes", maxValue)
@@ -58,11 +58,11 @@ func (t *Table) registration(k *kv.Key, store *kv.Store) (e Endpoint, why string
 		Port, Weight uint16
 	}{Weight: 1}
 	if json.Unmarshal(k.Value, &value) != nil || !isHost(value.Address.Unmap()) {
-		return e, `its value is not like {"address": "192.0.2.7", "port": 8080, "weight": 1}, with the IP address of one host and numbers up to 65535`
+		return e, `the value must have the form {"address": "192.0.2.7", "port": 8080, "weight": 1}, with a single host address, and a port and weight of at most 65535`
 	}
 	e = Endpoint{Address: value.Address.Unmap(), Port: value.Port, Weight: value.Weight}
 	if node := t.lost[e.Address]; node != "" {
-		return e, "its address is that of node " + node + ", which is lost"
+		return e, "its address belongs to the lost node " + node
 	}
 	return e, ""
 }

@@ -18,8 +18,8 @@ import (
 
 // Why the tree of a ZooKeeper is not copied.
 var (
-	ErrChanged    = errors.New("the tree has changed while it was read")
-	ErrUnreadable = errors.New("cannot be read with its whole ACL")
+	ErrChanged    = errors.New("the ZooKeeper tree changed while it was being read")
+	ErrUnreadable = errors.New("cannot be read, or part of its ACL is hidden")
 	ErrUnfit      = errors.New("cannot be imported")
 )
 

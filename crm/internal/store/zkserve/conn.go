@@ -90,7 +90,7 @@ func positive(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)>>11) | 1
 func (s *Server) Accept(now time.Time, p Peer) *Conn {
 	c := &Conn{Peer: p, id: positive(p.Random[:]), since: now, who: znode.Who{{Scheme: znode.ByAddress, Name: p.Address.Addr().Unmap().WithZone("").String()}}}
 	if s.conns[c.id] = c; len(s.conns) > s.MaxConns {
-		s.Close(c, fmt.Sprintf("this node has %d connections, which is the limit", s.MaxConns))
+		s.Close(c, fmt.Sprintf("this node has reached the limit of %d connections", s.MaxConns))
 	}
 	return c
 }

@@ -83,7 +83,7 @@ func (s *Server) Tick(now time.Time, quorum bool) {
 	}
 }
 
-const noMajority = "this node gets no answer from a majority of the cluster"
+const noMajority = "this node cannot reach a majority of the cluster"
 
 // Applied takes what the log has done to the tree, on whichever node's behalf.
 func (s *Server) Applied(now time.Time, steps []znode.Step) {

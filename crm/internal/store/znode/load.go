@@ -21,11 +21,11 @@ func (n *Node) Check() error {
 	case !ValidPath(n.Path) || !n.Saved():
 		return errors.New("is not a path that a client can create")
 	case len(n.Path)+len(n.Data) > zkwire.MaxFrame:
-		return fmt.Errorf("has %d bytes, and the limit is 1 MiB", len(n.Data))
+		return fmt.Errorf("is %d bytes long, but the limit is 1 MiB", len(n.Data))
 	case len(n.ACL) == 0:
 		return errors.New("has no ACL")
 	case i >= 0:
-		return fmt.Errorf("has an ACL for %.40q, and only world, digest, ip and x509 are supported", n.ACL[i].Scheme+":"+n.ACL[i].Name)
+		return fmt.Errorf("has an ACL for %.40q, but only the schemes world, digest, ip and x509 are supported", n.ACL[i].Scheme+":"+n.ACL[i].Name)
 	}
 	return nil
 }
