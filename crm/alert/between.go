@@ -65,7 +65,7 @@ func membership(old, now *state.Node) []Event {
 	case old.Phase != state.PhaseMember && now.Phase == state.PhaseMember:
 		e.State, e.Text = "member", "node "+now.Name+" joined the cluster"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot && old.Leaving: // as the last node of a shutdown
-		e.State, e.Text = "member", "node "+now.Name+" has rebooted: it powered off while leaving the cluster, before its departure was recorded"
+		e.State, e.Text = "member", "node "+now.Name+" has rebooted: it powered off before it had finished leaving the cluster"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot: // as after a power failure of all nodes
 		e.State, e.Text = "member", "node "+now.Name+" is back from a crash or power loss: its resources were interrupted"
 	case old.Phase == state.PhaseMember && (now.Phase == state.PhaseLost || now.Fenced): // a takeover records loss and fencing at once

@@ -93,7 +93,7 @@ func (s Sender) login(client *smtp.Client, host string, params map[string]string
 // None is used without TLS, except on this machine: a password can be guessed from a digest too.
 func mechanism(offered, user, password, host string, encrypted bool) (smtp.Auth, error) {
 	if !encrypted && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host) {
-		return nil, fmt.Errorf("%s offers no TLS, and the password is not sent over an unencrypted connection", host)
+		return nil, fmt.Errorf("%s does not support TLS; refusing to send the password over an unencrypted connection", host)
 	}
 	has := func(name string) bool { return slices.Contains(strings.Fields(strings.ToUpper(offered)), name) }
 	switch {
@@ -106,7 +106,7 @@ func mechanism(offered, user, password, host string, encrypted bool) (smtp.Auth,
 	case has("CRAM-MD5"):
 		return smtp.CRAMMD5Auth(user, password), nil
 	}
-	return nil, fmt.Errorf("%s offers the authentication methods %s, but none of PLAIN, LOGIN, SCRAM-SHA-256 and CRAM-MD5", host, offered)
+	return nil, fmt.Errorf("%s offers only unsupported authentication methods (%s); PLAIN, LOGIN, SCRAM-SHA-256 or CRAM-MD5 is required", host, offered)
 }
 
 // encryption returns the TLS configuration for a mail server. The certificate is verified

@@ -114,7 +114,7 @@ func verdict(res *http.Response) error {
 	some := func(n json.Number) bool { return n != "" && n != "0" }
 	switch {
 	case res.StatusCode == http.StatusNotFound:
-		return errors.New("answered " + res.Status + ": the collector does not accept this signal, or url is not the base address without /v1/traces")
+		return errors.New("answered " + res.Status + ": the collector may not accept this type of telemetry; also check that url is the base address, without /v1/traces")
 	case res.StatusCode/100 != 2 && said.Message != "":
 		return fmt.Errorf("answered %s: %s", res.Status, said.Message)
 	case res.StatusCode/100 != 2:

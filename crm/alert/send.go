@@ -147,7 +147,7 @@ func (s Sender) reveal(c Call) (Call, []string, error) {
 
 func (s Sender) secret(name string) (string, error) {
 	if s.Secret == nil {
-		return "", errors.New("this node has no secrets")
+		return "", errors.New("secrets are not available on this node")
 	}
 	return s.Secret(name)
 }

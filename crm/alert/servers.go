@@ -59,7 +59,7 @@ func serversEvent(name string, old, now map[string]state.Verdict, served, serves
 			e.Task, e.RC = ServerFailed, 1
 			e.Failed, news = strings.TrimSpace(e.Failed+" "+server), append(news, server+" failed: "+v.Why)
 		case v.Away && was.Good && len(serves) == 0:
-			e.RC, news = 1, append(news, "its clone has stopped on "+server)
+			e.RC, news = 1, append(news, "the backend clone has stopped on "+server)
 		}
 	}
 	if len(serves) == 0 {

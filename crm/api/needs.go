@@ -52,13 +52,13 @@ func (n need) refusal(p Person, has Rights) *Error {
 		holds = "the role " + string(has.Role)
 	}
 	if has.Role == "" && p.User == "" && len(p.Roles) > 0 {
-		return apitypes.Errorf(Privilege, "%s; %s was given %s, which grants nothing now: the configuration needs enable-acl = true and an acl_role block of that name",
+		return apitypes.Errorf(Privilege, "%s; %s has the role %s, which grants nothing unless the configuration has enable-acl = true and an acl_role block of that name",
 			text, plain.OneLine(p.Name), plain.OneLine(strings.Join(p.Roles, ", ")))
 	}
 	how := "in an acl_user or acl_group block"
 	switch {
 	case p.AtMost != "" && !(Rights{Role: p.AtMost}).Has(n.role):
-		how = "with a new link: this one is limited to " + string(p.AtMost)
+		how = "with a new link: the current link is limited to " + string(p.AtMost)
 	case p.User == "":
 		how = "with a new certificate or link"
 	}
@@ -98,7 +98,7 @@ func (s *Server) resourceNeed(r *http.Request) need {
 	if slices.Contains(rights.PlacingVerbs, verb) {
 		for _, top := range s.backend.State().Config.Policy.Resources {
 			if top.ID != name && state.Descendants(&top)[name] {
-				n.resource, n.object, n.because = top.ID, top.ID, name+" is a part of "+top.ID+", which is placed as a whole"
+				n.resource, n.object, n.because = top.ID, top.ID, name+" is a part of "+top.ID+", so the request affects all members"
 			}
 		}
 	}
@@ -114,7 +114,7 @@ func planNeed(r *http.Request) need {
 
 func historyNeed(r *http.Request) need {
 	if r.URL.Query().Has("versions") {
-		return need{role: RoleConfigure, because: "the text of a configuration may hold passwords"}
+		return need{role: RoleConfigure, because: "the configuration text may contain passwords"}
 	}
 	return need{role: RoleLook}
 }
@@ -129,7 +129,7 @@ func stateNeed(r *http.Request) need {
 // agentNeed keeps the daemon from reading a file of the caller's choice as an init script.
 func agentNeed(r *http.Request) need {
 	if strings.Contains(r.PathValue("agent"), "/") {
-		return need{role: RoleConfigure, because: "the agent's name is a path"}
+		return need{role: RoleConfigure, because: "the agent is specified as a file path"}
 	}
 	return need{role: RoleLook}
 }
@@ -151,7 +151,7 @@ func (s *Server) configNeed(r *http.Request) need {
 		now = s.backend.State().Config
 	}
 	if c.Base > now.Version {
-		return need{role: RoleAll, because: "this node does not have the configuration version that the change is based on, so it cannot check whether the change grants permissions"}
+		return need{role: RoleAll, because: "cannot check whether the change grants permissions, because it is based on a configuration version that this node does not have"}
 	}
 	set, err := config.FixVariables(apitypes.SetOf(c.Documents), c.Variables)
 	if err != nil {

@@ -68,7 +68,7 @@ func (s *Server) Confirm(ctx context.Context, c Confirmation, idempotent bool, a
 	mark := state.Once{Key: digest("(confirmation)", c.Key), Request: digest("", c.Request)}
 	if keyed := (state.Command{Once: &mark}); keyed.TooNew(s.backend.Cluster().Format) != nil {
 		if !idempotent {
-			return nil, apitypes.Errorf(NotApplicable, "until all nodes are upgraded, the cluster cannot ensure that a dashboard action runs only once: use the shell")
+			return nil, apitypes.Errorf(NotApplicable, "dashboard actions are disabled until all nodes are upgraded, because an action could run twice: use the command line")
 		}
 		return nil, act(ctx)
 	}

@@ -72,13 +72,13 @@ func checkQuery(r *http.Request, hasDryRun bool) error {
 		case "force", "unasked", "all", "prune":
 		case "dry-run":
 			if !hasDryRun {
-				return apitypes.Errorf(BadRequest, "%s has no dry run, and nothing was done; POST /v1/plan previews a configuration", r.Pattern)
+				return apitypes.Errorf(BadRequest, "%s does not support dry runs, so nothing was done; use POST /v1/plan to preview a configuration", r.Pattern)
 			}
 			if !dryRun(r) {
 				return apitypes.Errorf(BadRequest, "dry-run needs a value, as in ?dry-run=1; nothing was done")
 			}
 		default:
-			return apitypes.Errorf(BadRequest, "unknown query parameter %q, nothing was done: arguments go into the JSON body, and a dry run is ?dry-run=1", name)
+			return apitypes.Errorf(BadRequest, "unknown query parameter %q, nothing was done: pass arguments in the JSON body, and use ?dry-run=1 for a dry run", name)
 		}
 	}
 	return nil

@@ -123,7 +123,7 @@ func (l *countingListener) count(uid uint32, n int) bool {
 // the smallest buffer that a new socket can have.
 func (l *countingListener) turnAway(c *net.UnixConn, uid uint32) {
 	defer c.Close()
-	e := apitypes.Errorf(Unavailable, "too many connections to the control socket: a user may hold %d, and all users but root %d", connectionsPerUser, connectionsOfUsers)
+	e := apitypes.Errorf(Unavailable, "too many connections to the control socket: the limit is %d per user, and %d for all non-root users together", connectionsPerUser, connectionsOfUsers)
 	l.server.Refused(l.server.accounts.Known(uid)+"@"+l.server.self, "a connection", e.Message)
 	body, _ := json.Marshal(e) // two strings always encode
 	fmt.Fprintf(c, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(body), body)

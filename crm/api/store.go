@@ -91,7 +91,7 @@ func foreignError(path string, resp *http.Response, text []byte) *Error {
 			return apitypes.StoreError(status.Error(etcd.Code, etcd.Message))
 		}
 		if resp.StatusCode == http.StatusNotFound {
-			return apitypes.Errorf(NotApplicable, "this node runs an older version, which has no store")
+			return apitypes.Errorf(NotApplicable, "this node runs an older version that does not support the coordination store")
 		}
 	}
 	return apitypes.Errorf(Internal, "the daemon answered %s: %s", resp.Status, strings.TrimSpace(string(text)))

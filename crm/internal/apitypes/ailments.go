@@ -66,7 +66,7 @@ func Ailments(c Cluster) finding.List {
 
 // Stall is the warning for [Cluster.Stalled].
 func (c Cluster) Stall() string {
-	return c.Self + " has quorum but cannot write to the cluster's log, so its failures are not recovered: check all nodes' disks, and TCP to the cluster's port"
+	return c.Self + " has quorum but cannot write to the cluster's log, so its resources cannot be recovered: check the disks and the cluster's TCP port on all nodes"
 }
 
 // stateFault says that the state folder has gone, if it has.
@@ -74,7 +74,7 @@ func (c Cluster) stateFault() []string {
 	if c.StateGone == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("the keys or the log of %s are missing from %s: do not restart its daemon, which would fail; run 'crm cluster leave' there, then join it again", c.Self, c.StateGone)}
+	return []string{fmt.Sprintf("the keys or the log of %s are missing from %s, so a daemon restart would fail: run 'crm cluster leave' on that node, then join it again", c.Self, c.StateGone)}
 }
 
 // AilmentsAttribute is the attribute in which a node reports its faults before log format 9.

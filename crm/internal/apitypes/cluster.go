@@ -90,9 +90,9 @@ func (c Cluster) Takeover() string {
 	case c.Alone == AloneReady && c.ByHand != "":
 		return fmt.Sprintf("this node does not take over automatically, because %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":
-		return fmt.Sprintf("a voter is unresponsive or its disk hangs, and it is not fenced, because %s: wait until it is back, or %s", c.ByHand, confirm)
+		return fmt.Sprintf("a voting node is unresponsive or has a hung disk, and is not fenced, because %s: wait for the node to recover, or %s", c.ByHand, confirm)
 	case c.Alone == AloneFencing && c.FenceError != "":
-		return fmt.Sprintf("%s is lost, and there is no quorum until it is known to be off, but %s; fix the fence device, or %s on %s", other, c.FenceError, confirm, c.Self)
+		return fmt.Sprintf("%s is lost, and must be confirmed off to restore quorum, but %s; fix the fence device, or %s on %s", other, c.FenceError, confirm, c.Self)
 	case c.Alone == AloneFencing:
 		return fmt.Sprintf("%s; if that fails, %s", c.Alone, confirm)
 	}
@@ -120,7 +120,7 @@ func (c Cluster) WithoutQuorum() string {
 	if len(voters) == 0 {
 		return "the cluster takes no action until quorum is restored; " + last
 	}
-	return fmt.Sprintf("the cluster takes no action until quorum is restored; first see 'crm cluster status' on %s, which may know more and be able to take over; %s", strings.Join(voters, " or "), last)
+	return fmt.Sprintf("the cluster takes no action until quorum is restored; first run 'crm cluster status' on %s, which may be able to take over; %s", strings.Join(voters, " or "), last)
 }
 
 // Alone says whether one of two voters may go on without the other one, and why a node of
@@ -149,13 +149,13 @@ func (a Alone) String() string {
 	case AloneNotYet:
 		return "this node may not take over now: if the other node is lost, this node waits for it"
 	case AloneFencing:
-		return "a voter is unresponsive or its disk hangs: it is being fenced, after which this partition continues without it"
+		return "a voting node is unresponsive or has a hung disk, and is being fenced; the remaining nodes will then continue"
 	case AloneWaiting:
-		return "this node has started and waits for the other node, which may have continued alone; if that node never returns: 'crm node confirm-off' with --accept-loss"
+		return "this node is waiting for the other node, which may have newer data; if that node is permanently lost, run 'crm node confirm-off' with --accept-loss"
 	case AloneRemoved:
-		return "this node was removed from the cluster: 'crm cluster leave -F', then join again"
+		return "this node was removed from the cluster: run 'crm cluster leave -F', then join again"
 	case AloneUnknown:
-		return "a member refuses this node: it was removed from the cluster, or is new to that member; if all others refuse it too: 'crm cluster leave -F', then join again"
+		return "a member does not recognize this node, which was either removed or added recently; if no member recognizes it, run 'crm cluster leave -F', then join again"
 	}
 	return ""
 }

@@ -11,9 +11,9 @@ import (
 // String is the alarm, with what to do.
 func (d FenceDoubt) String() string {
 	if d.Foreign {
-		return fmt.Sprintf("%s. It is not used for %s: correct or remove it, then 'crm fence test %[2]s'", d.Text, d.Target)
+		return fmt.Sprintf("%s. The device is not used for %s: correct or remove it, then run 'crm fence test %[2]s'", d.Text, d.Target)
 	}
-	return fmt.Sprintf("%s. It does not protect %s until it is fixed and tested: 'crm fence test %s --shoot', once %s has rebooted and is online", d.Text, d.Target, d.Target, d.Target)
+	return fmt.Sprintf("%s. The device does not protect %s until it is fixed and tested: run 'crm fence test %s --shoot' after %s has rebooted and is online", d.Text, d.Target, d.Target, d.Target)
 }
 
 // FenceTest says whether a node could be fenced, by which nodes and devices.

@@ -125,7 +125,7 @@ func (m *exposition) nodes(st *Status) {
 
 // doubts are fence devices that were wrong.
 func (m *exposition) doubts(st *Status) {
-	add := m.family("fence_device_wrong", "A fence device wrongly reported a node as off: see the status.")
+	add := m.family("fence_device_wrong", "Whether a fence device wrongly reported a node as powered off. See 'crm status' for details.")
 	for _, d := range st.FenceDoubts {
 		add(1, "device", d.Device, "node", d.Target)
 	}
@@ -158,14 +158,14 @@ func (m *exposition) links(st *Status) {
 
 func (m *exposition) resources(st *Status) {
 	instances := map[string]int{}
-	at := m.family("resource_instance", "An instance of a resource that runs on a node.")
+	at := m.family("resource_instance", "Set to 1 for each resource instance that is running on a node.")
 	for _, p := range st.Placement {
 		if lookup.Running(p) {
 			at(1, "resource", p.Resource, "node", p.Node, "role", string(p.Role))
 			instances[state.BaseName(p.Resource)]++
 		}
 	}
-	pending := m.family("resource_pending", "An instance with an operation in progress.")
+	pending := m.family("resource_pending", "Set to 1 for each resource instance with an operation in progress.")
 	for _, p := range st.Placement {
 		if p.Pending != "" {
 			pending(1, "resource", p.Resource, "node", p.Node, "operation", p.Pending)
@@ -187,7 +187,7 @@ func (m *exposition) resources(st *Status) {
 	for _, id := range slices.Sorted(maps.Keys(blocked)) {
 		troubled(blocked[id], "resource", id)
 	}
-	failed := m.family("resource_failures", "How often an operation failed on a node since the last cleanup; 1000000 bans the node.")
+	failed := m.family("resource_failures", "Number of failures of an operation on a node since the last cleanup. A value of 1000000 means that the resource is banned from the node.")
 	for _, n := range st.Nodes {
 		for _, f := range n.FailCounts {
 			failed(float64(f.Count), "resource", f.Resource, "operation", f.Operation, "node", n.Name)

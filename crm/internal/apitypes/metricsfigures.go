@@ -62,5 +62,5 @@ func (m *exposition) replication(databases []Database) {
 		return truth(i.CanTakeOver), nil, true
 	})
 	per("replication_lag_bytes", "How much of the primary's log a replica has yet to apply.", lag(func(l Lag) float64 { return float64(l.Bytes) }))
-	per("replication_lag_seconds", "How far in time a replica is behind.", lag(func(l Lag) float64 { return l.Seconds }))
+	per("replication_lag_seconds", "Time by which a replica lags behind the primary.", lag(func(l Lag) float64 { return l.Seconds }))
 }

@@ -22,7 +22,7 @@ type Removing struct {
 func (r Removing) String() string {
 	text := fmt.Sprintf("%s, until it has stopped on %s", r.Resource, strings.Join(r.Nodes, ", "))
 	if len(r.Waits) > 0 {
-		text += "; " + strings.Join(r.Waits, ", ") + " as configured afterwards"
+		text += "; the configuration of " + strings.Join(r.Waits, ", ") + " takes effect afterwards"
 	}
 	return text
 }

@@ -45,7 +45,7 @@ func StoreError(err error) *Error {
 	case errors.Is(err, rpctypes.ErrGRPCTimeout), errors.Is(err, rpctypes.ErrGRPCStopped):
 		return Errorf(Unknown, "the store did not answer in time: a write may still take effect")
 	case errors.Is(err, rpctypes.ErrGRPCCompacted):
-		return Errorf(NotApplicable, "the history does not reach back to that revision: 'crm kv status' shows the oldest one")
+		return Errorf(NotApplicable, "the requested revision is no longer available: 'crm kv status' shows the oldest available revision")
 	case errors.Is(err, rpctypes.ErrGRPCFutureRev):
 		return Errorf(NotApplicable, "the store has not reached that revision yet")
 	case errors.Is(err, rpctypes.ErrGRPCPermissionDenied):
@@ -63,15 +63,15 @@ func (m *exposition) store(s *Store) {
 	if s == nil {
 		return
 	}
-	m.family("store_revision", "Revision of the applications' store. It grows with each write.")(float64(s.Revision))
+	m.family("store_revision", "Current revision of the coordination store. Increases with each write.")(float64(s.Revision))
 	m.family("store_keys", "Keys in the store.")(float64(s.Keys))
 	m.family("store_bytes", "Total size of the keys and znodes that count towards the quota.")(float64(s.Bytes))
-	m.family("store_quota_bytes", "The size at which writes that add data are refused.")(float64(s.Quota))
-	m.family("store_sessions", "Sessions, which etcd calls leases.")(float64(s.Sessions))
+	m.family("store_quota_bytes", "Quota of the coordination store. Above this size, writes that add data are refused.")(float64(s.Quota))
+	m.family("store_sessions", "Number of open sessions (etcd leases).")(float64(s.Sessions))
 	m.family("store_watches", "Watches on this node.")(float64(s.Watches))
 	m.family("store_broken", "Whether this node's copy of the store is broken and serves no clients.")(truth(s.Broken != ""))
 	m.tree(s.Tree)
-	used := m.family("store_space_bytes", "Size of the keys in a space.")
+	used := m.family("store_space_bytes", "Total size of the keys in a key space.")
 	for _, space := range s.Spaces {
 		used(float64(space.Bytes), "space", space.Prefix)
 	}

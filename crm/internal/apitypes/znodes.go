@@ -39,7 +39,7 @@ func (m *exposition) tree(t *StoreTree) {
 	if t == nil {
 		return
 	}
-	m.family("zookeeper_zxid", "The zxid of ZooKeeper's tree. It grows with each change.")(float64(t.Zxid))
+	m.family("zookeeper_zxid", "Latest ZooKeeper transaction ID (zxid). Increases with each change.")(float64(t.Zxid))
 	m.family("zookeeper_znodes", "Znodes created by clients.")(float64(t.Znodes))
 	m.family("zookeeper_bytes", "The part of holdfast_store_bytes used by znodes.")(float64(t.Bytes))
 	m.family("zookeeper_sessions", "Sessions of ZooKeeper's clients.")(float64(t.Sessions))

@@ -130,7 +130,7 @@ func (w *awaited) spareRestarts(unprotected, held map[string]bool, blocked *[]po
 		case begin != nil:
 			held[a.ID] = true
 			*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
-				Rule: RuleNoRestart, Object: a.Resource, Text: "it keeps running unchanged, because it could not be started again",
+				Rule: RuleNoRestart, Object: a.Resource, Text: "the resource is left running unchanged, because it could not start again if it were stopped",
 			}}})
 			continue
 		case a.Kind == policy.PseudoAction, a.Kind == policy.NodeAction, a.Kind == policy.ResourceAction && !Ends(a.Task) && a.Class != "stonith":

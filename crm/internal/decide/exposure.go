@@ -159,13 +159,13 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 		return none + fmt.Sprintf(" for %s runs, because %s", nodes, why)
 	}
 	if !slices.ContainsFunc(e.Devices, func(device string) bool { return known.hasFailed(device) || !hasNoNode(plan, device) }) {
-		return none + fmt.Sprintf(" for %s is known to work, because %s may run on none of the available nodes: try 'crm fence test %s', or let the device run somewhere",
+		return none + fmt.Sprintf(" for %s is known to work, because %s may not run on any available node: try 'crm fence test %s', or allow the device on a node",
 			nodes, e.Devices[0], e.Nodes[0])
 	}
 	if !slices.ContainsFunc(e.Devices, known.hasFailed) {
-		return none + fmt.Sprintf(" for %s works yet (%s): 'crm explain %s' shows what its start waits for", nodes, strings.Join(e.Devices, ", "), e.Devices[0])
+		return none + fmt.Sprintf(" for %s works yet (%s): 'crm explain %s' shows why the device has not started", nodes, strings.Join(e.Devices, ", "), e.Devices[0])
 	}
-	return none + fmt.Sprintf(" for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
+	return none + fmt.Sprintf(" for %s works yet (%s): see 'crm status' for the failure, then run 'crm resource cleanup %s'",
 		nodes, strings.Join(e.Devices, ", "), e.Devices[0])
 }
 

@@ -123,7 +123,7 @@ func FencingSuspended(s *state.State) string {
 // Unprotected says why no working fence device could fence a node, or "".
 func (d *Decision) Unprotected(node string) string {
 	if d.Input.Config == nil {
-		return "the policy engine has no result, so it is unknown which device could fence " + node
+		return "the policy engine returned no result, so no device can be selected to fence " + node
 	}
 	return unprotectedNode(d.Input.Config, d.evidence(), d.Plan, node)
 }
@@ -190,9 +190,9 @@ func holdMountedAside(s *state.State, plan *policy.Plan, held map[string]bool, b
 // AsideText tells of such a mount, or of a program such as fsck if dir is no path.
 func AsideText(resource, node, dir string) string {
 	if !strings.HasPrefix(dir, "/") {
-		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s starts nowhere until the disk is released", resource, node, dir)
+		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s cannot start on any node until the disk is released", resource, node, dir)
 	}
-	return fmt.Sprintf("the disk of %s is mounted for writing at %s on %s, outside the cluster; %[1]s starts nowhere until it is unmounted there", resource, dir, node)
+	return fmt.Sprintf("the disk of %s is mounted for writing at %s on %s, outside the cluster; %[1]s cannot start until the disk is unmounted", resource, dir, node)
 }
 
 // stopBeforeClearing takes the clearing of a failure out of a plan while the stop after that failure is

@@ -63,7 +63,7 @@ func holdKept(s *state.State, plan *policy.Plan, held map[string]bool, blocked *
 		held[a.ID] = true
 		*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
 			Rule: "kept", Object: node,
-			Text: fmt.Sprintf("%s still ran on %s when that node left: start the cluster there again, 'crm node fence %s', or once it is off 'crm node confirm-off %s'",
+			Text: fmt.Sprintf("%s was running when %s left: start that node's daemon or run 'crm node fence %s'; if the node is off, run 'crm node confirm-off %s'",
 				a.Resource, node, node, node),
 		}}})
 	}
@@ -117,7 +117,7 @@ func holdForUnseen(c *policy.Config, s *state.State, plan *policy.Plan, held map
 				held[a.ID], more = true, true
 				if s.Nodes[node].Phase == state.PhaseDown {
 					*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
-						Rule: "kept", Object: node, Text: "it keeps running, because a dependency still ran on " + node + " when that node left",
+						Rule: "kept", Object: node, Text: "the resource is left running, because a dependency was still active when " + node + " left the cluster",
 					}}})
 				}
 			}

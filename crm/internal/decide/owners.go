@@ -46,7 +46,7 @@ func awaitOwners(c *policy.Config, s *state.State, plan *policy.Plan, held map[s
 				held[a.ID] = true
 				*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
 					Rule: "owner", Object: owner.Resource,
-					Text: fmt.Sprintf("%s was started with %s and still holds it on %s: that resource has to stop there first", owner.Resource, mark, owner.Node),
+					Text: fmt.Sprintf("%s is still using %s on %s, and must stop there first", owner.Resource, mark, owner.Node),
 				}}})
 			}
 		}

@@ -131,7 +131,7 @@ func (p *placer) unreached(node string, addresses []string) string {
 	case failed != nil:
 		return node + " does not reach " + plain.Few(failed, 3)
 	case open != nil:
-		return node + " has not reached " + plain.Few(open, 3) + " for five seconds in a row yet"
+		return node + " has not yet been able to ping " + plain.Few(open, 3) + " for five consecutive seconds"
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func tellRetried(plan *policy.Plan, s *state.State) {
 		if b := &plan.Blocked[i]; b.Task == policy.TaskStart && retried[state.BaseName(b.Resource)] != nil {
 			text := fmt.Sprintf("a failed start is also retried automatically, after %d to %d minutes", FirstTry/time.Minute, LongestTry/time.Minute)
 			if node := TiedTo(plan, s, related, b.Resource); node != "" {
-				text += fmt.Sprintf(" (later retries are only on %s, where a related resource runs)", node)
+				text += fmt.Sprintf(" (further retries happen only on %s, where a related resource runs)", node)
 			}
 			b.Reasons = append(slices.Clip(b.Reasons), policy.Reason{Rule: RuleRetried, Object: b.Resource, Text: text})
 		}

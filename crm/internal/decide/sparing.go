@@ -74,7 +74,7 @@ func (p *sparing) spare(plan *policy.Plan) []Spared {
 	for _, node := range mapkeys.Sorted(may) {
 		for _, f := range may[node] {
 			if node != first {
-				out = append(out, Spared{Resource: f.Resource, Node: node, Why: "node " + first + " is fenced first", WayOut: "it will be fenced when that node is back"})
+				out = append(out, Spared{Resource: f.Resource, Node: node, Why: "node " + first + " is fenced first", WayOut: "this node will be fenced after the other node has rejoined"})
 			}
 		}
 	}
@@ -116,19 +116,19 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 		return "the resource has not been started there since the node booted", "make sure that the resource is not running there, then run 'crm resource cleanup " + cause + "'" + byHand
 	}
 	if p.s.NeverStarted(state.BaseName(f.Resource), n) {
-		return "it has never started with these parameters", "correct the parameters, make sure that the resource is not running there, then run 'crm resource cleanup " + cause + "'" + byHand
+		return "the resource has never started with these parameters", "correct the parameters, make sure that the resource is not running there, then run 'crm resource cleanup " + cause + "'" + byHand
 	}
 	if before := p.s.FencedBefore(cause, n, f.At); before != nil {
 		return fmt.Sprintf("fencing node %s for %s did not help", before.Node, cause), mended + byHand
 	}
 	if fenced, storage := p.storageStillLost(plan, n, f); storage != "" {
-		return fmt.Sprintf("fencing node %s has not brought %s back", fenced, storage), "repair the shared storage" + byHand
+		return fmt.Sprintf("fencing node %s did not recover %s", fenced, storage), "repair the shared storage" + byHand
 	}
 	if other := p.s.Away(n.Name); other != nil {
-		return fmt.Sprintf("node %s was lost or fenced and is not back", other.Name), "it will be fenced when " + other.Name + " is back; or " + mended + byHand
+		return fmt.Sprintf("node %s was lost or fenced and has not rejoined", other.Name), "it will be fenced when " + other.Name + " is back; or " + mended + byHand
 	}
 	if needed {
-		return "there is no quorum without it", mended + byHand
+		return "the node is needed for quorum", mended + byHand
 	}
 	if usable, _ := usableLevels(p.c, p.s.Nodes, n.Name); len(usable) == 0 {
 		return "no fence device can fence it", mended
@@ -235,5 +235,5 @@ func tellSpared(plan *policy.Plan, spared []Spared) {
 
 // String says why the node is not fenced, and what to do.
 func (x Spared) String() string {
-	return fmt.Sprintf("node %s is not fenced for that: %s (%s)", x.Node, x.Why, x.WayOut)
+	return fmt.Sprintf("node %s is not fenced for this failure: %s (%s)", x.Node, x.Why, x.WayOut)
 }

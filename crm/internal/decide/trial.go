@@ -31,7 +31,7 @@ func displacing(s *state.State, c *policy.Config, plan *policy.Plan) (out []Unfi
 		}
 		for _, node := range mapkeys.Sorted(s.Nodes) {
 			if planned[policy.TaskStart][TopOn{tops[tie.Resource], node}] && planned[policy.TaskStop][TopOn{tops[tie.With], node}] {
-				text := fmt.Sprintf("it has failed before running for a full minute since it was added or changed, so on %s it may not displace %s", node, tie.With)
+				text := fmt.Sprintf("the new or changed resource failed within its first minute, so it may not run on %s in place of %s", node, tie.With)
 				out = append(out, Unfit{node, tie.Resource, Displaces, text})
 			}
 		}
@@ -49,7 +49,7 @@ func tellUntried(plan *policy.Plan, s *state.State) {
 		if b := &plan.Blocked[i]; b.Task == policy.TaskStart && onTrial[state.BaseName(b.Resource)] {
 			b.Reasons = append(slices.Clip(b.Reasons), policy.Reason{
 				Rule: RuleUntried, Object: b.Resource,
-				Text: "it was added or changed and has not yet run for a full minute, so colocated resources are not moved for it; use 'crm resource move'",
+				Text: "colocated resources are not moved for a new or changed resource until it has run for a full minute; use 'crm resource move'",
 			})
 		}
 	}

@@ -29,10 +29,10 @@ const (
 // Codes explains them.
 var Codes = []finding.Explanation{
 	{Code: NotReached, Meaning: "A node cannot ping an address in a resource's 'reaches' list. The resource moves if a node that reaches more addresses can run it. If no node reaches the address, nothing moves.", Remedy: "Check that node's network. If no node reaches the address, check that its machine is up and that no firewall drops ICMP echo."},
-	{Code: reachUnproven, Meaning: "A node is not known to reach an address in a resource's 'reaches' list. A healthy resource does not move there automatically.", Remedy: "Wait for the node's first ping results, or check that the address responds."},
-	{Code: Flaps, Meaning: "A resource lost its link or disk on a node three times in a row. It avoids that node for an hour, if another one can take it.", Remedy: "Repair the link or disk, then run 'crm resource cleanup'."},
+	{Code: reachUnproven, Meaning: "A node has not yet confirmed that it can ping an address in a resource's 'reaches' list. Until it does, the cluster does not move a healthy resource to that node.", Remedy: "Wait for the node's first ping results, or check that the address responds."},
+	{Code: Flaps, Meaning: "A resource lost its network link or disk on a node three times in a row. The resource avoids that node for an hour, provided that another node can run it.", Remedy: "Repair the link or disk, then run 'crm resource cleanup'."},
 	{Code: PromotionFails, Meaning: "A promotion failed three times on a node, so other nodes are preferred. If it has failed on all nodes, they are tried in turn.", Remedy: "Fix the cause, then run 'crm resource cleanup'."},
-	{Code: Displaces, Meaning: "A new or changed resource has failed. The cluster therefore does not stop or move another resource to make room for it, if the two may not share a node.", Remedy: "Correct the resource. The restriction ends when the resource has run for a minute."},
+	{Code: Displaces, Meaning: "A new or changed resource has failed, and is not allowed to share a node with another resource. The cluster does not stop or move the other resource to make room for the failing resource.", Remedy: "Correct the resource. The restriction ends when the resource has run for a minute."},
 }
 
 // UnfitNodes lists which nodes are unfit for which resources, by node.
@@ -57,7 +57,7 @@ func UnfitNodes(s *state.State, now time.Time) (out []Unfit) {
 		}
 		for _, name := range mapkeys.Sorted(n.Flaps) {
 			if f := n.Flaps[name]; now.Before(f.Until()) {
-				text := fmt.Sprintf("%s lost a prerequisite on %s %d times in a row: 'crm resource cleanup %[1]s' lets it run there again", name, node, f.Losses)
+				text := fmt.Sprintf("%s lost a prerequisite on %s %d times in a row: run 'crm resource cleanup %[1]s' to allow that node again", name, node, f.Losses)
 				out = append(out, Unfit{node, name, Flaps, text})
 			}
 		}

@@ -20,7 +20,7 @@ func DegradedResult(h *state.ResourceHistory) (last policy.OpRecord, degraded bo
 			last = r
 		}
 	}
-	last.ExitReason = cmp.Or(last.ExitReason, "its agent gives no reason")
+	last.ExitReason = cmp.Or(last.ExitReason, "the agent did not report a reason")
 	return last, last.Degraded()
 }
 

@@ -29,7 +29,7 @@ const (
 const (
 	others  = "others"
 	further = "further requests"
-	tooMany = "too many to list one by one"
+	tooMany = "too many refused requests to list individually"
 )
 
 // Record is a try that was refused, Count times from At to Last.
@@ -67,7 +67,7 @@ func Open(file string, log hclog.Logger) *Book {
 		err = json.Unmarshal(text, &b.all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("earlier refusals cannot be read, and are missing from the audit", "file", file, "error", err)
+		log.Warn("cannot read the record of refused requests; earlier refusals will be missing from the audit log", "file", file, "error", err)
 		b.all = nil
 	}
 	return b
@@ -158,7 +158,7 @@ func (b *Book) write() {
 		err = durable.WriteFile(b.file, text, 0o600)
 	}
 	if err != nil {
-		b.log.Warn("refusals could not be saved", "error", err)
+		b.log.Warn("cannot save the record of refused requests", "error", err)
 	}
 }
 

@@ -76,13 +76,13 @@ func Translate(list []Permission, c *policy.Config) (g Grant, problems []string)
 		switch {
 		case p.Kind == "deny":
 			denies = true
-			problems[i] = "roles only add permissions, so nothing can be denied; remove it and grant less: roles = [look] hides all parameters, operate = [NAME] limits the resources"
+			problems[i] = "deny is not supported, because roles only add permissions; grant less instead: roles = [look] hides all parameters, and operate = [NAME] limits the resources"
 		case whole("write"):
 			g.Add(Grant{Role: Configure})
 		case p.Kind == "read" && whole("read"):
 			g.Add(Grant{Role: Look})
 		case p.Kind == "read":
-			problems[i] = `read access always covers the whole cluster, without parameters; write permission "read" { xpath = "/cib" }, or roles = [look]`
+			problems[i] = `read access cannot be limited to part of the cluster, and never includes parameters; use permission "read" { xpath = "/cib" } or roles = [look]`
 		default:
 			verbs := written(p.path(), c)
 			if g.Add(verbs); verbs.Verbs == nil {
@@ -145,7 +145,7 @@ func insteadOfWrite(p Permission, c *policy.Config) string {
 	if len(Operating([]string{name}, c).Resources) == 0 {
 		name = "NAME"
 	}
-	return fmt.Sprintf("write access cannot cover only part of the configuration; add operate = [%s] to the role for start, stop and move, or give roles = [configure]", name)
+	return fmt.Sprintf("write access cannot cover only part of the configuration; use operate = [%s] to allow start, stop and move, or roles = [configure] for full write access", name)
 }
 
 // Permissions are the nearest that Pacemaker has to a grant of a built-in role or of resources.

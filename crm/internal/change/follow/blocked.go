@@ -58,7 +58,7 @@ func (f *Follower) uncertain(s *state.State, d *decide.Decision) []policy.Blocke
 				continue
 			}
 			out = append(out, policy.Blocked{Task: policy.TaskStop, Resource: id, Node: node, Reasons: []policy.Reason{{
-				Rule: "node-lost", Object: node, Text: fmt.Sprintf("it is not certain that %s has stopped, because %s is lost and not fenced: 'crm node fence %s', or if it is off 'crm node confirm-off %s'", id, node, node, node),
+				Rule: "node-lost", Object: node, Text: fmt.Sprintf("%s may still be running, because %s is lost and not fenced: run 'crm node fence %s', or 'crm node confirm-off %s' if the node is off", id, node, node, node),
 			}}})
 		}
 	}

@@ -334,7 +334,7 @@ func (f *Follower) older(s *state.State) []string {
 	var out []string
 	for _, id := range mapkeys.Sorted(s.Pending) {
 		if op := s.Pending[id]; !f.mine(op) && f.concerns(op.Action.Resource) && state.Changes(op.Action.Task) {
-			out = append(out, fmt.Sprintf("%s on %s, which was ordered before this change and times out at %s",
+			out = append(out, fmt.Sprintf("%s on %s, which was scheduled before this change and times out at %s",
 				render.ActionText(op.Action), op.Node, lookup.Time(op.At+op.Action.StartDelayMS+op.Action.TimeoutMS).Format(lookup.TimeFormat)))
 		}
 	}

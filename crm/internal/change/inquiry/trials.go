@@ -89,7 +89,7 @@ func (a *Answers) try(t Trial) []apitypes.CheckResult {
 	answer := a.Ask(Question{Node: t.node, Checks: []precheck.Question{question}, Limit: LongLimit})
 	answers, err := answer.Checks, answer.Err
 	if err != nil || len(answers) != 1 || len(answers[0].Checks) < len(t.servers) {
-		why := "the node does not know this check"
+		why := "the node does not recognize this check"
 		if err != nil {
 			why = apitypes.WhySilent(err)
 		}

@@ -44,7 +44,7 @@ func (r *Request) SetAttribute(a apitypes.Attribute) (*apitypes.Change, error) {
 	}
 	delayed := a.DelayMS > 0 && !r.DryRun
 	if delayed && r.Keyed {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "a delayed change is stored only on this node, so it cannot have an Idempotency-Key")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "an Idempotency-Key cannot be used with a delayed change, because the change is stored only on this node")
 	}
 	if a.Node != "" && (!delayed || a.Add != nil) {
 		unlock, err := r.delayed.lock(r.Ctx, a.Key())
@@ -198,7 +198,7 @@ const maxSum = 1_000_000
 
 func checkAdd(a apitypes.Attribute) error {
 	if a.Add != nil && (a.Value != nil || a.Node == "") {
-		return apitypes.Errorf(apitypes.BadRequest, "adding to an attribute requires a node, and cannot be combined with the field 'value'")
+		return apitypes.Errorf(apitypes.BadRequest, "incrementing an attribute requires a node, and cannot be combined with the field 'value'")
 	}
 	return nil
 }

@@ -107,7 +107,7 @@ func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
 	if !rebuilt || len(absent) == 0 {
 		return nil
 	}
-	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start without them, so ANY RESOURCE STILL ACTIVE THERE RUNS TWICE: join them first, or switch them off"}
+	return []string{"these nodes are not online yet: " + strings.Join(absent, ", ") + ". ANY RESOURCE STILL ACTIVE ON THEM WILL RUN TWICE: join the nodes first, or switch them off"}
 }
 
 // unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
@@ -117,13 +117,13 @@ func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Con
 	}
 	state.EachResource(c, func(r *policy.Resource) {
 		if name := waiting[r.ID]; name != "" {
-			notes = append(notes, "this cluster does not know the last primary of "+r.ID+"; name it: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
+			notes = append(notes, "the last primary of "+r.ID+" is unknown; to set it, run: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
 		}
 		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) && !renamed(r, saved, now) {
-			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: join all nodes and name it with first = "NODE", or its later commits can be lost`)
+			notes = append(notes, "the last primary of "+r.ID+` is unknown: join all nodes and specify that primary with first = "NODE"; otherwise recent commits can be lost`)
 		}
 	})
-	return append(notes, "these records of replication are not restored, since the data may be newer: "+strings.Join(omitted, ", "))
+	return append(notes, "this replication state is not restored, because the databases may be newer than the backup: "+strings.Join(omitted, ", "))
 }
 
 // renamed reports whether the cluster has the record of a backup's database under another name.

@@ -45,7 +45,7 @@ func (r *Request) SetServer(name, server, verb string, req apitypes.ServerReques
 		case set.Drain.Until == 0 && old.Until != 0:
 			effect += ", now without a time limit"
 		case set.Drain.Until != 0 && old.Until == 0:
-			effect += "; this time limit also applies to its earlier, unlimited drain"
+			effect += "; the server's earlier drain had no time limit, and now also ends at that time"
 		}
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
@@ -61,7 +61,7 @@ func fill(req apitypes.ServerRequest, set *state.SetServer, verb string, now tim
 	const year = 365 * 24 * 3600
 	switch {
 	case req.For < 0 || req.For > year:
-		return "", apitypes.Errorf(apitypes.BadRequest, "a drain must last at most a year, or have no time limit")
+		return "", apitypes.Errorf(apitypes.BadRequest, "the time limit of a drain must not exceed one year")
 	case verb == "drain" && req.For > 0:
 		until := now.Add(time.Duration(req.For) * time.Second)
 		set.Drain = &state.ServerDrain{On: true, Until: until.UnixMilli()}
@@ -73,7 +73,7 @@ func fill(req apitypes.ServerRequest, set *state.SetServer, verb string, now tim
 		set.Drain = &state.ServerDrain{}
 		return "is not drained any more", nil
 	case verb != "weight":
-		return "", apitypes.Errorf(apitypes.NoSuch, "the verbs for a server are drain, ready and weight, not %q", verb)
+		return "", apitypes.Errorf(apitypes.NoSuch, "the action for a server must be drain, ready or weight, not %q", verb)
 	case req.Weight == nil:
 		set.Weight = &state.ServerWeight{}
 		return "has its configured weight", nil

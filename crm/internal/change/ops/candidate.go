@@ -70,7 +70,7 @@ func (s *Service) otherCluster(set config.Set, dec *config.Decoded) config.Diagn
 	}
 	return config.Locate(set, config.Diagnostics{{
 		Code: lint.OtherCluster, Level: finding.Warn, Severity: config.Warning, Title: "Another cluster", File: named.Pos.File, Start: config.Point{Line: named.Pos.Line},
-		Text: fmt.Sprintf("this is cluster %q, not %q; check that these files are meant for it", own, named.Name),
+		Text: fmt.Sprintf("this is cluster %q, not %q; check that you are applying the files to the right cluster", own, named.Name),
 	}})
 }
 
@@ -207,7 +207,7 @@ func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.
 	for _, node := range imagined.Lost {
 		if n := from.Nodes[node]; n != nil && n.Phase == state.PhaseMember && imagined.Quorum && to == from && decide.HasUsableDevice(from, node) {
 			for _, e := range before.Exposed([]string{node}) {
-				imagined.Notes = append(imagined.Notes, fmt.Sprintf("the fencing of %s may fail, and then NOTHING that runs there starts elsewhere: %s", node, e.Text))
+				imagined.Notes = append(imagined.Notes, fmt.Sprintf("the fencing of %s may fail, in which case its resources will NOT fail over: %s", node, e.Text))
 			}
 		}
 	}

@@ -94,14 +94,14 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
 	if len(roles) == 0 && !s.backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "specify what the certificate grants: a role (look, operate, configure, all, an acl_role), a space with %q among its clients, or ZooKeeper's tls-port", req.Name)
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "the certificate would grant nothing: specify a role (look, operate, configure, all, an acl_role), add %q to a space's clients, or set ZooKeeper's tls-port", req.Name)
 	}
 	if len(roles) > 16 {
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate can have at most 16 roles")
 	}
 	for _, role := range roles {
 		if !s.RightsOf(apitypes.Person{Roles: []string{role}}).Has(apitypes.RoleLook) {
-			return record, nil, apitypes.Errorf(apitypes.NoSuch, "there is no role %.80q that grants anything: use look, operate, configure, all, or the name of an acl_role block", role)
+			return record, nil, apitypes.Errorf(apitypes.NoSuch, "role %.80q does not exist or grants no permissions: use look, operate, configure, all, or the name of an acl_role block", role)
 		}
 	}
 	if key, err = requestedKey(req.Request); err != nil {

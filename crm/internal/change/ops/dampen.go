@@ -113,7 +113,7 @@ func checkDelay(a apitypes.Attribute) error {
 	case a.DelayMS < 0 || a.DelayMS > maxDelay.Milliseconds():
 		return apitypes.Errorf(apitypes.BadRequest, "a delay must be between 0 and %.0f hours", maxDelay.Hours())
 	case a.Node == "" || a.Name == "" || a.Lasting || a.Utilization || a.Resource != "":
-		return apitypes.Errorf(apitypes.BadRequest, "a delay requires a node and the name of a transient attribute, which lasts until reboot")
+		return apitypes.Errorf(apitypes.BadRequest, "a delay can be used only with a transient (until reboot) node attribute; specify both the node and the attribute name")
 	case a.Value != nil && len(a.Name)+len(*a.Value) > maxDelayedSize || len(a.Name) > maxDelayedSize:
 		return apitypes.Errorf(apitypes.BadRequest, "a delayed attribute must not exceed %d bytes", maxDelayedSize)
 	}

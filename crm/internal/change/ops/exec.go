@@ -73,7 +73,7 @@ func (x *Errands) Spread(r *Request, e remoteexec.Errand, content io.Reader, tel
 	e.Head().By = r.By
 	first := remoteexec.Progress{Nodes: nodes}
 	if err := x.note(r.Ctx, e, nodes, from.Cluster.Quorum); err != nil {
-		first.Warning = "this is recorded only in the journals of the nodes: " + err.Error()
+		first.Warning = "the command cannot be added to the audit log, and is recorded only in the journals of the nodes: " + err.Error()
 	}
 	t := &trip{Errands: x, errand: e, via: x.backend.Self(), members: from.Cluster.Members, tell: tell}
 	x.failed.Store(r.By, t.run(r.Ctx, first, content).Failed())

@@ -40,7 +40,7 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 	if left && n.Fenced {
 		return &apitypes.Change{
 			Index: st.Index, Object: name, DryRun: r.DryRun, Text: "node " + name + " was fenced and has not rejoined" + nothingChanges,
-			Notes: []string{"the machine may have been switched on since: check its power before you work on it"},
+			Notes: []string{"the machine may have been switched on after it was fenced: check its power state before you work on it"},
 		}, nil
 	}
 	if left && len(n.Kept) == 0 {
@@ -78,10 +78,10 @@ func canFence(st *state.State, name string) error {
 // confirmation makes this node one.
 func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Cluster) (*apitypes.Change, error) {
 	if name == c.Self {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s cannot confirm that it is itself powered off", name)
 	}
 	if (c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet) && !req.AcceptLoss && !slices.Contains(c.Awaited, name) {
-		return nil, unsafe(MayLoseChanges, name, "node %s may have continued alone and committed changes missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
+		return nil, unsafe(MayLoseChanges, name, "node %s may have newer changes than this node: switch it on, or if it is permanently lost, run: crm node confirm-off %[1]s --accept-loss", name)
 	}
 	who := r.By
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: r.newestBoot(name), Action: fencing.Off}
@@ -137,7 +137,7 @@ func (r *Request) confirmOff(name string, req apitypes.NodeRequest) (*apitypes.C
 	}
 	// Invariant: nobody's word makes a machine off that is answering this very request.
 	if name == r.backend.Self() {
-		return nil, unsafe(MayBeOn, name, "this is node %s, and it is on: its resources would be started a second time elsewhere", name)
+		return nil, unsafe(MayBeOn, name, "cannot confirm that %s is off, because this command is running on that node; its resources would be started twice", name)
 	}
 	who := r.By
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: n.Boot, Action: fencing.Off}
@@ -191,7 +191,7 @@ func (s *Service) silent(ctx context.Context, name string, word fencing.ManualCo
 		return nil
 	}
 	if how := s.backend.ProbeHost(ctx, name); how != "" {
-		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; use --insist --insist if the response must have come from another machine", name, how)
+		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; if you are sure that a different machine responded, use --insist --insist", name, how)
 	}
 	return nil
 }

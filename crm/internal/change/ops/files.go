@@ -42,7 +42,7 @@ func (r *Request) deliver(st *state.State, nodes []string, req apitypes.Delivery
 	})
 }
 
-var errAway = apitypes.Errorf(apitypes.Unavailable, "it is offline, and catches up when it returns")
+var errAway = apitypes.Errorf(apitypes.Unavailable, "the node is offline, and will be updated when it rejoins")
 
 // copyOf is what the answer to a look says of a file.
 func (d delivered) copyOf(path string) apitypes.Copy {

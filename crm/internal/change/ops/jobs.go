@@ -145,7 +145,7 @@ func (r *Request) RunOutput(name string, token uint64, offset int64) (*apitypes.
 	why := a.Node + " no longer has the output"
 	switch {
 	case err != nil && a.Result == "":
-		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is on %s, which does not answer", a.Node)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is stored on %s, which is not responding", a.Node)
 	case err != nil:
 		why = a.Node + " does not answer"
 	case len(out.Data) > 0 || offset >= a.Output:

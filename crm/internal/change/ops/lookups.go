@@ -49,7 +49,7 @@ func (r *Request) TestAlerts(req apitypes.AlertTestRequest) ([]apitypes.AlertTes
 		return tests, nil
 	}
 	if req.Alert != "" {
-		return nil, backend.Unknown(finding.Finding{Object: req.Alert}, "there is no alert %s that is enabled", req.Alert)
+		return nil, backend.Unknown(finding.Finding{Object: req.Alert}, "alert %s does not exist or is disabled", req.Alert)
 	}
 	return nil, apitypes.Errorf(apitypes.NoSuch, "no alert is configured: write an alert block, for example alert \"mail\" \"ops\" { … }")
 }

@@ -78,7 +78,7 @@ func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Per
 	case reports == nil:
 		return apitypes.NodeReport{Node: m.Name, Missing: "this daemon cannot collect reports"}
 	case m.Witness:
-		return apitypes.NodeReport{Node: m.Name, Missing: "it is a witness, which serves no reports"}
+		return apitypes.NodeReport{Node: m.Name, Missing: "reports cannot be collected from a witness"}
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportLimit)
 	defer cancel()

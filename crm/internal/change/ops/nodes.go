@@ -91,7 +91,7 @@ func (s *Service) leaves(node string, standby bool) string {
 	case is:
 		return "node " + node + " is in " + what + " because of the configuration, not because of a command"
 	case standby && view.StandbyOnFail:
-		return "node " + node + " is in standby because a resource failed there (on-fail = standby): 'crm resource cleanup --node " + node + "' ends it"
+		return "node " + node + " is in standby because a resource failed there (on-fail = standby): run 'crm resource cleanup --node " + node + "' to end the standby"
 	}
 	return "node " + node + " is not in " + what + nothingChanges
 }
@@ -100,7 +100,7 @@ func (s *Service) leaves(node string, standby bool) string {
 // applying a file does not end the maintenance in which that is done.
 func (r *Request) Maintenance(req apitypes.MaintenanceRequest) (*apitypes.Change, error) {
 	ch := Change{Commands: []state.Command{{SetCluster: &state.SetCluster{Maintenance: new(!req.Off)}}}}
-	ch.Verb, ch.Text, ch.Already = guard.Hold, "the cluster goes to maintenance", "the cluster is in maintenance already"
+	ch.Verb, ch.Text, ch.Already = guard.Hold, "the cluster is entering maintenance", "the cluster is in maintenance already"
 	if req.Off {
 		ch.Verb, ch.Text, ch.Already = guard.Release, "the cluster leaves maintenance", "the cluster was not put into maintenance by a command"
 		if policy.IsTrue(state.Option(r.backend.State().Config.Policy, "maintenance-mode")) {

@@ -88,7 +88,7 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 	if verb == "prefer" {
 		ch.Verb, ch.Text, m.Score = guard.Prefer, name+" prefers "+req.Node, cmp.Or(req.Score, strconv.Itoa(defaultPreference))
 		if req.Score == "" && !req.Force && fitPreference(r.world(), st, m) {
-			ch.Text += " with the score " + m.Score + ", low enough that a failed test still moves the resource"
+			ch.Text += " with the score " + m.Score + ", which still lets the resource move if a health test fails"
 		}
 	}
 	if req.For > 0 {
@@ -150,7 +150,7 @@ func (r *Request) clear(name string, req apitypes.ResourceRequest) (*apitypes.Ch
 			cmds = []state.Command{{ClearRules: &state.ClearRules{Resource: name}}}
 		}
 	} else {
-		text = "the manual rules of " + name + " about " + node + " are removed"
+		text = "the manual rules of " + name + " for " + node + " are removed"
 	}
 	clone := lookup.CloneOf(r.backend.State().Config.Policy, name) // the move of a part is that of its clone
 	if m, moving := set.Moves[clone]; moving && clone != name && (node == "" || m.Node == node) {

@@ -165,12 +165,12 @@ func (x *refreshing) tellChanged(op state.Operation) {
 	name := op.Action.HistoryID
 	n := x.s.backend.State().Nodes[op.Node]
 	if n == nil || n.History[name] == nil || n.History[name].Last == nil || n.History[name].Last.Digest != op.Action.Digest {
-		x.note("%s is not found on %s with its new parameters: it is restarted when the cluster manages it again", name, op.Node)
+		x.note("%s was not detected on %s using its new parameters, so it will be restarted when the cluster manages it again", name, op.Node)
 		return
 	}
-	text := fmt.Sprintf("%s runs on %s and now counts as started with its new parameters: it will NOT be restarted to apply them", name, op.Node)
+	text := fmt.Sprintf("%s runs on %s and is assumed to use its new parameters already: it will NOT be restarted to apply them", name, op.Node)
 	if former := formerMarks(x.from.Nodes[op.Node].History[name].Last.Params, op.Action.Params); len(former) > 0 {
-		text += fmt.Sprintf(". It was started with %s: if that is still present, remove it manually", strings.Join(former, ", "))
+		text += fmt.Sprintf(". It was started with %s: manually remove anything left over from those parameters", strings.Join(former, ", "))
 	}
 	x.note("%s", text)
 }
@@ -205,7 +205,7 @@ func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 		return nil
 	}
 	if len(others) > 0 {
-		x.note("%s will still be stopped, together with %s, which this refresh does not cover", strings.Join(meant, ", "), strings.Join(others, ", "))
+		x.note("%s will still be stopped together with %s, which was not refreshed", strings.Join(meant, ", "), strings.Join(others, ", "))
 		return nil
 	}
 	isMeant := func(instance, node string) bool { return slices.Contains(remains.On[state.BaseName(instance)], node) }
@@ -221,7 +221,7 @@ func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 			}
 			blind, err := x.blindSuccessor(ctx, instance, node)
 			if blind != "" {
-				x.note("%s will still be stopped: the new %s does not detect the service that %s runs on %s, and could start it a second time", strings.Join(meant, ", "), blind, instance, node)
+				x.note("%s will still be stopped: the new resource %s does not detect the running service of %s on %s, and could start a second copy", strings.Join(meant, ", "), blind, instance, node)
 			}
 			if err != nil || blind != "" {
 				return err
@@ -230,7 +230,7 @@ func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 		}
 	}
 	if len(ops) == 0 {
-		x.note("%s was deleted, and does not run", strings.Join(meant, ", "))
+		x.note("%s was deleted, and is not running", strings.Join(meant, ", "))
 		return nil
 	}
 	return x.leaveRunning(ctx, ops)
@@ -286,7 +286,7 @@ func (x *refreshing) leaveRunning(ctx context.Context, ops []state.Operation) er
 		case !slices.Contains(out.Ops, fmt.Sprintf("%d.%d", out.Index, i)):
 			x.note("%s will still be stopped, because another operation was in progress on %s: run the refresh again", name, op.Node)
 		case len(successors) > 0:
-			x.note("the service that %s runs on %s is taken over by the new %s", name, op.Node, strings.Join(successors, ", "))
+			x.note("the running service of %s on %s is taken over by the new resource %s", name, op.Node, strings.Join(successors, ", "))
 		default:
 			x.note("%s was deleted and is LEFT RUNNING on %s: the cluster no longer watches or stops it", name, op.Node)
 		}

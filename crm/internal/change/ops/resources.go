@@ -144,11 +144,11 @@ func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.
 	}
 	switch where := r.activeOn(name); {
 	case len(where) == 0:
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not running: start it with 'crm resource start %s'", name, name)
 	case req.Node != "" && r.backend.State().Nodes[req.Node] == nil:
 		return nil, backend.NoNode(r.backend, req.Node)
 	case req.Node != "" && !slices.Contains(where, req.Node):
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s does not run on %s, but on %s", name, req.Node, strings.Join(where, ", "))
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not running on %s; it is running on %s", name, req.Node, strings.Join(where, ", "))
 	}
 	cmd := state.Command{Restart: &state.Restart{Resource: name, Node: req.Node}}
 	ch := ofResource(guard.Restart, name, req, cmd.Restart.String()+" restarts", cmd)
@@ -179,7 +179,7 @@ func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
 	markOnce(r.Ctx, &again, name, name+" restarts")
 	second, err := r.propose(context.WithoutCancel(ctx), again, nil, name, name+" starts again")
 	if err != nil {
-		return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but could not be started again: %v; 'crm resource start %s'", name, err, name)
+		return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but could not be started again: %v; run 'crm resource start %s'", name, err, name)
 	}
 	if !stoppedAll {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s could not be stopped: see 'crm status'", name)

@@ -25,17 +25,17 @@ func rollSpec(q apitypes.RollRequest) (roll.Spec, error) {
 	settle, wrong := *cmp.Or(q.SettleMS, new(int64(30_000))), ""
 	switch words := strings.Join(q.Command, " "); {
 	case q.Reboot == (len(q.Command) > 0) || len(q.Command) > 0 && q.Command[0] == "":
-		wrong = "a roll requires either a command or a reboot"
+		wrong = "a rolling change requires either a command or a reboot"
 	case len(words) > maxRollCommand || strings.Contains(words, "\x00"):
-		wrong = "a roll's command must not exceed 16 KiB or contain a NUL byte: send a script as the roll's file instead"
+		wrong = "the command of a rolling change must not exceed 16 KiB or contain a NUL byte: send a script file instead"
 	case q.IfNeeded && !q.Reboot || q.File != "" && q.Reboot:
-		wrong = "skipping nodes that need no reboot applies only to reboots, and a file can be sent only with a command"
+		wrong = "the option to reboot only if needed is valid only for a rolling reboot, and a file can be sent only with a command"
 	case q.File != "" && !roll.IsFile(q.File):
-		wrong = "a roll's file must have a path such as " + roll.Folders + "RANDOM/NAME"
+		wrong = "the file for a rolling change must have a path such as " + roll.Folders + "RANDOM/NAME"
 	case q.AtOnce < 0 || q.TimeoutMS < 0 || q.TimeoutMS > 7*24*time.Hour.Milliseconds():
-		wrong = "a roll must change at least one node at a time, and its command timeout must not exceed a week"
+		wrong = "a rolling change must process at least one node at a time, and its command timeout must not exceed a week"
 	case settle < 0 || settle > 24*time.Hour.Milliseconds():
-		wrong = "a roll's settle time must be between zero and one day"
+		wrong = "the settle time of a rolling change must be between zero and one day"
 	}
 	if wrong != "" {
 		return roll.Spec{}, apitypes.Errorf(apitypes.BadRequest, "%s", wrong)
@@ -92,7 +92,7 @@ func (r *Request) latestRoll() (*state.State, error) {
 	if st, _ := backend.Fresh(r.Ctx, r.backend); st.Roll != nil {
 		return st, nil
 	}
-	return nil, apitypes.Errorf(apitypes.NoSuch, "there has been no roll yet: see 'crm roll --help'")
+	return nil, apitypes.Errorf(apitypes.NoSuch, "no rolling change has been run yet: see 'crm roll --help'")
 }
 
 // Roll is the latest roll.
@@ -111,9 +111,9 @@ func (r *Request) Roll() (*apitypes.RollStatus, error) {
 // SteerRoll is "resume", "skip" or "abort".
 func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.RollStatus, error) {
 	if verb != "resume" && verb != "skip" && verb != "abort" {
-		return nil, apitypes.Errorf(apitypes.NoSuch, "the action for a roll must be resume, skip or abort, not %.40q", verb)
+		return nil, apitypes.Errorf(apitypes.NoSuch, "the action for a rolling change must be resume, skip or abort, not %.40q", verb)
 	} else if (q.Node != "") != (verb == "skip") || q.Again && verb != "resume" {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "skip requires a node, and the field 'again' is valid only for resume")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the action 'skip' requires a node, and the field 'again' is valid only with the action 'resume'")
 	}
 	steer := &state.SteerRoll{Roll: q.Roll, Abort: verb == "abort", Skip: q.Node, Again: q.Again}
 	if latest := r.backend.State().ServiceRoll; latest != nil && latest.ID == q.Roll {
@@ -149,7 +149,7 @@ func (r *Request) RollOutput(node string, offset int64) (*apitypes.RunOutput, er
 		out.Ended = ended
 		return out, nil
 	case !ended:
-		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is on %s, which does not answer", node)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the output is stored on %s, which is not responding", node)
 	}
 	return &apitypes.RunOutput{Data: []byte(t.End.Tail), Offset: max(t.End.Output-int64(len(t.End.Tail)), 0), Ended: true, Tail: node + " does not answer"}, nil
 }

@@ -55,7 +55,7 @@ func (r *Request) restartRolling(name string, req apitypes.ResourceRequest) (*ap
 		if _, err := dry.restart(name, apitypes.ResourceRequest{Force: req.Force}); err != nil {
 			return nil, err
 		}
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s runs on only one node, so no other instance could serve: restart it without --rolling", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s runs on only one node, so a rolling restart cannot keep it available: restart it without --rolling", name)
 	}
 	turns := roller.PlanRestart(st, r.world(), start.Spec)
 	plan := &apitypes.Plan{Index: st.Index, Base: st.Config.Version, Turns: plannedTurns(turns)}

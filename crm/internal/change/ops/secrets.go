@@ -73,7 +73,7 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
 		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: remove it from the configuration first", name))
 	case req.Generate && !req.Force && r.backend.State().Deliveries.Secrets[name].ID != "" && slices.Contains(usedSecrets(r.decodeInForce()), name):
-		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: its value would be lost, and the services that use it would not know the generated value", name))
+		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: generating a new value would discard the value that its services expect", name))
 	case req.Delete:
 		return r.carrySecret(name, nil, "deleted the secret "+name)
 	case req.Generate:
@@ -164,7 +164,7 @@ func (r *Request) makeUp(name string) error {
 			return apitypes.Errorf(apitypes.Unavailable, "%s did not report whether it has the secret %s: %v", d.node, name, d.err)
 		case len(d.Value) == 0:
 		case value != nil && !bytes.Equal(value, d.Value):
-			return apitypes.Errorf(apitypes.NotApplicable, "the nodes have different files for the secret %s: choose its value with 'crm secret set %[1]s'", name)
+			return apitypes.Errorf(apitypes.NotApplicable, "the secret %s differs between nodes: set a single value with 'crm secret set %[1]s'", name)
 		default:
 			value = d.Value
 		}

@@ -26,7 +26,7 @@ const SecretNotRolledBack finding.Code = "secret-not-rolled-back"
 func secretValue(raw []byte) ([]byte, error) {
 	value := bytes.TrimRight(bytes.TrimPrefix(raw, []byte("\ufeff")), "\r\n")
 	if len(value) == 0 || len(value) > delivery.MaxSecret || bytes.Contains(value, []byte{0}) {
-		return nil, apitypes.Errorf(apitypes.BadRequest, "the value of a secret must be text of 1 to %d bytes, without NUL; encode other data", delivery.MaxSecret)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the value of a secret must be text of 1 to %d bytes, without NUL bytes; encode binary data, for example with base64", delivery.MaxSecret)
 	}
 	return value, nil
 }
@@ -114,7 +114,7 @@ func secretsNotRolledBack(c *candidate, to *state.State) (out config.Diagnostics
 			continue
 		}
 		if slices.ContainsFunc(to.Deliveries.Files, func(f state.File) bool { return f.Changed == to.Index && slices.Contains(f.Secrets, old.Name) }) {
-			f := finding.New(SecretNotRolledBack, finding.Warn, "the secret %s was set after version %d and keeps its new value; 'crm rollback %[2]d --secrets' restores it too", old.Name, c.RollbackTo)
+			f := finding.New(SecretNotRolledBack, finding.Warn, "the secret %s was set after version %d and keeps its new value; to restore the old value too, run 'crm rollback %[2]d --secrets'", old.Name, c.RollbackTo)
 			f.Object = old.Name
 			out = append(out, config.Diagnose("Secret not rolled back", f))
 		}

@@ -124,7 +124,7 @@ var Codes = []finding.Explanation{
 	{Code: SecretInUse, Meaning: "The secret to be deleted or regenerated is used by the configuration. Without its current value, a resource may not start, or a node cannot be fenced.", Remedy: "Remove the secret from the configuration first. To change a password, set a known value and configure the service with the same value."},
 	{Code: SecretNotRolledBack, Meaning: "A rollback restores old files, but a secret used with them was changed later by 'crm secret set' and keeps its new value. For example, the old certificate would not match the new key.", Remedy: "Add --secrets to restore the previous value too. Keep the new value if another system already requires it."},
 	{Code: MayBeOn, Meaning: "The command requires a node to be off, but the node has responded recently or was not confirmed as off. Its resources could end up running on two nodes.", Remedy: "Switch the machine off, wait until it stops responding, and repeat the command."},
-	{Code: MayLoseChanges, Meaning: "This node would continue without other nodes that may have committed changes it does not have.", Remedy: "Switch the other node on. If it never comes back: 'crm node confirm-off NODE --accept-loss'."},
+	{Code: MayLoseChanges, Meaning: "The missing nodes may have committed changes that this node has not received. If this node continues alone, those changes are lost.", Remedy: "Switch the other node on. If that node is permanently lost, run 'crm node confirm-off NODE --accept-loss'."},
 }
 
 // unsafe refuses a person's word about a node. -F does not lift that: the commands have their own ways to insist.

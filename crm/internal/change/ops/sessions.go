@@ -50,7 +50,7 @@ func (r *Request) SignIn(req apitypes.LinkRequest) (*apitypes.SignIn, error) {
 		return nil, err
 	}
 	if r.backend.State().Config.Cluster.NoRemoteAccess {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster block has remote-access = false; 'crm dashboard --listen 127.0.0.1:8413' serves the pages on this machine")
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster block has remote-access = false; to serve the dashboard locally, run 'crm dashboard --listen 127.0.0.1:8413'")
 	}
 	p, cred, err := r.Session(req)
 	if err != nil {
@@ -85,11 +85,11 @@ func (r *Request) Session(req apitypes.LinkRequest) (apitypes.Person, apitypes.C
 	case maker.Session != "":
 		return p, maker, errNoMinting
 	case req.For < 0 || req.For > int64(state.MaxSession/time.Second):
-		return p, maker, apitypes.Errorf(apitypes.BadRequest, "a session lasts at most 30 days; for longer, use a certificate: crm access issue")
+		return p, maker, apitypes.Errorf(apitypes.BadRequest, "a session lasts at most 30 days; for longer access, create a certificate with 'crm access issue'")
 	case req.Role != "" && !slices.Contains(builtInRoles, req.Role):
 		return p, maker, apitypes.Errorf(apitypes.BadRequest, "%.40q is not a valid role for a session: use look, operate, configure or all", req.Role)
 	case !rights.Has(apitypes.RoleLook):
-		return p, maker, apitypes.Errorf(apitypes.Privilege, "%s has no role in this cluster, so a session would show nothing", p.Name)
+		return p, maker, apitypes.Errorf(apitypes.Privilege, "cannot create a session: %s has no role in this cluster", p.Name)
 	case req.As != "" && !rights.Has(apitypes.RoleAll):
 		return p, maker, apitypes.Errorf(apitypes.Privilege, "creating a session for another user needs the role all")
 	}
@@ -107,7 +107,7 @@ func (r *Request) Session(req apitypes.LinkRequest) (apitypes.Person, apitypes.C
 	}
 	p.AtMost = cmp.Or(req.Role, p.AtMost)
 	if p.Groups = r.groupsThatCount(p.Groups); len(p.Groups) > 0 && lasts > maxGroupSession {
-		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the permissions of the group %s lasts at most 24h; for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
+		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the permissions of the group %s lasts at most 24h; for longer access, ask an administrator for a certificate (crm access issue)", p.Groups[0])
 	}
 	return p, cred, nil
 }
@@ -191,7 +191,7 @@ func (s *Service) signedOutText(who string) string {
 			return text + "; the certificate stays valid until 'crm access revoke " + who + "'"
 		}
 	}
-	return text + "; the cluster does not track sessions and cannot verify that any existed, so check the spelling"
+	return text + "; check the spelling of the name, because the cluster cannot verify that this user had any sessions"
 }
 
 // noteSession puts a link or token into this node's audit.

@@ -55,9 +55,9 @@ func tellOfShutdown(answer *apitypes.Change, before, after *state.State) {
 			}
 			answer.Held = append(answer.Held, fmt.Sprintf("%s may still run on %s", strings.Join(kept, ", "), name))
 		case n.Phase == state.PhaseLost:
-			answer.Notes = append(answer.Notes, name+" was lost, and has not left with the others")
+			answer.Notes = append(answer.Notes, name+" was lost, and did not shut down with the other nodes")
 		case after.Waking[name] != nil && after.Waking[name].LastError != "":
-			answer.Notes = append(answer.Notes, name+" was fenced and is off: the cluster will switch it on at its next start")
+			answer.Notes = append(answer.Notes, name+" was fenced and is off: it will be switched on when the cluster next starts")
 		case n.Fenced && was != nil && !was.Fenced:
 			answer.Notes = append(answer.Notes, name+" was fenced during the shutdown: it may be off, or booting")
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 )
 
-var errNoStore = apitypes.Errorf(apitypes.NoSuch, "this daemon has no store")
+var errNoStore = apitypes.Errorf(apitypes.NoSuch, "the coordination store is not available on this node")
 
 // Store has the figures of this node's copy of the applications' store.
 func (r *Request) Store() (*apitypes.Store, error) {

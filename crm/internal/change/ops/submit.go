@@ -277,7 +277,7 @@ func (s *Service) UnlessDone(ctx context.Context, mark state.Once, act func(cont
 }
 
 // ErrForgotten is the answer to a repetition that comes after the cluster has forgotten its key.
-var ErrForgotten = apitypes.Errorf(apitypes.Gone, "the cluster no longer knows whether this change was applied, so it is not applied now: check the timeline, and open the plan again if necessary")
+var ErrForgotten = apitypes.Errorf(apitypes.Gone, "the request was not repeated, because the cluster no longer knows whether it was already applied: check the timeline, and reopen the plan if necessary")
 
 // markOnce gives a command the idempotency key of its request.
 func markOnce(ctx context.Context, cmd *state.Command, object, text string) {

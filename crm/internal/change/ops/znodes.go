@@ -78,7 +78,7 @@ func (r *Request) DeleteZnode(d apitypes.ZnodeDeletion) (*apitypes.ZnodesDeleted
 	case zkwire.NoNode:
 		return nil, noZnode(d.Path)
 	case zkwire.NotEmpty:
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "%.80q has children: delete them first, or all with --recursive", d.Path)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%.80q has children: delete them first, or use --recursive", d.Path)
 	}
-	return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is part of every tree, and cannot be deleted", d.Path)
+	return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is a built-in znode, and cannot be deleted", d.Path)
 }

@@ -102,7 +102,7 @@ func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (ou
 			}
 		}
 		if len(failed.names) > 0 {
-			text := fmt.Sprintf("%s; as the director of %s it would lose %d of %d servers, which pass their checks from %s: %s", failed.first, t.resource, len(failed.names), len(t.members), t.node, some(failed.names))
+			text := fmt.Sprintf("%s; if %s moved to this node, it would lose %d of %d servers that are healthy when checked from %s: %s", failed.first, t.resource, len(failed.names), len(t.members), t.node, some(failed.names))
 			out = append(out, on([]string{node}, finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: text}))
 		}
 	}

@@ -107,7 +107,7 @@ func (s newPorts) hasLocalServer(port uint16) bool {
 func (r *Round) portInUse(resource, node string, a Answer) finding.Finding {
 	f := finding.Finding{
 		Code: a.Finding, Level: finding.NeedsForce, Resource: resource, Object: "listen",
-		Text: resource + " would take " + a.Reason + ", which then gets no new clients there",
+		Text: resource + " would take " + a.Reason + ", so new clients would no longer reach that program",
 	}
 	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
 		if res.Kind == policy.Primitive && lb.Params(res) == nil && (r.cases[res.ID] != nil || r.places[res.ID] == nil) && activeOn(r.state, res.ID)[node] {

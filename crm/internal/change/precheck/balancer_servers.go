@@ -133,7 +133,7 @@ func (r *Round) failedServers(t *serverTrial) finding.List {
 	if then := t.service.Decide(t.members, settings, verdicts); then.Fallback != "" {
 		f.Text, harms = f.Text+"; no healthy server would be left for new connections", t.serves
 	} else if then.Good < then.Quorum {
-		f.Text, harms = fmt.Sprintf("%s; it would be below its quorum of %d", f.Text, then.Quorum), t.quorate
+		f.Text, harms = fmt.Sprintf("%s; the number of healthy servers would be below the quorum of %d", f.Text, then.Quorum), t.quorate
 	}
 	if harms && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
 		f.Level = finding.NeedsForce
@@ -176,7 +176,7 @@ func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, texts []s
 	if len(t.answers) != n*len(t.members) {
 		return nil, nil
 	}
-	failed, closed := badServers{effect: "would not pass"}, badServers{effect: "would pass but serve no clients, since no check tests their port"}
+	failed, closed := badServers{effect: "would not pass"}, badServers{effect: "would be marked healthy but serve no clients, since no check tests their port"}
 	verdicts = map[string]balance.Verdict{}
 	for i, m := range t.members {
 		own := t.answers[i*n : (i+1)*n]
@@ -233,7 +233,7 @@ func (r *Round) trySorry(director string, s balance.Service, before, after *poli
 	q := Trial(after.ID, string(check.TCP), s.Target(*s.Sorry))
 	r.sorryAsked[after.ID], q.aside = true, true
 	r.try(director, q, func(a check.Answer) finding.Finding {
-		text := a.String() + "; the sorry server of " + after.ID + " would serve no clients"
+		text := a.String() + "; the sorry (fallback) server of " + after.ID + " could not serve clients"
 		return finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: after.ID, At: placeOf(after, "sorry"), Text: text}
 	})
 }

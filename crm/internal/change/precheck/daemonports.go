@@ -30,7 +30,7 @@ func (r *Round) AskForDaemonPorts(after config.Cluster, addresses map[string][]s
 			}
 			r.ask(node, q, func(a Answer) {
 				if a.Reason != "" {
-					f := finding.Finding{Code: a.Finding, Level: p.level, At: after.Pos, Text: fmt.Sprintf("%s = %d: another program listens on this port; when that program stops, the daemon would take the port and prevent its restart", p.argument, p.port)}
+					f := finding.Finding{Code: a.Finding, Level: p.level, At: after.Pos, Text: fmt.Sprintf("%s = %d: another program listens on this port; if that program stops, Holdfast will take the port, and the program will fail to restart", p.argument, p.port)}
 					r.remarks[f] = append(r.remarks[f], node)
 				}
 			})

@@ -164,7 +164,7 @@ func (d *disks) findings() finding.List {
 		if pair.first >= len(d.all) {
 			a := d.former[pair.first-len(d.all)]
 			if d.fresh[pair.second] && a.Resource != b.Resource && a.Top != b.Top {
-				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q uses until this change, so both could be active together; write %s, or stop %q first",
+				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q still uses, so both resources could be active; use the name %s, or stop %q first",
 					b.Name, kindOf(a, b), a.Name, a.Resource, a.Name, a.Resource)))
 			}
 			continue
@@ -210,5 +210,5 @@ func harm(a, b config.Disk) string {
 	if kindOf(a, b) == "unit" {
 		return "stopping one resource would also stop the other, and the unit could run on two nodes"
 	}
-	return "when two machines mount it, its file system is destroyed"
+	return "mounting the device on two machines would destroy its file system"
 }

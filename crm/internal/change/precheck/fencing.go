@@ -53,7 +53,7 @@ func (r *Round) AskForWatchdog(after *config.Watchdog) {
 // watchdog looks for the device. It does not open it, which would start it.
 func (Machine) watchdog(_ context.Context, q Question) Answer {
 	if _, err := os.Stat(q.Params["device"]); errors.Is(err, fs.ErrNotExist) {
-		return Answer{Reason: fmt.Sprintf("there is no %s, so no watchdog resets the node if it hangs", q.Params["device"])}
+		return Answer{Reason: fmt.Sprintf("%s does not exist, so no watchdog resets the node if it hangs", q.Params["device"])}
 	}
 	return Answer{}
 }

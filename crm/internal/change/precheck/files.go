@@ -201,7 +201,7 @@ func (t fileTrial) answer(ctx context.Context, here delivery.Node, result delive
 		}
 		return Answer{Finding: FileReplaced, Reason: fmt.Sprintf("the change %s, which the cluster did not write; copies are kept under %s", strings.Join(effects, " and "), here.ReplacedPath(""))}
 	case result.Foreign:
-		reason := fmt.Sprintf("it replaces a file that the cluster has not written; a copy is kept under %s", here.ReplacedPath(""))
+		reason := fmt.Sprintf("an existing file that the cluster did not write will be replaced; a copy is kept under %s", here.ReplacedPath(""))
 		if removed := here.Removed(ctx, t.Spec, t.Facts); removed != "" {
 			reason += "; it removes " + removed
 		}

@@ -81,7 +81,7 @@ func KeepalivedRival(root string, resources []policy.Action) string {
 	k := readKeepalived(root)
 	for _, a := range resources {
 		if ip, _ := addressIn(a.Params["ip"]); a.Class == vip.Class && a.Type == vip.Type && k.addresses[ip] {
-			return "keepalived runs or starts at boot, and manages " + ip + " like " + a.Resource + ", so two nodes would hold the address: systemctl disable --now keepalived"
+			return "keepalived runs or starts at boot, and manages the address " + ip + " of " + a.Resource + ", so two nodes would hold it; run: systemctl disable --now keepalived"
 		}
 	}
 	return ""
@@ -91,7 +91,7 @@ func KeepalivedRival(root string, resources []policy.Action) string {
 // hold that address too, on the node that it chooses. The vip's advice to take another address or MAC is wrong then,
 // so [agents.Result.Taken] replaces its reason.
 func (k keepalivedHolds) explain(q Question, params map[string]string, a Answer, taken string) Answer {
-	const remark = "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
+	const remark = "keepalived runs or starts at boot with the same addresses, which would cause address conflicts; before you apply, run: systemctl disable --now keepalived"
 	ip, _ := addressIn(params["ip"])
 	script, _ := track.Read(state.BaseName(q.Resource), q.Agent, params)
 	if a.Code == agents.ErrConfigured || !(q.Agent == vip && k.addresses[ip]) && !k.scripts[script.Attribute] {

@@ -87,14 +87,14 @@ func remarkOnDRBDHandler(etc, tool string) string {
 	if target, _ := filepath.EvalSymlinks(tool); filepath.Base(target) == "crm" || !drbdSays(etc, regexp.MustCompile(`(?m)^[^#\n]*\bfence-peer\s+"?/\S*/(crm|stonith_admin)-fence-peer`)) {
 		return ""
 	}
-	return "DRBD's fence-peer handler cannot reach the cluster, so writes would hang: install holdfast-tools, or put PATH=/run/holdfast/bin:$PATH before it"
+	return "DRBD's fence-peer handler cannot reach the cluster, so writes would hang: install holdfast-tools, or prefix the handler with PATH=/run/holdfast/bin:$PATH"
 }
 
 func remarkOnDRBD(etc string) string {
 	if drbdSays(etc, drbdIsSafe()) {
 		return ""
 	}
-	return filepath.Join(etc, "drbd.d") + " has neither 'fencing resource-and-stonith' nor 'quorum': after a lost connection, older data may be promoted"
+	return filepath.Join(etc, "drbd.d") + " has neither 'fencing resource-and-stonith' nor 'quorum': after a lost connection, a node with outdated data may be promoted"
 }
 
 // A client of NFS 4 gets the files that it had open back from a server that started anew, if that

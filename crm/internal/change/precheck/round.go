@@ -224,11 +224,11 @@ func (r *Round) Findings(silent map[string]string) finding.List {
 	out = r.beforeFiles(append(out, r.remarks.findings()...))
 	for _, node := range mapkeys.Sorted(silent) {
 		if about := r.resourcesAsked(node); len(about) > 0 {
-			out = append(out, NotAsked("not checked whether it could run "+some(about)+": "+silent[node], node))
+			out = append(out, NotAsked("could not check whether the node can run "+some(about)+": "+silent[node], node))
 		}
 	}
 	for _, node := range mapkeys.Sorted(late) {
-		out = append(out, NotAsked(fmt.Sprintf("did not check %d of %d resources in time", late[node], len(r.resourcesAsked(node))), node))
+		out = append(out, NotAsked(fmt.Sprintf("timed out before checking %d of %d resources", late[node], len(r.resourcesAsked(node))), node))
 	}
 	return out
 }

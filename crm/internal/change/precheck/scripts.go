@@ -138,7 +138,7 @@ func (r *Round) failedScript(t *scriptTrial) finding.List {
 	case t.weighted:
 		f.Text += " may leave " + t.on
 	case nowhere:
-		f.Text += " would leave " + t.on + ", and run nowhere"
+		f.Text += " would stop on " + t.on + ", and could not run on any other node"
 	default:
 		f.Text += " would leave " + t.on
 	}

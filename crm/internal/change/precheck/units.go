@@ -67,13 +67,13 @@ func (t unitTies) judge(name string, a Answer) (out finding.List) {
 	for _, u := range slices.Sorted(slices.Values(a.Pulls)) {
 		if other := t.owners[u]; other != "" && other != name && t.apart(name, other) {
 			out = append(out, finding.New(UnitStartsOther, finding.NeedsForce,
-				"its unit also starts %s, which is the resource %q, but no constraint links them: put both into one group, %[2]q first", u, other).About(name, ""))
+				"its unit also starts %s (resource %q), but no constraint links the two resources: put both into one group, with %[2]q first", u, other).About(name, ""))
 		}
 	}
 	for _, u := range slices.Sorted(slices.Values(a.Conflicts)) {
 		if other := t.owners[u]; other != "" && other != name && !t.never(name, other) {
 			out = append(out, finding.New(UnitsConflict, finding.NeedsForce,
-				"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY", u, other).About(name, ""))
+				"its unit conflicts with %s (resource %q, Conflicts=): keep the resources apart with a colocation with the score -INFINITY", u, other).About(name, ""))
 		}
 	}
 	return slices.Compact(out)
@@ -100,7 +100,7 @@ func (r *Round) unitTies() finding.List {
 
 // askForActiveUnits asks about the units of new resources that are no part of a clone.
 func (r *Round) askForActiveUnits(after *policy.Config) {
-	const warning = " is active on each of these nodes, and would be stopped on all before it starts; to keep %s running, first stop the unit where it should not run"
+	const warning = " is active on all of these nodes, and would be stopped everywhere first; to keep %s running, stop the unit on the nodes that should not run it"
 	active := remarks{}
 	r.judges = append(r.judges, func() finding.List { // one node alone is no fault
 		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool { return f.Node != "" })
@@ -196,7 +196,7 @@ func (m Machine) stopTime(ctx context.Context, q Question) Answer {
 	}
 	for _, def := range meta.Actions {
 		if def.Name == policy.TaskStop && def.Timeout > q.Timeout {
-			return Answer{Reason: fmt.Sprintf("%s needs a stop timeout of %gs there, and %s has %gs, after which the node is fenced; give the unit the same TimeoutStopSec on all nodes", unit.Type, def.Timeout.Seconds(), q.Resource, q.Timeout.Seconds())}
+			return Answer{Reason: fmt.Sprintf("%s needs a stop timeout of %gs, but %s allows only %gs before the node is fenced; give the unit the same TimeoutStopSec on all nodes", unit.Type, def.Timeout.Seconds(), q.Resource, q.Timeout.Seconds())}
 		}
 	}
 	return Answer{}

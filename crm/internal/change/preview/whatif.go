@@ -104,7 +104,7 @@ func (p *Supposition) nodeFails(name string) error {
 	case slices.Contains(p.Lost, name):
 		return nil
 	case n == nil && !slices.ContainsFunc(p.cluster.Members, isWitness):
-		return apitypes.Errorf(apitypes.NoSuch, "there is no node %s that could fail", name)
+		return apitypes.Errorf(apitypes.NoSuch, "cannot simulate the failure: there is no node %s", name)
 	}
 	p.Lost = append(p.Lost, name)
 	if n == nil {
@@ -131,7 +131,7 @@ func (p *Supposition) linkFails(object string) error {
 		}
 	}
 	if !found {
-		return apitypes.Errorf(apitypes.NoSuch, "there is no link %s that could fail: write LINK or NODE:LINK, with a number from 'crm cluster links'", object)
+		return apitypes.Errorf(apitypes.NoSuch, "there is no link %s: specify LINK or NODE:LINK, with a link number from 'crm cluster links'", object)
 	}
 	return nil
 }
@@ -153,10 +153,10 @@ func (p *Supposition) isolate() error {
 	case len(p.cut) == 0 || len(alone)+len(reached) < 2:
 		return nil
 	case len(alone) == 0:
-		p.note("another link carries the cluster's messages, so no node is lost; resources whose own address uses the failed network are not considered")
+		p.note("another link carries the cluster's messages, so no node is lost; the effect on resources that use the failed network is not simulated")
 		return nil
 	case len(alone)+len(reached) == 2 && p.cluster.Voters == 2:
-		p.note("the two nodes lose contact, and the one with higher priority fences the other if it still reaches a fence device; shown here is the loss of %s", alone[len(alone)-1])
+		p.note("the two nodes lose contact, and the higher-priority node fences its peer if a fence device is reachable; this plan assumes the loss of %s", alone[len(alone)-1])
 		return p.nodeFails(alone[len(alone)-1])
 	case len(reached) == 0:
 		p.Quorum = false
@@ -164,7 +164,7 @@ func (p *Supposition) isolate() error {
 		return nil
 	}
 	for _, name := range alone {
-		p.note("%s has no link left, and is lost to the others", name)
+		p.note("%s has no working link left, so the other nodes consider it lost", name)
 		if err := p.nodeFails(name); err != nil {
 			return err
 		}
@@ -209,7 +209,7 @@ func (p *Supposition) countVotes() {
 	switch {
 	case !p.Quorum || left == up || 2*left > voters:
 	case 2*left == voters && up == voters:
-		p.note("half of the voters are left: they continue only after a fence device has switched the others off")
+		p.note("only half of the voting nodes remain: they can continue only after the other half has been fenced")
 	default:
 		p.Quorum = false
 		p.note("%d of %d voters are left, which is not a quorum: no node is fenced, and nothing is recovered", left, voters)
@@ -222,7 +222,7 @@ func (p *Supposition) noteFencing() {
 	for _, node := range p.Lost {
 		n := p.State.Nodes[node]
 		if last := health.LastTrial(p.State, node); n != nil && p.Quorum && last.Fault != "" && last.At > n.Proven.At && decide.FencingEnabled(p.State.Config.Policy) {
-			p.note("fencing of %s failed its last %s (%s): unless that is fixed, NOTHING that runs there starts elsewhere", node, last.Kind, last.Fault)
+			p.note("fencing of %s failed its last %s (%s): until fencing is fixed, the node's resources will NOT fail over", node, last.Kind, last.Fault)
 		} else if c := p.State.Config.Policy; decide.FencingEnabled(c) && health.RestsOnUnarmed(p.State, fencejob.Devices(c), node) {
 			p.note("%s", health.UnarmedText(node))
 		}
@@ -234,7 +234,7 @@ func (p *Supposition) noteFencing() {
 func (p *Supposition) resourceFails(name string) error {
 	r := state.FindResource(p.State.Config.Policy, name)
 	if r == nil {
-		return apitypes.Errorf(apitypes.NoSuch, "there is no resource %s that could fail", name)
+		return apitypes.Errorf(apitypes.NoSuch, "cannot simulate the failure: there is no resource %s", name)
 	}
 	for len(r.Children) > 0 {
 		r = &r.Children[0]

@@ -47,5 +47,5 @@ func rollingAdvice(c *guard.Case, name string) string {
 	if c.Verb != guard.Restart || !state.Descendants(state.FindResource(c.To.Config.Policy, c.Resource))[name] {
 		return ""
 	}
-	return "; --rolling restarts one at a time"
+	return "; use --rolling to restart one instance at a time"
 }

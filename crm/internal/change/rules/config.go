@@ -15,7 +15,7 @@ import (
 var DocumentOmitted = guard.Rule{
 	Code: "document-omitted", Level: finding.Refuse, On: guard.Apply, AtCommit: true,
 	Meaning: "An HTTP request omits or empties a document of the active configuration. Everything defined in it would be stopped and removed.",
-	Remedy:  "Send all documents of GET /v1/config, or add ?prune=1 if this is intended.",
+	Remedy:  "Send all documents that GET /v1/config returns. If you intend to remove a document, add ?prune=1.",
 	Judge: func(c *guard.Case) {
 		if what := omitted(c); what != "" && !c.Root {
 			c.Report("", "", "the request %s, so everything defined there would be stopped and removed: send all documents, or add ?prune=1 if this is intended", what)
@@ -69,11 +69,11 @@ func blank(text string) bool {
 // ClusterBlockRemoved finds a configuration that loses its cluster block.
 var ClusterBlockRemoved = guard.Rule{
 	Code: "cluster-block-removed", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
-	Meaning: "The new configuration has no cluster block, as after the import of a CIB.",
-	Remedy:  "Keep the block unless its settings are to return to their defaults.",
+	Meaning: "The new configuration has no cluster block. This is common after importing a Pacemaker configuration (CIB).",
+	Remedy:  "Keep the cluster block, unless you want to reset its settings to their defaults.",
 	Judge: func(c *guard.Case) {
 		if removes(c, "cluster") {
-			c.Report("", "", "without the cluster block its settings, such as failure-timeout, return to their defaults")
+			c.Report("", "", "removing the cluster block resets its settings, such as failure-timeout, to their defaults")
 		}
 	},
 }
@@ -82,7 +82,7 @@ var ClusterBlockRemoved = guard.Rule{
 var GrantsRights = guard.Rule{
 	Code: "grants-rights", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
 	Meaning: "This change may grant permissions. Applying a file that is older than the cluster's copy restores permissions that were revoked since.",
-	Remedy:  "Compare with 'crm access list'.",
+	Remedy:  "Compare the new permissions with the current ones, which 'crm access list' shows.",
 	Judge: func(c *guard.Case) {
 		if given := c.Plan.Grants(); len(given) > 0 {
 			c.Report("", "", "this changes access permissions: %s", strings.Join(given, ", "))
@@ -93,12 +93,12 @@ var GrantsRights = guard.Rule{
 // RegroupEndsSettings finds settings that end while their resources stay.
 var RegroupEndsSettings = guard.Rule{
 	Code: "regroup-ends-settings", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
-	Meaning: "A group or clone is removed or renamed, which also removes its bans and maintenance setting. Its members keep running without them.",
+	Meaning: "Removing or renaming a group or clone also removes its bans and its maintenance setting. The member resources keep running, but those settings no longer apply to them.",
 	Remedy:  "Apply the settings again to the new group or clone.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Plan.Ends {
 			if m.ID != "target-role-"+m.Object && removes(c, "group", "clone") && !removes(c, "resource") {
-				c.Report(m.Object, m.Node, "the settings of %s are removed, and its members keep running without them", m.Object)
+				c.Report(m.Object, m.Node, "the settings of %s are removed, and no longer apply to its members, which keep running", m.Object)
 			}
 		}
 	},
@@ -107,7 +107,7 @@ var RegroupEndsSettings = guard.Rule{
 // StopPostponed finds a configuration that does nothing now, and stops something later.
 var StopPostponed = guard.Rule{
 	Code: "stop-postponed", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
-	Meaning: "A stop is currently blocked. It will run as soon as possible, without further confirmation.",
+	Meaning: "The change requires a resource to stop, but the stop is currently blocked. The resource will stop as soon as the block is resolved, without further confirmation.",
 	Remedy:  "Postpone the change until the stop is no longer blocked.",
 	Judge: func(c *guard.Case) {
 		for _, b := range c.Plan.Blocked {

@@ -81,7 +81,7 @@ func endedByFailures(c *guard.Case, p *preview.Preview) []string {
 // to recover, so it moves there as to any other node.
 var TargetInstanceFails = guard.Rule{
 	Code: "target-instance-fails", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit | guard.Stop, Lists: guard.Doubts, Later: true,
-	Meaning: "A resource that must run with a clone would move from a healthy instance to one that fails its check or monitor.",
+	Meaning: "A resource that is colocated with a clone would move to a node where the clone's instance is failing its check or monitor. The instance on its current node is healthy.",
 	Remedy:  "Fix the instance on that node first.",
 	Judge: func(c *guard.Case) {
 		config, clones := c.To.Config.Policy, map[string]map[string]bool{}
@@ -118,7 +118,7 @@ var NoNodeLeft = guard.Rule{
 		if c.Verb != guard.Standby {
 			had := slices.Contains(lookup.ActiveNodes(c.From, c.Before.Plan.Placement, c.Resource), c.Nodes[0])
 			if had && len(lookup.ActiveNodes(c.From, c.After.Plan.Placement, c.Resource)) == 0 {
-				c.Report(c.Resource, c.Nodes[0], "this leaves %s no node to run on, so it stops: 'crm resource clear %[1]s %s' undoes this", c.Resource, c.Nodes[0])
+				c.Report(c.Resource, c.Nodes[0], "%s will stop, because no node is left to run it; to undo this, run 'crm resource clear %[1]s %s'", c.Resource, c.Nodes[0])
 			}
 			return
 		}

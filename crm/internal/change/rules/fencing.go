@@ -34,7 +34,7 @@ var LastFenceDevice = guard.Rule{
 var UnprovenDevice = guard.Rule{
 	Code: "device-unproven", Level: finding.NeedsForce, On: guard.Apply, AtCommit: true,
 	Meaning: "The change modifies a fence device that is not running. The cluster relies on that device only because of an earlier successful test. The change discards the test result, so nodes lose their protection, and a rollback does not restore it.",
-	Remedy:  "First allow the device to run on a node ('crm explain DEVICE'). Or change it with -F, and then run 'crm fence test NODE'.",
+	Remedy:  "First allow the device to run on a node; 'crm explain DEVICE' shows why it does not. Alternatively, apply the change with -F, and then run 'crm fence test NODE'.",
 	Judge: func(c *guard.Case) {
 		if c.Plan.ExposedText() == "" {
 			return
@@ -43,7 +43,7 @@ var UnprovenDevice = guard.Rule{
 		for _, change := range c.Plan.Changes {
 			wanted := func(p policy.Placement) bool { return p.Resource == change.ID && (lookup.Active(p) || p.Disabled) }
 			if change.Sign == config.Changed && devices[change.ID] && !slices.ContainsFunc(c.Running, wanted) {
-				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition cannot be tested; until a test passes, nothing would start or restart on %s: see 'crm explain %[1]s'",
+				c.Report(change.ID, c.Plan.Exposed[0], "%s is not running, so its new definition cannot be tested; no resource could start on %s until a test passes: see 'crm explain %[1]s'",
 					change.ID, strings.Join(c.Plan.Exposed, ", "))
 			}
 		}
@@ -72,7 +72,7 @@ var UnprotectedStop = guard.Rule{
 // MayNotStartAgain tells the same of a stop that is asked for.
 var MayNotStartAgain = guard.Rule{
 	Code: "may-not-start-again", Level: finding.Warn, On: guard.Stop, Lists: guard.Notes,
-	Meaning: "The resource runs on a node that no fence device protects. Once stopped it does not start there again.",
+	Meaning: "The resource runs on a node that no fence device protects. If the resource is stopped, it cannot start on that node again.",
 	Remedy:  "Fix fencing: see 'crm doctor'.",
 	Judge: func(c *guard.Case) {
 		exposed := c.Before.Exposed(lookup.ActiveNodes(c.From, c.Running, c.Resource))
@@ -85,11 +85,11 @@ var MayNotStartAgain = guard.Rule{
 // DeviceReleases tells of the interruptions that have waited for the start of a fence device.
 var DeviceReleases = guard.Rule{
 	Code: "device-releases-change", Level: finding.Warn, On: guard.Start, Lists: guard.Notes,
-	Meaning: "An earlier change is waiting for a fence device. When the device starts, that change interrupts services.",
+	Meaning: "An earlier change is on hold until a fence device starts. Starting the device applies that change, which interrupts services.",
 	Remedy:  "Start the device when an interruption is acceptable.",
 	Judge: func(c *guard.Case) {
 		if lookup.FenceDevices(c.From)[c.Resource] && slices.ContainsFunc(c.Plan.Actions, health.Interrupts) {
-			c.Report(c.Resource, "", "an earlier change has waited for a fence device: the cluster now %s", health.Deeds(c.Plan.Actions))
+			c.Report(c.Resource, "", "an earlier change was on hold until a fence device started: the cluster now %s", health.Deeds(c.Plan.Actions))
 		}
 	},
 }
@@ -97,11 +97,11 @@ var DeviceReleases = guard.Rule{
 // FencingUntested names the nodes whose fencing a configuration changes.
 var FencingUntested = guard.Rule{
 	Code: "fencing-not-tried", Level: finding.Note, On: guard.Apply,
-	Meaning: "The change assigns different fence devices to a node. A device can respond even if its plug assignments are wrong.",
+	Meaning: "The change assigns different fence devices to a node, and they have not been tested. A device can appear healthy even if it maps the node to the wrong power outlet.",
 	Remedy:  "Run 'crm doctor' to test the devices without switching anything off.",
 	Judge: func(c *guard.Case) {
 		if nodes := c.Command.SetConfig.Unproven; len(nodes) > 0 {
-			c.Report("", nodes[0], "the fencing of %s is not tested with this change: 'crm doctor' does that, and switches nothing off", strings.Join(nodes, ", "))
+			c.Report("", nodes[0], "the fencing of %s is not tested with this change: run 'crm doctor' to test it without powering off any node", strings.Join(nodes, ", "))
 		}
 	},
 }
@@ -139,11 +139,11 @@ func soonNeeds(c apitypes.Cluster, st *state.State, name string) bool {
 // KeepRunning warns of the reboot that often follows a standby.
 var KeepRunning = guard.Rule{
 	Code: "node-needed", Level: finding.Warn, On: guard.Standby, Lists: guard.Notes,
-	Meaning: "The node is drained, but its vote is needed while another node is offline.",
+	Meaning: "The node's resources are moved off, but the node is still needed for quorum while another node is offline.",
 	Remedy:  "Do not stop or reboot this node until the other node is back.",
 	Judge: func(c *guard.Case) {
 		if name := c.Nodes[0]; c.Cluster.Voters > 2 && slices.Contains(c.Cluster.NeededNodes(), name) {
-			c.Report("", name, "do not stop or reboot %s yet: while another node is offline there is no quorum without it, and all services would stop", name)
+			c.Report("", name, "do not stop or reboot %s yet: another node is offline, so the cluster would lose quorum and all services would stop", name)
 		}
 	},
 }

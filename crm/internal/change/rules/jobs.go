@@ -94,7 +94,7 @@ func nodesGoingDown(c *guard.Case) []string {
 // JobRenamed finds the jobs that take over the runs of another name.
 var JobRenamed = guard.Rule{
 	Code: "job-renamed", Level: finding.Warn, On: guard.Apply | guard.Restore,
-	Meaning: "A renamed job keeps its runs, records and pause. Queued runs use the new definition.",
+	Meaning: "A renamed job keeps its runs and its history, and stays paused if it was paused. Queued runs use the new definition.",
 	Remedy:  "If the new job does different work, remove its renamed-from argument.",
 	Judge: func(c *guard.Case) {
 		renames := c.From.Jobs.Renames(c.To.Jobs.Specs(), c.Cluster.Format < state.JobRulesFormat)

@@ -22,7 +22,7 @@ import (
 // "goes to standby".
 var NoEffect = guard.Rule{
 	Code: "no-effect", Level: finding.Warn, On: guard.Evict | guard.Start | guard.Stop | guard.Promote | guard.Manage | guard.Move, Lists: guard.Held | guard.Always,
-	Meaning: "The change is accepted, but its object is unmanaged or in maintenance, so nothing happens until that ends.",
+	Meaning: "The change is accepted, but the affected resource or node is unmanaged or in maintenance. The change takes effect when the cluster resumes management.",
 	Remedy:  "Run the command in the message to resume management. The change has no effect until then.",
 	Judge: func(c *guard.Case) {
 		nodes := []string{""}
@@ -40,7 +40,7 @@ var NoEffect = guard.Rule{
 // StillHeld says what goes on when the maintenance of a resource ends.
 var StillHeld = guard.Rule{
 	Code: "still-in-maintenance", Level: finding.Note, On: guard.Release, Lists: guard.Always,
-	Meaning: "A resource leaves maintenance, but the cluster, its node, its group or a member is still in maintenance.",
+	Meaning: "Maintenance is turned off for a resource, but is still on for the cluster, the resource's node, its group or one of its members.",
 	Remedy:  "Run the command in the message to end the remaining maintenance.",
 	Judge: func(c *guard.Case) {
 		if c.Resource == "" {
@@ -61,7 +61,7 @@ var ServicesStay = guard.Rule{
 		devices := lookup.FenceDevices(c.From)
 		for _, p := range c.Running {
 			if lookup.Running(p) && !devices[p.Resource] && slices.Contains(c.Nodes, p.Node) {
-				c.Report("", p.Node, "services stay on %s, and are not recovered; to move them away before a reboot, use 'crm node standby %[1]s' instead", p.Node)
+				c.Report("", p.Node, "services stay on %s, and are not recovered if they fail; to move them before a reboot, use 'crm node standby %[1]s' instead", p.Node)
 				return
 			}
 		}
@@ -105,7 +105,7 @@ var ChangeWaits = guard.Rule{
 var DiskInUse = guard.Rule{
 	Code: "disk-in-use", Level: finding.Refuse, On: guard.Resume, Refuses: guard.Resume, AtCommit: true,
 	Meaning: "A file system is being checked, or is mounted on another directory. The probe at the end of maintenance would treat this as a failure, and recovery would interrupt that work or fence the node.",
-	Remedy:  "Finish the work and unmount the disk. 'crm --no-wait' skips this check.",
+	Remedy:  "Finish working on the file system and unmount it. To skip this check, use 'crm --no-wait'.",
 	Judge: func(c *guard.Case) {
 		if c.Hurried || c.DryRun && !c.From.InMaintenance() { // nothing is probed then
 			return
@@ -127,7 +127,7 @@ var DiskInUse = guard.Rule{
 			}
 			for i, a := range c.Answers.Ask(inquiry.Question{Node: node, Checks: questions, Limit: inquiry.ShortLimit}).Checks {
 				if a.Aside {
-					c.Report(questions[i].Resource, node, "%s stays unmanaged, since its recovery would interrupt the work on its disk, or have %s fenced: %s ('crm --no-wait' skips this check)",
+					c.Report(questions[i].Resource, node, "%s stays unmanaged, because recovery could interrupt work on its disk or fence %s: %s ('crm --no-wait' skips this check)",
 						questions[i].Resource, node, inquiry.Discreet(c.From, a.Reason))
 				}
 			}

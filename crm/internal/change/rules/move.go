@@ -43,7 +43,7 @@ func whyNotPromoted(st *state.State, clone, node string) string {
 	}
 	why := db.WhoMayTakeOver(st, clone, node)
 	if why == "" {
-		return fmt.Sprintf("see 'crm explain %s %s'; 'crm resource move %[1]s' without a node chooses an eligible one", clone, node)
+		return fmt.Sprintf("see 'crm explain %s %s', or run 'crm resource move %[1]s' to let the cluster choose a node", clone, node)
 	}
 	if degraded := lookup.DegradedOn(st, clone, node); degraded != "" {
 		return "it is degraded there: " + degraded
@@ -54,11 +54,11 @@ func whyNotPromoted(st *state.State, clone, node string) string {
 func whyNotMoved(c *guard.Case, name, node string) string {
 	for _, r := range c.To.Settings.Rules {
 		if r.Pins(name) && r.InForce(c.Now) && slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), r.Node) {
-			return fmt.Sprintf("%s cannot move to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' removes it", name, node, r.Node)
+			return fmt.Sprintf("%s cannot move to %s, because it prefers %s with the score INFINITY: remove the preference with 'crm resource clear %[1]s %[3]s'", name, node, r.Node)
 		}
 	}
 	if fails := nodetest.Barred(c.From, decide.Related(c.From, name))[node]; fails != "" {
-		return fmt.Sprintf("%s cannot move to %s: %s; fix the tested service there", name, node, fails)
+		return fmt.Sprintf("%s cannot move to %s: %s; fix the failing service on that node", name, node, fails)
 	}
 	why := explain.WhyNot(c.From, c.Cluster, c.After, name, node, c.Now)
 	if leader := lookup.FollowsPromoted(c.From.Config.Policy, name); leader != "" && !slices.Contains(lookup.Homes(c.From, c.Running, leader), node) {
@@ -68,13 +68,13 @@ func whyNotMoved(c *guard.Case, name, node string) string {
 }
 
 func moveTheRole(clone, node string) string {
-	return fmt.Sprintf("it runs where %s is promoted, and 'crm resource move %[1]s %s' moves both", clone, node)
+	return fmt.Sprintf("it must run where %s is promoted; to move both resources, run 'crm resource move %[1]s %s'", clone, node)
 }
 
 // MoveReturns finds a move that would be undone as soon as it has arrived.
 var MoveReturns = guard.Rule{
 	Code: "move-returns", Level: finding.NeedsForce, On: guard.Move,
-	Meaning: "A move creates no permanent constraint, and the resource prefers another node by more than its stickiness. It would move back and be interrupted twice.",
+	Meaning: "The resource would move back immediately, and be interrupted twice. Its preference for another node is higher than its stickiness, and a move does not create a permanent constraint.",
 	Remedy:  "Set the preferred node with 'crm resource prefer', or set resource-stickiness.",
 	Judge: func(c *guard.Case) {
 		name, node := c.Resource, c.Nodes[0]
@@ -110,7 +110,7 @@ func whyBack(d *decide.Decision, name, back, node string) string {
 func earlierPreference(c *guard.Case, node string) string {
 	for _, r := range c.To.Settings.Rules {
 		if r.Resource == c.Resource && r.Node == node && static.Score(r.Score) > 0 && r.InForce(c.Now) {
-			return fmt.Sprintf("an earlier 'crm resource prefer' gives %s the score %s, and 'crm resource clear %s %[1]s' removes it", node, r.Score, c.Resource)
+			return fmt.Sprintf("an earlier 'crm resource prefer' gave %s the score %s; to undo that, run 'crm resource clear %s %[1]s'", node, r.Score, c.Resource)
 		}
 	}
 	return ""
@@ -119,15 +119,15 @@ func earlierPreference(c *guard.Case, node string) string {
 // SecondCopy finds a command whose probes would find a copy that was started by hand.
 var SecondCopy = guard.Rule{
 	Code: "second-copy", Level: finding.NeedsForce, On: guard.Move | guard.Refresh,
-	Meaning: "A copy of the resource is running outside the cluster's control. The command would detect it, and by default also restart the managed copy.",
-	Remedy:  "Stop that copy first, as the message says.",
+	Meaning: "A copy of the resource is running outside the cluster's control. After this command, the cluster would find the resource active on two nodes. By default it then stops both copies and starts the resource again.",
+	Remedy:  "First stop the copy that runs outside the cluster's control. The message shows how.",
 	Judge: func(c *guard.Case) {
 		if c.Verb == guard.Refresh {
 			if why := health.FindsSecondCopy(c.From, c.Command.Cleanup); why != "" {
-				c.Report(c.Resource, "", "%s; do that first, or the multiple-active policy applies, which by default also restarts the managed copy", why)
+				c.Report(c.Resource, "", "%s; otherwise the cluster applies the multiple-active policy, which by default also restarts the managed copy", why)
 			}
 		} else if why := health.SecondCopies(c.From, c.Resource); why != "" {
-			c.Report(c.Resource, "", "%s does not move while a copy runs that the cluster did not start: %s; otherwise the cluster stops that copy too, or takes it over", c.Resource, why)
+			c.Report(c.Resource, "", "%s cannot move while a copy runs outside the cluster's control: %s; otherwise the cluster would stop or adopt that copy", c.Resource, why)
 		}
 	},
 }
@@ -135,16 +135,16 @@ var SecondCopy = guard.Rule{
 // PreferenceTooWeak tells of a preference that does not take its resource to the node.
 var PreferenceTooWeak = guard.Rule{
 	Code: "preference-too-weak", Level: finding.Note, On: guard.Prefer, Lists: guard.Notes,
-	Meaning: "The preference is recorded, but the resource has a higher score on another node, or cannot run on this one.",
-	Remedy:  "'crm explain RESOURCE' shows the scores; use --score to set a different one.",
+	Meaning: "The preference is recorded, but the resource does not move. It has a higher score on another node, or cannot run on the preferred node.",
+	Remedy:  "Run 'crm explain RESOURCE' to see the scores, and use --score to set a higher score.",
 	Judge: func(c *guard.Case) {
 		at := lookup.Homes(c.To, c.After.Plan.Placement, c.Resource)
 		if !strings.HasPrefix(c.Command.AddRule.Score, "-") && len(at) == 1 && at[0] != c.Nodes[0] {
-			remedy := fmt.Sprintf("'crm explain %s' shows the scores; use --score to set a different one", c.Resource)
+			remedy := fmt.Sprintf("'crm explain %s' shows the scores; use --score to set a different score", c.Resource)
 			pinned := *c.Command.AddRule
 			pinned.Score = static.Infinity
 			if c.Home(c.With(c.To, state.Command{AddRule: &pinned}), c.Resource) != pinned.Node {
-				remedy = fmt.Sprintf("no score can move it to %s, and 'crm explain %s %[1]s' shows why", pinned.Node, c.Resource)
+				remedy = fmt.Sprintf("it cannot move to %s regardless of the score; see 'crm explain %s %[1]s'", pinned.Node, c.Resource)
 			}
 			c.Report(c.Resource, at[0], "%s stays on %s for now: %s", c.Resource, at[0], cmp.Or(earlierPreference(c, at[0]), remedy))
 		}

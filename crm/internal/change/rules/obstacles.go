@@ -26,7 +26,7 @@ import (
 // other changes the cluster goes on to the next one.
 var StartImpossible = guard.Rule{
 	Code: "start-impossible", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart, Later: true,
-	Meaning: "A running resource would stop, and the nodes that could take it lack something that it needs: a program, a user, a secret, a device.",
+	Meaning: "A running resource would stop and could not start again, because every eligible node lacks a prerequisite such as a program, user, secret or device.",
 	Remedy:  "Install the missing prerequisite on that node, then repeat the change.",
 	Judge: func(c *guard.Case) {
 		found := guard.Shared(c, FindObstacles)
@@ -195,7 +195,7 @@ func (o *Obstacles) askNode(c *guard.Case, node string, resources map[string]boo
 		limit = inquiry.LongLimit
 	}
 	if why, n := c.Answers.Put(round, limit)[node], c.From.Nodes[node]; why != "" && n != nil && n.Phase == state.PhaseMember {
-		o.doubt("", node, "it is not known whether %s can run the resources that would start there: %s", node, why)
+		o.doubt("", node, "could not check whether %s can run the resources that would start there: %s", node, why)
 	}
 	for _, text := range round.Unchecked() {
 		o.doubt("", node, "%s", inquiry.Discreet(c.To, text))

@@ -9,8 +9,8 @@ import (
 
 // The configuration has long had these dangers. The rules find the change with which the harm comes.
 var (
-	LeavesDisk    = parts(lint.MountRemoved, "%s would run on %s without %s, on that node's own disk: put both into one group, %[3]s first")
-	LeavesPath    = parts(lint.PathOnMount, "%s would run on %s without %s, which has its files: put both into one group, %[3]s first")
+	LeavesDisk    = parts(lint.MountRemoved, "%s would run on %s without %s, and use the local disk instead: put both into one group, %[3]s first")
+	LeavesPath    = parts(lint.PathOnMount, "%s would run on %s without its file system %s: put both into one group, %[3]s first")
 	LeavesService = parts(lint.UntiedAddress, "%s would be on %s without %s, so its clients reach no service: put both into one group")
 )
 

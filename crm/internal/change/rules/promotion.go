@@ -32,7 +32,7 @@ var PromotionDegraded = guard.Rule{
 // PromotionUnnotified finds a promotion of an instance whose notification has failed.
 var PromotionUnnotified = guard.Rule{
 	Code: "promotion-after-failed-notification", Level: finding.NeedsForce, Lists: guard.Doubts,
-	Meaning: "The change would promote an instance whose notification failed. Many agents set up replication in a notification, so the instance may lack data.",
+	Meaning: "The change would promote a clone instance whose notify action failed. Many agents set up replication in that action, so the instance may be missing data.",
 	Remedy:  "Fix the cause and restart the instance. If it has all data, run 'crm resource cleanup' or use -F.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Moves {
@@ -89,7 +89,7 @@ var FollowerUnmanaged = guard.Rule{
 				case followers[name] && p.Node == from[0]:
 					c.Report(name, p.Node, "%s is unmanaged or in maintenance, and would stay on %s while %s is promoted on %s", name, p.Node, m.Resource, to[0])
 				case name == m.Resource && lookup.Notifies(state.FindResource(config, lookup.CloneOf(config, name))) && !db.KeepsRecord(state.FindResource(config, name)):
-					c.Report(name, p.Node, "%s is in maintenance on %s, and would not be notified of the promotion on %s: it may follow %s until it restarts", name, p.Node, to[0], from[0])
+					c.Report(name, p.Node, "%s is in maintenance on %s, and would not be notified of the promotion on %s: it may keep replicating from %s until it restarts", name, p.Node, to[0], from[0])
 				}
 			}
 		}

@@ -39,7 +39,7 @@ var RestartImpossible = guard.Rule{
 		case !stops:
 			c.Report(name, "", "%s cannot be stopped now: see 'crm explain %[1]s'", name)
 		case stuck >= 0:
-			c.Report(name, "", "%s would not start again now, so it is not stopped: %s", name, blocked[stuck].Reasons[0].Text)
+			c.Report(name, "", "%s was not stopped, because it could not be started again now: %s", name, blocked[stuck].Reasons[0].Text)
 		}
 	},
 }
@@ -109,7 +109,7 @@ var StartRetried = guard.Rule{
 		retried := decide.RetriedOn(c.After.Plan, c.To)
 		for _, m := range c.Moves {
 			if nodes := retried[m.Resource]; len(nodes) > 0 {
-				c.Report(m.Resource, "", "%s may start again automatically: its start has failed on %s, and is retried while it runs nowhere", m.Resource, strings.Join(nodes, ", "))
+				c.Report(m.Resource, "", "%s may start again automatically: it failed to start on %s, and the cluster retries until it is running", m.Resource, strings.Join(nodes, ", "))
 			}
 		}
 	},
@@ -123,7 +123,7 @@ var MemberStaysStopped = guard.Rule{
 	Judge: func(c *guard.Case) {
 		state.EachResource(&policy.Config{Resources: state.FindResource(c.To.Config.Policy, c.Resource).Children}, func(member *policy.Resource) {
 			if c.To.Settings.Resources[member.ID].TargetRole == "" && state.StoppedByText(c.To.Config.Policy, member) {
-				c.Report(member.ID, "", "%s stays stopped by its own target-role: 'crm resource start %[1]s' starts it", member.ID)
+				c.Report(member.ID, "", "%s stays stopped because of its own target-role: start it with 'crm resource start %[1]s'", member.ID)
 			}
 		})
 	},

@@ -14,12 +14,12 @@ import (
 // ShutdownUnclean finds a node that cannot leave with the others.
 var ShutdownUnclean = guard.Rule{
 	Code: "shutdown-unclean", Level: finding.NeedsForce, On: guard.Shutdown,
-	Meaning: "A node is lost and not fenced, so the state of its resources is unknown. The cluster would stop halfway and wait for its fencing; in maintenance the node would be fenced after the next start.",
-	Remedy:  "Wait for the fencing. Or switch the machine off, and run 'crm node confirm-off NODE'.",
+	Meaning: "A node is lost and not fenced, so the state of its resources is unknown. If you stop the cluster now, the shutdown will stall until that node is fenced. If the cluster is in maintenance, the node will instead be fenced after the cluster next starts.",
+	Remedy:  "Wait until the node has been fenced. Alternatively, switch the machine off and run 'crm node confirm-off NODE'.",
 	Judge: func(c *guard.Case) {
 		for _, name := range mapkeys.Sorted(c.From.Nodes) {
 			if c.From.Nodes[name].Phase == state.PhaseLost {
-				c.Report("", name, "%s is lost and not fenced, so it cannot stop with the other nodes; once it is off: crm node confirm-off %[1]s", name)
+				c.Report("", name, "%s is lost and not fenced, so it cannot stop with the other nodes; switch it off, then run: crm node confirm-off %[1]s", name)
 			}
 		}
 	},
@@ -40,12 +40,12 @@ var ShutdownBreaksRoll = guard.Rule{
 // ShutdownFewerVoters finds a node whose vote is suspended, and which therefore cannot help to start the cluster again.
 var ShutdownFewerVoters = guard.Rule{
 	Code: "shutdown-fewer-voters", Level: finding.Ask, On: guard.Shutdown,
-	Meaning: "A fenced node has no vote until it has been back for 10 s. After a stop, the cluster starts only with a majority of the other nodes.",
-	Remedy:  "Bring the node back first, or boot the others after the stop.",
+	Meaning: "A fenced node does not count towards quorum until it has been back online for 10 s. If you stop the cluster now, it can start again only when a majority of the other nodes are up.",
+	Remedy:  "Bring the fenced node back online before you stop the cluster. Otherwise, make sure to boot the other nodes when you start the cluster again.",
 	Judge: func(c *guard.Case) {
 		for _, m := range c.Cluster.Members {
 			if m.Rests {
-				c.Report("", m.Name, "%s has no vote since it was fenced: the next start needs a majority of the other nodes", m.Name)
+				c.Report("", m.Name, "%s lost its vote when it was fenced: a majority of the other nodes must be up to start the cluster again", m.Name)
 			}
 		}
 	},

@@ -22,7 +22,7 @@ import (
 // UnmountsUnmanaged finds a stop that ends an unmanaged resource, or whose start has to wait for one.
 var UnmountsUnmanaged = guard.Rule{
 	Code: "harms-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart | guard.Stop,
-	Meaning: "The change causes an outage because a resource is unmanaged. Either it unmounts the unmanaged resource's file system, which kills that resource's processes, or it stops another resource that cannot start again until the unmanaged resource does.",
+	Meaning: "The change causes an outage that involves an unmanaged resource. If the change unmounts a file system that the unmanaged resource uses, the resource's processes are killed and not restarted. If the change stops a resource that depends on the unmanaged resource, the dependent resource cannot start again until the unmanaged resource has started.",
 	Remedy:  "Let the cluster manage that resource first.",
 	Judge: func(c *guard.Case) {
 		if !slices.ContainsFunc(c.Running, runsAlone) {
@@ -62,7 +62,7 @@ func (u undercut) kills() bool {
 }
 
 func (u undercut) String() string {
-	text := fmt.Sprintf("%s stops on %s, and %s, which needs it, is unmanaged or in maintenance", state.BaseName(u.stop.Resource), u.stop.Node, state.BaseName(u.skipped.Resource))
+	text := fmt.Sprintf("%s stops on %s, but the dependent resource %s is unmanaged or in maintenance", state.BaseName(u.stop.Resource), u.stop.Node, state.BaseName(u.skipped.Resource))
 	if u.kills() {
 		return text + ": the unmount kills its processes, and they are not restarted"
 	}

@@ -110,7 +110,7 @@ func (r *run) notePositions(ctx context.Context) {
 			return
 		}
 		if err := r.Note(ctx, r.positions()); err != nil && ctx.Err() == nil {
-			r.Log.Warn("alerts were sent, but not recorded as sent: another leader may send them again", "error", err)
+			r.Log.Warn("could not record that alerts were sent: they may be sent again after a leader change", "error", err)
 		}
 	}
 }

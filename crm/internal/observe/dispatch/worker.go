@@ -202,7 +202,7 @@ func (l *Losses) Warnings(now time.Time) (lines []string) {
 	defer l.mu.Unlock()
 	for _, one := range l.last {
 		if now.Sub(one.at) < lossTold {
-			lines = append(lines, fmt.Sprintf("it could not deliver an event to the alert %s within the last hour; run 'crm alert test %[1]s' there", one.alert))
+			lines = append(lines, fmt.Sprintf("the alert %s could not be delivered within the last hour; run 'crm alert test %[1]s' on that node", one.alert))
 		}
 	}
 	slices.Sort(lines)

@@ -106,7 +106,7 @@ func caveats(st *state.State, c apitypes.Cluster, x *policy.Explanation, parts m
 	var out []string
 	for _, target := range mapkeys.Sorted(st.Fencing) {
 		if f := st.Fencing[target]; f.LastError != "" && len(x.Actions) > 0 {
-			out = append(out, fmt.Sprintf("Fencing of %s keeps failing (%s). Its resources wait until it succeeds, or you switch %s off and run 'crm node confirm-off %s'.", target, f.LastError, target, target))
+			out = append(out, fmt.Sprintf("Fencing of %s keeps failing (%s). Failover waits until fencing succeeds, or you switch %s off and run 'crm node confirm-off %s'.", target, f.LastError, target, target))
 		}
 	}
 	return out

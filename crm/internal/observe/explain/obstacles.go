@@ -104,7 +104,7 @@ func WhyNot(st *state.State, c apitypes.Cluster, moving *decide.Decision, name, 
 		}
 	}
 	if len(why) == 0 {
-		return "the policy places it elsewhere"
+		return "the placement policy selects another node"
 	}
 	text := strings.Join(why, "; ")
 	if steps := x.Advice[node]; len(steps) > 0 && !slices.Equal(steps[0].Command, []string{"resource", "move", name, node}) {
@@ -124,12 +124,12 @@ func pinned(st *state.State, placement []policy.Placement, name, node string, no
 	}
 	for _, k := range c.Constraints {
 		if l := k.Location; l != nil && strings.HasPrefix(l.ID, "cli-prefer-") && holds(l.Resource, l.Node) {
-			return fmt.Sprintf("location %s%s is left over from a move under Pacemaker, and pins the resource: 'crm resource clear %s' deletes it", l.ID, inBrackets(l.Pos), l.Resource)
+			return fmt.Sprintf("location %s%s is left over from a move under Pacemaker, and pins the resource: delete the constraint with 'crm resource clear %s'", l.ID, inBrackets(l.Pos), l.Resource)
 		}
 	}
 	for _, r := range st.Settings.Rules {
 		if r.Resource != name && r.Pins(r.Resource) && r.InForce(now) && holds(r.Resource, r.Node) {
-			return fmt.Sprintf("a setting holds %s on %s with the score INFINITY: 'crm resource clear %[1]s %[2]s' removes it", r.Resource, r.Node)
+			return fmt.Sprintf("a manual preference pins %s to %s with the score INFINITY: remove the preference with 'crm resource clear %[1]s %[2]s'", r.Resource, r.Node)
 		}
 	}
 	return ""

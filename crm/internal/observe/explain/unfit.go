@@ -29,7 +29,7 @@ func heedUnfit(x *Explanation, st *state.State, now time.Time) {
 			return lookup.Touches(c, moved, map[string]bool{u.Resource: true}) || lookup.Colocated(c, moved, u.Resource)
 		}
 		if (u.Why == fault.CannotStart || u.Why == fault.SecretMissing) && slices.ContainsFunc(x.Advice[u.Node], brings) {
-			x.Advice[u.Node] = slices.Insert(x.Advice[u.Node], 0, advice.Change{Text: "first provide what " + u.Resource + " lacks on " + u.Node + " (see crm status)"})
+			x.Advice[u.Node] = slices.Insert(x.Advice[u.Node], 0, advice.Change{Text: "first provide the missing prerequisites of " + u.Resource + " on " + u.Node + " (see crm status)"})
 		}
 	}
 }

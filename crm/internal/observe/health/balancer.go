@@ -136,11 +136,11 @@ const (
 )
 
 var balancerCodes = []finding.Explanation{
-	{Code: AddressUnserved, Meaning: "An address is on a node where its virtual server does not run, so its clients reach no server.", Remedy: "End the maintenance of the resource that did not move, or move the other resource back."},
-	{Code: AddressWithoutVIP, Meaning: "A virtual server runs with a vip, but balances an address that no resource configures. This is usually a typo.", Remedy: "Correct the address of the virtual server or of the vip."},
-	{Code: NoGoodServer, Meaning: "All servers of a virtual server have failed or are drained.", Remedy: "Fix a server, or end a drain. 'crm lb status' shows the reason for each server."},
+	{Code: AddressUnserved, Meaning: "A virtual IP address and its virtual server are on different nodes, so clients cannot reach any backend server.", Remedy: "End the maintenance of the resource that did not move, or move the other resource back."},
+	{Code: AddressWithoutVIP, Meaning: "A virtual server is colocated with a vip resource, but listens on a different address, which no resource configures. This is usually a typo.", Remedy: "Correct the address of the virtual server or of the vip."},
+	{Code: NoGoodServer, Meaning: "All servers of a virtual server have failed or are drained.", Remedy: "Repair a failed server, or return a drained server to service with 'crm lb ready'. 'crm lb status' shows why each server is unavailable."},
 	{Code: ServerFailed, Meaning: "A server fails its checks and gets no new connections.", Remedy: "Fix the server. It returns automatically when its checks pass."},
-	{Code: Untied, Meaning: "No constraint keeps a virtual server with the vip that holds its address, and they run on different nodes.", Remedy: "Give the virtual server 'with = [VIP]', or put both into a group."},
+	{Code: Untied, Meaning: "A virtual server and the vip resource that provides its address run on different nodes, because no constraint keeps them together.", Remedy: "Give the virtual server 'with = [VIP]', or put both into a group."},
 }
 
 // unservedAddresses finds the virtual servers that could not follow their address, and those that failures have left
@@ -191,7 +191,7 @@ func (b *builder) failedServers() {
 	for _, vs := range b.out.VirtualServers {
 		name := vs.Resource
 		if vs.Outdated && slices.ContainsFunc(b.out.Resources, func(r apitypes.Resource) bool { return unmanagedIn(r, name) }) {
-			b.warn(Deferred, "a change of %s waits for the end of its maintenance; 'crm lb %[1]s' shows the servers in use", name).about(name, "")
+			b.warn(Deferred, "a change to %s is deferred until its maintenance ends; 'crm lb %[1]s' shows the servers in use", name).about(name, "")
 		}
 		if failed := failedOf(vs); len(failed) == 1 {
 			b.warn(ServerFailed, "server %s of %s has failed: %s", failed[0].Name, name, failed[0].Reason).about(name, "").since(lookup.Time(failed[0].Since))
@@ -218,7 +218,7 @@ func (b *builder) addressesWithoutVIP() {
 			continue
 		}
 		if i := slices.IndexFunc(vips, func(r *policy.Resource) bool { return lb.WithVirtualServers(c, r.ID)[vs.Resource] }); i >= 0 {
-			b.warn(AddressWithoutVIP, "%s balances %s, which no vip provides, so clients may not reach it; %s has %s",
+			b.warn(AddressWithoutVIP, "%s listens on %s, which no vip provides, so it may be unreachable; the address of %s is %s",
 				vs.Resource, vs.Address, vips[i].ID, strings.Join(lb.AddressesOf(vips[i]), ", ")).about(vs.Resource, "")
 		}
 	}
@@ -238,7 +238,7 @@ func (b *builder) untiedVirtualServers() {
 			}
 			here, there := only(mapkeys.Sorted(b.state.Instances(vs.ID))), only(mapkeys.Sorted(b.state.Instances(vip.ID)))
 			if here != "" && there != "" && here != there && !tied(c, vs.ID, vip.ID) {
-				b.critical(Untied, "%s runs on %s and its address %s on %s, so no client reaches it: give it with = [%s]", vs.ID, here, address, there, vip.ID).about(vs.ID, here)
+				b.critical(Untied, "%s is unreachable, because it runs on %s while its address %s is on %s: add 'with = [%s]' to the virtual server", vs.ID, here, address, there, vip.ID).about(vs.ID, here)
 			}
 		})
 	})

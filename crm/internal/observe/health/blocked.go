@@ -32,7 +32,7 @@ func (b *builder) listStranded() {
 			}
 			switch {
 			case p.Unmanaged && !n.Maintenance:
-				text += "; not managed (maintenance), so the fencing alone starts nothing"
+				text += "; not managed (maintenance), so it will stay stopped even after fencing"
 			case !p.Unmanaged && !b.wantedBeside(p):
 				continue
 			}

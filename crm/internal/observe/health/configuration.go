@@ -33,7 +33,7 @@ func (b *builder) riskyOptions() {
 
 func (b *builder) notConfigured() {
 	if b.state.Config.Version == 0 && b.joined() {
-		b.warn(NotConfigured, "nothing is configured yet: 'crm apply FILE'")
+		b.warn(NotConfigured, "nothing is configured yet: run 'crm apply FILE'")
 	}
 }
 

@@ -75,7 +75,7 @@ func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string 
 	case r.Primary == "" || len(roles) == 0 || len(b.state.Nodes) < 2:
 		return ""
 	case roles[r.Primary] == "" && !scored:
-		return fmt.Sprintf("%s has no primary, as the replicas that run may lack what was committed on %s: %s",
+		return fmt.Sprintf("%s has no primary, because the running replicas may be missing commits from %s: %s",
 			c.ID, r.Primary, b.bringBack(c.ID, r.Primary))
 	case roles[r.Primary] == policy.RolePromoted && !unmanaged[r.Primary] && len(r.Replicas) > 0 && !slices.ContainsFunc(r.Replicas, func(node string) bool { return !unmanaged[node] }):
 		return fmt.Sprintf("no replica of %s may take over from %s until the maintenance of %s has ended", c.ID, r.Primary, strings.Join(r.Replicas, " or "))
@@ -87,7 +87,7 @@ func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string 
 		switch {
 		case node == r.Primary:
 		case roles[node] == "":
-			why = append(why, "none runs on "+node+" ("+b.bringBack(c.ID, node)+")")
+			why = append(why, "no replica runs on "+node+" ("+b.bringBack(c.ID, node)+")")
 		case lookup.DegradedOn(b.state, c.ID, node) != "": // its own finding says why
 			why = append(why, "the replica on "+node+" is not ready")
 		case unmanaged[node]:
@@ -105,7 +105,7 @@ func (b *builder) bringBack(resource, node string) string {
 		return "bring " + node + " back"
 	}
 	if b.state.Settings.Nodes[node].Quarantine != "" {
-		return "crm node online " + node + ", or wait: an automatic standby ends by itself after 30 s without a primary"
+		return "crm node online " + node + ", or wait: automatic standby ends when there has been no primary for 30 s"
 	}
 	if slices.ContainsFunc(b.out.Nodes, func(n apitypes.Node) bool { return n.Name == node && n.Standby }) {
 		return "crm node online " + node

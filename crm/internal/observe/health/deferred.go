@@ -159,7 +159,7 @@ func few(list []string, separator string) string {
 
 // OwedText is a sentence about deferred actions.
 func OwedText(actions []policy.Action) string {
-	return "once nothing is in maintenance or unmanaged, the cluster " + Deeds(actions)
+	return "when management of all resources resumes, the cluster " + Deeds(actions)
 }
 
 // deferredActions notes the interruptions that follow when the maintenance ends. Nothing is wrong yet.

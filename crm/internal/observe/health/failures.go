@@ -68,9 +68,9 @@ func (b *builder) pausedRestarts() {
 		if b.keptOn(p.Resource, p.Node) && !b.decision.CutsShort(p) {
 			advice := ""
 			if slices.ContainsFunc(b.decision.Plan.Placement, func(at policy.Placement) bool { return at.Resource == p.Resource }) { // it is not cloned
-				advice = "; a lower migration-threshold would make it leave that node"
+				advice = "; lower migration-threshold to move the resource sooner"
 			}
-			b.warn(RestartPaused, "%s has failed %d times in a row on %s, and is started again there in %v%s", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second), advice).
+			b.warn(RestartPaused, "%s has failed %d times in a row on %s, and will be restarted there in %v%s", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second), advice).
 				about(p.Resource, p.Node)
 		}
 	}
@@ -80,9 +80,9 @@ func (b *builder) pausedRestarts() {
 // so nothing else in the status shows them.
 func (b *builder) flapping() {
 	for _, f := range b.decision.Flapping {
-		outcome := fmt.Sprintf("it is kept off %s until %s", f.Node, f.Until().UTC().Format(lookup.TimeFormat))
+		outcome := fmt.Sprintf("it is banned from %s until %s", f.Node, f.Until().UTC().Format(lookup.TimeFormat))
 		if b.keptOn(f.Resource, f.Node) {
-			outcome = "it stays there, because no other node is better"
+			outcome = "no better node is available for the resource"
 		}
 		b.warn(decide.Flaps, "%s is flapping on %s: it failed %d times since %s (%s); %s; after fixing the cause: crm resource cleanup %[1]s",
 			f.Resource, f.Node, f.Losses, lookup.Time(f.Since).Format(lookup.TimeFormat), f.Reason, outcome).about(f.Resource, f.Node).fix("crm resource cleanup " + f.Resource)
@@ -107,7 +107,7 @@ func (b *builder) crashLoops() {
 		served := slices.ContainsFunc(b.out.Placement, func(p policy.Placement) bool {
 			return state.BaseName(p.Resource) == name && lookup.Active(p) && !p.Failed && !looping[[2]string{name, p.Node}] && (!promotes || p.Role == policy.RolePromoted)
 		})
-		b.add(CrashLoop, criticalIf(!served), "%s fails again after each start on %s, since %s", name, l.Node, l.Since.UTC().Format(lookup.TimeFormat)).
+		b.add(CrashLoop, criticalIf(!served), "%s has failed after every start on %s since %s", name, l.Node, l.Since.UTC().Format(lookup.TimeFormat)).
 			about(name, l.Node).since(l.Since.UTC())
 	}
 }
@@ -127,7 +127,7 @@ func (b *builder) failingPromotions() {
 			continue
 		}
 		told[name] = true
-		e := b.critical(decide.PromotionFails, "%s has no promoted instance: its promotion has failed repeatedly on %s, and is tried again", name, strings.Join(nodes, ", ")).about(name, "")
+		e := b.critical(decide.PromotionFails, "%s has no promoted instance: its promotion has failed repeatedly on %s, and is being retried", name, strings.Join(nodes, ", ")).about(name, "")
 		if len(nodes) > 1 {
 			e.Text += " in turn"
 		}
@@ -137,7 +137,7 @@ func (b *builder) failingPromotions() {
 // unpromoted finds the promotable clones whose instances all run unpromoted, mostly because the agent has set no promotion score.
 func (b *builder) unpromoted() {
 	for _, name := range b.decision.Plan.Unpromoted {
-		b.critical(NotPromoted, "%s has no promoted instance, and none may be promoted now: crm explain %[1]s", name).about(name, "")
+		b.critical(NotPromoted, "%s has no promoted instance, and no instance is eligible for promotion: see crm explain %[1]s", name).about(name, "")
 	}
 }
 

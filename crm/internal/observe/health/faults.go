@@ -92,7 +92,7 @@ func (b *builder) brokenPaths() {
 type brokenPath struct{ Node, DeafTo string }
 
 func (p brokenPath) String() string {
-	return p.Node + ": it receives no heartbeats from " + p.DeafTo + ", which is a member: repair the network between them, or the loss of another node may break quorum"
+	return p.Node + ": receives no heartbeats from " + p.DeafTo + ": repair the network between these nodes; otherwise one more node failure may break quorum"
 }
 
 // BrokenPaths are those that members report.
@@ -133,7 +133,7 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 	maintenance := st.Settings.Nodes[there.Name].Maintenance
 	switch {
 	case there.Phase != state.PhaseMember:
-		return fmt.Sprintf("%s; %s ran it last and is offline, so this may be the only copy: the cluster takes it over once %s is back or fenced", here, there.Name, there.Name), false
+		return fmt.Sprintf("%s; this may be the only copy, because its last node %s is offline; the cluster adopts it once %s is back or fenced", here, there.Name, there.Name), false
 	case maintenance || st.Settings.Cluster.Maintenance || st.Unwatched[name]:
 		end := "ending the maintenance or 'crm resource manage'"
 		if st.Settings.Cluster.Maintenance {
@@ -141,11 +141,11 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 		} else if maintenance {
 			end = "'crm node ready " + there.Name + "'"
 		}
-		return fmt.Sprintf("%s; it is unmanaged on %s, so this may be the only copy: make sure that it runs only once, then %s lets the cluster take it over", here, there.Name, end), false
+		return fmt.Sprintf("%s; it is unmanaged on %s, so this may be the only copy: check that no other copy runs; %s then adopts this copy", here, there.Name, end), false
 	case !there.RunsWell(name) || changing(st, name):
-		return fmt.Sprintf("%s; it has failed or is being changed on %s, so this may be the only copy that works", here, there.Name), false
+		return fmt.Sprintf("%s; the managed copy on %s has failed or is changing state, so this may be the only working copy", here, there.Name), false
 	}
-	return fmt.Sprintf("%s runs on %s, and here too, where the cluster did not start it: %s", name, there.Name, remedy), true
+	return fmt.Sprintf("%s runs on %s, but a second copy runs here outside the cluster's control: %s", name, there.Name, remedy), true
 }
 
 // strays finds the copies that the cluster did not start. It is critical if a resource is known to run twice.

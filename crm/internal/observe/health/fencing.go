@@ -70,14 +70,14 @@ func (b *builder) fencedAndRunning() {
 func (b *builder) notBackFromFencing() {
 	for _, name := range mapkeys.Sorted(b.state.Waking) {
 		if w := b.state.Waking[name]; w.LastError != "" && b.state.Shutdown != nil {
-			b.warn(StillOff, "%s was fenced, and will be switched on when the cluster starts again or its stop is cancelled", name).on(name)
+			b.warn(StillOff, "%s was fenced, and will be switched on when the cluster starts again or the cluster shutdown is cancelled", name).on(name)
 		} else if w.LastError != "" {
 			b.warn(StillOff, "%s was fenced and is still off: %s could not switch it on (%s); if this persists, switch it on manually", name, w.Executor, w.LastError).on(name)
 		}
 	}
 	for _, name := range mapkeys.Sorted(b.state.Nodes) {
 		if n := b.state.Nodes[name]; n.Phase == state.PhaseMember && n.Unfencing.LastError != "" {
-			b.warn(UnfencingFailed, "%s has not been unfenced, so resources that its fence devices protect cannot start there: %s", name, n.Unfencing.LastError).on(name)
+			b.warn(UnfencingFailed, "%s has not been unfenced, so resources that require unfencing cannot start there: %s", name, n.Unfencing.LastError).on(name)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func (b *builder) unarmedWatchdogs() {
 
 // UnarmedText is the warning for [RestsOnUnarmed].
 func UnarmedText(node string) string {
-	return fmt.Sprintf("only its watchdog could fence %s, and the watchdog is not armed: if the node is lost, its resources cannot start elsewhere", node)
+	return fmt.Sprintf("%s can be fenced only by its watchdog, which is not armed: if the node is lost, its resources cannot start elsewhere", node)
 }
 
 // RestsOnUnarmed reports whether only a node's watchdog could fence it, and that is not armed.
@@ -193,7 +193,7 @@ func (b *builder) fenceTrials() {
 		if last := LastTrial(b.state, n.Name); last.Fault != "" && last.At > st.Proven.At && b.state.Fencing[n.Name] == nil {
 			next := "fix the cause, then run"
 			if b.state.Config.At > last.At {
-				next = "the configuration has changed since, so try again"
+				next = "the configuration has changed since then, so try again"
 			}
 			n.Unprotected = fmt.Sprintf("fencing of %s failed its last %s", n.Name, last.Kind)
 			b.warn(TrialFailed, "fencing of %s failed its last %s at %s (%s): if it is lost, its resources may not start elsewhere; %s: crm fence test %s",

@@ -56,7 +56,7 @@ func (b *builder) longInterruptions() {
 		}
 	}
 	if longest != "" {
-		b.warn(Interrupted, "%s has been unavailable since %s, and is being brought back", longest, began.Format(lookup.TimeFormat)).about(longest, "").since(began)
+		b.warn(Interrupted, "%s has been unavailable since %s, and is being recovered", longest, began.Format(lookup.TimeFormat)).about(longest, "").since(began)
 	}
 }
 

@@ -25,14 +25,14 @@ const (
 )
 
 var jobCodes = []finding.Explanation{
-	{Code: JobFailed, Meaning: "The latest run of a job that has a schedule, or follows other jobs, has failed or was missed.", Remedy: "See 'crm job log', fix the cause, and rerun the job with 'crm job run'. The finding clears after the next successful run."},
-	{Code: JobLate, Meaning: "A run has waited for a node for over a minute.", Remedy: "'crm explain job:NAME' shows why each node cannot run the job."},
-	{Code: JobOverruns, Meaning: "A run has lasted so long that three scheduled runs were skipped.", Remedy: "If the run hangs, stop it with 'crm job stop', and give the job a timeout."},
-	{Code: JobOnLost, Meaning: "A run may still be active on a lost node. It starts elsewhere only after that node is confirmed off.", Remedy: "Wait for the fencing. If no device can do it, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
+	{Code: JobFailed, Meaning: "The latest run of a scheduled job, or of a job that is triggered by other jobs, has failed or was missed.", Remedy: "See 'crm job log', fix the cause, and rerun the job with 'crm job run'. The finding clears after the next successful run."},
+	{Code: JobLate, Meaning: "A job run has been waiting for an available node for more than a minute.", Remedy: "'crm explain job:NAME' shows why each node cannot run the job."},
+	{Code: JobOverruns, Meaning: "A job has been running for so long that three of its scheduled runs were skipped.", Remedy: "If the run hangs, stop it with 'crm job stop', and give the job a timeout."},
+	{Code: JobOnLost, Meaning: "A job may still be running on a lost node. The job is restarted on another node only after the lost node is confirmed off.", Remedy: "Wait until the node has been fenced. If no device can fence the node, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
 	{Code: JobPaused, Meaning: "A job is paused: scheduled runs are skipped, and queued runs wait.", Remedy: "Run 'crm job resume NAME'."},
 	{Code: JobAhead, Meaning: "The clocks were set back after a job's last scheduled run. A scheduled time never triggers twice, so the job waits until the clocks catch up.", Remedy: "If the clocks are now correct, run 'crm job resume NAME' to restart the schedule from the current time."},
-	{Code: QueueFills, Meaning: "The queue for submitted runs is 90% full. When it is full, 'crm job submit' is refused.", Remedy: "Raise the job's limit and the option job-limit, or drop its runs with 'crm job stop'."},
-	{Code: ClockSkewed, Meaning: "A node's clock differs from the median of the members' clocks by more than five seconds. Jobs are scheduled by the median.", Remedy: "Run a time service such as chrony on all nodes."},
+	{Code: QueueFills, Meaning: "The queue for submitted runs is 90% full. When it is full, 'crm job submit' is refused.", Remedy: "Raise the job's limit and the job-limit option so that more runs execute in parallel, or cancel queued runs with 'crm job stop'."},
+	{Code: ClockSkewed, Meaning: "A node's clock differs by more than five seconds from the cluster time, which is the median of all nodes' clocks. Jobs are scheduled using the cluster time.", Remedy: "Run a time service such as chrony on all nodes."},
 }
 
 // overrun is after how many skipped firings a run may be hanging.
@@ -64,7 +64,7 @@ func (b *builder) jobs() {
 func (b *builder) job(j *jobstate.Job, told apitypes.Job) {
 	explain := "crm explain job:" + j.Name
 	if len(told.Lost) > 0 {
-		b.warn(JobOnLost, "job %s may still run on %s, and waits until that node is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
+		b.warn(JobOnLost, "job %s may still be running on %s, and is blocked until that node is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
 	}
 	if p := told.Paused; p != nil {
 		b.add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).fix("crm job resume " + j.Name)
@@ -80,9 +80,9 @@ func (b *builder) job(j *jobstate.Job, told apitypes.Job) {
 		}
 	}
 	if n := len(j.Records); n > 0 && len(j.Active) > 0 && j.Records[n-1].Result == jobstate.Skipped && j.Records[n-1].Count >= overrun && j.Records[n-1].ID > j.Active[0].ID {
-		b.warn(JobOverruns, "job %s: run %d has lasted through %d scheduled runs, which were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
+		b.warn(JobOverruns, "job %s: run %d is still active, so %d scheduled runs were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
 	}
 	if j.Ahead(b.now.UnixMilli()) && !slices.Contains(b.state.Jobs.Skewed, b.out.Node) {
-		b.warn(JobAhead, "job %s was last triggered at %s, and will not run before that time: 'crm job resume %[1]s' resets the schedule", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
+		b.warn(JobAhead, "job %s was last triggered at %s, which is in the future, and will not run until then: 'crm job resume %[1]s' resets the schedule", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
 	}
 }

@@ -41,7 +41,7 @@ func (b *builder) unmanagedAndStopped() {
 	for _, r := range b.out.Resources {
 		tell := func(role policy.Role, word string) {
 			if names := unmanagedAs(r, role); len(names) > 0 {
-				b.warn(UnmanagedStopped, "%s: %s, which will not change while unmanaged or in maintenance", strings.Join(names, ", "), word).about(r.ID, "")
+				b.warn(UnmanagedStopped, "%s: %s; the cluster does not act on resources that are unmanaged or in maintenance", strings.Join(names, ", "), word).about(r.ID, "")
 			}
 		}
 		tell(policy.RoleStopped, "stopped")
@@ -119,7 +119,7 @@ func (b *builder) keptRole(k state.Kept) policy.Role {
 
 // LeftRunningText is the warning of resources that a node did not stop when its daemon ended.
 func LeftRunningText(node, resources string) string {
-	return fmt.Sprintf("%s left the cluster without stopping %s, which may still run there unmonitored: start its daemon again, or 'crm node fence %s'", node, resources, node)
+	return fmt.Sprintf("%s left the cluster without stopping %s, which may still run there unmonitored: start the node's daemon, or run 'crm node fence %s'", node, resources, node)
 }
 
 func (b *builder) leftRunning() {

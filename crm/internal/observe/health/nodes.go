@@ -148,7 +148,7 @@ func (b *builder) whyOffline(n apitypes.Node) string {
 
 // NotJoined tells of a node that only the configuration knows: it is still to come, or has left.
 func NotJoined(name string) string {
-	return "node " + name + " is not a member: join it (crm cluster join there), or, if it is permanently gone, remove it (crm configure delete " + name + ")"
+	return "node " + name + " is not a member: run 'crm cluster join' on it, or remove it with 'crm configure delete " + name + "' if it is permanently gone"
 }
 
 // lostAndLeaving says what the resources of such nodes wait for.
@@ -158,10 +158,10 @@ func (b *builder) lostAndLeaving() {
 		switch {
 		case b.coldStartWaitsFor(n.NodeView, unseen):
 		case n.Unclean && n.Phase == string(state.PhaseLost) && n.Membership == "up" && b.state.Fencing[n.Name] != nil:
-			b.warn(AwaitsFencing, "%s is responding again, but counts as lost until its fencing finishes: until then, only resources that it reported as stopped start elsewhere", n.Name).on(n.Name)
+			b.warn(AwaitsFencing, "%s is responding again, but is still being fenced: until fencing finishes, only resources that it reported as stopped can start elsewhere", n.Name).on(n.Name)
 		case b.state.Fencing[n.Name] != nil && b.state.Fencing[n.Name].LastError == "": // BeingFenced tells of it
 		case n.Unclean && !b.unheard(n.NodeView, n.Membership):
-			b.warn(AwaitsFencing, "the state of resources on %s is unknown (%s); they start elsewhere only after fencing; only if the machine is OFF: crm node confirm-off %[1]s",
+			b.warn(AwaitsFencing, "the state of resources on %s is unknown (%s); failover waits for fencing; if you are sure the machine is OFF, run: crm node confirm-off %[1]s",
 				n.Name, n.Reason).on(n.Name)
 		}
 		if n.Leaving != "" {
@@ -187,7 +187,7 @@ func ColdStartWaits(st *state.State, c apitypes.Cluster, d *decide.Decision, now
 func (b *builder) coldStartWaitsFor(n policy.NodeView, unseen []string) bool {
 	switch until := b.awaitedUntil(n); {
 	case slices.Contains(unseen, n.Name):
-		b.warn(ColdStart, "after a cold start of the cluster, %s has not joined yet: the status shows the resources that it ran before", n.Name).on(n.Name)
+		b.warn(ColdStart, "after a cold start of the cluster, %s has not joined yet: the status shows the last known state of its resources", n.Name).on(n.Name)
 	case !until.IsZero():
 		b.warn(ColdStart, "after a cold start, the cluster waits for %s until %s before fencing it and recovering its resources; to continue now: crm node fence %[1]s",
 			n.Name, until.Format("15:04:05 MST")).on(n.Name).fix("crm node fence " + n.Name)
@@ -227,7 +227,7 @@ func (b *builder) awaitedUntil(n policy.NodeView) time.Time {
 // withheldStandbys finds the failures whose on-fail = standby the cluster does not follow.
 func (b *builder) withheldStandbys() {
 	for _, x := range b.decision.NotEmptied {
-		b.warn(StandbyWithheld, "%s failed on %s, which stays out of standby: %s; %s", x.Resource, x.Node, x.Why, x.WayOut).about(x.Resource, x.Node)
+		b.warn(StandbyWithheld, "%s failed on %s, but the node was not put into standby: %s; %s", x.Resource, x.Node, x.Why, x.WayOut).about(x.Resource, x.Node)
 	}
 }
 
@@ -264,7 +264,7 @@ func (b *builder) unmanagedAndUnserved() {
 	for _, t := range nodetest.Services(st, b.now) {
 		for _, node := range lookup.ActiveNodes(st, held, t.Resource) {
 			if !lookup.RunsOn(st, t.Script, node) && !lookup.RunsOn(st, t.Service, node) {
-				b.critical(UnmanagedUnserved, "%s is unmanaged or in maintenance on %s, and may not work: %s does not run there, and %s seems to test that service", t.Resource, node, t.Service, t.Script).
+				b.critical(UnmanagedUnserved, "%s is unmanaged or in maintenance on %s, and may not work: %s is not running there, but appears to be tested by %s", t.Resource, node, t.Service, t.Script).
 					about(t.Resource, node)
 			}
 		}

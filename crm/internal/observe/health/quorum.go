@@ -61,7 +61,7 @@ func (b *builder) quorum() {
 		b.critical(fault.Stalled, "%s", c.Stall()).on(c.Self)
 	}
 	if !c.Quorum {
-		b.critical(NoQuorum, "no quorum: nothing is started, moved or recovered here")
+		b.critical(NoQuorum, "no quorum: this node does not start, move or recover resources")
 	}
 	if c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet {
 		b.add(CannotGoOnAlone, criticalIf(c.Alone != apitypes.AloneNotYet), "%s", c.Takeover())
@@ -114,7 +114,7 @@ func (b *builder) missingVoters() {
 		if 2*len(away) < len(c.Members) {
 			text += " (a node that was fenced or has just joined may have no vote yet)"
 		}
-		b.warn(VotersMissing, "%s: start the daemon or the machine there, or repair the network", text)
+		b.warn(VotersMissing, "%s: start the missing nodes or their daemons, or repair the network", text)
 	}
 	if e := b.warn(VotersMissing, "%s", c.WithoutQuorum()); c.Alone != "" {
 		e.Level = finding.Note // CannotGoOnAlone says the same
@@ -133,6 +133,6 @@ func (b *builder) noSpareVote() {
 		}
 	}
 	if b.cluster.Quorum && b.cluster.Voters > 2 && len(needed) > 0 && len(away) > 0 {
-		b.warn(NoSpareVote, "without %s the cluster needs all of %s: if one more node stops, all services stop; start %[1]s first", strings.Join(away, ", "), strings.Join(needed, ", "))
+		b.warn(NoSpareVote, "without %s, quorum requires all of %s: if one more node stops, all services stop; start %[1]s first", strings.Join(away, ", "), strings.Join(needed, ", "))
 	}
 }

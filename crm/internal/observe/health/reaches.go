@@ -30,7 +30,7 @@ func (b *builder) unreachedAddresses() {
 			}
 		}
 		if unable := nodes[reach.Unable]; unable != nil {
-			b.warn(decide.NotReached, "%s is not tested on %s: the daemon may not send pings there", address, plain.Few(unable, 4))
+			b.warn(decide.NotReached, "%s is not tested on %s: the daemon does not have permission to send pings", address, plain.Few(unable, 4))
 		}
 		if nodes[reach.No] != nil {
 			b.unreached(address, needing, nodes[reach.No], len(nodes[reach.Yes])+len(nodes[reach.Unsure]) == 0)

@@ -87,7 +87,7 @@ func (b *builder) listSettings() {
 		case m.Returns:
 			text = name + " restarts, and is promoted on " + m.Node + " again"
 		case m.Holds && !lookup.Promotable(b.state.Config.Policy, name):
-			text, expires = name+" stays on "+m.Node+", where it was moved, and is excluded from rebalancing", time.Time{}
+			text, expires = name+" was moved to "+m.Node+", and is excluded from rebalancing", time.Time{}
 		case m.Holds:
 			text, expires = name+" stays promoted on "+m.Node+", though the scores favour another node", time.Time{}
 		}
@@ -123,11 +123,11 @@ func (b *builder) resourceSetting(name string, set state.ResourceSetting) {
 	case policy.IsTrue(set.Maintenance):
 		add("maintenance", name+" is in maintenance", "crm resource maintenance "+name+" off")
 	case set.Maintenance != "":
-		add("maintenance", name+" is kept out of maintenance", "crm resource maintenance "+name+" off")
+		add("maintenance", name+" has maintenance explicitly turned off", "crm resource maintenance "+name+" off")
 	}
 	switch {
 	case policy.IsTrue(set.Managed):
-		add("managed", name+" is managed, whatever the configuration says", b.undo(name, "is-managed", true, "crm resource manage "+name))
+		add("managed", name+" is managed, overriding the configuration", b.undo(name, "is-managed", true, "crm resource manage "+name))
 	case set.Managed != "":
 		add("managed", name+" is not managed", "crm resource manage "+name)
 	}

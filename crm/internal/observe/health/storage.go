@@ -56,7 +56,7 @@ func (b *builder) mirrors() {
 			case served || p.Unmanaged || b.awaitsPromotion(v.Primitive):
 				b.warn(MirrorDegraded, "%s is not redundant: %s", v.Primitive, why).about(v.Primitive, p.Node)
 			default:
-				b.critical(MirrorOutdated, "%s is not promoted, because %s: bring its peer back, or see 'crm explain %s'", v.Primitive, why, MirrorOutdated).about(v.Primitive, p.Node)
+				b.critical(MirrorOutdated, "%s is not promoted, because %s: bring the peer node back online, or see 'crm explain %s'", v.Primitive, why, MirrorOutdated).about(v.Primitive, p.Node)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func (b *builder) fillingStore() {
 	}
 	fills := func(bytes, quota int64) bool { return quota > 0 && 10*bytes >= 9*quota }
 	if fills(s.Bytes, s.Quota) {
-		b.warn(StoreFills, "the store has used %d%% of %s, beyond which applications cannot write: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
+		b.warn(StoreFills, "the store has used %d%% of %s; writes fail when it is full: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
 	}
 	for _, space := range s.Spaces {
 		if fills(space.Bytes, space.Quota) {

@@ -272,7 +272,7 @@ func endedAlone(after *state.State, e Event, reason string) Event {
 		return e
 	}
 	last, _ := n.History[e.Resource].LastRecord(e.Resource)
-	e.Why = "that was at " + time.Unix(last.LastChange, 0).UTC().Format("2006-01-02 15:04:05 MST") + ", when " + e.Node + " had no quorum"
+	e.Why = "this happened at " + time.Unix(last.LastChange, 0).UTC().Format("2006-01-02 15:04:05 MST") + ", when " + e.Node + " had no quorum"
 	return e
 }
 

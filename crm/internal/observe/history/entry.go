@@ -85,9 +85,9 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 	case e.Kind == Change && cmd.Cleanup != nil:
 		e.Why = whyCleaned(before, cmd)
 	case e.Turn == StandbyOff && (cmd.StepRoll != nil || cmd.SteerRoll != nil):
-		e.Why = "automatic: the roll has ended the standby that it had set"
+		e.Why = "automatic: the rolling change has taken the node out of standby again"
 	case e.Turn == StandbyOff && before.Settings.Nodes[e.Node].Quarantine != "" && cmd.Term != 0:
-		e.Why = "automatic: the node was in standby after repeated fencing, and a service has no other node"
+		e.Why = "automatic: the node was in standby after repeated fencing, but a service cannot run on any other node"
 	case e.Kind == Node && cmd.Join != nil && cmd.Join.Crashed:
 		e.Why = "the previous daemon crashed or was killed"
 	case e.Turn == Joined && before.Nodes[e.Node] != nil && after.Nodes[e.Node] != nil:
@@ -119,19 +119,19 @@ func whyCleaned(before *state.State, cmd *state.Command) string {
 	case cmd.Term == 0 && cmd.By == c.Node && c.Operation != "" && before.Nodes[cmd.By] != nil:
 		return "automatic: a missing prerequisite is available again"
 	case cmd.Term == 0 && cmd.By == c.Node && c.Forget && before.Nodes[cmd.By] != nil:
-		return "automatic: a link or secret that it needs there is gone"
+		return "automatic: a network link or secret that the resource needs is missing on the node"
 	case cmd.Term == 0:
 		return ""
 	case c.Forget:
-		return "automatic: its recorded state on that node is out of date"
+		return "automatic: the resource's recorded state on the node is out of date"
 	case c.Operation == "" && milli(cmd.At).Sub(milli(before.Config.At)).Abs() < justNow:
 		return "automatic: the configuration has changed"
 	case c.Operation == "":
-		return "automatic: its failure has expired, or its configuration has changed"
+		return "automatic: the failure has expired, or the resource's configuration has changed"
 	case c.Operation == policy.TaskStart+"_0":
-		return "automatic: it runs nowhere, so its start is tried again"
+		return "automatic: the resource is not running on any node, so the start is retried"
 	}
-	return "automatic: it was stopped for lack of quorum, and had not failed"
+	return "automatic: the resource was stopped because quorum was lost, not because it failed"
 }
 
 // unaudited is the event of a command that leaves no line in the audit.

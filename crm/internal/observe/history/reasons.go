@@ -25,14 +25,14 @@ func reasons(s *state.State, a *policy.Action) string {
 		switch {
 		case r.Object == "move-"+kept.Resource && (kept.Returns || kept.Holds): // no constraint that anybody wrote
 			if text = ""; a.Task == policy.TaskPromote {
-				text = "it was promoted there before its restart"
+				text = "the resource was promoted on this node before its restart"
 			}
 		case r.Rule == "failed": // the failure has a line of its own
 			text = "it had failed"
 		case r.Rule == "node-lost" && a.Task == policy.TaskStart && a.HistoryID != a.Resource && strings.Contains(a.Resource, ":"):
 			text = wasNotRunning // instances that are alike swap their numbers: it may never have run on the lost node
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && awaited(s, a):
-			text = "it had to stop there, and can run again"
+			text = "the resource was stopped temporarily, and can run on this node again"
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && banJustEnded(s, a):
 			text = "the ban from " + a.Node + " has expired"
 		case move.Node != "" && (slices.Contains(outweighed, r.Rule) || r.Rule == "location" && begins(a.Task)):
@@ -96,7 +96,7 @@ func inPastTense(s *state.State, task string, r policy.Reason) string {
 		case n.Fenced:
 			return "it ran on " + r.Object + ", which has been fenced"
 		}
-		return "it ran on " + r.Object + ", which was lost for a while"
+		return "it ran on " + r.Object + ", which was temporarily lost"
 	case r.Case == policy.CaseDeviceStarts:
 		return "it waited for the fence device " + r.Object
 	case r.Case == policy.CaseNotRunning:

@@ -136,7 +136,7 @@ func (s *Store) tell(err error) {
 	s.disk.Lock()
 	defer s.disk.Unlock()
 	if err != nil && !s.broken {
-		s.log.Error("the history of the cluster could not be written: 'crm history' will lack a part of it on this node", "error", err)
+		s.log.Error("cannot write the cluster history: some events will be missing from 'crm history' on this node", "error", err)
 	}
 	s.broken = err != nil
 }

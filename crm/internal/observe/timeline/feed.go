@@ -33,7 +33,7 @@ func (t *Teller) Follow(ctx context.Context, q apitypes.EventsQuery) (*Feed, err
 	if q.After != "" {
 		var ok bool
 		if f.cursor, ok = history.ParseCursor(q.After); !ok {
-			return nil, apitypes.Errorf(apitypes.BadRequest, "%.40q is not a cursor: use one that /v1/events has sent, or 0 for the oldest event that is kept", q.After)
+			return nil, apitypes.Errorf(apitypes.BadRequest, "%.40q is not a cursor: use a cursor returned by /v1/events, or 0 to start at the oldest available event", q.After)
 		}
 		if err := f.checkCursor(ctx); err != nil {
 			return nil, err
@@ -102,7 +102,7 @@ func (f *Feed) checkCursor(ctx context.Context) error {
 	}
 	if ahead(f.backend.State()) {
 		if st, ok := backend.Fresh(ctx, f.backend); ok && ahead(st) {
-			return apitypes.Errorf(apitypes.BadRequest, "the cursor %v lies after the end of this cluster's log: it comes from another cluster", f.cursor)
+			return apitypes.Errorf(apitypes.BadRequest, "the cursor %v is beyond the end of this cluster's log, so it must come from another cluster", f.cursor)
 		}
 	}
 	switch _, err := f.past.Next(f.cursor); {
@@ -160,7 +160,7 @@ func (f *Feed) cross(page history.Page) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events for log entries %d to %d and skips them: to get them, query another node with the cursor %v",
+	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s skipped log entries %d to %d, because its history may be incomplete: to get their events, query another node with the cursor %v",
 		f.backend.Self(), max(page.Gap.After.Index, f.cursor.Index)+1, page.Gap.Until.Index, f.cursor))
 	f.add(events)
 	f.cursor, f.gapSince = next, time.Time{}
@@ -182,7 +182,7 @@ func (f *Feed) tellQuorum() {
 func Events(b backend.Extended, q apitypes.HistoryQuery) ([]history.Event, error) {
 	st, past := b.State(), b.Past()
 	if q.Whole && lackedBy(q, st, past) {
-		return nil, apitypes.Errorf(apitypes.Gone, "node %s may lack events of that part of the log", b.Self())
+		return nil, apitypes.Errorf(apitypes.Gone, "node %s may be missing events in the requested range of the log", b.Self())
 	}
 	which := selects(q, st)
 	events, err := past.Select(history.Query{After: q.After, Until: q.Until, Since: q.Since, Limit: q.Limit, Which: which})

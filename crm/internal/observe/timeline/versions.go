@@ -44,7 +44,7 @@ func tellVersions(b backend.Extended, events []history.Event) error {
 		}
 		old, _ := config.Decode(apitypes.SetOf(before), config.Options{NoLints: true})
 		dec, _ := config.Decode(apitypes.SetOf(e.Version.Documents), config.Options{NoLints: true})
-		events[i].Why = fmt.Sprintf("%s; see it: crm history diff %d %d; undo it and all later versions: crm rollback %d", changedObjects(config.Diff(old, dec)), now-1, now, now-1)
+		events[i].Why = fmt.Sprintf("%s; to view the change: crm history diff %d %d; to undo it and all later changes: crm rollback %d", changedObjects(config.Diff(old, dec)), now-1, now, now-1)
 	}
 	return nil
 }

@@ -146,7 +146,7 @@ func (d describer) unfit(i apitypes.Instance) string {
 	case Replicates(d.c, "async") && trait.OneSuccessor.Of(d.c):
 		return "the replica on " + i.Node + " is not known to be within max-lag of " + r.Primary
 	}
-	return "the replica on " + i.Node + " may lack what was committed on " + r.Primary
+	return "the replica on " + i.Node + " may be missing commits from " + r.Primary
 }
 
 func (d describer) attribute(node, name string) string {

@@ -38,9 +38,9 @@ func AllUnfit(st *state.State, resource string, nodes []string) bool {
 // CatchUpAdvice is for a replica in which its agent finds no fault.
 var CatchUpAdvice = map[string]string{
 	"postgres": "if this persists, see pg_stat_replication on the primary; a manually started primary does not wait for replicas",
-	"mariadb":  "if this persists, see SHOW SLAVE STATUS there; an idle primary may need one write",
-	"mysql":    "if this persists, see SHOW REPLICA STATUS there",
-	"redis":    "if this persists, see INFO replication there",
+	"mariadb":  "if this persists, run SHOW SLAVE STATUS on the replica; if the primary is idle, commit a write on it to update the status",
+	"mysql":    "if this persists, run SHOW REPLICA STATUS on the replica",
+	"redis":    "if this persists, run INFO replication on the replica",
 }
 
 // ReadReplication reads the record that the built-in agents keep in an attribute of the cluster.
@@ -106,7 +106,7 @@ func WhoMayTakeOver(st *state.State, clone, node string) string {
 	case r.Primary == "" || r.Primary == node || slices.Contains(r.Replicas, node):
 		return ""
 	case len(r.Replicas) == 0:
-		return "no replica may take over yet, which is normal just after a promotion: try again when 'crm status' names one under Replication, or see its warning"
+		return "no replica may take over yet, which is normal just after a promotion: check 'crm status', and try again when it lists a replica under Replication"
 	default:
 		return fmt.Sprintf("only %s may take over from %s; see 'crm status' for what is wrong on %s", strings.Join(r.Replicas, " or "), r.Primary, node)
 	}

@@ -67,7 +67,7 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 		e := &all[len(all)-1]
 		if len(with.Nodes[r.ID]) == 0 {
 			if len(without.Nodes[r.ID]) > 0 && without.addressStays(s, actions) {
-				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones, unless a local service listens on the port")
+				e.Resets = append(e.Resets, r.ID+" stops while its address stays up: open connections are reset, and new ones are refused unless a local service listens on the port")
 			}
 			return
 		}
@@ -81,7 +81,7 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 			e.Unserved = append(e.Unserved, why)
 		}
 		if !with.Unmanaged[r.ID] && without.brings(old) && !with.brings(s) {
-			e.Unserved = append(e.Unserved, fmt.Sprintf("%s balances %s, which no vip provides: change its address and the vip together", r.ID, s.Address))
+			e.Unserved = append(e.Unserved, fmt.Sprintf("%s listens on %s, which no vip provides: change the virtual server and its vip together", r.ID, s.Address))
 		}
 		stops := func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == id }
 		if stopped := slices.ContainsFunc(actions, stops); stopped && id != r.ID {
@@ -89,16 +89,16 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 		} else if stopped && old.Adopts() && (s.Address != old.Address || !s.Adopts()) {
 			e.Resets = append(e.Resets, id+" stops and starts again, which resets all its connections")
 		} else if stopped && old.Adopts() && without.addressStays(old, actions) {
-			e.Resets = append(e.Resets, id+" stops and starts again while its address stays, which may reset all its connections")
+			e.Resets = append(e.Resets, id+" restarts while its address stays up, which may reset all its connections")
 		} else if stopped {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 			if old.Adopts() {
 				e.Adopted = true
 				if with.addressFirst(id, s, actions) {
-					e.Resets = append(e.Resets, id+" is not ordered before its address, so connections that send data between the two starts are reset")
+					e.Resets = append(e.Resets, id+" is not ordered before its address; if the address starts first, active connections are reset")
 				}
 				if c.movesSlots(s) {
-					e.Resets = append(e.Resets, id+" stops and starts again with other servers, weights or slots, which resets some of its connections")
+					e.Resets = append(e.Resets, id+" restarts with different servers, weights or slots, which resets some of its connections")
 				}
 				if text := with.sharedPort(id, s, ways()); text != "" {
 					e.Resets = append(e.Resets, text)
@@ -106,10 +106,10 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 			}
 		}
 		if gone := c.waysBackGone(); old.Adopts() && s.Adopts() && gone != "" {
-			e.Resets = append(e.Resets, fmt.Sprintf("%s leaves the group of %s: servers that use it as their gateway to the clients stop serving them, perhaps only at the next move", gone, r.ID))
+			e.Resets = append(e.Resets, fmt.Sprintf("%s leaves the group of %s: servers that use this address as their gateway will be unable to reply to clients, now or after the next move", gone, r.ID))
 		}
 		if down := c.waysBackStopped(); s.Adopts() && down != "" {
-			e.Resets = append(e.Resets, fmt.Sprintf("%s runs without %s: servers that use that address as their gateway to the clients stop serving them, at the latest after a move", r.ID, down))
+			e.Resets = append(e.Resets, fmt.Sprintf("%s runs without %s: servers that use this address as their gateway will be unable to reply to clients, now or after the next move", r.ID, down))
 		}
 		if text := c.gatewayStops(s, actions, slices.ContainsFunc(actions, stops)); text != "" {
 			e.Resets = append(e.Resets, text)
@@ -123,13 +123,13 @@ func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 		}
 		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
 		if configured, ok := Service(r); ok && edited && with.Unmanaged[r.ID] && with.Outdated(r) {
-			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: its change waits until that ends, and it keeps its current servers and checks")
+			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: it keeps its current servers and checks until the cluster manages it again")
 			e.add("after the maintenance ", c, configured)
 		}
 	})
 	for _, r := range with.VirtualServers() {
 		if with.Deleted(r.ID) && !without.Deleted(r.ID) && with.Unmanaged[r.ID] {
-			all = append(all, Effects{Resource: r.ID, Deferred: []string{r.ID + " is in maintenance or unmanaged: it keeps balancing until that ends, and then stops"}})
+			all = append(all, Effects{Resource: r.ID, Deferred: []string{r.ID + " is in maintenance or unmanaged: it keeps running, and will stop when the cluster manages it again"}})
 		}
 	}
 	return all
@@ -144,7 +144,7 @@ func (o Outlook) LeftBehind(id, address string) (why string) {
 			held = vip.ID
 		}
 		if o.Unmanaged[held] && len(here) == 1 && len(there) == 1 && here[0] != there[0] && slices.Contains(AddressesOf(vip), address) {
-			why = fmt.Sprintf("%s is on %s and its address %s on %s, so no client reaches it: %s cannot move while it is unmanaged or in maintenance", id, here[0], address, there[0], held)
+			why = fmt.Sprintf("%s is unreachable, because it is on %s while its address %s is on %s: %s cannot move while unmanaged or in maintenance", id, here[0], address, there[0], held)
 		}
 	})
 	return why
@@ -197,11 +197,11 @@ func (c change) unstartedClone(s balance.Service) string {
 	case s.Clone == "" || s.Clone == c.old.Clone || len(c.without.Members(s)) > 0 || len(c.with.members(s)) == 0:
 		return ""
 	case c.old.Clone != "" && len(c.with.members(c.old)) == 0:
-		return fmt.Sprintf("%s has no server from the stop of %s until %s has started; to avoid that, start %[3]s in an earlier change", c.id, c.old.Clone, s.Clone)
+		return fmt.Sprintf("%s will have no server between the stop of %s and the start of %s; to avoid this, start %[3]s in an earlier change", c.id, c.old.Clone, s.Clone)
 	case len(s.Checks) > 0:
-		return fmt.Sprintf("%s keeps its servers until %s passes the checks or the reload nearly times out; to be safe, start %[2]s in an earlier change", c.id, s.Clone)
+		return fmt.Sprintf("%s switches to %s when the checks pass, or just before the reload times out even if they fail; to be safe, start %[2]s in an earlier change", c.id, s.Clone)
 	}
-	return fmt.Sprintf("%s sends all clients to %s immediately after its start, and they are refused until it listens; start %[2]s in an earlier change", c.id, s.Clone)
+	return fmt.Sprintf("%s sends clients to %s as soon as it starts, so connections are refused until it is ready; start %[2]s in an earlier change", c.id, s.Clone)
 }
 
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.
@@ -223,7 +223,7 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 		e.Unserved = append(e.Unserved, when+belowQuorum(c.id, s, s.Clone != "" && s.Clone == c.old.Clone))
 	}
 	if silent := c.without.Silent(c.oldID); s.Return == c.old.Return && LeavesOnlySilent(silent, before, after) {
-		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s would have only servers that answer no client (%s)", when, c.id, strings.Join(silent, ", ")))
+		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s would have only servers that do not respond to clients (%s)", when, c.id, strings.Join(silent, ", ")))
 	}
 	if text := resets(c.id, c.old, s); text != "" && !c.without.State.HasFirstDirector(c.oldID) {
 		e.Resets = append(e.Resets, when+text)
@@ -232,16 +232,16 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 		e.Resets = append(e.Resets, fmt.Sprintf("%s%s no longer takes connections at %s %s", when, c.id, c.old.Address, closed))
 	}
 	if len(c.old.Checks) > 0 && len(s.Checks) == 0 {
-		e.Undrained = append(e.Undrained, when+c.id+" has no check any more, so a server that does not answer gets connections too")
+		e.Undrained = append(e.Undrained, when+c.id+" no longer has a health check, so failed servers will also receive connections")
 	}
 	if c.old.Sticky && s.Sticky && before.Good > 0 && !maps.Equal(shares(before), shares(after)) {
-		e.Undrained = append(e.Undrained, when+c.id+" is sticky: with this change some clients get another server from their next connection on")
+		e.Undrained = append(e.Undrained, when+c.id+" is sticky, but this change sends new connections of some clients to a different server")
 	}
 	if s.Quorum > c.old.Quorum && s.Quorum > notFailed(after) && !unplaced {
 		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d servers, but it has at most %d available", when, c.id, s.Quorum, notFailed(after)))
 	}
 	if s.Adopts() && len(members) > 0 && (!c.old.Adopts() || onlyNewMachines(before, after)) {
-		e.Undrained = append(e.Undrained, when+c.id+" has only servers whose return path to the clients is untested; checks do not cover that path, so test from a client now")
+		e.Undrained = append(e.Undrained, when+c.id+" has no server with a tested return path; health checks do not verify that replies reach clients, so test from a client now")
 	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
@@ -252,9 +252,9 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s fails its checks now, but gets connections again after this change", when, server.Name, c.id))
 		case !server.InRotation || was == server.Name && c.oldID == c.id:
 		case settings[was].Drained:
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain applies to a server name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained under the name %s in %s, but will get connections under the name %s in %s, because drains apply by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
 		case settings[was].Weight != nil && *settings[was].Weight != server.Weight:
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s was given weight %d as %s of %s, but has %d as %s of %s: a weight applies to a server name",
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s was given weight %d under the name %s in %s, but will have weight %d under the name %s in %s",
 				when, server.Endpoint(), *settings[was].Weight, was, c.oldID, server.Weight, server.Name, c.id))
 		}
 	}
@@ -324,13 +324,13 @@ func (c change) cloneStops(actions []policy.Action) string {
 	case now.Fallback != "" || len(stopping) == 0:
 		return ""
 	case all:
-		text := fmt.Sprintf("%s has no server until %s has started again: it stops on all serving nodes simultaneously, which closes their connections", c.id, c.old.Clone)
+		text := fmt.Sprintf("%s has no server until %s has started again: all instances stop simultaneously, which closes their connections", c.id, c.old.Clone)
 		if now.Quorum > 0 && now.Good >= now.Quorum {
-			text += "; " + c.id + " then loses its quorum, so it fails and is recovered like any resource"
+			text += "; " + c.id + " then has fewer servers than its quorum, and is treated as failed"
 		}
 		return text
 	}
-	return fmt.Sprintf("%s stops on %s, which closes the connections of %s there; 'crm lb drain %[3]s %[4]s --wait' lets them finish first", c.old.Clone, strings.Join(stopping, ", "), c.oldID, stopping[0])
+	return fmt.Sprintf("%s stops on %s, which closes the connections of %s there; to let them finish, first run 'crm lb drain %[3]s %[4]s --wait'", c.old.Clone, strings.Join(stopping, ", "), c.oldID, stopping[0])
 }
 
 // overridden tells of new weights in the text that do not count, because an operator has set others.
@@ -340,7 +340,7 @@ func (e *Effects) overridden(when string, c change, members []balance.Server) {
 		set := c.with.Settings(c.id)[m.Name].Weight
 		unchanged := slices.ContainsFunc(old, func(o balance.Server) bool { return o.Name == m.Name && o.Weight == m.Weight })
 		if set != nil && *set != m.Weight && !unchanged {
-			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s keeps the weight %d that was set manually, not %d: 'crm lb weight %s %s default' applies the configured one",
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s keeps its manually set weight %d; to use the configured weight %d, run 'crm lb weight %s %s default'",
 				when, m.Name, c.id, *set, m.Weight, c.id, m.Name))
 		}
 	}
@@ -359,11 +359,11 @@ func restartResets(resource string, s balance.Service, members []balance.Server,
 	}
 	const resets = " stops and starts again, which resets "
 	if len(drained) > 0 && !s.Adopts() {
-		texts = append(texts, resource+resets+"all its connections, also those that are left on the drained "+strings.Join(drained, ", "))
+		texts = append(texts, resource+resets+"all its connections, including those to drained servers: "+strings.Join(drained, ", "))
 	} else if !s.Adopts() {
 		texts = append(texts, resource+resets+"all its connections")
 	} else if len(drained) > 0 {
-		texts = append(texts, resource+resets+"the connections that are left on the drained "+strings.Join(drained, ", ")+"; 'crm lb "+resource+"' counts them")
+		texts = append(texts, resource+resets+"the remaining connections to drained servers ("+strings.Join(drained, ", ")+"); 'crm lb "+resource+"' shows how many")
 	}
 	if len(weighted) > 0 && s.Adopts() {
 		texts = append(texts, resource+resets+"some connections (to any server) that were opened before the weight was set for "+strings.Join(weighted, ", "))
@@ -379,7 +379,7 @@ func resets(resource string, old, s balance.Service) string {
 			gone = append(gone, server.Endpoint())
 		}
 	}
-	const which = "that have been idle since its last change of director, if there are any; 'ss -tn' on a server shows its connections"
+	const which = "that have been idle since it last moved between nodes; run 'ss -tn' on a server to list connections"
 	switch {
 	case !old.Adopts():
 	case old.Sticky != s.Sticky || old.Slots != s.Slots || !s.Adopts():

@@ -36,7 +36,7 @@ func notFailed(st balance.Status) int {
 func belowQuorum(resource string, s balance.Service, serversStop bool) string {
 	effect := "is degraded"
 	if serversStop {
-		effect = "fails and is recovered like any resource"
+		effect = "is treated as a failed resource"
 	}
 	return fmt.Sprintf("%s falls below its quorum of %d servers, so it %s: lower the quorum first", resource, s.Quorum, effect)
 }

@@ -35,7 +35,7 @@ func (e *Effects) ownServers(c change, s balance.Service, actions []policy.Actio
 			continue
 		}
 		what := fmt.Sprintf("%s stops on %s", resource, node)
-		e.Resets = append(e.Resets, fmt.Sprintf("%s, which closes the connections of %s to %s and refuses new ones until a check fails; 'crm lb drain %[2]s %[3]s --wait' avoids that", what, c.oldID, server.Name))
+		e.Resets = append(e.Resets, fmt.Sprintf("%s, so connections from %s to %s fail until a health check notices; to avoid this, first run 'crm lb drain %[2]s %[3]s --wait'", what, c.oldID, server.Name))
 		gone = append(gone, what+", where it serves as "+server.Name)
 	}
 	comes := func(server balance.ServerStatus) bool { // by a restart or a move

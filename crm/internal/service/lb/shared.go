@@ -13,7 +13,7 @@ import (
 func (o Outlook) sharedPort(id string, s balance.Service, ways map[netip.AddrPort]int) string {
 	for _, port := range o.serverPorts(s) {
 		if ways[port] > 1 {
-			return id + " stops and starts again, and downloads through it may hang without a reset, since several virtual addresses or ports lead to " + port.String()
+			return id + " restarts, and active downloads may hang, because several virtual addresses or ports forward to " + port.String()
 		}
 	}
 	return ""

@@ -76,9 +76,9 @@ func (c change) gatewayStops(s balance.Service, actions []policy.Action, restart
 		switch {
 		case !slices.ContainsFunc(actions, func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == name }):
 		case !slices.ContainsFunc(c.with.gateways(s), func(other string) bool { return len(c.with.Nodes[other]) > 0 }):
-			return fmt.Sprintf("%s no longer provides the network of the servers of %s: NO CLIENT IS SERVED unless the director has another route to them", name, c.id)
+			return fmt.Sprintf("%s no longer provides an address in the backend network of %s: NO CLIENT IS SERVED unless the node has another route to the servers", name, c.id)
 		case !restarts && !c.old.Adopts():
-			return fmt.Sprintf("%s stops and starts again, which may reset or hang the connections of %s to the servers in its network", name, c.id)
+			return fmt.Sprintf("%s restarts, so connections from %s to backend servers in that network may be reset or hang", name, c.id)
 		}
 	}
 	return ""

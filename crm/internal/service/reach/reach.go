@@ -28,9 +28,9 @@ func Parse(text string) (addresses []string, err error) {
 		case err != nil:
 			return nil, fmt.Errorf("%q is not an IP address such as 10.0.0.1 or 2001:db8::1", word)
 		case ip.IsMulticast() || ip.IsUnspecified() || ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
-			return nil, fmt.Errorf("%s is not the address of one machine", word)
+			return nil, fmt.Errorf("%s is not a unicast address", word)
 		case ip.Is6() && ip.IsLinkLocalUnicast() && ip.Zone() == "":
-			return nil, fmt.Errorf("%s needs its interface, as in %[1]s%%eth0", word)
+			return nil, fmt.Errorf("%s requires an interface name, as in %[1]s%%eth0", word)
 		case len(addresses) == maxAddresses:
 			return nil, fmt.Errorf("the limit is %d addresses", maxAddresses)
 		case !slices.Contains(addresses, ip.String()):

@@ -112,26 +112,26 @@ func (s Script) LoopFault(tested []string) string {
 		return ""
 	}
 	if attribute := l.env["ATTRIBUTE"]; attribute != l.name && (slices.Contains(tested, l.name) || !slices.Contains(tested, attribute)) {
-		return "no rule would get the script's results; write ATTRIBUTE=" + l.name
+		return "no location rule would see the script's results; set ATTRIBUTE=" + l.name
 	}
 	if ready := l.params["ready"]; ready != "" && l.env["RESULT"] != ready {
-		return "the start waits for the file named in 'ready'; write RESULT=" + ready
+		return "RESULT must match the parameter 'ready', or the start will time out; set RESULT=" + ready
 	}
 	for _, name := range []string{"INTERVAL", "TIMEOUT"} {
 		if secondsIn(l.env[name]) <= 0 {
-			return fmt.Sprintf("%s is %q; write seconds, such as 2 or 0.5", name, l.env[name])
+			return fmt.Sprintf("%s is %q; specify a number of seconds, such as 2 or 0.5", name, l.env[name])
 		}
 	}
 	for _, name := range []string{"FALL", "RISE"} {
 		if _, err := strconv.ParseUint(l.env[name], 10, 31); err != nil {
-			return fmt.Sprintf("%s is %q; write a number of results, such as 2", name, l.env[name])
+			return fmt.Sprintf("%s is %q; specify a number of consecutive results, such as 2", name, l.env[name])
 		}
 	}
 	if first := l.env["FIRST"]; first != "" && first != check.Fails && first != check.Passes {
-		return fmt.Sprintf("FIRST is %q; write fails, or leave it out", first)
+		return fmt.Sprintf("FIRST is %q; set FIRST=fails, or omit the variable", first)
 	}
 	if !isOneCommand(l.env["SCRIPT"]) {
-		return `SCRIPT must be one program with its arguments; for a shell's syntax, write SCRIPT=\"sh -c 'ONE || OTHER'\"`
+		return `SCRIPT must be one program with its arguments; to use shell syntax, write SCRIPT=\"sh -c 'ONE || OTHER'\"`
 	}
 	return ""
 }

@@ -51,7 +51,7 @@ func (f File) offset(tier int, at int64) (slots int64) {
 // reserve is the space that figures leave to the log, which has the same disk.
 const reserve = 64 << 20
 
-var errNoRoom = errors.New("less than 64 MiB of the disk are free")
+var errNoRoom = errors.New("less than 64 MiB of disk space is free")
 
 // Add keeps a new measurement. It replaces what a clock that ran ahead has left in its slots.
 func (f File) Add(frame metrics.Frame) error { return f.write(false, frame) }

@@ -29,7 +29,7 @@ const (
 	maxAnswer   = 64 << 20
 )
 
-var errSlowDisk = errors.New("its disk does not answer")
+var errSlowDisk = errors.New("the node's disk is not responding")
 
 // question asks a member for what it has of one node.
 type question struct {

@@ -21,7 +21,7 @@ import (
 // NoPrimaryLeft goes by the agent's record, because promotion scores follow it with a delay.
 var NoPrimaryLeft = guard.Rule{
 	Code: "no-primary-left", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Readmit | guard.Move | guard.Leave, Later: true,
-	Meaning: "The change removes a database's primary, and no remaining replica is eligible to take over. Clients could not write.",
+	Meaning: "The change removes a database's primary, and no remaining replica is eligible to take over. The database would not accept writes.",
 	Remedy:  "Try again when 'crm status' names a running replica under Replication.",
 	Judge: func(c *guard.Case) {
 		if c.Verb == guard.Move {
@@ -44,7 +44,7 @@ var NoPrimaryLeft = guard.Rule{
 			})
 			managed := slices.DeleteFunc(slices.Clone(staying), func(node string) bool { return c.To.Settings.Nodes[node].Maintenance })
 			if db.AllUnfit(c.From, r.ID, managed) || trait.AsksAllReplicas.Of(r) && len(staying) < len(record.Replicas) {
-				c.Report(r.ID, record.Primary, "%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication", r.ID, record.Primary)
+				c.Report(r.ID, record.Primary, "%s would have no primary, as no replica may take over from %s now: try again when 'crm status' lists a running replica under Replication", r.ID, record.Primary)
 			}
 		}
 	},
@@ -53,12 +53,12 @@ var NoPrimaryLeft = guard.Rule{
 // WritesStall finds the databases with strict replication that a change leaves without a replica.
 var WritesStall = guard.Rule{
 	Code: "writes-stall", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Leave, Lists: guard.Doubts,
-	Meaning: "The replication is strict, and the change leaves the primary without a replica. No commit would be confirmed.",
+	Meaning: "The change leaves the primary without a replica. Because the database uses strict replication, all commits would block until a replica is available.",
 	Remedy:  "Bring another replica up first.",
 	Judge: func(c *guard.Case) {
 		for r, m := range ofPrimaries(c) {
 			if len(m.From) > 1 && len(m.To) == 1 && db.Replicates(state.FindResource(c.To.Config.Policy, r.ID), "strict") {
-				c.Report(r.ID, m.To[0].Node, "%s would confirm no commit until a replica is back: its replication is strict, and only the server on %s would run", r.ID, m.To[0].Node)
+				c.Report(r.ID, m.To[0].Node, "commits on %s would block until a replica is back: its replication is strict, and only the server on %s would be running", r.ID, m.To[0].Node)
 			}
 		}
 	},
@@ -71,7 +71,7 @@ const catchUpLimit = 5 * time.Second
 // behind. No answer counts as no objection.
 var ReplicaBehind = guard.Rule{
 	Code: "replica-behind", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit, AtCommit: true,
-	Meaning: "The replica that would take over is still applying received changes. A switchover stops the address first, so clients could not write until the replica catches up.",
+	Meaning: "The replica that would take over is still applying received changes. A switchover removes the service address first, so clients would be unable to write until the replica has caught up.",
 	Remedy:  "Try again when the replica has caught up.",
 	Judge: func(c *guard.Case) {
 		for r, m := range ofPrimaries(c) {
@@ -84,7 +84,7 @@ var ReplicaBehind = guard.Rule{
 			}
 			wait := inquiry.Question{Node: to[0], Checks: []precheck.Question{precheck.CatchUp(r.ID, r.Type, catchUpLimit)}, Limit: inquiry.LongLimit}
 			if answers := c.Answers.Ask(wait).Checks; len(answers) == 1 && answers[0].Behind {
-				c.Report(r.ID, to[0], "%s on %s is still applying received changes after a wait of %s, and clients could not write until it is done: try again when it has caught up", r.ID, to[0], catchUpLimit)
+				c.Report(r.ID, to[0], "%s on %s is still applying received changes after %s, so a switchover would block writes: try again when the replica has caught up", r.ID, to[0], catchUpLimit)
 			}
 		}
 	},
@@ -97,8 +97,8 @@ const unfinishedLimit = 3 * time.Second
 var PrimaryBusy = guard.Rule{
 	Code: "primary-busy", Level: finding.NeedsForce, AtCommit: true,
 	Meaning: "Before the primary can be demoted, it must finish or roll back a long operation, such as a large transaction, a bulk delete or an ALTER TABLE. " +
-		"A switchover or restart stops the address first, so clients could not write until that is done.",
-	Remedy: "Try again when the operation has finished, or close its database connection first: the primary serves other clients during a rollback. With -F uncommitted work is lost.",
+		"A switchover or restart removes the service address first, so clients would be unable to write until the operation is over.",
+	Remedy: "Try again when the operation has finished. Alternatively, close the operation's database connection first; the primary keeps serving other clients while it rolls back. If you force the change with -F, uncommitted work is lost.",
 	Judge: func(c *guard.Case) {
 		for _, a := range c.Actions {
 			if a.Kind != policy.ResourceAction || a.Task != policy.TaskDemote {
@@ -113,7 +113,7 @@ var PrimaryBusy = guard.Rule{
 			}
 			look := inquiry.Question{Node: a.Node, Checks: []precheck.Question{precheck.Unfinished(r.ID, r.Type, unfinishedLimit)}, Limit: inquiry.ShortLimit}
 			if answers := c.Answers.Ask(look).Checks; len(answers) == 1 && answers[0].Unfinished != "" {
-				c.Report(r.ID, a.Node, "%s on %s is busy, and clients could not write until it is done: %s; try again later", r.ID, a.Node, answers[0].Unfinished)
+				c.Report(r.ID, a.Node, "%s on %s is busy, and this change would block writes until it is done: %s; try again later", r.ID, a.Node, answers[0].Unfinished)
 			}
 		}
 	},

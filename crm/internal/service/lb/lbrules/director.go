@@ -18,7 +18,7 @@ import (
 // No answer counts as no objection.
 var DirectorUnfit = guard.Rule{
 	Code: "director-unfit", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit | guard.Cleanup, Later: true,
-	Meaning: "A virtual server would move to a node whose firewall drops its clients, or which reaches too few healthy servers.",
+	Meaning: "A virtual server would move to a node whose firewall drops client traffic, or which can reach too few healthy backend servers.",
 	Remedy:  "Fix the firewall or the network of that node first.",
 	Judge: func(c *guard.Case) {
 		if !tryDirectors(c, c.To, c.Running, c.After.Plan.Placement, "") && c.Reported != nil {

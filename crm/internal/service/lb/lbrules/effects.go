@@ -52,7 +52,7 @@ var LastServer = guard.Rule{
 // DrainLost tells of drains and weights that a change gets past.
 var DrainLost = guard.Rule{
 	Code: "drain-lost", Level: finding.Warn, Lists: guard.Undrained,
-	Meaning: "A server would not get the intended share of connections: it is unchecked, was drained under another name, or has a manually set weight.",
+	Meaning: "A backend server would not get the intended share of connections, because it has no health check, was drained under another name, or has a manually set weight.",
 	Remedy:  "See 'crm lb status', and drain the server or set its weight again.",
 	Judge: func(c *guard.Case) {
 		report(c, guard.Shared(c, compare).now, func(e lb.Effects) []string { return e.Undrained })
@@ -73,7 +73,7 @@ var BalancingDeferred = guard.Rule{
 var ConnectionsReset = guard.Rule{
 	Code: "connections-reset", Level: finding.Warn, Lists: guard.Resets,
 	Meaning: "The change closes connections that go through a virtual server.",
-	Remedy:  `Drain the server first: 'crm lb drain --wait'. With return = "route", connections outlive a change of director.`,
+	Remedy:  `Drain the server first with 'crm lb drain --wait'. To keep connections open when the virtual server moves to another node, use return = "route".`,
 	Judge: func(c *guard.Case) {
 		e := guard.Shared(c, compare)
 		report(c, slices.Concat(e.now, e.then), func(e lb.Effects) []string { return e.Resets })
@@ -89,10 +89,10 @@ var ConnectionsReset = guard.Rule{
 				continue
 			}
 			if t := v.Counted(name, *counted).Takeover; t != nil && t.Reshuffled {
-				c.Report(name, "", "%s would reset some of the connections that have been idle since its last change of director, if there are any: its servers have changed since then", name)
+				c.Report(name, "", "%s may reset connections that have been idle since it last moved between nodes, because its servers have changed since then", name)
 			}
 			if counted.Displaced > 0 {
-				c.Report(name, "", "%s would reset %d of its connections now: they are older than a change of its servers or of its return path; 'crm lb %[1]s' counts them", name, counted.Displaced)
+				c.Report(name, "", "%s would reset %d of its connections, which were opened before its servers or return path changed; see 'crm lb %[1]s'", name, counted.Displaced)
 			}
 		}
 	},
@@ -126,7 +126,7 @@ func unfinishedDrains(c *guard.Case, v lb.View) {
 		unfinishedRemnants(c, v, r.ID, counted.Removed, others)
 		for _, server := range counted.Servers {
 			if stops(server) && server.Connections > 0 {
-				c.Report(r.ID, server.Name, "%s stops on %s, which closes the connections that %s still has there (%d); 'crm lb drain %[3]s %[2]s --wait' lets them finish",
+				c.Report(r.ID, server.Name, "%s stops on %s, which closes the connections of %s there (%d open); first run 'crm lb drain %[3]s %[2]s --wait'",
 					service.Clone, server.Name, r.ID, server.Connections)
 			}
 		}
@@ -144,7 +144,7 @@ func unfinishedRemnants(c *guard.Case, v lb.View, resource string, removed []bal
 			return slices.ContainsFunc(v.Addresses[a.Node], func(own string) bool { return host(own) == host(r.Address) })
 		})
 		if at >= 0 {
-			c.Report(resource, stops[at].Node, "%s stops on %s, where %s still has connections to its former server %s (%d); 'crm lb drain %[3]s %[4]s --wait' lets them finish",
+			c.Report(resource, stops[at].Node, "%s stops on %s, where %s has connections to its former server %s (%d open); first run 'crm lb drain %[3]s %[4]s --wait'",
 				state.BaseName(stops[at].Resource), stops[at].Node, resource, r.Address, r.Connections)
 		}
 	}

@@ -39,7 +39,7 @@ var DrainsLastServer = guard.Rule{
 		was, is := s.before.Status(s.Resource, s.inUse), s.after.Status(s.Resource, s.inUse)
 		switch unchecked := func(x balance.ServerStatus) bool { return x.State == balance.Unchecked }; {
 		case lb.LosesLastServer(was, is) && slices.ContainsFunc(is.Servers, unchecked):
-			c.Report(s.Resource, "", "%s is the last server that takes connections for %s until another has passed its checks: repeat this in a moment", s.Server, s.Resource)
+			c.Report(s.Resource, "", "%s is the last server that takes connections for %s: try again when another server has passed its checks", s.Server, s.Resource)
 		case lb.LosesLastServer(was, is):
 			c.Report(s.Resource, "", "%s is the last server that takes connections for %s", s.Server, s.Resource)
 		case lb.LeavesOnlySilent(s.before.Silent(s.Resource), was, is):
@@ -69,7 +69,7 @@ var ServerFails = guard.Rule{
 			}
 		case !had && at >= 0 && len(was) > 0:
 			if why := allFail(c, s.before, s.Resource, s.inUse, is[at:at+1]); why != "" {
-				c.Report(s.Resource, "", "%s would get connections, and fails a check now (%s); fix it and try again", s.Server, why)
+				c.Report(s.Resource, "", "%s would get connections, but is currently failing a check (%s); fix the server and try again", s.Server, why)
 			}
 		}
 	},
@@ -93,7 +93,7 @@ var RemainingServersFail = guard.Rule{
 				continue
 			}
 			if why := allFail(c, v, r.ID, service, left); why != "" {
-				c.Report(r.ID, "", "no server of %s that would remain passes its checks now: %s", r.ID, why)
+				c.Report(r.ID, "", "all remaining servers of %s are currently failing their checks: %s", r.ID, why)
 			}
 		}
 	},
@@ -142,11 +142,11 @@ var LastAnsweringServer = guard.Rule{
 // WayBackUntested tells of servers that remain, have had no clients, and need a route to them.
 var WayBackUntested = guard.Rule{
 	Code: "way-back-untested", Level: finding.Note, On: guard.SetServer,
-	Meaning: "The remaining servers have had no recent clients, and checks do not test their return path.",
+	Meaning: "No client has used the remaining backend servers recently, so it is not known whether their replies reach clients. Health checks do not test this.",
 	Remedy:  "Try the service from a client now.",
 	Judge: func(c *guard.Case) {
 		if s, left, waiting := unproven(c); len(left) > 0 && waiting == 0 && s.inUse.Adopts() {
-			c.Report(s.Resource, "", "no client has connected to %s recently, and checks do not test the return path: try it from a client now", plain.Few(left, 4))
+			c.Report(s.Resource, "", "no client has connected to %s recently, and health checks do not verify that replies reach clients: test from a client now", plain.Few(left, 4))
 		}
 	},
 }

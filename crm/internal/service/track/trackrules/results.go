@@ -24,7 +24,7 @@ import (
 // TargetFailsTest goes by the stored results.
 var TargetFailsTest = guard.Rule{
 	Code: "target-fails-test", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Stop, Lists: guard.Doubts, Later: true,
-	Meaning: "A resource would move from a node that passes its tracked script to one that fails it.",
+	Meaning: "A resource would move to a node where its tracked health script is failing. The script passes on the current node.",
 	Remedy:  "Fix the service on that node first.",
 	Judge: func(c *guard.Case) {
 		for _, st := range slices.Compact([]*state.State{c.To, c.From}) { // also by a test that the change removes
@@ -104,7 +104,7 @@ var PreferenceOutweighs = guard.Rule{
 	Code: lint.ScriptOutweighed, Level: finding.NeedsForce, On: guard.Prefer,
 	Judge: func(c *guard.Case) {
 		if t, ok := Outweighed(c.World, c.From, c.To, c.Resource); ok {
-			c.Report(t.Resource, c.Nodes[0], "with the score %s, %s would stay on a node that fails the test %s: give the test a higher score, or change prefers in the configuration",
+			c.Report(t.Resource, c.Nodes[0], "with the score %s, %s would stay on a node that fails the test %s: give the test a higher score, or change 'prefers' in the configuration",
 				c.Command.AddRule.Score, t.Resource, t.Name)
 		}
 	},
@@ -136,7 +136,7 @@ func staysFailing(w preview.World, st *state.State, t nodetest.Test) bool {
 // TestStillCounts says that leaving a test alone does not pause it.
 var TestStillCounts = guard.Rule{
 	Code: "test-still-counts", Level: finding.Note, On: guard.Hold, Lists: guard.Notes,
-	Meaning: "Maintenance of a tracked script does not pause it. Its results still move or stop the resources that track it.",
+	Meaning: "Putting a tracked health script into maintenance does not pause the script. Its results can still move or stop the resources that depend on it.",
 	Remedy:  "Put the resources that depend on the script into maintenance instead.",
 	Judge: func(c *guard.Case) {
 		parts := state.Descendants(state.FindResource(c.From.Config.Policy, c.Resource))
@@ -147,7 +147,7 @@ var TestStillCounts = guard.Rule{
 			read := map[string][]string{}
 			nodetest.NoteTested(read, k.Location.Rules...)
 			if slices.ContainsFunc(mapkeys.Sorted(read), func(name string) bool { return parts[name] }) {
-				c.Report(c.Resource, "", "%s keeps running, and its results still move or stop %s; 'crm resource maintenance %[2]s on' keeps that resource in place", c.Resource, k.Location.Resource)
+				c.Report(c.Resource, "", "%s keeps running, and its results still move or stop %s; to prevent this, run 'crm resource maintenance %[2]s on'", c.Resource, k.Location.Resource)
 				return
 			}
 		}
@@ -166,7 +166,7 @@ var FollowsTest = guard.Rule{
 			switch {
 			case !parts[t.Name]:
 			case c.Verb == guard.Stop && t.Forbids && runs(t.Resource):
-				c.Report(t.Resource, "", "%s may run only where this script passes, and stops too: 'crm resource start %s' undoes this", t.Resource, c.Resource)
+				c.Report(t.Resource, "", "%s also stops, because it may run only where this script passes; to undo this, run 'crm resource start %s'", t.Resource, c.Resource)
 			case c.Verb == guard.Start && !t.Forbids && !runs(c.Resource):
 				c.Report(c.Resource, "", "resources that track %s may move depending on its results, which may reset connections", c.Resource)
 			}
@@ -178,7 +178,7 @@ var FollowsTest = guard.Rule{
 // does not show that the loop deletes its result. The agent "track" keeps it.
 var TestRestarts = guard.Rule{
 	Code: "test-restarts", Level: finding.Ask, On: guard.Apply | guard.Restart, Lists: guard.Notes,
-	Meaning: "The change restarts a health script that an earlier version imported from keepalived as a shell loop. Until the script passes again, resources that depend on its result are stopped or moved.",
+	Meaning: "The change restarts a health script that was imported from keepalived by an earlier Holdfast version. Such scripts lose their result when they restart. Resources that depend on the script are stopped or moved until it passes again.",
 	Remedy:  "Put the dependent resources into maintenance during the change. Scripts run by the built-in agent \"track\" avoid the problem, because they keep their result across a restart.",
 	Judge: func(c *guard.Case) {
 		config := c.To.Config.Policy
@@ -191,7 +191,7 @@ var TestRestarts = guard.Rule{
 			serving, testing := lookup.ActiveNodes(c.From, managed, t.Resource), lookup.ActiveNodes(c.To, c.After.Plan.Placement, t.Name)
 			for _, a := range c.Actions {
 				if a.Task == policy.TaskStop && state.BaseName(a.Resource) == t.Name && slices.Contains(serving, a.Node) && slices.Contains(testing, a.Node) {
-					c.Report(t.Resource, a.Node, "%s is interrupted on %s until %s has restarted and passes; 'crm resource maintenance %[1]s on' keeps it in place", t.Resource, a.Node, t.Name)
+					c.Report(t.Resource, a.Node, "%s is interrupted on %s until the script %s has restarted and passes; to prevent this, run 'crm resource maintenance %[1]s on'", t.Resource, a.Node, t.Name)
 				}
 			}
 		}

@@ -41,9 +41,9 @@ var TestedServiceLeaves = guard.Rule{
 			switch clone := lookup.CloneOf(config, name); {
 			case slices.Contains(s.managedOn, node):
 			case slices.Contains(lookup.ActiveNodes(c.From, c.After.Plan.Placement, s.Resource), node):
-				c.Report(s.Resource, node, "%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may be unavailable", name, node, s.Name, s.Resource)
+				c.Report(s.Resource, node, "%s stops on %s, and appears to be tested by %s: %s is unmanaged or in maintenance, so it cannot move and may be unavailable", name, node, s.Name, s.Resource)
 			case len(s.managedOn) > 0 && clone != "" && overtakes(s.stop, lb.WithVirtualServers(config, s.Resource), c.Actions):
-				c.Report(s.Resource, node, `%s may stop on %s before %s has left; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, node, s.Resource, clone)
+				c.Report(s.Resource, node, `%s may stop on %s before %s has moved off; to prevent this, add an order with first = %s, then = %[3]s and kind = "Optional"`, name, node, s.Resource, clone)
 			}
 		}
 	},
@@ -97,9 +97,9 @@ func testedStop(st *state.State, t nodetest.Test, service, node string, actions 
 		}
 	}
 	if len(left) == 0 {
-		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may be unavailable until it is back", service, t.Name, t.Resource)
+		return fmt.Sprintf("%s stops on all nodes, and appears to be tested by %s: %s may be unavailable until the service is running again", service, t.Name, t.Resource)
 	}
-	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script fails; first run 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
+	return fmt.Sprintf("%s stops on %s, and appears to be tested by %s: %s will not move until that script fails; first run 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
 }
 
 // TestedServiceUnordered advises an order for each tested service that a change leaves without one, unless that was so before.
@@ -114,7 +114,7 @@ var TestedServiceUnordered = guard.Rule{
 		known := unordered(c.From)
 		for _, t := range unordered(c.To) {
 			if !slices.Contains(known, t) {
-				c.Report(t.Resource, "", "%s seems to test %s, which a standby or shutdown may stop before %s has left; add optional orders from %[2]s to %[3]s and to %[1]s",
+				c.Report(t.Resource, "", "%s appears to test %s; a standby or shutdown may stop that service before %s moves: add optional orders from %[2]s to %[3]s and %[1]s",
 					t.Script, t.Service, t.Resource)
 			}
 		}
