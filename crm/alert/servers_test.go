@@ -35,7 +35,7 @@ func TestServersThatChangeTogetherAreOneEvent(t *testing.T) {
 		{"+fg", "++g", "server-good [] [b]: lb has 2 of 2 servers: b is healthy again"},
 		{"+++", "+fg", "server-failed [b] []: lb has 1 of 2 servers: b failed: 503"},
 		{"+fg", "+--", "server-failed [c] []: lb has 1 of 3 servers: c failed: 503"},
-		{"+-g", "g-g", "servers-lost [] []: lb has 0 of 1 servers: its clone has stopped on a"},
+		{"+-g", "g-g", "servers-lost [] []: lb has 0 of 1 servers: the backend clone has stopped on a"},
 		{"g-g", "g-+", "server-good [] [c]: lb has 1 of 2 servers: c is healthy again"},
 	} {
 		got := ""

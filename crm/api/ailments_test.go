@@ -87,7 +87,7 @@ func TestABrokenPathBetweenOthers(t *testing.T) {
 	said := strings.Join(atN2.BrokenPaths(f.State(), now.Add(time.Minute)), "\n")
 	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: UnheardAttribute, Value: said}})
 	st, err := c.Status(t.Context())
-	if err != nil || !strings.Contains(strings.Join(st.Warnings, "\n"), "n2: it receives no heartbeats from n3") {
+	if err != nil || !strings.Contains(strings.Join(st.Warnings, "\n"), "n2: receives no heartbeats from n3") {
 		t.Errorf("%q, %v", st.Warnings, err)
 	}
 	for node, quorum := range map[string]bool{"n1": false, "n2": true, "n3": true} {

@@ -138,7 +138,7 @@ func TestFenceDevicesStandBy(t *testing.T) {
 		}
 	}
 	x, err := c.Explain(t.Context(), "web", "")
-	if err != nil || strings.Contains(x.Text(), "last failure") || !strings.Contains(x.Text(), "standby") {
+	if err != nil || strings.Contains(x.Text(), "for the failure") || !strings.Contains(x.Text(), "standby") {
 		t.Errorf("%v\n%s", err, x.Text())
 	}
 	st, err := c.Status(t.Context())

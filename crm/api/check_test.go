@@ -126,12 +126,12 @@ func TestTheNodesAreAsked(t *testing.T) {
 		"a node that hangs": {
 			answers: map[string]precheck.Answer{"n1 alone": lacks, "n2 alone": lacks},
 			silent:  map[string]error{"n3": context.DeadlineExceeded},
-			warns: `n3: not checked whether it could run alone: it did not answer in time
+			warns: `n3: could not check whether the node can run alone: it did not answer in time
 c.hcl:4 n1, n2: no secret "db": run 'crm secret set db'`,
 		},
 		"an older node": {
 			silent: map[string]error{"n3": apitypes.Errorf(NoSuch, "there is no POST /v1/check in this API")},
-			warns:  "n3: not checked whether it could run alone: it runs an older version that does not support this query",
+			warns:  "n3: could not check whether the node can run alone: it runs an older version that does not support this query",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -200,7 +200,7 @@ func TestAGapIsWaitedForOrTold(t *testing.T) {
 	if err := f.past.Patch(jump()); err != nil {
 		t.Fatal(err)
 	}
-	l.expect("node n1 may lack events for log entries", "missed", "attribute after")
+	l.expect("node n1 skipped log entries", "missed", "attribute after")
 	if res := fetch(t, c, "GET", "/v1/events?after=0.1.0", ""); res.StatusCode != http.StatusGone {
 		t.Errorf("a cursor from before the first event: %s", res.Status)
 	}

@@ -57,7 +57,7 @@ resource "process" "web" {
 	f.must(t, state.Command{By: "n3", Join: &state.Join{Node: "n3", Boot: 13, Incarnation: 2}})
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n2", Boot: 2}})
 	said := explained(t, c, "web").Text()
-	if !strings.HasPrefix(said, "after a cold start, the cluster waits for n2") || !strings.Contains(said, "web ran on n2 before") || strings.Contains(said, "last failure") {
+	if !strings.HasPrefix(said, "after a cold start, the cluster waits for n2") || !strings.Contains(said, "web ran on n2 before") || strings.Contains(said, "for the failure") {
 		t.Error(said)
 	}
 	if p, err := c.Plan(t.Context(), document(text)); err != nil || len(p.Findings.Of(health.ColdStart)) != 1 {
@@ -99,7 +99,7 @@ resource "process" "nightly" {
 		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: AilmentsAttribute, Value: CouldNotRun([]string{lacking}, "no program")}})
 		for _, name := range []string{"web", "nightly"} {
 			x := explained(t, c, name)
-			if steps := x.Fixes["n2"]; len(steps) > 0 && steps[0] != "first provide what "+lacking+" lacks on n2 (see crm status)" {
+			if steps := x.Fixes["n2"]; len(steps) > 0 && steps[0] != "first provide the missing prerequisites of "+lacking+" on n2 (see crm status)" {
 				t.Errorf("n2 lacks %s, and the advice for %s is %q", lacking, name, steps)
 			}
 			wantWords(t, "the advice for a fit node", strings.Join(x.Fixes["n3"], ";"), "crm resource move web n3")

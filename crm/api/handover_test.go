@@ -63,20 +63,20 @@ func TestTheCheckOfATrackerRunsItsScript(t *testing.T) {
 }
 
 func TestTheStopOfWhatAScriptTestsIsForeseen(t *testing.T) {
-	const told = "web stops on n1, and heard seems to test it"
+	const told = "web stops on n1, and appears to be tested by heard"
 	_, c := withResults(t, trackedFront, "yes", "yes")
 	for _, x := range [][3]string{{"web", "n1", told}, {"web", "n2", "<nil>"}, {"mail", "n1", "<nil>"}} {
 		_, err := c.Resource(t.Context(), x[0], "ban", ResourceRequest{Node: x[1]}, true)
 		wantWords(t, fmt.Sprint(x), fmt.Sprint(err), x[2])
 	}
 	change, err := c.Resource(t.Context(), "web", "stop", ResourceRequest{}, false)
-	wantWords(t, "the stop", fmt.Sprint(change, err), "web stops wherever it runs")
+	wantWords(t, "the stop", fmt.Sprint(change, err), "web stops on all nodes")
 }
 
 func TestTheStopOfAScriptNamesWhatNeedsIt(t *testing.T) {
 	_, c := withResults(t, forbiddingFront, "yes", "yes")
 	change, err := c.Resource(t.Context(), "heard", "stop", ResourceRequest{}, false)
-	wantWords(t, "the stop", fmt.Sprint(change, err), "front may run only where this script passes")
+	wantWords(t, "the stop", fmt.Sprint(change, err), "front also stops, because it may run only where this script passes")
 }
 
 func TestAStandbyTellsOfAServiceThatStopsBeforeItsAddress(t *testing.T) {
@@ -86,7 +86,7 @@ func TestAStandbyTellsOfAServiceThatStopsBeforeItsAddress(t *testing.T) {
 	}{{"", "n1", true}, {"", "n2", false}, {webBeforeFront, "n1", false}} {
 		_, c := withResults(t, trackedFront+x.more, "yes", "yes")
 		change, err := c.Node(t.Context(), x.node, "standby", NodeRequest{}, false)
-		if err != nil || strings.Contains(fmt.Sprint(change), "before front has left") != x.told {
+		if err != nil || strings.Contains(fmt.Sprint(change), "before front has moved off") != x.told {
 			t.Errorf("%+v: %v, %v", x, change, err)
 		}
 	}
@@ -114,7 +114,7 @@ func TestAStopUnderAnAddressInMaintenanceIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	change, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
-	wantWords(t, "the standby", fmt.Sprint(change, err), "web stops on n1", "front is unmanaged or in maintenance, so it stays there")
+	wantWords(t, "the standby", fmt.Sprint(change, err), "web stops on n1", "front is unmanaged or in maintenance, so it cannot move")
 }
 
 func TestTheStartOfWhatAScriptTestsForeseesTheReturn(t *testing.T) {

@@ -31,7 +31,7 @@ resource "virtual_server" "lb" {
 }
 
 func TestAnAddressDoesNotLeaveItsUnmanagedBalancerSilently(t *testing.T) {
-	const parted = "lb is on n1 and its address 10.0.0.100 on n2"
+	const parted = "lb is unreachable, because it is on n1 while its address 10.0.0.100 is on n2"
 	_, c := withImportedBalancer(t)
 	if _, err := c.Resource(t.Context(), "lb", "unmanage", ResourceRequest{}, false); err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ group "g" {
 	if _, err := c.Commit(t.Context(), document(text)); err != nil {
 		t.Fatal(err)
 	}
-	for address, want := range map[string]string{"10.0.1.100": "NO CLIENT IS SERVED", "10.0.1.101/24": "may reset or hang"} {
+	for address, want := range map[string]string{"10.0.1.100": "NO CLIENT IS SERVED", "10.0.1.101/24": "may be reset or hang"} {
 		plan, err := c.Plan(t.Context(), document(strings.Replace(text, "10.0.1.100/24", address, 1)))
 		if err != nil {
 			t.Fatal(err)

@@ -43,7 +43,7 @@ func TestABanOfTheLastNodeSaysSo(t *testing.T) {
 	if w := ask(asRoot(t), s, "POST /v1/resources/web/ban", `{"node":"n1"}`); w.Code != http.StatusOK || strings.Contains(w.Body.String(), "no node") {
 		t.Errorf("the first ban: %s", w.Body)
 	}
-	expectAnswer(asRoot(t), t, s, "POST /v1/resources/web/ban", `{"node":"n2"}`, http.StatusOK, "this leaves web no node to run on")
+	expectAnswer(asRoot(t), t, s, "POST /v1/resources/web/ban", `{"node":"n2"}`, http.StatusOK, "web will stop, because no node is left to run it")
 }
 
 func TestSignOutTakesNamesAsTheAuditShowsThem(t *testing.T) {
@@ -52,7 +52,7 @@ func TestSignOutTakesNamesAsTheAuditShowsThem(t *testing.T) {
 		"alice@n1": "alice", "alice@n2 (link)": "alice", "deploy (certificate) (link)": "deploy", "carol (link from root@n1)": "carol",
 		"bob@example.org@n1": "bob@example.org", "bob@example.org": "bob@example.org",
 	} {
-		expectAnswer(asRoot(t), t, s, "POST /v1/access/sign-out", `{"name":"`+name+`"}`, http.StatusOK, "cannot verify that any existed")
+		expectAnswer(asRoot(t), t, s, "POST /v1/access/sign-out", `{"name":"`+name+`"}`, http.StatusOK, "cannot verify that this user had any sessions")
 		if all := f.State().SignOuts; all[len(all)-1].Who != want {
 			t.Errorf("%s signs out %q, want %q", name, all[len(all)-1].Who, want)
 		}
@@ -90,5 +90,5 @@ func TestOnlyTheRoleAllTurnsRemoteAccessOff(t *testing.T) {
 func TestARefusalNamesARoleThatIsNotInForce(t *testing.T) {
 	_, s := withACLs(t, "options { fencing-enabled = false }")
 	ctx := WithPerson(t.Context(), Person{Name: "web (certificate)", Roles: []string{"web-team"}})
-	expectAnswer(ctx, t, s, "GET /v1/status", "", http.StatusForbidden, "web-team, which grants nothing now")
+	expectAnswer(ctx, t, s, "GET /v1/status", "", http.StatusForbidden, "web-team, which grants nothing unless")
 }

@@ -109,7 +109,7 @@ func TestAVirtualServerThatIsLeftBehindIsCritical(t *testing.T) {
 		t.Fatal(err)
 	}
 	st, err := c.Status(t.Context())
-	if err != nil || st.Health != Failed || !strings.HasPrefix(st.Reasons[0], "lb runs on n1 and its address 10.0.0.100 on n2") {
+	if err != nil || st.Health != Failed || !strings.HasPrefix(st.Reasons[0], "lb is unreachable, because it runs on n1 while its address 10.0.0.100 is on n2") {
 		t.Errorf("%v %+v", err, st.Reasons)
 	}
 }
@@ -168,7 +168,7 @@ func TestAPreferenceLeavesATestItsSay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the plan", fmt.Sprint(plan.Diagnostics), "prefers its best node by 99")
+	wantWords(t, "the plan", fmt.Sprint(plan.Diagnostics), "has a node preference of 99")
 
 	if _, err := c.Resource(t.Context(), "front", "prefer", ResourceRequest{Node: "n2"}, false); err != nil || f.on(t, "ip") != "n2" {
 		t.Fatal("it has not moved:", err)

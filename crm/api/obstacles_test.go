@@ -118,7 +118,7 @@ func TestAStandbySaysWhoHasNotAnswered(t *testing.T) {
 	}
 	for _, dry := range []bool{true, false} {
 		change, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, dry)
-		if err != nil || len(change.Notes) != 1 || !strings.Contains(change.Notes[0], "it is not known whether n2") {
+		if err != nil || len(change.Notes) != 1 || !strings.Contains(change.Notes[0], "could not check whether n2") {
 			t.Errorf("as a dry run %t: %+v, %v", dry, change, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 // However the cluster is kept from a service, the plan of a change and the status say what is owed.
 func TestAChangeThatWaitsIsTold(t *testing.T) {
-	const want = "once nothing is in maintenance or unmanaged, the cluster restarts web, db on n1"
+	const want = "when management of all resources resumes, the cluster restarts web, db on n1"
 	for how, hold := range map[string]func(*Client) (*Change, error){
 		"cluster": func(c *Client) (*Change, error) { return c.Maintenance(t.Context(), MaintenanceRequest{}, false) },
 		"node": func(c *Client) (*Change, error) {

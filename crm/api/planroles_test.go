@@ -200,7 +200,7 @@ func TestARestartOfAllInstancesIsAskedAbout(t *testing.T) {
 	}
 	for name, p := range plans {
 		asked := p.Findings.At(finding.Ask).Of("clone-restarts").Texts()
-		if slices.Equal(asked, []string{"all 3 instances of proxy stop together, and the service is unavailable until they have started again" + map[string]string{"proxy": "; --rolling restarts one at a time"}[name]}) != (name != "shop") {
+		if slices.Equal(asked, []string{"all 3 instances of proxy stop together, and the service is unavailable until they have started again" + map[string]string{"proxy": "; use --rolling to restart one instance at a time"}[name]}) != (name != "shop") {
 			t.Errorf("%s: %q", name, asked)
 		}
 	}

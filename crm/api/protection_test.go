@@ -52,7 +52,7 @@ func TestAFencingThatIsHeldBackIsNamedWithTheWayOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantWords(t, "the simple status", st.Simple(), "CLUSTER CRITICAL: stop web on "+where+" is blocked: stop failed on "+where,
-		"node "+where+" is not fenced for that: there is no quorum without it",
+		"node "+where+" is not fenced for this failure: the node is needed for quorum",
 		"'crm resource cleanup web'", "'crm node fence "+where+" --force'")
 	wantWords(t, "the metrics", string(st.Metrics()), `holdfast_fencing_held_back{resource="web",node="`+where+`"} 1`)
 	if len(st.Spared) != 1 || st.Spared[0].Node != where {
@@ -217,7 +217,7 @@ func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the notes", strings.Join(p.Notes, "\n"), "only its watchdog could fence n2, and the watchdog is not armed")
+	wantWords(t, "the notes", strings.Join(p.Notes, "\n"), "n2 can be fenced only by its watchdog, which is not armed")
 }
 
 func TestNoFailoverIsPromisedWithoutADevice(t *testing.T) {

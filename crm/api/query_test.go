@@ -24,7 +24,7 @@ func TestAMistypedRequestChangesNothing(t *testing.T) {
 		{"resources/web/stop?dry_run=1", `"dry_run"`, nil},
 		{"resources/web/stop?dry-run", "needs a value", nil},
 		{"resources/web/ban?node=n1", "JSON body", nil},
-		{"cluster/leave?dry-run=1", "has no dry run", nil},
+		{"cluster/leave?dry-run=1", "does not support dry runs", nil},
 		{"config?dry-run=1", "/v1/plan", Candidate{Base: 1, Documents: document(stack).Documents}},
 		{"config", `no "documents"`, map[string]int{"base": 1}},
 	} {

@@ -102,7 +102,7 @@ func TestARemovedNodeSaysSo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "this node was removed from the cluster: 'crm cluster leave -F', then join again"
+	want := "this node was removed from the cluster: run 'crm cluster leave -F', then join again"
 	if got := st.Simple(); got != "CLUSTER CRITICAL: "+want {
 		t.Error(got)
 	}

@@ -84,7 +84,7 @@ func TestStatusOfARemoval(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(st.Removing) != 1 || st.Removing[0].String() != "db, until it has stopped on n1; service as configured afterwards" {
+	if len(st.Removing) != 1 || st.Removing[0].String() != "db, until it has stopped on n1; the configuration of service takes effect afterwards" {
 		t.Errorf("got %+v", st.Removing)
 	}
 	group := st.Resources[0]

@@ -223,7 +223,7 @@ func TestAnUpgradeLetsNobodyIn(t *testing.T) {
 	}
 	refused := func(text string) {
 		t.Helper()
-		if w := ask(asRoot(t), s, "POST /v1/config", candidate(f.State().Config.Version, text)); !strings.Contains(w.Body.String(), "nothing can be denied") || w.Code == http.StatusOK {
+		if w := ask(asRoot(t), s, "POST /v1/config", candidate(f.State().Config.Version, text)); !strings.Contains(w.Body.String(), "deny is not supported") || w.Code == http.StatusOK {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
 	}

@@ -30,7 +30,7 @@ func TestAServerThatOnlyCountsAsGoodGetsNoConnections(t *testing.T) {
 	}{
 		{"drain", "b", false, "without b, no server of lb passes its checks now (a: refused)"},
 		{"drain", "a", false, "<nil>"},
-		{"ready", "a", false, "a would get connections, and fails a check now"},
+		{"ready", "a", false, "a would get connections, but is currently failing a check"},
 		{"ready", "a", true, "<nil>"},
 		{"drain", "b", true, "<nil>"},
 		{"ready", "b", false, "<nil>"},
@@ -120,7 +120,7 @@ func TestTheQuorumNeedsAServerBlockThatAResourceServes(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n2"}, false)
-	wantWords(t, "the refusal", fmt.Sprint(err), "below its quorum of 2 servers, so it fails")
+	wantWords(t, "the refusal", fmt.Sprint(err), "below its quorum of 2 servers, so it is treated as a failed resource")
 }
 
 func TestAnAddressChangesInBothPlaces(t *testing.T) {
@@ -128,8 +128,8 @@ func TestAnAddressChangesInBothPlaces(t *testing.T) {
 	text += `resource "vip" "ip" { ip = "10.0.0.100" }`
 	for _, step := range [][2]string{
 		{text, "<nil>"},
-		{strings.Replace(text, `100" }`, `101" }`, 1), "lb balances 10.0.0.100, which no vip provides"},
-		{strings.Replace(text, ".100", ".101", 1), "lb balances 10.0.0.101, which no vip provides"},
+		{strings.Replace(text, `100" }`, `101" }`, 1), "lb listens on 10.0.0.100, which no vip provides"},
+		{strings.Replace(text, ".100", ".101", 1), "lb listens on 10.0.0.101, which no vip provides"},
 		{strings.ReplaceAll(text, ".100", ".101"), "<nil>"},
 	} {
 		wantWords(t, "the change", fmt.Sprint(commitText(t, f, c, step[0])), step[1])
@@ -147,7 +147,7 @@ func TestAllBackupsTryTheChecks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantWords(t, occasion, fmt.Sprint(plan.Diagnostics), "n2: ", "as the director of lb it would lose 2 of 2 servers, which pass their checks from n1: a, b")
+		wantWords(t, occasion, fmt.Sprint(plan.Diagnostics), "n2: ", "if lb moved to this node, it would lose 2 of 2 servers that are healthy when checked from n1: a, b")
 	}
 }
 

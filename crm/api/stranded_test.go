@@ -14,7 +14,7 @@ import (
 // away after the fencing, too; it says how to confirm only what is certain, and does not call
 // tried fencing untested.
 func TestWhatALostNodeKeepsDown(t *testing.T) {
-	for name, want := range map[string]string{"managed": " UTC and is not fenced yet", "maintenance": "the fencing alone starts nothing"} {
+	for name, want := range map[string]string{"managed": " UTC and is not fenced yet", "maintenance": "will stay stopped even after fencing"} {
 		f := newFakeDaemon(t, "n1", "n2", "n3")
 		c := serve(t, f)
 		if _, err := c.Commit(t.Context(), document(alone)); err != nil {
@@ -52,7 +52,7 @@ func TestWhatALostNodeKeepsDown(t *testing.T) {
 		if !slices.Equal(ran, named) {
 			t.Errorf("%s: %v ran on n2, and the status names %v", name, ran, named)
 		}
-		if all := strings.Join(st.Warnings, "\n"); !strings.Contains(all, "only if the machine is OFF") {
+		if all := strings.Join(st.Warnings, "\n"); !strings.Contains(all, "if you are sure the machine is OFF") {
 			t.Errorf("%s: %s", name, all)
 		}
 	}

@@ -23,7 +23,7 @@ func withStray(t *testing.T) (*fakeDaemon, *Client) {
 
 func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
 	for want, cmd := range map[string]state.Command{
-		"db runs on n1, and here too, where the cluster did not start it: umount /srv": {Alerted: &state.Alerted{}},
+		"db runs on n1, but a second copy runs here outside the cluster's control: umount /srv": {Alerted: &state.Alerted{}},
 
 		"'crm node ready n1'":        {SetNode: &state.SetNode{Node: "n1", Maintenance: new(true)}},
 		"'crm maintenance off'":      {SetCluster: &state.SetCluster{Maintenance: new(true)}},
@@ -43,7 +43,7 @@ func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
 		if !strings.Contains(got, want) || strings.Contains(got, "umount") != strings.Contains(want, "umount") {
 			t.Errorf("want %q:\n%s", want, got)
 		}
-		if twice := strings.Contains(want, "here too"); twice && (st.Health != Failed || strings.Count(strings.Join(st.Reasons, "\n"), want) != 1) {
+		if twice := strings.Contains(want, "a second copy runs here"); twice && (st.Health != Failed || strings.Count(strings.Join(st.Reasons, "\n"), want) != 1) {
 			t.Errorf("with two copies the health is %s: %q", st.Health, st.Reasons)
 		}
 	}
@@ -51,7 +51,7 @@ func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
 
 func TestAMoveIsRefusedWhileThereIsASecondCopy(t *testing.T) {
 	_, c := withStray(t)
-	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, false); err == nil || !strings.Contains(err.Error(), "n2: db runs on n1, and here too") {
+	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, false); err == nil || !strings.Contains(err.Error(), "n2: db runs on n1, but a second copy runs here") {
 		t.Errorf("without -F: %v", err)
 	}
 	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3", Force: true}, false); err != nil {

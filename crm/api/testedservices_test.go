@@ -16,7 +16,7 @@ func TestACommitAdvisesAnOrderForATestedServiceOnce(t *testing.T) {
 		next := document(trackedFront + step.more)
 		next.Base = f.State().Config.Version
 		change, err := c.Commit(t.Context(), next)
-		if said := fmt.Sprint(change); err != nil || strings.Contains(said, "orders from web to front and to heard") != step.told || strings.Contains(said, "test mail") {
+		if said := fmt.Sprint(change); err != nil || strings.Contains(said, "orders from web to front and heard") != step.told || strings.Contains(said, "test mail") {
 			t.Errorf("step %d: %s, %v", i, said, err)
 		}
 	}

@@ -29,7 +29,7 @@ func TestABanTellsOfAnUnfinishedDrain(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if told := fmt.Sprint(change.Resets, change.Plan); strings.Contains(told, "that lb still has there") != (connections > 0) {
+			if told := fmt.Sprint(change.Resets, change.Plan); strings.Contains(told, "the connections of lb there (") != (connections > 0) {
 				t.Errorf("%d connections, dry run %v: %s", connections, dry, told)
 			}
 		}
@@ -102,7 +102,7 @@ func TestAMoveWithOtherServersTellsOfResets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(fmt.Sprint(plan.Resets), "with other servers") != want {
+		if strings.Contains(fmt.Sprint(plan.Resets), "with different servers") != want {
 			t.Errorf("other servers: %v; %q", want, plan.Resets)
 		}
 	}

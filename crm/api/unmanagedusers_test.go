@@ -58,13 +58,13 @@ func TestNoDiskIsUnmountedUnderWhatIsLeftAlone(t *testing.T) {
 			"rename":  commit(strings.ReplaceAll(text, "fs", "disk")),
 			"change":  commit(strings.ReplaceAll(text, `"any"`, `"new"`)),
 		} {
-			wantWords(t, how+", "+what, fmt.Sprint(err), "fs stops on n1, and app, which needs it", "kills its processes", "-F")
+			wantWords(t, how+", "+what, fmt.Sprint(err), "fs stops on n1, but the dependent resource app", "kills its processes", "-F")
 		}
 		dry, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{}, true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantWords(t, how+", the plan", fmt.Sprint(dry.Plan.Doubts), "db stops on n1, and app", "neither stopped nor restarted")
+		wantWords(t, how+", the plan", fmt.Sprint(dry.Plan.Doubts), "db stops on n1, but the dependent resource app", "neither stopped nor restarted")
 		if unrelated, forced := try("spare", "stop", ResourceRequest{}), try("fs", "stop", ResourceRequest{Force: true}); unrelated != nil || forced != nil {
 			t.Error(how, unrelated, forced)
 		}

@@ -73,7 +73,7 @@ func TestARenamedServerLosesItsWeight(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "was given weight 0 as a of lb, but has 1 as c")
+	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "was given weight 0 under the name a in lb, but will have weight 1 under the name c")
 }
 
 func TestAServerThatReturnsDrainedIsTold(t *testing.T) {
@@ -125,7 +125,7 @@ func TestAServerThatAnswersNoClientIsNoLastServer(t *testing.T) {
 	next := document(strings.Replace(text, `address = "10.0.1.1:80"`, "\naddress = \"10.0.1.1:80\"\nweight = 0\n", 1))
 	next.Base = f.State().Config.Version
 	_, err = c.Commit(t.Context(), next)
-	wantWords(t, "the commit", fmt.Sprint(err), "lb would have only servers that answer no client (10.0.1.2:80)", "-F")
+	wantWords(t, "the commit", fmt.Sprint(err), "lb would have only servers that do not respond to clients (10.0.1.2:80)", "-F")
 	if _, err := c.SetServer(t.Context(), "lb", "b", "drain", ServerRequest{}); err != nil {
 		t.Error(err)
 	}
@@ -140,7 +140,7 @@ func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 	}{
 		"the other is removed":         {servers: twoServers, drained: "a", edits: []string{b, ""}, unserved: "(a is drained): new connections are refused"},
 		"the other has no weight":      {servers: twoServers, drained: "a", edits: []string{b, noWeight}, unserved: "(a is drained, b has weight 0)"},
-		"the check is removed":         {servers: twoServers, edits: []string{`check "tcp" {}`, ""}, undrained: "has no check any more"},
+		"the check is removed":         {servers: twoServers, edits: []string{`check "tcp" {}`, ""}, undrained: "no longer has a health check"},
 		"a failed one loses its check": {servers: twoServers, failed: "a", edits: []string{`check "tcp" {}`, ""}, undrained: "a of lb fails its checks now"},
 		"a failed one is left":         {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to the servers that failed last"},
 		"a failed one is renamed":      {servers: twoServers, failed: "a", edits: []string{b, noWeight, `"a"`, `"c"`}, unserved: "(c has failed, b has weight 0)"},
@@ -152,7 +152,7 @@ func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 		"a failed one is replaced":     {servers: twoServers, failed: "a", edits: []string{b, "", "10.0.1.1:", "10.0.1.3:"}},
 		"none serves as it is":         {servers: twoServers, drained: "a b", edits: []string{b, ""}},
 		"it is stopped along with it":  {servers: b, edits: []string{b, noWeight + "\nmeta { target-role = \"Stopped\" }"}},
-		"a drained one is renamed":     {servers: twoServers, drained: "a", edits: []string{`"a"`, `"c"`}, undrained: "10.0.1.1:80 is drained as a of lb, but gets connections as c"},
+		"a drained one is renamed":     {servers: twoServers, drained: "a", edits: []string{`"a"`, `"c"`}, undrained: "10.0.1.1:80 is drained under the name a in lb, but will get connections under the name c"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, c, text := withBalancer(t, story.servers, strings.Fields(story.drained)...)
@@ -231,7 +231,7 @@ func TestMaintenanceGoesByTheServersInUse(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				warned := strings.Contains(fmt.Sprint(st.Warnings), "a change of lb waits")
+				warned := strings.Contains(fmt.Sprint(st.Warnings), "a change to lb is deferred")
 				if vs := st.VirtualServers[0]; vs.Servers[1].Name != second || vs.Outdated != waits || warned != waits {
 					t.Errorf("%+v, %v", vs, st.Warnings)
 				}
@@ -292,10 +292,10 @@ func TestAPlanSaysWhatAStopOfTheDirectorResets(t *testing.T) {
 	if _, err := c.SetServer(ctx, "lb", "a", "drain", ServerRequest{}); err != nil {
 		t.Fatal(err)
 	}
-	expect("left on the drained a")
+	expect("to drained servers (a)")
 	for _, verb := range []string{"move", "restart"} {
 		done, err := c.Resource(ctx, "lb", verb, ResourceRequest{Force: true}, false)
-		if err != nil || !strings.Contains(fmt.Sprint(done.Resets), "left on the drained a") {
+		if err != nil || !strings.Contains(fmt.Sprint(done.Resets), "to drained servers (a)") {
 			t.Errorf("%s, carried out: %+v, %v", verb, done, err)
 		}
 	}
@@ -428,7 +428,7 @@ func TestAMistypedAddressIsTold(t *testing.T) {
 }
 resource "vip" "front" {
   ip = "10.0.0.100"`)
-	const warning = "lb balances 10.0.0.10, which no vip provides"
+	const warning = "lb listens on 10.0.0.10, which no vip provides"
 	if st, err := c.Status(t.Context()); err != nil || strings.Contains(fmt.Sprint(st.Reasons), "no vip") {
 		t.Errorf("before: %v, %v", st.Reasons, err)
 	}
@@ -478,7 +478,7 @@ resource "virtual_server" "other" {
   return  = "route"
   server "a" { address = "10.0.1.1:`+port+`" }`)
 		dry, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true)
-		if err != nil || strings.Contains(strings.Join(dry.Plan.Resets, ""), "downloads through it may hang") != want {
+		if err != nil || strings.Contains(strings.Join(dry.Plan.Resets, ""), "active downloads may hang") != want {
 			t.Errorf("port %s: %+v, %v", port, dry, err)
 		}
 	}
@@ -501,7 +501,7 @@ func TestAPlanTellsOfACloneThatHasYetToListen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the plan", fmt.Sprint(plan.Resets), "until green-clone passes the checks", "in an earlier change")
+	wantWords(t, "the plan", fmt.Sprint(plan.Resets), "switches to green-clone when the checks pass", "in an earlier change")
 }
 
 func TestAPlanSaysWhyAClonesNodesAreNotEnough(t *testing.T) {

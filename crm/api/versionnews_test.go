@@ -30,8 +30,8 @@ func TestAChangeOfTheConfigurationIsTold(t *testing.T) {
 		events[i] = NewTeller(f).Told(e)
 	}
 	for i, want := range []string{
-		"", "added resource shop; removed resource web; see it: crm history diff 1 2; undo it and all later versions: crm rollback 1",
-		"added options; see it: crm history diff 2 3; undo it and all later versions: crm rollback 2",
+		"", "added resource shop; removed resource web; to view the change: crm history diff 1 2; to undo it and all later changes: crm rollback 1",
+		"added options; to view the change: crm history diff 2 3; to undo it and all later changes: crm rollback 2",
 	} {
 		if events[i].Why != want {
 			t.Errorf("version %d: %q, want %q", i+1, events[i].Why, want)

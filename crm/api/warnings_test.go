@@ -55,14 +55,14 @@ func TestACrashLoopIsNotHealthy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f, _ := withWeb(t, x.has, "")
 			st := statusFrom(t, observant{fakeDaemon: f, loops: []control.CrashLoop{{Resource: "web", Node: "n1", Since: time.Now()}}})
-			const told = "web fails again after each start on n1"
+			const told = "web has failed after every start on n1"
 			if x.health != "" {
 				wantWords(t, "the simple status", st.Simple(), "CLUSTER "+x.health, told)
 				wantWords(t, "the warnings", strings.Join(st.Warnings, "\n"), told)
 			} else if strings.Contains(st.Simple(), told) {
 				t.Error(st.Simple())
 			}
-			if all := strings.Join(st.Warnings, "\n"); strings.Contains(all, "a lower migration-threshold") != (x.has == "") {
+			if all := strings.Join(st.Warnings, "\n"); strings.Contains(all, "lower migration-threshold") != (x.has == "") {
 				t.Error(all)
 			}
 			wantWords(t, "the metrics", string(st.Metrics()), `holdfast_resource_failed{resource="web"} `+x.failed)

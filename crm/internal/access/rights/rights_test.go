@@ -91,7 +91,7 @@ func TestWhatCannotBeCarriedOutGrantsNothing(t *testing.T) {
 		{[]Permission{{Kind: "write", ObjectType: "cib", Attribute: "x"}}, "", "roles = [configure]"},
 		{[]Permission{{Kind: "read", Reference: "web"}}, "", `xpath = "/cib"`},
 		{[]Permission{{Kind: "write", Reference: "web"}}, "", "operate = [web]"},
-		{[]Permission{{Kind: "write", XPath: "/cib"}, {Kind: "deny", Reference: "db"}}, "", "nothing can be denied"},
+		{[]Permission{{Kind: "write", XPath: "/cib"}, {Kind: "deny", Reference: "db"}}, "", "deny is not supported"},
 	} {
 		g, problems := Translate(x.list, cluster)
 		if text := strings.Join(problems, ""); g.Role != x.role || g.Verbs != nil || !strings.Contains(text, x.instead) || (text == "") != (x.instead == "") {

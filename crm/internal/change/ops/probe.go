@@ -134,7 +134,7 @@ func (l *looking) silent() []string {
 			}
 		}
 		if slices.Sort(names); len(names) > 0 {
-			out = append(out, fmt.Sprintf("node %s did not report within %v whether %s is running; using the last known state", node, lookLimit, strings.Join(names, ", ")))
+			out = append(out, fmt.Sprintf("node %s did not report within %v whether it runs %s: the last known state is used", node, lookLimit, strings.Join(names, ", ")))
 		}
 	}
 	return out

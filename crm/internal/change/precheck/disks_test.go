@@ -76,7 +76,7 @@ func TestOneDiskTwoNames(t *testing.T) {
 		"mariadb.service": "unit mariadb.service", "mysql.service": "unit mariadb.service", "nginx.service": "unit nginx.service", "data.mount": "253:4",
 	}
 	none := &policy.Config{}
-	const harm = ": when two machines mount it, its file system is destroyed"
+	const harm = ": mounting the device on two machines would destroy its file system"
 	for name, x := range map[string]struct {
 		before, after *policy.Config
 		want          string
@@ -99,8 +99,8 @@ func TestOneDiskTwoNames(t *testing.T) {
 		},
 		"handed over by another name": {
 			mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/sdb ext4", "/dev/vg/alias ext4"),
-			`Cannot run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" uses until this change, ` +
-				`so both could be active together; write /dev/vg/data, or stop "fs0" first`,
+			`Cannot run fs1: n1: /dev/vg/alias is the same device as /dev/vg/data, which "fs0" still uses, ` +
+				`so both resources could be active; use the name /dev/vg/data, or stop "fs0" first`,
 		},
 		"handed over by the same name":       {mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/sdb ext4", "/dev/vg/data ext4"), ""},
 		"its own disk by another name":       {mounts(t, "/dev/vg/data ext4"), mounts(t, "/dev/vg/alias ext4"), ""},

@@ -29,8 +29,8 @@ func TestAChangedTrackedScriptIsTried(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ before, after, want string }{
-		{"SCRIPT=/bin/true", "SCRIPT=/bin/false", "Cannot run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
-		{"SCRIPT=/bin/true", "SCRIPT=/bin/false TIMEOUT=8s", "Cannot run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
+		{"SCRIPT=/bin/true", "SCRIPT=/bin/false", "Cannot run: n1, n2: exec /bin/false: exit status 1; ip would stop on n1, and could not run on any other node"},
+		{"SCRIPT=/bin/true", "SCRIPT=/bin/false TIMEOUT=8s", "Cannot run: n1, n2: exec /bin/false: exit status 1; ip would stop on n1, and could not run on any other node"},
 		{"SCRIPT=/bin/true WEIGHT=1", "SCRIPT=/bin/false WEIGHT=1", "Cannot run: n1, n2: exec /bin/false: exit status 1; ip would run on its preferred node, even if the service there is down"},
 		{"SCRIPT=/bin/false", "SCRIPT=/bin/true", ""},
 		{"SCRIPT=/bin/false", "SCRIPT=/bin/false FALL=9", ""},

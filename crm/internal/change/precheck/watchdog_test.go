@@ -14,7 +14,7 @@ func TestMembersAreAskedForANewWatchdog(t *testing.T) {
 	for device, want := range map[string]string{
 		"/dev/null":    "[]",
 		"/no/such/old": "[]",
-		"/no/such":     "[n1: there is no /no/such, so no watchdog resets the node if it hangs]",
+		"/no/such":     "[n1: /no/such does not exist, so no watchdog resets the node if it hangs]",
 	} {
 		st := state.New()
 		st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}

@@ -175,9 +175,9 @@ func TestWhatACollectorRefusesIsTold(t *testing.T) {
 		status int
 		body   any
 	}{
-		"rejected part of the data: too old":         {200, map[string]any{"partialSuccess": map[string]any{"rejectedSpans": "1", "errorMessage": "too old"}}},
-		"400 Bad Request: wrong key":                 {400, map[string]any{"message": "wrong key s3cret"}},
-		"the collector does not accept this signal,": {404, nil},
+		"rejected part of the data: too old":                   {200, map[string]any{"partialSuccess": map[string]any{"rejectedSpans": "1", "errorMessage": "too old"}}},
+		"400 Bad Request: wrong key":                           {400, map[string]any{"message": "wrong key s3cret"}},
+		"the collector may not accept this type of telemetry;": {404, nil},
 	} {
 		url, got := receiver(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(answer.status)

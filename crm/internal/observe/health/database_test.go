@@ -17,8 +17,8 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 	}{
 		{primary, replica, `"n2"`, "800", ""},
 		{primary, replica, "", "", "no replica of db may take over from n1: the replica on n2 has not caught up"},
-		{primary, none, "", "", "none runs on n2 (bring n2 back)"},
-		{none, replica, "", "", "may lack what was committed on n1: crm node online n1"},
+		{primary, none, "", "", "no replica runs on n2 (bring n2 back)"},
+		{none, replica, "", "", "may be missing commits from n1: crm node online n1"},
 		{none, replica, `"n2"`, "800", ""}, // a failover is under way
 		{none, none, "", "", ""},
 	} {
@@ -54,7 +54,7 @@ func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
 	}
 	b.placed["db"] = b.placed["db"][1:]
 	b.state.Settings.Nodes = map[string]state.NodeSetting{"n1": {Standby: true, Quarantine: "fenced 3 times"}}
-	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "ends by itself") {
+	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "automatic standby ends") {
 		t.Errorf("in automatic standby: %q", got)
 	}
 }

@@ -24,7 +24,7 @@ func TestTheStatusSaysWhoDoesNotReachWhat(t *testing.T) {
 		"yes no yes":     "warning: n2 does not reach 10.0.0.1, which is needed by ip",
 		"no no yes":      "critical: n1, n2 do not reach 10.0.0.1, so ip on n1 may be unavailable",
 		"no no no":       "critical: no node reaches 10.0.0.1, so ip on n1 may be unavailable",
-		"unable yes yes": "warning: 10.0.0.1 is not tested on n1: the daemon may not send pings there",
+		"unable yes yes": "warning: 10.0.0.1 is not tested on n1: the daemon does not have permission to send pings",
 	} {
 		b := &builder{state: state.New(), decision: &decide.Decision{Plan: &policy.Plan{Current: []policy.Placement{{Resource: "ip", Node: "n1", Role: policy.RoleStarted}}}}}
 		b.state.Config.Policy, b.state.Nodes = config, map[string]*state.Node{}

@@ -201,7 +201,7 @@ func TestACleanupSaysWhetherItWasAutomatic(t *testing.T) {
 	start := &state.Cleanup{Resource: "db", Node: "n1", Operation: "start_0"}
 	for want, cmd := range map[string]state.Command{
 		"cleanup of db on n1": {By: "root", Cleanup: start},
-		"is tried again":      {By: "n1", Term: 1, Cleanup: start},
+		"is retried":          {By: "n1", Term: 1, Cleanup: start},
 		"available again":     {By: "n1", Cleanup: start},
 		"has changed":         {By: "n1", Term: 1, Cleanup: &state.Cleanup{Resource: "db", Node: "n1"}},
 	} {

@@ -32,7 +32,7 @@ func TestWhatANodeReportsIsKept(t *testing.T) {
 		{fault.UnheardAttribute, "n2 n3", "", "node n1 receives heartbeats from n2 again"},
 		{fault.StraysAttribute, "", "web systemctl stop web", "web runs on n1 outside the cluster's control"},
 		{fault.StraysAttribute, "web systemctl stop web", "", "web no longer runs on n1 outside the cluster's control"},
-		{fault.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing at /mnt on n1, outside the cluster; fs starts nowhere until it is unmounted there"},
+		{fault.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing at /mnt on n1, outside the cluster; fs cannot start until the disk is unmounted"},
 		{fault.AsideAttribute, "fs /mnt", "", "the disk of fs is no longer mounted at /mnt on n1"},
 	} {
 		with := func(value string) *state.State {

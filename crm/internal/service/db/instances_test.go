@@ -21,7 +21,7 @@ func TestWhoCanTakeOver(t *testing.T) {
 		{"no quorum", "holdfast", "postgres", func(s *Scene) { s.Quorum = false }, "primary unknown; synchronous replica unknown, nothing is promoted without quorum"},
 		{"a ban", "holdfast", "postgres", func(s *Scene) { s.Config.Constraints = []policy.Constraint{ban} }, "primary running; synchronous replica streaming, db is banned from being promoted on n2"},
 		{"a failure", "holdfast", "postgres", func(s *Scene) { s.Placed[1].Failed = true }, "primary running; synchronous replica failed, the replica on n2 has failed"},
-		{"a server that the record does not name", "holdfast", "mariadb", func(*Scene) {}, "primary running; replica streaming, the replica on n2 may lack what was committed on n1"},
+		{"a server that the record does not name", "holdfast", "mariadb", func(*Scene) {}, "primary running; replica streaming, the replica on n2 may be missing commits from n1"},
 		{"Redis", "ocf", "redis", func(*Scene) {}, "primary running; replica running, data unknown, can take over"},
 		{"MySQL", "ocf", "mysql", func(*Scene) {}, "primary running; replica running, data unknown, can take over"},
 		{"Redis without a score", "ocf", "redis", func(s *Scene) { s.State.Nodes["n2"].Attributes = nil }, "primary running; replica running, the replica on n2 is not ready"},

@@ -185,7 +185,7 @@ func TestWhatHangsDelaysOnlyItsOwnFigures(t *testing.T) {
 		}
 		began := time.Now()
 		n1.expect(t, metrics.Query{Nodes: []string{"n2", "n3", "n4"}}, "n2[- - - 2 2 2] n3[- - 3 3 3 3] n4[- - 4 4 4 4] "+
-			"map[n2:it does not answer, and other nodes have only its last hour of metrics n3:its disk does not answer, and other nodes have only its last hour of metrics]")
+			"map[n2:it does not answer, and other nodes have only its last hour of metrics n3:the node's disk is not responding, and other nodes have only its last hour of metrics]")
 		if took := time.Since(began); took > 2*askLimit {
 			t.Errorf("it took %v", took)
 		}
