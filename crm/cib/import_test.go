@@ -77,7 +77,7 @@ func (blanks) Read(p []byte) (int, error) {
 
 func TestAnEndlessDocumentIsRefused(t *testing.T) {
 	_, err := parse(io.MultiReader(strings.NewReader("<cib>"), blanks{}), "x.xml", 1<<20)
-	if err == nil || err.Error() != "x.xml: larger than 1 MiB: this is not a cluster's CIB" {
+	if err == nil || err.Error() != "x.xml: larger than 1 MiB: the file is too large to be a CIB" {
 		t.Errorf("got error %v", err)
 	}
 }
@@ -98,7 +98,7 @@ func TestSectionsCountOnlyIfUnique(t *testing.T) {
 	if len(config.Nodes) != 0 || len(config.Tags) != 1 {
 		t.Errorf("got nodes %v, tags %v", config.Nodes, config.Tags)
 	}
-	if len(problems) != 1 || problems[0].Text != "<nodes> occurs 2 times: all are ignored" {
+	if len(problems) != 1 || problems[0].Text != "<nodes> occurs 2 times: all occurrences are ignored" {
 		t.Errorf("got problems %v", problems)
 	}
 }

@@ -62,7 +62,7 @@ func TestAQuorumThatBansDirectorsForGood(t *testing.T) {
   }
   resource "vip" "ip" { ip = "10.0.0.100" }
 }`, c.group, c.quorum, c.own), Options{})
-		if found.HasErrors() || strings.Contains(fmt.Sprint(found), "after the other until a cleanup") != c.warned {
+		if found.HasErrors() || strings.Contains(fmt.Sprint(found), "migration-threshold and eventually ban") != c.warned {
 			t.Errorf("%+v: %v", c, found)
 		}
 	}

@@ -120,7 +120,7 @@ func mixedPlugs(c *config) (out finding.List) {
 				continue
 			}
 			out = append(out, raise(finding.NeedsForce, warnOf(&r,
-				"%q fences %s by switching off the plug %q, which %s: the wrong machine would be fenced; use the plug of %[2]s itself",
+				"%q fences %s through the plug %q, which %s: the wrong machine would be fenced; use the plug of %[2]s itself",
 				r.ID, node, plug, which), node, plug))
 		}
 	}

@@ -89,7 +89,7 @@ func outweighedScripts(c *config) (out finding.List) {
 		}
 		outweighed := func(r policy.Rule) bool { return static.Score(r.Score) > 0 && static.Score(r.Score) <= held+lead }
 		if i := slices.IndexFunc(l.Rules, outweighed); held > 0 && i >= 0 {
-			out = append(out, warnOf(top, "the total stickiness of %q is %d, so the score %s of the location %q may be too low to move the resource; raise that score above %d",
+			out = append(out, warnOf(top, "the total stickiness of %q is %d, so the score %s of the location %q may be too low to move it; raise that score above %d",
 				top.ID, held, l.Rules[i].Score, l.ID, held+lead))
 		} else if held <= 0 && len(l.Rules) == 1 && isWeight(l.Rules[0]) && c.weightsOf(top) <= lead {
 			out = append(out, warnOf(top, "%q has a node preference of %d, so the score %s of the location %q is too low to move the resource; raise that score above %[2]d",

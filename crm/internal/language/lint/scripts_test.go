@@ -107,12 +107,12 @@ func TestAnEditedTrackerIsJudged(t *testing.T) {
 	for edit, want := range map[string]string{
 		"TIMEOUT=2s":              "",
 		`SCRIPT="sh -c 'a || b'"`: "",
-		"TIMEOUT=500ms":           "write seconds",
-		"INTERVAL=":               "write seconds",
-		"FALL=two":                "write a number",
-		"FIRST=yes":               "write fails",
-		"ATTRIBUTE=other":         "write ATTRIBUTE=chk",
-		"RESULT=/run/b":           "write RESULT=/run/a",
+		"TIMEOUT=500ms":           "specify a number of seconds",
+		"INTERVAL=":               "specify a number of seconds",
+		"FALL=two":                "specify a number of consecutive results",
+		"FIRST=yes":               "set FIRST=fails",
+		"ATTRIBUTE=other":         "set ATTRIBUTE=chk",
+		"RESULT=/run/b":           "set RESULT=/run/a",
 		"SCRIPT='a && b'":         "one program",
 		"SCRIPT='! a'":            "one program",
 	} {

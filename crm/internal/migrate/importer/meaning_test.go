@@ -115,11 +115,11 @@ func TestHiddenCommandsAreFollowedOrNamed(t *testing.T) {
 		all = append(all, outcome{create + script, followed})
 	}
 	for script, remark := range map[string]string{
-		". ./site.conf": "the file that the script reads", "source $DIR/more": "the file that the script reads",
+		". ./site.conf": "the commands and variables in the file sourced here", "source $DIR/more": "the commands and variables in the file sourced here",
 		"./more": "the script that is run", "bash more": "the script that is run", "cat more | sh": "the script that is run", "ssh n2 /root/more.sh": "the script that is run",
-		"eval $(cat more)": "cannot determine from the script what eval runs", "while read c; do $c; done < more": "cannot determine from the script which command",
+		"eval $(cat more)": "cannot determine from the script what eval runs", "while read c; do $c; done < more": "cannot determine which command",
 		"ssh n2 pcs node attribute n2 x=1": "the configuration commands given to ssh", "echo a | xargs pcs resource disable": "the configuration commands given to xargs",
-		"trap 'crm resource stop a' EXIT": "the configuration commands given to trap", "f() { " + b + "; }; trap f EXIT": "f: the import sees no call",
+		"trap 'crm resource stop a' EXIT": "the configuration commands given to trap", "f() { " + b + "; }; trap f EXIT": "f: no call to this function",
 	} {
 		all = append(all, outcome{create + script, "f:2: " + remark})
 	}
@@ -155,7 +155,7 @@ func TestVariablesHaveTheShellsValueOrNone(t *testing.T) {
 }
 
 func TestPastedTextsComeIn(t *testing.T) {
-	const monitor, session = `op "monitor" { interval = "5s" }`, "this is a pasted session"
+	const monitor, session = `op "monitor" { interval = "5s" }`, "the input is a pasted terminal session"
 	var all []outcome
 	for _, prompt := range []string{
 		"[root@n1 ~]# ", "[root@n1 ~]#", "root@n1:~# ", "n1:/etc # ", "n1 ~ # ", "~]# ", "[ALL]# ", "root # ", "tux > sudo ", "> sudo ", "$ sudo ", "# ", "sh-5.1# ",
@@ -213,11 +213,11 @@ func TestKeepalivedAsKeepalivedReadsIt(t *testing.T) {
 	const script, misc = "vrrp_script s {\nscript /bin/s\n}\n", "MISC_CHECK {\nmisc_path /bin/m\n"
 	const nobody, promotes = `environment = "MASTER='' BACKUP=''"`, `environment = "MASTER=/bin/up BACKUP=''"`
 	checkOutcomes(t, []outcome{
-		{instance("notify_master /bin/one\nnotify_master /bin/two"), "/bin/one", "!/bin/two", "f:5: notify_master is left out: it is given twice, and keepalived uses the definition in line 4"},
+		{instance("notify_master /bin/one\nnotify_master /bin/two"), "/bin/one", "!/bin/two", "f:5: notify_master is left out: the setting appears twice, and keepalived uses the definition in line 4"},
 		{instance("interface eth1"), `interface = "eth1"`, "f:2: interface is left out"},
 		{instance("state MASTER\nstate BACKUP\nnopreempt"), "!resource-stickiness = 1000", "f:5: state is left out"},
 		{"net_namespace one\nnet_namespace two\n" + instance(""), `namespace = "one"`, "f:2: net_namespace is left out"},
-		{"global_defs {\nnet_namespace one\n}\n" + instance(""), "!namespace =", "ignores it in this place"},
+		{"global_defs {\nnet_namespace one\n}\n" + instance(""), "!namespace =", "ignores this keyword at this position"},
 		{"global_defs {\nscript_user a\n}\nglobal_defs {\nscript_user b\n}\n" + instance("notify /bin/n"), `user = "b"`, "f:2: script_user is left out"},
 		{script + instance("track_script {\ns weight 5\ns weight 6\n}"), "score = 5", "!score = 6", "f:9: s is left out"},
 		{instance("track_script { s }") + script, `!"track"`, "its vrrp_script comes later"},

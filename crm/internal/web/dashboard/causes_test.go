@@ -50,7 +50,7 @@ func TestAMaintenanceIsNamedAsWhatHoldsRecoveryBack(t *testing.T) {
 	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
 	for _, address := range []string{"/ui/resource?name=shop", "/ui/node?name=n2"} {
 		_, page = c.request(admin, address, nil)
-		says(t, page, "The cluster is in maintenance, so no node is fenced and nothing is recovered until that ends.", "End maintenance…")
+		says(t, page, "The cluster is in maintenance. No node is fenced and no resource is recovered until maintenance ends.", "End maintenance…")
 	}
 	_, page = c.request(looker, "/ui/plan?do=cluster-ready", nil)
 	says(t, page, "ignores resources that were started or stopped manually")
@@ -113,7 +113,7 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 	_, page = c.request(otto, "/ui/plan?do=stop&resource=mailer", nil)
 	says(t, page, "not apply it: this needs the role operate (or permission to operate mailer)")
 	_, page = c.request(api.Person{Name: "deploy", Roles: []string{"configure"}}, "/ui/plan?do=rollback&version=1", nil)
-	says(t, page, "This undoes all of the versions 2 to 3", "not apply it: this needs the role all")
+	says(t, page, "This reverts configuration versions 2 through 3", "not apply it: this needs the role all")
 
 	c.crawl(otto)
 	if refused, err := c.pages.client.Refusals(api.WithPerson(context.Background(), admin)); err != nil || len(refused) > 0 {
@@ -147,7 +147,7 @@ func TestAFailureThatWasRecoveredIsNoCause(t *testing.T) {
 		blamed     bool
 	}{
 		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "order", "db is stopped", false},
-		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "failed-too-often", "'crm resource cleanup web' lets it try again", true},
+		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "failed-too-often", "run 'crm resource cleanup web' to retry", true},
 		{[]history.Event{event(1, "start", false), event(2, "start", true), event(3, "stop", false)}, "", "", true},
 	} {
 		row := resourceRow{top: "web", primitive: "web", down: true}

@@ -112,7 +112,7 @@ func TestAConfirmationThatCanNotBeToldFromARepetitionIsRefused(t *testing.T) {
 	}
 	before := c.State()
 	_, page = c.request(admin, "/ui/do", form)
-	says(t, page, "no longer knows whether this change was applied")
+	says(t, page, "no longer knows whether it was already applied")
 	form.Del("nonce")
 	_, page = c.request(admin, "/ui/do", form)
 	if says(t, page, "this form is incomplete"); c.State() != before {

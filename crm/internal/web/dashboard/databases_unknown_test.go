@@ -12,7 +12,7 @@ func TestNoTakeoverIsPromisedOnUnknownData(t *testing.T) {
 		{Node: "n1", Role: apitypes.Primary},
 		{Node: "n2", Role: apitypes.Replica, CanTakeOver: true, DataUnknown: true},
 	}}}}, nil)[0]
-	want := badge{warning, "It is unknown whether n2 (lag: not known) has the data to take over from n1."}
+	want := badge{warning, "It is unknown whether n2 (lag: not known) has recent enough data to take over from n1."}
 	if d.Outlook != want || !d.Instances[1].DataUnknown {
 		t.Errorf("%+v", d)
 	}

@@ -90,8 +90,8 @@ func TestAFailedServiceIsToldOnce(t *testing.T) {
 // It is running at this moment, as it is for a second after each start.
 func TestAServiceInACrashLoopIsDown(t *testing.T) {
 	for resource, want := range map[string][]string{
-		"front":   {"Critical", "is down", "front fails again after each start on n2", "2026-01-02", "Crashing front"},
-		"cache:1": {"No service is down", "cache fails again after each start on n2"},
+		"front":   {"Critical", "is down", "front has failed after every start on n2", "2026-01-02", "Crashing front"},
+		"cache:1": {"No service is down", "cache has failed after every start on n2"},
 	} {
 		c := newCluster(t, 3)
 		c.loops.Store(&[]control.CrashLoop{{Resource: resource, Node: "n2", Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}})
@@ -207,7 +207,7 @@ func TestAPlanDoesNotCountOnAFencingThatFails(t *testing.T) {
 	c.state = &s
 	for _, node := range []string{"n1", "n3"} {
 		_, page := c.request(admin, "/ui/plan?do=node-standby&node="+node, nil)
-		if says(t, page, "fencing of n2 failed", "starts nothing that ran there"); strings.Contains(words(page), "Moves front") || strings.Contains(words(page), "start front") {
+		if says(t, page, "fencing of n2 failed", "does not recover the node's resources"); strings.Contains(words(page), "Moves front") || strings.Contains(words(page), "start front") {
 			t.Errorf("the plan promises a start of what ran on n2: %s", words(page))
 		}
 	}
@@ -223,7 +223,7 @@ func TestEditing(t *testing.T) {
 	says(t, page, "shop.hcl, line 7", `comand = "/bin/back"`, "Show the plan")
 
 	_, page = c.request(admin, "/ui/plan", url.Values{"do": {"apply"}, "base": {"1"}, "document": {"shop.hcl"}, "text": {"# new"}})
-	says(t, page, "there is a document shop.hcl already")
+	says(t, page, "the document shop.hcl already exists")
 	_, page = edit("1", strings.Replace(shop, "/bin/cache", "/bin/other", 1))
 	says(t, page, "Restarts cache on n1, n2")
 
@@ -279,7 +279,7 @@ func TestMaintenanceIsNotTakenForHealthOrSuccess(t *testing.T) {
 	says(t, page, "Not monitored: shop", "2 of 4 resources running · 2 not monitored")
 	for _, query := range []string{"do=stop&resource=back", "do=node-standby&node=n2"} {
 		_, page = c.request(admin, "/ui/plan?"+query, nil)
-		says(t, page, "shop is in maintenance", "no-effect", "nothing happens until that ends")
+		says(t, page, "shop is in maintenance", "no-effect", "takes effect when the cluster resumes management")
 	}
 	says(t, c.do("do=stop&resource=back"), "Result Held back", "shop is in maintenance")
 }

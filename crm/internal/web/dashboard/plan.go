@@ -105,7 +105,7 @@ func (v *planView) markDown(primitives []string, now *api.Status) {
 // Gist is the plan in a few words.
 func (v *planView) Gist() string {
 	if len(v.Down) > 0 {
-		return "Will stop and remain stopped: " + plain.Few(v.Down, 8)
+		return "Goes down and stays down: " + plain.Few(v.Down, 8)
 	}
 	var parts []string
 	for _, o := range v.Outcomes {

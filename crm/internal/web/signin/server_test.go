@@ -236,7 +236,7 @@ func TestOnlyRegisteredCertificatesCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		cert, record := c.certificate()
-		expect(t, ask(c.n2, "GET /v1/status", cert), 401, "not among those that this node knows") // as a removed node could sign it
+		expect(t, ask(c.n2, "GET /v1/status", cert), 401, "not known to this node") // as a removed node could sign it
 		foreign, _ := newCluster(t).certificate()
 		expect(t, ask(c.n2, "GET /", foreign), 401, `page: the certificate of "bob" was not issued by cluster prod`)
 

@@ -93,7 +93,7 @@ func TestRemarksOnVirtualServers(t *testing.T) {
 		{balanced("alpha", ""), "alpha is left out", "not needed"},
 		{balanced("real_server 10.0.0.9 81 {\n"+onPort80+"\n}", onPort80), "port       = 80", `check "tcp"`},
 		{balanced("real_server 10.0.0.9 80 {\n" + onPort80 + "\n}\nreal_server 10.0.0.8 81 {\n" + onPort80 + "\n}"), "port       = 80", `check "tcp"`},
-		{balanced("lb_algo fo", "", ""), "Now all servers get connections", "whatever their load"},
+		{balanced("lb_algo fo", "", ""), "Now all servers get connections", "regardless of server load"},
 		{balanced("", "HTTP_GET {\n url {\n regex closed\n regex_no_match\n}\n}"), "cannot fail on matching text", "body ="},
 	} {
 		r := translated(t, c.text)

@@ -62,7 +62,7 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 			[]string{`command = "/bin/y" user = "root" interval = "5s" fall = "1" initial = "none"`, "!timeout ="},
 		},
 		"init_fail, and a group":  {[]string{"vrrp_script s {\n script /bin/x\n init_fail\n user u g\n}\n" + instanceWith(tracks)}, []string{`initial = "fails"`, "the group g is left out", "!run as root"}},
-		"an address of one node":  {[]string{a, strings.Replace(a, "{ 192.0.2.1 }", "{\n192.0.2.1\n192.0.2.7/24\n}", 1)}, []string{"that definition is used, which leaves out 192.0.2.7"}},
+		"an address of one node":  {[]string{a, strings.Replace(a, "{ 192.0.2.1 }", "{\n192.0.2.1\n192.0.2.7/24\n}", 1)}, []string{"the latter definition is used, which leaves out 192.0.2.7"}},
 		"two pairs with one name": {[]string{a, strings.Replace(a, "192.0.2.1", "192.0.2.7", 1)}, []string{"n2.conf:1: vrrp_instance a has no address in common"}},
 	} {
 		got, err := translateNodes(c.files...)
