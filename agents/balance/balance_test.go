@@ -365,7 +365,7 @@ func TestQuorum(t *testing.T) {
 	lb := newNode(t, cluster, params).start()
 	lb.await(Good, Good, Good)
 	servers[2].sick()
-	want := "2 of 3 servers are healthy, and quorum is 3 (c: tcp 10.0.1.13:81"
+	want := "2 of 3 servers are healthy, but the quorum parameter requires 3 (c: tcp 10.0.1.13:81"
 	if e, r := lb.event(false), lb.expect(agents.Monitor, agents.ErrGeneric); !strings.HasPrefix(r.Reason, want) || e.Reason != r.Reason {
 		t.Errorf("the watch says %q, the monitor %q", e.Reason, r.Reason)
 	}

@@ -92,7 +92,7 @@ var walls = []wall{
 	},
 	{
 		name: "allow list in input", rules: chainOf("input", "accept", "ip daddr 10.0.0.100 tcp dport 80 ip saddr != 10.0.0.50 drop"),
-		said: `!the rule .* input' blocks some clients from .*:80, but does not apply to clients of lb: drop them early in the forward chain.*`,
+		said: `!the rule .* input' blocks some clients from .*:80, but does not apply to clients of lb: add a drop rule at the top of the forward chain.*`,
 	},
 	{
 		name: "allow list in a closed input", rules: closed("input", "ip saddr 10.0.0.50 ip daddr 10.0.0.100 tcp dport 80 accept"),
@@ -326,7 +326,7 @@ func TestAFirewallThatDropsTheChecksIsNamed(t *testing.T) {
 			run(t, "nft", "table inet fw {\n"+x.rules+"}")
 			said := objectionsTo(site)
 			m := remedy.FindStringSubmatch(said)
-			if m == nil || !strings.Contains(said, "drops the checks of lb") || !strings.Contains(said, last) || len(Firewall([]Site{site})[0].Unasked) != x.unasked {
+			if m == nil || !strings.Contains(said, "drops the health checks from lb") || !strings.Contains(said, last) || len(Firewall([]Site{site})[0].Unasked) != x.unasked {
 				t.Fatalf("with %s: %q", x.rules, said)
 			}
 			run(t, "nft", "insert rule "+m[2]+" "+m[3])

@@ -29,35 +29,35 @@ func with(pairs ...string) map[string]string {
 
 func TestEachMistakeHasOneMessage(t *testing.T) {
 	for want, params := range map[string]map[string]string{
-		`server: a is listed twice`:                                   with("server", "a=10.0.1.11 a=10.0.1.12"),
-		`server: a and b are both 10.0.1.11:443; list it once`:        with("server", "a=10.0.1.11 b=10.0.1.11:443"),
-		`server: a: the port "65536" is not a number from 1 to 65535`: with("server", "a=10.0.1.11:65536"),
-		`server: a: the weight "-1" is not a number from 0 to 65535`:  with("server", "a=10.0.1.11*-1"),
-		`server: a: "app.example" is not an IP address`:               with("server", "a=app.example:80"),
-		`server: a: "127.0.0.1" cannot be routed`:                     with("server", "a=127.0.0.1"),
-		`server: a: 10.0.0.100 is the virtual address itself`:         with("server", "a=10.0.0.100"),
-		`must both be IPv4 or both IPv6`:                              with("server", "a=[fd00::1]:80"),
-		`server: "10.0.1.11" is not NAME=IP[:PORT][*WEIGHT]`:          with("server", "10.0.1.11"),
-		`server: 129 servers exceed the limit of 128`:                 with("server", repeated("s%d=10.0.1.%[1]d ", 129)),
-		`server: a: the method direct cannot change the port to 8443`: with("method", "direct"),
-		`slots: the number of slots "9" is not a number from 4093`:    with("slots", "9"),
-		`slots: the method tunnel uses the IPVS table`:                with("slots", "8000", "method", "tunnel", "server", "a=10.0.1.11"),
+		`server: a is listed twice`: with("server", "a=10.0.1.11 a=10.0.1.12"),
+		`server: a and b have the same address 10.0.1.11:443; list the server once`: with("server", "a=10.0.1.11 b=10.0.1.11:443"),
+		`server: a: the port "65536" is not a number from 1 to 65535`:               with("server", "a=10.0.1.11:65536"),
+		`server: a: the weight "-1" is not a number from 0 to 65535`:                with("server", "a=10.0.1.11*-1"),
+		`server: a: "app.example" is not an IP address`:                             with("server", "a=app.example:80"),
+		`server: a: "127.0.0.1" cannot be routed`:                                   with("server", "a=127.0.0.1"),
+		`server: a: 10.0.0.100 is the virtual address itself`:                       with("server", "a=10.0.0.100"),
+		`must both be IPv4 or both IPv6`:                                            with("server", "a=[fd00::1]:80"),
+		`server: "10.0.1.11" is not NAME=IP[:PORT][*WEIGHT]`:                        with("server", "10.0.1.11"),
+		`server: 129 servers exceed the limit of 128`:                               with("server", repeated("s%d=10.0.1.%[1]d ", 129)),
+		`server: a: the method direct cannot change the port to 8443`:               with("method", "direct"),
+		`slots: the number of slots "9" is not a number from 4093`:                  with("slots", "9"),
+		`slots: the method tunnel uses the IPVS table`:                              with("slots", "8000", "method", "tunnel", "server", "a=10.0.1.11"),
 		`server is missing`: with("server", ""),
-		`servers: servers come either from a clone or from a list`:  with("servers", "web"),
-		`port: this port applies only to a clone`:                   with("port", "80"),
-		`port: the port "0" is not`:                                 with("server", "", "servers", "web", "port", "0"),
-		`address: "10.0.0.100/24" is not an IP address`:             with("address", "10.0.0.100/24"),
-		`listen: "tcp:70000": the port "70000" is not`:              with("listen", "tcp:70000"),
-		`listen: "443": specify protocol and port`:                  with("listen", "443"),
-		`listen: "tcp:9-8": the range ends before it begins`:        with("listen", "tcp:9-8"),
-		`listen: tcp:80-90 and tcp:85 have a port in common`:        with("listen", "tcp:80-90 udp:85 tcp:85"),
-		`listen: 65535 ports exceed the limit of 1024`:              with("listen", "tcp:1-65535"),
-		`listen: 33 items exceed the limit of 32`:                   with("listen", repeated("tcp:%d ", 33)),
-		`did you mean "masquerade"?`:                                with("return", "masquarade"),
-		`quorum: a quorum of 3 can never be reached with 2 servers`: with("quorum", "3"),
-		`all-failed: the value "sorry" needs a fallback server`:     with("all-failed", "sorry"),
-		`sorry: 10.0.1.12:80 is already used by the server b`:       with("sorry", "10.0.1.12:80"),
-		`checks: 16 checks of 128 servers exceed the limit`:         with("server", repeated("s%d=10.0.1.%[1]d ", 128), "checks", repeated("; tcp port=%d", 16)[2:]),
+		`servers: a clone and a list of servers cannot be combined`:  with("servers", "web"),
+		`port: this port applies only to a clone`:                    with("port", "80"),
+		`port: the port "0" is not`:                                  with("server", "", "servers", "web", "port", "0"),
+		`address: "10.0.0.100/24" is not an IP address`:              with("address", "10.0.0.100/24"),
+		`listen: "tcp:70000": the port "70000" is not`:               with("listen", "tcp:70000"),
+		`listen: "443": specify protocol and port`:                   with("listen", "443"),
+		`listen: "tcp:9-8": the range ends before it begins`:         with("listen", "tcp:9-8"),
+		`listen: tcp:80-90 and tcp:85 have a port in common`:         with("listen", "tcp:80-90 udp:85 tcp:85"),
+		`listen: 65535 ports exceed the limit of 1024`:               with("listen", "tcp:1-65535"),
+		`listen: 33 items exceed the limit of 32`:                    with("listen", repeated("tcp:%d ", 33)),
+		`did you mean "masquerade"?`:                                 with("return", "masquarade"),
+		`quorum: a quorum of 3 can never be reached with 2 servers`:  with("quorum", "3"),
+		`all-failed: the value "sorry" needs a fallback server`:      with("all-failed", "sorry"),
+		`sorry: 10.0.1.12:80 is already used by the server b`:        with("sorry", "10.0.1.12:80"),
+		`checks: 16 checks for each of 128 servers exceed the limit`: with("server", repeated("s%d=10.0.1.%[1]d ", 128), "checks", repeated("; tcp port=%d", 16)[2:]),
 	} {
 		if _, problems := Parse(params); len(problems) != 1 || !strings.Contains(problems[0].Text, want) {
 			t.Errorf("got %q, want one problem with %q", agents.Sentence(problems), want)
@@ -130,7 +130,7 @@ func TestAdviceOnUnevenShares(t *testing.T) {
 		way   Return
 		slots int
 		want  string
-	}{{"route", 0, "deviates by 44 %; slots = 16384 reduces that to 19 %"}, {"route", 16384, ""}, {"masquerade", 0, ""}} {
+	}{{"route", 0, "uneven by up to 44 %; slots = 16384 reduces that to 19 %"}, {"route", 16384, ""}, {"masquerade", 0, ""}} {
 		s.Return, s.Slots = c.way, c.slots
 		if got := strings.Join(sharesAdvice(s), ""); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)

@@ -137,7 +137,7 @@ var mutants = map[string]struct {
 	"a typo is called what a node lacks": {"errors name the invalid parameter", func() *mutant {
 		return mistaken("delay", "soon", agents.ValidateAll, agents.ErrInstalled)
 	}},
-	"a check starts the resource": {"a check of the parameters changes nothing", func() *mutant {
+	"a check starts the resource": {"validating the parameters has no side effects", func() *mutant {
 		m := &mutant{}
 		m.run = func(ctx context.Context, req agents.Request, good runner) agents.Result {
 			if req.Action == agents.ValidateAll {
@@ -147,7 +147,7 @@ var mutants = map[string]struct {
 		}
 		return m
 	}},
-	"any parameters are fine without a node": {"parameters are validated without a node", func() *mutant {
+	"any parameters are fine without a node": {"parameters can be validated without access to a node", func() *mutant {
 		return &mutant{check: func(map[string]string) []agents.Problem { return nil }}
 	}},
 	"a start that cannot succeed yet is advised": {"the agent waits until a missing prerequisite appears", func() *mutant {
@@ -156,7 +156,7 @@ var mutants = map[string]struct {
 	"all resources own the same": {"two resources do not claim the same object", func() *mutant {
 		return &mutant{owns: []agents.Possession{{Thing: "the moon"}}}
 	}},
-	"control characters come through": {"reasons are one printable line", func() *mutant {
+	"control characters come through": {"each failure reason is a single line of printable text", func() *mutant {
 		return &mutant{run: func(ctx context.Context, req agents.Request, good runner) agents.Result {
 			r := good(ctx, req)
 			if len(r.Reason) > 0 {

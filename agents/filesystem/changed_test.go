@@ -33,11 +33,11 @@ func TestChangeOfARunningFileSystem(t *testing.T) {
 			lasting           bool
 		}{
 			{"options", "noatime", "ok", false},
-			{"fstype", "ext3", "not installed: fstype ext3: device " + device + " has the file system ext4", true},
+			{"fstype", "ext3", "not installed: fstype ext3 does not match device " + device + ", which has the file system ext4", true},
 			{"device", link, "ok", false},
 			{"directory", other, "ok", false},
 			{"fstype", "btrfs", "not installed: fstype btrfs: device " + device + " has the file system ext4", true},
-			{"fstype", "ext5", `not installed: fstype ext5: this node's kernel does not support it, and there is no program mount.ext5; did you mean "ext4"?; fstype ext5: device ` + device + " has the file system ext4", true},
+			{"fstype", "ext5", `not installed: fstype ext5: this node's kernel does not support it, and there is no program mount.ext5; did you mean "ext4"?; fstype ext5 does not match device ` + device + ", which has the file system ext4", true},
 			{"options", "noatme", "not installed: parameter options: ext4: option noatme: invalid argument (ext4: Unknown parameter 'noatme')", true},
 			{"device", "/dev/vg/dta", "not installed: device /dev/vg/dta does not exist on this node", false},
 			{"directory", "/srv/dta", "not installed: directory /srv/dta does not exist; create it, or set create-directory=true", false},

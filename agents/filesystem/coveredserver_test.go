@@ -21,7 +21,7 @@ func TestNothingIsMountedOverAWriter(t *testing.T) {
 		a, req := New(DefaultConfig()), tmpfs(t)
 		cmd, ended := process(t, "cd "+req.Params["directory"]+"; "+script+"; echo; exec sleep infinity")
 		for _, action := range []agents.Action{agents.ValidateAll, agents.Start} {
-			if r := run(a, req, action); (r.Code != agents.OK) != refused || strings.Contains(r.Reason, "stop it first") != refused {
+			if r := run(a, req, action); (r.Code != agents.OK) != refused || strings.Contains(r.Reason, "stop that process first") != refused {
 				t.Errorf("%s: %s: %s", script, action, r)
 			}
 		}

@@ -171,7 +171,7 @@ func TestNeverMounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectPart(t, a, req, agents.Start, "error: cannot mount "+device, "the device is in use")
-	expectRun(t, a, req, agents.Stop, strings.TrimSuffix(remark, ": ")+", although no process or mount on this host holds it: it was unmounted lazily, or is mounted in a container or host that shares this kernel")
+	expectRun(t, a, req, agents.Stop, strings.TrimSuffix(remark, ": ")+", although no process or mount on this host holds it: the device was unmounted lazily, or is mounted in another container or on the container host")
 	unix.Close(fd)
 	expectRun(t, a, req, agents.Stop, "ok")
 }

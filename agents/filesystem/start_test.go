@@ -82,7 +82,7 @@ func TestHidesNothing(t *testing.T) {
 	dir := outer.Params["directory"]
 	inner := tmpfs(t, "device", "inner", "directory", dir+"/sub", "create-directory", "true")
 	expectRun(t, a, inner, agents.Start, "ok")
-	expectRun(t, a, outer, agents.Start, "error: inner is mounted on "+dir+"/sub and would be hidden by a mount on "+dir+"; unmount it first, or order it after this resource")
+	expectRun(t, a, outer, agents.Start, "error: inner is mounted on "+dir+"/sub and would be hidden by a mount on "+dir+"; unmount it first, or configure it to start after this resource")
 	expectRun(t, a, outer, agents.Stop, "ok")
 	expectRun(t, a, inner, agents.Monitor, "ok")
 	expectRun(t, a, inner, agents.Stop, "ok")

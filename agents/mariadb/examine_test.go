@@ -54,7 +54,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	}
 
 	for lines, says := range map[string]string{
-		"max_conections = 5":           "unknown variable 'max_conections=5': until",
+		"max_conections = 5":           "unknown variable 'max_conections=5': correct",
 		"innodb_buffer_pool_size = 8Q": "Error while setting value '8Q'",
 		"ssl_cert = /no such/file":     "ssl-cert: mysql cannot read /no such/file:",
 		"[mysqld":                      "Wrong group definition",

@@ -106,7 +106,7 @@ func primaryIsLostDuringACopy(t *testing.T, primary, replica *instance) {
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
 	replica.comesTo(t, replica.req, agents.ErrGeneric, "cannot copy the data")
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
-	replica.does(t, replica.req, agents.Start, agents.OK, "is kept as it is")
+	replica.does(t, replica.req, agents.Start, agents.OK, "is left unchanged until there is a primary")
 	if err := replica.cfg.Cluster.SetAttribute(t.Context(), "", "mariadb-"+replica.req.Resource, ""); err != nil {
 		t.Fatal(err)
 	}

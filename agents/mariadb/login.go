@@ -146,5 +146,5 @@ func rootRemedy(refusal error, replica bool) string {
 	if replica {
 		effect = "this server cannot be promoted"
 	}
-	return fmt.Sprintf("root cannot log in through the socket without a password (%s), so %s; run here: SET sql_log_bin=0; %s", plain.LastLines(refusal.Error(), 1), effect, statement)
+	return fmt.Sprintf("root cannot log in through the socket without a password (%s), so %s; run on this node: SET sql_log_bin=0; %s", plain.LastLines(refusal.Error(), 1), effect, statement)
 }

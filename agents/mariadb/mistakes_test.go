@@ -129,7 +129,7 @@ func TestAPairInTrouble(t *testing.T) {
 
 	first.does(t, one, agents.Start, agents.OK, "")
 	watch(first, one)
-	first.does(t, one, agents.Promote, agents.ErrGeneric, "not known whether there is a database on n2")
+	first.does(t, one, agents.Promote, agents.ErrGeneric, "until it is known whether there is a database on n2")
 	second.does(t, two, agents.Monitor, agents.NotRunning, "")
 	first.does(t, one, agents.Promote, agents.OK, "")
 	tell(first, one, "CREATE USER replicator@'%' IDENTIFIED BY 'old'", "GRANT ALL ON *.* TO replicator@'%'", "CREATE DATABASE shop")
@@ -256,7 +256,7 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 	if err := a.write(t.Context(), s, later); err != nil {
 		t.Fatal(err)
 	}
-	a.does(t, req, agents.Promote, agents.ErrGeneric, "is behind position "+later.End)
+	a.does(t, req, agents.Promote, agents.ErrGeneric, "is older than position "+later.End)
 	if err := a.write(t.Context(), s, rec); err != nil {
 		t.Fatal(err)
 	}
@@ -289,7 +289,7 @@ func TestUnreplicatedDataIsKept(t *testing.T) {
 	if err := a.write(t.Context(), settings{name: req.Resource}, Record{Primary: "n2", System: "other"}); err != nil {
 		t.Fatal(err)
 	}
-	a.holds.Of(req.Resource).view.stray("a server outside the cluster has used the data", false)
+	a.holds.Of(req.Resource).view.stray("the data directory was used by a server that the cluster did not start", false)
 	req.Action = agents.Start
 	if r := a.Run(t.Context(), req); r.Code != agents.OK || r.Reason != "" {
 		t.Fatalf("the server did not start on its own data: %s", r)

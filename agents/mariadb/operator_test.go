@@ -119,7 +119,7 @@ func (in *instance) obey(t *testing.T) {
 	t.Helper()
 	in.req.Action = agents.Monitor
 	r := in.Run(t.Context(), in.req)
-	_, statements, found := strings.Cut(r.Reason, "run here: ")
+	_, statements, found := strings.Cut(r.Reason, "run on this node: ")
 	if !found {
 		t.Fatalf("no statement in %v", r)
 	}

@@ -36,7 +36,7 @@ func TestAPairOfUnlikeServers(t *testing.T) {
 	one.does(t, one.req, agents.Promote, agents.OK, "")
 	one.watch()
 	two.watch()
-	two.comesTo(t, two.req, agents.Degraded, "the server runs without TLS, but the server on n1 has it")
+	two.comesTo(t, two.req, agents.Degraded, "the server runs without TLS, but the server on n1 uses TLS")
 	two.logIn(t, "")
 	two.catchesUp(t, one)
 	if info, err := os.Stat(two.dataFolder()); err != nil || info.Mode()&0o001 == 0 {

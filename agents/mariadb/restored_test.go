@@ -30,7 +30,7 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 
 	// Beside a primary it becomes a replica, and says so once.
 	restore()
-	replica.does(t, replica.req, agents.Start, agents.OK, "holds a restored backup, which now gets all later commits from "+primary.req.Node)
+	replica.does(t, replica.req, agents.Start, agents.OK, "holds a restored backup, and all later commits from "+primary.req.Node)
 	replica.logIn(t, "")
 	replica.catchesUp(t, primary)
 	testenv.Await(t, "it counts as replicated", func() bool { return !restored(settings{data: replica.dataFolder()}) })
@@ -39,7 +39,7 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 	restore()
 	aReplicaPurgesItsLogs(t, nil, primary, nil)
 	replica.does(t, replica.req, agents.Start, agents.OK, "holds a restored backup")
-	replica.comesTo(t, replica.req, agents.Degraded, "holds a restored backup, so it is kept")
+	replica.comesTo(t, replica.req, agents.Degraded, "holds a restored backup, so it was not overwritten")
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
 

@@ -35,7 +35,7 @@ func TestAKilledServerAndDamagedData(t *testing.T) {
 	}
 	req.Action = agents.Start
 	r := p.agent.Run(t.Context(), req)
-	for _, want := range []string{"): InnoDB: ", "(log: " + s.log + ")", "Keep " + s.data} {
+	for _, want := range []string{"): InnoDB: ", "(log: " + s.log + ")", "Do not modify " + s.data} {
 		if r.Code != agents.ErrGeneric || !strings.Contains(r.Reason, want) {
 			t.Errorf("start: %s; want %q", r, want)
 		}

@@ -43,7 +43,7 @@ func TestThePrimaryIsRunByHand(t *testing.T) {
 	c.close()
 	<-ended
 
-	cycle(agents.DegradedMaster, "its writes were not replicated")
+	cycle(agents.DegradedMaster, "outside the cluster, without replication")
 	if err := os.Remove(unloggedFile(s)); err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func TestUnknownSeriesAreNotStarted(t *testing.T) {
 	a.does(t, req, agents.Stop, agents.OK, "")
 	install("12.3.2-MariaDB")
 	addOptions(t, req, "binlog_storage_engine = innodb")
-	a.does(t, req, agents.Start, agents.ErrInstalled, "with binlog_storage_engine a commit cannot wait")
+	a.does(t, req, agents.Start, agents.ErrInstalled, "binlog_storage_engine prevents semi-synchronous replication")
 }
 
 func TestTheVersionOfRestoredData(t *testing.T) {
@@ -117,7 +117,7 @@ func systemTablesAreUpgraded(t *testing.T, primary, replica *instance, _ *member
 			t.Fatal(err)
 		}
 	}
-	replica.does(t, replica.req, agents.Monitor, agents.Degraded, "still those of MariaDB 10.5: run mariadb-upgrade")
+	replica.does(t, replica.req, agents.Monitor, agents.Degraded, "have not been upgraded from MariaDB 10.5: run mariadb-upgrade")
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
 	replica.does(t, replica.req, agents.Start, agents.OK, "mariadb-upgrade")
 	replica.comesTo(t, replica.req, agents.OK, "")

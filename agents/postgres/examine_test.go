@@ -57,13 +57,13 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	w.configure("n2", "wal_level = logical")
 	w.do("n2", agents.Start)
 	w.code("n2", agents.OK)
-	w.says("n2", agents.ValidateAll, agents.OK, "wal_level = 'logical', but the server on n1 with 'replica'")
+	w.says("n2", agents.ValidateAll, agents.OK, "wal_level = 'logical', but the server on n1 uses 'replica'")
 
 	for _, c := range []struct{ settings, rules, says string }{
 		{"", "host all app 10.0.0.0/8 scram-sha256\n", "hba:4: invalid authentication method"},
 		{"ssl = on\n", "", `ssl_cert_file: could not open file`},
 		{"shared_preload_libraries = 'plpgsql, absent'\n", "", "absent is not installed"},
-		{"wal_level = minimal\n", "", "allows no replication"},
+		{"wal_level = minimal\n", "", "does not support replication"},
 		{"hba_file = '/absent/hba'\n", "", "hba_file: there is no /absent/hba"},
 		{"unix_socket_directories = '/tmp, /absent'\n", "", "there is no /absent"},
 		{"unix_socket_directories = ''\n", "", "unix_socket_directories is empty"},
@@ -74,7 +74,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		w.says("n2", agents.Monitor, agents.Degraded, c.says, "can not start again")
 	}
 	w.file(config, settings+"port = 5433\n")
-	w.says("n2", agents.Monitor, agents.Degraded, "port = 5433 is pending a restart, and the server runs on "+w.port, "crm resource restart db")
+	w.says("n2", agents.Monitor, agents.Degraded, "port = 5433 is pending a restart, but the server still uses port "+w.port, "crm resource restart db")
 	w.file(config, settings)
 	w.file(hba, rules+"hostssl all other 10.0.0.0/8 scram-sha-256\n") // never matches, and does no harm
 	w.code("n2", agents.OK)
@@ -109,7 +109,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	const client = "host app app 10.0.0.0/8 scram-sha-256\n"
 	w.file(filepath.Join(w.dir, "n1", "hba"), rules+"host replication backup 10.0.0.7/32 trust\n"+client)
 	w.until("the missing rule is noticed", func() bool { return w.run("n2", agents.Monitor).Code == agents.Degraded })
-	w.says("n2", agents.Monitor, agents.Degraded, `lacks the rule for "host app app 10.0.0.0 255.0.0.0" that n1 has`)
+	w.says("n2", agents.Monitor, agents.Degraded, `lacks the rule for "host app app 10.0.0.0 255.0.0.0" that exists on n1`)
 	w.file(hba, rules+client)
 	w.until("the rule is there", func() bool { return w.run("n2", agents.Monitor).Code == agents.OK })
 

@@ -26,7 +26,7 @@ func TestWhatASwitchLeavesBehind(t *testing.T) {
 	w.says("n2", agents.ValidateAll, agents.OK, "a link to "+disk+" on n1")
 
 	w.ask("n1", "SELECT pg_create_physical_replication_slot('archive', true)")
-	w.says("n1", agents.ValidateAll, agents.OK, "replication slots (archive) stay here after a failover")
+	w.says("n1", agents.ValidateAll, agents.OK, "replication slots (archive) remain on this node after a failover")
 	w.do("n1", agents.Demote)
 	w.promoteWithoutItsSession("n2")
 	w.until("the former primary follows", func() bool { return w.run("n1", agents.Monitor).Code == agents.OK })

@@ -108,7 +108,7 @@ func TestARestoredBackupIsNotRolledForward(t *testing.T) {
 	w.forget()
 	w.says("n1", agents.Start, agents.ErrGeneric, "lacks the backup's WAL")
 	w.shell(`touch n1/data/standby.signal; printf "%s\n" "recovery_target_name = 'before'" "recovery_target_timeline = current" "recovery_target_action = promote" >>n1/data/` + alteredFile)
-	w.says("n1", agents.Start, agents.ErrGeneric, "recovery_target_name ask for a point-in-time recovery")
+	w.says("n1", agents.Start, agents.ErrGeneric, "recovery_target_name request a point-in-time recovery")
 	w.shell("mv n1/data/standby.signal n1/data/recovery.signal")
 	w.says("n1", agents.Start, agents.ErrGeneric, "recovery.signal", "Restoring a backup")
 	w.shell("pg_ctl -D n1/data -l n1/by-hand.log -o --config-file=$PWD/n1/postgresql.conf start")

@@ -33,7 +33,7 @@ func TestADemotionWaitsOnlyForTheSuccessor(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.says("n1", agents.Monitor, agents.DegradedMaster, "a gap in the archive")
-	if work := w.agents["n1"].Unfinished(t.Context(), "db:0"); !strings.Contains(work, "the archiver fails or lags") {
+	if work := w.agents["n1"].Unfinished(t.Context(), "db:0"); !strings.Contains(work, "WAL archiving is failing or slow") {
 		t.Errorf("unfinished: %q", work)
 	}
 

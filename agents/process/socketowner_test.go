@@ -66,7 +66,7 @@ func TestSomebodyElseAnswers(t *testing.T) {
 		req = request("patient", "", "sleep 1000.7")
 		req.Params["ready"], req.Timeout = ready, 3*time.Second
 		t.Cleanup(func() { r.do(request("patient", "", "sleep 1000.7"), agents.Stop, "ok") })
-		if got := r.do(req, agents.Start, "Timed Out: "); !strings.Contains(got.Reason, who+"answers instead of the started process; it is still running") {
+		if got := r.do(req, agents.Start, "Timed Out: "); !strings.Contains(got.Reason, who+"answers the readiness check instead of the started process; it is still running") {
 			t.Errorf("%s: %s", ready, got)
 		}
 	}
@@ -189,7 +189,7 @@ func TestThePidFileOfAnotherProgram(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := r.do(req, agents.ValidateAll, "ok")
-		if strings.Contains(got.Reason, fmt.Sprintf("(process %d), and the agent overwrites", os.Getpid())) != warned || !warned && got.Reason != "" {
+		if strings.Contains(got.Reason, fmt.Sprintf("(process %d), but the agent would overwrite", os.Getpid())) != warned || !warned && got.Reason != "" {
 			t.Errorf("%q: %s", text, got)
 		}
 	}

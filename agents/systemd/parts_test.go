@@ -75,7 +75,7 @@ func TestWarningsOfWrappers(t *testing.T) {
 	for unit, want := range map[string]string{
 		"db":         "ok: db.service is only a wrapper for db@1.service: use that unit instead, so that a crash is detected immediately and its timeouts are checked",
 		"db@1":       "ok",
-		"vpn":        "ok: vpn.service starts nothing on this node: specify an instance, as in vpn@NAME.service",
+		"vpn":        "ok: vpn.service starts no services on this node: specify an instance, as in vpn@NAME.service",
 		"on@1":       "ok: on@1.service is started at boot by on.service, outside the cluster; run: systemctl disable on.service",
 		"app.target": "ok: app.target starts on.service, which may keep running after a stop and so run on two nodes: add PartOf=app.target to that unit",
 	} {

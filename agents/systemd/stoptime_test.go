@@ -36,7 +36,7 @@ func TestTheAdvisedStopTimeoutCoversEveryStep(t *testing.T) {
 func TestAUnitThatIsNeverKilledDrawsARemark(t *testing.T) {
 	h := newHost(t)
 	req := h.add(fake.Unit{Name: "web.service", Properties: map[string]any{"TimeoutStopUSec": uint64(math.MaxUint64)}})
-	if r := h.do(req, agents.ValidateAll, time.Minute); !strings.HasPrefix(r, "ok") || !strings.Contains(r, "never kills web.service") {
+	if r := h.do(req, agents.ValidateAll, time.Minute); !strings.HasPrefix(r, "ok") || !strings.Contains(r, "web.service has no stop timeout") {
 		t.Error(r)
 	}
 }
@@ -44,7 +44,7 @@ func TestAUnitThatIsNeverKilledDrawsARemark(t *testing.T) {
 func TestNoRemarkHidesAnother(t *testing.T) {
 	h := newHost(t)
 	req := h.add(fake.Unit{Name: "web.service", FileState: "enabled", Properties: map[string]any{"TimeoutStopUSec": uint64(math.MaxUint64)}})
-	if r := h.do(req, agents.ValidateAll, time.Minute); !strings.Contains(r, "never kills") || !strings.Contains(r, "started at boot") {
+	if r := h.do(req, agents.ValidateAll, time.Minute); !strings.Contains(r, "has no stop timeout") || !strings.Contains(r, "started at boot") {
 		t.Error(r)
 	}
 }

@@ -18,7 +18,7 @@ func TestATriggerIsJudgedByWhatItStarts(t *testing.T) {
 		degraded := func(when string, want bool) {
 			t.Helper()
 			got := h.do(starter, agents.Monitor, time.Minute)
-			if want && !strings.Contains(got, "degraded: job.service, which "+trigger+" starts, has failed: main process killed") || !want && got != "ok" {
+			if want && !strings.Contains(got, "degraded: job.service, which is triggered by "+trigger+", has failed: main process killed") || !want && got != "ok" {
 				t.Errorf("%s, %s: %s", trigger, when, got)
 			}
 		}

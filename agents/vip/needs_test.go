@@ -21,7 +21,7 @@ func TestValidateForeseesAFailedStart(t *testing.T) {
 	a := newAgent(t)
 	a.Join(func() []netip.Addr { return []netip.Addr{testAddr("10.77.0.2")} })
 	for _, c := range [][3]string{
-		{"routes", "10.77.0.0/24 via 10.77.0.9", "would divert the traffic to the node at 10.77.0.2"},
+		{"routes", "10.77.0.0/24 via 10.77.0.9", "would divert cluster traffic destined for the node at 10.77.0.2"},
 		{"routes", "blackhole 10.77.0.0/25", "would divert"},
 		{"routes", "10.77.0.0/24 via 10.77.0.9 metric 5", ""},
 		{"routes", "10.77.0.0/24 via 10.77.0.9 table 7", ""},

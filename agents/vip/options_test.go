@@ -146,7 +146,7 @@ func TestWhatIsRemovedIsSeenAndPutBack(t *testing.T) {
 		expectRun(t, a, req, agents.Monitor, "ok")
 	}
 	s.check(cfg.routing[1].remove())
-	if got := next(t, events); !strings.Contains(got, "was not restored: it happened 3 times") {
+	if got := next(t, events); !strings.Contains(got, "was not restored: it was removed or changed 3 times") {
 		t.Errorf("got %q", got)
 	}
 	s.check(a.removeMacvlan(cfg))
@@ -183,8 +183,8 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 	before := kernelState(s)
 	for _, c := range [][3]string{
 		{"10.5.0.0/16; default via 10.99.0.1", "", `cannot add the route "default via 10.99.0.1": its gateway is not in any network of this node`},
-		{"blackhole 10.77.0.0/25", "", `the route "blackhole 10.77.0.0/25" would divert the traffic to the node at 10.77.0.2; make it more specific`},
-		{"default via 10.77.0.9 table 7", "from 10.77.0.0/24 table 7", `the rule "from 10.77.0.0/24 table 7" would divert the traffic to the node at 10.77.0.2; make it more specific`},
+		{"blackhole 10.77.0.0/25", "", `the route "blackhole 10.77.0.0/25" would divert cluster traffic destined for the node at 10.77.0.2; make it more specific`},
+		{"default via 10.77.0.9 table 7", "from 10.77.0.0/24 table 7", `the rule "from 10.77.0.0/24 table 7" would divert cluster traffic destined for the node at 10.77.0.2; make it more specific`},
 	} {
 		req := request(maps.Clone(everything))
 		req.Params["routes"], req.Params["rules"] = c[0], c[1]

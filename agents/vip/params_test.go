@@ -21,7 +21,7 @@ var typos = []struct{ params, want string }{
 	{"prefix=24", `parameter ip is missing: specify the address, such as 192.0.2.10`},
 	{"ip=10.77.0.5 prefix=255.255.255.0", `parameter prefix: "255.255.255.0" is not a prefix length from 1 to 32`},
 	{"ip=10.77.0.5/24 prefix=25", `parameter prefix: "25" contradicts ip "10.77.0.5/24"`},
-	{"ip=fd00:77::100/64 label=eth0:x", `parameter label: "eth0:x" cannot be given to fd00:77::100: only IPv4 addresses have labels; leave it out`},
+	{"ip=fd00:77::100/64 label=eth0:x", `parameter label: the label "eth0:x" cannot be set on fd00:77::100: only IPv4 addresses have labels; remove the parameter`},
 	{"ip=10.77.0.5 label=lan0:web-address", `parameter label: "lan0:web-address" is longer than 15 characters`},
 	{"ip=10.77.0.5 label=a\x1b[2J", `parameter label: "a\x1b[2J" has a character that cannot be printed`},
 	{"ip=10.77.0.5 interface=eth0:1", `parameter interface: "eth0:1" is a label; write interface = "eth0" and label = "eth0:1"`},
@@ -63,7 +63,7 @@ func TestValidate(t *testing.T) {
 		"ip=10.77.0.30 label=eth0:x":    `ok: parameter label: "eth0:x" does not begin with the interface's name; ifconfig and others expect a label such as "lan0:1"`,
 		"ip=10.77.0.0":                  "ok: parameter ip: 10.77.0.0 is the address of the network itself, which older machines cannot connect to",
 		"ip=10.77.0.1 interface=lan0":   "ok: parameter ip: 10.77.0.1 is on lan0 already; if it is this machine's own address, stopping the resource disconnects the machine",
-		"ip=10.77.0.1/24 interface=lo":  "ok: 10.77.0.1 is on lan0 of this node already; use another address if this one is the machine's own, or remove the address if it is a leftover",
+		"ip=10.77.0.1/24 interface=lo":  "ok: 10.77.0.1 is already assigned to lan0 on this node; if it is the machine's own address, use another address; if it is a leftover, remove it",
 		"ip=10.77.0.300":                `not configured: vip-10.77.0.300: parameter ip: "10.77.0.300" is not an IPv4 or IPv6 address, such as 192.0.2.10 or 192.0.2.10/24`,
 		"ip=10.77.0.30 interface=lan0 ": "ok",
 	} {

@@ -53,7 +53,7 @@ func ways(t *testing.T) (out [3]way) {
 
 const (
 	lost   = "can no longer reach the other nodes; "
-	theLan = `write interface = "lan0" and prefix = 24, or prefix = 32 to add only this address to `
+	theLan = `write interface = "lan0" and prefix = 24; alternatively, write prefix = 32 to add only this address to `
 )
 
 // An address that would take the cluster's network away is refused by the check and by the
@@ -64,7 +64,7 @@ func TestNoAddressCutsTheNodeOff(t *testing.T) {
 	for params, want := range map[string]string{
 		"ip=10.77.0.120 prefix=24 interface=lo":   "not configured: parameter interface: with 10.77.0.120/24 on lo the node treats all of 10.77.0.0/24 as local addresses and " + lost + theLan + "lo",
 		"ip=10.1.0.1/5 interface=lo":              "not configured: parameter interface: with 10.1.0.1/5 on lo the node treats all of 8.0.0.0/5 as local addresses and " + lost + "write prefix = 32",
-		"ip=fd77::9/64 interface=lo":              `not configured: parameter interface: with fd77::9/64 on lo the node treats all of fd77::/64 as local addresses and ` + lost + `write interface = "lan0" and prefix = 64, or prefix = 128 to add only this address to lo`,
+		"ip=fd77::9/64 interface=lo":              `not configured: parameter interface: with fd77::9/64 on lo the node treats all of fd77::/64 as local addresses and ` + lost + `write interface = "lan0" and prefix = 64; alternatively, write prefix = 128 to add only this address to lo`,
 		"ip=10.77.0.2/32 interface=lo":            "not configured: parameter interface: with 10.77.0.2/32 on lo the node treats all of 10.77.0.2/32 as local addresses and " + lost + theLan + "lo",
 		"ip=10.77.0.120 prefix=24 interface=svc0": "not installed: parameter interface: with 10.77.0.120/24 on svc0 the node routes all of 10.77.0.0/24 to that interface and " + lost + theLan + "svc0",
 		"ip=10.77.0.120 prefix=25 interface=svc0": "not installed: parameter interface: with 10.77.0.120/25 on svc0 the node routes all of 10.77.0.0/25 to that interface and " + lost + theLan + "svc0",
@@ -131,8 +131,8 @@ func TestNoAddressSwallowsANetwork(t *testing.T) {
 	a := newCluster(t)
 	a.Join(func() []netip.Addr { return nil })
 	for params, want := range map[string]string{
-		"ip=10.66.0.9/24 interface=lo": `not installed: parameter interface: with 10.66.0.9/24 on lo the node treats all of 10.66.0.0/24 as local addresses and can no longer reach the machines there; write interface = "svc0" and prefix = 24, or prefix = 32 to add only this address to lo`,
-		"ip=10.66.0.9/2":               "not installed: parameter prefix: with 10.66.0.9/2 on svc0 the node routes all of 0.0.0.0/2 to that interface and can no longer reach the machines there; write prefix = 24",
+		"ip=10.66.0.9/24 interface=lo": `not installed: parameter interface: with 10.66.0.9/24 on lo the node treats all of 10.66.0.0/24 as local addresses and can no longer reach the machines in that network; write interface = "svc0" and prefix = 24; alternatively, write prefix = 32 to add only this address to lo`,
+		"ip=10.66.0.9/2":               "not installed: parameter prefix: with 10.66.0.9/2 on svc0 the node routes all of 0.0.0.0/2 to that interface and can no longer reach the machines in that network; write prefix = 24",
 		"ip=10.66.0.9/32 interface=lo": "ok: parameter interface: the network of 10.66.0.9 is on svc0, which will not receive announcements when the address moves",
 		"ip=10.66.0.9/24":              "ok",
 	} {
@@ -148,7 +148,7 @@ func TestChangeOfARunningAddress(t *testing.T) {
 	for params, want := range map[string]string{
 		"ip=10.77.0.120":                           "ok",
 		"ip=10.77.0.120 interface=lan0":            "ok",
-		"ip=10.77.0.120 interface=svc0":            "not installed: parameter interface: the network of 10.77.0.120 is on lan0 of this node, so the address would be unreachable on svc0; omit it, or set prefix = 32",
+		"ip=10.77.0.120 interface=svc0":            "not installed: parameter interface: the network of 10.77.0.120 is on lan0, so the address would be unreachable on svc0; omit the parameter, or set prefix = 32",
 		"ip=10.77.0.120/32 interface=svc0":         "ok: parameter interface: the network of 10.77.0.120 is on lan0, which will not receive announcements when the address moves",
 		"ip=10.77.0.120 interface=lan1":            `not installed: parameter interface: there is no lan1 on this node (it has lo, lan0, svc1, svc0); did you mean "lan0"?`,
 		"ip=10.77.0.120/24 interface=lo":           "not configured: parameter interface: with 10.77.0.120/24 on lo the node treats all of 10.77.0.0/24 as local addresses and " + lost + theLan + "lo",
@@ -158,5 +158,5 @@ func TestChangeOfARunningAddress(t *testing.T) {
 	}
 	expectRun(t, a, request(written("ip=10.77.0.120")), agents.Stop, "ok")
 	expectRun(t, a, request(written("ip=10.77.0.1 interface=svc0")), agents.ValidateAll,
-		"ok: 10.77.0.1 is on lan0 of this node already; use another address if this one is the machine's own, or remove the address if it is a leftover")
+		"ok: 10.77.0.1 is already assigned to lan0 on this node; if it is the machine's own address, use another address; if it is a leftover, remove it")
 }

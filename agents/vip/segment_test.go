@@ -369,7 +369,7 @@ func TestLink(t *testing.T) {
 	expectRun(t, a, other, agents.Start, "ok")
 	expectRun(t, a, other, agents.Stop, "ok")
 	s.farLink(netlink.LinkSetUp)
-	if got := next(t, events); got != "interface lan0 has its carrier back" {
+	if got := next(t, events); got != "interface lan0 has regained its carrier" {
 		t.Errorf("got %q", got)
 	}
 	expectRun(t, a, req, agents.Monitor, "ok")
@@ -410,7 +410,7 @@ func TestReasons(t *testing.T) {
 	expectRun(t, a, req, agents.Start, "ok")
 	moved := request(map[string]string{"ip": "10.77.0.97", "interface": "lan0"})
 	expectRun(t, a, moved, agents.Monitor, "not running: 10.77.0.97 is on spare0, not on lan0")
-	expectRun(t, a, moved, agents.Start, "error: 10.77.0.97 is on spare0 of this node already; use another address if this one is the machine's own, or remove the address if it is a leftover")
+	expectRun(t, a, moved, agents.Start, "error: 10.77.0.97 is already assigned to spare0 on this node; if it is the machine's own address, use another address; if it is a leftover, remove it")
 	expectRun(t, a, req, agents.Stop, "ok")
 	gone := request(map[string]string{"ip": "10.99.0.1"})
 	expectRun(t, a, gone, agents.Start, "not installed: parameter ip: no interface of this node has an address in the network of 10.99.0.1; correct the address, or set the parameter interface (one of lo, lan0, spare1, spare0)")

@@ -37,7 +37,7 @@ func TestWrongArguments(t *testing.T) {
 		"http status=299-200":                  "neither a code",
 		"http insecure=true":                   "need tls = true",
 		"http tls=true ca-file=ca.pem":         "absolute path",
-		`http body="open`:                      "not closed",
+		`http body="open`:                      "has no closing quote",
 		"dns":                                  "needs the name",
 		"dns name=a..b":                        "not a host name",
 		"dns name=a type=AA":                   "one of A, AAAA",

@@ -98,7 +98,7 @@ func TestHTTP(t *testing.T) {
 		"path=/moved":                     "failed: 302",
 		"path=/endless":                   "ok: 200",
 		"path=/endless body=ready":        "failed: not in the first 64 KiB",
-		"tls=true":                        "failed: does not speak TLS",
+		"tls=true":                        "failed: does not support TLS",
 	} {
 		expect(t, server.Listener.Addr(), "http "+text, want)
 	}

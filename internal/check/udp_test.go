@@ -21,10 +21,10 @@ func TestUDP(t *testing.T) {
 	}()
 	at := echo.LocalAddr()
 	expect(t, at, "udp send=ping expect=in", "ok: 4 bytes")
-	expect(t, at, "udp send=ping expect=pong", `failed: lacks "pong": "ping"`)
+	expect(t, at, "udp send=ping expect=pong", `failed: does not contain "pong": "ping"`)
 	expect(t, at, `udp hex=true send="1B ff00" expect=FF`, "ok: 3 bytes")
 	expect(t, at, "udp timeout=500ms", "failed: no answer")
-	expect(t, at, "udp timeout=500ms one-way=true", "ok: not refused")
+	expect(t, at, "udp timeout=500ms one-way=true", "ok: no error was returned")
 	echo.Close()
 	expect(t, at, "udp one-way=true", "failed: refused")
 }

@@ -28,7 +28,7 @@ func TestANewerBootEndsTheOlder(t *testing.T) {
 				break
 			}
 		}
-		if alive != (proof == "the node has restarted (boot 8) and is writing to its slot") || alive == (err != nil) {
+		if alive != (proof == "the node has restarted (boot 8) and is writing to its SBD slot") || alive == (err != nil) {
 			t.Errorf("alive %v: %q, %v", alive, proof, err)
 		}
 	}

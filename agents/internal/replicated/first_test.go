@@ -26,7 +26,7 @@ func TestWhoMayBeFirst(t *testing.T) {
 		first, want string
 	}{
 		{map[string]bool{"n1": true, "n2": false, "n3": false}, "", ""},
-		{map[string]bool{"n1": true, "n2": false}, "", "not known whether there is a database on n3"},
+		{map[string]bool{"n1": true, "n2": false}, "", "until it is known whether there is a database on n3"},
 		{map[string]bool{"n1": true, "n2": true}, "", "also a database on n2"},
 		{map[string]bool{"n1": true, "n2": true}, "n1", ""},
 		{map[string]bool{"n1": true, "n2": false, "n3": false}, "n2", "will be n2"},

@@ -228,7 +228,7 @@ func TestRedisIsNotPromotedAfterARollbackInPlace(t *testing.T) {
 	n2.do(agents.Stop)
 	shell("cp -a $0.old/. $0")
 	n1.do(agents.Start)
-	if result := n1.try(agents.Promote); !strings.Contains(result.Reason, "lacks the data") {
+	if result := n1.try(agents.Promote); !strings.Contains(result.Reason, "no longer contains the data") {
 		t.Fatal(result)
 	}
 }
