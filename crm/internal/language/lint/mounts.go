@@ -75,7 +75,7 @@ func nestedMounts(c *config) (out finding.List) {
 				how = "shows " + m.source
 			}
 			out = append(out, raise(finding.NeedsForce, m.warnAt("directory",
-				"%q %s, under %s of %q (%s), but does not depend on that mount: group them, %[4]q first",
+				"%q %s, which is under %s of %q (%s), but does not depend on it: group them, %[4]q first",
 				m.ID, how, lower.directory, lower.ID, lower.at("directory")), lower.ID))
 		}
 	}
