@@ -101,10 +101,10 @@ func TestCarryOutLeavesTheClusterAlone(t *testing.T) {
 // is in the way.
 func TestWhatIsKeptApart(t *testing.T) {
 	for _, c := range []struct{ prefix, score, spread, want string }{
-		{"vips-", "-1000", "", "take c out of spread vips (web.hcl:6)"},
+		{"vips-", "-1000", "", "remove c from spread constraint vips (web.hcl:6)"},
 		{"apart-", "-1000", "", "remove colocation apart-1 (web.hcl:6)"},
 		{"vips-", "-1000", "vips", "crm resource move c n2"},
-		{"vips-", "-INFINITY", "vips", "take c out of spread vips (web.hcl:6)"},
+		{"vips-", "-INFINITY", "vips", "remove c from spread constraint vips (web.hcl:6)"},
 	} {
 		in := cluster()
 		in.Config.Nodes[1].Attributes, in.Config.Resources, in.Config.Constraints = nil, nil, nil

@@ -15,7 +15,7 @@ func TestATicketIsNotToBeGranted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"delete the constraint that needs ticket paris (in a Pacemaker cluster: grant it)"}
+	want := []string{"delete the constraint that needs ticket paris (in a Pacemaker cluster: grant the ticket)"}
 	if got := Fixes(in, x)["n1"]; !slices.Equal(got, want) {
 		t.Errorf("%q, for\n%s", got, x)
 	}

@@ -177,7 +177,7 @@ func TestBatch(t *testing.T) {
 		},
 		{"ends at quit", "status\nquit\nstatus\n", "", "run status\n", false, 0},
 		{"as crmsh shows it", "\ufeffconfigure\n\x1b[32mprimitive\x1b[0m a\u00a0b \\\r\n  c\r\n", "", "run configure primitive a b c\nrun configure commit\n", false, 0},
-		{"another encoding", "status\nstatus K\xf6ln\n", "", "run status\nerror: line 2 is not valid UTF-8: save the file in that encoding\n", false, 64},
+		{"another encoding", "status\nstatus K\xf6ln\n", "", "run status\nerror: line 2 is not valid UTF-8: convert the file to UTF-8\n", false, 64},
 		{"a secret", "configure\nprimitive a password=b\n", "=b", "run configure primitive a password=b\nstopped at line 2: primitive a password=(hidden)\n", false, 1},
 		{"half a line", "status \\\n", "", "error: line 1 ends with a continuation, but there is no next line\n", false, 64},
 		{"an open quote", "status \"\n", "", "error: a quote is not closed\nstopped at line 1: status \"\n", false, 64},
@@ -221,7 +221,7 @@ func TestHelpListsTheLevel(t *testing.T) {
 	got := say(t, s, out, "help", "help stop", "resource", "help stop", "help cd", "ls")
 	for _, want := range []string{
 		"resource/   level resource\n", "quit  leave the shell\n", `there is no command "stop" here`, "run resource stop --help\n",
-		"cd: go to a level", "stop     does stop\n",
+		"cd: change to another command level", "stop     does stop\n",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in:\n%s", want, got)

@@ -46,7 +46,7 @@ func TestIncludesHaveALimitAndAnEncoding(t *testing.T) {
 	if said, err := run(t, Import, "", name(0)); err == nil || !strings.Contains(said, "more than 32 levels") {
 		t.Errorf("33 levels: %v:\n%s", err, said)
 	}
-	if said, err := run(t, Import, "", name(1)); err != nil || !strings.Contains(said, "33:2: this is not UTF-8, so the file is read as Windows-1252") {
+	if said, err := run(t, Import, "", name(1)); err != nil || !strings.Contains(said, "33:2: the file is not UTF-8, so it is read as Windows-1252") {
 		t.Errorf("32 levels: %v:\n%s", err, said)
 	}
 }

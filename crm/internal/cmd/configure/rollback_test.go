@@ -35,7 +35,7 @@ func TestEachRollbackGoesFurtherBack(t *testing.T) {
 // After a rollback to the oldest version, the next one says how to take that back.
 func TestRollbackFromTheOldest(t *testing.T) {
 	versions := []api.ConfigInfo{{Version: 3, Comment: "rollback to version 1"}, {Version: 2}, {Version: 1}}
-	if err := noEarlier(versions, 3); err.Error() != "already rolled back to version 1, and there is none before it: 'crm rollback 2' undoes the rollback" {
+	if err := noEarlier(versions, 3); err.Error() != "already rolled back to version 1, which is the oldest version: 'crm rollback 2' undoes the rollback" {
 		t.Error(err)
 	}
 	if err := noEarlier(versions[2:], 1); err.Error() != "there is no earlier configuration: see 'crm history versions'" {

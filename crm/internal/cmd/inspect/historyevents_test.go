@@ -47,7 +47,7 @@ func TestMoreEventsAreAnnounced(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := "These are the newest 50 events, and there are older ones: events --since \"2026-03-01 22:00\" --node n2 --limit 200\n"
+	want := "Showing the newest 50 events. To see older events: events --since \"2026-03-01 22:00\" --node n2 --limit 200\n"
 	if got := moreEvents(cmd, 50); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

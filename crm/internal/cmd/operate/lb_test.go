@@ -45,7 +45,7 @@ func TestASettingThatOutlivedItsServer(t *testing.T) {
 		}
 	}
 	vs.Clone = "nginx"
-	if text := serverSettingText(vs, api.ManualRule{ID: "drain-lb-n3"}, time.Now()); !strings.HasSuffix(text, "; nginx does not run there now") {
+	if text := serverSettingText(vs, api.ManualRule{ID: "drain-lb-n3"}, time.Now()); !strings.HasSuffix(text, "; nginx is not running on that server") {
 		t.Error(text)
 	}
 }
@@ -79,7 +79,7 @@ func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
 func TestTheTableSaysWhatItLacksAndWhatRemains(t *testing.T) {
 	st := balance.Status{Takeover: &balance.Takeover{}, Removed: []balance.Remnant{{Address: "10.0.0.3:80", Connections: 6}}}
 	text := strings.Join(strings.Fields(virtualServerText(api.VirtualServer{Director: "n1", Counted: true, Status: st}, time.Now())), " ")
-	if !strings.Contains(text, "(removed) 10.0.0.3:80 6") || !strings.Contains(text, "may miss connections") {
+	if !strings.Contains(text, "(removed) 10.0.0.3:80 6") || !strings.Contains(text, "may omit connections") {
 		t.Error(text)
 	}
 }
