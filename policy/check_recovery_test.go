@@ -21,7 +21,7 @@ func TestALoopThatOnlyARecoveryMeets(t *testing.T) {
 			Resources:   []Resource{{ID: "proxy", Kind: Primitive}, {ID: "front", Kind: Group, Children: []Resource{{ID: "ip", Kind: Primitive}}}},
 			Constraints: []Constraint{{Order: &x.after}, {Order: awaits}},
 		})
-		if len(found) != x.loops || x.loops > 0 && !strings.HasPrefix(found[0].Text, "after, awaits wait for each other when proxy") {
+		if len(found) != x.loops || x.loops > 0 && !strings.HasPrefix(found[0].Text, "after, awaits deadlock when proxy") {
 			t.Errorf("%s: %v", name, found)
 		}
 	}

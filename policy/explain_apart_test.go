@@ -32,7 +32,7 @@ func TestExplainWhatIsKeptApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := x.String()
-	if !strings.Contains(text, "d2, which is kept apart from it, prefers to be there, by colocation apart") || strings.Contains(text, "is colocated with it") {
+	if !strings.Contains(text, "d2, which is kept apart from this resource, prefers this node, due to colocation apart") || strings.Contains(text, "is colocated with this resource") {
 		t.Errorf("%s", text)
 	}
 }

@@ -307,7 +307,7 @@ func TestWhatALeavingNodeKeepsRunningStartsNowhereElse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(d.Gated) != 1 || !strings.Contains(d.Gated[0].Reasons[0].Text, "c still ran on "+leaver) {
+	if len(d.Gated) != 1 || !strings.Contains(d.Gated[0].Reasons[0].Text, "c was running when "+leaver+" left") {
 		w.fail("the decision does not say why: %+v", d.Gated)
 	}
 	w.hosts[leaver].leaving = false

@@ -59,7 +59,7 @@ func TestADeviceWithoutANodeStillProtects(t *testing.T) {
 			w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "st-n1", TargetRole: &stopped}})
 			standby(w)
 		}},
-		"failed": {why: "see 'crm status' for its last failure", do: func(w *world) {
+		"failed": {why: "see 'crm status' for the failure", do: func(w *world) {
 			h := w.s.Nodes["n2"].History["st-n1"]
 			last, _ := h.LastRecord("st-n1")
 			w.apply(state.Command{Result: &state.Result{
@@ -68,7 +68,7 @@ func TestADeviceWithoutANodeStillProtects(t *testing.T) {
 			}})
 			standby(w)
 		}},
-		"changed":                      {why: "st-n1 may run on none of the available nodes", do: change},
+		"changed":                      {why: "st-n1 may not run on any available node", do: change},
 		"changed, and tested":          {do: tested(true)},
 		"changed, and its test failed": {why: "crm fence test n1", do: tested(false)},
 	} {

@@ -23,7 +23,7 @@ func TestWhyNoDeviceRuns(t *testing.T) {
 		do      []state.Command
 		want    string
 	}{
-		{nil, nil, "'crm explain fence' shows what its start waits for"},
+		{nil, nil, "'crm explain fence' shows why the device has not started"},
 		{nil, []state.Command{{SetCluster: &state.SetCluster{Maintenance: new(true)}}}, "the cluster is in maintenance: 'crm maintenance off'"},
 		{[]policy.Pair{{Name: "maintenance-mode", Value: "true"}}, nil, "the cluster is in maintenance: 'crm maintenance off'"},
 		{nil, []state.Command{all("n1"), all("n2")}, "all nodes are in maintenance: 'crm node ready n1'"},

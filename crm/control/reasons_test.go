@@ -165,7 +165,7 @@ func TestADemotionNamesWhatTakesTheRoleAlong(t *testing.T) {
 	w.hosts["n2"].agent.Always("d", agents.Start, fake.Answer{Code: agents.ErrGeneric})
 	w.breakResource(w.hosts["n2"], "d")
 	w.run(10 * time.Second)
-	if trace := strings.Join(w.trace, "\n"); !strings.Contains(trace, "on n2: d must be with it, and the start of d failed") || strings.Contains(trace, "promotion score ") {
+	if trace := strings.Join(w.trace, "\n"); !strings.Contains(trace, "on n2: d must run on the same node, and the start of d failed") || strings.Contains(trace, "promotion score ") {
 		w.fail("the demotion has another reason")
 	}
 }

@@ -49,7 +49,7 @@ func TestAWrongPasswordStopsNoService(t *testing.T) {
 	if stops := w.ended(); len(stops) > 0 {
 		w.fail("stopped: %q", stops)
 	}
-	if text := w.blockedText(); !strings.Contains(text, "stop d on n1: it keeps running unchanged") {
+	if text := w.blockedText(); !strings.Contains(text, "stop d on n1: the resource is left running unchanged") {
 		w.fail("why d does not restart: %s", text)
 	}
 	for _, h := range w.hosts {

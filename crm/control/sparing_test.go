@@ -197,7 +197,7 @@ func TestNoSecondMachineForAFailedStop(t *testing.T) {
 		w.breakResource(w.hosts[w.on("c")], "c")
 		w.run(30 * time.Second)
 		w.wantRunning("c")
-		want := map[bool]string{true: "node " + away + " was lost or fenced and is not back", false: "there is no quorum without it"}[lost]
+		want := map[bool]string{true: "node " + away + " was lost or fenced and has not rejoined", false: "the node is needed for quorum"}[lost]
 		if !strings.Contains(w.spoken(), want) {
 			w.fail("the log does not say %q but\n%s", want, w.spoken())
 		}

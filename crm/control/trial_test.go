@@ -294,7 +294,7 @@ func TestTheThresholdOfANewcomer(t *testing.T) {
 			w.crash("new")
 		}
 		w.run(10 * time.Second)
-		told := strings.Contains(w.blockedText(), "has not yet run for a full minute")
+		told := strings.Contains(w.blockedText(), "until it has run for a full minute")
 		if moved := w.on("a") != home; moved != c.moves || (w.on("new") != "") != c.moves || told == c.moves {
 			w.fail("%+v: g went from %s to %q; %s", c, home, w.on("a"), w.blockedText())
 		}

@@ -49,11 +49,11 @@ func TestASecretChangesUnderARunningResource(t *testing.T) {
 		reloadable    bool
 		want          string // of a monitor and a stop: the values tried, the code and the reason
 	}{
-		"a typo in the file":  {"typo", "old", false, "[old] 190 the secret pw has changed since the start: the next start uses the new value; [old] 0 "},
-		"the file is removed": {"", "old", false, "[old] 190 it could not be started here again: parameter login: this node has no secret pw; [old] 0 "},
+		"a typo in the file":  {"typo", "old", false, "[old] 190 the secret pw has changed since the resource started: the new value takes effect at the next start; [old] 0 "},
+		"the file is removed": {"", "old", false, "[old] 190 a restart on this node would fail: parameter login: this node has no secret pw; [old] 0 "},
 		"a rotation":          {"new", "new", false, "[old new] 0 ; [new] 0 "},
 		"the agent takes it":  {"new", "new", true, "[new] 0 ; [new] 0 "},
-		"a typo that it took": {"typo", "old", true, "[typo old] 190 the secret pw has changed since the start: the next start uses the new value; [typo old] 0 "},
+		"a typo that it took": {"typo", "old", true, "[typo old] 190 the secret pw has changed since the resource started: the new value takes effect at the next start; [typo old] 0 "},
 		"nothing works":       {"new", "other", false, "[old new] 1 *** was refused; [old new] 1 *** was refused"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

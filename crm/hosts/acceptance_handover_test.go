@@ -32,7 +32,7 @@ func TestAStoppedDirectorWaitsForTheNext(t *testing.T) {
 	c.configure("", routedBack)
 	c.await("n1 directs", time.Minute, func(s *api.Status) bool { return c.settled(s) && holder(s, "address") == "n1" })
 	mustExec(t, c.lab, "n1", "systemctl", "stop", "holdfast")
-	if log := mustExec(t, c.lab, "n1", "sh", "-c", "journalctl --sync; journalctl -u holdfast"); !strings.Contains(log, "waiting for the next director") {
+	if log := mustExec(t, c.lab, "n1", "sh", "-c", "journalctl --sync; journalctl -u holdfast"); !strings.Contains(log, "waiting for the next load balancer node") {
 		t.Errorf("the daemon has not waited:\n%s", log)
 	}
 	s := c.await("another node directs", time.Minute, func(s *api.Status) bool { return holder(s, "address") != "" && holder(s, "address") != "n1" })

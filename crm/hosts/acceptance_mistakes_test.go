@@ -106,7 +106,7 @@ func (c *cluster) startsByHand() {
 	mustExec(c.t, c.lab, passive, "systemctl", "start", "nginx.service")
 	c.await("every node tells of it", 30*time.Second, func(*api.Status) bool {
 		out, _ := c.lab.Exec(c.t.Context(), active, "crm", "status")
-		return strings.Contains(out, passive+": ") && strings.Contains(out, "and here too, where the cluster did not start it: systemctl stop nginx.service")
+		return strings.Contains(out, passive+": ") && strings.Contains(out, "but a second copy runs here outside the cluster's control: systemctl stop nginx.service")
 	})
 	mustExec(c.t, c.lab, passive, "systemctl", "stop", "nginx.service")
 	if now := c.awaitOn(time.Now(), 5*time.Second); now != active {

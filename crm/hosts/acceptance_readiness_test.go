@@ -83,7 +83,7 @@ func (c *cluster) failsJob() {
   op "monitor" { interval = "1s" }
 }`)
 	c.awaitFinding(health.Degraded, 1)
-	if out := mustExec(c.t, c.lab, "n1", "crm", "history"); !strings.Contains(out, "nightly.service, which nightly.timer starts, has failed") {
+	if out := mustExec(c.t, c.lab, "n1", "crm", "history"); !strings.Contains(out, "nightly.service, which is triggered by nightly.timer, has failed") {
 		c.t.Errorf("the history does not tell of it:\n%s", out)
 	}
 	for _, host := range c.lab.Hosts() {

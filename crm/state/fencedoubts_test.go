@@ -85,7 +85,7 @@ func TestANodeThatSurvivesItsFencingCastsDoubt(t *testing.T) {
 		h.join("n1", 1, 1)
 		h.join("n3", 1, 1)
 		survived := Command{Survived: &Survived{Node: "n1", Boot: 1}}
-		h.refused(Stale, "no fence device", survived)
+		h.refused(Stale, "no further fence device", survived)
 		h.must(Command{Lost: &Lost{Node: "n1", Boot: 1}})
 		h.must(Command{FenceBegin: &FenceBegin{Target: "n1", Boot: 1, Action: "reboot", Reason: "lost", Executor: "n3", Attempt: 1}})
 		r := receipt("n1", 1)
@@ -95,7 +95,7 @@ func TestANodeThatSurvivesItsFencingCastsDoubt(t *testing.T) {
 		if doubted(h.s, "ipmi-n1", "n1") != doubts || (h.s.Nodes["n1"].Proven.At == 0) != doubts {
 			t.Errorf("class %s: doubts %+v, proof %+v", class, h.s.FenceDoubts, h.s.Nodes["n1"].Proven)
 		}
-		h.refused(Stale, "no fence device", survived) // once is enough
+		h.refused(Stale, "no further fence device", survived) // once is enough
 	}
 }
 

@@ -186,7 +186,7 @@ func TestARestartedDaemonIsANewExecutorInTheSameLife(t *testing.T) {
 	if h.s.Nodes["n1"].History["b"] != nil {
 		t.Fatal("b was being started: nobody knows how far that got, and yet its history is there")
 	}
-	h.refused(Stale, "not the node's current one", Command{Result: &Result{Op: half, Node: "n1", Incarnation: 1, Resource: "b"}})
+	h.refused(Stale, "an outdated instance of the node's daemon", Command{Result: &Result{Op: half, Node: "n1", Incarnation: 1, Resource: "b"}})
 	h.refused(Stale, "joined with boot 1, daemon instance 2", Command{Join: &Join{Node: "n1", Boot: 1, Incarnation: 1}})
 
 	h.join("n1", 2, 3)

@@ -143,7 +143,7 @@ func TestAHangingDiskFailsAndIsLeftAlone(t *testing.T) {
 	if err := d.within("read", func() error { defer close(ended); <-release; return nil }); err == nil || !strings.Contains(err.Error(), "no answer within 1ms") {
 		t.Errorf("got %v", err)
 	}
-	if _, err := d.Header(); err == nil || !strings.Contains(err.Error(), "still hangs") {
+	if _, err := d.Header(); err == nil || !strings.Contains(err.Error(), "still blocked") {
 		t.Errorf("got %v", err)
 	}
 	close(release)

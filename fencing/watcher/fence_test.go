@@ -43,8 +43,8 @@ func TestAMessageEndsItsTarget(t *testing.T) {
 		"isolated":                   {1, 0, (*machine).isolate, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
 		"one of three lost":          {3, 1, nil, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
 		"two of three lost":          {3, 2, nil, fencing.Reboot, "reset", "the node read the message", 10 * time.Second},
-		"dead before":                {1, 0, cut, fencing.Reboot, "power cut", "the message was in the node's slot for 34s", 36 * time.Second},
-		"dead and one of three lost": {3, 1, cut, fencing.Reboot, "power cut", "the message was in the node's slot for 34s", 36 * time.Second},
+		"dead before":                {1, 0, cut, fencing.Reboot, "power cut", "the fencing message was in the node's SBD slot for 34s", 36 * time.Second},
+		"dead and one of three lost": {3, 1, cut, fencing.Reboot, "power cut", "the fencing message was in the node's SBD slot for 34s", 36 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -77,11 +77,11 @@ func TestAnUnfenceableNodeIsNotReportedOff(t *testing.T) {
 		before      func(*machine)
 		reason      string
 	}{
-		"silent and two of three lost": {3, 2, 7, cut, "watches for messages on 1 of 3 disks"},
-		"silent and one of two lost":   {2, 1, 7, cut, "watches for messages on 1 of 2 disks"},
-		"a later boot":                 {1, 0, 8, nil, "the node last watched its slot during boot 7, but the fencing request is for boot 8"},
+		"silent and two of three lost": {3, 2, 7, cut, "watches for fencing messages on 1 of 3 disks"},
+		"silent and one of two lost":   {2, 1, 7, cut, "watches for fencing messages on 1 of 2 disks"},
+		"a later boot":                 {1, 0, 8, nil, "the node last monitored its SBD slot during boot 7, but the fencing request is for boot 8"},
 		"an unknown boot":              {1, 0, 0, nil, "its boot number is not known"},
-		"unwatched":                    {1, 0, 7, func(m *machine) { m.leave <- true; <-m.left }, "the node stopped watching its slot"},
+		"unwatched":                    {1, 0, 7, func(m *machine) { m.leave <- true; <-m.left }, "the node stopped monitoring its SBD slot"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

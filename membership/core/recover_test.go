@@ -106,7 +106,7 @@ func TestRecoverFromAMinority(t *testing.T) {
 			t.Errorf("%s has %q", h.self.Name, h.app)
 		}
 	}
-	if got := w.saw("resynchronizes as a learner"); got != 4 {
+	if got := w.saw("will resynchronize as a non-voting member"); got != 4 {
 		t.Errorf("%d members started over, want 4", got)
 	}
 	if now := w.oldLeaders(); now != before {
@@ -146,7 +146,7 @@ func TestRecoverOnAMemberWithoutAVote(t *testing.T) {
 				t.Errorf("the old cluster has had a leader: %v", led)
 			}
 			w.cut = map[[2]ID]bool{}
-			w.runUntil(20*time.Second, "all start over", func() bool { return w.saw("resynchronizes as a learner") == members-1 })
+			w.runUntil(20*time.Second, "all start over", func() bool { return w.saw("will resynchronize as a non-voting member") == members-1 })
 		})
 	}
 }

@@ -179,7 +179,7 @@ func TestJoinTriesEveryAddress(t *testing.T) {
 	}
 	for _, want := range []string{
 		dead + ": connecting", "refused",
-		outsider + ": connecting: the peer belongs to another cluster than the token's",
+		outsider + ": connecting: the peer belongs to another cluster than the cluster that issued the token",
 		mute + ": waiting for the answer of n1",
 		busy + ": join refused: unavailable: no leader",
 	} {

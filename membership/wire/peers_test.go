@@ -231,7 +231,7 @@ func TestUnusableMembersAreNamed(t *testing.T) {
 	})
 	n1.log.await(t, "cannot communicate with a member", "short")
 	n1.log.await(t, "cannot communicate with a member", "zero")
-	n1.log.await(t, "a link of a member cannot be used", "host:7400")
+	n1.log.await(t, "a network link to a member cannot be used", "host:7400")
 	n1.SendDatagram(4, 0, []byte("x"))
 	n1.SendDatagram(4, -1, []byte("x"))
 	n1.SendDatagram(4, 99, []byte("x"))

@@ -45,7 +45,7 @@ func TestProbeHost(t *testing.T) {
 	}
 	defer l.Close()
 	short := n3.ProbeHost(t.Context(), 1)
-	if !strings.HasPrefix(short, "something answers at "+n1.peer.Addresses[0]) {
+	if !strings.HasPrefix(short, "an unidentified service answers at "+n1.peer.Addresses[0]) {
 		t.Errorf("a port behind which nobody speaks: %q", short)
 	}
 }

@@ -44,7 +44,7 @@ func TestPing(t *testing.T) {
 	if err := ask(t, "ping_targets", "127.0.0.1, "+nobody); err != nil {
 		t.Error("one of two is enough: ", err)
 	}
-	if err := ask(t, "ping_targets", "127.0.0.1 "+nobody, "ping_needed", "2"); err == nil || !strings.Contains(err.Error(), "reaches 1 of 2 addresses and needs 2") {
+	if err := ask(t, "ping_targets", "127.0.0.1 "+nobody, "ping_needed", "2"); err == nil || !strings.Contains(err.Error(), "reaches only 1 of 2 addresses, but must reach 2") {
 		t.Error(err)
 	}
 	if err := ask(t, "ping_targets", "127.0.0.1", "ping_needed", "2"); err == nil || !strings.Contains(err.Error(), "but 1 addresses are given") {

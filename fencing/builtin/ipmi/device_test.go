@@ -131,7 +131,7 @@ func TestRefusals(t *testing.T) {
 		"long password":   {params, []string{"password=" + strings.Repeat("x", 21)}, "password is longer than 20 bytes, the IPMI limit"},
 		"no address":      {nil, nil, "the fence device needs the parameter ip, the address of the BMC"},
 		"not hexadecimal": {params, []string{"hexadecimal_kg=xyz"}, "hexadecimal_kg must be at most 40 hexadecimal digits"},
-		"wrong kg":        {params, []string{"hexadecimal_kg=0102"}, "the device has a different key: check hexadecimal_kg"},
+		"wrong kg":        {params, []string{"hexadecimal_kg=0102"}, "the configured key does not match the BMC key (Kg): check hexadecimal_kg"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ask(t, fencing.Off, c.params, c.more...)

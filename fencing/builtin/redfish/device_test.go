@@ -169,7 +169,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		"wrong password": {&controller{systems: one, types: all}, "password=hunter3", "rejected the login: check username and password"},
 		"certificate":    {&controller{systems: one, types: all}, "ssl_insecure=0", "install its CA certificate on this node, or set ssl_insecure = true"},
-		"which one":      {&controller{systems: []string{"a", "b"}}, "plug=n1", `has the systems a, b, and none is "n1": select one with plug, pcmk_host_map or systems_uri`},
+		"which one":      {&controller{systems: []string{"a", "b"}}, "plug=n1", `manages the systems a, b, but none matches "n1": select a system with plug, pcmk_host_map or systems_uri`},
 		"none":           {&controller{}, "", "lists no systems"},
 		"wrong uri":      {&controller{systems: one, state: "On", types: all}, "systems_uri=https://example.org/x", "is not an address on 127.0.0.1:"},
 		"only gentle":    {&controller{systems: one, types: []string{"GracefulShutdown"}}, "", "the system does not support the reset type ForceOff, only GracefulShutdown"},

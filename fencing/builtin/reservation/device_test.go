@@ -70,7 +70,7 @@ func TestANodeIsCutOff(t *testing.T) {
 		{"n1", 4, "status n2 7", "on", "n1 n2"},
 		{"n3", 1, "off n2 7", "failed /dev/x: this node has not been unfenced, so it cannot revoke another node's disk access", "n1 n2"},
 		{"n3", 1, "on n3 1", "ok", "n1 n2 n3"},
-		{"n1", 4, "on n3 1", "failed only boot 1 of n3 can unfence itself, but the request reached boot 4 of n1", "n1 n2 n3"},
+		{"n1", 4, "on n3 1", "failed a node can only unfence itself: the request is for boot 1 of n3, but was received by boot 4 of n1", "n1 n2 n3"},
 		{"n1", 4, "off n2 6", "ok n2 has no key on any of 2 disks, which are reserved", "n1 n2 n3"}, // late: boot 7 stays
 		{"n1", 4, "off n2 7", "ok n2 has no key on any of 2 disks, which are reserved", "n1 n3"},
 		{"n1", 4, "status n2 7", "off", "n1 n3"},
@@ -80,7 +80,7 @@ func TestANodeIsCutOff(t *testing.T) {
 		{"n2", 8, "off n1 0", "ok n1 has no key on any of 2 disks, which are reserved", "n2 n3"},    // n1 held the reservation
 		{"n1", 4, "off n2 8", "failed /dev/x: this node has not been unfenced, so it cannot revoke another node's disk access", "n2 n3"},
 		{"n2", 8, "off n2 8", "failed a node cannot revoke its own disk access", "n2 n3"},
-		{"n2", 7, "on n2 7", "failed /dev/x: boot 8 of this node is registered, but this is boot 7: another machine may use this node name; once it is gone, preempt key 0x480480a93d000008 (sg_persist)", "n2 n3"},
+		{"n2", 7, "on n2 7", "failed /dev/x: the disk has a key for this node's boot 8, not the current boot 7: stop any other machine with this name, then preempt key 0x480480a93d000008 (sg_persist)", "n2 n3"},
 	} {
 		if got := s.ask(t, step.node, step.boot, step.what); got != step.want {
 			t.Errorf("%s: %s:\n got %s\nwant %s", step.node, step.what, got, step.want)

@@ -29,10 +29,10 @@ func TestAWatchedNodeIsResetInTime(t *testing.T) {
 		took   time.Duration
 	}{
 		"fenced":          {d, "n3", fencing.Reboot, 7, time.Minute, fencing.Succeeded, "the node had no quorum for 23s", 23 * time.Second},
-		"another boot":    {d, "n3", fencing.Reboot, 8, time.Minute, fencing.Failure, "boot 7 of n3, but the fencing target is boot 8", 0},
+		"another boot":    {d, "n3", fencing.Reboot, 8, time.Minute, fencing.Failure, "boot number 7 of n3, but the fencing request is for boot number 8", 0},
 		"not watched":     {d, "n2", fencing.Reboot, 7, time.Minute, fencing.Failure, "n2 is not watched", 0},
 		"too little time": {d, "n3", fencing.Reboot, 7, 20 * time.Second, fencing.Failure, "set pcmk_reboot_timeout", 0},
-		"no cluster":      {Device{}, "n3", fencing.Reboot, 7, time.Minute, fencing.Failure, "only a node's daemon", 0},
+		"no cluster":      {Device{}, "n3", fencing.Reboot, 7, time.Minute, fencing.Failure, "only the daemon", 0},
 		"asked":           {d, "n3", fencing.Status, 0, time.Minute, fencing.IsOn, "", 0},
 		"asked, too late": {d, "n3", fencing.Status, 0, 20 * time.Second, fencing.Failure, "set pcmk_reboot_timeout", 0},
 	} {

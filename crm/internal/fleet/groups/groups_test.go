@@ -32,11 +32,11 @@ func TestResolve(t *testing.T) {
 		"@shop":             "n2",
 		"@rack=r2":          "n[2,10]",
 		"@rack=r[1-2]&n1*":  "n[1,10]",
-		"@idle":             "no node is in @idle now",
+		"@idle":             "@idle currently contains no nodes",
 		"@wbe":              "there is no group @wbe: did you mean @web?",
 		"@all!n11":          "there is no node n11: did you mean n1?",
 		"@rack=r3":          "there is no node with rack=r3: did you mean rack=r1?",
-		"w":                 "w is a witness: it runs nothing",
+		"w":                 "w is a witness and cannot run commands or resources",
 		"far\x1b[2]away\nx": "there is no node faraway x",
 	} {
 		names, err := from.Resolve(expr)

@@ -189,7 +189,7 @@ func TestSpecialDaysAndMistakes(t *testing.T) {
 		"*/0 * * * *":     "is not a valid minute",
 		"0 0 , * *":       "is not a valid day",
 		"0 0 * * 9L":      "is not a valid weekday",
-		"@every 5s":       "at least ten",
+		"@every 5s":       "at least 10",
 		"@reboot":         "@reboot is not supported",
 
 		"0 0 12 * * ?":         "2027-01-01 12:00:00",

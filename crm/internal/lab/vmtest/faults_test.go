@@ -34,7 +34,7 @@ func testBadFaults(l testLab) {
 	l.expect(113, "the client", "pause client")
 	l.expect(113, "n1, which is running", "resume n1")
 	l.expect(64, "use fails, hangs or works", "disk burns")
-	l.expect(105, `no disk "/dev/x": it has .*/dev/shared`, "disk fails --disk /dev/x")
+	l.expect(105, `no disk "/dev/x"; available disks: .*/dev/shared`, "disk fails --disk /dev/x")
 	l.expect(64, "not a valid snapshot name", "snapshot n1 --as A/B")
 	l.expect(105, "has no snapshot", "revert n1")
 	l.expect(73, "data that 'crm lab writer' did not write", "exec n1 crm lab writer /etc/hosts")

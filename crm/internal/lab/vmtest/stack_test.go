@@ -72,6 +72,6 @@ func (l testLab) awaitService(knownWriters int) string {
 	active := l.awaitWriter(knownWriters)
 	l.must("exec client ping -c1 -w60 10.77.0.100")
 	l.expect(0, `10\.77\.0\.100/24`, "exec "+active+" ip -brief address")
-	l.Log(l.expect(0, "^OK: no record lost, never two writers$", "records"))
+	l.Log(l.expect(0, "^OK: no records were lost, and no file had concurrent writers$", "records"))
 	return active
 }

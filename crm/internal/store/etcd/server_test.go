@@ -135,10 +135,10 @@ func TestRequestsBeyondALimit(t *testing.T) {
 	c := connect(t, newCluster(t, 1, settings.Coordination{})[0].Address)
 	must(c.Put(ctx, strings.Repeat("k", 1<<10), strings.Repeat(".", 1<<20)))
 	for want, try := range map[string]func() (any, error){
-		"the key has 1048576 bytes, and the limit is 1024": func() (any, error) { return c.Put(ctx, strings.Repeat("k", 1<<20), "") },
-		"request is too large":                             func() (any, error) { return c.Put(ctx, "a", strings.Repeat(".", 3<<19)) },
-		"larger than max":                                  func() (any, error) { return c.Put(ctx, "a", strings.Repeat(".", 4<<20)) },
-		"too large lease TTL":                              func() (any, error) { return c.Grant(ctx, 86401) },
+		"the key is 1048576 bytes long, but the limit is 1024 bytes": func() (any, error) { return c.Put(ctx, strings.Repeat("k", 1<<20), "") },
+		"request is too large": func() (any, error) { return c.Put(ctx, "a", strings.Repeat(".", 3<<19)) },
+		"larger than max":      func() (any, error) { return c.Put(ctx, "a", strings.Repeat(".", 4<<20)) },
+		"too large lease TTL":  func() (any, error) { return c.Grant(ctx, 86401) },
 		"does not serve etcdserverpb.Cluster/MemberRemove": func() (any, error) { return c.MemberRemove(ctx, 1) },
 	} {
 		if _, err := try(); err == nil || !strings.Contains(err.Error(), want) {

@@ -80,7 +80,7 @@ func TestALockSaysForWhatItWaits(t *testing.T) {
 		{state.PhaseMember, true, false, "until its processes on n3 have exited"},
 		{state.PhaseLost, false, false, "until n3 is back, or confirmed off"},
 		{state.PhaseLost, true, true, "until n3 is confirmed off (fencing: attempt 2)"},
-		{state.PhaseDown, true, false, "until n3 is back or removed: it is not known to be off"},
+		{state.PhaseDown, true, false, "until n3 rejoins or is removed, because the node is not confirmed off"},
 	} {
 		st := &state.State{Nodes: map[string]*state.Node{"n3": {Phase: c.phase}}}
 		if c.fencing {

@@ -245,7 +245,7 @@ func TestAClientHearsNothingWithoutAConfirmedKeepalive(t *testing.T) {
 	n.Tick(n.now.Add(keepaliveEvery), true)
 	n.Parcels(n.now)
 	n.Tick(n.now.Add(stallLimit), true)
-	if n.noted(t, "no answer from a majority"); !c.Closed() || !n.connect().Closed() {
+	if n.noted(t, "cannot reach a majority"); !c.Closed() || !n.connect().Closed() {
 		t.Error("a node whose keepalives hang goes on serving")
 	}
 }
