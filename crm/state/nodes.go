@@ -226,7 +226,7 @@ func stillRuns(n *Node) *Refusal {
 	for i, k := range n.Kept {
 		names[i] = k.Resource
 	}
-	return refuse(Conflict, "node %s left without stopping %s, which could run twice: start its daemon, run 'crm node fence %s', or if it is off: crm node confirm-off %s",
+	return refuse(Conflict, "node %s left without stopping %s, which would run twice: start its daemon, 'crm node fence %s', or if it is off: crm node confirm-off %s",
 		n.Name, strings.Join(names, ", "), n.Name, n.Name)
 }
 
