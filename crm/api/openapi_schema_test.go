@@ -89,10 +89,11 @@ func (s *schemas) structure(t reflect.Type, inbound bool) object {
 		return own
 	}
 	name := t.Name()
-	if pkg := path.Base(t.PkgPath()); pkg != "apitypes" && pkg != "lookup" && (pkg == "finding" || !strings.EqualFold(pkg, name)) {
-		if released, renamed := releasedPrefixes[pkg]; renamed {
-			pkg = released
-		}
+	pkg := path.Base(t.PkgPath())
+	if released, renamed := releasedPrefixes[pkg]; renamed {
+		pkg = released
+	}
+	if pkg != "apitypes" && pkg != "lookup" && (pkg == "finding" || !strings.EqualFold(pkg, name)) {
 		name = strings.ToUpper(pkg[:1]) + pkg[1:] + name
 	}
 	if known, ok := s.named[name].(object); ok && known["x-holdfast-type"] != t.String() {

@@ -48,7 +48,7 @@ group "app" {
     op "monitor" { interval = "10s" }
   }
 
-  # The address starts last, so that clients connect only when the server is ready.
+  # The address starts last, after the container. It does not wait for the health check.
   resource "vip" "app_ip" {
     ip = var.address
     op "monitor" { interval = "10s" }

@@ -73,7 +73,7 @@ func ReplacePlugin(r *policy.Resource, sbdDevices []string) []Remark {
 	p, ok := replacement(r)
 	if !ok {
 		if strings.Contains(old, "/") || slices.Contains(otherPlugins, old) {
-			remark(fmt.Sprintf(`fence "ipmi" %q { … }`, r.ID), old+" cannot run here and has no equivalent, so it cannot fence; choose an agent from 'crm ra list stonith', for example:")
+			remark(fmt.Sprintf(`fence "ipmi" %q { … }`, r.ID), old+" cannot run here and has no equivalent, so it cannot fence; see 'crm ra list stonith', for example:")
 		}
 		return remarks
 	}
