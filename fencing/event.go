@@ -66,7 +66,7 @@ func (e DeviceResult) text() string {
 
 func (e TargetBeat) String() string {
 	if e.Kernel {
-		return "reply from the target's kernel"
+		return "the target's kernel answered a probe, so the target is on"
 	}
 	if e.Joined {
 		return fmt.Sprintf("heartbeat of boot %d (joined)", e.Boot)

@@ -40,6 +40,9 @@ func (t *transition) audit(about AuditRecord, format string, args ...any) {
 	if t.c.Log < 9 {
 		about = AuditRecord{}
 	}
+	if t.c.Log < 10 {
+		format = cmp.Or(formerAuditWording[format], format)
+	}
 	about.At, about.By, about.What = t.c.clusterTime(), t.c.By, fmt.Sprintf(format, args...)
 	t.s.Audit = bounded(t.s.Audit, keepAudit, about)
 }

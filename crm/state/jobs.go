@@ -124,7 +124,7 @@ func (t *transition) askRun(q *jobstate.Request) *Refusal {
 	}
 	id, repeated, err := t.jobs().Ask(*q, t.c.By)
 	if t.out.Run, t.out.Repeated = id, repeated; err == nil && !repeated && !q.Queue {
-		t.audit(AuditRecord{}, "job %s: run %d by hand", q.Job, id)
+		t.audit(AuditRecord{}, "job %s: run %d was started manually", q.Job, id)
 	}
 	return jobRefusal(err)
 }

@@ -85,3 +85,14 @@ func scan(text, form string) (found map[byte]string, ok bool) {
 		found[name], text = text[:end], text[end:]
 	}
 }
+
+// formerAuditWording has the sentences of log formats before 10, which all members of a mixed cluster must store alike.
+var formerAuditWording = map[string]string{
+	"job %s: run %d was started manually":                         "job %s: run %d by hand",
+	"node %s is no longer leaving the cluster":                    "node %s stays after all",
+	"roll %d: %s is done and healthy":                             "roll %d: %s is done, and well",
+	"roll %d was resumed":                                         "roll %d goes on",
+	"resource %s was removed, together with its manual settings":  "resource %s is gone, and with it what was asked of it",
+	"resource %s keeps the manual settings of its former name %s": "resource %s keeps what was set by hand under the name %s",
+	"the cluster shutdown was cancelled":                          "the cluster goes on after all",
+}

@@ -135,7 +135,7 @@ func (t *transition) leave(l *Leave) *Refusal {
 	n.Leaving, n.LeaveReason = !l.Cancel, l.Reason
 	t.touch("nodes")
 	if l.Cancel {
-		t.audit(AuditRecord{Node: l.Node}, "node %s stays after all", l.Node)
+		t.audit(AuditRecord{Node: l.Node}, "node %s is no longer leaving the cluster", l.Node)
 	} else {
 		t.audit(AuditRecord{Node: l.Node}, "node %s leaves: %s", l.Node, l.Reason)
 	}

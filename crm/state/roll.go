@@ -175,7 +175,7 @@ func (t *transition) advance(turn *roll.Turn, to roll.Step) {
 		r.Before.Boots[turn.Node] = t.s.Nodes[turn.Node].Boot
 		t.endHold(turn)
 	case roll.Done:
-		t.auditRoll(turn.Node, ": %s is done, and well", turn.Node)
+		t.auditRoll(turn.Node, ": %s is done and healthy", turn.Node)
 	}
 }
 
@@ -335,7 +335,7 @@ func (t *transition) resumeRoll(again bool) {
 		}
 	}
 	t.takeBaseline(owed, nil)
-	t.auditRoll("", " goes on")
+	t.auditRoll("", " was resumed")
 	t.concludeRoll()
 }
 

@@ -77,7 +77,7 @@ func (t *transition) endSettings(gone []string) {
 		if _, set := t.s.Settings.Resources[name]; set {
 			t.s.Settings.Resources = clone(t.s.Settings.Resources)
 			delete(t.s.Settings.Resources, name)
-			t.audit(AuditRecord{Resource: name}, "resource %s is gone, and with it what was asked of it", name)
+			t.audit(AuditRecord{Resource: name}, "resource %s was removed, together with its manual settings", name)
 		}
 		if _, set := t.s.Needs[name]; set {
 			t.s.Needs = clone(t.s.Needs)
@@ -153,7 +153,7 @@ func (t *transition) keepHeld(c *SetConfig, from *State) {
 	for _, name := range mapkeys.Sorted(c.Renamed) {
 		if kept := c.Carried(from, name); kept.stops() || kept.leavesAlone() {
 			t.s.Settings.Resources[name] = kept
-			t.audit(AuditRecord{Resource: name}, "resource %s keeps what was set by hand under the name %s", name, c.Renamed[name])
+			t.audit(AuditRecord{Resource: name}, "resource %s keeps the manual settings of its former name %s", name, c.Renamed[name])
 		}
 	}
 }

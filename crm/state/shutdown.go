@@ -81,7 +81,7 @@ func (t *transition) cancelShutdown() {
 		}
 	}
 	t.touch("nodes")
-	t.audit(AuditRecord{}, "the cluster goes on after all")
+	t.audit(AuditRecord{}, "the cluster shutdown was cancelled")
 }
 
 func (t *transition) readyForShutdown(node string, incarnation uint64) *Refusal {

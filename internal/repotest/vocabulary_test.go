@@ -42,10 +42,7 @@ var nonstandard = []struct{ pattern, instead string }{
 var notProse = regexp.MustCompile("`[^`\n]*`|\\]\\([^)]*\\)|is no longer|^Package \\w+|\tJudge:")
 
 // fixedTexts are parsed by older nodes, or become part of the replicated state, which must be equal on all versions.
-var fixedTexts = []string{
-	"can not start again on this node", "confirmed by hand", "job %s: run %d by hand", " goes on",
-	"resource %s keeps what was set by hand under the name %s", "the cluster goes on after all",
-}
+var fixedTexts = []string{"can not start again on this node", "confirmed by hand"}
 
 func TestTextsUseStandardVocabulary(t *testing.T) {
 	var alternatives []string

@@ -5,6 +5,6 @@
 // super_read_only and offline_mode, so that clients cannot read transactions that its crash recovery has committed.
 // The agent creates its own accounts at every start, outside the binary log, and needs no root password.
 //
-// The assumptions are documented in the MySQL Reference Manual under "Semisynchronous Replication",
+// The behaviour of MySQL that this package relies on is documented in the MySQL Reference Manual under "Semisynchronous Replication",
 // "GTID Format and Storage", "Cloning Remote Data", CHANGE REPLICATION SOURCE TO, init_file and offline_mode.
 package mysql

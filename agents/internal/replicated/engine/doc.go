@@ -1,11 +1,13 @@
-// Package engine is a resource agent for a database with one primary, in which any replica may acknowledge a write.
+// Package engine is a resource agent for a database with one primary and several replicas.
+// The primary confirms a write to its client as soon as any one replica has received it.
 // A [Dialect] supplies the commands of one product; all decisions are made here.
 //
 // Every server starts read-only and without a replication source. The agent's background watcher then
 // compares the server's data with the primary's, and starts replication. These rules prevent the loss of
 // acknowledged writes:
 //
-//   - A replica connects only after the [replicated.Record] in the cluster state lists its server process.
+//   - The cluster state holds a record ([replicated.Record]) of the replicas that may have received a write.
+//     A replica connects to the primary only after its current server process has been added to that record.
 //   - Before a server is promoted, the agent disconnects and queries all replicas in the record. The server
 //     then fetches any missing writes from the most advanced replica. If a listed replica has stopped, its
 //     writes cannot be checked, so only the last primary may be promoted.

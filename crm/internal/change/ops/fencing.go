@@ -44,7 +44,7 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 		}, nil
 	}
 	if left && len(n.Kept) == 0 {
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is down: there is nothing to fence; if the machine is on, check 'journalctl -u holdfast' there, or reboot it so that it rejoins", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s left cleanly or was already fenced, so there is nothing to fence; if it should be a member, check 'journalctl -u holdfast' there, or reboot it", name)
 	}
 	if err := canFence(st, name); err != nil {
 		return nil, err

@@ -9,7 +9,7 @@
 //
 // A file has these sections:
 //
-//   - "cluster.hcl" is the configuration. A line that begins with "#NAME " is used only in the variant NAME,
+//   - "cluster.hcl" is the configuration. A line that begins with "#NAME " is used only when a step applies the variant NAME of this configuration,
 //     and a line with the word "#-NAME" is omitted from that variant.
 //   - "given" lists the steps that set up a healthy cluster.
 //   - "commands" lists the commands to test, one per line. Steps before a ";" prepare the command.
@@ -24,7 +24,7 @@
 //	verdict SERVER good|bad      n1's health check result for a server of the load balancer lb
 //	lost NODE                    the node is lost, and its fencing has failed
 //	answers NODE WORD JSON       the node's response to each query that contains WORD
-//	fails NODE WORD              checks that contain WORD fail on the node
+//	fails NODE WORD              on the node, every health check whose text contains WORD fails
 //	settle                       the nodes carry out what the cluster has decided
 //
 // Each cell of the verdicts table is the result of one command under one hazard: an HTTP status with the kind
