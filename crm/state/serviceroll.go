@@ -27,6 +27,7 @@ func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	switch t.enterStep(turn, c.To); c.To {
 	case roll.Draining:
 		t.setDiversions(turn, true)
+		t.reorderFiles(turn) // the node must answer first, or an earlier crash would be blamed on the change
 	case roll.Running:
 		turn.Token, turn.Boot, turn.Tried = t.s.Index, t.s.Nodes[turn.Node].Boot, true
 		t.takeBaseline(nil, nil)
