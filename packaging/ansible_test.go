@@ -45,7 +45,7 @@ sed '/^n[123]/s/$/ ansible_port=1/' inventory >unreachable`)
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.checkLog("the journal of "+host, journal, "ansible-ansible.legacy.command")
+		m.checkLog("the journal of "+host, journal, "ansible-ansible.builtin.apt") // proves that the journal records modules
 	}
 }
 

@@ -110,7 +110,7 @@ func TestLimitsOfANode(t *testing.T) {
 	small, _ := Parse(with("checks", "tcp"))
 	must(t, a.admit("large", large))
 	must(t, a.admit("large", large))
-	if err := a.admit("small", small); err == nil || !strings.Contains(err.Error(), "2002 checks") {
+	if err := a.admit("small", small); err == nil || !strings.Contains(err.Error(), "2002 server checks") {
 		t.Errorf("too many checks: %v", err)
 	}
 	for i := 1; i < MaxVirtualServers; i++ {

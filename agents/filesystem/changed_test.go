@@ -36,7 +36,7 @@ func TestChangeOfARunningFileSystem(t *testing.T) {
 			{"fstype", "ext3", "not installed: fstype ext3 does not match device " + device + ", which has the file system ext4", true},
 			{"device", link, "ok", false},
 			{"directory", other, "ok", false},
-			{"fstype", "btrfs", "not installed: fstype btrfs: device " + device + " has the file system ext4", true},
+			{"fstype", "btrfs", "not installed: fstype btrfs does not match device " + device + ", which has the file system ext4", true},
 			{"fstype", "ext5", `not installed: fstype ext5: this node's kernel does not support it, and there is no program mount.ext5; did you mean "ext4"?; fstype ext5 does not match device ` + device + ", which has the file system ext4", true},
 			{"options", "noatme", "not installed: parameter options: ext4: option noatme: invalid argument (ext4: Unknown parameter 'noatme')", true},
 			{"device", "/dev/vg/dta", "not installed: device /dev/vg/dta does not exist on this node", false},

@@ -108,7 +108,7 @@ func TestValidate(t *testing.T) {
 		{"directory=" + file + "/x create-directory=true", "not installed: directory " + file + "/x cannot be used: stat " + file + "/x: not a directory"},
 		{"directory=" + file, "not installed: directory " + file + " is not a directory"},
 		{"fstype=ext5", `not installed: fstype ext5: this node's kernel does not support it, and there is no program mount.ext5; did you mean "ext4"?`},
-		{"fstype=xfs", "not installed: fstype xfs: device " + device + " has the file system ext4"},
+		{"fstype=xfs", "not installed: fstype xfs does not match device " + device + ", which has the file system ext4"},
 		{"fstype=nfs device=srv:/x", "not installed: fstype nfs needs the program mount.nfs, which is not installed on this node"},
 		{"options=noatme", "not installed: parameter options: ext4: option noatme: invalid argument (ext4: Unknown parameter 'noatme')"},
 		{"options=noatime,data=orderd", "not installed: parameter options: ext4: option data=orderd: invalid argument"},

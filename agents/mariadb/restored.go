@@ -99,5 +99,5 @@ func (a *Agent) besideBackup(op operation) string {
 	if !slices.Contains(others, op.Node) {
 		return fmt.Sprintf("promotion is blocked, as transactions from %s would be replayed on the restored backup on %s: see the warning for %[1]s", slices.Min(others), slices.Min(backups))
 	}
-	return fmt.Sprintf("this node's transactions would be replayed on the restored backup of %s: to keep that backup, %s", slices.Min(backups), a.instance(op).HowToCopy())
+	return fmt.Sprintf("this node's transactions would be replayed on the restored backup on %s: to keep that backup, %s", slices.Min(backups), a.instance(op).HowToCopy())
 }

@@ -37,7 +37,7 @@ var samples = map[string][]sample{
 	},
 	"POST /v1/config": {
 		{"POST /v1/config", candidate(1, withRoles+"# more\n"), ""},
-		{"POST /v1/config", candidate(1, withRoles+`acl_user "eve" { roles = [all] }`), "that changes rights"},
+		{"POST /v1/config", candidate(1, withRoles+`acl_user "eve" { roles = [all] }`), "that changes permissions"},
 	},
 	"POST /v1/nodes/{node}/{verb}": {
 		{request: "POST /v1/nodes/n2/standby", note: "and other verbs"},

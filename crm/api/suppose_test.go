@@ -30,7 +30,7 @@ func TestImaginedLossesAndQuorum(t *testing.T) {
 		{1, 1, "link-fail=0", "[] true"},
 		{3, 1, "link-fail=1", "there is no link 1"},
 		{3, 1, "link-fail=n4:0", "there is no link n4:0"},
-		{3, 1, "resource-fail=web", "there is no resource web"},
+		{3, 1, "resource-fail=web", "cannot simulate the failure: there is no resource web"},
 	} {
 		names := []string{"n1", "n2", "n3", "n4", "n5"}[:c.nodes]
 		f := newFakeDaemon(t, names...)

@@ -118,7 +118,7 @@ func TestShellOnATerminal(t *testing.T) {
 	x.send("\x03") // Ctrl-C leaves the line, not the shell
 	x.expect("crm(offline)resource# ")
 	x.send("sta web\r")
-	x.expect(`"sta" can be start, status`)
+	x.expect(`"sta" is ambiguous: it can be start, status`)
 	x.send("stop web\r")
 	x.expect("no cluster runs on this machine")
 	x.send("cd ../node\r")

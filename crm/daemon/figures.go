@@ -51,7 +51,7 @@ type metricsService struct {
 }
 
 func (s *metricsService) newGauge() *service.Gauge {
-	return service.New(s.name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.localNode, s.net}, s.log.Named("figures"))
+	return service.New(s.name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.localNode, s.net}, s.log.Named("metrics"))
 }
 
 // run measures this node.

@@ -459,7 +459,7 @@ func TestForgottenIsNotStopped(t *testing.T) {
 	h.must(Command{Leave: &Leave{Node: "n2"}})
 	decided := h.index
 	h.must(Command{Cleanup: &Cleanup{Forget: true}})
-	h.refused(Stale, "rsc:a changed at", Command{Left: &Left{Node: "n2", Boot: 4, Seen: decided}})
+	h.refused(Stale, "rsc:a changed later", Command{Left: &Left{Node: "n2", Boot: 4, Seen: decided}})
 	h.must(Command{Left: &Left{Node: "n2", Boot: 4, Seen: h.index}})
 }
 

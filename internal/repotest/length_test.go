@@ -24,7 +24,7 @@ const aValue = "XXXXXXXX"
 
 var (
 	// helpFields hold the help of a command or an agent, and the explanation of a code.
-	helpFields = []string{"Long", "Example", "Meaning", "Remedy"}
+	helpFields = []string{"Long", "Example", "Meaning", "Remedy", "meaning", "remedy"}
 	// manualPages hold the text of 'man crm'.
 	manualPages = []string{"crm/cli/man.go", "crm/cli/manlanguage.go"}
 

@@ -21,8 +21,9 @@ func TestWhatIsSavedIsReadAgain(t *testing.T) {
 		"headings inside":            {doc("a.hcl", "# ---- b.hcl\n# ------ \"c\"\n"), doc("b.hcl", "# ---- b.hcl\n")},
 		"lines that end as on DOS":   {doc("a.hcl", "options {}\r\n"), doc("b.hcl", "# b\r\n\r\n")},
 	} {
-		text := savedText(config.NewSet(docs...), "backup.hcl")
-		if diff := cmp.Diff(docs, documentsOf("backup.hcl", []byte(text))); diff != "" {
+		set := config.NewSet(docs...) // normalizes the line endings
+		text := savedText(set, "backup.hcl")
+		if diff := cmp.Diff(set.Documents, documentsOf("backup.hcl", []byte(text))); diff != "" {
 			t.Errorf("%s (-want +got):\n%s\nthe file:\n%s", what, diff, text)
 		}
 	}

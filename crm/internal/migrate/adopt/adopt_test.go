@@ -97,7 +97,7 @@ func TestObstaclesStopItBeforeAnythingIsChanged(t *testing.T) {
 		"files needs Corosync":              {`value="ext4"`, `value="gfs2"`},
 		"cibsecret unstash files fstype":    {`value="ext4"`, `value="lrm://"`},
 		"uses sbd":                          {`name="have-watchdog" value="false"`, `name="have-watchdog" value="true"`},
-		"would reset a node":                resource(`<primitive id="disks" class="stonith" type="fence_sbd"/>`),
+		"reset a node when Pacemaker stops": resource(`<primitive id="disks" class="stonith" type="fence_sbd"/>`),
 		"bundle":                            resource(`<bundle id="box"><docker image="a"/></bundle>`),
 		"remote":                            resource(`<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`),
 		"ticket":                            {"</constraints>", `<rsc_ticket id="t" rsc="web" ticket="site"/></constraints>`},

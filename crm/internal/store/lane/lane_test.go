@@ -71,7 +71,7 @@ func TestASpaceAtItsRateHoldsNobodyElseUp(t *testing.T) {
 	if n := sent["greedy"]; n < 16 || n > 17 || sent["deleting"] != 1 || sent["other"] != 100 || len(refused) != 1 {
 		t.Fatalf("sent %v, refused %v", sent, refused)
 	}
-	if got := refused["greedy"].Error(); !strings.Contains(got, `the space "/slow/" is limited to 8 writes a second`) {
+	if got := refused["greedy"].Error(); !strings.Contains(got, `the space "/slow/" is limited to 8 writes per second`) {
 		t.Error(got)
 	}
 }

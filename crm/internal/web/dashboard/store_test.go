@@ -25,6 +25,8 @@ type listedLocks struct {
 
 func (c *cluster) Locks() backend.Locks { return listedLocks{c: c} }
 
+func (listedLocks) HeldOn(string) []string { return nil }
+
 func (l listedLocks) List(context.Context, bool) []apitypes.Lock {
 	return lock.List(l.c.store.Store(), l.c.State())
 }

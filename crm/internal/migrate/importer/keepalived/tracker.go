@@ -119,6 +119,6 @@ func (t *translator) tested(name string, p probe) string {
 			all = append(all, m[1]+m[2])
 		}
 	}
-	t.remark(&statement{}, "", "tests: the import guessed which resources, units or ports each tracked script checks. Review the 'tests' argument: crm warns before stopping what it lists")
+	t.remark(&statement{}, "", "tests: the import guessed which resources, units or ports each tracked script checks. Review the 'tests' argument: stopping a listed resource warns")
 	return strings.Join(all, " ")
 }
