@@ -184,6 +184,7 @@ func (t *transition) addNode(name string) *Node {
 	t.once("node " + name)
 	n := &Node{Name: name, Phase: PhaseDown, Attributes: map[string]string{}, History: map[string]*ResourceHistory{}, Failures: map[string]Failure{}}
 	t.s.Nodes[name] = n
+	t.inheritOldParameters(name)
 	return n
 }
 

@@ -73,6 +73,19 @@ func (t *transition) keepOldParameters(before *policy.Config, rolling []string) 
 	return redefined
 }
 
+// inheritOldParameters lets a node that joins during a rollout begin with the oldest parameters, which are known to work.
+func (t *transition) inheritOldParameters(node string) {
+	has := map[string]bool{}
+	for _, p := range t.s.OldParameters {
+		has[p.Resource] = has[p.Resource] || slices.Contains(p.Nodes, node)
+	}
+	t.editParameters(func(p *OldParameters) {
+		if !has[p.Resource] {
+			has[p.Resource], p.Nodes = true, append(slices.Clip(p.Nodes), node)
+		}
+	})
+}
+
 // ParametersToTry returns the configured parameters of some primitives as the [State.TrialParameters] of a node.
 func (s *State) ParametersToTry(node string, primitives []string) (trials []OldParameters) {
 	for _, name := range primitives {
