@@ -102,7 +102,7 @@ func TestHungServices(t *testing.T) {
 		t.Fatalf("a slow start counted as a failure: %+v", s.Failures)
 	}
 	for _, name := range hung {
-		c.awaitLogged("n1", "a check has passed.*resource="+name, time.Now().Add(-time.Hour))
+		c.awaitLogged("n1", "a health check has passed.*resource="+name, time.Now().Add(-time.Hour))
 	}
 
 	began := time.Now()

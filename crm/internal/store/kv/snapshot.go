@@ -85,7 +85,7 @@ func Restore(b []byte) (*Store, error) {
 		s.loading.tree = r.tree()
 	}
 	if r.err == nil && (len(r.rest) > 0 || slices.Contains(sum.Sessions, nil)) {
-		r.err = errors.New("the contents do not match the snapshot's summary")
+		r.err = errors.New("the snapshot is corrupt: it has extra bytes or an empty session")
 	}
 	if r.err != nil {
 		return nil, fmt.Errorf("the snapshot of the store cannot be read: %w", r.err)

@@ -274,7 +274,7 @@ func (r *Reader) times(spec *jobstate.Spec) error {
 // splitInput ends a command at its first %. Further ones are the line ends of its input, and \% is a plain one.
 func (r *Reader) splitInput(text string) (command, input string) {
 	if strings.Contains(text, `\\`) {
-		r.remark(`Debian's cron turns \\ in a command into \, and cronie does not; this entry is read as with --cron %s`, r.Dialect)
+		r.remark(`Debian's cron turns \\ in a command into \, and cronie does not; the import assumes --cron %s`, r.Dialect)
 	}
 	var parts []string
 	var part strings.Builder
