@@ -25,8 +25,9 @@ func TestRolloutsWithJobsLocksAndRolls(t *testing.T) {
 
 func TestRolloutRegressions(t *testing.T) {
 	for name, o := range map[string]Options{
-		"a ban leaves the instances of a clone in place": {Seed: 32, Duration: 12 * time.Second},
-		"a plan names a resource that is about to start": {Seed: 197, Duration: 20 * time.Second},
+		"a ban leaves the instances of a clone in place":     {Seed: 32, Duration: 12 * time.Second},
+		"an unverified change is not tried on a second node": {Seed: 63200223, Nodes: 3, Jobs: true, Rolls: true, Clients: true, Duration: 10 * time.Second},
+		"a plan names a resource that is about to start":     {Seed: 197, Duration: 20 * time.Second},
 	} {
 		o.Files = true
 		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {

@@ -212,7 +212,7 @@ func (l *look) verify(t *roll.Turn) state.StepRoll {
 		return l.unless(cmp.Or(why, l.whyHeldBack(t)), roll.Checking, t.Node)
 	}
 	if why == "" && l.r.Rollout && len(t.Work.Watch) > 0 && !l.st.MayRunAny(t.Node, t.Work.Watch) && l.whyUnhealthy(t.Node, t.Work.Watch...) == "" {
-		return advance(roll.Queued, t.Node) // the services have left the node, so the change is untested
+		return fail("the services left " + t.Node + " during its turn, so the change could not be verified") // it may also be the cause
 	}
 	if why == "" && !l.well.IsZero() && l.Now.Sub(l.well) < l.r.Settle {
 		return state.StepRoll{}
