@@ -32,7 +32,7 @@ func (s *Schedule) readQuartz(f []string) (err error) {
 	if offset, found := strings.CutPrefix(f[3], "l-"); found {
 		days, err := strconv.ParseUint(offset, 10, 8)
 		if err != nil || days > 27 {
-			return errors.New("L- must be followed by a number of days up to 27")
+			return errors.New("the prefix L- must be followed by a number of days up to 27")
 		}
 		f[3], s.early = "l", time.Duration(days)*24*time.Hour
 	}
