@@ -28,7 +28,7 @@ type quorumEventService struct {
 	proposeOnce    proposeFunc
 }
 
-// run tells of the loss and the return of quorum. The log can not be written without it, so
+// run reports the loss and the return of quorum. The log cannot be written without it, so
 // the loss is told to this node's watchers and webhooks only. The history gets both on the return.
 func (s *quorumEventService) run(ctx context.Context) {
 	views, cancel := s.member.Watch()

@@ -19,7 +19,7 @@ const (
 	readinessShare = 40 * time.Millisecond // no further question begins in a turn after this time
 	readinessLimit = 20 * time.Second      // for one answer
 
-	// With more operations in flight the scheduler rests. Each turn would read all histories anew.
+	// With more operations in flight the scheduler pauses, because each turn would read all histories again.
 	readinessYields = 100
 )
 
