@@ -218,7 +218,7 @@ var commands = []kind{
 		required(RolloutFormat, func(c *StepRoll) bool { return c.Service || c.TimedOut || c.Work != nil }),
 	}},
 	row[ReportRoll]{since: 9, apply: (*transition).reportRoll},
-	row[SteerRoll]{since: 9, apply: (*transition).steerRoll},
+	row[SteerRoll]{since: 9, apply: (*transition).steerRoll, added: []addition[SteerRoll]{required(RolloutFormat, func(c *SteerRoll) bool { return c.File != "" })}},
 	row[SetShutdown]{since: 9, apply: (*transition).setShutdown},
 
 	// Credentials.

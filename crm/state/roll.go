@@ -40,7 +40,8 @@ type SteerRoll struct {
 	Roll  uint64 `json:"roll"`
 	Abort bool   `json:"abort,omitempty"`
 	Skip  string `json:"skip,omitempty"`  // a node
-	Again bool   `json:"again,omitempty"` // the turns that have failed begin anew
+	Again bool   `json:"again,omitempty"` // the failed turns start again
+	File  string `json:"file,omitempty"`  // limits the retry of failed rollouts to the set of this path
 }
 
 // WhyNoRoll says why the cluster changes no node now, or is "".

@@ -21,7 +21,7 @@ func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	if c.Work != nil {
 		turn.Work = *c.Work
 	}
-	if (c.To == roll.Running || c.To == roll.Restoring || c.To == roll.Queued && turn.Tried) && t.s.TurnReadsFiles(turn) {
+	if (c.To == roll.Running || c.To == roll.Restoring) && t.s.TurnReadsFiles(turn) {
 		return refuse(Stale, "a resource on %s is starting with the files that the rollout would replace", turn.Node)
 	}
 	switch t.enterStep(turn, c.To); c.To {
@@ -45,10 +45,7 @@ func (t *transition) stepServiceTurn(c *StepRoll) *Refusal {
 	case roll.Recovering:
 		t.recoverServices(turn)
 	case roll.Queued, roll.Skipped:
-		if t.setDiversions(turn, false); c.To == roll.Queued && turn.Tried {
-			t.endTrial(turn)
-			*turn = roll.Turn{Node: turn.Node, Step: roll.Queued}
-		}
+		t.setDiversions(turn, false)
 	}
 	t.concludeRoll()
 	return nil
@@ -233,6 +230,12 @@ func (t *transition) steerServiceRoll(c *SteerRoll) *Refusal {
 		return refuse(Conflict, "roll %d is still in progress: see 'crm roll status'", r.ID)
 	case c.Abort || len(t.s.RolloutFailures()) == 0:
 		return refuse(Conflict, "roll %d has already finished: see 'crm roll status'", r.ID)
+	case c.File != "":
+		for _, set := range lists.Filter(t.s.FileSets(), func(set FileSet) bool { return set.Has(c.File) }) {
+			t.editSet(set, func(f *File) { f.Rejected = "" })
+			t.retryParameters(func(name string) bool { return slices.Contains(set.Primitives, name) })
+		}
+		t.audit(AuditRecord{}, "requested a retry of the failed rollout of %s", c.File)
 	default:
 		t.retryFiles(func(FileSet) bool { return true })
 		t.retryParameters(func(string) bool { return true })
