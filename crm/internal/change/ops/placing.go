@@ -208,7 +208,7 @@ func (s *Service) makeSynchronous(ctx context.Context, n db.Successor) error {
 	want := func(ctx context.Context, value string) error {
 		ctx, cancel := context.WithTimeout(ctx, changeLimit)
 		defer cancel()
-		set := &state.SetAttribute{Node: n.Node, Name: n.Database.ID + "-wanted", Value: value, Delete: value == ""}
+		set := &state.SetAttribute{Node: n.Node, Name: db.WantedAttribute(n.Database.ID), Value: value, Delete: value == ""}
 		_, err := s.backend.Propose(ctx, state.Command{SetAttribute: set, By: s.backend.Self()})
 		return err
 	}

@@ -17,9 +17,6 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// successorSuffix forms the node attribute that asks a primary to make that node's replica synchronous.
-const successorSuffix = "-wanted"
-
 // handOver moves the promoted role of a clone away from a node, as 'crm resource move' does.
 func (l *look) handOver(clone, node string) state.StepRoll {
 	target, err := l.Elsewhere(l.st, clone, []string{node})
@@ -28,7 +25,7 @@ func (l *look) handOver(clone, node string) state.StepRoll {
 	}
 	why := "the promoted role of " + clone + " has not moved to " + target
 	if next, needed := db.SuccessorOf(l.st, clone, target); needed {
-		if name := next.Database.ID + successorSuffix; l.st.Nodes[target].Attributes[name] == "" {
+		if name := db.WantedAttribute(next.Database.ID); l.st.Nodes[target].Attributes[name] == "" {
 			l.command = &state.Command{SetAttribute: &state.SetAttribute{Node: target, Name: name, Value: "yes"}}
 		}
 	} else if l.st.Settings.Moves[clone].Node != target {
@@ -50,8 +47,8 @@ func (l *look) handOver(clone, node string) state.StepRoll {
 func (l *look) endSuccession(primitives []string) {
 	for _, node := range mapkeys.Sorted(l.st.Nodes) {
 		for _, name := range primitives {
-			if l.st.Nodes[node].Attributes[name+successorSuffix] != "" && l.st.Nodes[node].Promoted(name) {
-				l.command = &state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name + successorSuffix, Delete: true}}
+			if l.st.Nodes[node].Attributes[db.WantedAttribute(name)] != "" && l.st.Nodes[node].Promoted(name) {
+				l.command = &state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: db.WantedAttribute(name), Delete: true}}
 			}
 		}
 	}

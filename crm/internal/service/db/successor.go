@@ -45,3 +45,6 @@ func (n Successor) Supposed(st *state.State) *state.State {
 	out.Nodes[n.Node] = &node
 	return &out
 }
+
+// WantedAttribute returns the name of the node attribute that asks a primary to make that node's replica synchronous.
+func WantedAttribute(database string) string { return database + "-wanted" }
