@@ -121,6 +121,10 @@ func (p proxies) outlivesBackends() {
 		p.t.Errorf("dead backends restarted proxies: %v, then %v", pids, now)
 	}
 	mustExec(p.t, p.lab, "n1", "crm", "-y", "resource", "start", "app")
+	started := time.Now()
+	p.answer(0)
+	p.t.Logf("the first answer came %s after the backends had returned", ms(time.Since(started)))
+	testenv.Within(p.t, "the outage after the backends have returned", time.Since(started), 3*time.Second)
 	for _, host := range p.lab.Hosts() {
 		p.until("the backend on "+host+" answers", func() bool { return strings.Contains(p.answer(0), host) })
 	}

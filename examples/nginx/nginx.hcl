@@ -40,8 +40,11 @@ events {
 http {
   upstream servers {
     zone servers 256k;
+    # nginx avoids a server for 10 s after a failure. The backup entries keep
+    # the site up when all servers have failed recently, as in a rolling restart.
 %{for server in compact(split(" ", replace(var.servers, ",", " ")))~}
     server ${server};
+    server ${server} backup max_fails=0;
 %{endfor~}
   }
 
