@@ -31,6 +31,8 @@ type Backup struct {
 
 	Secrets        map[string][]byte `json:"secrets,omitempty"`         // unencrypted values, only on request; the command line encrypts them
 	OmittedSecrets []string          `json:"omitted-secrets,omitempty"` // names of the secrets whose values are not included
+
+	FailedRollouts []string `json:"failed-rollouts,omitempty"` // why the nodes did not use parts of the saved configuration
 }
 
 // String says which backup it is.

@@ -29,7 +29,10 @@ func (r *Request) backupOf(st *state.State) (*apitypes.Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &apitypes.Backup{Format: apitypes.BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs, OmittedSecrets: r.secretNames(st)}, nil
+	return &apitypes.Backup{
+		Format: apitypes.BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content,
+		ACLs: st.Config.Cluster.ACLs, OmittedSecrets: r.secretNames(st), FailedRollouts: st.RolloutFailures(),
+	}, nil
 }
 
 // Restore puts a backup into force, in this cluster or in a new one. A dry run says

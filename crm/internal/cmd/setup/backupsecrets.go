@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -44,7 +43,6 @@ func readPassphrase(app *console.App, path string, isNew bool) (_ string, err er
 
 // takeBackup never returns unencrypted secrets.
 func takeBackup(ctx context.Context, app *console.App, withSecrets bool, passphraseFile string) (*backupFile, error) {
-	submit.WarnOfFailedRollouts(ctx, app)
 	if !withSecrets {
 		b, err := app.API().Backup(ctx)
 		return &backupFile{Backup: b}, err
@@ -110,8 +108,11 @@ func (f *backupFile) decryptSecrets(app *console.App, passphraseFile string) err
 	return nil
 }
 
-// noteOmitted lists the secrets that the operator must keep elsewhere.
+// noteOmitted reports the secrets and the working versions of files that the operator must keep elsewhere.
 func (f *backupFile) noteOmitted(app *console.App) {
+	for _, why := range f.FailedRollouts {
+		app.Note("warning: the backup contains a change whose rollout failed (%s), not the version that worked; a rebuilt cluster uses that change on all nodes", plain.OneLine(why))
+	}
 	reason := "use 'crm cluster backup --secrets' to include secrets"
 	if f.EncryptedSecrets != nil {
 		reason = "not all nodes reported the same value"

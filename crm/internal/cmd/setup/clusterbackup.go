@@ -102,7 +102,7 @@ Secrets in the backup require its passphrase, and are restored together with the
 			}
 			file.noteOmitted(app)
 			b := file.Backup
-			b.OmittedSecrets = nil // older daemons refuse unknown fields
+			b.OmittedSecrets, b.FailedRollouts = nil, nil // older daemons refuse unknown fields
 			dry, err := app.API().Restore(cmd.Context(), b, true)
 			if err != nil {
 				return err
