@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -101,13 +102,15 @@ func (c *SetConfig) format() uint64 {
 		return RolloutFormat
 	}
 	if len(c.Jobs)+len(c.Files) > 0 {
-		return max(9, agentsFormat(c.Policy))
+		return max(9, c.Cluster.format(), agentsFormat(c.Policy))
 	}
 	return max(c.Cluster.format(), agentsFormat(c.Policy))
 }
 
 func (c *Cluster) format() uint64 {
 	switch {
+	case c.Coordination.NeedsExtendedFormat():
+		return settings.ExtendedFormat
 	case c.Coordination != nil, c.Fleet.Off, c.Fleet.Allow != nil, c.MetricsPort != 0, c.DiskWarning != 0, c.PressureWarning != 0,
 		c.FailureTimeoutMS > 0 && c.FailureTimeoutMS < 1000:
 		return 9

@@ -68,7 +68,7 @@ func (n *Node) applyProposal(e *raftpb.Entry) error {
 	switch env.kind {
 	case kindApp, kindData:
 		n.hasApp = true
-		n.emit(Apply{Entry: Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: env.data, Lane: env.kind == kindData, Era: len(n.roster.Eras)}, Key: key})
+		n.emit(Apply{Entry: Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: env.data, Lane: env.kind == kindData, Era: len(n.roster.Eras), Format: n.roster.format()}, Key: key})
 	case kindCommand:
 		n.applyCommand(e, env, key)
 	default:

@@ -9,8 +9,9 @@ import (
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
-	Lane        bool // it is of the data lane, see lane.go
-	Era         int  // the number of recoveries before it, each of which may have lost acknowledged entries
+	Lane        bool   // it is of the data lane, see lane.go
+	Era         int    // the number of recoveries before it, each of which may have lost acknowledged entries
+	Format      uint64 // the log format at this entry, which is the same on all members
 }
 
 // entryKind is the first byte of every log entry that we propose.

@@ -15,6 +15,8 @@ type Cluster interface {
 	Settings() *settings.Coordination
 	// Era is the number of recoveries from a minority so far.
 	Era() int
+	// Format is the log format. Entries of older formats must be applied as the release that wrote them did.
+	Format() uint64
 	// Member says whether a node takes part in the cluster, in this boot.
 	Member(node string, boot uint64) bool
 	// Dead says whether a boot of a node is certainly over, with all its processes.

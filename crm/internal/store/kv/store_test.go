@@ -34,6 +34,7 @@ func newBench(t interface{ Fatalf(string, ...any) }, c settings.Coordination) *b
 type around struct{ *bench }
 
 func (a around) Settings() *settings.Coordination  { return a.settings }
+func (around) Format() uint64                      { return settings.ExtendedFormat }
 func (a around) Era() int                          { return a.era }
 func (a around) Member(node string, _ uint64) bool { return !a.off[node] }
 func (a around) Off(node string, _ uint64) bool    { return a.off[node] }

@@ -15,6 +15,7 @@ import (
 type Cluster struct {
 	State      *state.State
 	Recoveries int
+	LogFormat  uint64
 }
 
 var defaults = &settings.Coordination{}
@@ -29,6 +30,9 @@ func (c Cluster) Settings() *settings.Coordination {
 
 // Era implements [kv.Cluster].
 func (c Cluster) Era() int { return c.Recoveries }
+
+// Format implements [kv.Cluster].
+func (c Cluster) Format() uint64 { return c.LogFormat }
 
 // Member implements [kv.Cluster].
 func (c Cluster) Member(node string, boot uint64) bool {

@@ -128,7 +128,7 @@ func (c *Copy) ApplyData(s *state.State, e core.Entry, own bool) any {
 		if c.Err() != nil {
 			return
 		}
-		next, results := c.Store().Apply(batch, lane.Cluster{State: s, Recoveries: e.Era}, own)
+		next, results := c.Store().Apply(batch, lane.Cluster{State: s, Recoveries: e.Era, LogFormat: e.Format}, own)
 		c.publish(next)
 		answer <- results
 		if tell := c.others.Load(); tell != nil && !own {
@@ -140,7 +140,7 @@ func (c *Copy) ApplyData(s *state.State, e core.Entry, own bool) any {
 
 // Follow takes one of the cluster's own entries. s is the state after it.
 func (c *Copy) Follow(s *state.State, e core.Entry) {
-	if cluster := (lane.Cluster{State: s, Recoveries: e.Era}); c.inUse && cluster.Concerns(c.recoveries) {
+	if cluster := (lane.Cluster{State: s, Recoveries: e.Era, LogFormat: e.Format}); c.inUse && cluster.Concerns(c.recoveries) {
 		c.recoveries = e.Era
 		c.run(func() { c.publish(c.Store().Follow(s.Clock, cluster)) })
 	}

@@ -4,7 +4,6 @@ package settings
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strings"
 )
@@ -19,29 +18,6 @@ type Coordination struct {
 	Spaces []Space `json:"spaces,omitempty"` // no prefix begins with another one
 
 	ZooKeeper *ZooKeeper `json:"zookeeper,omitempty"`
-}
-
-// ZooKeeper says where its protocol is served.
-type ZooKeeper struct {
-	Local             string `json:"local,omitempty"`               // a loopback address, whose clients end with their node
-	Port              int    `json:"port,omitempty"`                // on the addresses of the node's links
-	TLSPort           int    `json:"tls-port,omitempty"`            // the same, for clients with a certificate
-	MaxSessionTimeout int32  `json:"max-session-timeout,omitempty"` // milliseconds
-}
-
-// The timeouts of ZooKeeper's sessions, in milliseconds.
-const (
-	MinSessionTimeout     = 4_000
-	usualSessionTimeout   = 40_000 // the most, unless configured
-	LongestSessionTimeout = 3_600_000
-)
-
-// MaxSessionTimeout is the longest that a client of ZooKeeper gets.
-func (c *Coordination) MaxSessionTimeout() int32 {
-	if c.ZooKeeper == nil {
-		return usualSessionTimeout
-	}
-	return cmp.Or(c.ZooKeeper.MaxSessionTimeout, usualSessionTimeout)
 }
 
 // Limits bound the whole store or one space. Zero is the default, or for a space no limit of its own.
@@ -71,47 +47,6 @@ const DefaultDomain = "holdfast.internal"
 
 // Zone is the domain of the names, with the final dot.
 func (c *Coordination) Zone() string { return cmp.Or(c.Domain, DefaultDomain) + "." }
-
-// Service is what answers at an address.
-type Service int
-
-// The services.
-const (
-	Etcd Service = iota
-	DNS
-	ZooKeeperLocal
-	ZooKeeperPlain
-	ZooKeeperTLS
-)
-
-// Endpoint is one place at which a node listens for applications.
-type Endpoint struct {
-	Service Service
-	Address string
-}
-
-// Endpoints are all those of a node whose links have some addresses.
-func (c *Coordination) Endpoints(links []netip.Addr) (all []Endpoint) {
-	for _, address := range c.Listen {
-		all = append(all, Endpoint{Etcd, address})
-	}
-	for _, address := range c.DNS {
-		all = append(all, Endpoint{DNS, address})
-	}
-	z := cmp.Or(c.ZooKeeper, &ZooKeeper{})
-	if z.Local != "" {
-		all = append(all, Endpoint{ZooKeeperLocal, z.Local})
-	}
-	for _, link := range links {
-		if address := netip.AddrPortFrom(link, uint16(z.Port)).String(); z.Port != 0 && address != z.Local {
-			all = append(all, Endpoint{ZooKeeperPlain, address})
-		}
-		if z.TLSPort != 0 {
-			all = append(all, Endpoint{ZooKeeperTLS, netip.AddrPortFrom(link, uint16(z.TLSPort)).String()})
-		}
-	}
-	return all
-}
 
 // Whole is the limits of the whole store, with defaults that an ordinary disk carries beside the cluster's own work.
 func (c *Coordination) Whole() Limits {

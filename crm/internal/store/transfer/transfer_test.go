@@ -23,6 +23,7 @@ type store struct {
 }
 
 func (s *store) Settings() *settings.Coordination { return &s.limits }
+func (*store) Format() uint64                     { return settings.ExtendedFormat }
 func (*store) Era() int                           { return 0 }
 func (*store) Member(string, uint64) bool         { return true }
 func (*store) Off(string, uint64) bool            { return false }
