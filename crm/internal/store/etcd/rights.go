@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -18,6 +19,12 @@ type Caller struct {
 	Client string
 	// Remote says that it came through the cluster's port, where it also finds the other members.
 	Remote bool
+	// Public is set if the request came through a port for etcd clients, on loopback or on the network.
+	Public bool
+	// CommonName is the subject of a client certificate that the site's client CA has signed.
+	CommonName string
+	// Address is the client's IP address, if known.
+	Address netip.Addr
 }
 
 type callerKey struct{}
