@@ -34,17 +34,18 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 	if !ok {
 		return m.render(e, m.cfg.App.Snapshot)
 	}
-	frozen := app.Freeze()
+	writeBulk := m.freeze(app, e)
 	m.workers.Go(func() {
+		bulk, frozen := writeBulk()
 		var whole *raftpb.Snapshot
 		taken := m.render(e, func() (data []byte, err error) {
 			if e.Frame == nil {
 				return frozen(nil)
 			}
-			whole, err = e.Frame.Around(frozen)
+			whole, err = e.Frame.With(bulk).Around(frozen)
 			return nil, err
 		})
-		taken.Whole = whole
+		taken.Whole, taken.Bulk = whole, bulk
 		if d, ok := m.disk.(stager); ok && taken.Err == nil && taken.Whole != nil {
 			taken.Rereadable = len(taken.Whole.GetData()) > m.cfg.timing().SnapshotChunk
 			if taken.Err = d.Stage(taken.Whole); taken.Err != nil {
@@ -66,7 +67,7 @@ func (m *Member) readSnapshot(e core.ReadSnapshot) core.SnapshotRead {
 
 func (m *Member) render(e core.TakeSnapshot, snapshot func() ([]byte, error)) core.SnapshotTaken {
 	data, err := snapshot()
-	if err != nil {
+	if err != nil && !errors.Is(err, ErrClosed) {
 		m.logger.Error("the application did not create a snapshot; the Raft log will grow until it does", "index", e.Index, "error", err)
 	}
 	return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -228,6 +229,12 @@ func (m *Member) perform(e core.Effect) {
 				m.cfg.Latency.ObserveFsync(time.Since(began))
 			}
 		})
+	case core.ReadBulk:
+		m.transfers.put(func() { m.written.put(m.readBulk(e)) })
+	case core.WriteBulk:
+		m.transfers.put(func() { m.written.put(m.writeBulk(e)) })
+	case core.DiscardBulk:
+		m.transfers.put(m.disk.DiscardBulk)
 	default:
 		m.todo = append(m.todo, e)
 	}
@@ -245,7 +252,7 @@ func (m *Member) carryOut(what any) core.Input {
 	case core.Resolved:
 		m.resolve(e.Key, reply{Outcome: Outcome{Index: e.Index, Term: e.Term, Value: e.Value}, err: e.Err})
 	case core.Restore:
-		if err := m.cfg.App.Restore(e.Data); err != nil {
+		if err := m.restore(e); err != nil {
 			m.fail(fmt.Errorf("membership: the application rejected the snapshot: %w", err))
 		}
 	case core.TakeSnapshot:
@@ -325,17 +332,25 @@ func (m *Member) runStorage() {
 		}
 		m.startOver()
 	}()
+	var transfers sync.WaitGroup
+	transfers.Go(m.runTransfers)
+	m.runQueue(m.writes)
+	transfers.Wait()
+}
+
+// runQueue calls the queued functions in order until the member stops.
+func (m *Member) runQueue(q *queue[func()]) {
 	for {
-		for _, write := range m.writes.take() {
+		for _, do := range q.take() {
 			select {
 			case <-m.done:
 				return
 			default:
 			}
-			write()
+			do()
 		}
 		select {
-		case <-m.writes.ready:
+		case <-q.ready:
 		case <-m.done:
 			return
 		}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +20,10 @@ import (
 // disk is stable storage as the runtime needs it.
 type disk interface {
 	Write(core.Write) error
+	WriteBulk(index uint64, render func(io.Writer) error) (core.Bulk, error)
+	ReceiveBulk(core.BulkChunk, []byte) error
+	DiscardBulk()
+	OpenBulk(core.Bulk) (*os.File, error)
 	Close() error
 }
 
@@ -31,13 +37,14 @@ type Member struct {
 	node      *core.Node // belongs to the loop
 	stored    uint64     // the commit index that was on disk at Open
 
-	arrivals chan core.Input // datagrams and messages
-	requests chan request
-	gone     *queue[uint64]     // keys nobody waits for any more
-	writes   *queue[func()]     // for the storage goroutine
-	written  *queue[core.Input] // what the disk and the rendering of snapshots answer
-	events   *queue[core.Event]
-	eventsCh chan core.Event
+	arrivals  chan core.Input // datagrams and messages
+	requests  chan request
+	gone      *queue[uint64]     // keys nobody waits for any more
+	writes    *queue[func()]     // for the storage goroutine
+	transfers *queue[func()]     // for runTransfers
+	written   *queue[core.Input] // what the disk and the rendering of snapshots answer
+	events    *queue[core.Event]
+	eventsCh  chan core.Event
 
 	// These belong to the loop.
 	todo    []any // effects and views that wait until the log's entries before them are carried out
@@ -113,7 +120,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, disk: d, transport: cfg.Transport, node: node, id: id, stored: stored.HardState.GetCommit(),
 		arrivals: make(chan core.Input, 4096), requests: make(chan request), gone: newQueue[uint64](),
-		writes: newQueue[func()](), written: newQueue[core.Input](), events: newQueue[core.Event](),
+		writes: newQueue[func()](), transfers: newQueue[func()](), written: newQueue[core.Input](), events: newQueue[core.Event](),
 		eventsCh: make(chan core.Event), waiters: map[uint64]chan<- reply{}, watchers: map[chan core.View]struct{}{},
 		stop: make(chan struct{}), done: make(chan struct{}), storageD: make(chan struct{}),
 	}

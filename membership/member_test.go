@@ -73,6 +73,7 @@ type host struct {
 	runDir  string
 	app     *ledger
 	member  *membership.Member
+	bulk    bool          // its snapshots have bulk files
 	snapped uint64        // SnapshotEntries, 0 for the default
 	takes   time.Duration // its application, for each entry
 }
@@ -88,6 +89,9 @@ func (h *host) start() *membership.Member {
 	h.app = &ledger{takes: h.takes}
 	cfg.Dir, cfg.RunDir, cfg.App, cfg.Transport = h.dir, h.runDir, h.app, h.net.Transport()
 	cfg.FailureTimeout = time.Second
+	if h.bulk {
+		cfg.App, cfg.Timing.SnapshotChunk = bulkLedger{h.app}, 1024
+	}
 	if h.snapped != 0 {
 		cfg.Timing.SnapshotEntries, cfg.Timing.KeepEntries = h.snapped, 1
 	}

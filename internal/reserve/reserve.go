@@ -35,6 +35,16 @@ func NoSpace(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(e
 // Exists reports whether Fill has created the reserve.
 func (r Reserve) Exists() bool { return unix.Access(r.file("space"), unix.F_OK) == nil }
 
+// Size returns the number of bytes that are reserved.
+func (r Reserve) Size() int64 {
+	f, err := os.Open(r.file("space"))
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	return allocated(f)
+}
+
 // Fill grows the reserve to a size. If the disk is full, it takes what it can get and returns that error.
 func (r Reserve) Fill(size int64) error {
 	if err := os.Mkdir(string(r), 0o700); err != nil && !errors.Is(err, os.ErrExist) {

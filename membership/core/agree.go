@@ -25,6 +25,11 @@ const (
 	msgStartOver = 10 // tells a member to discard its log
 	msgLapsed    = 11 // a voter tells the leader of such a member
 	msgAsked     = 12 // says only that the stream works; see stall.go
+
+	msgBulkRequest = 13 // asks for a chunk of a bulk file; see bulk.go
+	msgBulk        = 14 // the answer to it
+	msgBulkCorrupt = 15 // the received file has the wrong checksum
+	msgThrottle    = 16 // asks the leader to slow the data lane; see logbudget.go
 )
 
 // write is one raft Ready in progress: it is written to disk, then its responses are sent,
@@ -274,6 +279,12 @@ func (n *Node) message(in Message) {
 		n.chunk(in.From, body)
 	case msgChunkAck:
 		n.chunkAck(in.From, body)
+	case msgBulkRequest, msgBulkCorrupt:
+		n.bulkRequested(in.From, in.Payload[0], body)
+	case msgBulk:
+		n.bulkArrived(body)
+	case msgThrottle:
+		n.throttleLane()
 	case msgPeers:
 		n.introduced(in.From, body)
 	case msgReadmitRequest:

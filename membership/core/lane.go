@@ -43,7 +43,7 @@ func (n *Node) stepProposal(m *raftpb.Message) error {
 	if !n.leads() || !slices.ContainsFunc(m.GetEntries(), isData) {
 		return n.rn.Step(m)
 	}
-	if n.lane.open >= laneWindow {
+	if n.laneFull() {
 		// A member has one batch under way. Another one is the same again, or replaces one that it gave up.
 		if i := slices.IndexFunc(n.lane.putOff, func(o *raftpb.Message) bool { return o.GetFrom() == m.GetFrom() }); i >= 0 {
 			n.lane.putOff[i] = m
@@ -57,6 +57,7 @@ func (n *Node) stepProposal(m *raftpb.Message) error {
 	}
 	for _, e := range m.GetEntries() {
 		n.lane.open += len(e.GetData())
+		n.throttle.charge(n.now, len(e.GetData()))
 	}
 	return nil
 }
@@ -67,7 +68,14 @@ func (n *Node) laneApplied(e *raftpb.Entry) {
 		return
 	}
 	n.lane.open -= len(e.GetData())
-	for len(n.lane.putOff) > 0 && n.lane.open < laneWindow {
+	n.resumeLane()
+}
+
+func (n *Node) laneFull() bool { return n.lane.open >= laneWindow || n.throttle.exhausted() }
+
+// resumeLane proposes waiting data while there is room.
+func (n *Node) resumeLane() {
+	for len(n.lane.putOff) > 0 && !n.laneFull() {
 		m := n.lane.putOff[0]
 		n.lane.putOff = n.lane.putOff[1:]
 		_ = n.stepProposal(m) // dropped: its member sends it again

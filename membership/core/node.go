@@ -104,9 +104,11 @@ type Node struct {
 	held            map[ID]*raftpb.Message // see hold
 	sights          []Sight                // room for the row of the next heartbeat
 
-	snap    snapshotting
-	sending []*sending // snapshots on their way, by peer
-	receive receiving
+	snap     snapshotting
+	sending  []*sending // snapshots on their way, by peer
+	receive  receiving
+	fetch    *fetching
+	throttle throttle
 
 	changes uint64
 	dead    bool
@@ -155,7 +157,8 @@ func (n *Node) raftConfig() *raft.Config {
 		ID: uint64(n.self.ID), ElectionTick: n.cfg.ElectionTicks, HeartbeatTick: n.cfg.HeartbeatTicks,
 		Storage: n.log, Applied: n.applied, AsyncStorageWrites: true,
 		MaxSizePerMsg: 1 << 20, MaxCommittedSizePerReady: 16 << 20, MaxUncommittedEntriesSize: 256 << 20, MaxInflightMsgs: 256,
-		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true, Logger: quiet{},
+		MaxInflightBytes: 16 << 20, // a member that catches up must not overflow the transport's queue
+		CheckQuorum:      true, PreVote: true, StepDownOnRemoval: true, Logger: quiet{},
 	}
 }
 
@@ -205,9 +208,9 @@ func (n *Node) restore(s *raftpb.Snapshot) error {
 	n.conf = s.GetMetadata().GetConfState()
 	n.applied, n.appliedTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
 	n.log.confIndex, n.rosterIndex = n.applied, n.applied
-	n.snap = snapshotting{size: uint64(len(s.GetData()))}
+	n.snap = snapshotting{size: uint64(len(s.GetData())) + r.Bulk.Size}
 	if hasApp {
-		n.emit(Restore{Data: app})
+		n.emit(Restore{Data: app, Bulk: r.Bulk})
 	}
 	return nil
 }
@@ -267,6 +270,10 @@ func (n *Node) dispatch(in Input) {
 		n.snapshotTaken(in)
 	case SnapshotRead:
 		n.snapshotRead(in)
+	case BulkRead:
+		n.bulkRead(in)
+	case BulkWritten:
+		n.bulkWritten(in)
 	case Dropped:
 		n.rn.ReportUnreachable(uint64(in.To))
 	}
@@ -291,6 +298,8 @@ func (n *Node) tick() {
 	n.retryReads()
 	n.lead()
 	n.tickSnapshots()
+	n.tickFetch()
+	n.tickThrottle()
 	n.dropRemovedPeers()
 	n.awaitRemovalNotice()
 	n.dropIntroduced()

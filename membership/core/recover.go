@@ -112,7 +112,7 @@ func (n *Node) beginRecovery(then Propose) {
 func (n *Node) goOnRecovering() {
 	if r := &n.recovery; r.then.Key != 0 && r.index == 0 && len(n.writes) == 0 && !n.snap.busy && n.readmission.judged {
 		r.index = n.applied
-		n.emit(TakeSnapshot{Index: n.applied})
+		n.emit(TakeSnapshot{Index: n.applied, Bulk: n.roster.format() >= bulkFormat})
 	}
 }
 
@@ -124,7 +124,7 @@ func (n *Node) recoverWith(in SnapshotTaken) {
 	roster.setConf(conf, n.applied)
 	data, err := []byte(nil), in.Err
 	if err == nil {
-		data, err = encodeSnapshot(replicated{Roster: roster, Once: n.once.clone(), Term: n.appliedTerm}, in.Data, n.hasApp)
+		data, err = encodeSnapshot(replicated{Roster: roster, Once: n.once.clone(), Term: n.appliedTerm, Bulk: in.Bulk}, in.Data, n.hasApp)
 	}
 	if err != nil {
 		n.emit(Resolved{Key: n.recovery.then.Key, Err: err})
@@ -156,7 +156,7 @@ func (n *Node) beginEra(s *raftpb.Snapshot) error {
 	}
 	n.roster, n.conf, n.rosterIndex = r.Roster, s.GetMetadata().GetConfState(), n.applied
 	n.era, n.disks = lastEra(n.roster.Eras), map[ID]diskRecord{}
-	n.snap, n.sending, n.receive = snapshotting{size: uint64(len(s.GetData()))}, nil, receiving{}
+	n.snap, n.sending, n.receive = snapshotting{size: uint64(len(s.GetData())) + r.Bulk.Size}, nil, receiving{}
 	n.right, n.takeoverRequest, n.proxy, n.confirmedOff = right{}, TakeoverRequest{}, proxy{}, nil
 	if n.rn, err = raft.NewRawNode(n.raftConfig()); err != nil {
 		return fmt.Errorf("raft: %w", err)

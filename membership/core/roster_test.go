@@ -128,9 +128,9 @@ func TestNewerSnapshotIsRefused(t *testing.T) {
 	if r, app, hasApp, err := decodeSnapshot(b); err != nil || hasApp || len(app) != 0 || r.Roster.ClusterName != "x" {
 		t.Errorf("%+v %v %v %v", r, app, hasApp, err)
 	}
-	b[len(snapshotMagic)+1]++
+	b[len(snapshotMagic)+1] = bulkSnapshotFormat + 1
 	if _, _, _, err := decodeSnapshot(b); !errors.Is(err, ErrSnapshotNewer) || !strings.Contains(err.Error(), "install the newer version") {
-		t.Errorf("format 2: %v", err)
+		t.Errorf("a newer format: %v", err)
 	}
 }
 

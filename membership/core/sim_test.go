@@ -41,6 +41,10 @@ type world struct {
 	power     power
 	stagger   time.Duration // how much later each member requests a fencing than the one before
 
+	bulkSize    uint64        // of bulk files; 0: see takeBulk
+	bulkDelay   time.Duration // of writing a chunk
+	bulkWritten uint64
+
 	leaders map[place]ID     // term -> leader
 	log     map[place]string // index -> what was applied there
 	acked   map[string]bool
@@ -88,6 +92,7 @@ type machine struct {
 	key     uint64
 	app     []string
 	disk    Stored
+	bulks   []Bulk    // the complete files
 	hang    time.Time // the disk answers nothing before that
 	pending []Persist
 	paused  bool
@@ -373,7 +378,11 @@ func (h *machine) perform(n *Node, e Effect) Input {
 		}
 	case TakeSnapshot:
 		b, _ := json.Marshal(h.app)
-		return SnapshotTaken{Index: e.Index, Data: b}
+		return SnapshotTaken{Index: e.Index, Data: b, Bulk: h.takeBulk(e)}
+	case ReadBulk:
+		return BulkRead{BulkChunk: e.BulkChunk, For: e.For, Data: make([]byte, e.Size)}
+	case WriteBulk:
+		h.writeBulk(n, e)
 	case Resolved:
 		h.answer[e.Key] = e
 	case Notify:
@@ -411,6 +420,9 @@ func (w *world) send(from *machine, to ID, in func(*machine) Input) {
 
 // persist queues a write; the disk does one after the other.
 func (h *machine) persist(n *Node, e Persist) {
+	if b := BulkOf(e.Write.Snapshot); b.Size > 0 && !slices.Contains(h.bulks, b) {
+		h.w.fail("%s writes snapshot %d before its bulk file", h.self.Name, b.Index)
+	}
 	h.pending = append(h.pending, e)
 	if len(h.pending) == 1 {
 		h.spin(n)

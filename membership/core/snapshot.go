@@ -8,9 +8,11 @@ import (
 	"fmt"
 )
 
-// SnapshotFormat is the version of the snapshot format that this program
-// writes, and the newest that it reads.
+// SnapshotFormat is the version of a snapshot that contains the whole state.
 const SnapshotFormat = 1
+
+// bulkSnapshotFormat is the version of a snapshot with a bulk file, and the newest that this program reads.
+const bulkSnapshotFormat = 2
 
 const snapshotMagic = "HFSNAP"
 
@@ -22,6 +24,7 @@ type replicated struct {
 	Roster *Roster
 	Once   once
 	Term   uint64 // term of the last applied entry
+	Bulk   Bulk   `json:",omitzero"`
 }
 
 // encodeSnapshot lays out magic, format, the length of the membership's part,
@@ -34,7 +37,11 @@ func encodeSnapshot(r replicated, app []byte, hasApp bool) ([]byte, error) {
 	}
 	b := make([]byte, 0, len(snapshotMagic)+11+len(head)+len(app))
 	b = append(b, snapshotMagic...)
-	b = binary.BigEndian.AppendUint16(b, SnapshotFormat)
+	format := uint16(SnapshotFormat)
+	if r.Bulk.Size > 0 {
+		format = bulkSnapshotFormat
+	}
+	b = binary.BigEndian.AppendUint16(b, format)
 	b = binary.BigEndian.AppendUint64(b, uint64(len(head)))
 	b = append(b, head...)
 	b = append(b, byte(bit(hasApp, 1)))
@@ -46,8 +53,8 @@ func decodeSnapshot(b []byte) (r replicated, app []byte, hasApp bool, err error)
 	if !ok || len(b) < 10 {
 		return r, nil, false, errors.New("snapshot: unrecognized format")
 	}
-	if f := binary.BigEndian.Uint16(b); f > SnapshotFormat {
-		return r, nil, false, fmt.Errorf("%w: it has format %d, but this program supports formats only up to %d; install the newer version on this node", ErrSnapshotNewer, f, SnapshotFormat)
+	if f := binary.BigEndian.Uint16(b); f > bulkSnapshotFormat {
+		return r, nil, false, fmt.Errorf("%w: it has format %d, but this program supports formats only up to %d; install the newer version on this node", ErrSnapshotNewer, f, bulkSnapshotFormat)
 	}
 	n := binary.BigEndian.Uint64(b[2:])
 	b = b[10:]

@@ -88,6 +88,8 @@ type (
 		Whole *raftpb.Snapshot
 		// Rereadable says that a ReadSnapshot will be answered, so the node need not keep this one in memory.
 		Rereadable bool
+		// Bulk is the snapshot's bulk file, if any, which must be durable.
+		Bulk Bulk
 	}
 	// SnapshotRead answers ReadSnapshot with the data of the whole snapshot.
 	SnapshotRead struct {
@@ -156,13 +158,17 @@ type (
 		Key   uint64
 	}
 	// Restore replaces the application's state by a snapshot.
-	Restore struct{ Data []byte }
+	Restore struct {
+		Data []byte
+		Bulk Bulk
+	}
 	// TakeSnapshot asks the application for a snapshot of its state as it is
 	// after the Apply effects so far; answered by SnapshotTaken. Later entries
 	// may be applied while it is rendered.
 	TakeSnapshot struct {
 		Index uint64
 		Frame *Frame // nil in a recovery
+		Bulk  bool   // the snapshot may have a bulk file
 	}
 	// ReadSnapshot asks for a rereadable snapshot from the disk, since a peer needs it.
 	ReadSnapshot struct{ Index, Term uint64 }

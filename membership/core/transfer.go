@@ -19,18 +19,21 @@ type snapshotting struct {
 	entries    uint64 // applied since the last snapshot or attempt, without those of the data lane
 	bytes      uint64 // applied since then
 	size       uint64 // of the last snapshot
+	held       uint64 // bytes applied and not yet trimmed from the log
+	trimTo     uint64 // index of a snapshot whose entries are still to be trimmed, or 0
 	busy       bool
 	frame      *Frame
 	rereadable bool // the one that is being written
 }
 
 func (s *snapshotting) count(e *raftpb.Entry) {
-	s.bytes += uint64(len(e.GetData()))
+	size := uint64(len(e.GetData()))
 	if isData(e) {
-		s.bytes += laneEntryCost
+		size += laneEntryCost
 	} else {
 		s.entries++
 	}
+	s.bytes, s.held = s.bytes+size, s.held+size
 }
 
 // Frame is all of a snapshot but the application's part. It does not change, so a large
@@ -95,17 +98,16 @@ func (s *store) ApplySnapshot(snap *raftpb.Snapshot) error {
 }
 
 // maybeSnapshot asks the application for a snapshot when enough was applied since the last one.
-// A large state waits for as many bytes as it has, so snapshots at most double what is written.
 func (n *Node) maybeSnapshot() {
 	s := &n.snap
-	due := s.entries >= n.cfg.SnapshotEntries || s.bytes >= max(n.cfg.SnapshotBytes, s.size) || n.log.wanted
-	if s.busy || !due || n.applied == 0 || n.recovery.then.Key != 0 {
+	due := s.entries >= n.cfg.SnapshotEntries || s.bytes >= n.snapshotInterval() || n.log.wanted
+	if s.busy || !due || n.applied == 0 || n.recovery.then.Key != 0 || n.logPinned() {
 		return
 	}
 	n.log.wanted = false
 	state := replicated{Roster: n.roster.Clone(), Once: n.once.clone(), Term: n.appliedTerm}
-	*s = snapshotting{size: s.size, busy: true, frame: &Frame{index: n.applied, conf: n.conf, state: state, app: n.hasApp}}
-	n.emit(TakeSnapshot{Index: n.applied, Frame: s.frame})
+	*s = snapshotting{size: s.size, held: s.held, busy: true, frame: &Frame{index: n.applied, conf: n.conf, state: state, app: n.hasApp}}
+	n.emit(TakeSnapshot{Index: n.applied, Frame: s.frame, Bulk: n.roster.format() >= bulkFormat})
 }
 
 func (o *once) clone() once {
@@ -133,13 +135,13 @@ func (n *Node) snapshotTaken(in SnapshotTaken) {
 	}
 	snap, err := in.Whole, error(nil)
 	if snap == nil {
-		snap, err = s.frame.Around(func(head []byte) ([]byte, error) { return append(head, in.Data...), nil })
+		snap, err = s.frame.With(in.Bulk).Around(func(head []byte) ([]byte, error) { return append(head, in.Data...), nil })
 	}
 	if err != nil {
 		n.fatal(err)
 		return
 	}
-	s.size, s.rereadable = uint64(len(snap.GetData())), in.Rereadable
+	s.size, s.rereadable = uint64(len(snap.GetData()))+in.Bulk.Size, in.Rereadable
 	n.enqueue(&write{at: n.now, own: true, w: Write{Snapshot: snap}})
 }
 
@@ -161,21 +163,40 @@ func (n *Node) installing() bool {
 
 // compact shortens the in-memory log behind our own snapshot, once that is on disk.
 func (n *Node) compact(s *raftpb.Snapshot) error {
-	n.snap.busy = false
+	n.snap.busy, n.log.wanted = false, false // raft asks again if this snapshot is too old
 	m := s.GetMetadata()
 	if _, err := n.log.CreateSnapshot(m.GetIndex(), m.GetConfState(), nil); errors.Is(err, raft.ErrSnapOutOfDate) {
-		return nil
+		// A snapshot at the same index has replaced the last one on disk, and may name another bulk file.
+		if last, err := n.log.MemoryStorage.Snapshot(); err != nil || last.GetMetadata().GetIndex() > m.GetIndex() {
+			return err
+		}
 	} else if err != nil {
 		return err
 	}
 	if n.log.data, n.log.onDisk, n.log.missing = s.GetData(), n.snap.rereadable, nil; n.log.onDisk {
 		n.log.data = nil
 	}
+	n.snap.trimTo = m.GetIndex()
+	return n.trimLog()
+}
+
+// trimLog drops the entries that the last snapshot covers, unless a peer still needs them.
+func (n *Node) trimLog() error {
+	index := n.snap.trimTo
+	if index == 0 || n.logPinned() {
+		return nil
+	}
+	n.snap.trimTo, n.snap.held = 0, n.snap.bytes
+	for _, s := range slices.Clone(n.sending) {
+		if s.bulk.Size > 0 && s.bulk.Index < index {
+			n.abortSending(s)
+		}
+	}
 	first, err := n.log.FirstIndex()
-	if err != nil || m.GetIndex() < first {
+	if err != nil || index < first {
 		return err
 	}
-	entries, err := n.log.Entries(first, m.GetIndex()+1, ^uint64(0))
+	entries, err := n.log.Entries(first, index+1, ^uint64(0))
 	if err != nil {
 		return err
 	}
@@ -209,7 +230,22 @@ type sending struct {
 	size   int       // of the unanswered piece
 	at     time.Time // when that was first sent
 	tried  time.Time // and last
+
+	bulk    Bulk
+	stage   sendingStage
+	reading bool   // a ReadBulk is unanswered
+	match   uint64 // the peer's last entry, in stage sendingLog
 }
+
+// sendingStage is the progress of a transfer. A snapshot without a bulk file has only the first stage.
+type sendingStage int
+
+const (
+	sendingSnapshot sendingStage = iota
+	awaitingRequest
+	sendingFile
+	sendingLog
+)
 
 func (n *Node) sendSnapshot(m *raftpb.Message) {
 	data, err := proto.Marshal(m)
@@ -219,13 +255,18 @@ func (n *Node) sendSnapshot(m *raftpb.Message) {
 	}
 	n.dropSending(ID(m.GetTo()))
 	n.lastSeq++
-	s := &sending{to: ID(m.GetTo()), id: n.lastSeq, data: data, at: n.now}
+	s := &sending{to: ID(m.GetTo()), id: n.lastSeq, data: data, at: n.now, bulk: BulkOf(m.GetSnapshot())}
 	n.sending = append(n.sending, s)
 	n.sendChunk(s)
 }
 
 func (n *Node) dropSending(to ID) {
 	n.sending = slices.DeleteFunc(n.sending, func(s *sending) bool { return s.to == to })
+}
+
+func (n *Node) abortSending(s *sending) {
+	n.dropSending(s.to)
+	n.rn.ReportSnapshot(uint64(s.to), raft.SnapshotFailure)
 }
 
 func (n *Node) sendChunk(s *sending) {
@@ -284,15 +325,23 @@ func (n *Node) arrived(from ID, data []byte) {
 		}
 		return
 	}
-	if !n.readmission.waiting && !n.answersFor(from) && (lastEra(r.Roster.Eras) == n.era || n.applied == 0) {
+	switch era := lastEra(r.Roster.Eras); {
+	case !n.acceptsSnapshot(from, era):
+	case r.Bulk.Size > 0:
+		n.fetchBulk(m, r.Bulk, era)
+	default:
 		_ = n.rn.Step(m)
 	}
+}
+
+func (n *Node) acceptsSnapshot(from ID, era string) bool {
+	return !n.readmission.waiting && !n.answersFor(from) && (era == n.era || n.applied == 0)
 }
 
 func (n *Node) chunkAck(from ID, body []byte) {
 	r := reader{b: body}
 	id, have := r.uvarint(), r.uvarint()
-	i := slices.IndexFunc(n.sending, func(s *sending) bool { return s.to == from && s.id == id })
+	i := slices.IndexFunc(n.sending, func(s *sending) bool { return s.to == from && s.id == id && s.stage == sendingSnapshot })
 	if r.bad || i < 0 {
 		return
 	}
@@ -301,16 +350,23 @@ func (n *Node) chunkAck(from ID, body []byte) {
 		return
 	}
 	s.offset, s.at = s.offset+s.size, n.now
-	if s.offset == len(s.data) {
+	switch {
+	case s.offset < len(s.data):
+		n.sendChunk(s)
+	case s.bulk.Size > 0:
+		s.stage = awaitingRequest
+	default:
 		n.dropSending(from)
 		n.rn.ReportSnapshot(uint64(from), raft.SnapshotFinish)
-		return
 	}
-	n.sendChunk(s)
 }
 
 // tickSnapshots repeats unanswered pieces and gives up on peers that are away.
 func (n *Node) tickSnapshots() {
+	if err := n.trimLog(); err != nil {
+		n.fatal(err)
+		return
+	}
 	n.maybeSnapshot()
 	if l := n.log; l.missing != nil && !l.reading {
 		l.reading = true
@@ -318,10 +374,13 @@ func (n *Node) tickSnapshots() {
 	}
 	for _, s := range slices.Clone(n.sending) {
 		switch {
-		case n.now.Sub(s.at) >= n.cfg.SnapshotWait || n.roster.Member(s.to) == nil:
+		case s.bulk.Size > 0 && !n.leads():
 			n.dropSending(s.to)
-			n.rn.ReportSnapshot(uint64(s.to), raft.SnapshotFailure)
-		case n.now.Sub(s.tried) >= n.cfg.SnapshotWait/4:
+		case s.stage == sendingLog:
+			n.tickCatchUp(s)
+		case n.now.Sub(s.at) >= n.cfg.SnapshotWait || n.roster.Member(s.to) == nil:
+			n.abortSending(s)
+		case s.stage == sendingSnapshot && n.now.Sub(s.tried) >= n.cfg.SnapshotWait/4:
 			n.sendChunk(s)
 		}
 	}

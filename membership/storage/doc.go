@@ -3,7 +3,7 @@
 // The log is etcd's write-ahead log in DIR/log; snapshots are checksummed
 // files in DIR/snapshots, of which the newest two are kept, and the log is
 // kept back to the older of them. Write returns only when everything is
-// durable.
+// durable. A snapshot may name a bulk file, which is kept, verified and removed with it.
 //
 // Guarantees:
 //

@@ -38,6 +38,9 @@ type Log struct {
 	oneStage sync.Mutex
 	staging  sync.Mutex                    // guards staged and its file
 	staged   weak.Pointer[raftpb.Snapshot] // whose file Stage has written
+
+	received bulkWriter
+	purging  sync.WaitGroup
 }
 
 func logDir(dir string) string  { return filepath.Join(dir, "log") }
@@ -87,7 +90,9 @@ func Create(dir string, first *raftpb.Snapshot) error {
 func Open(dir string, logger hclog.Logger) (*Log, core.Stored, error) {
 	setSegmentSize()
 	l := &Log{dir: dir, logger: logger}
-	l.allocateAhead(0)
+	if l.allocateAhead(0) {
+		defer l.reclaim()
+	}
 	var stored core.Stored
 	err := reserve.In(dir).Use(0, func() (err error) {
 		if stored, err = l.open(); err != nil && l.wal != nil {
@@ -131,6 +136,9 @@ func (l *Log) newestSnapshot(marks []*walpb.Snapshot) (*raftpb.Snapshot, error) 
 		}
 		s, err := readSnapshot(l.dir, m.GetIndex(), m.GetTerm())
 		if err == nil {
+			err = l.verifyBulk(core.BulkOf(s))
+		}
+		if err == nil {
 			if firstErr != nil {
 				l.logger.Warn("the newest snapshot is damaged, starting from the previous one", "error", firstErr, "index", m.GetIndex())
 			}
@@ -167,6 +175,7 @@ func (l *Log) read(snap *raftpb.Snapshot, end tail) (core.Stored, error) {
 	if l.snaps, err = l.setAside(m.GetIndex()); err != nil {
 		return core.Stored{}, err
 	}
+	l.removeLeftovers()
 	return core.Stored{Snapshot: snap, HardState: hs, Entries: entries}, nil
 }
 
@@ -249,6 +258,7 @@ func (l *Log) Close() error {
 	if l.wal == nil {
 		return nil
 	}
+	l.purging.Wait()
 	err := l.wal.Close()
 	l.wal = nil
 	l.reclaim()

@@ -107,7 +107,7 @@ func readSnapshot(dir string, index, term uint64) (*raftpb.Snapshot, error) {
 		return nil, damaged(name, errors.New("the file is truncated or is not a snapshot"))
 	}
 	if binary.LittleEndian.Uint32(body) != crc32.Checksum(body[4:], castagnoli) {
-		return nil, damaged(name, errors.New("checksum mismatch"))
+		return nil, damaged(name, ErrChecksum)
 	}
 	s := &raftpb.Snapshot{}
 	if err := proto.Unmarshal(body[4:], s); err != nil {
@@ -167,6 +167,7 @@ func (l *Log) purge(index uint64) error {
 		}
 		l.snaps = l.snaps[1:]
 	}
+	l.purgeBulk(index)
 	if len(l.snaps) < 2 {
 		return nil
 	}

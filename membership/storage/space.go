@@ -21,8 +21,11 @@ func FillReserve(dir string) (full bool) {
 	setSegmentSize()
 	size := 3*wal.SegmentSizeBytes + 4<<20
 	if all, _ := listSnapshots(dir); len(all) > 0 {
-		if newest, err := os.Stat(snapName(dir, all[len(all)-1])); err == nil {
-			size += 2 * newest.Size()
+		newest := all[len(all)-1]
+		for _, name := range append(listBulk(dir, func(index uint64) bool { return index == newest }), snapName(dir, newest)) {
+			if file, err := os.Stat(name); err == nil {
+				size += 2 * file.Size()
+			}
 		}
 	}
 	return reserve.NoSpace(reserve.In(dir).Fill(size)) || !hasFree(dir, overrun)

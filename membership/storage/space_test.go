@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,14 +10,25 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
+func writeZeros(l *Log, index uint64, size int) error {
+	_, err := l.WriteBulk(index, func(w io.Writer) (err error) {
+		for page := make([]byte, 4096); size > 0 && err == nil; size -= len(page) {
+			_, err = w.Write(page)
+		}
+		return err
+	})
+	return err
+}
+
 // Another program takes every free block, while the log writes more than its whole reserve.
 func TestTheReserveKeepsTheLogGoing(t *testing.T) {
 	dir := t.TempDir()
-	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=6m"); err != nil {
+	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=7m"); err != nil {
 		testenv.Missing(t, "needs root (mount: %v)", err)
 	}
 	defer syscall.Unmount(dir, 0)
@@ -44,10 +56,18 @@ func TestTheReserveKeepsTheLogGoing(t *testing.T) {
 			w := core.Write{Entries: []*raftpb.Entry{entry(index, 1, strings.Repeat("z", 1000))}, HardState: state(1, index)}
 			if fill(); index%64 == 0 {
 				w.Snapshot = snapshot(index-1, 1, "state")
+				if err := writeZeros(l, index-1, 8<<20); !reserve.NoSpace(err) {
+					t.Fatalf("a bulk file larger than the disk: %v", err)
+				}
+				fill()
+				if err := writeZeros(l, index-1, 300<<10); err != nil {
+					t.Fatalf("bulk file %d: %v", index-1, err)
+				}
 			}
 			if err := l.Write(w); err != nil {
 				t.Fatalf("entry %d: %v", index, err)
 			}
+			l.purging.Wait()
 		}
 		l.Close()
 	}
