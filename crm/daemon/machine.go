@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"context"
+	"io"
+	"io/fs"
 	"sync"
 	"sync/atomic"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -54,15 +57,31 @@ func (m *machine) ApplyData(e core.Entry, own bool) any { return m.store.ApplyDa
 func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()(nil) }
 
 // Freeze returns the function that does so later, behind some bytes.
-func (m *machine) Freeze() func(head []byte) ([]byte, error) {
+func (m *machine) Freeze() func(head []byte) ([]byte, error) { return m.store.Freeze(m.checkpoint()) }
+
+// checkpoint returns the state for a snapshot, and records its position in the history.
+func (m *machine) checkpoint() *state.State {
 	s := m.current.Load()
 	m.past.Reached(history.Place{Term: s.Term, Index: s.Index})
-	return m.store.Freeze(s)
+	return s
 }
 
 // Restore replaces the state.
-func (m *machine) Restore(b []byte) error {
-	s, err := m.store.Restore(b)
+func (m *machine) Restore(b []byte) error { return m.restored(m.store.Restore(b)) }
+
+var _ membership.BulkApplication = (*machine)(nil)
+
+// FreezeBulk implements [membership.BulkApplication].
+func (m *machine) FreezeBulk() func(io.Writer) ([]byte, error) {
+	return m.store.FreezeBulk(m.checkpoint())
+}
+
+// RestoreBulk implements [membership.BulkApplication].
+func (m *machine) RestoreBulk(b []byte, open func() (fs.File, error)) error {
+	return m.restored(m.store.RestoreBulk(b, open))
+}
+
+func (m *machine) restored(s *state.State, err error) error {
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"sync"
 	"time"
 
@@ -171,8 +173,19 @@ func (m *machine) Snapshot() ([]byte, error) { return m.Freeze()(nil) }
 func (m *machine) Freeze() func(head []byte) ([]byte, error) { return m.store.Freeze(m.state) }
 
 // Restore replaces them.
-func (m *machine) Restore(b []byte) error {
-	s, err := m.store.Restore(b)
+func (m *machine) Restore(b []byte) error { return m.restored(m.store.Restore(b)) }
+
+var _ membership.BulkApplication = (*machine)(nil)
+
+// FreezeBulk implements [membership.BulkApplication].
+func (m *machine) FreezeBulk() func(io.Writer) ([]byte, error) { return m.store.FreezeBulk(m.state) }
+
+// RestoreBulk implements [membership.BulkApplication].
+func (m *machine) RestoreBulk(b []byte, open func() (fs.File, error)) error {
+	return m.restored(m.store.RestoreBulk(b, open))
+}
+
+func (m *machine) restored(s *state.State, err error) error {
 	if err == nil {
 		m.state = s
 	}

@@ -21,7 +21,8 @@ const (
 // Sizes in bytes.
 const (
 	largeHeap = 16 << 20
-	busyRoom  = 12 << 20 // a daemon that allocates as much in a second is busy, and gets at least this room
+	hugeHeap  = 512 << 20 // this far beyond the budget, the heap holds a large store and grows half as much
+	busyRoom  = 12 << 20  // a daemon that allocates as much in a second is busy, and gets at least this room
 
 	// The budget is what the leader needs while it decides on all resources. That is about twice what a node keeps.
 	perResource = 24 << 10
@@ -78,6 +79,9 @@ func (h heap) growthAfter(before heap, budget uint64) int {
 		usual = max(pointerGrowth*min(h.withPointers, live)/live, leastGrowth)
 	}
 	within := min(live, budget)
+	if live-within >= hugeHeap {
+		usual /= 2
+	}
 	most := max(budget, before.reachAt(h.at))
 	free := most - min(live+h.stacks, most)
 	growth := max(100*free, 100*busyRoom, budgetGrowth*within+usual*(live-within)) / live

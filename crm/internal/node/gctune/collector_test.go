@@ -22,6 +22,7 @@ func TestHowFarAHeapGrows(t *testing.T) {
 		"a decision":           {heap{live: 290 * mib, withPointers: 250 * mib, stacks: 20 * mib, allocated: 150 * mib}, 300 * mib, 10},
 		"beyond the budget":    {heap{live: 600 * mib, withPointers: 480 * mib, allocated: 150 * mib}, 300 * mib, 35},
 		"many znodes":          {heap{live: 60 * mib, withPointers: 20 * mib, allocated: 50 * mib}, 0, 25},
+		"a store of 1 GiB":     {heap{live: 1600 * mib, withPointers: 100 * mib, allocated: 150 * mib}, 0, 10},
 		"large values":         {heap{live: 300 * mib, withPointers: 10 * mib}, 0, 20},
 	} {
 		c.at = time.Unix(2, 0)

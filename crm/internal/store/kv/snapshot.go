@@ -1,11 +1,14 @@
 package kv
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -28,6 +31,13 @@ type summary struct {
 
 // AppendSnapshot renders the store behind b. Equal stores give equal bytes.
 func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
+	out := bytes.NewBuffer(slices.Grow(b, int(s.Bytes()+s.past.bytes()+s.loading.Bytes)))
+	err := s.WriteSnapshot(out)
+	return out.Bytes(), err
+}
+
+// WriteSnapshot streams the bytes of AppendSnapshot to a writer, which should be buffered.
+func (s *Store) WriteSnapshot(to io.Writer) error {
 	before := s.Revision
 	if len(s.past) > 0 {
 		before = s.past[0].Key.ModRevision - 1
@@ -35,29 +45,47 @@ func (s *Store) AppendSnapshot(b []byte) ([]byte, error) {
 	keys := slices.Collect(s.keysAt(Prefix(""), before))
 	text, err := json.Marshal(summary{head: s.head, Sessions: slices.Collect(s.Sessions()), Keys: len(keys), Changes: len(s.past), Loading: s.loading})
 	if err != nil {
-		return nil, fmt.Errorf("snapshot of the store: %w", err)
+		return fmt.Errorf("snapshot of the store: %w", err)
 	}
-	size := len(text) + 1024 + int(s.loading.Bytes+s.Tree.Bytes()) - 64*s.Tree.Len() + 256*s.Tree.SessionCount()
+	w := recordWriter{to: to}
+	w.number(int64(len(text)))
+	w.write(text)
 	for _, k := range keys {
-		size += protowire.SizeBytes(proto.Size(k))
+		w.key(k)
 	}
 	for _, c := range s.past {
-		size += protowire.SizeVarint(uint64(c.At)) + protowire.SizeBytes(proto.Size(c.Key))
+		w.number(c.At)
+		w.key(c.Key)
 	}
-	b = protowire.AppendBytes(slices.Grow(b, size), text)
-	for i := 0; i < len(keys) && err == nil; i++ {
-		b, err = appendKey(b, keys[i])
+	for _, k := range s.loading.keys[:s.loading.Count] {
+		w.key(k)
 	}
-	for i := 0; i < len(s.past) && err == nil; i++ {
-		b, err = appendKey(protowire.AppendVarint(b, uint64(s.past[i].At)), s.past[i].Key)
+	if zkwire.StreamFrame(s.Tree, w.write); s.loading.tree != nil {
+		zkwire.StreamFrame(s.loading.tree, w.write)
 	}
-	for i := 0; i < s.loading.Count && err == nil; i++ {
-		b, err = appendKey(b, s.loading.keys[i])
+	return w.err
+}
+
+// recordWriter writes a snapshot, and keeps the first error.
+type recordWriter struct {
+	to     io.Writer
+	buffer []byte
+	err    error
+}
+
+func (w *recordWriter) write(b []byte) {
+	if w.err == nil {
+		_, w.err = w.to.Write(b)
 	}
-	if b = zkwire.AppendFrame(b, s.Tree); s.loading.tree != nil {
-		b = zkwire.AppendFrame(b, s.loading.tree)
+}
+
+func (w *recordWriter) number(n int64) { w.write(protowire.AppendVarint(w.buffer[:0], uint64(n))) }
+
+func (w *recordWriter) key(k *Key) {
+	if w.err == nil {
+		w.buffer, w.err = appendKey(w.buffer[:0], k)
+		w.write(w.buffer)
 	}
-	return b, err
 }
 
 func appendKey(b []byte, k *Key) ([]byte, error) {
@@ -65,8 +93,12 @@ func appendKey(b []byte, k *Key) ([]byte, error) {
 }
 
 // Restore reads a snapshot.
-func Restore(b []byte) (*Store, error) {
-	r, s := records{rest: b}, New()
+func Restore(b []byte) (*Store, error) { return ReadSnapshot(bytes.NewReader(b), int64(len(b)), New()) }
+
+// ReadSnapshot reads a snapshot of size bytes. The result shares unchanged keys with the store
+// that it replaces, because both are in memory for a while.
+func ReadSnapshot(from io.Reader, size int64, replaced *Store) (*Store, error) {
+	r, s := recordReader{from: bufio.NewReaderSize(from, int(min(size, 256<<10))), size: size, replaced: replaced}, New()
 	var sum summary
 	if text := r.bytes(); r.err == nil {
 		r.err = decodeJSON(text, &sum)
@@ -84,7 +116,7 @@ func Restore(b []byte) (*Store, error) {
 	if s.step(znode.Step{Tree: r.tree(), Jump: true}); s.loading.Znodes > 0 {
 		s.loading.tree = r.tree()
 	}
-	if r.err == nil && (len(r.rest) > 0 || slices.Contains(sum.Sessions, nil)) {
+	if r.err == nil && (!r.atEnd() || slices.Contains(sum.Sessions, nil)) {
 		r.err = errors.New("the snapshot is corrupt: it has extra bytes or an empty session")
 	}
 	if r.err != nil {
@@ -97,48 +129,68 @@ func Restore(b []byte) (*Store, error) {
 	return s, nil
 }
 
-// records reads a snapshot, and keeps the first error.
-type records struct {
-	rest []byte
-	err  error
+// recordReader reads a snapshot, and keeps the first error.
+type recordReader struct {
+	from     *bufio.Reader
+	size     int64 // of the snapshot, which bounds each record
+	replaced *Store
+	buffer   []byte
+	err      error
 }
 
-func (r *records) skip(n int) {
-	if n < 0 {
-		r.rest, r.err = nil, errCutShort
-		return
+func (r *recordReader) note(err error) {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errCutShort
 	}
-	r.rest = r.rest[n:]
+	r.err = cmp.Or(r.err, err)
 }
 
-func (r *records) number() int64 {
-	v, n := protowire.ConsumeVarint(r.rest)
-	r.skip(n)
+func (r *recordReader) atEnd() bool {
+	_, err := r.from.Peek(1)
+	return errors.Is(err, io.EOF)
+}
+
+func (r *recordReader) number() int64 {
+	v, err := binary.ReadUvarint(r.from)
+	r.note(err)
 	return int64(v)
 }
 
-func (r *records) bytes() []byte {
-	b, n := protowire.ConsumeBytes(r.rest)
-	r.skip(n)
-	return b
+// fits reports whether a record of n bytes can be read.
+func (r *recordReader) fits(n int64) bool {
+	if n < 0 || n > r.size {
+		r.note(errCutShort)
+	}
+	return r.err == nil
 }
 
-func (r *records) key() *Key {
+// bytes returns the next record, which is valid until the next call.
+func (r *recordReader) bytes() []byte {
+	n := r.number()
+	if !r.fits(n) {
+		return nil
+	}
+	r.buffer = slices.Grow(r.buffer[:0], int(n))[:n]
+	_, err := io.ReadFull(r.from, r.buffer)
+	r.note(err)
+	return r.buffer
+}
+
+func (r *recordReader) key() *Key {
 	k := &Key{}
 	if b := r.bytes(); r.err == nil {
 		r.err = proto.Unmarshal(b, k)
 	}
+	if old, ok := r.replaced.keys.Get(k); ok && old.ModRevision == k.ModRevision && proto.Equal(old, k) {
+		return old
+	}
 	return k
 }
 
-func (r *records) tree() *znode.Tree {
-	t := znode.New()
-	if len(r.rest) < 4 || int(binary.BigEndian.Uint32(r.rest)) > len(r.rest)-4 {
-		r.skip(-1)
-		return t
+func (r *recordReader) tree() *znode.Tree {
+	t, size := znode.New(), uint32(0)
+	if r.note(binary.Read(r.from, binary.BigEndian, &size)); r.fits(int64(size)) {
+		r.note(zkwire.DecodeStream(r.from, int64(size), t))
 	}
-	frame := r.rest[:4+binary.BigEndian.Uint32(r.rest)]
-	r.skip(len(frame))
-	r.err = cmp.Or(r.err, zkwire.Decode(frame[4:], t))
 	return t
 }

@@ -3,6 +3,8 @@ package replica
 import (
 	"cmp"
 	"context"
+	"io"
+	"io/fs"
 	"sync"
 	"sync/atomic"
 
@@ -148,15 +150,43 @@ func (c *Copy) Follow(s *state.State, e core.Entry) {
 
 // Freeze returns the function that renders a state and the store at this place of the log.
 func (c *Copy) Freeze(s *state.State) func(head []byte) ([]byte, error) {
-	frozen := make(chan *kv.Store, 1)
-	c.run(func() { frozen <- c.Store() })
+	frozen := c.freeze()
 	return func(head []byte) ([]byte, error) {
-		store := <-frozen
+		store, broken := frozen()
 		b, err := s.AppendSnapshot(head)
-		if err = cmp.Or(err, c.Err()); err != nil {
+		if err = cmp.Or(err, broken); err != nil {
 			return nil, err
 		}
 		return lane.Snapshot(b, len(head), store)
+	}
+}
+
+// FreezeBulk is like Freeze, but the function streams the store to bulk and returns only the state.
+func (c *Copy) FreezeBulk(s *state.State) func(bulk io.Writer) ([]byte, error) {
+	frozen := c.freeze()
+	return func(bulk io.Writer) ([]byte, error) {
+		store, err := frozen()
+		if err == nil && store.InUse {
+			err = store.WriteSnapshot(bulk)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return s.Snapshot()
+	}
+}
+
+// freeze returns the function that waits for the store at this place of the log.
+func (c *Copy) freeze() func() (*kv.Store, error) {
+	var err error
+	frozen := make(chan *kv.Store, 1)
+	c.run(func() {
+		err = c.Err()
+		frozen <- c.Store()
+	})
+	return func() (*kv.Store, error) {
+		store := <-frozen
+		return store, err
 	}
 }
 
@@ -167,17 +197,38 @@ func (c *Copy) Restore(snapshot []byte) (*state.State, error) {
 		return nil, err
 	}
 	if c.inUse, c.recoveries = ofStore != nil, 0; c.inUse {
-		c.run(func() {
-			s, err := kv.Restore(ofStore)
-			if err != nil {
-				c.fail(err)
-				return
-			}
-			c.publish(s)
-			c.broken.Store(nil)
-		})
+		c.run(func() { c.replace(kv.Restore(ofStore)) })
 	}
 	return state.Restore(ofState)
+}
+
+// RestoreBulk is Restore for a snapshot of FreezeBulk.
+func (c *Copy) RestoreBulk(ofState []byte, open func() (fs.File, error)) (*state.State, error) {
+	c.inUse, c.recoveries = true, 0
+	c.run(func() { c.replace(c.read(open)) })
+	return state.Restore(ofState)
+}
+
+func (c *Copy) read(open func() (fs.File, error)) (*kv.Store, error) {
+	f, err := open()
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	return kv.ReadSnapshot(f, info.Size(), c.Store())
+}
+
+func (c *Copy) replace(s *kv.Store, err error) {
+	if err != nil {
+		c.fail(err)
+		return
+	}
+	c.publish(s)
+	c.broken.Store(nil)
 }
 
 // publish shows a store to readers and watches at once: a watch that begins after an answer starts behind it.

@@ -37,7 +37,7 @@ type Space struct {
 // Bounds of the block's arguments.
 const (
 	MinQuota  = 4 << 10
-	MaxQuota  = 256 << 20 // a snapshot with the history must stay below what a member takes from its leader
+	MaxQuota  = 1 << 30 // every member keeps the whole store in memory
 	MaxSpaces = 256
 	MaxDomain = 128 // bytes; the rest of a name's 253 is for the service and its address
 )

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"io"
+	"io/fs"
 	"net"
 	"path/filepath"
 	"sync"
@@ -48,6 +50,13 @@ func (m machine) ApplyData(e core.Entry, own bool) any      { return m.Copy.Appl
 func (m machine) Snapshot() ([]byte, error)                 { return m.Freeze()(nil) }
 func (m machine) Freeze() func(head []byte) ([]byte, error) { return m.Copy.Freeze(m.state) }
 func (m machine) Restore(b []byte) error                    { _, err := m.Copy.Restore(b); return err }
+
+func (m machine) FreezeBulk() func(io.Writer) ([]byte, error) { return m.Copy.FreezeBulk(m.state) }
+
+func (m machine) RestoreBulk(b []byte, open func() (fs.File, error)) error {
+	_, err := m.Copy.RestoreBulk(b, open)
+	return err
+}
 
 // Must is for what a test only sets up.
 func Must[T any](v T, err error) T {

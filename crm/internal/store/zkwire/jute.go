@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
 	"slices"
 )
 
@@ -17,6 +18,9 @@ type Coder struct {
 	bytes   []byte // written so far, or still to be read
 	reading bool
 	err     error
+
+	sink   func([]byte)      // see StreamFrame
+	source *io.LimitedReader // see DecodeStream
 }
 
 // ErrMalformed is the error of every message that can not be read.
@@ -58,6 +62,9 @@ func (c *Coder) Fail() {
 
 // take returns the next n bytes, or nil.
 func (c *Coder) take(n int) (b []byte) {
+	if c.source != nil {
+		c.refill(n)
+	}
 	if n < 0 || n > len(c.bytes) || c.err != nil {
 		c.Fail()
 		return nil
@@ -141,6 +148,7 @@ func Vector[T any](c *Coder, v *[]T, each func(*Coder, *T)) {
 			*v = append(*v, *new(T))
 		}
 		each(c, &(*v)[i])
+		c.flush()
 	}
 }
 
