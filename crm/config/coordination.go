@@ -17,7 +17,7 @@ func (d *decoder) coordination(b instance) {
 		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one coordination block is allowed; the first is at %s:%d", first.File, first.Line)
 		return
 	}
-	c := &settings.Coordination{Listen: d.loopbacks(b.block), Limits: d.storeLimits(b.block)}
+	c := &settings.Coordination{Listen: d.loopbacks(b.block), Limits: d.storeLimits(b.block), Capacity: d.storeCapacity(b.block)}
 	c.DNS, c.Domain = d.nameServers(b.block, c.Listen), d.domain(b.block)
 	if inner := b.one("zookeeper"); inner != nil && inner.labels() {
 		c.ZooKeeper = d.zooKeeper(inner, c)
@@ -142,6 +142,7 @@ func (w *writer) coordination(c *settings.Coordination) {
 		w.raw("domain", quoted(c.Domain))
 	}
 	limitTexts(c.Limits, quoted, w.raw)
+	capacityTexts(c.Capacity, quoted, w.raw)
 	for _, s := range c.Spaces {
 		w.open("space", s.Prefix)
 		limitTexts(s.Limits, quoted, w.raw)
@@ -168,6 +169,7 @@ func (l *listing) coordination() {
 	o.arg("dns", strings.Join(c.DNS, ", "))
 	o.arg("domain", c.Domain)
 	limitTexts(c.Limits, strings.Clone, o.arg)
+	capacityTexts(c.Capacity, strings.Clone, o.arg)
 	if c.ZooKeeper != nil {
 		zooKeeperTexts(c.ZooKeeper, strings.Clone, func(name, value string) { o.arg("zookeeper."+name, value) })
 	}

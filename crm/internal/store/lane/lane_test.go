@@ -156,7 +156,7 @@ func TestAStoreThatNobodyUsesIsNotInTheSnapshot(t *testing.T) {
 // One member sends a megabyte whenever it may, and the other one sees each a moment later.
 func TestABusyMemberStarvesNoOther(t *testing.T) {
 	var busy, modest Queue[int]
-	c, now, small, bytes := &settings.Coordination{}, time.Unix(1_800_000_000, 0), 0, 0
+	c, now, small, bytes := &settings.Coordination{Limits: settings.Limits{WritesPerSecond: 2000, BytesPerSecond: 4 << 20}}, time.Unix(1_800_000_000, 0), 0, 0
 	add := func(q *Queue[int], size int) {
 		r, _ := NewRequest(kv.Op{Tree: znode.Ops{{Kind: znode.Write, Frame: make([]byte, size)}}}, 0)
 		if err := q.Add(now, r); err != nil {

@@ -15,6 +15,7 @@ type Coordination struct {
 	DNS    []string `json:"dns,omitempty"`    // addresses at which names are served
 	Domain string   `json:"domain,omitempty"` // in lower case, without the final dot; "" is DefaultDomain
 	Limits
+	Capacity
 	Spaces []Space `json:"spaces,omitempty"` // no prefix begins with another one
 
 	ZooKeeper *ZooKeeper `json:"zookeeper,omitempty"`
@@ -48,9 +49,9 @@ const DefaultDomain = "holdfast.internal"
 // Zone is the domain of the names, with the final dot.
 func (c *Coordination) Zone() string { return cmp.Or(c.Domain, DefaultDomain) + "." }
 
-// Whole is the limits of the whole store, with defaults that an ordinary disk carries beside the cluster's own work.
+// Whole is the limits of the whole store, with the default quota. A rate of zero is unlimited.
 func (c *Coordination) Whole() Limits {
-	return Limits{Quota: cmp.Or(c.Quota, 64<<20), WritesPerSecond: cmp.Or(c.WritesPerSecond, 2000), BytesPerSecond: cmp.Or(c.BytesPerSecond, 4<<20)}
+	return Limits{Quota: cmp.Or(c.Quota, 64<<20), WritesPerSecond: c.WritesPerSecond, BytesPerSecond: c.BytesPerSecond}
 }
 
 // SpaceOf returns the index of the space that holds a key, or -1.

@@ -79,7 +79,13 @@ func (c *Conn) nextWrite() int {
 // takeWrites has the connections take turns, one write each.
 func (s *Server) takeWrites(now time.Time) *Parcel {
 	rate, p, bytes := s.Settings().Whole(), &Parcel{sent: now}, 0
-	mostOps, mostBytes := min(parcelOps, 1+int(rate.WritesPerSecond/parcelShare)), min(parcelBytes, int(rate.BytesPerSecond/parcelShare))
+	mostOps, mostBytes := parcelOps, parcelBytes
+	if rate.WritesPerSecond > 0 {
+		mostOps = min(mostOps, 1+int(rate.WritesPerSecond/parcelShare))
+	}
+	if rate.BytesPerSecond > 0 {
+		mostBytes = min(mostBytes, int(rate.BytesPerSecond/parcelShare))
+	}
 	p.Ops = make(znode.Ops, 0, min(len(s.ready), mostOps))
 	for len(s.ready) > 0 && len(p.Ops) < mostOps && bytes < mostBytes {
 		c := s.ready[0]
