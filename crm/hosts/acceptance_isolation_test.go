@@ -21,14 +21,19 @@ func onlyInAFullRun(t *testing.T) {
 	}
 }
 
+// comparedRounds is the number of failovers on each side of a comparison.
+func comparedRounds() int {
+	if os.Getenv("HOLDFAST_ROUNDS") != "" {
+		return rounds()
+	}
+	return 3
+}
+
 // TestApplicationsDelayNoFailover kills the DC while it runs the service: first without applications,
 // then with clients at every limit of the store.
 func TestApplicationsDelayNoFailover(t *testing.T) {
 	onlyInAFullRun(t)
-	count := 3
-	if os.Getenv("HOLDFAST_ROUNDS") != "" {
-		count = rounds()
-	}
+	count := comparedRounds()
 	c := newCluster(t, 3)
 	c.configure("", group())
 	var quiet, busy []time.Duration

@@ -60,10 +60,9 @@ func (a *applications) dial(host string) *grpc.ClientConn {
 
 func storeKey(i int) []byte { return fmt.Appendf(nil, "/load/%06d", i) }
 
-// fill takes all sessions and the whole quota. The rates should be lifted meanwhile.
-func (a *applications) fill(ctx context.Context) {
-	conn := a.dial("n1")
-	keys, leases := pb.NewKVClient(conn), pb.NewLeaseClient(conn)
+// fillQuota writes keys until the store is full.
+func (a *applications) fillQuota(ctx context.Context) {
+	keys := pb.NewKVClient(a.dial("n1"))
 	for _, step := range []int{100, 1} {
 		for {
 			txn := new(pb.TxnRequest)
@@ -79,6 +78,12 @@ func (a *applications) fill(ctx context.Context) {
 			a.keys += step
 		}
 	}
+}
+
+// fill takes all sessions and the whole quota.
+func (a *applications) fill(ctx context.Context) {
+	a.fillQuota(ctx)
+	leases := pb.NewLeaseClient(a.dial("n1"))
 	var granted atomic.Int64
 	for range 100 {
 		a.work.Go(func() {

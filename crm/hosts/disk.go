@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -29,6 +30,8 @@ type DiskConfig struct {
 	Size  int    // in MiB
 	Type  string // of its file system; empty: none, the disk is blank
 	Files []File // what the file system holds, for ext4 only
+	// ImageDir is the directory for the image of a disk that is too large for memory. The caller removes it.
+	ImageDir string
 }
 
 // NewDisk makes a shared disk of a size in MiB, with an ext4 file system on it
@@ -43,7 +46,7 @@ func (l *Lab) MakeDisk(c DiskConfig) (*Disk, error) {
 		return nil, fmt.Errorf("hosts: a disk needs a path below /dev and a size of at least 1 MiB, not %q and %d", c.Path, c.Size)
 	}
 	d := &Disk{Path: c.Path, lab: l}
-	image := filepath.Join(labDir, strings.ReplaceAll(strings.TrimPrefix(c.Path, "/dev/"), "/", "-")+".disk")
+	image := filepath.Join(cmp.Or(c.ImageDir, labDir), strings.ReplaceAll(strings.TrimPrefix(c.Path, "/dev/"), "/", "-")+".disk")
 	if err := l.keeper.do(func() error { return c.write(image) }); err != nil {
 		return nil, fmt.Errorf("hosts: disk %s: %w", c.Path, err)
 	}
