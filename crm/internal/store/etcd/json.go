@@ -70,8 +70,8 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 		}
 		sendJSON(w, http.StatusOK, map[string]string{"health": "true", "reason": ""})
 	case strings.HasPrefix(r.URL.Path, names.Prefix):
-		if !c.mayUse(s.store.Settings(), kv.Prefix(strings.ToLower(r.URL.Path)+"/")) {
-			Refuse(w, r, rpctypes.ErrGRPCPermissionDenied)
+		if _, err := s.authorize(withMetadata(r), mayRead(kv.Prefix(strings.ToLower(r.URL.Path)+"/"))); err != nil {
+			Refuse(w, r, err)
 			return
 		}
 		s.Names.ServeHTTP(w, r)
@@ -90,13 +90,14 @@ func (s *Server) call(j *jsonStream, service *grpc.ServiceDesc) {
 		}
 		_ = j.control.EnableFullDuplex() // HTTP/2 always is
 		_ = j.control.SetReadDeadline(time.Time{})
-		if err := accountStream(s, j, nil, service.Streams[0].Handler); err != nil {
+		info := &grpc.StreamServerInfo{FullMethod: "/" + service.ServiceName + "/" + service.Streams[0].StreamName}
+		if err := s.admitStream(s, j, info, service.Streams[0].Handler); err != nil {
 			j.fail(err)
 		}
 		_ = j.control.SetReadDeadline(time.Now()) // the stream's reader must not outlive the request
 		return
 	}
-	answer, err := service.Methods[0].Handler(s, j.ctx, j.only, s.observeCall)
+	answer, err := service.Methods[0].Handler(s, j.ctx, j.only, s.admitCall)
 	if err == nil {
 		err = j.write("%s\n", answer)
 	}
@@ -120,8 +121,15 @@ type jsonStream struct {
 
 func newJSONStream(w http.ResponseWriter, r *http.Request) *jsonStream {
 	body := &io.LimitedReader{R: r.Body}
-	leader := metadata.Pairs(rpctypes.MetadataRequireLeaderKey, r.Header.Get("Grpc-Metadata-"+rpctypes.MetadataRequireLeaderKey))
-	return &jsonStream{ctx: metadata.NewIncomingContext(r.Context(), leader), w: w, control: http.NewResponseController(w), body: body, in: json.NewDecoder(body), http1: r.ProtoMajor == 1}
+	return &jsonStream{ctx: withMetadata(r), w: w, control: http.NewResponseController(w), body: body, in: json.NewDecoder(body), http1: r.ProtoMajor == 1}
+}
+
+// withMetadata returns the request's context, with its headers as gRPC metadata.
+func withMetadata(r *http.Request) context.Context {
+	return metadata.NewIncomingContext(r.Context(), metadata.Pairs(
+		rpctypes.MetadataRequireLeaderKey, r.Header.Get("Grpc-Metadata-"+rpctypes.MetadataRequireLeaderKey),
+		rpctypes.TokenFieldNameGRPC, cmp.Or(r.Header.Get("Grpc-Metadata-Token"), r.Header.Get("Authorization"), r.Header.Get("Grpc-Metadata-Authorization")),
+	))
 }
 
 // Context implements grpc.ServerStream.

@@ -1,10 +1,10 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 )
@@ -14,11 +14,8 @@ func (s *Server) Txn(ctx context.Context, r *pb.TxnRequest) (answer *pb.TxnRespo
 	if err := kv.Check(r); err != nil {
 		return nil, err
 	}
-	if err := s.permit(ctx, r); err != nil {
-		return nil, err
-	}
 	if kv.Writes(r) {
-		result := s.store.Do(ctx, kv.Op{Txn: r})
+		result := s.propose(ctx, kv.Op{Txn: r}, mayRun(r))(ctx)
 		answer, err = result.Txn, result.Err
 	} else {
 		answer, err = s.read(ctx, r)
@@ -31,11 +28,12 @@ func (s *Server) Txn(ctx context.Context, r *pb.TxnRequest) (answer *pb.TxnRespo
 }
 
 func (s *Server) read(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
-	store, err := s.store.Store(), s.store.Err()
-	if !serializable(r) {
-		store, err = s.store.Latest(ctx)
+	authorize := s.latest
+	if serializable(r) {
+		authorize = s.authorize
 	}
-	if err != nil {
+	a, err := authorize(ctx, mayRun(r))
+	if err = cmp.Or(s.store.Err(), err); err != nil {
 		return nil, err
 	}
 	if scans(r) { // its answer may be as large as the store, so only a few are made at a time
@@ -45,7 +43,7 @@ func (s *Server) read(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, e
 			return nil, err
 		}
 	}
-	return store.Read(r)
+	return a.store.Read(r)
 }
 
 func scans(r *pb.TxnRequest) bool {
@@ -100,12 +98,9 @@ func (s *Server) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb
 	return answer, nil
 }
 
-// Compact drops history. That is everybody's, so no client of a space may.
+// Compact drops history. All clients share the history, so this needs the root role.
 func (s *Server) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
-	if callerOf(ctx).Client != "" {
-		return nil, rpctypes.ErrGRPCPermissionDenied
-	}
-	result := s.store.Do(ctx, kv.Op{Compact: &r.Revision})
+	result := s.propose(ctx, kv.Op{Compact: &r.Revision}, isRoot)(ctx)
 	if result.Err != nil {
 		return nil, result.Err
 	}

@@ -85,5 +85,5 @@ func (s *Server) answerLocal(w http.ResponseWriter, r *http.Request) {
 		Refuse(w, r, status.Error(codes.PermissionDenied, "this address does not accept requests from web pages"))
 		return
 	}
-	s.Answer(w, r, Caller{})
+	s.Answer(w, r, Caller{Public: true})
 }

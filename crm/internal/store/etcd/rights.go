@@ -5,10 +5,13 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/metadata"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
@@ -30,64 +33,150 @@ type Caller struct {
 type callerKey struct{}
 
 func callerOf(ctx context.Context) Caller {
-	c, _ := ctx.Value(callerKey{}).(Caller)
+	c, known := ctx.Value(callerKey{}).(Caller)
+	if !known {
+		return Caller{Public: true}
+	}
 	return c
 }
 
-// mayUse says whether a caller has the right to all keys of a span.
-func (c Caller) mayUse(in *settings.Coordination, span kv.Span) bool {
-	if c.Client == "" {
+// administers reports whether the caller is a cluster administrator, whom the store's users and roles do not restrict.
+func (c Caller) administers() bool { return !c.Public && c.Client == "" }
+
+func (c Caller) credentials() auth.Credentials {
+	switch {
+	case c.administers():
+		return auth.Credentials{Origin: auth.Administrator}
+	case c.Client != "":
+		return auth.Credentials{Origin: auth.SpaceCertificate, Name: c.Client}
+	case c.CommonName == "" && !c.Remote && (c.Address.IsLoopback() || !c.Address.IsValid()):
+		return auth.Credentials{Origin: auth.Loopback}
+	}
+	return auth.Credentials{Origin: auth.Network, Name: c.CommonName}
+}
+
+func tokenOf(ctx context.Context) string {
+	for _, key := range []string{rpctypes.TokenFieldNameGRPC, rpctypes.TokenFieldNameSwagger} {
+		if values := metadata.ValueFromIncomingContext(ctx, key); len(values) > 0 && values[0] != "" {
+			return strings.TrimPrefix(values[0], "Bearer ")
+		}
+	}
+	return ""
+}
+
+// access is what a caller may do in one version of the store.
+type access struct {
+	auth.Access
+	store      *kv.Store
+	current    bool // the store was read after a barrier
+	spacesOnly bool // the caller has a space certificate, and is not a user
+}
+
+// rule reports whether a request is permitted.
+type rule func(access) bool
+
+func isRoot(a access) bool        { return a.Root }
+func isAuthenticated(access) bool { return true }
+
+func mayRead(span kv.Span) rule {
+	return func(a access) bool { return a.May(auth.Read, span.Key, span.End) }
+}
+
+// mayRun requires the permissions for all branches of a transaction.
+func mayRun(r *pb.TxnRequest) rule {
+	return func(a access) bool { return a.Root || a.mayRun(r) }
+}
+
+func (a access) mayRun(r *pb.TxnRequest) bool {
+	for span := range kv.Compared(r) {
+		if !a.May(auth.Read, span.Key, span.End) {
+			return false
+		}
+	}
+	for step, span := range kv.Steps(r) {
+		writes, put := step.GetRequestRange() == nil, step.GetRequestPut()
+		reads := !writes || put.GetPrevKv() || step.GetRequestDeleteRange().GetPrevKv()
+		if reads && !a.May(auth.Read, span.Key, span.End) || writes && !a.May(auth.Write, span.Key, span.End) ||
+			put.GetLease() != 0 && !a.mayUseSession(auth.Write, put.Lease) {
+			return false
+		}
+	}
+	return true
+}
+
+// sees reports whether a session is visible. The sessions of tenants and of 'crm lock' are private.
+func (a access) sees(session *kv.Session) bool {
+	return a.Root || session.Guard == nil && (session.Client == a.Owner() || session.Client == a.Name)
+}
+
+// mayUseSession requires access to all keys of a session, as etcd does.
+func (a access) mayUseSession(mode auth.Mode, id int64) bool {
+	if a.Root {
 		return true
 	}
-	i := in.SpaceOf(span.Key)
-	return i >= 0 && slices.Contains(in.Spaces[i].Clients, c.Client) && kv.Prefix(in.Spaces[i].Prefix).Covers(span)
+	session := a.store.Session(id)
+	if session == nil { // it may have been granted on another member a moment ago
+		return a.current
+	}
+	return a.sees(session) && (a.spacesOnly || !slices.ContainsFunc(a.store.Attached(id), func(k *kv.Key) bool { return !a.May(mode, k.Key, nil) }))
 }
 
-// owns says whether a caller may keep, end or look at a session.
-func (c Caller) owns(session *kv.Session) bool { return c.Client == "" || session.Client == c.Client }
-
-// permitSession refuses a session of another client. One that this node does not have yet may have
-// been granted elsewhere a moment ago.
-func (s *Server) permitSession(ctx context.Context, id int64) error {
-	c := callerOf(ctx)
-	if c.Client == "" {
-		return nil
+// enforce authenticates the caller and checks a rule, in one version of the store.
+func (s *Server) enforce(ctx context.Context, store *kv.Store, current bool, permitted rule) (a access, err error) {
+	c := callerOf(ctx).credentials()
+	if store.Auth().Enabled {
+		c.Token = tokenOf(ctx)
 	}
-	session := s.store.Store().Session(id)
-	if session == nil {
-		latest, err := s.store.Latest(ctx)
-		if err != nil {
-			return err
-		}
-		session = latest.Session(id)
+	a = access{store: store, current: current, spacesOnly: c.Origin == auth.SpaceCertificate}
+	if a.Access, err = store.Auth().Access(c, s.store.Settings().Spaces); err == nil && !permitted(a) {
+		err = rpctypes.ErrGRPCPermissionDenied
 	}
-	switch {
-	case session == nil:
-		return rpctypes.ErrGRPCLeaseNotFound
-	case !c.owns(session):
-		return rpctypes.ErrGRPCPermissionDenied
-	}
-	return nil
+	return a, err
 }
 
-// permit refuses a transaction unless the caller has the right to all its branches.
-func (s *Server) permit(ctx context.Context, r *pb.TxnRequest) error {
-	c, in := callerOf(ctx), s.store.Settings()
-	if c.Client == "" {
-		return nil
+// authorize checks a rule in this node's copy. That copy may lack a recent grant, so a refusal is confirmed after a barrier.
+func (s *Server) authorize(ctx context.Context, permitted rule) (access, error) {
+	if a, err := s.enforce(ctx, s.store.Store(), false, permitted); err == nil {
+		return a, nil
 	}
-	for span := range kv.Spans(r) {
-		if !c.mayUse(in, span) {
-			return rpctypes.ErrGRPCPermissionDenied
+	return s.latest(ctx, permitted)
+}
+
+// latest checks a rule in a store that has every acknowledged write and revocation.
+func (s *Server) latest(ctx context.Context, permitted rule) (access, error) {
+	store, err := s.store.Latest(ctx)
+	if err != nil {
+		return access{}, err
+	}
+	return s.enforce(ctx, store, true, permitted)
+}
+
+// freshest returns the latest store, or without quorum this node's copy, so that an operator can still save a snapshot.
+func (s *Server) freshest(ctx context.Context) (*kv.Store, error) {
+	if !s.store.Log.View().Quorum {
+		return s.store.Store(), s.store.Err()
+	}
+	return s.store.Latest(ctx)
+}
+
+// propose queues an operation if a rule permits it, and returns the function that waits for the result.
+//
+// Invariant: no write is applied after the revocation of its permission. The operation carries the
+// epoch of its check. If the store refuses that epoch, the check is repeated.
+func (s *Server) propose(ctx context.Context, op kv.Op, permitted rule) func(context.Context) kv.Result {
+	a, err := s.authorize(ctx, permitted)
+	if err != nil {
+		return func(context.Context) kv.Result { return kv.Result{Revision: s.store.Store().Revision, Err: err} }
+	}
+	if callerOf(ctx).Public && (a.store.AuthState != nil || s.store.Log.View().Format >= settings.ExtendedFormat) {
+		op.Epoch = &a.store.Auth().Epoch
+	}
+	wait := s.store.Begin(op)
+	return func(ctx context.Context) kv.Result {
+		result := wait(ctx)
+		if errors.Is(result.Err, rpctypes.ErrGRPCAuthOldRevision) {
+			return s.propose(ctx, op, permitted)(ctx)
 		}
+		return result
 	}
-	for step := range kv.Steps(r) {
-		// A session that is gone fails the transaction only if that branch is taken.
-		if id := step.GetRequestPut().GetLease(); id != 0 {
-			if err := s.permitSession(ctx, id); err != nil && !errors.Is(err, rpctypes.ErrGRPCLeaseNotFound) {
-				return err
-			}
-		}
-	}
-	return nil
 }

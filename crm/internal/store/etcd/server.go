@@ -10,7 +10,6 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
@@ -37,6 +36,7 @@ type Server struct {
 
 	store  *replica.Service
 	memory *memory
+	logins *logins
 	scans  chan struct{}       // one value for each range that is being read
 	shared func() *grpc.Server // for Answer; a node without clients never makes it
 }
@@ -44,6 +44,7 @@ type Server struct {
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service) *Server {
 	s := &Server{store: store, Names: http.NotFoundHandler(), memory: &memory{turn: make(chan struct{}, 1), accounts: map[*account]bool{}}, scans: make(chan struct{}, 2)}
+	s.logins = newLogins()
 	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })
 	return s
 }
@@ -72,6 +73,21 @@ var served = []method{
 	{&pb.Maintenance_ServiceDesc, "Alarm", "maintenance/alarm"},
 	{&pb.Auth_ServiceDesc, "Authenticate", "auth/authenticate"},
 	{&pb.Auth_ServiceDesc, "AuthStatus", "auth/status"},
+	{&pb.Auth_ServiceDesc, "AuthEnable", "auth/enable"},
+	{&pb.Auth_ServiceDesc, "AuthDisable", "auth/disable"},
+	{&pb.Auth_ServiceDesc, "UserAdd", "auth/user/add"},
+	{&pb.Auth_ServiceDesc, "UserGet", "auth/user/get"},
+	{&pb.Auth_ServiceDesc, "UserList", "auth/user/list"},
+	{&pb.Auth_ServiceDesc, "UserDelete", "auth/user/delete"},
+	{&pb.Auth_ServiceDesc, "UserChangePassword", "auth/user/changepw"},
+	{&pb.Auth_ServiceDesc, "UserGrantRole", "auth/user/grant"},
+	{&pb.Auth_ServiceDesc, "UserRevokeRole", "auth/user/revoke"},
+	{&pb.Auth_ServiceDesc, "RoleAdd", "auth/role/add"},
+	{&pb.Auth_ServiceDesc, "RoleGet", "auth/role/get"},
+	{&pb.Auth_ServiceDesc, "RoleList", "auth/role/list"},
+	{&pb.Auth_ServiceDesc, "RoleDelete", "auth/role/delete"},
+	{&pb.Auth_ServiceDesc, "RoleGrantPermission", "auth/role/grant"},
+	{&pb.Auth_ServiceDesc, "RoleRevokePermission", "auth/role/revoke"},
 }
 
 // servedOf is a service without the methods that are not served.
@@ -105,7 +121,7 @@ const maxMessage = 2 * kv.MaxRequest
 
 func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 	g := grpc.NewServer(append(options,
-		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(s.observeCall), grpc.StreamInterceptor(accountStream),
+		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(s.admitCall), grpc.StreamInterceptor(s.admitStream),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 			name, _ := grpc.MethodFromServerStream(stream)
@@ -138,14 +154,4 @@ func (s *Server) header(revision int64) *pb.ResponseHeader {
 func clusterID(id string) uint64 {
 	n, _ := strconv.ParseUint(id[:min(len(id), 16)], 16, 64) // an id is hexadecimal
 	return n
-}
-
-// Authenticate says that no login is needed. A client that was given a password then goes on without.
-func (s *Server) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	return nil, rpctypes.ErrGRPCAuthNotEnabled
-}
-
-// AuthStatus says the same.
-func (s *Server) AuthStatus(context.Context, *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
-	return &pb.AuthStatusResponse{Header: s.header(s.store.Store().Revision)}, nil
 }

@@ -29,7 +29,6 @@ const (
 type watchStream struct {
 	*Server
 	stream  pb.Watch_WatchServer
-	caller  Caller
 	watches map[int64]*watch
 	nextID  int64
 
@@ -47,7 +46,7 @@ type watch struct {
 func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
-	ws := &watchStream{Server: s, stream: stream, caller: callerOf(ctx), watches: map[int64]*watch{}, notifier: make(chan struct{}, 1)}
+	ws := &watchStream{Server: s, stream: stream, watches: map[int64]*watch{}, notifier: make(chan struct{}, 1)}
 	defer func() {
 		for _, w := range ws.watches {
 			ws.remove(w)
@@ -138,11 +137,11 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 
 // refusal says why a watch is not made, or "".
 func (ws *watchStream) refusal(w *watch) string {
-	switch {
+	switch _, denied := ws.authorize(ws.stream.Context(), mayRead(w.Span)); {
 	case ws.store.Err() != nil:
 		return ws.store.Err().Error()
-	case !ws.caller.mayUse(ws.store.Settings(), w.Span):
-		return rpctypes.ErrGRPCPermissionDenied.Error()
+	case denied != nil:
+		return denied.Error()
 	case !w.Span.Has(w.Span.Key):
 		return "mvcc: watcher range is empty"
 	case len(w.Span.Key) > kv.MaxKey || len(w.Span.End) > kv.MaxKey+1:
@@ -190,11 +189,11 @@ func (ws *watchStream) deliver() (revision int64, err error) {
 }
 
 func (ws *watchStream) send(w *watch, news kv.News) error {
-	switch {
+	switch _, denied := ws.enforce(ws.stream.Context(), ws.store.Store(), false, mayRead(w.Span)); {
 	case news.Compacted != 0:
 		return ws.end(w, &pb.WatchResponse{CompactRevision: news.Compacted})
-	case !ws.caller.mayUse(ws.store.Settings(), w.Span): // the configuration has changed
-		return ws.end(w, &pb.WatchResponse{CancelReason: rpctypes.ErrGRPCPermissionDenied.Error()})
+	case denied != nil: // the spaces, users or roles have changed
+		return ws.end(w, &pb.WatchResponse{CancelReason: denied.Error()})
 	}
 	for events := news.Events; len(events) > 0; {
 		n := len(events)

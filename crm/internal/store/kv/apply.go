@@ -2,6 +2,7 @@ package kv
 
 import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -87,6 +88,10 @@ func (s *Store) leap(at int64) {
 
 func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
 	switch {
+	case op.Epoch != nil && *op.Epoch != s.Auth().Epoch:
+		r.Err = rpctypes.ErrGRPCAuthOldRevision
+	case op.Auth != nil:
+		r.Err = s.changeAuth(op.Auth, c)
 	case op.Txn != nil:
 		r.Txn, r.Err = s.write(op.Txn, at, answers)
 	case len(op.Tree) > 0:

@@ -2,6 +2,7 @@ package kv
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,11 +11,12 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
-// Op is one operation in the log. Exactly one field is set. The JSON names are permanent.
+// Op is one operation in the log. Exactly one field is set, apart from Epoch. The JSON names are permanent.
 type Op struct {
 	Txn  *pb.TxnRequest `json:"-"` // a put or a deletion is a transaction of one step
 	Tree znode.Ops      `json:"-"`
@@ -26,6 +28,10 @@ type Op struct {
 	Expire  *Expiry  `json:"expire,omitempty"`
 	Gone    int64    `json:"gone,omitempty"` // its node says that this guarded session has no process left
 	Load    *Load    `json:"load,omitempty"`
+
+	Auth *auth.Change `json:"auth,omitempty"`
+	// Epoch is the auth.State.Epoch in which the client's permissions were checked. In another epoch the operation is refused.
+	Epoch *uint64 `json:"epoch,omitempty"`
 }
 
 // Batch is one entry of the data lane: what one member's clients have asked since its last one.
@@ -39,12 +45,19 @@ const (
 	tagTxn  = 1 // protobuf
 	tagJSON = 2 // all others
 	tagTree = 3 // jute
+
+	tagCheckedTxn = 4 // the epoch as a varint, then protobuf
 )
 
 // Encode renders an operation for [EncodeBatch].
 func (op Op) Encode() ([]byte, error) {
 	if op.Txn != nil {
-		b := protowire.AppendVarint(append(make([]byte, 0, proto.Size(op.Txn)+6), tagTxn), uint64(proto.Size(op.Txn)))
+		tag, size, epoch := byte(tagTxn), proto.Size(op.Txn), make([]byte, 0, binary.MaxVarintLen64)
+		if op.Epoch != nil {
+			tag, epoch = tagCheckedTxn, protowire.AppendVarint(epoch, *op.Epoch)
+		}
+		size += len(epoch)
+		b := append(protowire.AppendVarint(append(make([]byte, 0, size+6), tag), uint64(size)), epoch...)
 		return proto.MarshalOptions{}.MarshalAppend(b, op.Txn)
 	}
 	if len(op.Tree) > 0 {
@@ -84,6 +97,13 @@ func DecodeBatch(b []byte) (Batch, error) {
 
 func decodeOp(tag byte, body []byte) (op Op, err error) {
 	switch tag {
+	case tagCheckedTxn:
+		epoch, n := protowire.ConsumeVarint(body)
+		if n < 0 {
+			return op, errCutShort
+		}
+		op.Epoch, body = &epoch, body[n:]
+		fallthrough
 	case tagTxn:
 		op.Txn = &pb.TxnRequest{}
 		return op, proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(body, op.Txn)

@@ -123,15 +123,24 @@ func Steps(r *pb.TxnRequest) func(yield func(*pb.RequestOp, Span) bool) {
 	}
 }
 
+// Compared yields the keys that a transaction and its nested transactions compare.
+func Compared(r *pb.TxnRequest) func(yield func(Span) bool) {
+	return func(yield func(Span) bool) {
+		walk(r, func(r *pb.TxnRequest) bool {
+			return !slices.ContainsFunc(r.Compare, func(c *pb.Compare) bool { return !yield(Span{c.Key, c.RangeEnd}) })
+		})
+	}
+}
+
 // Spans yields all keys that a transaction may compare, read or write.
 func Spans(r *pb.TxnRequest) func(yield func(Span) bool) {
 	return func(yield func(Span) bool) {
-		more := walk(r, func(r *pb.TxnRequest) bool {
-			return !slices.ContainsFunc(r.Compare, func(c *pb.Compare) bool { return !yield(Span{c.Key, c.RangeEnd}) })
-		})
-		if more {
-			Steps(r)(func(_ *pb.RequestOp, span Span) bool { return yield(span) })
+		for span := range Compared(r) {
+			if !yield(span) {
+				return
+			}
 		}
+		Steps(r)(func(_ *pb.RequestOp, span Span) bool { return yield(span) })
 	}
 }
 

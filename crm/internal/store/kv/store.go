@@ -7,6 +7,7 @@ import (
 	"github.com/tidwall/btree"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
@@ -39,6 +40,8 @@ type head struct {
 	Era       int   `json:"era,omitempty"`
 	Stamps    int64 `json:"stamps,omitempty"` // grants and keepalives so far
 	InUse     bool  `json:"in-use,omitempty"` // a batch has been applied
+
+	AuthState *auth.State `json:"auth,omitempty"` // see Store.Auth
 }
 
 // New is the store of a cluster in which no application has written.

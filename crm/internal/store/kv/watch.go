@@ -67,6 +67,7 @@ func (ws *Watches) Remove(w *Watch) {
 // Advance goes on to a later store, and wakes the watches for which that may have news.
 func (ws *Watches) Advance(s *Store) {
 	from := ws.store.Revision + 1
+	revoked := s.Auth().Epoch != ws.store.Auth().Epoch // each watch's permission must be checked again
 	if ws.store = s; ws.count == 0 {
 		return
 	}
@@ -83,7 +84,7 @@ func (ws *Watches) Advance(s *Store) {
 		}
 		return true
 	}
-	if from < s.Compacted { // after a snapshot or a leap, nobody knows what has changed
+	if revoked || from < s.Compacted { // after a snapshot or a leap, nobody knows what has changed
 		ws.bySpan.Visit(Prefix("").interval(), wake)
 		return
 	}

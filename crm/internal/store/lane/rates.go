@@ -30,7 +30,7 @@ func costOf(op kv.Op) cost {
 	}
 	if op.Txn == nil {
 		grants := op.Grant != nil && op.Grant.Guard == nil
-		return cost{free: !grants && op.Compact == nil && op.Revoke == 0, renews: op.Renew != 0, grows: grants, writes: 1}
+		return cost{free: !grants && op.Compact == nil && op.Auth == nil && op.Revoke == 0, renews: op.Renew != 0, grows: grants, writes: 1}
 	}
 	c := cost{writes: 1, bytes: proto.Size(op.Txn)}
 	for step, span := range kv.Steps(op.Txn) {

@@ -40,6 +40,7 @@ type Copy struct {
 	watching sync.Mutex
 	watches  *kv.Watches
 	changed  chan struct{} // nil: nobody waits
+	revoked  chan struct{}
 }
 
 // NewCopy is empty.
@@ -52,7 +53,7 @@ func NewCopy(log hclog.Logger) *Copy {
 // NewCopyOn leaves it to run when the work is done. The simulator has it done at once.
 func NewCopyOn(run func(work func()), log hclog.Logger) *Copy {
 	s := kv.New()
-	c := &Copy{log: log, run: run, tree: func([]znode.Step) {}, watches: kv.NewWatches(s)}
+	c := &Copy{log: log, run: run, tree: func([]znode.Step) {}, watches: kv.NewWatches(s), revoked: make(chan struct{})}
 	c.store.Store(s)
 	return c
 }
@@ -238,7 +239,10 @@ func (c *Copy) publish(s *kv.Store) {
 	}
 	c.watching.Lock()
 	defer c.watching.Unlock()
-	c.store.Store(s)
+	if before := c.store.Swap(s); before.Auth().Epoch != s.Auth().Epoch {
+		close(c.revoked)
+		c.revoked = make(chan struct{})
+	}
 	c.watches.Advance(s)
 	if c.changed != nil {
 		close(c.changed)
@@ -262,6 +266,13 @@ func (c *Copy) Changed() <-chan struct{} {
 		c.changed = make(chan struct{})
 	}
 	return c.changed
+}
+
+// Revoked is closed when a user may have lost access. Take it before checking permissions.
+func (c *Copy) Revoked() <-chan struct{} {
+	c.watching.Lock()
+	defer c.watching.Unlock()
+	return c.revoked
 }
 
 // Watches lends this node's watches to f, which must be quick. Their Wake is called under the same lock.

@@ -1,0 +1,30 @@
+package kv
+
+import (
+	"cmp"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+)
+
+// ErrAuthNeedsUpgrade refuses users and roles while the log format is too old for them.
+var ErrAuthNeedsUpgrade = status.Error(codes.FailedPrecondition, "the store cannot hold users and roles while a member runs release 0.3 or older: upgrade all nodes first")
+
+var noAuth auth.State
+
+// Auth returns the users and roles, and never nil.
+func (s *Store) Auth() *auth.State { return cmp.Or(s.AuthState, &noAuth) }
+
+func (s *Store) changeAuth(change *auth.Change, c Cluster) error {
+	if c.Format() < settings.ExtendedFormat {
+		return ErrAuthNeedsUpgrade
+	}
+	next, err := s.Auth().Apply(change)
+	if err == nil {
+		s.AuthState = next
+	}
+	return err
+}
