@@ -78,7 +78,7 @@ func TestSmallKeysEndAtTheQuota(t *testing.T) {
 		switch _, err := keys.Txn(t.Context(), txn); {
 		case err == nil:
 			taken += 100
-		case !strings.HasPrefix(status.Convert(err).Message(), "the store is full"):
+		case status.Convert(err).Message() != "etcdserver: mvcc: database space exceeded":
 			t.Fatal(err)
 		case firstRefusal == 0:
 			firstRefusal = time.Since(began)

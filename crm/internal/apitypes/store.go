@@ -22,6 +22,19 @@ type Store struct {
 	Tree   *StoreTree   `json:"zookeeper,omitempty"` // if its protocol is served, or was
 	Spaces []StoreSpace `json:"spaces,omitempty"`
 	Broken string       `json:"broken,omitempty"` // why this node's copy answers no client
+
+	MaxRequestSize int          `json:"max-request-size,omitempty"` // bytes
+	Shares         []StoreShare `json:"shares,omitempty"`
+}
+
+// StoreShare describes the largest holder of one limited resource of the store.
+type StoreShare struct {
+	Resource string `json:"resource"` // bytes, leases, watches, zookeeper-sessions, zookeeper-connections or zookeeper-watches
+	Holder   string `json:"holder"`
+	Held     int64  `json:"held"`
+	Allowed  int64  `json:"allowed"` // for this holder, given the use by the others
+	Total    int64  `json:"total"`   // held by all holders
+	Limit    int64  `json:"limit"`
 }
 
 // StoreSpace is the keys of one space of the coordination block.
@@ -46,6 +59,8 @@ func StoreError(err error) *Error {
 		return Errorf(Unknown, "the store did not answer in time: a write may still take effect")
 	case errors.Is(err, rpctypes.ErrGRPCCompacted):
 		return Errorf(NotApplicable, "the requested revision is no longer available: 'crm kv status' shows the oldest available revision")
+	case errors.Is(err, rpctypes.ErrGRPCNoSpace):
+		return Errorf(NotApplicable, "the store is full, or the key's space is: see 'crm kv status', and delete keys or raise the quota")
 	case errors.Is(err, rpctypes.ErrGRPCFutureRev):
 		return Errorf(NotApplicable, "the store has not reached that revision yet")
 	case errors.Is(err, rpctypes.ErrGRPCPermissionDenied):

@@ -7,11 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -40,8 +42,8 @@ func newPut(app *console.App) *cobra.Command {
 			if cmd.Flags().Changed("if-revision") {
 				r.Compare = []*pb.Compare{{Key: span.Key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: expected}}}
 			}
-			if len(span.Key) > kv.MaxKey || kv.Check(r) != nil {
-				return exit.Errorf(exit.Data, "the key is %d bytes long, and the value is %d bytes long; the limits are 1 KiB for a key and 1 MiB for a value", len(span.Key), len(value))
+			if err := checkSize(cmd.Context(), app, proto.Size(r)); err != nil {
+				return err
 			}
 			answer, err := ask(cmd.Context(), app, "kv/txn", r, &pb.TxnResponse{})
 			if err != nil {
@@ -56,6 +58,18 @@ func newPut(app *console.App) *cobra.Command {
 	cmd.Flags().StringVar(&file, "file", "", "take the value from this file, - for standard input")
 	cmd.Flags().Var(revisionFlag{&expected}, "if-revision", "write only if the key was last changed at this revision; 0 means that the key must not exist")
 	return cmd
+}
+
+// checkSize asks the daemon for its limit only if a request exceeds the default.
+func checkSize(ctx context.Context, app *console.App, size int) error {
+	if size <= settings.DefaultRequestLimit {
+		return nil
+	}
+	s, err := app.API().Store(ctx)
+	if err == nil && size > s.MaxRequestSize {
+		return exit.Errorf(exit.Data, "the key and value need %d bytes, which exceeds the store's max-request-size", size)
+	}
+	return err
 }
 
 // valueOf gives up on a file that is a pipe when it is interrupted.

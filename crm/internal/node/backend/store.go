@@ -6,6 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
 // StoreOf returns the applications' store of a backend, or nil if it has none.
@@ -16,7 +18,21 @@ func DescribeStore(b Backend) *apitypes.Store {
 	service := StoreOf(b)
 	s, in := service.Store(), service.Settings()
 	out := &apitypes.Store{Revision: s.Revision, Oldest: max(s.Compacted, 1), Keys: s.Len(), Leased: s.Leased(), Bytes: s.Bytes(), Quota: in.Whole().Quota, Sessions: s.SessionCount()}
-	service.Watches(func(all *kv.Watches) { out.Watches = all.Len() })
+	out.MaxRequestSize = in.RequestLimit()
+	addShare := func(resource string, u share.Usage) {
+		if u.Held > 0 {
+			out.Shares = append(out.Shares, apitypes.StoreShare{Resource: resource, Holder: u.Holder.String(), Held: u.Held, Allowed: u.Allowed(), Total: u.Total, Limit: u.Limit})
+		}
+	}
+	if in.HasTenants() {
+		addShare("bytes", s.QuotaUsage(in))
+	}
+	addShare("leases", s.LeaseUsage(in))
+	service.Watches(func(all *kv.Watches) {
+		out.Watches = all.Len()
+		addShare("watches", all.Held().Largest(in.WatchLimit()))
+	})
+	addShare("zookeeper-sessions", s.Tree.SessionHolders().Largest(znode.MaxSessions))
 	for _, space := range in.Spaces {
 		out.Spaces = append(out.Spaces, apitypes.StoreSpace{Prefix: space.Prefix, Bytes: s.Used(space.Prefix), Quota: space.Quota})
 	}
@@ -25,6 +41,8 @@ func DescribeStore(b Backend) *apitypes.Store {
 		if serves := ServicesOf(b).ZooKeeper; serves != nil {
 			stats := serves.ZooKeeper()
 			out.Tree.Connections, out.Tree.Watches = stats.Conns, stats.Watches
+			addShare("zookeeper-connections", stats.ConnUsage)
+			addShare("zookeeper-watches", stats.WatchUsage)
 		}
 	}
 	if err := service.Err(); err != nil {

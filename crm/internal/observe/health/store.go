@@ -9,9 +9,15 @@ import (
 // StoreFills is the code for the store, or one of its spaces, near its quota.
 const StoreFills finding.Code = "store-nearly-full"
 
+// StoreShareFills is the code for a holder near its share of one of the store's limits.
+const StoreShareFills finding.Code = "store-share-nearly-used"
+
 var storeCodes = []finding.Explanation{{
 	Code: StoreFills, Meaning: "The coordination store, or one of its spaces, has used 90% of its quota. At the quota, writes that add data are refused.",
 	Remedy: "Delete keys with 'crm kv del' or znodes with 'crm zk delete', or raise the quota in the coordination block. Both take effect immediately.",
+}, {
+	Code: StoreShareFills, Meaning: "An application has used 90% of its share of the store's bytes, leases, watches, sessions or connections, or all applications together have used 90% of the limit.",
+	Remedy: "Check the named holder for a leak, or raise quota, max-leases or max-watches in the coordination block.",
 }}
 
 // describeStore says nothing in a cluster without applications.
@@ -30,6 +36,11 @@ func (b *builder) fillingStore() {
 	fills := func(bytes, quota int64) bool { return quota > 0 && 10*bytes >= 9*quota }
 	if fills(s.Bytes, s.Quota) {
 		b.warn(StoreFills, "the store has used %d%% of %s; writes fail when it is full: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
+	}
+	for _, u := range s.Shares {
+		if fills(u.Held, u.Allowed) || fills(u.Total, u.Limit) {
+			b.warn(StoreShareFills, "the store is running out of %s for %s: %d of %d are in use", u.Resource, u.Holder, u.Held, u.Allowed)
+		}
 	}
 	for _, space := range s.Spaces {
 		if fills(space.Bytes, space.Quota) {

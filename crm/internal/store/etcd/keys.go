@@ -11,7 +11,7 @@ import (
 
 // Txn carries out a transaction. One without writes does not enter the log.
 func (s *Server) Txn(ctx context.Context, r *pb.TxnRequest) (answer *pb.TxnResponse, err error) {
-	if err := kv.Check(r); err != nil {
+	if err := kv.Check(r, s.store.Settings()); err != nil {
 		return nil, err
 	}
 	if kv.Writes(r) {
@@ -36,23 +36,25 @@ func (s *Server) read(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, e
 	if err = cmp.Or(s.store.Err(), err); err != nil {
 		return nil, err
 	}
-	if scans(r) { // its answer may be as large as the store, so only a few are made at a time
-		s.scans <- struct{}{}
-		defer func() { <-s.scans }()
-		if err := accountOf(ctx).awaitRoom(ctx, 0); err != nil {
-			return nil, err
-		}
+	start := firstRange(r)
+	if start == nil {
+		return a.store.Read(r)
 	}
-	return a.store.Read(r)
+	var answer *pb.TxnResponse
+	if err := s.scans.run(ctx, s.holderAt(a.holder(ctx), start), func() { answer, err = a.store.Read(r) }); err != nil {
+		return nil, err
+	}
+	return answer, err
 }
 
-func scans(r *pb.TxnRequest) bool {
+// firstRange returns the start of the first key range in a transaction, or nil if it uses only single keys.
+func firstRange(r *pb.TxnRequest) []byte {
 	for span := range kv.Spans(r) {
 		if len(span.End) > 0 {
-			return true
+			return span.Key
 		}
 	}
-	return false
+	return nil
 }
 
 // serializable says whether a reader has asked for this node's copy, however old.

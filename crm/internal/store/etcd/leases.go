@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
 // LeaseGrant begins a session.
@@ -21,6 +22,9 @@ func (s *Server) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.L
 		return nil, err
 	}
 	session := &kv.Session{ID: r.ID, TTL: r.TTL, Node: s.store.Log.View().SelfName, Client: a.Owner()}
+	if s.store.Log.View().Format >= settings.ExtendedFormat {
+		session.Holder = a.holder(ctx)
+	}
 	if session.ID == 0 {
 		session.ID = 1 + rand.Int64N(math.MaxInt64)
 	}

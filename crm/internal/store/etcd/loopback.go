@@ -30,7 +30,7 @@ const (
 func (s *Server) Serve(ctx context.Context, l net.Listener) {
 	l = netutil.LimitListener(l, sockets.Share(4, maxConnections))
 	binary, text := handover.New(), handover.New()
-	g := s.newGRPC(grpc.ConnectionTimeout(greetingTime), grpc.MaxConcurrentStreams(maxWatches), grpc.NumStreamWorkers(uint32(32*runtime.GOMAXPROCS(0))), grpc.WaitForHandlers(true))
+	g := s.newGRPC(grpc.ConnectionTimeout(greetingTime), grpc.MaxConcurrentStreams(maxStreams), grpc.NumStreamWorkers(uint32(32*runtime.GOMAXPROCS(0))), grpc.WaitForHandlers(true))
 	h := &http.Server{Handler: http.HandlerFunc(s.answerLocal), ReadHeaderTimeout: greetingTime, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10}
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -28,6 +29,8 @@ const (
 type memory struct {
 	turn chan struct{} // one value: somebody looks for room
 
+	allPending atomic.Int64 // sum of the accounts' pending bytes
+
 	mu       sync.Mutex
 	held     int
 	accounts map[*account]bool
@@ -38,6 +41,7 @@ type account struct {
 	*memory
 	in, out int // bytes since its last whole message; bytes of answers that are not written yet
 	abort   func()
+	pending atomic.Int64 // bytes of unanswered writes
 }
 
 func (m *memory) open(abort func()) *account {
@@ -108,8 +112,9 @@ func (m *memory) closeLargest() {
 // read does not wait while the account is mostly answers: those leave only when the client's window updates are read.
 func (a *account) read(from io.Reader, b []byte) (int, error) {
 	a.mu.Lock()
-	answering := a.out > a.in
+	answering, partial := a.out > a.in, a.in
 	a.mu.Unlock()
+	a.awaitWrites(partial)
 	if !answering {
 		_ = a.awaitRoom(context.Background(), 0) // it ends in time
 	}
@@ -166,7 +171,10 @@ func accountOf(ctx context.Context) *account {
 func accountCall(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	a := accountOf(ctx)
 	a.received()
+	size := pendingSize(request)
+	a.addPending(size)
 	answer, err := handle(ctx, request)
+	a.addPending(-size)
 	if err != nil {
 		return nil, err
 	}

@@ -171,7 +171,7 @@ func (s *Server) propose(ctx context.Context, op kv.Op, permitted rule) func(con
 	if callerOf(ctx).Public && (a.store.AuthState != nil || s.store.Log.View().Format >= settings.ExtendedFormat) {
 		op.Epoch = &a.store.Auth().Epoch
 	}
-	wait := s.store.Begin(op)
+	wait := s.store.BeginFor(a.holder(ctx), op)
 	return func(ctx context.Context) kv.Result {
 		result := wait(ctx)
 		if errors.Is(result.Err, rpctypes.ErrGRPCAuthOldRevision) {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
 // Version is the release of etcd whose API is served. Clients choose features by it.
@@ -37,13 +38,13 @@ type Server struct {
 	store  *replica.Service
 	memory *memory
 	logins *logins
-	scans  chan struct{}       // one value for each range that is being read
+	scans  *scanSlots
 	shared func() *grpc.Server // for Answer; a node without clients never makes it
 }
 
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service) *Server {
-	s := &Server{store: store, Names: http.NotFoundHandler(), memory: &memory{turn: make(chan struct{}, 1), accounts: map[*account]bool{}}, scans: make(chan struct{}, 2)}
+	s := &Server{store: store, Names: http.NotFoundHandler(), memory: &memory{turn: make(chan struct{}, 1), accounts: map[*account]bool{}}, scans: newScanSlots()}
 	s.logins = newLogins()
 	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })
 	return s
@@ -116,8 +117,8 @@ func notServed(what string) error {
 	return status.Errorf(codes.Unimplemented, "Holdfast does not serve %.80s: it supports keys, watches and leases; use 'crm' to manage members, permissions and backups", strings.TrimPrefix(what, "/"))
 }
 
-// maxMessage leaves room above a request's limit, so that one a little too large gets etcd's error.
-const maxMessage = 2 * kv.MaxRequest
+// maxMessage allows the largest configurable request, because the setting can change while a server runs. [kv.Check] applies the setting.
+const maxMessage = settings.MaxRequestLimit + kv.MessageOverhead
 
 func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 	g := grpc.NewServer(append(options,

@@ -133,12 +133,14 @@ func TestRequestsBeyondALimit(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	c := connect(t, newCluster(t, 1, settings.Coordination{})[0].Address)
-	must(c.Put(ctx, strings.Repeat("k", 1<<10), strings.Repeat(".", 1<<20)))
+	must(c.Put(ctx, strings.Repeat("k", 100_000), strings.Repeat(".", 1_400_000)))
+	if left := must(c.TimeToLive(ctx, must(c.Grant(ctx, 9_000_000_000)).ID)).TTL; left < 8_999_999_000 {
+		t.Errorf("the longest lease has %d s left", left)
+	}
 	for want, try := range map[string]func() (any, error){
-		"the key is 1048576 bytes long, but the limit is 1024 bytes": func() (any, error) { return c.Put(ctx, strings.Repeat("k", 1<<20), "") },
 		"request is too large": func() (any, error) { return c.Put(ctx, "a", strings.Repeat(".", 3<<19)) },
 		"larger than max":      func() (any, error) { return c.Put(ctx, "a", strings.Repeat(".", 4<<20)) },
-		"too large lease TTL":  func() (any, error) { return c.Grant(ctx, 86401) },
+		"too large lease TTL":  func() (any, error) { return c.Grant(ctx, 9_000_000_001) },
 		"does not serve etcdserverpb.Cluster/MemberRemove": func() (any, error) { return c.MemberRemove(ctx, 1) },
 	} {
 		if _, err := try(); err == nil || !strings.Contains(err.Error(), want) {
@@ -171,7 +173,7 @@ func TestJSON(t *testing.T) {
 		{"/v3/kv/lease/revoke", `{"ID": 6}`, 404, `"code":5,"error":"etcdserver: requested lease not found"`},
 		{"/v3/kv/put", `{"key": "YQ=`, 400, `cannot parse the request`},
 		{"/v3/kv/put", `{"key": "/plain text"}`, 400, `base64`},
-		{"/v3/kv/put", `{"key": "` + strings.Repeat("A", 5<<20) + `"}`, 400, `too large`},
+		{"/v3/kv/put", `{"key": "` + strings.Repeat("A", 5<<19) + `"}`, 400, `too large`},
 		{"/v2/keys/a", ``, 501, `does not serve`},
 		{"/version", ``, 200, `"etcdcluster":"3.6.0"`},
 	} {

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	maxWatches = 10_000 // on one node
+	maxStreams = 10_000 // on one connection; further calls wait
 	noWatch    = -1     // the id in an answer that is for no single watch
 
-	// progressEvery is well below the history's ten minutes, so that a quiet watch can resume on another node.
+	// progressEvery is well below the usual intervals of compaction, so that a quiet watch can resume on another node.
 	progressEvery = 30 * time.Second
 	// leaderEvery is how often a stream that asks for it looks for a leader. It ends after two misses.
 	leaderEvery = time.Second
@@ -113,10 +113,16 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 			ws.notifier <- struct{}{}
 		}
 	}
-	revision, refusal := ws.store.Store().Revision, ws.refusal(w)
+	a, denied := ws.authorize(ws.stream.Context(), mayRead(w.Span))
+	revision, refusal := ws.store.Store().Revision, ws.refusal(w, denied)
+	w.Holder = ws.holderAt(a.holder(ws.stream.Context()), w.Span.Key)
+	if refusal == "" {
+		w.From = ws.resume(w)
+	}
+	limit := ws.store.Settings().WatchLimit()
 	ws.store.Watches(func(all *kv.Watches) {
-		if refusal == "" && all.Len() >= maxWatches {
-			refusal = fmt.Sprintf("this node has reached the limit of %d watches", maxWatches)
+		if usage := all.Held().Of(w.Holder, limit); refusal == "" && !usage.Fits(w.Weight()) {
+			refusal = fmt.Sprintf("the limit of %d watches for %s on this node is reached: cancel watches, or raise max-watches", usage.Allowed(), w.Holder)
 		} else if refusal == "" {
 			revision = all.Add(&w.Watch)
 			w.Wake()
@@ -135,17 +141,24 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 	return ws.stream.Send(&pb.WatchResponse{Header: ws.header(revision), WatchId: w.id, Created: true})
 }
 
+// resume returns the revision to which a watch that is not idle can skip. The search runs outside the lock of the watches, which writes need.
+func (ws *watchStream) resume(w *watch) int64 {
+	from := w.From
+	if ws.store.Store().FarBehind(from) {
+		_ = ws.scans.run(ws.stream.Context(), w.Holder, func() { from = ws.store.Store().Resume(w.Span, from) }) // fails only if the stream is closed
+	}
+	return from
+}
+
 // refusal says why a watch is not made, or "".
-func (ws *watchStream) refusal(w *watch) string {
-	switch _, denied := ws.authorize(ws.stream.Context(), mayRead(w.Span)); {
+func (ws *watchStream) refusal(w *watch, denied error) string {
+	switch {
 	case ws.store.Err() != nil:
 		return ws.store.Err().Error()
 	case denied != nil:
 		return denied.Error()
 	case !w.Span.Has(w.Span.Key):
 		return "mvcc: watcher range is empty"
-	case len(w.Span.Key) > kv.MaxKey || len(w.Span.End) > kv.MaxKey+1:
-		return fmt.Sprintf("a key can have at most %d bytes", kv.MaxKey)
 	case w.From < 0:
 		return rpctypes.ErrCompacted.Error()
 	case w.id != 0 && ws.watches[w.id] != nil:
@@ -181,6 +194,15 @@ func (ws *watchStream) deliver() (revision int64, err error) {
 				revision = 0
 			}
 		})
+		if news.Compacted != 0 {
+			if from := ws.resume(w); from > w.From {
+				ws.store.Watches(func(*kv.Watches) {
+					w.From, revision = from, 0
+					w.Wake()
+				})
+				continue
+			}
+		}
 		if err := ws.send(w, news); err != nil {
 			return 0, err
 		}
@@ -198,7 +220,7 @@ func (ws *watchStream) send(w *watch, news kv.News) error {
 	for events := news.Events; len(events) > 0; {
 		n := len(events)
 		if w.fragment {
-			n = fragment(events)
+			n = fragment(events, int64(ws.store.Settings().RequestLimit()))
 		}
 		if err := ws.stream.Send(&pb.WatchResponse{Header: ws.header(news.Revision), WatchId: w.id, Events: events[:n], Fragment: n < len(events)}); err != nil {
 			return err
@@ -209,10 +231,10 @@ func (ws *watchStream) send(w *watch, news kv.News) error {
 }
 
 // fragment is how many events go into one message, for a client that takes them in pieces.
-func fragment(events []*mvccpb.Event) int {
+func fragment(events []*mvccpb.Event, limit int64) int {
 	var bytes int64
 	for i, e := range events {
-		if bytes += kv.Size(e.Kv) + kv.Size(e.PrevKv) + int64(len(e.Kv.Key)); i > 0 && bytes > kv.MaxRequest {
+		if bytes += kv.Size(e.Kv) + kv.Size(e.PrevKv) + int64(len(e.Kv.Key)); i > 0 && bytes > limit {
 			return i
 		}
 	}

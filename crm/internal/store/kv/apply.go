@@ -68,7 +68,7 @@ func (s *Store) Follow(at int64, c Cluster) *Store {
 
 func (s *Store) begin(at int64, c Cluster) *Store {
 	next := s.successor()
-	next.InUse = true
+	next.InUse, next.extended = true, c.Format() >= settings.ExtendedFormat
 	next.divide(c.Settings())
 	if era := c.Era(); era > next.Era {
 		next.Era = era

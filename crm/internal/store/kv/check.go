@@ -8,33 +8,42 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
-// Limits of one request.
+// Limits of log format 9, which still determine how its entries are applied.
 const (
-	MaxKey     = 1 << 10
+	MaxKey     = 1 << 10       // also limits the name of a guarded lock
 	MaxRequest = 1<<20 + 4<<10 // a value of 1 MiB with its key
-	MaxSteps   = 128           // in a branch of a transaction, with those around it
-
-	maxParts = 4096 // comparisons and steps of all branches together
 )
 
-// Check refuses a transaction that no store would take. The log holds only those that have passed.
-func Check(r *pb.TxnRequest) error {
-	if proto.Size(r) > MaxRequest {
+// MessageOverhead is the number of bytes by which etcd's limit on a gRPC message exceeds its limit on a write.
+const MessageOverhead = 512 << 10
+
+// maxDepth limits nesting even if max-txn-ops is raised, so that every member can decode the log entry.
+const maxDepth = 256
+
+// Check refuses a transaction that is invalid or exceeds the configured limits. The log holds only those that have passed.
+func Check(r *pb.TxnRequest, c *settings.Coordination) error {
+	switch size, limit := proto.Size(r), c.RequestLimit(); {
+	case size > limit+MessageOverhead:
+		return status.Errorf(codes.ResourceExhausted, "grpc: received message larger than max (%d vs. %d)", size, limit+MessageOverhead)
+	case size > limit && Writes(r):
 		return rpctypes.ErrGRPCRequestTooLarge
 	}
-	parts := 0
-	if err := checkSteps(r, MaxSteps, &parts); err != nil {
+	if err := checkSteps(r, c.TxnLimit(), 0); err != nil {
 		return err
+	}
+	if len(r.Success) == 1 && len(r.Failure) == 0 && r.Success[0].GetRequestTxn() == nil {
+		return nil
 	}
 	_, err := writesOf(r)
 	return err
 }
 
-func checkSteps(r *pb.TxnRequest, room int, parts *int) error {
-	room -= max(len(r.Compare), len(r.Success), len(r.Failure))
-	if *parts += len(r.Compare) + len(r.Success) + len(r.Failure); room < 0 || *parts > maxParts {
+func checkSteps(r *pb.TxnRequest, room, depth int) error {
+	if room -= max(len(r.Compare), len(r.Success), len(r.Failure)); room < 0 || depth > maxDepth {
 		return rpctypes.ErrGRPCTooManyOps
 	}
 	if slices.ContainsFunc(r.Compare, func(c *pb.Compare) bool { return len(c.Key) == 0 }) {
@@ -43,7 +52,7 @@ func checkSteps(r *pb.TxnRequest, room int, parts *int) error {
 	for _, step := range slices.Concat(r.Success, r.Failure) {
 		err := checkStep(step)
 		if inner := step.GetRequestTxn(); inner != nil {
-			err = checkSteps(inner, room, parts)
+			err = checkSteps(inner, room, depth+1)
 		}
 		if err != nil {
 			return err
@@ -61,8 +70,6 @@ func checkStep(step *pb.RequestOp) error {
 		return rpctypes.ErrGRPCEmptyKey
 	case sortTargets[get.GetSortTarget()] == nil, pb.RangeRequest_SortOrder_name[int32(get.GetSortOrder())] == "":
 		return rpctypes.ErrGRPCInvalidSortOption
-	case len(put.GetKey()) > MaxKey:
-		return status.Errorf(codes.InvalidArgument, "the key is %d bytes long, but the limit is %d bytes", len(put.Key), MaxKey)
 	case put.GetIgnoreValue() && len(put.Value) > 0:
 		return rpctypes.ErrGRPCValueProvided
 	case put.GetIgnoreLease() && put.Lease != 0:
@@ -80,37 +87,6 @@ func spanOf(step *pb.RequestOp) Span {
 		return Span{step.RequestDeleteRange.GetKey(), step.RequestDeleteRange.GetRangeEnd()}
 	}
 	return Span{Key: step.GetRequestPut().GetKey()}
-}
-
-// written is a put or a deletion that may happen.
-type written struct {
-	Span
-	put bool
-}
-
-// writesOf lists the writes of both branches. A key has one version in a revision, so it refuses
-// a put of a key that another step of the same branch puts or deletes.
-func writesOf(r *pb.TxnRequest) (all []written, err error) {
-	for _, steps := range [][]*pb.RequestOp{r.Success, r.Failure} {
-		first := len(all)
-		for _, step := range steps {
-			var own []written
-			if inner := step.GetRequestTxn(); inner != nil {
-				if own, err = writesOf(inner); err != nil {
-					return nil, err
-				}
-			} else if step.GetRequestRange() == nil {
-				own = []written{{spanOf(step), step.GetRequestPut() != nil}}
-			}
-			for _, a := range own {
-				if slices.ContainsFunc(all[first:], func(b written) bool { return a.put && b.Has(a.Key) || b.put && a.Has(b.Key) }) {
-					return nil, rpctypes.ErrGRPCDuplicateKey
-				}
-			}
-			all = append(all, own...)
-		}
-	}
-	return all, nil
 }
 
 // Steps yields the ranges, puts and deletions of all branches, with their keys.

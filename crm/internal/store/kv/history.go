@@ -2,7 +2,8 @@ package kv
 
 import (
 	"bytes"
-	"maps"
+	"cmp"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -17,9 +18,10 @@ type Change struct {
 	At   int64
 
 	total int64 // memory that all changes up to this one have kept from being freed
+	puts  int   // length of the run of puts that ends with this change; 0 for a deletion
 }
 
-// The history keeps this much, and up to a quarter of the quota.
+// In log format 9, the history keeps this much, and up to a quarter of the quota.
 const (
 	keepTime    = 10 * time.Minute
 	keepChanges = 100_000
@@ -35,7 +37,10 @@ func (s *Store) record(k *Key, at int64) (prev *Key) {
 func (s *Store) remember(c Change) {
 	c.total = Size(c.Prev) + keyCost/4
 	if n := len(s.past); n > 0 {
-		c.total += s.past[n-1].total
+		c.total, c.puts = c.total+s.past[n-1].total, s.past[n-1].puts
+	}
+	if c.puts++; c.Key.Version == 0 {
+		c.puts = 0
 	}
 	s.past = append(s.past, c)
 }
@@ -48,18 +53,42 @@ func (s *Store) Since(revision int64) []Change {
 // trim drops the history up to the last revision that is beyond a limit. That one stays, so that
 // the store can still be read as it was when the oldest wanted change came.
 func (s *Store) trim(now int64) {
-	n, most := len(s.past), s.spaces.Whole().Quota/4
+	n, limits := len(s.past), s.historyLimits()
 	wanted := sort.Search(n, func(i int) bool {
-		return n-i <= keepChanges && s.past[n-1].total-s.past[i].total <= most && now-s.past[i].At <= keepTime.Milliseconds()
+		size := s.past[n-1].total - s.past[i].total + int64(n-1-i)*limits.overhead
+		return n-i <= limits.changes && size <= limits.bytes && now-s.past[i].At <= limits.age
 	})
 	if wanted == 0 {
 		return
 	}
 	oldest := s.past[wanted-1].Key.ModRevision
-	if oldest < s.past[n-1].Key.ModRevision && changes(s.Since(oldest)).bytes() > 2*most+2*MaxRequest { // a vast deletion
+	if oldest < s.past[n-1].Key.ModRevision && changes(s.Since(oldest)).bytes() > limits.bytes+limits.excess { // a vast deletion
 		oldest++
 	}
+	if s.extended {
+		s.summarizeBefore(oldest)
+	}
 	s.dropBefore(oldest)
+}
+
+type historyLimits struct {
+	changes  int
+	age      int64 // milliseconds
+	bytes    int64
+	overhead int64 // bytes added for each change, for deletion markers and the array's spare capacity
+	excess   int64 // bytes by which the oldest revision may exceed the limit
+}
+
+// historyLimits gives the history a quarter of the quota, plus the part of the quota that is unused.
+func (s *Store) historyLimits() historyLimits {
+	quota := s.spaces.Whole().Quota
+	if !s.extended {
+		return historyLimits{changes: keepChanges, age: keepTime.Milliseconds(), bytes: quota / 4, excess: quota/4 + 2*MaxRequest}
+	}
+	return historyLimits{
+		changes: math.MaxInt, age: cmp.Or(1000*s.spaces.History, math.MaxInt64),
+		bytes: quota/4 + max(0, quota-s.Bytes()-s.loading.Bytes), overhead: keyCost / 2, excess: 2 * int64(s.spaces.RequestLimit()),
+	}
 }
 
 func (s *Store) dropBefore(revision int64) {
@@ -67,7 +96,7 @@ func (s *Store) dropBefore(revision int64) {
 	s.dropped += s.past[:len(s.past)-len(kept)].bytes()
 	// The array holds on to what is cut off its front, until it is replaced.
 	if s.dropped > s.spaces.Whole().Quota/16 {
-		kept, s.dropped = slices.Clone(kept), 0
+		kept, s.dropped = append(make([]Change, 0, len(kept)+len(kept)/8), kept...), 0
 	}
 	s.past, s.Compacted = kept, revision
 }
@@ -84,25 +113,35 @@ func (c changes) bytes() int64 {
 
 func (s *Store) compact(revision int64) error {
 	switch {
-	case revision <= s.Compacted:
+	case revision <= s.compactedExplicitly():
 		return rpctypes.ErrGRPCCompacted
 	case revision > s.Revision:
 		return rpctypes.ErrGRPCFutureRev
+	case revision < s.Compacted: // already trimmed, which the client cannot know
+		s.Trimmed.From = revision
+	default:
+		s.Trimmed = trimmed{}
+		s.dropBefore(revision)
 	}
-	s.dropBefore(revision)
 	return nil
 }
 
 // keysAt yields the keys of a span as they were at a revision that the history reaches: the
 // present ones, with all later changes undone.
 func (s *Store) keysAt(span Span, revision int64) func(yield func(*Key) bool) {
-	then := map[string]*Key{}
-	for _, c := range slices.Backward(s.Since(revision + 1)) {
-		if span.Has(c.Key.Key) {
-			then[string(c.Key.Key)] = c.Prev
+	if len(span.End) == 0 {
+		if k := s.Get(span.Key); k != nil && k.ModRevision <= revision {
+			return s.Keys(span)
 		}
 	}
-	undone := slices.DeleteFunc(slices.Collect(maps.Values(then)), func(k *Key) bool { return k == nil })
+	var undone []*Key
+	for _, c := range s.Since(revision + 1) {
+		if c.Prev != nil && c.Prev.ModRevision <= revision && span.Has(c.Prev.Key) { // the key's first change after the revision
+			if undone = append(undone, c.Prev); len(span.End) == 0 {
+				break
+			}
+		}
+	}
 	slices.SortFunc(undone, func(a, b *Key) int { return bytes.Compare(a.Key, b.Key) })
 	return func(yield func(*Key) bool) {
 		for k := range s.Keys(span) {

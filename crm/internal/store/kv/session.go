@@ -4,11 +4,16 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 )
 
 // Limits of sessions.
 const (
-	MinTTL      = 2 // seconds; a shorter one is raised to it, since an election may take as long
+	MinTTL      = 2             // seconds; a shorter one is raised to it, since an election may take as long
+	MaxLeaseTTL = 9_000_000_000 // as in etcd
+
+	// These two limit guarded sessions, and in log format 9 all sessions.
 	MaxTTL      = 24 * 60 * 60
 	MaxSessions = 10_000
 )
@@ -20,6 +25,8 @@ type Session struct {
 	Node   string `json:"node,omitempty"`   // through which it was granted
 	Client string `json:"client,omitempty"` // the certificate that has asked for it, if any
 	Guard  *Guard `json:"guard,omitempty"`
+
+	Holder share.Holder `json:"holder,omitzero"` // needs settings.ExtendedFormat
 
 	// The store sets these.
 	Since  int64 `json:"since,omitempty"`  // Unix milliseconds
@@ -60,12 +67,14 @@ func (s *Store) Attached(id int64) (keys []*Key) {
 }
 
 func (s *Store) grant(session Session, at int64, c Cluster) (*Session, error) {
-	switch {
-	case session.TTL > MaxTTL:
+	switch leases := s.leases.Of(session.holder(), s.spaces.LeaseLimit()); {
+	case session.TTL > MaxLeaseTTL, !s.extended && session.TTL > MaxTTL:
 		return nil, rpctypes.ErrGRPCLeaseTTLTooLarge
 	case session.ID == 0 || s.Session(session.ID) != nil:
 		return nil, rpctypes.ErrGRPCLeaseExist
-	case s.sessions.Len() >= MaxSessions:
+	case s.extended && session.Guard == nil && !leases.Fits(1):
+		return nil, status.Errorf(codes.ResourceExhausted, "the limit of %d leases for %s is reached: revoke leases, or raise max-leases", leases.Allowed(), leases.Holder)
+	case !s.extended && s.sessions.Len() >= MaxSessions, session.Guard != nil && s.guards >= MaxSessions:
 		return nil, status.Errorf(codes.ResourceExhausted, "the store has reached the limit of %d sessions", MaxSessions)
 	}
 	session.TTL, session.Since, session.Ending = max(session.TTL, MinTTL), at, false
@@ -74,6 +83,7 @@ func (s *Store) grant(session Session, at int64, c Cluster) (*Session, error) {
 			return nil, err
 		}
 	}
+	s.countSession(&session, 1)
 	return s.stamp(session), nil
 }
 
@@ -122,4 +132,5 @@ func (s *Store) revoke(id, at int64) error {
 func (s *Store) end(session *Session, at int64) {
 	s.erase(s.Attached(session.ID), s.Revision+1, at)
 	s.sessions.Delete(session)
+	s.countSession(session, -1)
 }

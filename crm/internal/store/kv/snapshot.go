@@ -125,6 +125,7 @@ func ReadSnapshot(from io.Reader, size int64, replaced *Store) (*Store, error) {
 	s.head = sum.head
 	for _, session := range sum.Sessions {
 		s.sessions.Set(session)
+		s.countSession(session, 1)
 	}
 	return s, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
 
@@ -31,6 +32,11 @@ type Store struct {
 	bytes  int64                  // of all keys, see Size
 	spaces *settings.Coordination // by which within is counted
 	within []int64                // bytes in each of its spaces
+
+	extended   bool         // the entry being applied has at least settings.ExtendedFormat
+	guards     int64        // number of guarded sessions
+	leases     share.Ledger // the other sessions
+	ownsLeases bool         // leases is not shared with the previous store
 }
 
 // head is the numbers of a store.
@@ -42,6 +48,7 @@ type head struct {
 	InUse     bool  `json:"in-use,omitempty"` // a batch has been applied
 
 	AuthState *auth.State `json:"auth,omitempty"` // see Store.Auth
+	Trimmed   trimmed     `json:"trimmed,omitzero"`
 }
 
 // New is the store of a cluster in which no application has written.
@@ -63,7 +70,7 @@ func New() *Store {
 func (s *Store) successor() *Store {
 	next := *s
 	next.keys, next.attached, next.sessions, next.within = s.keys.Copy(), s.attached.Copy(), s.sessions.Copy(), slices.Clone(s.within)
-	next.Steps = nil
+	next.Steps, next.ownsLeases = nil, false
 	return &next
 }
 

@@ -115,7 +115,7 @@ func TestHistoryWatchesAndSnapshotsAgreeWithATwin(t *testing.T) {
 		return rapid.SampledFrom([]Span{{Key: []byte(key)}, Prefix(key), {[]byte(key), []byte{0}}, Prefix("")}).Draw(t, "span")
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		b, tw := newBench(t, settings.Coordination{Limits: settings.Limits{Quota: 8 << 10}}), twin{{}, {}}
+		b, tw := newBench(t, settings.Coordination{Limits: settings.Limits{Quota: 8 << 10}, Capacity: settings.Capacity{History: 200}}), twin{{}, {}}
 		watches, watchers := NewWatches(b.Store), []*watcher{}
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
@@ -148,6 +148,16 @@ func TestHistoryWatchesAndSnapshotsAgreeWithATwin(t *testing.T) {
 				w.Watch = Watch{Span: spans.Draw(t, "span"), From: w.start, Previous: true, Wake: func() { w.woken = true }}
 				watches.Add(&w.Watch)
 				watchers = append(watchers, w)
+			},
+			"resume": func(t *rapid.T) {
+				span := spans.Draw(t, "span")
+				for from := int64(1); from <= b.Revision; from++ {
+					next, want := b.Resume(span, from), tw.events(span, from)
+					quiet := len(want) <= len(tw.events(span, b.Compacted))
+					if !slices.Equal(tw.events(span, next), want) || quiet && next < b.Compacted {
+						t.Fatalf("a watch from %d resumes at %d, and should see %v", from, next, want)
+					}
+				}
 			},
 			"deliver": func(t *rapid.T) {
 				watches.Advance(b.Store)
@@ -187,7 +197,7 @@ func (w *watcher) deliver(t *rapid.T, watches *Watches, tw twin) (ended bool) {
 }
 
 func TestAQuietWatchOutlivesTheHistoryAndALateOneEnds(t *testing.T) {
-	b := newBench(t, settings.Coordination{})
+	b := newBench(t, settings.Coordination{Capacity: settings.Capacity{History: 600}})
 	watches, quiet, late := NewWatches(b.Store), &Watch{Span: Prefix("quiet"), Wake: func() {}}, &Watch{Span: Prefix(""), Wake: func() {}}
 	watches.Add(quiet)
 	watches.Add(late)
@@ -220,11 +230,15 @@ func TestAFullStoreShrinksAndIsUsableAtOnce(t *testing.T) {
 	b.do(put("other", large))
 }
 
-func TestTheHistoryStaysWithinAQuarterOfTheQuota(t *testing.T) {
+func TestTheHistoryYieldsToKeys(t *testing.T) {
 	b := newBench(t, settings.Coordination{Limits: settings.Limits{Quota: 1 << 20}})
 	for range 1000 {
 		b.do(put("key", strings.Repeat(".", 10<<10)))
 	}
+	if kept := b.Revision - b.Compacted; kept < 120 || kept > 128 {
+		t.Errorf("%d versions of 10 KiB are kept in a nearly empty store", kept)
+	}
+	b.do(put("large", strings.Repeat(".", 1013<<10)))
 	if kept := b.Revision - b.Compacted; kept < 20 || kept > 26 {
 		t.Errorf("%d versions of 10 KiB are kept", kept)
 	}
@@ -298,7 +312,7 @@ func FuzzBatchesAndSnapshots(f *testing.F) {
 			s = New()
 		}
 		batch, _ := DecodeBatch(data)
-		batch.Ops = slices.DeleteFunc(batch.Ops, func(op Op) bool { return op.Txn != nil && Check(op.Txn) != nil })
+		batch.Ops = slices.DeleteFunc(batch.Ops, func(op Op) bool { return op.Txn != nil && Check(op.Txn, b.settings) != nil })
 		if _, results := s.Apply(batch, around{b}, true); len(results) != len(batch.Ops) {
 			t.Errorf("%d results for %d operations", len(results), len(batch.Ops))
 		}

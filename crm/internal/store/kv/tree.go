@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -22,10 +23,10 @@ func (s *Store) step(step znode.Step) {
 
 // applyToTree returns the last step.
 func (s *Store) applyToTree(ops znode.Ops, at int64, c Cluster) *znode.Step {
-	env := znode.Env{At: at, Dead: c.Dead, Closed: s.loading.Import}
+	env := znode.Env{At: at, Dead: c.Dead, Closed: s.loading.Import, Shares: s.extended}
 	s.Steps = slices.Grow(s.Steps, len(ops))
 	for i := range ops {
-		env.Room = s.spaces.Whole().Quota - s.Bytes()
+		env.Room = s.roomFor(share.ZooKeeper, s.Tree.Bytes())
 		s.step(s.Tree.Apply(&ops[i], env))
 	}
 	return &s.Steps[len(s.Steps)-1]

@@ -3,6 +3,8 @@ package kv
 import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/pkg/v3/adt"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 )
 
 // Watch is a cursor on the history. Nothing is queued for it, so one that is never read costs
@@ -13,6 +15,7 @@ type Watch struct {
 	Previous            bool  // events carry the version before
 	NoPuts, NoDeletions bool
 	Wake                func() // called when [Watches.Next] has news for it
+	Holder              share.Holder
 
 	idle bool // nothing from From on matches, up to the revision of Watches
 }
@@ -22,13 +25,22 @@ type Watches struct {
 	store  *Store
 	bySpan adt.IntervalTree // of map[*Watch]bool
 	count  int
+	held   *share.Ledger
 }
 
 // NewWatches begins at a store.
-func NewWatches(s *Store) *Watches { return &Watches{store: s, bySpan: adt.NewIntervalTree()} }
+func NewWatches(s *Store) *Watches {
+	return &Watches{store: s, bySpan: adt.NewIntervalTree(), held: &share.Ledger{}}
+}
 
 // Len is the number of watches.
 func (ws *Watches) Len() int { return ws.count }
+
+// Held returns the weight of the watches by holder.
+func (ws *Watches) Held() *share.Ledger { return ws.held }
+
+// Weight returns the amount that a watch counts towards the limit. Each KiB of its keys counts as another watch.
+func (w *Watch) Weight() int64 { return int64(1 + (len(w.Span.Key)+len(w.Span.End))>>10) }
 
 func (s Span) interval() adt.Interval {
 	switch {
@@ -52,6 +64,7 @@ func (ws *Watches) Add(w *Watch) int64 {
 		ws.bySpan.Insert(w.Span.interval(), map[*Watch]bool{w: true})
 	}
 	ws.count++
+	ws.held.Add(w.Holder, w.Weight())
 	return ws.store.Revision
 }
 
@@ -62,6 +75,7 @@ func (ws *Watches) Remove(w *Watch) {
 		ws.bySpan.Delete(w.Span.interval())
 	}
 	ws.count--
+	ws.held.Add(w.Holder, -w.Weight())
 }
 
 // Advance goes on to a later store, and wakes the watches for which that may have news.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -181,5 +182,24 @@ func TestABusyMemberStarvesNoOther(t *testing.T) {
 	}
 	if small != 1000 || bytes > 12*(4<<20) {
 		t.Errorf("%d of 1,000 small writes and %d bytes got through", small, bytes)
+	}
+}
+
+func TestABacklogDoesNotDelayOtherHolders(t *testing.T) {
+	for size, count := range map[int]int{1: 30_000, 1 << 20: 5} {
+		var q Queue[string]
+		for range count {
+			r, _ := NewRequest(put("a", size), "greedy")
+			r.Holder = share.Holder{Kind: share.User, Name: "greedy"}
+			if err := q.Add(begin, r); err != nil {
+				t.Fatal(err)
+			}
+		}
+		add(t, &q, "modest", 100, put("a", 1))
+		q.Next(begin, defaults)
+		q.Next(begin, defaults)
+		if later, refused, _ := drain(&q, defaults); later["modest"] != 0 || later["greedy"] == 0 || len(refused) != 0 {
+			t.Errorf("size %d: after two batches, %v are sent and %v refused", size, later, refused)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lane"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -89,8 +91,14 @@ func (s *Service) Do(ctx context.Context, op kv.Op) kv.Result { return s.Begin(o
 
 // Begin queues an operation, and returns the function that waits for its result.
 func (s *Service) Begin(op kv.Op) func(context.Context) kv.Result {
+	return s.BeginFor(share.Holder{}, op)
+}
+
+// BeginFor is like [Service.Begin], and charges the request to a tenant.
+func (s *Service) BeginFor(holder share.Holder, op kv.Op) func(context.Context) kv.Result {
 	answer := make(chan kv.Result, 1)
 	r, err := lane.NewRequest(op, answer)
+	r.Holder = cmp.Or(holder, r.Holder)
 	if err == nil {
 		err = r.CheckSpace(s.state(), s.Log.View().SelfName)
 	}

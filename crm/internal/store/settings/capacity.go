@@ -30,3 +30,8 @@ func (c *Coordination) LeaseLimit() int64 { return int64(cmp.Or(c.MaxLeases, 100
 
 // WatchLimit returns the maximum number of etcd watches that applications can have on one node.
 func (c *Coordination) WatchLimit() int64 { return int64(cmp.Or(c.MaxWatches, 100_000)) }
+
+// HasTenants reports whether several applications share the quota: the block declares a space, or serves both protocols.
+func (c *Coordination) HasTenants() bool {
+	return len(c.Spaces) > 0 || c.ZooKeeper != nil && len(c.Listen) > 0
+}

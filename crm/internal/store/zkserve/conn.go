@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
@@ -81,6 +82,8 @@ func (c *Conn) Closed() bool { return c.phase == closed }
 // Full says that it must not be read now.
 func (c *Conn) Full() bool { return len(c.queue) >= maxQueued || c.queued >= maxQueuedBytes }
 
+func (c *Conn) holder() share.Holder { return share.At(c.Address.Addr()) }
+
 func (c *Conn) backlogged() bool { return len(c.out)+c.inFlight >= maxOutput }
 
 // positive makes an id that JavaScript still counts exactly.
@@ -89,8 +92,10 @@ func positive(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)>>11) | 1
 // Accept begins a connection. One too many is closed at once.
 func (s *Server) Accept(now time.Time, p Peer) *Conn {
 	c := &Conn{Peer: p, id: positive(p.Random[:]), since: now, who: znode.Who{{Scheme: znode.ByAddress, Name: p.Address.Addr().Unmap().WithZone("").String()}}}
-	if s.conns[c.id] = c; len(s.conns) > s.MaxConns {
-		s.Close(c, fmt.Sprintf("this node has reached the limit of %d connections", s.MaxConns))
+	fits := s.connected.Of(c.holder(), int64(s.MaxConns)).Fits(1)
+	s.connected.Add(c.holder(), 1)
+	if s.conns[c.id] = c; !fits {
+		s.Close(c, fmt.Sprintf("the client's address has used its share of this node's limit of %d connections", s.MaxConns))
 	}
 	return c
 }
@@ -110,6 +115,7 @@ func (s *Server) Close(c *Conn, why string) {
 	}
 	s.detach(c)
 	delete(s.conns, c.id)
+	s.connected.Add(c.holder(), -1)
 	c.phase, c.out, c.expected, c.inFlight = closed, nil, 0, 0
 	s.count(c)
 	c.Wake(c)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
@@ -45,6 +46,8 @@ type Server struct {
 	watches  watches
 	held     int // see Conn.held
 	stats    Stats
+
+	connected share.Ledger // counts conns
 
 	ready             []*Conn // have a write to send, in the order of their turns
 	writes, keepalive *Parcel // under way
@@ -139,11 +142,14 @@ type Stats struct {
 	Conns, Watches, Outstanding  int
 	Received, Sent, Answered     int64
 	Quickest, Slowest, TotalTime time.Duration // from a request to its reply
+
+	ConnUsage, WatchUsage share.Usage // of the largest holders
 }
 
 // Stats are those of this moment.
 func (s *Server) Stats() Stats {
 	stats := s.stats
+	stats.ConnUsage, stats.WatchUsage = s.connected.Largest(int64(s.MaxConns)), s.watches.weight.Largest(MaxWatches)
 	stats.Serving, stats.Conns, stats.Watches = !s.stalled, len(s.conns), s.watches.count
 	for _, c := range s.conns {
 		stats.Outstanding += len(c.queue)

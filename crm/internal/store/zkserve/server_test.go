@@ -184,7 +184,7 @@ func TestAllConnectionsTogetherAreBounded(t *testing.T) {
 	for range 5000 {
 		n.Expect(n.accept(), 100)
 	}
-	if n.noted(t, "4096 connections"); len(n.conns) != MaxConns {
+	if n.noted(t, "4096 connections"); len(n.conns) != MaxConns-MaxConns/10 {
 		t.Errorf("%d connections", len(n.conns))
 	}
 	for _, c := range n.Conns()[1:200] {
@@ -202,14 +202,14 @@ func TestAllConnectionsTogetherAreBounded(t *testing.T) {
 func TestWatchesAreBounded(t *testing.T) {
 	n := newNode()
 	c, long := n.connect(), strings.Repeat("x", 256*999)
-	for i := range MaxWatches/1000 + 1 {
+	for i := range MaxWatches*9/10/1000 + 1 {
 		n.ask(c, zkwire.Request{Type: zkwire.Exists, Path: fmt.Sprint("/", i, long), Watch: true})
 	}
 	frames := n.read(c)
 	if n.noted(t, "watch was refused"); replyOf(0, frames[len(frames)-2]).Err != zkwire.NoNode || replyOf(0, frames[len(frames)-1]).Err != zkwire.SystemError {
 		t.Error("the limit is elsewhere")
 	}
-	if n.ask(c, zkwire.Request{Type: zkwire.SetWatches, Watches: &zkwire.Watches{Exist: []string{"/more"}}}); !c.Closed() || n.watches.weight != 0 {
+	if n.ask(c, zkwire.Request{Type: zkwire.SetWatches, Watches: &zkwire.Watches{Exist: []string{"/more"}}}); !c.Closed() || n.Stats().WatchUsage.Total != 0 {
 		t.Error("a watch is lost in silence")
 	}
 }

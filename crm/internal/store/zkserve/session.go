@@ -80,7 +80,7 @@ func (s *Server) confirm(now time.Time, c *Conn, step *znode.Step) {
 		s.send(c, &c.hello)
 		s.end(now, c)
 	case step.Op.Kind == znode.Open:
-		s.Close(c, "cannot create a session: an import is in progress, or the limit of 10,000 sessions is reached")
+		s.Close(c, "cannot create a session: an import is in progress, or the client's address has used its share of the 10,000 sessions")
 	default:
 		s.Close(c, "")
 	}

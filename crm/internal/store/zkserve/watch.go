@@ -3,6 +3,7 @@ package zkserve
 import (
 	"math/bits"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
@@ -37,14 +38,15 @@ var hear = [...]kinds{
 type watches struct {
 	byPath     map[string]map[*Conn]kinds
 	count      int
-	weight     int // the same, with a long path counting several times
+	weight     share.Ledger // the same, with a long path counting several times
 	recursives int
 }
 
 func (w *watches) set(c *Conn, path string, now kinds) {
 	before := w.byPath[path][c]
 	more := bits.OnesCount8(uint8(now)) - bits.OnesCount8(uint8(before))
-	w.count, w.weight = w.count+more, w.weight+more*(1+len(path)/256)
+	w.count += more
+	w.weight.Add(c.holder(), int64(more*(1+len(path)/256)))
 	w.recursives += bits.OnesCount8(uint8(now&recursive)) - bits.OnesCount8(uint8(before&recursive))
 	if now == 0 {
 		delete(c.watches, path)
@@ -67,8 +69,8 @@ func (w *watches) remove(c *Conn, path string, k kinds) { w.set(c, path, w.byPat
 // watch reports whether there was room.
 func (s *Server) watch(c *Conn, path string, k kinds) bool {
 	has := s.watches.byPath[path][c]
-	if has&k == 0 && s.watches.weight >= MaxWatches {
-		s.Note(c, "a watch was refused, because this node has reached the limit of 250,000 watches")
+	if has&k == 0 && !s.watches.weight.Of(c.holder(), MaxWatches).Fits(1) {
+		s.Note(c, "a watch was refused, because the client's address has used its share of this node's limit of 250,000 watches")
 		return false
 	}
 	s.watches.set(c, path, has|k)

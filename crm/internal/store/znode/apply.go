@@ -13,6 +13,8 @@ type Env struct {
 	Closed bool  // no session begins
 	// Dead says whether a boot of a node is certainly over.
 	Dead func(node string, boot uint64) bool
+
+	Shares bool // sessions are limited for each client address
 }
 
 // Step is what has led to a tree.

@@ -3,7 +3,9 @@ package znode
 import (
 	"bytes"
 	"iter"
+	"net/netip"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 )
 
@@ -66,8 +68,32 @@ func (t *Tree) connected(s Session) zkwire.Code {
 	return zkwire.OK
 }
 
+func (s *Session) holder() share.Holder {
+	from, _ := netip.ParseAddrPort(s.From) // clients with unknown addresses count as one holder
+	return share.At(from.Addr())
+}
+
+// SessionHolders counts the sessions by client address.
+func (t *Tree) SessionHolders() *share.Ledger {
+	var all share.Ledger
+	for s := range t.Sessions() {
+		all.Add(s.holder(), 1)
+	}
+	return &all
+}
+
+// hasRoomFor counts by holder only if the session would be refused to a holder of all sessions.
+func (c *change) hasRoomFor(s *Session) bool {
+	n := int64(c.Tree.SessionCount())
+	if !c.env.Shares {
+		return n < MaxSessions
+	}
+	worst := share.Usage{Holder: s.holder(), Held: n, Total: n, Limit: MaxSessions}
+	return worst.Fits(1) || c.Tree.SessionHolders().Of(worst.Holder, MaxSessions).Fits(1)
+}
+
 func (c *change) open(s Session) zkwire.Code {
-	if c.env.Closed || s.ID <= 0 || c.Tree.Session(s.ID) != nil || c.Tree.SessionCount() >= MaxSessions {
+	if c.env.Closed || s.ID <= 0 || c.Tree.Session(s.ID) != nil || !c.hasRoomFor(&s) {
 		return zkwire.SystemError
 	}
 	s.Since = c.env.At
