@@ -58,7 +58,7 @@ func TestApplicationsDelayNoFailover(t *testing.T) {
 		<-time.After(3 * time.Second)
 		writes, text := measured()
 		if t.Logf("the clients get %s", text); writes < 0.8*storeWrites {
-			t.Errorf("this machine does not bring the clients to the limit of %d writes", storeWrites)
+			t.Errorf("this machine does not bring the clients to %d writes per second", storeWrites)
 		}
 		busy = append(busy, c.crashDC(dc))
 	}

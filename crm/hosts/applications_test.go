@@ -20,11 +20,11 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
-// The default limits of the store, and what reaches them.
+// The load on the store. Writers run at full speed, and should reach at least storeWrites.
 const (
 	storeAddress  = "127.0.0.1:2379"
 	storeWrites   = 2000                  // a second
-	storeValue    = 4 << 20 / storeWrites // bytes: that many writes also reach the rate of bytes
+	storeValue    = 4 << 20 / storeWrites // bytes
 	storeSessions = 10_000                // in the cluster
 	storeWatches  = 10_000                // on each node
 	sessionTTL    = 30                    // seconds; each is renewed three times within it
@@ -80,7 +80,7 @@ func (a *applications) fillQuota(ctx context.Context) {
 	}
 }
 
-// fill takes all sessions and the whole quota.
+// fill grants the sessions and takes the whole quota.
 func (a *applications) fill(ctx context.Context) {
 	a.fillQuota(ctx)
 	leases := pb.NewLeaseClient(a.dial("n1"))

@@ -1,5 +1,3 @@
-// Package settings defines the configuration's coordination block, which configures the key-value store. The
-// configuration decoder, the replicated state and the store share these types.
 package settings
 
 import (
