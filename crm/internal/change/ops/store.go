@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 )
 
@@ -40,7 +41,10 @@ func (r *Request) LoadStore(piece kv.Load) (*kv.Loaded, error) {
 	if s == nil {
 		return nil, errNoStore
 	}
-	if err := kv.CheckLoad(&piece); err != nil {
+	if s.Log.View().Format < settings.ExtendedFormat {
+		piece.Ceiling = kv.Ceiling{} // older members cannot decode the field, and raise revisions further anyway
+	}
+	if err := kv.CheckLoad(&piece, s.Settings()); err != nil {
 		return nil, apitypes.StoreError(err)
 	}
 	result := s.Do(r.Ctx, kv.Op{Load: &piece})

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -19,45 +20,45 @@ type imported struct {
 	kv.Loaded
 	SourceRevision int64 `json:"source-revision"`
 	Leased         int   `json:"leased"` // keys that stayed behind
+
+	LeftBehind transfer.Omissions `json:"left-behind,omitempty"`
 }
 
 func newImport(app *console.App) *cobra.Command {
 	var from source
 	var prefix string
 	cmd := &cobra.Command{
-		Use:   "import ENDPOINT",
-		Short: "Import the keys from a running etcd cluster",
+		Use:   "import ENDPOINT|FILE",
+		Short: "Import the keys from an etcd cluster or snapshot",
 		Long: `Copy the keys of a running etcd, all at the same revision. Stop its writers first: later
-writes are not copied. Keys with a lease are skipped, since their owners recreate them.
+writes are not copied. A FILE is the output of 'etcdctl snapshot save', from etcd or Holdfast,
+or member/snap/db of a stopped etcd. The import reports the data that it does not copy, such
+as v2 keys, past revisions and keys with a lease.
 
 The import is atomic. The new revisions keep their order and are higher than those of both
 stores, so fencing tokens keep increasing. Watches on the store are canceled once, as after
 a compaction. A key that exists here with another value is overwritten only with -F.`,
-		Example: "  crm kv import 10.0.0.21:2379\n" +
+		Example: "  crm kv import 10.0.0.21:2379\n  crm kv import snapshot.db\n" +
 			"  crm kv import https://etcd1:2379 --cacert ca.pem --cert me.pem --key me.key --prefix /service/",
-		Args:              console.Takes(1, 1, "the address of an etcd server"),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		Args:              console.Takes(1, 1, "the address of an etcd server, or a snapshot file"),
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, mode := cmd.Context(), kv.Add
 			if app.Force {
 				mode = kv.Overwrite
 			}
-			etcd, hangUp, err := from.open(ctx, args[0])
+			keys, closeSource, err := from.open(ctx, args[0], prefix)
 			if err != nil {
 				return err
 			}
-			defer hangUp()
-			keys, err := etcd.Fetch(ctx, prefix)
-			if err != nil {
-				return err
-			}
+			defer closeSource()
 			done, err := loadKeys(ctx, app, keys, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
 				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported; use -F to overwrite", e)
 			} else if err != nil {
 				return err
 			}
-			return app.Show(imported{*done, keys.Revision, keys.Leased}, func() string {
+			return app.Show(imported{*done, keys.Revision, keys.Leased, keys.Omitted}, func() string {
 				return fmt.Sprintf("imported %s from etcd at revision %d; the store is at revision %d\n", plain.Count(done.Written, "key"), keys.Revision, done.Revision)
 			})
 		},

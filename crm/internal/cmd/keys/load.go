@@ -30,14 +30,17 @@ func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.Lo
 	if err != nil {
 		return nil, loadError(ctx, err)
 	}
+	for _, omission := range keys.Omitted {
+		a.Note("%s", omission)
+	}
 	return done, nil
 }
 
 // loadKeys is load, and tells of the keys that it leaves out.
 func loadKeys(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
 	done, err := load(ctx, a, keys, mode)
-	if err == nil && keys.Leased > 0 {
-		a.Note("Skipped: %s with a lease. Applications recreate their leased keys when they connect.", plain.Count(keys.Leased, "key"))
+	if err == nil && mode == kv.Replace && keys.Leased > 0 { // a backup has only their number
+		a.Note("%s", transfer.Omission{Kind: transfer.LeasedKeys, Count: keys.Leased})
 	}
 	if err == nil && done.Skipped > 0 {
 		a.Note("Not changed: %s owned by active client sessions in this cluster.", plain.Count(done.Skipped, "key"))
@@ -66,7 +69,7 @@ func loadError(ctx context.Context, err error) error {
 	switch unfinished := errors.As(err, new(transfer.Unfinished)); {
 	case unfinished && ctx.Err() != nil:
 		return errors.New("interrupted: the store is unchanged")
-	case errors.Is(err, transfer.ErrDamaged), answered && e.Kind == api.BadRequest:
+	case errors.Is(err, transfer.ErrDamaged), errors.Is(err, transfer.ErrUnfit), answered && e.Kind == api.BadRequest:
 		code = exit.Data
 	case unfinished && answered && e.Kind == api.Unknown:
 		return exit.Errorf(code, "the daemon did not answer in time; the store is unchanged")

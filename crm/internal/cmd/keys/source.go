@@ -6,7 +6,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"math"
 	"net"
+	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -28,7 +30,7 @@ import (
 
 const (
 	sourceTimeout = 30 * time.Second // for one request
-	maxPage       = 512 << 20        // a larger one would not fit into any store
+	maxPage       = math.MaxInt32    // a larger one would not fit into any store
 )
 
 // source is how to reach the etcd of an import.
@@ -37,16 +39,20 @@ type source struct {
 	user                        string
 }
 
-// open connects by gRPC, since etcd's JSON form can be switched off and does not take every certificate.
-func (s source) open(ctx context.Context, endpoint string) (_ transfer.Ranger, hangUp func() error, err error) {
+// open reads the keys with a prefix from a file or a server. It connects by gRPC, since etcd's JSON API
+// can be disabled and does not accept every certificate.
+func (s source) open(ctx context.Context, endpoint, prefix string) (_ *transfer.Stream, done func() error, err error) {
+	if isFile(endpoint) {
+		return openSnapshot(endpoint, prefix)
+	}
 	target, secure, err := s.parse(endpoint)
 	if err != nil {
 		return nil, nil, err
 	}
 	transport := insecure.NewCredentials()
+	var config *tls.Config
 	if secure {
-		config, err := s.tls()
-		if err != nil {
+		if config, err = s.tls(); err != nil {
 			return nil, nil, err
 		}
 		transport = credentials.NewTLS(config)
@@ -55,16 +61,61 @@ func (s source) open(ctx context.Context, endpoint string) (_ transfer.Ranger, h
 	if err != nil {
 		return nil, nil, exit.Errorf(exit.Usage, "%.60q is not a valid address: %w", endpoint, err)
 	}
-	login, err := s.logIn(ctx, conn)
+	keys, err := s.fetch(ctx, conn, prefix)
 	if err != nil {
 		return nil, nil, errors.Join(err, conn.Close())
 	}
-	return func(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-		ctx, cancel := context.WithTimeout(metadata.NewOutgoingContext(ctx, login), sourceTimeout)
+	keys.SurveyV2(func(path string) (*http.Response, error) { return s.get(ctx, target, config, path) })
+	return keys, conn.Close, nil
+}
+
+func (s source) fetch(ctx context.Context, conn *grpc.ClientConn, prefix string) (*transfer.Stream, error) {
+	login, err := s.logIn(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	ctx = metadata.NewOutgoingContext(ctx, login)
+	keys, err := transfer.Ranger(func(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
+		ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 		defer cancel()
 		page, err := pb.NewKVClient(conn).Range(ctx, r)
 		return page, sourceError(err)
-	}, conn.Close, nil
+	}).Fetch(ctx, prefix)
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
+		defer cancel()
+		keys.SurveyEtcd(ctx, conn)
+	}
+	return keys, err
+}
+
+// get sends an HTTP request to a gRPC target, without following redirects. config is nil for plain HTTP.
+func (s source) get(ctx context.Context, target string, config *tls.Config, path string) (*http.Response, error) {
+	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}
+	scheme, host := "http://", strings.TrimPrefix(target, "passthrough:///")
+	if config != nil {
+		scheme = "https://"
+	}
+	if socket, ok := strings.CutPrefix(target, "unix:"); ok {
+		host = "localhost"
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", socket)
+		}
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+host+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	if s.user != "" {
+		request.SetBasicAuth(s.login())
+	}
+	client := http.Client{Transport: transport, Timeout: sourceTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return client.Do(request)
+}
+
+func (s source) login() (name, password string) {
+	name, password, _ = strings.Cut(s.user, ":")
+	return name, cmp.Or(password, os.Getenv("ETCDCTL_PASSWORD"))
 }
 
 // parse takes the forms of etcdctl. Without a scheme, a flag for TLS asks for TLS.
@@ -124,8 +175,8 @@ func (s source) logIn(ctx context.Context, conn *grpc.ClientConn) (metadata.MD, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	name, password, _ := strings.Cut(s.user, ":")
-	answer, err := pb.NewAuthClient(conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: name, Password: cmp.Or(password, os.Getenv("ETCDCTL_PASSWORD"))})
+	name, password := s.login()
+	answer, err := pb.NewAuthClient(conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: name, Password: password})
 	if errors.Is(err, rpctypes.ErrGRPCAuthNotEnabled) {
 		return nil, nil
 	}

@@ -29,6 +29,8 @@ import (
 type importedTree struct {
 	Znodes    int `json:"znodes"`
 	Ephemeral int `json:"ephemeral"` // znodes that stayed behind
+
+	LeftBehind transfer.Omissions `json:"left-behind,omitempty"`
 }
 
 func newZKImport(app *console.App) *cobra.Command {
@@ -44,7 +46,7 @@ protocol does not identify container and TTL znodes, so they become persistent.
 
 The import is atomic. The destination tree must have no sessions, and none can be opened during
 the import. It must also be empty, unless -F is given to replace its contents.
-New zxids are higher than those of the source.`,
+New zxids are higher than those of all copied znodes.`,
 		Example:           "  crm zk import 10.0.0.21:2181\n  crm zk import zk1:2181,zk2:2181/clickhouse --auth admin:secret",
 		Args:              console.Takes(1, 1, "the address of a ZooKeeper server"),
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -74,10 +76,7 @@ New zxids are higher than those of the source.`,
 			} else if err != nil {
 				return err
 			}
-			if tree.Leased > 0 {
-				app.Note("Skipped: %s. The applications that created them may still be running.", plain.Count(tree.Leased, "ephemeral znode"))
-			}
-			return app.Show(importedTree{done.Znodes, tree.Leased}, func() string {
+			return app.Show(importedTree{done.Znodes, tree.Leased, tree.Omitted}, func() string {
 				return fmt.Sprintf("imported %s; containers and TTL znodes among them are now persistent\n", plain.Count(done.Znodes, "znode"))
 			})
 		},

@@ -85,6 +85,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 // call runs the one method of a service.
 func (s *Server) call(j *jsonStream, service *grpc.ServiceDesc) {
 	if len(service.Streams) > 0 {
+		j.single = !service.Streams[0].ClientStreams
 		if j.http1 { // the deadline at the stream's end would cancel all later requests of the connection
 			j.w.Header().Set("Connection", "close")
 		}
@@ -116,6 +117,7 @@ type jsonStream struct {
 	body    *io.LimitedReader
 	in      *json.Decoder
 	http1   bool
+	single  bool // the method takes one request, and streams only responses
 	begun   bool // an answer has been sent
 }
 
@@ -145,6 +147,8 @@ func (j *jsonStream) RecvMsg(m any) error {
 	}
 	switch {
 	case err == nil:
+		return nil
+	case j.single && errors.Is(err, io.EOF) && j.body.N > 0: // no body is an empty request
 		return nil
 	case j.body.N <= 0:
 		return rpctypes.ErrGRPCRequestTooLarge

@@ -70,6 +70,7 @@ var served = []method{
 	{&pb.Lease_ServiceDesc, "LeaseTimeToLive", "lease/timetolive kv/lease/timetolive"},
 	{&pb.Lease_ServiceDesc, "LeaseLeases", "lease/leases kv/lease/leases"},
 	{&pb.Cluster_ServiceDesc, "MemberList", "cluster/member/list"},
+	{&pb.Maintenance_ServiceDesc, "Snapshot", "maintenance/snapshot"},
 	{&pb.Maintenance_ServiceDesc, "Status", "maintenance/status"},
 	{&pb.Maintenance_ServiceDesc, "Alarm", "maintenance/alarm"},
 	{&pb.Auth_ServiceDesc, "Authenticate", "auth/authenticate"},

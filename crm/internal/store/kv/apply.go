@@ -40,13 +40,14 @@ type Result struct {
 // others skip the reads. A store has one successor, with which it shares memory.
 func (s *Store) Apply(b Batch, c Cluster, answers bool) (*Store, []Result) {
 	next := s.begin(b.At, c)
+	next.startCeiling(b.At, c)
 	results := make([]Result, len(b.Ops))
 	for i, op := range b.Ops {
 		results[i] = next.apply(op, b.At, c, answers)
 		results[i].Revision = next.Revision
 	}
 	next.trim(b.At)
-	next.forgetLoad(b.At)
+	next.forgetLoad(b.At, c)
 	return next, results
 }
 
@@ -72,18 +73,9 @@ func (s *Store) begin(at int64, c Cluster) *Store {
 	next.divide(c.Settings())
 	if era := c.Era(); era > next.Era {
 		next.Era = era
-		next.leap(at)
+		next.leap(at, c)
 	}
 	return next
-}
-
-// leap goes on above every revision that a lost majority may have given out, and ends all watches.
-// Two survivors may do so one after the other, so the new revision also grows with the time, by
-// more than any store can write. It stays below 2^53, which JavaScript still counts exactly.
-func (s *Store) leap(at int64) {
-	s.Revision = max(s.Revision+1<<32, at<<10)
-	s.Compacted, s.past = s.Revision, nil
-	s.step(s.Tree.Leap(max(s.Tree.Zxid+1<<32, at<<10)))
 }
 
 func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
@@ -109,7 +101,7 @@ func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
 	case op.Gone != 0:
 		r.Err = s.gone(op.Gone, at)
 	case op.Load != nil:
-		r.Loaded, r.Err = s.load(op.Load, at)
+		r.Loaded, r.Err = s.load(op.Load, at, c)
 	default:
 		r.Err = status.Error(codes.InvalidArgument, "the operation is empty")
 	}

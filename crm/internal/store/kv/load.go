@@ -58,9 +58,11 @@ type Load struct {
 	ID     int64    `json:"id"` // any number, the same in all pieces
 	Mode   LoadMode `json:"mode,omitempty"`
 	Before int      `json:"before,omitempty"` // keys in the earlier pieces; with 0 it takes the place of any unfinished load
-	Keys   []Saved  `json:"keys,omitempty"`   // keys in ascending order, znodes after their parents; about 1 MiB at most
+	Keys   []Saved  `json:"keys,omitempty"`   // keys in ascending order, znodes after their parents; one key, or about 1 MiB at most
 	Finish *Source  `json:"finish,omitempty"` // set in the last piece, which makes all loaded keys visible
 	Cancel bool     `json:"cancel,omitempty"` // it drops the earlier pieces
+
+	Ceiling Ceiling `json:"ceiling,omitzero"` // in the last piece, if the source is a backup that has a ceiling
 }
 
 // Source is the store from which keys were read.
@@ -94,30 +96,57 @@ type loading struct {
 
 const (
 	loadTimeout  = 10 * time.Minute // between two pieces
-	maxWithLoad  = 480 << 20        // keys, history and load are in one snapshot, and a member takes 512 MiB
 	maxSourceRev = 1 << 60          // far from an overflow
 )
 
-// CheckLoad refuses a piece that no store would take. The log holds only those that have passed.
-func CheckLoad(l *Load) error {
+// loadLimits returns the maximum size of a load, and of the keys, the history and the load together.
+func loadLimits(c Cluster) (load, total int64) {
+	if c.Format() < settings.ExtendedFormat { // older members accept snapshots of up to 512 MiB
+		return 256<<20 + MaxRequest, 480 << 20
+	}
+	return settings.MaxQuota + settings.MaxQuota/4, 3 * settings.MaxQuota // a full store can exceed its quota
+}
+
+// CheckSize refuses a key or znode that is larger than a request may be.
+func (k Saved) CheckSize(limit int) error {
+	kind, name, size := "key", k.Key, len(k.Key)+len(k.Value)
+	if n := k.Znode; n != nil {
+		kind, name, size = "znode", []byte(n.Path), len(n.Path)+len(n.Data)
+	}
+	switch {
+	case size > settings.MaxRequestLimit:
+		return status.Errorf(codes.InvalidArgument, "the %s %.50q has %d bytes, but max-request-size cannot exceed %s", kind, name, size, bytesize.Text(settings.MaxRequestLimit))
+	case size > limit:
+		return status.Errorf(codes.InvalidArgument, "the %s %.50q has %d bytes: raise max-request-size (%s) in the coordination block", kind, name, size, bytesize.Text(int64(limit)))
+	}
+	return nil
+}
+
+// CheckLoad refuses a piece that is invalid or exceeds the request limit. The log holds only those that have passed.
+func CheckLoad(l *Load, in *settings.Coordination) error {
+	limit := in.RequestLimit()
+	if l.Mode == Replace { // a backup's settings are restored after its keys
+		limit = settings.MaxRequestLimit
+	}
 	var size int64
 	for _, k := range l.Keys {
+		if err := k.CheckSize(limit); err != nil {
+			return err
+		}
 		switch size += k.Size(); {
 		case k.Znode != nil && k.Znode.Check() != nil:
 			return status.Errorf(codes.InvalidArgument, "the znode %.60q %v", k.Znode.Path, k.Znode.Check())
 		case k.Znode != nil:
-		case len(k.Key) == 0 || len(k.Key) > MaxKey:
-			return status.Errorf(codes.InvalidArgument, "the key %.60q is %d bytes long, but must be 1 to %d bytes long", k.Key, len(k.Key), MaxKey)
-		case len(k.Key)+len(k.Value) > MaxRequest:
-			return status.Errorf(codes.InvalidArgument, "the value of %.60q is %d bytes long, but the limit is 1 MiB", k.Key, len(k.Value))
+		case len(k.Key) == 0:
+			return status.Error(codes.InvalidArgument, "the imported data has an empty key")
 		case k.Version < 1 || k.Version > maxSourceRev || k.Create > k.Mod:
 			return status.Errorf(codes.InvalidArgument, "the key %.60q has an invalid version or revision", k.Key)
 		}
 	}
-	if size > MaxRequest+keyCost {
-		return status.Error(codes.InvalidArgument, "each chunk of an import or restore must be at most 1 MiB")
+	if len(l.Keys) > 1 && size > MaxRequest+keyCost {
+		return status.Error(codes.InvalidArgument, "each chunk of an import or restore must be at most 1 MiB, or have only one key")
 	}
-	if f := l.Finish; f != nil && (f.Revision < 0 || f.Revision > maxSourceRev || f.At <= 0) {
+	if f, c := l.Finish, l.Ceiling; f != nil && (min(f.Revision, c.Revision, c.Zxid) < 0 || max(f.Revision, c.Revision, c.Zxid) > maxSourceRev || f.At <= 0) {
 		return status.Error(codes.InvalidArgument, "the imported data has an invalid revision or timestamp")
 	}
 	if !l.Cancel && !slices.Contains([]LoadMode{Add, Overwrite, Replace}, l.Mode) {
@@ -127,7 +156,7 @@ func CheckLoad(l *Load) error {
 }
 
 // load takes a piece. After an error the load is over.
-func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
+func (s *Store) load(l *Load, at int64, c Cluster) (done Loaded, err error) {
 	if l.Before == 0 && !l.Cancel {
 		s.loading = loading{ID: l.ID}
 	}
@@ -137,10 +166,10 @@ func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
 	case !own || s.loading.Count+s.loading.Znodes != l.Before:
 		err = status.Error(codes.Aborted, "the keys sent so far were discarded, because another import or restore has begun or the transfer was idle for too long")
 	default:
-		if err = s.stage(l, at); err == nil && l.Finish == nil {
+		if err = s.stage(l, at, c); err == nil && l.Finish == nil {
 			return done, nil
 		} else if err == nil {
-			done, err = s.finish(l.Mode, *l.Finish, at)
+			done, err = s.finish(l, at, c)
 		}
 	}
 	if own {
@@ -150,7 +179,7 @@ func (s *Store) load(l *Load, at int64) (done Loaded, err error) {
 }
 
 // stage keeps the keys of a piece. What the last piece would be refused for is told early.
-func (s *Store) stage(l *Load, at int64) error {
+func (s *Store) stage(l *Load, at int64, c Cluster) error {
 	w := &s.loading
 	if err := s.stageZnodes(l); err != nil {
 		return err
@@ -168,11 +197,12 @@ func (s *Store) stage(l *Load, at int64) error {
 		}
 		w.keys, w.Count, w.Bytes = append(w.keys, k), w.Count+1, w.Bytes+Size(k)
 	}
+	maxLoad, maxTotal := loadLimits(c)
 	switch w.At = at; {
-	case w.Bytes > settings.MaxQuota+MaxRequest || l.Mode != Replace && w.Bytes > s.spaces.Whole().Quota:
+	case w.Bytes > maxLoad || l.Mode != Replace && w.Bytes > s.spaces.Whole().Quota:
 		return status.Errorf(codes.ResourceExhausted, "the data exceeds the store's quota of %s", bytesize.Text(s.spaces.Whole().Quota))
-	case s.overloaded():
-		return status.Errorf(codes.ResourceExhausted, "the existing keys, their history and the new keys together exceed %s: delete some keys first", bytesize.Text(maxWithLoad))
+	case s.overloaded(c):
+		return status.Errorf(codes.ResourceExhausted, "the existing keys, their history and the new keys together exceed %s: delete some keys first", bytesize.Text(maxTotal))
 	}
 	return nil
 }
@@ -184,22 +214,25 @@ func (m LoadMode) permits(k, prev *Key) error {
 	return nil
 }
 
-func (s *Store) overloaded() bool { return s.Bytes()+s.past.bytes()+s.loading.Bytes > maxWithLoad }
+func (s *Store) overloaded(c Cluster) bool {
+	_, limit := loadLimits(c)
+	return s.Bytes()+s.past.bytes()+s.loading.Bytes > limit
+}
 
 // forgetLoad drops a load whose client is gone, or for which the store has no room any more.
-func (s *Store) forgetLoad(now int64) {
-	if now-s.loading.At > loadTimeout.Milliseconds() || s.overloaded() {
+func (s *Store) forgetLoad(now int64, c Cluster) {
+	if now-s.loading.At > loadTimeout.Milliseconds() || s.overloaded(c) {
 		s.loading = loading{}
 	}
 }
 
 // finish judges the whole load, and then carries it out, which can not fail.
-func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err error) {
+func (s *Store) finish(l *Load, at int64, c Cluster) (done Loaded, err error) {
 	var g growth
 	var revisions []int64
 	for _, k := range s.loading.keys {
 		prev := s.Get(k.Key)
-		if err := mode.permits(k, prev); err != nil {
+		if err := l.Mode.permits(k, prev); err != nil {
 			return done, err
 		}
 		if prev.GetLease() == 0 {
@@ -210,12 +243,14 @@ func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err e
 	if tree := s.loading.tree; tree != nil {
 		g.whole, done.Znodes = g.whole+tree.Bytes()-s.Tree.Bytes(), tree.Len()
 	}
-	if mode == Replace {
+	if l.Mode == Replace {
 		done.Removed = s.removeOthers(s.loading.keys)
 	} else if err := s.room(g); err != nil {
 		return done, err
 	}
-	done.KeptOut = s.finishZnodes(mode, from, at)
+	defer s.raiseCeiling(at)
+	sourceRevision, sourceZxid := s.sourceReach(l, at, c)
+	done.KeptOut = s.finishZnodes(l.Mode, sourceZxid)
 	if done.Znodes -= done.KeptOut; s.loading.Import && s.loading.Count == 0 {
 		done.Revision = s.Revision // the keys and their watches are not concerned
 		return done, nil
@@ -223,7 +258,7 @@ func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err e
 	// The keys keep the order of their revisions, by which queues are sorted.
 	slices.Sort(revisions)
 	revisions = slices.Compact(revisions)
-	first := max(s.Revision, at<<10, from.reach(at)) + 1
+	first := max(s.Revision, sourceRevision) + 1
 	renumber := func(revision int64) int64 {
 		i, _ := slices.BinarySearch(revisions, revision)
 		return first + int64(i)
@@ -240,15 +275,6 @@ func (s *Store) finish(mode LoadMode, from Source, at int64) (done Loaded, err e
 	s.Revision = first + int64(len(revisions)) + 1 // no watch has come as far as this, so all of them end
 	s.Compacted, s.past, s.dropped, done.Revision = s.Revision, nil, 0, s.Revision
 	return done, nil
-}
-
-// reach is a revision that a source can not have passed by now, if it has gone on after it was read.
-// It grows with the time as in [Store.leap], so a later load of the same keys lands higher.
-func (f Source) reach(now int64) int64 {
-	if now < f.At { // one of the clocks is wrong
-		return f.Revision + 1<<32
-	}
-	return f.Revision + (now-f.At)<<10
 }
 
 // removeOthers deletes the keys that have no session and are not in a sorted list.

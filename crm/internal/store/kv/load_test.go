@@ -128,15 +128,15 @@ func TestTokensGrowFromClusterToCluster(t *testing.T) {
 func TestBadPiecesStayOutOfTheLog(t *testing.T) {
 	half := strings.Repeat("x", 600<<10)
 	for _, op := range []Op{
-		piece(1, Add, 0, "=1"), piece(1, Add, 0, half+"=1"), piece(1, Add, 0, "a="+half+half), piece(1, Add, 0, "a="+half, "b="+half),
+		piece(1, Add, 0, "=1"), piece(1, Add, 0, half+"="+half+half), piece(1, Add, 0, "a="+half, "b="+half),
 		piece(1, "merge", 0), last(piece(1, Add, 0), Source{1 << 62, 1}), last(piece(1, Add, 0), Source{2, 0}),
 		{Load: &Load{Mode: Add, Keys: []Saved{{Key: []byte("a")}}}},
 	} {
-		if CheckLoad(op.Load) == nil {
+		if CheckLoad(op.Load, &settings.Coordination{}) == nil {
 			t.Errorf("%.40v passes", op.Load)
 		}
 	}
-	if err := CheckLoad(piece(1, Add, 0, strings.Repeat("k", MaxKey)+"="+strings.Repeat("x", 1<<20)).Load); err != nil {
+	if err := CheckLoad(piece(1, Add, 0, strings.Repeat("k", MaxKey)+"="+strings.Repeat("x", settings.DefaultRequestLimit-MaxKey)).Load, &settings.Coordination{}); err != nil {
 		t.Errorf("the largest key: %v", err)
 	}
 }

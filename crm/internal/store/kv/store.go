@@ -41,6 +41,8 @@ type Store struct {
 
 // head is the numbers of a store.
 type head struct {
+	Ceiling Ceiling `json:"ceiling,omitzero"`
+
 	Revision  int64 `json:"revision"`
 	Compacted int64 `json:"compacted"` // the oldest revision that can be read or watched
 	Era       int   `json:"era,omitempty"`

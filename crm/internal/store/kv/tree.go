@@ -58,11 +58,11 @@ func (s *Store) stageZnodes(l *Load) (err error) {
 	return nil
 }
 
-// finishZnodes puts the tree of a load in place. Its zxid lands as high as a revision does. A restore
+// finishZnodes puts the tree of a load in place, with a zxid above floor. A restore
 // changes the present tree under its clients; an import has none, and keeps nothing of it.
-func (s *Store) finishZnodes(mode LoadMode, from Source, at int64) (keptOut int) {
+func (s *Store) finishZnodes(mode LoadMode, floor int64) (keptOut int) {
 	loaded := cmp.Or(s.loading.tree, znode.New())
-	floor := max(s.Tree.Zxid, at<<10, Source{loaded.Zxid, from.At}.reach(at))
+	floor = max(floor, s.Tree.Zxid)
 	if mode == Replace {
 		step := s.Tree.Become(loaded, floor)
 		s.step(step)

@@ -3,10 +3,14 @@ package transfer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
+	"google.golang.org/grpc/status"
+
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
 const (
@@ -36,6 +40,9 @@ func (s *Stream) Load(ctx context.Context, to Target, mode kv.LoadMode, progress
 		return nil
 	}
 	err := s.Each(func(k kv.Saved) error {
+		if err := k.CheckSize(settings.MaxRequestLimit); err != nil { // the API would refuse the request without naming the key
+			return fmt.Errorf("the data %w: %s", ErrUnfit, status.Convert(err).Message())
+		}
 		if size > 0 && size+k.Size() > pieceBytes {
 			if err := send(); err != nil {
 				return err
@@ -51,7 +58,7 @@ func (s *Stream) Load(ctx context.Context, to Target, mode kv.LoadMode, progress
 		err = errors.New("interrupted")
 	}
 	if err == nil {
-		piece.Finish = &s.Source
+		piece.Finish, piece.Ceiling = &s.Source, s.Ceiling
 		return to(ctx, piece)
 	}
 	if piece.Before > 0 {

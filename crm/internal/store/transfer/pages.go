@@ -56,11 +56,7 @@ func (ask Ranger) Fetch(ctx context.Context, prefix string) (*Stream, error) {
 	s := &Stream{Head: Head{Source: kv.Source{Revision: count.GetHeader().GetRevision(), At: now.UnixMilli()}, Keys: int(count.Count)}}
 	s.Each = func(take func(kv.Saved) error) error {
 		_, err := ask.Pages(ctx, &pb.RangeRequest{Key: span.Key, RangeEnd: span.End, Revision: s.Revision}, func(k *kv.Key) error {
-			if k.Lease != 0 {
-				s.Leased++
-				return nil
-			}
-			return take(kv.Save(k))
+			return s.offer(k, take)
 		})
 		return err
 	}

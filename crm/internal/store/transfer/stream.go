@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 )
 
@@ -24,22 +25,36 @@ type Head struct {
 	Znodes int   `json:"znodes,omitempty"` // below the root, at most
 	Leased int   `json:"leased,omitempty"` // keys that stay behind, because they belong to a session
 	Behind bool  `json:"behind,omitempty"` // the node had no quorum, so its copy may lack the latest writes
+
+	Ceiling kv.Ceiling `json:"ceiling,omitzero"`
 }
 
 // Stream is the keys of a store at one revision.
 type Stream struct {
 	Head
+	// Omitted lists the data that stays at the source of an import. It is complete when Each has returned.
+	Omitted Omissions
 	// Each goes through the keys, once. Only if it returns nil were they all there, and undamaged.
 	Each func(take func(kv.Saved) error) error
+}
+
+// offer passes a key to take, unless the key has a lease.
+func (s *Stream) offer(k *kv.Key, take func(kv.Saved) error) error {
+	if k.Lease == 0 {
+		return take(kv.Save(k))
+	}
+	s.Leased++
+	s.Omitted.Add(LeasedKeys, string(k.Key))
+	return nil
 }
 
 // Dump is the stream of a store.
 func Dump(s *kv.Store, now time.Time) *Stream {
 	head := Head{
 		Source: kv.Source{Revision: s.Revision, At: now.UnixMilli()}, Keys: s.Len() - s.Leased(), Leased: s.Leased(),
-		Zxid: s.Tree.Zxid, Znodes: s.Tree.Len() - s.Tree.EphemeralCount(),
+		Zxid: s.Tree.Zxid, Znodes: s.Tree.Len() - s.Tree.EphemeralCount(), Ceiling: s.Ceiling,
 	}
-	return &Stream{head, func(take func(kv.Saved) error) error {
+	return &Stream{Head: head, Each: func(take func(kv.Saved) error) error {
 		for k := range s.Keys(kv.Prefix("")) {
 			if k.Lease != 0 {
 				continue
@@ -68,7 +83,7 @@ type Line struct {
 }
 
 // maxLine is room for the largest key in base64.
-const maxLine = 2 * kv.MaxRequest
+const maxLine = 2 * settings.MaxRequestLimit
 
 // Write renders a stream as lines of JSON.
 func (s *Stream) Write(w io.Writer) error {
@@ -110,7 +125,7 @@ func Read(r io.Reader) (*Stream, error) {
 	} else if first.Head == nil {
 		return nil, fmt.Errorf("%w: the first line is missing", ErrDamaged)
 	}
-	return &Stream{*first.Head, func(take func(kv.Saved) error) error {
+	return &Stream{Head: *first.Head, Each: func(take func(kv.Saved) error) error {
 		sum := newChecksum(*first.Head)
 		line, err := next()
 		for ; err == nil && line.Sum == ""; line, err = next() {

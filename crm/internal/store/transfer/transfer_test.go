@@ -40,7 +40,7 @@ func (s *store) put(key, value string, lease int64) {
 }
 
 func (s *store) take(_ context.Context, piece kv.Load) (*kv.Loaded, error) {
-	if err := kv.CheckLoad(&piece); err != nil {
+	if err := kv.CheckLoad(&piece, &s.limits); err != nil {
 		return nil, err
 	}
 	s.pieces++
@@ -69,7 +69,7 @@ func filled(keys, size int) *store {
 	return s
 }
 
-func dumped(t *testing.T, s *store) []byte {
+func dumped(t testing.TB, s *store) []byte {
 	var b bytes.Buffer
 	if err := Dump(s.Store, time.UnixMilli(1e12)).Write(&b); err != nil {
 		t.Fatal(err)

@@ -34,12 +34,16 @@ func FetchTree(conn *zk.Conn, top string, progress func(znodes int)) (*Stream, e
 	err := walk(conn, top, func(n *znode.Node) error {
 		if first.add(kv.Saved{Znode: n}); n.Owner != 0 {
 			s.Leased++
+			s.Omitted.Add(Ephemerals, n.Path)
 		} else if n.Path != znode.Root {
 			s.Znodes++
 		}
 		progress(s.Znodes)
 		return nil
 	})
+	if err == nil {
+		s.surveyZooKeeper(conn, top)
+	}
 	s.Each = func(take func(kv.Saved) error) error {
 		second := newChecksum(Head{})
 		err := walk(conn, top, func(n *znode.Node) error {
@@ -56,13 +60,15 @@ func FetchTree(conn *zk.Conn, top string, progress func(znodes int)) (*Stream, e
 	return s, err
 }
 
+// isCopied reports whether a znode is in the subtree at top, or is one of its ancestors.
+func isCopied(path, top string) bool {
+	return !znode.IsReserved(path) && (strings.HasPrefix(top+"/", path+"/") || strings.HasPrefix(path, znode.Child(top, "")))
+}
+
 // walk yields each znode after its parent.
 func walk(conn *zk.Conn, top string, take func(*znode.Node) error) error {
 	if _, err := conn.Sync(znode.Root); err != nil { // the server may be a follower that lags
 		return err
-	}
-	wanted := func(path string) bool {
-		return !znode.IsReserved(path) && (strings.HasPrefix(top+"/", path+"/") || strings.HasPrefix(path, znode.Child(top, "")))
 	}
 	for queue := []string{znode.Root}; len(queue) > 0; {
 		paths := queue[:min(len(queue), atOnce)]
@@ -81,7 +87,7 @@ func walk(conn *zk.Conn, top string, take func(*znode.Node) error) error {
 				return errs[i]
 			}
 			for _, name := range slices.Sorted(slices.Values(children[i])) {
-				if path := znode.Child(n.Path, name); wanted(path) {
+				if path := znode.Child(n.Path, name); isCopied(path, top) {
 					queue = append(queue, path)
 				}
 			}

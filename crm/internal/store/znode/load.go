@@ -20,8 +20,6 @@ func (n *Node) Check() error {
 	switch {
 	case !ValidPath(n.Path) || !n.Saved():
 		return errors.New("is not a path that a client can create")
-	case len(n.Path)+len(n.Data) > zkwire.MaxFrame:
-		return fmt.Errorf("is %d bytes long, but the limit is 1 MiB", len(n.Data))
 	case len(n.ACL) == 0:
 		return errors.New("has no ACL")
 	case i >= 0:

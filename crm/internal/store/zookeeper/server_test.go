@@ -40,7 +40,7 @@ func wordWithin(limit time.Duration, address, word string) (string, error) {
 
 func loadInto(store *replica.Service) transfer.Target {
 	return func(ctx context.Context, piece kv.Load) (*kv.Loaded, error) {
-		if err := kv.CheckLoad(&piece); err != nil {
+		if err := kv.CheckLoad(&piece, store.Settings()); err != nil {
 			return nil, err
 		}
 		result := store.Do(ctx, kv.Op{Load: &piece})
