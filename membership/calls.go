@@ -132,11 +132,14 @@ func (m *Member) Supersede(ctx context.Context) error {
 
 // TransferLeadership has the best other voter lead, and returns when another one does. It
 // works only on the leader.
-func (m *Member) TransferLeadership(ctx context.Context) error {
+func (m *Member) TransferLeadership(ctx context.Context) error { return m.TransferLeadershipTo(ctx, 0) }
+
+// TransferLeadershipTo is like [Member.TransferLeadership], but offers the leadership to a specific voter unless to is 0.
+func (m *Member) TransferLeadershipTo(ctx context.Context, to core.ID) error {
 	views, stop := m.Watch()
 	defer stop()
 	offer := func() error {
-		_, _, err := m.call(ctx, func(key uint64) core.Input { return core.Transfer{Key: key} })
+		_, _, err := m.call(ctx, func(key uint64) core.Input { return core.Transfer{Key: key, To: to} })
 		return err
 	}
 	if err := offer(); err != nil {

@@ -22,6 +22,9 @@ func (d *decoder) coordination(b instance) {
 	if inner := b.one("zookeeper"); inner != nil && inner.labels() {
 		c.ZooKeeper = d.zooKeeper(inner, c)
 	}
+	if inner := b.one("etcd"); inner != nil && inner.labels() {
+		c.Etcd = d.etcd(inner, c)
+	}
 	d.out.Cluster.Coordination, d.out.Cluster.CoordinationPos = c, posOf(b.head())
 	for _, inner := range b.blocks("space") {
 		if len(c.Spaces) == settings.MaxSpaces {
@@ -42,7 +45,7 @@ func (d *decoder) loopbacks(b *block) (out []string) {
 		case err != nil || a.Port() == 0:
 			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:2379\"", text)
 		case !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not a loopback address; clients on other machines must use the cluster's port with a certificate", text)
+			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not a loopback address; for clients on other machines, add an etcd block with tls-port, or with port and allow", text)
 		case !slices.Contains(out, a.String()):
 			out = append(out, a.String())
 		}
@@ -151,6 +154,11 @@ func (w *writer) coordination(c *settings.Coordination) {
 		}
 		w.close()
 	}
+	if c.Etcd != nil {
+		w.open("etcd")
+		etcdTexts(c.Etcd, quoted, textList, w.raw)
+		w.close()
+	}
 	if c.ZooKeeper != nil {
 		w.open("zookeeper")
 		zooKeeperTexts(c.ZooKeeper, quoted, w.raw)
@@ -170,6 +178,10 @@ func (l *listing) coordination() {
 	o.arg("domain", c.Domain)
 	limitTexts(c.Limits, strings.Clone, o.arg)
 	capacityTexts(c.Capacity, strings.Clone, o.arg)
+	if c.Etcd != nil {
+		join := func(list []string) string { return strings.Join(list, ", ") }
+		etcdTexts(c.Etcd, strings.Clone, join, func(name, value string) { o.arg("etcd."+name, value) })
+	}
 	if c.ZooKeeper != nil {
 		zooKeeperTexts(c.ZooKeeper, strings.Clone, func(name, value string) { o.arg("zookeeper."+name, value) })
 	}

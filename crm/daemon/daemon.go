@@ -183,6 +183,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	d.sensitive = d.sensitiveValues()
 	d.newServices()
 	d.coordination.newServers()
+	d.coordination.etcd.DaemonMetrics = d.telemetry.Etcd()
 	d.fenceExec = fenceexec.New(fenceexec.Config{
 		Agents: discreetAgents{d.agents.stonith.run, func() []string { return d.fenceSecrets(d.sensitive) }}, Devices: d.device, Unusable: d.lacksSecret,
 		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
@@ -327,7 +328,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.run, d.balancing.join, d.addresses.announceAfterSplits,
 		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.jobs.runScheduler, d.jobs.runRunner, d.rolls.run, d.files.run,
-		d.replication.run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve,
+		d.replication.run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
 	)
 }
 

@@ -60,7 +60,7 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	if c.ClockOffset.Abs() > time.Minute {
 		add(fault.ClockWrong, "its clock differs from the cluster's time by more than a minute: check the time synchronization")
 	}
-	out = slices.Concat(out, c.StoreFaults, d.ports.unopened.list(), d.metrics.strains(s), d.sbdFaults(d.member.View().Format))
+	out = slices.Concat(out, c.StoreFaults, d.coordination.certificates.list(), d.ports.unopened.list(), d.metrics.strains(s), d.sbdFaults(d.member.View().Format))
 	if d.https != nil && d.member.View().Format >= 10 {
 		out = append(out, d.https.ExpiryWarnings(time.Now())...)
 	}

@@ -2,9 +2,15 @@ package daemon
 
 import (
 	"context"
+	"errors"
+	"net"
 	"slices"
+	"strings"
 	"sync"
+	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // listenAgain is the pause after a port was in use.
@@ -61,4 +67,18 @@ func keepListening[P comparable](ctx context.Context, changes *changeNotifier, w
 		}
 		before = failed
 	}
+}
+
+// listenFloating listens for TCP connections at an IP address and port. The machine need not have the address yet.
+// A wildcard address covers only its own IP version.
+func listenFloating(address string) (net.Listener, error) {
+	network := "tcp4"
+	if strings.HasPrefix(address, "[") {
+		network = "tcp6"
+	}
+	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) (err error) {
+		failed := c.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_FREEBIND, 1) })
+		return errors.Join(failed, err)
+	}}
+	return config.Listen(context.Background(), network, address)
 }

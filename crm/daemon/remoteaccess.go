@@ -31,7 +31,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		d.log.Warn("remote access over HTTPS is unavailable on this node", "reason", err)
 		return pages.Close
 	}
-	d.coordination.https = d.https
+	d.coordination.https, d.coordination.etcd.Authority = d.https, etcdAuthority{d.https, server}
 	d.telemetry.Expiries = d.https.Expiries
 	access := &httpsService{localNode: d.local(), https: d.https, id: d.id, net: d.net, awaitReplay: d.awaitReplay}
 	d.work.Go(func() { d.https.Run(ctx) })

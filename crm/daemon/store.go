@@ -44,12 +44,14 @@ type storeService struct {
 	https    *signin.Server // set before run, and nil if this node does not serve HTTPS
 	unserved foundFaults    // addresses that cannot be opened
 	diskFull foundFaults
+
+	certificates foundFaults // of the etcd block
 }
 
 // newServers creates the protocol servers, which do not listen until run is called.
 func (s *storeService) newServers() {
 	s.etcd, s.names = etcd.NewServer(s.store), dns.NewServer(s.namesCopy)
-	s.etcd.Names = s.names
+	s.etcd.Names, s.etcd.Log = s.names, s.log.Named("etcd")
 	s.zk = zookeeper.NewServer(s.store, s.name, s.view().Boot, s.log.Named("zookeeper"))
 }
 
@@ -61,6 +63,7 @@ func (s *storeService) run(ctx context.Context) {
 	s.awaitReplay(ctx)
 	_ = s.store.CatchUp(ctx) // a broken copy says so to each client
 	servers.Go(func() { s.locks.Run(ctx) })
+	servers.Go(func() { s.etcd.SampleMembers(ctx) })
 	endpoints := func() []settings.Endpoint {
 		return s.store.Settings().Endpoints(lists.Map(s.net.Addresses(), func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
@@ -73,6 +76,8 @@ func (s *storeService) run(ctx context.Context) {
 func (s *storeService) listenAt(e settings.Endpoint) (serve func(context.Context), err error) {
 	port := zookeeper.Port{Local: e.Service == settings.ZooKeeperLocal}
 	switch {
+	case e.Service == settings.EtcdPlain || e.Service == settings.EtcdTLS:
+		return s.listenForEtcd(e)
 	case e.Service == settings.DNS:
 		return s.names.Listen(e.Address)
 	case e.Service == settings.ZooKeeperTLS && s.https == nil:
@@ -121,7 +126,12 @@ func (s *storeService) withStore(server *api.Server, pages http.Handler) http.Ha
 			pages.ServeHTTP(w, r)
 			return
 		}
-		caller, credential := etcd.Caller{Remote: r.TLS != nil}, api.CredentialOf(r.Context())
+		if etcd.IsProbe(r) {
+			s.etcd.Probe(w, r)
+			return
+		}
+		source, _ := netip.ParseAddrPort(r.RemoteAddr) // the control socket has none
+		caller, credential := etcd.Caller{Remote: r.TLS != nil, Address: source.Addr()}, api.CredentialOf(r.Context())
 		switch p, known := api.PersonOf(r.Context()); {
 		case !known:
 			etcd.Refuse(w, r, status.Error(codes.Unauthenticated, "present a client certificate created with 'crm access issue'"))

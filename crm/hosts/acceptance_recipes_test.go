@@ -36,6 +36,24 @@ func TestEtcdctl(t *testing.T) {
 	c.play(readTranscript(string(text)))
 }
 
+// TestEtcdctlOverTheNetwork uses the ports of the etcd block from another host.
+func TestEtcdctlOverTheNetwork(t *testing.T) {
+	alongside(t)
+	c := storeCluster(t, []string{`coordination {
+  listen = ["127.0.0.1:2379"]
+  space "/app/" { clients = ["app"] }
+  etcd {
+    port      = 2379
+    tls-port  = 2479
+    allow     = ["10.77.0.11"]
+    addresses = ["0.0.0.0"]
+  }
+}`})
+	text, err := os.ReadFile("testdata/etcdctl-network.txt")
+	c.must(err)
+	c.play(readTranscript(string(text)))
+}
+
 var (
 	// typedSections are those of the page that need nothing but two nodes.
 	typedSections = regexp.MustCompile(`^(# Coordination|Run a command under a lock|From the shell|Recipes)\n`)

@@ -68,6 +68,9 @@ const (
 	StoreUnserved finding.Code = "store-not-listening" // Object is the address
 )
 
+// StoreCertificate reports a file of the etcd block that cannot be loaded. Object is its path. The code needs log format 10.
+const StoreCertificate finding.Code = "store-certificate-unusable"
+
 // CredentialExpiring reports a certificate or token in use that expires soon. Object is its ID. The code needs log format 10.
 const CredentialExpiring finding.Code = "credential-expiring"
 
@@ -98,7 +101,7 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, CredentialExpiring, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, StoreCertificate, CredentialExpiring, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -125,6 +128,7 @@ var Codes = []finding.Explanation{
 	{Code: NoSpace, Meaning: "The disk that holds a node's state directory is full. The node uses reserved space to keep managing resources, but starts no jobs and refuses writes that add data to the coordination store. If the disks of half of the nodes are full, all nodes refuse such writes.", Remedy: "Free at least 100 MB on that disk. Do not remove files from the state directory."},
 	{Code: ClockWrong, Meaning: "A node's clock differs significantly from the clocks of the other nodes. Event timestamps, time-based rules and moves are not affected, but relative times, such as ages and --since, are wrong on that node.", Remedy: "Repair the time synchronization of that node."},
 	{Code: StoreBroken, Meaning: "A node cannot read an entry or a snapshot of the coordination store. It serves no store clients and does not compact its log. Resources are managed as before.", Remedy: "Point clients to other nodes. Install the same version as on the other nodes; if the fault persists, remove the node from the cluster and join it again."},
+	{Code: StoreCertificate, Meaning: "A node cannot load the cert-file, key-file or client-ca-file of the etcd block. The node keeps using the last valid version until its daemon restarts. Without such a version, clients cannot connect to tls-port.", Remedy: "Install a valid PEM file, and check that the key matches the certificate. The node reloads the files automatically."},
 	{Code: StoreUnserved, Meaning: "A node cannot listen on an address in the coordination block, usually because etcd still runs there. Applications get no response, or reach the other program.", Remedy: "Stop the other program, or change the address. The node retries every 5 seconds."},
 	{Code: DiskFilling, Meaning: "A file system's space or inode usage has exceeded disk-warning (default 90%) for a minute. While this lasts, the node has the attribute holdfast-disk-filling.", Remedy: "Free up space; 'crm top NODE' lists the disks. If the usage is expected, raise disk-warning in the cluster block."},
 	{Code: Pressure, Meaning: "CPU, memory or I/O pressure on a node has exceeded pressure-warning (default 50%) for ten minutes. While this lasts, the node has the attribute holdfast-cpu-pressure, holdfast-memory-pressure or holdfast-io-pressure.", Remedy: "Find the cause with 'crm top NODE', and move or limit it. If the load is expected, raise pressure-warning in the cluster block."},

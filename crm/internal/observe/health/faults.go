@@ -40,7 +40,7 @@ func (b *builder) ownFaults() {
 	}
 	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Hazards...))
 	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Strains...))
-	b.warnOfFaults(c.Self, b.ownReport().Of(fault.PortUnopened, fault.ClockWrong, fault.SBDDiskLost, fault.CredentialExpiring))
+	b.warnOfFaults(c.Self, b.ownReport().Of(fault.PortUnopened, fault.ClockWrong, fault.SBDDiskLost, fault.CredentialExpiring, fault.StoreCertificate))
 	b.warnOn(c.Self, fault.AlertsLost, c.LostAlerts...)
 }
 

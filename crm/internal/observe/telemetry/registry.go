@@ -25,6 +25,7 @@ type Registry struct {
 	failovers, fencings, operations, commits, storeCalls timedCounter
 	fsyncs                                               prometheus.Histogram
 	expiries                                             *prometheus.GaugeVec
+	etcd                                                 etcdMetrics
 
 	scraping  sync.Mutex // guards the fields below
 	history   *history.Store
@@ -55,6 +56,8 @@ func New(past *history.Store) *Registry {
 	r.fsyncs = f.NewHistogram(prometheus.HistogramOpts{Name: "fsync_duration_seconds", Help: "Time to write and sync a batch of the Raft log.", Buckets: fast})
 	r.expiries = f.NewGaugeVec(prometheus.GaugeOpts{Name: "credential_expiry_timestamp_seconds", Help: "Expiry time of a certificate or token in use on this node."}, []string{"kind", "name", "id"})
 
+	r.etcd = newEtcdMetrics()
+
 	r.failovers.declare("node")
 	r.failovers.declare("resource")
 	for _, outcome := range []string{result(false), result(true)} {
@@ -71,10 +74,16 @@ func New(past *history.Store) *Registry {
 // ObserveCommit implements membership.LatencyObserver.
 func (r *Registry) ObserveCommit(took time.Duration, failed bool) {
 	r.commits.observe(took, result(failed))
+	if failed {
+		r.etcd.failedProposals.Inc()
+	}
 }
 
 // ObserveFsync implements membership.LatencyObserver.
-func (r *Registry) ObserveFsync(took time.Duration) { r.fsyncs.Observe(took.Seconds()) }
+func (r *Registry) ObserveFsync(took time.Duration) {
+	r.fsyncs.Observe(took.Seconds())
+	r.etcd.fsyncs.Observe(took.Seconds())
+}
 
 // ObserveStoreRequest records a request in the protocol "etcd" or "zookeeper".
 func (r *Registry) ObserveStoreRequest(protocol string, took time.Duration, failed bool) {

@@ -3,6 +3,6 @@
 // It validates and authorizes each request and passes it to the node's [replica.Service]; package kv
 // implements the semantics. Errors use etcd's exact messages where they exist, because clients match on them.
 //
-// [Server.Serve] serves a loopback address, where callers are not authenticated and have full access.
+// [Server.ServePort] serves a listen address or a port of the etcd block, and checks networks and certificates.
 // [Server.Answer] is for requests that the control socket or the cluster's port have authenticated.
 package etcd

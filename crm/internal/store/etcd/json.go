@@ -48,7 +48,7 @@ func jsonPath(r *http.Request) (string, bool) {
 // Wants says whether a request is one of etcd's API, or asks for a name.
 func Wants(r *http.Request) bool {
 	_, isJSON := jsonPath(r)
-	return isJSON || isGRPC(r) || r.URL.Path == "/version" || r.URL.Path == "/health" || strings.HasPrefix(r.URL.Path, names.Prefix)
+	return isJSON || isGRPC(r) || IsProbe(r) || r.URL.Path == "/metrics" || strings.HasPrefix(r.URL.Path, names.Prefix)
 }
 
 // Answer answers a request for which [Wants] holds.
@@ -61,14 +61,10 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, c Caller) {
 	case isGRPC(r):
 		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // a stream may be quiet for days
 		s.shared().ServeHTTP(w, r)
-	case r.URL.Path == "/version":
-		sendJSON(w, http.StatusOK, map[string]string{"etcdserver": Version, "etcdcluster": Version})
-	case r.URL.Path == "/health":
-		if _, err := s.store.Latest(r.Context()); err != nil {
-			sendJSON(w, http.StatusServiceUnavailable, map[string]string{"health": "false", "reason": status.Convert(err).Message()})
-			return
-		}
-		sendJSON(w, http.StatusOK, map[string]string{"health": "true", "reason": ""})
+	case IsProbe(r):
+		s.Probe(w, r)
+	case r.URL.Path == "/metrics":
+		s.serveMetrics(w)
 	case strings.HasPrefix(r.URL.Path, names.Prefix):
 		if _, err := s.authorize(withMetadata(r), mayRead(kv.Prefix(strings.ToLower(r.URL.Path)+"/"))); err != nil {
 			Refuse(w, r, err)
@@ -92,7 +88,7 @@ func (s *Server) call(j *jsonStream, service *grpc.ServiceDesc) {
 		_ = j.control.EnableFullDuplex() // HTTP/2 always is
 		_ = j.control.SetReadDeadline(time.Time{})
 		info := &grpc.StreamServerInfo{FullMethod: "/" + service.ServiceName + "/" + service.Streams[0].StreamName}
-		if err := s.admitStream(s, j, info, service.Streams[0].Handler); err != nil {
+		if err := s.observeStream(s, j, info, service.Streams[0].Handler); err != nil {
 			j.fail(err)
 		}
 		_ = j.control.SetReadDeadline(time.Now()) // the stream's reader must not outlive the request

@@ -126,6 +126,8 @@ func (s *Server) enforce(ctx context.Context, store *kv.Store, current bool, per
 	c := callerOf(ctx).credentials()
 	if store.Auth().Enabled {
 		c.Token = tokenOf(ctx)
+	} else if s.needsPassword(connectionOf(ctx)) { // authentication was disabled after the call began
+		return access{store: store}, errAnonymous
 	}
 	a = access{store: store, current: current, spacesOnly: c.Origin == auth.SpaceCertificate}
 	if a.Access, err = store.Auth().Access(c, s.store.Settings().Spaces); err == nil && !permitted(a) {

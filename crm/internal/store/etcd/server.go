@@ -7,13 +7,14 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
@@ -34,6 +35,16 @@ type Server struct {
 
 	// Names answers below /names/. Set it before the first request.
 	Names http.Handler
+	// These fields are optional. Set them before the first connection.
+	Authority     Authority
+	DaemonMetrics prometheus.Gatherer // added to /metrics
+	Log           hclog.Logger
+
+	files                   tlsFileCache
+	connections             atomic.Int64 // at the ports of the etcd block
+	refusalLog, leaderMoves cooldown
+	metrics                 func() *metrics
+	scraped                 chan uint64 // the raft term at the first scrape
 
 	store  *replica.Service
 	memory *memory
@@ -46,6 +57,8 @@ type Server struct {
 func NewServer(store *replica.Service) *Server {
 	s := &Server{store: store, Names: http.NotFoundHandler(), memory: &memory{turn: make(chan struct{}, 1), accounts: map[*account]bool{}}, scans: newScanSlots()}
 	s.logins = newLogins()
+	s.Log, s.DaemonMetrics = hclog.NewNullLogger(), prometheus.Gatherers{}
+	s.metrics, s.scraped = sync.OnceValue(newMetrics), make(chan uint64, 1)
 	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })
 	return s
 }
@@ -71,6 +84,10 @@ var served = []method{
 	{&pb.Lease_ServiceDesc, "LeaseLeases", "lease/leases kv/lease/leases"},
 	{&pb.Cluster_ServiceDesc, "MemberList", "cluster/member/list"},
 	{&pb.Maintenance_ServiceDesc, "Snapshot", "maintenance/snapshot"},
+	{&pb.Maintenance_ServiceDesc, "Defragment", "maintenance/defragment"},
+	{&pb.Maintenance_ServiceDesc, "Hash", "maintenance/hash"},
+	{&pb.Maintenance_ServiceDesc, "HashKV", "maintenance/hashkv"},
+	{&pb.Maintenance_ServiceDesc, "MoveLeader", "maintenance/transfer-leadership"},
 	{&pb.Maintenance_ServiceDesc, "Status", "maintenance/status"},
 	{&pb.Maintenance_ServiceDesc, "Alarm", "maintenance/alarm"},
 	{&pb.Auth_ServiceDesc, "Authenticate", "auth/authenticate"},
@@ -114,16 +131,12 @@ var byPath = sync.OnceValue(func() map[string]*grpc.ServiceDesc {
 	return all
 })
 
-func notServed(what string) error {
-	return status.Errorf(codes.Unimplemented, "Holdfast does not serve %.80s: it supports keys, watches and leases; use 'crm' to manage members, permissions and backups", strings.TrimPrefix(what, "/"))
-}
-
 // maxMessage allows the largest configurable request, because the setting can change while a server runs. [kv.Check] applies the setting.
 const maxMessage = settings.MaxRequestLimit + kv.MessageOverhead
 
 func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 	g := grpc.NewServer(append(options,
-		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(s.admitCall), grpc.StreamInterceptor(s.admitStream),
+		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(s.admitCall), grpc.StreamInterceptor(s.observeStream),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 			name, _ := grpc.MethodFromServerStream(stream)
@@ -140,9 +153,11 @@ func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 
 // observeCall handles a unary request and records its latency.
 func (s *Server) observeCall(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-	began := time.Now()
+	began, call := time.Now(), s.startCall(info.FullMethod)
 	answer, err := accountCall(ctx, request, info, handle)
-	s.store.ObserveRequest("etcd", time.Since(began), err != nil)
+	took := time.Since(began)
+	call.finish(took, err)
+	s.store.ObserveRequest("etcd", took, err != nil)
 	return answer, err
 }
 

@@ -48,6 +48,7 @@ func (s *Store) Apply(b Batch, c Cluster, answers bool) (*Store, []Result) {
 	}
 	next.trim(b.At)
 	next.forgetLoad(b.At, c)
+	next.reviewShortage(c)
 	return next, results
 }
 
@@ -98,6 +99,8 @@ func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
 		r.Err = s.revoke(op.Revoke, at)
 	case op.Expire != nil:
 		r.Err = s.expire(*op.Expire, at)
+	case op.Alarm != nil:
+		r.Err = s.setAlarm(*op.Alarm)
 	case op.Gone != 0:
 		r.Err = s.gone(op.Gone, at)
 	case op.Load != nil:

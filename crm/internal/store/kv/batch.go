@@ -22,6 +22,7 @@ type Op struct {
 	Tree znode.Ops      `json:"-"`
 
 	Compact *int64   `json:"compact,omitempty"` // drops the history before this revision
+	Alarm   *Alarm   `json:"alarm,omitempty"`
 	Grant   *Session `json:"grant,omitempty"`
 	Renew   int64    `json:"renew,omitempty"`  // a keepalive of this session
 	Revoke  int64    `json:"revoke,omitempty"` // its client ends it

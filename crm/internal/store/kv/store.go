@@ -51,6 +51,8 @@ type head struct {
 
 	AuthState *auth.State `json:"auth,omitempty"` // see Store.Auth
 	Trimmed   trimmed     `json:"trimmed,omitzero"`
+	Shortage  shortage    `json:"shortage,omitzero"`
+	Alarms    *[]uint64   `json:"alarms,omitempty"` // see RaisedAlarms
 }
 
 // New is the store of a cluster in which no application has written.

@@ -33,8 +33,8 @@ func (s *Store) write(r *pb.TxnRequest, at int64, answers bool) (*pb.TxnResponse
 	if err := t.judge(r); err != nil {
 		return nil, err
 	}
-	if s.room(t.growth) != nil || !s.withinShares(t.growth) {
-		return nil, rpctypes.ErrGRPCNoSpace // clients recognize this error by its text
+	if err := s.admitGrowth(t.growth); err != nil {
+		return nil, err
 	}
 	answer := t.run(r)
 	if !answers {

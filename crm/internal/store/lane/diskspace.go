@@ -16,6 +16,11 @@ func (r *Request[C]) CheckSpace(s *state.State, self string) error {
 	if !r.cost.grows {
 		return nil
 	}
+	return CheckDisks(s, self)
+}
+
+// CheckDisks returns the error of [Request.CheckSpace] for a request that adds data.
+func CheckDisks(s *state.State, self string) error {
 	members, full := 0, []string(nil)
 	for name, n := range s.Nodes {
 		if n.Phase != state.PhaseMember {

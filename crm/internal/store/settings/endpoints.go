@@ -15,6 +15,8 @@ const (
 	ZooKeeperLocal
 	ZooKeeperPlain
 	ZooKeeperTLS
+	EtcdPlain
+	EtcdTLS
 )
 
 // Endpoint is one place at which a node listens for applications.
@@ -25,9 +27,7 @@ type Endpoint struct {
 
 // Endpoints are all those of a node whose links have some addresses.
 func (c *Coordination) Endpoints(links []netip.Addr) (all []Endpoint) {
-	for _, address := range c.Listen {
-		all = append(all, Endpoint{Etcd, address})
-	}
+	all = c.etcdEndpoints(links)
 	for _, address := range c.DNS {
 		all = append(all, Endpoint{DNS, address})
 	}

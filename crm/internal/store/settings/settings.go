@@ -17,6 +17,7 @@ type Coordination struct {
 	Spaces []Space `json:"spaces,omitempty"` // no prefix begins with another one
 
 	ZooKeeper *ZooKeeper `json:"zookeeper,omitempty"`
+	Etcd      *EtcdPorts `json:"etcd,omitempty"`
 }
 
 // Limits bound the whole store or one space. Zero is the default, or for a space no limit of its own.

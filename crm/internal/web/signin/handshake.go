@@ -58,8 +58,12 @@ func (s *Server) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		issuers.AddCert(issuer)
 	}
 	return &tls.Config{
-		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"}, Certificates: []tls.Certificate{cert},
+		MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}, Certificates: []tls.Certificate{cert},
 		ClientAuth: tls.RequestClientCert, ClientCAs: issuers, SessionTicketsDisabled: true,
+		CipherSuites: []uint16{ // for TLS 1.2, see serveByVersion
+			tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+			tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+		},
 	}, nil
 }
 
@@ -103,10 +107,16 @@ func (s *Server) ownCertificate(host string) (tls.Certificate, error) {
 }
 
 // hosts are the names and addresses that the authority vouches for: the members' addresses
-// and remote-names. A node's name is not among them, because a constraint covers all names
-// below it, and "dev" or "app" may be a node.
+// and remote-names. A node's name is among them only if etcd clients need it, because a constraint
+// covers all names below it, and "dev" or "app" may be a node.
 func (s *Server) hosts() []string {
-	return lists.Map(s.Origins(), func(origin string) string { return hostOf(strings.TrimPrefix(origin, "https://")) })
+	hosts := lists.Map(s.Origins(), func(origin string) string { return hostOf(strings.TrimPrefix(origin, "https://")) })
+	for _, m := range s.cfg.Cluster.Cluster().Members {
+		if !m.Witness {
+			hosts = append(hosts, s.etcdHosts(m.Name)...)
+		}
+	}
+	return hosts
 }
 
 // Origins lists remote-names, then this node, then the others with those that are up first.

@@ -46,7 +46,7 @@ type certified struct {
 
 // hostsOf are the names and addresses at which one member answers.
 func (s *Server) hostsOf(node string) []string {
-	hosts := []string{api.ServerName}
+	hosts := append(s.etcdHosts(node), api.ServerName)
 	for _, name := range s.cfg.Cluster.State().Config.Cluster.RemoteNames {
 		hosts = append(hosts, hostOf(net.JoinHostPort(name, "0")))
 	}

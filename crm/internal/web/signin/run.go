@@ -24,7 +24,7 @@ func (s *Server) Serve(conn *tls.Conn) error { return s.conns.Offer(conn) }
 // Run answers on the connections of Serve until ctx ends. Requests then have a second to finish.
 func (s *Server) Run(ctx context.Context) {
 	server := &http.Server{
-		Handler: s, BaseContext: func(net.Listener) context.Context { return ctx },
+		Handler: http.HandlerFunc(s.serveByVersion), BaseContext: func(net.Listener) context.Context { return ctx },
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: 100, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 256 << 10,
