@@ -162,6 +162,7 @@ func (j *jsonStream) only(m any) error {
 	if err := j.RecvMsg(m); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
+	_, _ = io.Copy(io.Discard, j.body) // net/http notices that a waiting client has left only after the end of the body
 	return nil
 }
 

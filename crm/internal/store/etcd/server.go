@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
@@ -29,6 +31,8 @@ type Server struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedWatchServer
 	pb.UnimplementedLeaseServer
+	v3lockpb.UnimplementedLockServer
+	v3electionpb.UnimplementedElectionServer
 	pb.UnimplementedClusterServer
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedAuthServer
@@ -82,6 +86,13 @@ var served = []method{
 	{&pb.Lease_ServiceDesc, "LeaseKeepAlive", "lease/keepalive"},
 	{&pb.Lease_ServiceDesc, "LeaseTimeToLive", "lease/timetolive kv/lease/timetolive"},
 	{&pb.Lease_ServiceDesc, "LeaseLeases", "lease/leases kv/lease/leases"},
+	{&v3lockpb.Lock_ServiceDesc, "Lock", "lock/lock"},
+	{&v3lockpb.Lock_ServiceDesc, "Unlock", "lock/unlock"},
+	{&v3electionpb.Election_ServiceDesc, "Campaign", "election/campaign"},
+	{&v3electionpb.Election_ServiceDesc, "Proclaim", "election/proclaim"},
+	{&v3electionpb.Election_ServiceDesc, "Leader", "election/leader"},
+	{&v3electionpb.Election_ServiceDesc, "Observe", "election/observe"},
+	{&v3electionpb.Election_ServiceDesc, "Resign", "election/resign"},
 	{&pb.Cluster_ServiceDesc, "MemberList", "cluster/member/list"},
 	{&pb.Maintenance_ServiceDesc, "Snapshot", "maintenance/snapshot"},
 	{&pb.Maintenance_ServiceDesc, "Defragment", "maintenance/defragment"},
