@@ -81,6 +81,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	}
 	d.finishNames()
 	d.twoWatchdogs()
+	d.shortWatchdogs()
 	d.checkACLs()
 	d.assignJobLocations()
 	d.checkJobs()
