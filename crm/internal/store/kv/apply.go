@@ -46,7 +46,7 @@ func (s *Store) Apply(b Batch, c Cluster, answers bool) (*Store, []Result) {
 		results[i] = next.apply(op, b.At, c, answers)
 		results[i].Revision = next.Revision
 	}
-	next.trim(b.At)
+	next.trim(b.At, s.Revision+1)
 	next.forgetLoad(b.At, c)
 	next.reviewShortage(c)
 	return next, results

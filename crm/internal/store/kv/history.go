@@ -52,7 +52,8 @@ func (s *Store) Since(revision int64) []Change {
 
 // trim drops the history up to the last revision that is beyond a limit. That one stays, so that
 // the store can still be read as it was when the oldest wanted change came.
-func (s *Store) trim(now int64) {
+// The current batch begins at revision unseen. It is kept, because no watch could read it yet.
+func (s *Store) trim(now, unseen int64) {
 	n, limits := len(s.past), s.historyLimits()
 	wanted := sort.Search(n, func(i int) bool {
 		size := s.past[n-1].total - s.past[i].total + int64(n-1-i)*limits.overhead
@@ -66,6 +67,7 @@ func (s *Store) trim(now int64) {
 		oldest++
 	}
 	if s.extended {
+		oldest = max(s.Compacted, min(oldest, unseen))
 		s.summarizeBefore(oldest)
 	}
 	s.dropBefore(oldest)

@@ -87,3 +87,27 @@ func TestFormat9KeepsItsLimits(t *testing.T) {
 		t.Errorf("the grant returns %v, and the snapshot is %q", results[0].Err, snapshot)
 	}
 }
+
+func TestWatchesSurviveAnotherTenantsWrites(t *testing.T) {
+	b := newBench(t, settings.Coordination{Limits: settings.Limits{Quota: 4 << 10}})
+	all, running, quiet := NewWatches(b.Store), &Watch{Span: Prefix("a/"), Wake: func() {}}, &Watch{Span: Prefix("b/"), Wake: func() {}}
+	all.Add(running)
+	all.Add(quiet)
+	all.Next(quiet)
+	ops := []Op{put("a/key", "")}
+	for range 20 {
+		ops = append(ops, put("busy", strings.Repeat(".", 1<<10)))
+	}
+	for range 3 {
+		b.Store, _ = b.Apply(Batch{At: b.now, Ops: ops}, around{b}, false)
+		all.Advance(b.Store)
+		if news := all.Next(running); len(news.Events) != 1 {
+			t.Fatalf("the running watch gets %+v", news)
+		}
+	}
+	b.do(put("b/key", ""))
+	all.Advance(b.Store)
+	if news := all.Next(quiet); len(news.Events) != 1 || b.Compacted < b.Revision-10 {
+		t.Errorf("the quiet watch gets %+v, and the history begins at %d", news, b.Compacted)
+	}
+}
