@@ -103,7 +103,7 @@ var _ backend.Provider = (*Daemon)(nil)
 // Services returns the services that the API uses.
 func (d *Daemon) Services() backend.Services {
 	return backend.Services{
-		Store: d.store, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
+		Store: d.store, Etcd: d.coordination, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
 		Metrics: d.metrics.gauge, Replication: d.replication, Members: d, Reports: d, Audit: d, Credentials: d,
 		Telemetry: d.telemetry,
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zookeeper"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
@@ -105,6 +106,9 @@ func (s *storeService) notListening(u unopened[settings.Endpoint]) fault.Fault {
 
 // ZooKeeper has the figures of this node's clients, for the API.
 func (s *storeService) ZooKeeper() zkserve.Stats { return s.zk.Stats() }
+
+// EtcdUsage implements backend.Etcd.
+func (s *storeService) EtcdUsage() (loopback, network, buffers share.Usage) { return s.etcd.Usage() }
 
 // faults say why applications get no answer on this node, or cannot write.
 func (s *storeService) faults() (out fault.List) {

@@ -30,7 +30,7 @@ func comparedRounds() int {
 }
 
 // TestApplicationsDelayNoFailover kills the DC while it runs the service: first without applications,
-// then with clients at every limit of the store.
+// then with clients that write to a full store at full speed.
 func TestApplicationsDelayNoFailover(t *testing.T) {
 	onlyInAFullRun(t)
 	count := comparedRounds()
@@ -45,11 +45,10 @@ func TestApplicationsDelayNoFailover(t *testing.T) {
 	apps := &applications{c: c}
 	defer apps.work.Wait()
 	defer stop()
-	const block = "coordination {\n listen = [%q]\n %s\n}"
+	const block = "coordination {\n listen = [%q]\n}"
 	c.await("all are back", time.Minute, c.settled)
-	c.configure("", group(), fmt.Sprintf(block, storeAddress, "writes-per-second = 1000000\n bytes-per-second = \"1GiB\""))
+	c.configure("", group(), fmt.Sprintf(block, storeAddress))
 	apps.fill(ctx)
-	c.configure("", group(), fmt.Sprintf(block, storeAddress, ""))
 	apps.run(ctx)
 	for range count {
 		dc := c.serviceOnDC()

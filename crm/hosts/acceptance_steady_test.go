@@ -27,7 +27,7 @@ func TestNoFalseFencing(t *testing.T) {
 	if minutes, err := strconv.Atoi(os.Getenv("HOLDFAST_ROUNDS")); err == nil {
 		during = time.Duration(minutes) * time.Minute
 	}
-	const quick, store = `failure-timeout = "200ms"`, "coordination {\n listen = [%q]\n %s\n}"
+	const quick, store = `failure-timeout = "200ms"`, "coordination {\n listen = [%q]\n}"
 	c := newCluster(t, 3)
 	ctx, stop := context.WithCancel(t.Context())
 	apps := &applications{c: c}
@@ -37,9 +37,8 @@ func TestNoFalseFencing(t *testing.T) {
 	for _, host := range c.lab.Hosts() {
 		disks = append(disks, c.moveStateToADisk(host))
 	}
-	c.configure(quick, group(), fmt.Sprintf(store, storeAddress, "writes-per-second = 1000000\n bytes-per-second = \"1GiB\""))
+	c.configure(quick, group(), fmt.Sprintf(store, storeAddress))
 	apps.fill(ctx)
-	c.configure(quick, group(), fmt.Sprintf(store, storeAddress, ""))
 	active := c.awaitOn(time.Now(), time.Minute)
 	c.seen.Stop() // while thousands of addresses come and go, the kernel's list of them misses some
 	c.seen = c.lab.Observe(onMount)

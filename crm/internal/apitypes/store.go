@@ -29,7 +29,7 @@ type Store struct {
 
 // StoreShare describes the largest holder of one limited resource of the store.
 type StoreShare struct {
-	Resource string `json:"resource"` // bytes, leases, watches, zookeeper-sessions, zookeeper-connections or zookeeper-watches
+	Resource string `json:"resource"` // bytes, leases, watches, connections, loopback-connections, buffer-bytes, zookeeper-sessions, zookeeper-connections or zookeeper-watches
 	Holder   string `json:"holder"`
 	Held     int64  `json:"held"`
 	Allowed  int64  `json:"allowed"` // for this holder, given the use by the others

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
 
@@ -14,6 +15,7 @@ import (
 // A field is nil if the backend does not have the feature.
 type Services struct {
 	Store       *replica.Service
+	Etcd        Etcd
 	ZooKeeper   ZooKeeper
 	Locks       Locks
 	Files       Files
@@ -31,6 +33,12 @@ type Services struct {
 // Provider is a backend that lists its services, so that the compiler checks their signatures.
 type Provider interface {
 	Services() Services
+}
+
+// Etcd is this node's server for etcd clients.
+type Etcd interface {
+	// EtcdUsage returns the largest holders of connections and buffers.
+	EtcdUsage() (loopback, network, buffers share.Usage)
 }
 
 // ZooKeeper is this node's server for ZooKeeper clients.

@@ -32,6 +32,12 @@ func DescribeStore(b Backend) *apitypes.Store {
 		out.Watches = all.Len()
 		addShare("watches", all.Held().Largest(in.WatchLimit()))
 	})
+	if server := ServicesOf(b).Etcd; server != nil {
+		loopback, network, buffers := server.EtcdUsage()
+		addShare("loopback-connections", loopback)
+		addShare("connections", network)
+		addShare("buffer-bytes", buffers)
+	}
 	addShare("zookeeper-sessions", s.Tree.SessionHolders().Largest(znode.MaxSessions))
 	for _, space := range in.Spaces {
 		out.Spaces = append(out.Spaces, apitypes.StoreSpace{Prefix: space.Prefix, Bytes: s.Used(space.Prefix), Quota: space.Quota})

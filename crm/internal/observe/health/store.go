@@ -16,7 +16,7 @@ var storeCodes = []finding.Explanation{{
 	Code: StoreFills, Meaning: "The coordination store, or one of its spaces, has used 90% of its quota. At the quota, writes that add data are refused.",
 	Remedy: "Delete keys with 'crm kv del' or znodes with 'crm zk delete', or raise the quota in the coordination block. Both take effect immediately.",
 }, {
-	Code: StoreShareFills, Meaning: "An application has used 90% of its share of the store's bytes, leases, watches, sessions or connections, or all applications together have used 90% of the limit.",
+	Code: StoreShareFills, Meaning: "An application has used 90% of its share of the store's bytes, leases, watches, sessions, connections or buffers, or all applications together have used 90% of the limit.",
 	Remedy: "Check the named holder for a leak, or raise quota, max-leases or max-watches in the coordination block.",
 }}
 

@@ -24,13 +24,24 @@ func pendingSize(request any) int64 {
 }
 
 func (a *account) addPending(bytes int64) {
-	a.pending.Add(bytes)
-	a.allPending.Add(bytes)
+	if bytes == 0 {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.pending += bytes
+	a.allPending.Add(a.holder, bytes)
 }
 
-// awaitWrites delays a busy connection while too many writes are unanswered. partial is the size of its incomplete requests.
-func (a *account) awaitWrites(partial int) {
-	for waited := time.Duration(0); waited < maxPendingWait && a.allPending.Load() >= maxPending && a.pending.Load()+int64(partial) >= smallHeld; waited += roomPause {
+func (a *account) mustPause() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.pending+int64(a.in) >= smallHeld && !mayGrow(a.allPending.Of(a.holder, maxPending))
+}
+
+// awaitWrites delays a busy connection while too many of its holder's writes are unanswered.
+func (a *account) awaitWrites() {
+	for waited := time.Duration(0); waited < maxPendingWait && a.mustPause(); waited += roomPause {
 		time.Sleep(roomPause)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/internal/handover"
-	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
 // recheckInterval is how often an open connection from the network is checked against the settings and revocations.
@@ -81,12 +81,16 @@ func (s *Server) serveConnection(ctx context.Context, conn net.Conn, port settin
 		if err := s.checkAddress(c); err != nil {
 			return err
 		}
-		defer s.connections.Add(-1)
-		if int(s.connections.Add(1)) > sockets.Share(4, maxConnections) {
-			return errors.New("this node has too many connections from etcd clients")
-		}
 		recheck = time.Tick(recheckInterval)
 	}
+	slots, holder := &s.network, share.At(c.caller.Address)
+	if c.port == settings.Etcd {
+		slots = &s.loopback
+	}
+	if !slots.add(holder, 1) {
+		return errors.New("the client's address has used its share of this node's connections")
+	}
+	defer slots.add(holder, -1)
 	err := s.handOn(ctx, c, binary, text)
 	for err == nil {
 		select {

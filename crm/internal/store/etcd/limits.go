@@ -4,18 +4,26 @@ import (
 	"cmp"
 	"context"
 	"hash/maphash"
+	"sync"
 
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
+	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
 // holder returns the tenant to which the caller's leases and requests are charged.
 func (a access) holder(ctx context.Context) share.Holder {
 	c := callerOf(ctx)
-	switch name := cmp.Or(c.Client, c.CommonName); {
-	case a.Name != "" && a.Name != name:
+	if a.Name != "" && a.Name != cmp.Or(c.Client, c.CommonName) {
 		return share.Holder{Kind: share.User, Name: a.Name}
+	}
+	return c.holder()
+}
+
+// holder returns the tenant to which a connection's buffers are charged. Its user is known only for each request.
+func (c Caller) holder() share.Holder {
+	switch name := cmp.Or(c.Client, c.CommonName); {
 	case name != "":
 		return share.Holder{Kind: share.Certificate, Name: name}
 	case c.Public || c.Remote:
@@ -31,6 +39,38 @@ func (s *Server) holderAt(h share.Holder, key []byte) share.Holder {
 		return share.Holder{Kind: share.Space, Name: in.Spaces[i].Prefix}
 	}
 	return h
+}
+
+// connectionSlots counts open connections by client address.
+type connectionSlots struct {
+	mu   sync.Mutex
+	open share.Ledger
+}
+
+func connectionLimit() int64 { return int64(sockets.Share(4, maxConnections)) }
+
+// add takes slots if they fit into the holder's share. A negative number releases them.
+func (c *connectionSlots) add(h share.Holder, n int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fits := c.open.Of(h, connectionLimit()).Fits(n)
+	if fits {
+		c.open.Add(h, n)
+	}
+	return fits
+}
+
+func (c *connectionSlots) largest() share.Usage {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.open.Largest(connectionLimit())
+}
+
+// Usage returns the largest holders of this node's connections and buffers.
+func (s *Server) Usage() (loopback, network, buffers share.Usage) {
+	s.memory.mu.Lock()
+	defer s.memory.mu.Unlock()
+	return s.loopback.largest(), s.network.largest(), s.memory.held.Largest(maxHeld)
 }
 
 // maxScans limits concurrent range reads, because each response may be as large as the store.

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	maxConnections = 4096             // at one address, and from the network at all addresses together
+	maxConnections = 4096             // at the listen addresses, and separately from the network
 	greetingTime   = 10 * time.Second // for the TLS handshake and the first bytes of a request
 )
 
@@ -92,7 +92,7 @@ func (s *Server) handOn(ctx context.Context, c *connection, binary, text *handov
 	_ = c.SetDeadline(time.Time{})
 	to, peeked := text, net.Conn(peekedConn{conn, in})
 	if string(first) == "PRI" {
-		to, peeked = binary, accountedConn{peeked, s.memory.open(func() { c.Close() })}
+		to, peeked = binary, accountedConn{peeked, s.memory.open(c.caller.holder(), func() { c.Close() })}
 	}
 	if err = to.Offer(peeked); err != nil {
 		peeked.Close()

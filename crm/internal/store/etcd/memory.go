@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -14,10 +13,12 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 )
 
 // gRPC buffers whatever has half arrived, and whatever its client does not read. So each connection has an account of
-// those bytes. When all together are at the limit, large messages wait. If that does not help, the largest account is closed.
+// those bytes. When a holder has used its share, its large messages wait. If that does not help, the largest holder loses a connection.
 const (
 	maxHeld   = 128 << 20
 	smallHeld = 64 << 10 // an account below this never waits
@@ -29,11 +30,10 @@ const (
 type memory struct {
 	turn chan struct{} // one value: somebody looks for room
 
-	allPending atomic.Int64 // sum of the accounts' pending bytes
-
-	mu       sync.Mutex
-	held     int
-	accounts map[*account]bool
+	mu         sync.Mutex
+	held       share.Ledger // the accounts' buffered bytes
+	allPending share.Ledger // the accounts' pending bytes
+	accounts   map[*account]bool
 }
 
 // account is that of a connection, or of a request by HTTP.
@@ -41,13 +41,14 @@ type account struct {
 	*memory
 	in, out int // bytes since its last whole message; bytes of answers that are not written yet
 	abort   func()
-	pending atomic.Int64 // bytes of unanswered writes
+	holder  share.Holder
+	pending int64 // bytes of unanswered writes
 }
 
-func (m *memory) open(abort func()) *account {
+func (m *memory) open(holder share.Holder, abort func()) *account {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	a := &account{memory: m, abort: abort}
+	a := &account{memory: m, holder: holder, abort: abort}
 	m.accounts[a] = true
 	return a
 }
@@ -59,7 +60,8 @@ func (a *account) close() {
 }
 
 func (a *account) forget() {
-	a.held, a.in, a.out = a.held-a.in-a.out, 0, 0
+	a.held.Add(a.holder, -int64(a.in+a.out))
+	a.in, a.out = 0, 0
 	delete(a.accounts, a)
 }
 
@@ -68,15 +70,20 @@ func (a *account) add(sum *int, bytes int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if bytes = max(bytes, -*sum); a.accounts[a] {
-		*sum, a.held = *sum+bytes, a.held+bytes
+		*sum += bytes
+		a.held.Add(a.holder, int64(bytes))
 	}
 }
 
 func (a *account) hasRoom(bytes int) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.held < maxHeld || a.in+a.out+bytes < smallHeld || !a.accounts[a]
+	return a.in+a.out+bytes < smallHeld || mayGrow(a.held.Of(a.holder, maxHeld)) || !a.accounts[a]
 }
+
+// mayGrow reports whether a holder may buffer another message. Messages are counted after they are
+// admitted, so a busy holder can exceed the whole limit. Small holders therefore have a reserve above it.
+func mayGrow(u share.Usage) bool { return u.Fits(1) || u.Held < u.Limit/16 && u.Total < 2*u.Limit }
 
 // awaitRoom returns when the account may grow.
 func (a *account) awaitRoom(ctx context.Context, bytes int) error {
@@ -99,9 +106,9 @@ func (a *account) awaitRoom(ctx context.Context, bytes int) error {
 func (m *memory) closeLargest() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	largest := &account{memory: m, abort: func() {}}
+	largest := &account{memory: m, holder: m.held.Largest(maxHeld).Holder, abort: func() {}}
 	for a := range m.accounts {
-		if a.in+a.out > largest.in+largest.out {
+		if a.holder == largest.holder && a.in+a.out > largest.in+largest.out {
 			largest = a
 		}
 	}
@@ -112,9 +119,9 @@ func (m *memory) closeLargest() {
 // read does not wait while the account is mostly answers: those leave only when the client's window updates are read.
 func (a *account) read(from io.Reader, b []byte) (int, error) {
 	a.mu.Lock()
-	answering, partial := a.out > a.in, a.in
+	answering := a.out > a.in
 	a.mu.Unlock()
-	a.awaitWrites(partial)
+	a.awaitWrites()
 	if !answering {
 		_ = a.awaitRoom(context.Background(), 0) // it ends in time
 	}
@@ -235,7 +242,7 @@ func (e exchange) FlushError() error           { return http.NewResponseControll
 // openExchange opens the account of a request.
 func (m *memory) openExchange(w http.ResponseWriter, r *http.Request) (exchange, *http.Request) {
 	control := http.NewResponseController(w)
-	e := exchange{w, r.Body, m.open(func() { _, _ = control.SetReadDeadline(time.Now()), control.SetWriteDeadline(time.Now()) })}
+	e := exchange{w, r.Body, m.open(callerOf(r.Context()).holder(), func() { _, _ = control.SetReadDeadline(time.Now()), control.SetWriteDeadline(time.Now()) })}
 	r = r.WithContext(context.WithValue(r.Context(), accountKey{}, e.account))
 	r.Body = e
 	return e, r

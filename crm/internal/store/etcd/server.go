@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -45,7 +44,7 @@ type Server struct {
 	Log           hclog.Logger
 
 	files                   tlsFileCache
-	connections             atomic.Int64 // at the ports of the etcd block
+	loopback, network       connectionSlots
 	refusalLog, leaderMoves cooldown
 	metrics                 func() *metrics
 	scraped                 chan uint64 // the raft term at the first scrape

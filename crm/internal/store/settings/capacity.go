@@ -33,5 +33,5 @@ func (c *Coordination) WatchLimit() int64 { return int64(cmp.Or(c.MaxWatches, 10
 
 // HasTenants reports whether several applications share the quota: the block declares a space, or serves both protocols.
 func (c *Coordination) HasTenants() bool {
-	return len(c.Spaces) > 0 || c.ZooKeeper != nil && len(c.Listen) > 0
+	return len(c.Spaces) > 0 || c.ZooKeeper != nil && (len(c.Listen) > 0 || c.Etcd != nil)
 }

@@ -1,0 +1,19 @@
+package health
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+)
+
+func TestAShareWarningNamesItsHolder(t *testing.T) {
+	b := &builder{out: &apitypes.Status{Store: &apitypes.Store{Shares: []apitypes.StoreShare{
+		{Resource: "watches", Holder: `user "mail"`, Held: 80, Allowed: 90, Total: 80, Limit: 100},
+		{Resource: "leases", Holder: `user "shop"`, Held: 81, Allowed: 90, Total: 81, Limit: 100},
+	}}}}
+	b.fillingStore()
+	if got := b.found.Of(StoreShareFills).Texts(); !slices.Equal(got, []string{`the store is running out of leases for user "shop": 81 of 90 are in use`}) {
+		t.Errorf("the warnings are %q", got)
+	}
+}
