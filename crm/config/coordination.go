@@ -162,6 +162,7 @@ func (w *writer) coordination(c *settings.Coordination) {
 	if c.ZooKeeper != nil {
 		w.open("zookeeper")
 		zooKeeperTexts(c.ZooKeeper, quoted, w.raw)
+		w.zooKeeperAccess(c)
 		w.close()
 	}
 	w.close()
@@ -184,6 +185,7 @@ func (l *listing) coordination() {
 	}
 	if c.ZooKeeper != nil {
 		zooKeeperTexts(c.ZooKeeper, strings.Clone, func(name, value string) { o.arg("zookeeper."+name, value) })
+		listZooKeeperAccess(c, o.arg)
 	}
 	for _, s := range c.Spaces {
 		space := "space." + s.Prefix

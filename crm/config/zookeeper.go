@@ -4,10 +4,13 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // zooKeeper reads where ZooKeeper's protocol is served. c has the other addresses of the coordination block.
@@ -33,8 +36,77 @@ func (d *decoder) zooKeeper(b *block, c *settings.Coordination) *settings.ZooKee
 	} else if text != "" {
 		d.errorf(b.rangeOf("max-session-timeout"), syntax.WrongValue, "Wrong duration", "max-session-timeout must be between \"4s\" and \"1h\"")
 	}
+	z.FourLetterWords, z.SASL = d.fourLetterWords(b), d.zooKeeperSASL(b)
 	b.done()
 	return z
+}
+
+// fourLetterWords also accepts the commands that are always enabled, so that a list can be copied from zoo.cfg.
+func (d *decoder) fourLetterWords(b *block) string {
+	words := b.texts("four-letter-words")
+	for _, w := range words {
+		if w != "*" && !slices.Contains(settings.PublicWords, w) && !slices.Contains(settings.RestrictedWords, w) {
+			d.errorf(b.rangeOf("four-letter-words"), syntax.WrongValue, "Wrong command", "%q is not a supported four-letter command; write \"*\" or any of %s", w, strings.Join(settings.RestrictedWords, ", "))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// zooKeeperSASL returns nil if there are no users.
+func (d *decoder) zooKeeperSASL(b *block) *settings.SASL {
+	sasl := &settings.SASL{Users: map[string]string{}, Required: b.isTrue("require-sasl")}
+	for _, user := range b.blocks("user") {
+		if !user.labels("NAME") {
+			continue
+		}
+		name := user.label(0)
+		if _, repeated := sasl.Users[name]; repeated {
+			d.errorf(user.LabelRanges[0], syntax.DuplicateName, "Duplicate user", "the user %q is declared twice", name)
+		} else if name == "" || len(name) > 256 || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' }) {
+			d.errorf(user.LabelRanges[0], syntax.WrongName, "Wrong name", "a user name must have 1 to 256 printable ASCII characters without spaces")
+		}
+		sasl.Users[name] = d.saslPassword(user)
+		user.done()
+	}
+	if len(sasl.Users) > 0 {
+		return sasl
+	}
+	if sasl.Required {
+		d.errorf(b.rangeOf("require-sasl"), syntax.WrongValue, "No users", "require-sasl would refuse every client; add a user block")
+	}
+	return nil
+}
+
+// saslPassword accepts only a reference to a secret, because the configuration is stored in the log.
+func (d *decoder) saslPassword(user *block) string {
+	if at := user.attr("password"); at != nil {
+		if s, ok := d.scalar(at.Expr, user.ctx); !ok || s.ref {
+			return s.param()
+		}
+	}
+	d.errorf(user.head(), syntax.WrongValue, "No secret", "write password = secret(\"NAME\"), and store the password with 'crm secret set NAME'")
+	return ""
+}
+
+func (w *writer) zooKeeperAccess(c *settings.Coordination) {
+	if words := strings.Fields(c.ZooKeeper.FourLetterWords); len(words) > 0 {
+		w.raw("four-letter-words", textList(words))
+	}
+	users := c.SASL().Users
+	for _, name := range mapkeys.Sorted(users) {
+		_, secret, _ := secretref.Parse(users[name])
+		w.open("user", name)
+		w.raw("password", "secret("+quoted(secret)+")")
+		w.close()
+	}
+}
+
+func listZooKeeperAccess(c *settings.Coordination, put func(name, value string)) {
+	put("zookeeper.four-letter-words", strings.ReplaceAll(c.ZooKeeper.FourLetterWords, " ", ", "))
+	users := c.SASL().Users
+	for _, name := range mapkeys.Sorted(users) {
+		put("zookeeper.user."+name, users[name])
+	}
 }
 
 // zooKeeperTexts passes the arguments that are set to put, texts with quotes around them.
@@ -47,6 +119,9 @@ func zooKeeperTexts(z *settings.ZooKeeper, quote func(string) string, put func(n
 	}
 	if z.TLSPort != 0 {
 		put("tls-port", strconv.Itoa(z.TLSPort))
+	}
+	if z.SASL != nil && z.SASL.Required {
+		put("require-sasl", "true")
 	}
 	if ms := int(z.MaxSessionTimeout); ms%1000 != 0 {
 		put("max-session-timeout", quote(strconv.Itoa(ms)+"ms"))

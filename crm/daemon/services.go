@@ -62,7 +62,7 @@ func (d *Daemon) newServices() {
 	}
 	d.coordination = &storeService{
 		localNode: node, stateDir: d.cfg.StateDir, net: d.net, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
-		publishFaults: d.publishFaults,
+		publishFaults: d.publishFaults, secret: d.secret,
 	}
 	d.history = &historyService{localNode: node, peer: d.peer}
 	d.alerts = &alertService{

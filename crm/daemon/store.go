@@ -33,6 +33,7 @@ import (
 type storeService struct {
 	localNode
 	stateDir      string
+	secret        secretReader
 	net           *wire.Net
 	store         *replica.Service
 	locks         *lock.Keeper
@@ -54,6 +55,7 @@ func (s *storeService) newServers() {
 	s.etcd, s.names = etcd.NewServer(s.store), dns.NewServer(s.namesCopy)
 	s.etcd.Names, s.etcd.Log = s.names, s.log.Named("etcd")
 	s.zk = zookeeper.NewServer(s.store, s.name, s.view().Boot, s.log.Named("zookeeper"))
+	s.zk.Secret = s.secret
 }
 
 // run serves applications at the addresses of the coordination block.

@@ -117,6 +117,7 @@ func TestZooKeeperRecipes(t *testing.T) {
 	transcript := []typed{{host: "n1", command: fmt.Sprintf("export JAVA_TOOL_OPTIONS=%q", smallJVM)}}
 	for _, block := range codeBlock.FindAllStringSubmatch(strings.ReplaceAll(string(page), "10.0.0.", "10.77.0."), -1) {
 		switch text := block[2]; {
+		case block[1] == "hcl" && len(files) > 0: // the transcript applies only the first configuration
 		case block[1] == "hcl":
 			files = append(files, hosts.File{Path: "/zookeeper.hcl", Data: []byte(text)})
 		case block[1] != "console":

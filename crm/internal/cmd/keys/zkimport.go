@@ -36,6 +36,7 @@ type importedTree struct {
 func newZKImport(app *console.App) *cobra.Command {
 	var from source
 	var logins []string
+	var sasl string
 	cmd := &cobra.Command{
 		Use:   "import HOST:PORT[/PATH]",
 		Short: "Import the znodes from a running ZooKeeper ensemble",
@@ -60,7 +61,7 @@ New zxids are higher than those of all copied znodes.`,
 			if servers == "" || !znode.ValidPath(top) || znode.IsReserved(top) {
 				return exit.Errorf(exit.Usage, "write the address as a connect string: HOST:PORT, or several separated by commas, optionally followed by /PATH")
 			}
-			conn, err := from.openZooKeeper(ctx, strings.Split(servers, ","), logins)
+			conn, err := from.openZooKeeper(ctx, strings.Split(servers, ","), logins, sasl)
 			if err != nil {
 				return err
 			}
@@ -83,6 +84,7 @@ New zxids are higher than those of all copied znodes.`,
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&logins, "auth", nil, "digest credentials, as USER:PASSWORD or an @FILE that contains them; may be repeated")
+	f.StringVar(&sasl, "sasl", "", "SASL (DIGEST-MD5) credentials, as USER:PASSWORD or an @FILE that contains them")
 	f.StringVar(&from.authority, "cacert", "", "use TLS, and verify the server with the CA in this file")
 	f.StringVar(&from.certificate, "cert", "", "use TLS, and authenticate with the client certificate in this file")
 	f.StringVar(&from.key, "key", "", "the private key of the client certificate, if it is in a separate file")
@@ -110,7 +112,7 @@ func zooKeeperError(ctx context.Context, err error) error {
 	case errors.Is(err, transfer.ErrChanged):
 		return exit.Errorf(exit.Stale, "%w: stop the ZooKeeper clients, wait for their sessions to expire, and try again", err)
 	case errors.Is(err, transfer.ErrUnreadable):
-		return exit.Errorf(exit.NoPermission, "%w: log in with --auth as a user with read and admin permissions", err)
+		return exit.Errorf(exit.NoPermission, "%w: log in with --auth or --sasl as a user with read and admin permissions", err)
 	case errors.Is(err, transfer.ErrUnfit):
 		return exit.Errorf(exit.Data, "%w", err)
 	case errors.Is(err, zk.ErrConnectionClosed), errors.Is(err, zk.ErrNoServer), errors.Is(err, zk.ErrSessionExpired):
@@ -120,7 +122,15 @@ func zooKeeperError(ctx context.Context, err error) error {
 }
 
 // openZooKeeper returns once there is a session.
-func (s source) openZooKeeper(ctx context.Context, servers, logins []string) (*zk.Conn, error) {
+func (s source) openZooKeeper(ctx context.Context, servers, logins []string, sasl string) (*zk.Conn, error) {
+	credentials, err := readZKLogin(sasl)
+	if err != nil {
+		return nil, err
+	}
+	user, password, useSASL := strings.Cut(credentials, ":")
+	if sasl != "" && !useSASL {
+		return nil, exit.Errorf(exit.Usage, "write the credentials of --sasl as USER:PASSWORD")
+	}
 	dial := (&net.Dialer{}).DialContext
 	if s.authority != "" || s.certificate != "" || s.key != "" {
 		config, err := s.tls()
@@ -129,7 +139,7 @@ func (s source) openZooKeeper(ctx context.Context, servers, logins []string) (*z
 		}
 		dial = (&tls.Dialer{Config: config}).DialContext
 	}
-	why := errors.New("the server did not accept a session; check that it is a ZooKeeper with quorum, and whether it requires TLS")
+	why := errors.New("the server did not accept a session; check that it is a ZooKeeper with quorum, and whether it requires TLS or SASL")
 	var failure atomic.Pointer[error]
 	failure.Store(&why)
 	conn, _, err := zk.Connect(servers, sourceTimeout, zk.WithLogger(log.New(io.Discard, "", 0)), zk.WithHostProvider(&byName{}),
@@ -139,6 +149,8 @@ func (s source) openZooKeeper(ctx context.Context, servers, logins []string) (*z
 			c, err := dial(wait, network, address)
 			if err != nil {
 				failure.Store(&err)
+			} else if useSASL {
+				c = &transfer.SASLConn{Conn: c, User: user, Password: password, Failed: func(err error) { failure.Store(&err) }}
 			}
 			return c, err
 		}))
@@ -150,6 +162,9 @@ func (s source) openZooKeeper(ctx context.Context, servers, logins []string) (*z
 	stop := context.AfterFunc(wait, conn.Close)
 	if _, err := conn.Sync(znode.Root); !stop() || err != nil {
 		conn.Close()
+		if errors.Is(*failure.Load(), transfer.ErrSASLRefused) {
+			return nil, exit.Errorf(exit.NoPermission, "%w", transfer.ErrSASLRefused)
+		}
 		return nil, exit.Errorf(exit.Unavailable, "ZooKeeper does not answer: %w", *failure.Load())
 	}
 	for _, login := range logins {
@@ -161,13 +176,22 @@ func (s source) openZooKeeper(ctx context.Context, servers, logins []string) (*z
 	return conn, nil
 }
 
-func logIn(conn *zk.Conn, login string) error {
+// readZKLogin replaces @FILE by the contents of the file.
+func readZKLogin(login string) (string, error) {
 	if file, ok := strings.CutPrefix(login, "@"); ok {
 		text, err := console.ReadFile(file)
 		if err != nil {
-			return err
+			return "", err
 		}
 		login = strings.TrimRight(string(console.AsWritten(text)), "\r\n")
+	}
+	return login, nil
+}
+
+func logIn(conn *zk.Conn, login string) error {
+	login, err := readZKLogin(login)
+	if err != nil {
+		return err
 	}
 	if err := conn.AddAuth(znode.ByPassword, []byte(login)); err != nil {
 		return exit.Errorf(exit.NoPermission, "ZooKeeper refuses the login: %w", err)

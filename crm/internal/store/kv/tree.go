@@ -23,7 +23,7 @@ func (s *Store) step(step znode.Step) {
 
 // applyToTree returns the last step.
 func (s *Store) applyToTree(ops znode.Ops, at int64, c Cluster) *znode.Step {
-	env := znode.Env{At: at, Dead: c.Dead, Closed: s.loading.Import, Shares: s.extended}
+	env := znode.Env{At: at, Dead: c.Dead, Closed: s.loading.Import, Shares: s.extended, SASL: s.extended}
 	s.Steps = slices.Grow(s.Steps, len(ops))
 	for i := range ops {
 		env.Room = s.roomFor(share.ZooKeeper, s.Tree.Bytes())

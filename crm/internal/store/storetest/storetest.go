@@ -39,9 +39,11 @@ type log struct {
 }
 
 func (l log) ProposeData(_ context.Context, batch []byte) (membership.Outcome, error) {
-	return membership.Outcome{Value: l.copy.ApplyData(l.state(), core.Entry{Data: batch}, true)}, nil
+	return membership.Outcome{Value: l.copy.ApplyData(l.state(), core.Entry{Data: batch, Format: core.Format}, true)}, nil
 }
 
 func (log) Barrier(context.Context) error { return nil }
 
-func (log) View() core.View { return core.View{Quorum: true, Leading: true, Term: 1} }
+func (log) View() core.View {
+	return core.View{Quorum: true, Leading: true, Term: 1, Format: core.Format}
+}

@@ -43,11 +43,16 @@ const (
 type Conn struct {
 	Peer
 	Received, Sent int // frames
+	// SASL must be set before a SASL request is passed to [Server.Receive]. Otherwise the login fails.
+	SASL SASLStep
 
 	id    int64
 	since time.Time
 	phase phase
 	who   znode.Who
+
+	saslUser string
+	activity Activity
 
 	hello     zkwire.Handshake // the answer
 	attaches  bool             // to a session that it had before
@@ -146,14 +151,22 @@ func (s *Server) count(c *Conn) {
 	s.held, c.held = s.held+held-c.held, held
 }
 
+// FrameLimit is the maximum size of a request. The default is ZooKeeper's, because Java clients cannot read larger znodes by default.
+func (c *Config) FrameLimit() int {
+	if in := c.Settings(); in.MaxRequestSize != 0 {
+		return in.RequestLimit()
+	}
+	return zkwire.MaxFrame
+}
+
 // Expect is told the length of the next frame, before that is read.
 func (s *Server) Expect(c *Conn, length uint32) {
 	switch {
 	case c.phase == closed:
 	case length > zkwire.MaxFrame && c.phase == greeting:
 		s.Close(c, "the client does not speak ZooKeeper's protocol, or uses TLS on a plaintext port")
-	case length > zkwire.MaxFrame:
-		s.Close(c, "the client sent a request larger than the limit of 1 MiB")
+	case int64(length) > int64(s.FrameLimit()):
+		s.Close(c, fmt.Sprintf("the client sent a request larger than the limit of %d bytes: raise max-request-size", s.FrameLimit()))
 	default:
 		c.expected = int(length)
 		s.count(c)

@@ -18,7 +18,7 @@ const (
 	parcelOps   = 500
 	parcelBytes = 256 << 10 // or a single larger request
 	parcelShare = 10        // it takes at most so small a part of a second's rate
-	// maxPassed is how many reads a connection's writes may leave behind. Each may have a reply of 1 MiB, which can then not wait.
+	// maxPassed is how many reads a connection's writes may leave behind. Each may have a reply as large as a znode, which cannot wait.
 	maxPassed = 8
 )
 

@@ -14,11 +14,12 @@ type request struct {
 	frame []byte
 	at    time.Time
 	who   znode.Who   // as the connection was known when it came
-	err   zkwire.Code // of a login, which is judged at once
+	err   zkwire.Code // of authentication, which is checked on arrival
+	token []byte      // the reply to a SASL request
 }
 
 // requestCost is the memory of a request beside its frame.
-const requestCost = 96
+const requestCost = 120
 
 // readsAtOnce bounds the time of one call. The next reads are answered when these replies are written.
 const readsAtOnce = 64
@@ -34,9 +35,7 @@ func (s *Server) Receive(now time.Time, c *Conn, frame []byte) {
 	case zkwire.Decode(frame, &r.Header) != nil:
 		s.Close(c, "the client sent a request without a header")
 	default:
-		if r.Type == zkwire.Auth {
-			r.err = c.logIn(frame)
-		}
+		s.authenticate(c, &r)
 		r.who, c.last = c.who, r.Type == zkwire.Close || r.err != zkwire.OK || !r.Type.Writes() && !served[r.Type]
 		c.queue, c.queued = append(c.queue, r), c.queued+requestCost+len(frame)
 		c.active = c.active || c.phase == serving
@@ -66,11 +65,12 @@ func (s *Server) answer(now time.Time, c *Conn, reply *zkwire.Reply) {
 	c.queue[0] = request{}
 	c.queue, c.queued, c.taken, c.active = c.queue[1:], c.queued-requestCost-len(r.frame), max(0, c.taken-1), true
 	s.stats.answered(now.Sub(r.at))
+	c.activity.record(now, &r, s.tree.Zxid)
 	if s.Answered != nil {
 		s.Answered(now.Sub(r.at), reply.Err != zkwire.OK)
 	}
 	// A login precedes setWatches, in which the client names the last zxid that it has seen on its old connection.
-	if reply.Xid, reply.Zxid = r.Xid, s.tree.Zxid; r.Type == zkwire.Auth {
+	if reply.Xid, reply.Zxid = r.Xid, s.tree.Zxid; r.Type == zkwire.Auth || r.Type == zkwire.SASL {
 		reply.Zxid = 0
 	}
 	s.send(c, reply)

@@ -80,6 +80,8 @@ func (s *Server) Tick(now time.Time, quorum bool) {
 			s.Close(c, noMajority)
 		case c.phase == greeting && now.Sub(c.since) >= greetingTime:
 			s.Close(c, "the client sent no handshake")
+		case c.saslUser != "" && s.Settings().SASL().Users[c.saslUser] == "":
+			s.Close(c, "its SASL user was removed from the configuration")
 		case c.phase == ended && now.Sub(c.confirmed) >= greetingTime:
 			s.Close(c, "")
 		}
@@ -140,6 +142,8 @@ func (s *Server) evict() {
 type Stats struct {
 	Serving                      bool
 	Conns, Watches, Outstanding  int
+	Watchers, WatchedPaths       int
+	PendingSyncs                 int // connections that are waiting for a sync
 	Received, Sent, Answered     int64
 	Quickest, Slowest, TotalTime time.Duration // from a request to its reply
 
@@ -153,7 +157,14 @@ func (s *Server) Stats() Stats {
 	stats.Serving, stats.Conns, stats.Watches = !s.stalled, len(s.conns), s.watches.count
 	for _, c := range s.conns {
 		stats.Outstanding += len(c.queue)
+		if len(c.watches) > 0 {
+			stats.Watchers++
+		}
+		if len(c.queue) > 0 && c.queue[0].Type == zkwire.Sync {
+			stats.PendingSyncs++
+		}
 	}
+	stats.WatchedPaths = len(s.watches.byPath)
 	return stats
 }
 

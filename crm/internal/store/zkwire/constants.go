@@ -1,6 +1,6 @@
 package zkwire
 
-// MaxFrame is the most bytes in a request.
+// MaxFrame is ZooKeeper's default limit for the size of a request (jute.maxbuffer).
 const MaxFrame = 1<<20 - 1
 
 // Type says what a request asks for.
@@ -80,6 +80,7 @@ const (
 	SessionMoved            Code = -118
 	NoWatcher               Code = -121
 	ReconfigDisabled        Code = -123
+	SASLRequired            Code = -124
 )
 
 // Event says what has happened to a watched znode.

@@ -28,7 +28,7 @@ func (r *Reply) Code(c *Coder) {
 	if Int(c, &r.Err); c.reading && r.Xid == EventXid {
 		r.Type = Notification
 	}
-	if r.Err == OK {
+	if r.Err == OK || r.Type == SASL { // the Java client recognizes a failed login only by its null token
 		r.body(c)
 	}
 }
@@ -46,6 +46,8 @@ func (r *Reply) body(c *Coder) {
 		r.Stat.Code(c)
 	case Exists, SetData, SetACL:
 		r.Stat.Code(c)
+	case SASL:
+		Buffer(c, &r.Data)
 	case GetData:
 		Buffer(c, &r.Data)
 		r.Stat.Code(c)

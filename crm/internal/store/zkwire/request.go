@@ -1,5 +1,7 @@
 package zkwire
 
+import "encoding/binary"
+
 // Header begins every request.
 type Header struct {
 	Xid  int32
@@ -12,12 +14,17 @@ func (h *Header) Code(c *Coder) {
 	Int(c, &h.Type)
 }
 
+// HasType reports whether a frame is a request of the given type, without decoding it.
+func HasType(frame []byte, t Type) bool {
+	return len(frame) >= 8 && Type(binary.BigEndian.Uint32(frame[4:])) == t
+}
+
 // Request is any request after the handshake. Its type says which fields count.
 type Request struct {
 	Xid     int32
 	Type    Type
 	Path    string // of Auth: the scheme
-	Data    []byte // of Auth: the credentials
+	Data    []byte // of Auth: the credentials; of SASL: the token
 	ACL     []ACL
 	Version int32
 	Mode    int32 // of a create, or of a watch
@@ -68,6 +75,8 @@ func (r *Request) body(c *Coder) {
 	case AddWatch, CheckWatches, RemoveWatches:
 		String(c, &r.Path)
 		Int(c, &r.Mode)
+	case SASL:
+		Buffer(c, &r.Data)
 	case Auth:
 		Int(c, &r.Mode)
 		String(c, &r.Path)

@@ -15,6 +15,7 @@ const (
 	ByAddress     = "ip"
 	ByPassword    = "digest"
 	ByCertificate = "x509"
+	BySASL        = "sasl"
 )
 
 var (
@@ -64,6 +65,9 @@ func ValidID(id zkwire.ID) bool {
 		return network(id.Name).IsValid()
 	case ByPassword:
 		return strings.Count(strings.TrimRight(id.Name, ":"), ":") == 1
+	case BySASL: // a user, or a Kerberos principal NAME[/HOST]@REALM
+		name, realm, isPrincipal := strings.Cut(id.Name, "@")
+		return !isPrincipal || strings.Count(name, "/") <= 1 && !strings.ContainsAny(realm, "/@")
 	case ByCertificate:
 		return strings.Contains(id.Name, "=")
 	}
@@ -74,7 +78,7 @@ func ValidID(id zkwire.ID) bool {
 const maxACL = 1 << 16
 
 // resolve makes the ACL that a request means, or nil. The scheme "auth" stands for all that the caller has proven.
-func (w Who) resolve(asked []zkwire.ACL) (acl []zkwire.ACL) {
+func (w Who) resolve(asked []zkwire.ACL, allowSASL bool) (acl []zkwire.ACL) {
 	if slices.Equal(asked, openACL) {
 		return openACL
 	}
@@ -83,7 +87,7 @@ func (w Who) resolve(asked []zkwire.ACL) (acl []zkwire.ACL) {
 	for _, a := range asked {
 		switch {
 		case seen[a]:
-		case ValidID(a.ID):
+		case ValidID(a.ID) && (allowSASL || a.Scheme != BySASL):
 			acl = append(acl, a)
 		case a.Scheme == "auth" && len(proven) > 0 && len(acl) < maxACL:
 			for _, id := range proven {

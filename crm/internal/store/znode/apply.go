@@ -11,6 +11,7 @@ type Env struct {
 	At     int64 // Unix milliseconds
 	Room   int64 // bytes by which the tree may grow
 	Closed bool  // no session begins
+	SASL   bool  // the log format allows ACLs with the scheme sasl
 	// Dead says whether a boot of a node is certainly over.
 	Dead func(node string, boot uint64) bool
 

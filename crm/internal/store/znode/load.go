@@ -23,7 +23,7 @@ func (n *Node) Check() error {
 	case len(n.ACL) == 0:
 		return errors.New("has no ACL")
 	case i >= 0:
-		return fmt.Errorf("has an ACL for %.40q, but only the schemes world, digest, ip and x509 are supported", n.ACL[i].Scheme+":"+n.ACL[i].Name)
+		return fmt.Errorf("has an ACL for %.40q, but only the schemes world, digest, sasl, ip and x509 are supported", n.ACL[i].Scheme+":"+n.ACL[i].Name)
 	}
 	return nil
 }

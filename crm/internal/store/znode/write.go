@@ -95,7 +95,7 @@ func hasParent(path string) bool {
 }
 
 func (c *change) create(r *zkwire.Request) (*Node, zkwire.Code) {
-	acl := c.who.resolve(r.ACL)
+	acl := c.who.resolve(r.ACL, c.env.SASL)
 	switch {
 	case r.Mode == zkwire.WithTTL || r.Mode == zkwire.SequentialWithTTL:
 		return nil, zkwire.Unimplemented
@@ -163,7 +163,7 @@ func (c *change) setData(r *zkwire.Request) (*Node, zkwire.Code) {
 }
 
 func (c *change) setACL(r *zkwire.Request) (*Node, zkwire.Code) {
-	acl := c.who.resolve(r.ACL)
+	acl := c.who.resolve(r.ACL, c.env.SASL)
 	switch n, err := c.Tree.find(r.Path, c.who, zkwire.MayAdmin); {
 	case !ValidPath(r.Path):
 		return nil, zkwire.BadArguments

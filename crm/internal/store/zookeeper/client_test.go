@@ -40,7 +40,9 @@ func alone(t testing.TB, c settings.Coordination) (string, *replica.Service) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		zookeeper.NewServer(store, "n1", 1, hclog.NewNullLogger()).Serve(t.Context(), l, zookeeper.Port{})
+		server := zookeeper.NewServer(store, "n1", 1, hclog.NewNullLogger())
+		server.Secret = readSecret
+		server.Serve(t.Context(), l, zookeeper.Port{})
 	}()
 	t.Cleanup(func() { <-done })
 	return l.Addr().String(), store

@@ -20,6 +20,7 @@ type conn struct {
 	c      *zkserve.Conn
 	socket net.Conn
 	stream net.Conn // the socket, or TLS on it
+	nonce  string   // of the SASL challenge that awaits a response
 
 	life           context.Context // ends when the core has closed it
 	output, resume chan struct{}   // one value: look again
@@ -83,7 +84,7 @@ func (c *conn) run(ctx context.Context) {
 }
 
 func (c *conn) read(in *bufio.Reader) {
-	for head := make([]byte, 4); ; {
+	for head, greeted := make([]byte, 4), false; ; greeted = true {
 		if _, err := io.ReadFull(in, head); err != nil {
 			return
 		}
@@ -97,6 +98,9 @@ func (c *conn) read(in *bufio.Reader) {
 		frame := make([]byte, length)
 		if _, err := io.ReadFull(in, frame); err != nil {
 			return
+		}
+		if greeted {
+			c.authenticate(frame)
 		}
 		var out []byte
 		c.do(func(now time.Time) {

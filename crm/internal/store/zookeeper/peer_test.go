@@ -32,7 +32,7 @@ var (
 )
 
 // startPeer runs a real ZooKeeper, which sweeps no container.
-func startPeer(t *testing.T) string {
+func startPeer(t *testing.T, properties ...string) string {
 	if _, err := os.Stat(filepath.Dir(*peerJars) + "/zookeeper.jar"); err != nil && *peerIs38 {
 		testenv.Missing(t, "ZooKeeper is not installed")
 	} else if testing.Short() {
@@ -43,6 +43,7 @@ func startPeer(t *testing.T) string {
 	check(os.WriteFile(dir+"/zoo.cfg", fmt.Appendf(nil, "dataDir=%s\nclientPortAddress=%s\nclientPort=%s\nadmin.enableServer=false\nforceSync=no\npreAllocSize=1024\n", dir, host, port), 0o600))
 	cmd := exec.CommandContext(t.Context(), "java", "-cp", *peerJars, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dznode.container.checkIntervalMs=2000000000",
 		"org.apache.zookeeper.server.ZooKeeperServerMain", dir+"/zoo.cfg")
+	cmd.Args = slices.Insert(cmd.Args, 1, properties...)
 	check(cmd.Start())
 	ended := make(chan struct{})
 	go func() {

@@ -22,10 +22,16 @@ const (
 
 // Server answers for one node. One that listens nowhere costs nothing.
 type Server struct {
+	// Secret reads the password of a SASL user from the named secret. Set it before the first connection.
+	Secret func(name string) (string, error)
+
 	store  *replica.Service
 	log    hclog.Logger
 	follow func() // the store's tree, from the first call on
 	begun  time.Time
+
+	logins   loginLimiter
+	listings chan struct{} // one value for each restricted four-letter command in progress
 
 	mu    sync.Mutex
 	core  *zkserve.Server
@@ -40,7 +46,8 @@ type note struct {
 
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service, node string, boot uint64, log hclog.Logger) *Server {
-	s := &Server{store: store, log: log, begun: time.Now(), noted: map[string]*note{}}
+	s := &Server{store: store, log: log, begun: time.Now(), noted: map[string]*note{}, listings: make(chan struct{}, maxListings)}
+	s.logins.expiry = map[loginSource]time.Time{}
 	s.core = zkserve.New(zkserve.Config{Node: node, Boot: boot, MaxConns: sockets.Share(4, zkserve.MaxConns), Settings: store.Settings, Note: s.note})
 	s.core.Answered = func(took time.Duration, failed bool) { store.ObserveRequest("zookeeper", took, failed) }
 	s.follow = sync.OnceFunc(func() {

@@ -132,6 +132,46 @@ func TestFourLetterWords(t *testing.T) {
 	}
 }
 
+func TestRestrictedFourLetterWords(t *testing.T) {
+	t.Parallel()
+	address, _ := alone(t, settings.Coordination{})
+	for _, sent := range settings.RestrictedWords {
+		if got := must(word(address, sent)); !strings.Contains(got, "four-letter-words") {
+			t.Errorf("%s by default: %q", sent, got)
+		}
+	}
+	address, _ = alone(t, settings.Coordination{ZooKeeper: &settings.ZooKeeper{FourLetterWords: "*"}})
+	c := dial(address, zkwire.Handshake{})
+	defer c.Close()
+	c.ask(zkwire.Request{Type: zkwire.Create, Path: "/a", ACL: anybody, Mode: zkwire.Ephemeral}, zkwire.Request{Type: zkwire.GetData, Path: "/a", Watch: true})
+	id := fmt.Sprintf("%#x", c.hello.Session)
+	for _, step := range [][2]string{
+		{"cons", "recved=3,sent=3,sid=" + id + ",lop=GETD,"},
+		{"dump", "Sessions with Ephemerals (1):\n" + id + ":\n\t/a\n"},
+		{"wchs", "1 connections watching 1 paths\nTotal watches:1\n"},
+		{"wchc", id + "\n\t/a\n\n"},
+		{"wchp", "/a\n\t" + id + "\n\n"},
+		{"dirs", "\nlogdir_size: "},
+		{"mntr", "\nzk_open_file_descriptor_count\t"},
+		{"mntr", "\nzk_pending_syncs\t0\n"},
+		{"srst", "Server stats reset.\n"},
+		{"srvr", "\nReceived: 0\n"},
+		{"crst", "Connection stats reset.\n"},
+		{"cons", "recved=0,sent=0,sid=" + id + ",lop=NA,"},
+		{"stmk", "crm kv status"},
+	} {
+		if got := must(word(address, step[0])); !strings.Contains(got, step[1]) {
+			t.Errorf("%s: %q, want %q", step[0], got, step[1])
+		}
+	}
+	for i := range 10 {
+		c.ask(zkwire.Request{Type: zkwire.AddWatch, Path: fmt.Sprint("/", i, strings.Repeat("x", 1_000_000))})
+	}
+	if got := must(word(address, "wchc")); len(got) > 5<<20 || !strings.HasSuffix(got, "(truncated)\n\n") {
+		t.Errorf("a listing has %d bytes", len(got))
+	}
+}
+
 func TestWhatEndsAConnection(t *testing.T) {
 	t.Parallel()
 	address, _ := alone(t, unlimited)
