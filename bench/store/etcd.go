@@ -22,6 +22,7 @@ var etcd = protocol{(*cluster).startEtcd, 0, (*cluster).connectEtcd, []measure{
 		_, err := c.clients[client%connections].Get(ctx, fmt.Sprint("key", n%1000))
 		return err
 	})},
+}, []measure{
 	{"a write reaches 1,000 watchers, median in ms", 1, false, watchers},
 	{"a member with 50,000 values of 1 KiB, resident MiB", 0, true, memory(50_000, put("full", 50_000, strings.Repeat(value, 4)))},
 }}
@@ -35,7 +36,7 @@ func put(prefix string, keys int64, value string) request {
 }
 
 // watchers gives each watch a stream of its own, as separate programs have.
-func watchers(ctx context.Context, c *cluster) (float64, error) {
+func watchers(ctx context.Context, c *cluster) (result, error) {
 	var all []clientv3.WatchChan
 	for i := range 1000 {
 		w := clientv3.NewWatcher(c.clients[i%connections])
@@ -80,13 +81,13 @@ func (c *cluster) startEtcd(ctx context.Context) (leader string, err error) {
 			return "", err
 		}
 	}
-	asker, err := clientv3.New(clientv3.Config{Endpoints: c.addresses[members:][:members], Logger: zap.NewNop()})
+	asker, err := clientv3.New(clientv3.Config{Endpoints: c.clientAddresses(), Logger: zap.NewNop()})
 	if err != nil {
 		return "", err
 	}
 	defer asker.Close()
 	err = until(ctx, func() error {
-		for _, address := range c.addresses[members:][:members] {
+		for _, address := range c.clientAddresses() {
 			wait, cancel := context.WithTimeout(ctx, time.Second)
 			s, err := asker.Status(wait, address)
 			if cancel(); err == nil && s.Leader == s.Header.MemberId {

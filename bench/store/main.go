@@ -2,23 +2,27 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to measure")
 	peers := flag.String("etcd", "etcd", "the servers to compare with, separated by commas; empty: none")
 	jars := flag.String("zookeeper", "/usr/share/java/zookeeper.jar", "class paths of the ZooKeeper servers to compare with, separated by commas; empty: none")
-	only := flag.String("only", "", "run only the measurements whose name contains this text")
+	only := flag.String("only", "", "run only the measurements whose name begins with this text")
 	dir := flag.String("dir", "/var/tmp", "directory on disk for the data")
-	rounds := flag.Int("rounds", 3, "number of rounds for each system")
+	rounds := flag.Int("rounds", 5, "number of rounds for each system")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -41,9 +45,10 @@ type options struct {
 // protocol is what one table compares.
 type protocol struct {
 	startPeer func(*cluster, context.Context) (leader string, err error)
-	ownPort   int // of the first member's two addresses for clients
+	ownPort   int // 0 for Holdfast's etcd port, 1 for its ZooKeeper port
 	connect   func(*cluster, string) error
-	measures  []measure
+	requests  []measure // taken on the leader and on a follower
+	others    []measure
 }
 
 func (o options) compare(ctx context.Context, p protocol, peers string) error {
@@ -57,14 +62,15 @@ func (o options) compare(ctx context.Context, p protocol, peers string) error {
 			return err
 		}
 		defer c.close()
-		address := c.addresses[members+p.ownPort]
+		var leader string
 		if i == 0 {
-			err = c.startHoldfast(ctx)
+			leader, err = c.startHoldfast(ctx, p.ownPort)
 		} else {
-			address, err = p.startPeer(c, ctx)
+			leader, err = p.startPeer(c, ctx)
 		}
 		if err == nil {
-			err = p.connect(c, address)
+			followers := lists.Filter(c.clientAddresses(), func(a string) bool { return a != leader })
+			err = errors.Join(p.connect(c, leader), p.connect(c.follower, followers[0]))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", program, err)
@@ -75,49 +81,51 @@ func (o options) compare(ctx context.Context, p protocol, peers string) error {
 	for _, c := range all {
 		fmt.Fprintf(table, "\t%s", c.name)
 	}
-	for _, m := range p.measures {
-		if !strings.Contains(m.name, o.only) {
+	for _, m := range slices.Concat(p.requests, lists.Map(p.requests, onFollower), p.others) {
+		if !strings.HasPrefix(m.name, o.only) {
 			continue
 		}
 		fmt.Fprintln(os.Stderr, m.name)
-		figures, err := m.inTurns(ctx, all, o.rounds)
+		values, p99, err := m.inTurns(ctx, all, o.rounds)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(table, "\n%s\t%.*f", m.name, m.digits, figures[0])
-		for _, peer := range figures[1:] {
-			fmt.Fprintf(table, "\t%.*f (Holdfast: %.2f times)", m.digits, peer, figures[0]/peer)
+		if printRow(table, m.name, m.digits, values); p99[0][0] > 0 {
+			printRow(table, "  p99 in ms", 1, p99)
 		}
 	}
 	fmt.Fprintln(table)
 	return table.Flush()
 }
 
-// inTurns returns a figure for each cluster.
-func (m measure) inTurns(ctx context.Context, all []*cluster, rounds int) (medians []float64, err error) {
-	figures := make([][]float64, len(all))
-	first := -1 // it only warms up, which a JVM needs
+// inTurns returns the results of each cluster's rounds.
+func (m measure) inTurns(ctx context.Context, all []*cluster, rounds int) (values, p99 [][]float64, err error) {
+	values, p99 = make([][]float64, len(all)), make([][]float64, len(all))
+	first := -1 // a warm-up round, which a JVM needs
 	if m.once {
 		first, rounds = 0, 1
 	}
 	for round := first; round < rounds; round++ {
 		for i, c := range all {
-			figure, err := m.take(ctx, c)
+			r, err := m.take(ctx, c)
 			if err != nil {
-				return nil, fmt.Errorf("%s: %s: %w", c.name, m.name, err)
+				return nil, nil, fmt.Errorf("%s: %s: %w", c.name, m.name, err)
 			}
 			if round >= 0 {
-				figures[i] = append(figures[i], figure)
+				values[i], p99[i] = append(values[i], r.value), append(p99[i], r.p99)
 			}
 		}
 	}
-	for _, own := range figures {
-		medians = append(medians, median(own))
-	}
-	return medians, nil
+	return values, p99, nil
 }
 
-func median(values []float64) float64 {
-	slices.Sort(values)
-	return values[len(values)/2]
+// printRow prints the median and the range of each cluster's rounds.
+func printRow(table io.Writer, name string, digits int, rounds [][]float64) {
+	fmt.Fprintf(table, "\n%s", name)
+	for i, own := range rounds {
+		median := percentile(own, 50)
+		if fmt.Fprintf(table, "\t%.*f (%.*f to %.*f)", digits, median, digits, slices.Min(own), digits, slices.Max(own)); i > 0 {
+			fmt.Fprintf(table, ", ratio %.2f", percentile(rounds[0], 50)/median)
+		}
+	}
 }

@@ -22,6 +22,7 @@ var zooKeeper = protocol{(*cluster).startZooKeeper, 1, (*cluster).connectZooKeep
 		_, _, err := c.sessions[client].Get(ownZnode(client))
 		return err
 	})},
+}, []measure{
 	{"a member with 100,000 znodes of 100 bytes, resident MiB", 0, true, memory(100_000, func(_ context.Context, c *cluster, client int, n int64) error {
 		_, err := c.sessions[client].Create(fmt.Sprint(ownZnode(client), "/", n), []byte(value[:100]), 0, zk.WorldACL(zk.PermAll))
 		return err
@@ -43,7 +44,7 @@ func (c *cluster) connectZooKeeper(address string) error {
 			return err
 		}
 		c.sessions = append(c.sessions, session)
-		if _, err := session.Create(ownZnode(i), []byte(value), 0, zk.WorldACL(zk.PermAll)); err != nil {
+		if _, err := session.Create(ownZnode(i), []byte(value), 0, zk.WorldACL(zk.PermAll)); err != nil && !errors.Is(err, zk.ErrNodeExists) {
 			return err
 		}
 	}
@@ -67,7 +68,7 @@ func (c *cluster) startZooKeeper(ctx context.Context) (leader string, err error)
 		}
 	}
 	err = until(ctx, func() error {
-		for _, address := range c.addresses[members:][:members] {
+		for _, address := range c.clientAddresses() {
 			switch m := serving.FindStringSubmatch(srvr(address)); {
 			case m == nil:
 				return errors.New("not all members serve")
