@@ -360,7 +360,7 @@ func (n *Node) softState() {
 		n.leaderAt = n.now
 	}
 	n.term, n.leader = term, leader
-	n.lane.open, n.lane.putOff = 0, nil
+	n.lane.open, n.lane.putOff, n.lane.awaited = 0, nil, 0
 	if leader != 0 {
 		n.standing = 0
 	}

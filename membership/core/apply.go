@@ -18,9 +18,6 @@ func (n *Node) applyEntry(e *raftpb.Entry) error {
 	newTerm := e.GetTerm() > n.appliedTerm
 	n.appliedTerm = e.GetTerm()
 	n.snap.count(e)
-	if isData(e) {
-		n.laneApplied(e)
-	}
 	var err error
 	switch {
 	case e.GetType() != raftpb.EntryNormal:
@@ -28,6 +25,7 @@ func (n *Node) applyEntry(e *raftpb.Entry) error {
 	case len(e.GetData()) > 0:
 		err = n.applyProposal(e)
 	}
+	n.laneApplied(e)
 	if newTerm {
 		n.failOlderTerms()
 		for _, r := range n.reads {

@@ -24,8 +24,9 @@ const (
 
 // lane is what one member knows of the data that is under way.
 type lane struct {
-	open   int               // on the leader: bytes taken in this term and not applied
-	putOff []*raftpb.Message // on the leader: proposals that wait, one for each member
+	open    int               // on the leader: bytes taken in this term and not applied
+	putOff  []*raftpb.Message // on the leader: proposals that wait, one for each member
+	awaited uint64            // on the leader: the index of the last command of this term
 
 	lastCommand uint64            // no entry behind this one is anything but data
 	written     *raftpb.HardState // the last one handed to the disk
@@ -36,14 +37,14 @@ func isData(e *raftpb.Entry) bool {
 	return e.GetType() == raftpb.EntryNormal && len(e.GetData()) > 0 && entryKind(e.GetData()[0]) == kindData
 }
 
-// stepProposal hands a proposal to raft. A leader puts data off while its window is full.
+// stepProposal hands a proposal to raft. A leader defers data while its window is full or a command is in progress.
 //
 // Invariant: a command waits behind less than laneWindow and one entry of data.
 func (n *Node) stepProposal(m *raftpb.Message) error {
 	if !n.leads() || !slices.ContainsFunc(m.GetEntries(), isData) {
 		return n.rn.Step(m)
 	}
-	if n.laneFull() {
+	if n.laneFull() || n.lane.awaited > n.applied {
 		// A member has one batch under way. Another one is the same again, or replaces one that it gave up.
 		if i := slices.IndexFunc(n.lane.putOff, func(o *raftpb.Message) bool { return o.GetFrom() == m.GetFrom() }); i >= 0 {
 			n.lane.putOff[i] = m
@@ -52,6 +53,10 @@ func (n *Node) stepProposal(m *raftpb.Message) error {
 		}
 		return nil
 	}
+	return n.admitData(m)
+}
+
+func (n *Node) admitData(m *raftpb.Message) error {
 	if err := n.rn.Step(m); err != nil {
 		return err
 	}
@@ -62,13 +67,17 @@ func (n *Node) stepProposal(m *raftpb.Message) error {
 	return nil
 }
 
-// laneApplied makes room in the window.
+// laneApplied admits deferred data. Every applied command does so, so a stream of commands cannot starve the lane.
 func (n *Node) laneApplied(e *raftpb.Entry) {
 	if !n.leads() || e.GetTerm() != n.term {
 		return
 	}
-	n.lane.open -= len(e.GetData())
-	n.resumeLane()
+	if isData(e) {
+		n.lane.open -= len(e.GetData())
+	}
+	if !isData(e) || n.lane.awaited <= n.applied {
+		n.resumeLane()
+	}
 }
 
 func (n *Node) laneFull() bool { return n.lane.open >= laneWindow || n.throttle.exhausted() }
@@ -78,7 +87,7 @@ func (n *Node) resumeLane() {
 	for len(n.lane.putOff) > 0 && !n.laneFull() {
 		m := n.lane.putOff[0]
 		n.lane.putOff = n.lane.putOff[1:]
-		_ = n.stepProposal(m) // dropped: its member sends it again
+		_ = n.admitData(m) // dropped: its member sends it again
 	}
 }
 
@@ -93,6 +102,9 @@ func (n *Node) spareCommit(w *write) {
 	for _, e := range w.w.Entries {
 		if !isData(e) {
 			l.lastCommand = max(l.lastCommand, e.GetIndex())
+			if n.leads() && e.GetTerm() == n.term {
+				l.awaited = e.GetIndex()
+			}
 		}
 	}
 	hs, bare := w.w.HardState, w.w.Snapshot == nil && len(w.w.Entries) == 0

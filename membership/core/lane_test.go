@@ -44,6 +44,20 @@ func TestACommandOvertakesDataBeyondTheWindow(t *testing.T) {
 	}
 }
 
+func TestDataYieldsWhileACommandWaits(t *testing.T) {
+	w := newWorld(t, 1)
+	w.found(3)
+	l := w.leader()
+	before := len(l.app)
+	l.say("first")
+	l.sayIn(true, "data")
+	l.say("second")
+	w.runUntil(300*time.Millisecond, "all is applied, without being sent again", func() bool { return len(l.app) == before+3 })
+	if got, want := l.app[before:], []string{"first", "second", "data"}; !slices.Equal(got, want) {
+		t.Errorf("applied %q, want %q", got, want)
+	}
+}
+
 func TestTheLaneIsClosedInAnOlderLog(t *testing.T) {
 	w := newWorld(t, 1)
 	w.found(1)
