@@ -147,6 +147,7 @@ const maxMessage = settings.MaxRequestLimit + kv.MessageOverhead
 func (s *Server) newGRPC(options ...grpc.ServerOption) *grpc.Server {
 	g := grpc.NewServer(append(options,
 		grpc.MaxRecvMsgSize(maxMessage), grpc.UnaryInterceptor(s.admitCall), grpc.StreamInterceptor(s.observeStream),
+		grpc.StaticStreamWindowSize(256<<10), grpc.StaticConnWindowSize(1<<20), // dynamic windows cost a ping for most requests
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 			name, _ := grpc.MethodFromServerStream(stream)

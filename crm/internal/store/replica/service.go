@@ -39,6 +39,8 @@ type Service struct {
 	writes, reads chan struct{} // one value: something waits
 	ended         chan struct{}
 
+	writers, readers *group
+
 	mu      sync.Mutex
 	queue   lane.Queue[chan kv.Result]
 	barrier *barrier // the next one, which has not begun
@@ -49,15 +51,16 @@ type Service struct {
 
 // barrier serves all reads that came before it began.
 type barrier struct {
-	done chan struct{}
-	err  error
+	done  chan struct{}
+	err   error
+	reads int
 }
 
 // NewService answers once it runs.
 func NewService(c *Copy, log Log, state func() *state.State) *Service {
 	return &Service{
 		Copy: c, Log: log, state: state, ObserveRequest: func(string, time.Duration, bool) {},
-		writes: make(chan struct{}, 1), reads: make(chan struct{}, 1), ended: make(chan struct{}),
+		writes: make(chan struct{}, 1), reads: make(chan struct{}, 1), ended: make(chan struct{}), writers: newGroup(), readers: newGroup(),
 	}
 }
 
@@ -107,6 +110,7 @@ func (s *Service) BeginFor(holder share.Holder, op kv.Op) func(context.Context) 
 		err = s.queue.Add(time.Now(), r)
 		s.mu.Unlock()
 	}
+	s.writers.arrive()
 	if notify(s.writes); err != nil {
 		answer <- kv.Result{Err: err}
 	}
@@ -131,7 +135,10 @@ func (s *Service) runWrites(ctx context.Context) {
 			r.Caller <- kv.Result{Err: r.Err}
 		}
 		if turn.Batch != nil {
-			s.send(ctx, turn)
+			began := time.Now()
+			if s.send(ctx, turn); len(turn.Batch) < largeBatch {
+				s.writers.await(len(turn.Sent), time.Since(began))
+			}
 			continue
 		}
 		var again <-chan time.Time
@@ -190,7 +197,9 @@ func (s *Service) Latest(ctx context.Context) (*kv.Store, error) {
 		notify(s.reads)
 	}
 	b := s.barrier
+	b.reads++
 	s.mu.Unlock()
+	s.readers.arrive()
 	select {
 	case <-b.done:
 		return s.Store(), statusOf(b.err)
@@ -212,12 +221,14 @@ func (s *Service) runReads(ctx context.Context) {
 		b := s.barrier
 		s.barrier = nil
 		s.mu.Unlock()
+		began := time.Now()
 		wait, cancel := context.WithTimeout(ctx, lane.Timeout)
 		if b.err = s.Log.Barrier(wait); b.err == nil {
 			b.err = s.CatchUp(wait)
 		}
 		cancel()
 		close(b.done)
+		s.readers.await(b.reads, time.Since(began))
 	}
 }
 
