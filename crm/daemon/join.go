@@ -72,7 +72,9 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 		return told
 	}
 	if n := d.machine.State().Nodes[d.name]; n != nil && n.Boot < v.Boot {
-		d.locks.EndEarlier(wait)
+		if !d.locks.EndEarlier(wait) {
+			return told
+		}
 		if err := d.jobs.runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
 			d.log.Warn("a job that was started during an earlier boot is still running", "error", err)
 			return told

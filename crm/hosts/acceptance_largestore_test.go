@@ -27,7 +27,7 @@ func TestALargeStoreDelaysNoFailover(t *testing.T) {
 	for _, host := range c.lab.Hosts() {
 		c.moveStateOutOfMemory(host, disks, 1024+9**storeMiB)
 	}
-	const block = "coordination {\n listen = [%q]\n quota = \"%dMiB\"\n writes-per-second = 1000000\n bytes-per-second = \"1GiB\"\n}"
+	const block = "coordination {\n listen = [%q]\n quota = \"%dMiB\"\n}"
 	c.configure("", group(), fmt.Sprintf(block, storeAddress, *storeMiB))
 	var quiet, busy []time.Duration
 	for range comparedRounds() {

@@ -107,16 +107,20 @@ func (k *Keeper) EndAll() (gone bool) {
 }
 
 // EndEarlier precedes the join of a new boot, which frees the locks of the earlier ones. A lost
-// run-time folder counts as a boot too, and then their commands still run.
-func (k *Keeper) EndEarlier(ctx context.Context) {
+// runtime directory counts as a boot too, and then their commands still run. It returns false while the store is
+// still loading, because the earlier locks are not known yet.
+func (k *Keeper) EndEarlier(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, rebootLimit)
 	defer cancel()
-	_ = k.store.CatchUp(ctx) // a broken copy must not keep the node out
+	if k.store.CatchUp(ctx) != nil && k.store.Err() == nil { // a broken copy must not keep the node out
+		return false
+	}
 	for _, g := range k.guardAll() {
 		if g.Guard.Boot != k.boot {
 			g.wait(ctx)
 		}
 	}
+	return true
 }
 
 func pause(ctx context.Context, d time.Duration) {

@@ -9,7 +9,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
@@ -89,5 +92,14 @@ func TestALockSaysForWhatItWaits(t *testing.T) {
 		if got := waitsFor(&kv.Session{Ending: c.ending, Guard: &kv.Guard{Node: "n3"}}, st); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestANodeDoesNotJoinWhileItsStoreLoads(t *testing.T) {
+	loading := replica.NewCopyOn(func(func()) {}, hclog.NewNullLogger())
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if k := (&Keeper{store: replica.NewService(loading, nil, nil)}); k.EndEarlier(ctx) {
+		t.Error("the join would release locks whose commands have not been stopped")
 	}
 }
