@@ -42,6 +42,9 @@ func (r *Request) LoadStore(piece kv.Load) (*kv.Loaded, error) {
 		return nil, errNoStore
 	}
 	if s.Log.View().Format < settings.ExtendedFormat {
+		if piece.Accounts != nil || piece.Secret != "" {
+			return nil, apitypes.StoreError(kv.ErrAuthNeedsUpgrade)
+		}
 		piece.Ceiling = kv.Ceiling{} // older members cannot decode the field, and raise revisions further anyway
 	}
 	if err := kv.CheckLoad(&piece, s.Settings()); err != nil {

@@ -21,6 +21,10 @@ type imported struct {
 	SourceRevision int64 `json:"source-revision"`
 	Leased         int   `json:"leased"` // keys that stayed behind
 
+	Users       int  `json:"users,omitempty"`
+	Roles       int  `json:"roles,omitempty"`
+	EnablesAuth bool `json:"enables-auth,omitempty"`
+
 	LeftBehind transfer.Omissions `json:"left-behind,omitempty"`
 }
 
@@ -33,7 +37,8 @@ func newImport(app *console.App) *cobra.Command {
 		Long: `Copy the keys of a running etcd, all at the same revision. Stop its writers first: later
 writes are not copied. A FILE is the output of 'etcdctl snapshot save', from etcd or Holdfast,
 or member/snap/db of a stopped etcd. The import reports the data that it does not copy, such
-as v2 keys, past revisions and keys with a lease.
+as v2 keys, past revisions and keys with a lease. Users, roles and enabled authentication are
+copied only from a FILE, and only without --prefix.
 
 The import is atomic. The new revisions keep their order and are higher than those of both
 stores, so fencing tokens keep increasing. Watches on the store are canceled once, as after
@@ -58,7 +63,11 @@ a compaction. A key that exists here with another value is overwritten only with
 			} else if err != nil {
 				return err
 			}
-			return app.Show(imported{*done, keys.Revision, keys.Leased, keys.Omitted}, func() string {
+			result := imported{Loaded: *done, SourceRevision: keys.Revision, Leased: keys.Leased, LeftBehind: keys.Omitted}
+			if a := keys.Accounts; a != nil {
+				result.Users, result.Roles, result.EnablesAuth = len(a.Users), len(a.Roles), a.Enabled
+			}
+			return app.Show(result, func() string {
 				return fmt.Sprintf("imported %s from etcd at revision %d; the store is at revision %d\n", plain.Count(done.Written, "key"), keys.Revision, done.Revision)
 			})
 		},

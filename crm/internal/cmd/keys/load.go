@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -29,6 +30,9 @@ func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.Lo
 	stop()
 	if err != nil {
 		return nil, loadError(ctx, err)
+	}
+	if keys.Accounts != nil {
+		a.Note("Copied: %s.", accountsText(keys.Accounts))
 	}
 	for _, omission := range keys.Omitted {
 		a.Note("%s", omission)
@@ -62,6 +66,14 @@ func Contents(keys, znodes int) string {
 	return plain.Count(keys, "key") + " and " + plain.Count(znodes, "znode")
 }
 
+func accountsText(a *auth.Accounts) string {
+	text := plain.Count(len(a.Users), "user") + " and " + plain.Count(len(a.Roles), "role")
+	if a.Enabled {
+		return text + ", with authentication enabled"
+	}
+	return text + ", from a store with authentication disabled"
+}
+
 // loadError says whether the store has changed.
 func loadError(ctx context.Context, err error) error {
 	code, _ := exit.Outcome(err)
@@ -93,7 +105,7 @@ func Backup(ctx context.Context, a *console.App) (_ *transfer.Stream, done func(
 	case err != nil:
 		done()
 		return nil, nil, exit.Errorf(exit.Unavailable, "from the daemon: %w", err)
-	case keys.Revision == 1 && keys.Zxid == 0:
+	case keys.Revision == 1 && keys.Zxid == 0 && keys.Accounts == nil:
 		return nil, done, nil
 	case keys.Behind:
 		a.Note("Warning: this node has no quorum, so the backup may lack the latest writes to the store")
@@ -126,7 +138,11 @@ func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (st
 	case err != nil:
 		return "", fmt.Errorf("%w; use --no-store to skip the store", err)
 	}
-	return fmt.Sprintf("  the store: its %s will be ROLLED BACK to the backup's %s; sessions and locks are kept (--no-store skips the store)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes)), nil
+	text := fmt.Sprintf("  the store: its %s will be ROLLED BACK to the backup's %s; sessions and locks are kept (--no-store skips the store)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes))
+	if keys.Accounts != nil {
+		text += "  the store's access control: will be REPLACED by the backup's " + accountsText(keys.Accounts) + "\n"
+	}
+	return text, nil
 }
 
 // Restore replaces the keys of the store by those of a backup.

@@ -62,6 +62,11 @@ func PermissionOf(p *authpb.Permission) Permission {
 	return Permission{Mode(p.GetPermType()), p.GetKey(), p.GetRangeEnd()}
 }
 
+// Message converts to etcd's message.
+func (p Permission) Message() *authpb.Permission {
+	return &authpb.Permission{PermType: authpb.Permission_Type(p.Mode), Key: p.Key, RangeEnd: p.End}
+}
+
 var allKeys = []Permission{{Mode: ReadWrite, End: []byte{0}}}
 
 // Permissions returns the effective permissions of a role.

@@ -10,11 +10,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 )
 
 // A lock or an election is a queue of keys named NAME/LEASE, ordered by create revision. Clients that implement
-// locks themselves use the same keys. All reads and writes pass through [Server.Txn], which checks permissions.
+// locks themselves use the same keys. A caller's reads and writes pass through [Server.Txn], which checks permissions.
 
 // implicitLeaseTTL is the lifetime in seconds of the lease that is granted for a request without a lease.
 const implicitLeaseTTL = 60
@@ -24,6 +25,11 @@ type contender struct {
 	queue          kv.Span
 	key            []byte
 	lease, created int64
+}
+
+// permitted reports whether a contender may keep waiting.
+func (c contender) permitted(a access) bool {
+	return mayRead(c.queue)(a) && a.May(auth.Write, c.key, nil)
 }
 
 func queueNamed(name []byte) kv.Span { return kv.Prefix(string(name) + "/") }
@@ -92,10 +98,11 @@ func (s *Server) awaitTurn(ctx context.Context, c contender) (*pb.TxnResponse, e
 				return answer, nil
 			}
 			deletion := &kv.Watch{Span: kv.Span{Key: older[0].Key}, From: answer.Header.Revision + 1, NoPuts: true}
-			err = s.watchUntil(ctx, deletion, func(*mvccpb.Event) bool { return true })
+			err = s.watchUntil(ctx, deletion, c.permitted, func(*mvccpb.Event) bool { return true })
 		}
 		if err != nil {
-			_, _ = s.dequeue(context.WithoutCancel(ctx), c.key, c.created) // otherwise the key expires with its lease
+			// The caller may have lost its permission, so the server removes the key. If that fails, the key expires with its lease.
+			s.store.Do(context.WithoutCancel(ctx), kv.Op{Txn: ifCreatedAt(c.key, c.created, kv.Single(&pb.DeleteRangeRequest{Key: c.key}))})
 			return nil, err
 		}
 	}
@@ -120,7 +127,7 @@ func (s *Server) addWaiter(ctx context.Context, w *kv.Watch) error {
 }
 
 // watchUntil passes events to done until it returns true. It also returns nil if events were lost to a compaction.
-func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, done func(*mvccpb.Event) bool) error {
+func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, permitted rule, done func(*mvccpb.Event) bool) error {
 	woken := make(chan struct{}, 1)
 	w.Wake = func() {
 		select {
@@ -135,6 +142,9 @@ func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, done func(*mvccpb.
 	for {
 		var news kv.News
 		s.store.Watches(func(all *kv.Watches) { news = all.Next(w) })
+		if _, err := s.enforce(ctx, s.store.Store(), false, permitted); err != nil { // a revocation wakes all watches
+			return err
+		}
 		if news.Compacted != 0 || slices.ContainsFunc(news.Events, done) {
 			return nil
 		}

@@ -47,6 +47,9 @@ func (s *Server) Proclaim(ctx context.Context, r *v3electionpb.ProclaimRequest) 
 	if r.Leader == nil {
 		return nil, errNoLeaderKey
 	}
+	if _, err := s.authorize(ctx, mayRead(kv.Span{Key: r.Leader.Key})); err != nil { // before a lease is granted
+		return nil, rpctypes.Error(err)
+	}
 	lease, err := s.leaseOrImplicit(ctx, r.Leader.Lease)
 	if err != nil {
 		return nil, rpctypes.Error(err)
@@ -110,7 +113,7 @@ func (s *Server) observeLeader(queue kv.Span, stream v3electionpb.Election_Obser
 		return err
 	}
 	var sendErr error
-	err = s.watchUntil(ctx, &kv.Watch{Span: kv.Span{Key: leader.Key}, From: revision + 1}, func(e *mvccpb.Event) bool {
+	err = s.watchUntil(ctx, &kv.Watch{Span: kv.Span{Key: leader.Key}, From: revision + 1}, mayRead(queue), func(e *mvccpb.Event) bool {
 		if e.Type == mvccpb.Event_DELETE {
 			return true
 		}
@@ -129,7 +132,7 @@ func (s *Server) awaitLeader(ctx context.Context, queue kv.Span) (leader *kv.Key
 	case len(head.Kvs) > 0:
 		return head.Kvs[0], head.Header.Revision, nil
 	}
-	err = s.watchUntil(ctx, &kv.Watch{Span: queue, From: head.Header.Revision + 1, NoDeletions: true}, func(e *mvccpb.Event) bool {
+	err = s.watchUntil(ctx, &kv.Watch{Span: queue, From: head.Header.Revision + 1, NoDeletions: true}, mayRead(queue), func(e *mvccpb.Event) bool {
 		leader, revision = e.Kv, e.Kv.ModRevision
 		return true
 	})

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 )
 
@@ -21,14 +22,15 @@ const (
 //
 // Invariant: every call passes admit, and a method that is not listed here needs the root role.
 var audiences = map[string]audience{
-	"KV/Range": authenticated, "KV/Put": authenticated, "KV/DeleteRange": authenticated, "KV/Txn": authenticated,
 	"Lease/LeaseGrant": authenticated, "Lease/LeaseRevoke": authenticated, "Lease/LeaseKeepAlive": authenticated,
 	"Lease/LeaseTimeToLive": authenticated, "Lease/LeaseLeases": authenticated,
 	"Lock/Lock": authenticated, "Lock/Unlock": authenticated,
-	"Election/Campaign": authenticated, "Election/Proclaim": authenticated, "Election/Leader": authenticated,
-	"Election/Observe": authenticated, "Election/Resign": authenticated,
+	"Election/Campaign": authenticated, "Election/Leader": authenticated, "Election/Observe": authenticated,
 	"Maintenance/Status": authenticated, "Maintenance/Alarm": authenticated,
 	"Auth/UserGet": authenticated, "Auth/RoleGet": authenticated,
+
+	// As in etcd, these handlers validate the request before they check credentials and keys.
+	"KV/Range": anyone, "KV/Put": anyone, "KV/DeleteRange": anyone, "KV/Txn": anyone, "Election/Proclaim": anyone, "Election/Resign": anyone,
 
 	"Auth/Authenticate": anyone, "Auth/AuthStatus": anyone,
 	"Cluster/MemberList": anyone, // Patroni lists the members before it logs in
@@ -46,6 +48,9 @@ func (s *Server) admit(ctx context.Context, fullMethod string, request any) erro
 		return nil
 	case who == authenticated:
 		_, err := s.authorize(ctx, isAuthenticated)
+		if strings.HasPrefix(fullMethod, "/v3") { // etcd's Lock and Election services report all errors with the code Unknown
+			return rpctypes.Error(err)
+		}
 		return err
 	}
 	store, err := s.freshest(ctx)

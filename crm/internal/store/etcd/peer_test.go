@@ -7,17 +7,21 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/testing/protocmp"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
@@ -34,7 +38,7 @@ func startPeer(t *testing.T) *grpc.ClientConn {
 		testenv.Missing(t, "etcd is not installed")
 	}
 	const clients, peers = "unix://localhost:1", "unix://localhost:2" // the names of files
-	cmd := exec.CommandContext(t.Context(), *peerProgram, "--data-dir=data", "--listen-client-urls="+clients, "--advertise-client-urls="+clients,
+	cmd := exec.CommandContext(t.Context(), *peerProgram, "--data-dir=data", "--bcrypt-cost=4", "--listen-client-urls="+clients, "--advertise-client-urls="+clients,
 		"--listen-peer-urls="+peers, "--initial-advertise-peer-urls="+peers, "--initial-cluster=default="+peers)
 	cmd.Dir = must(os.MkdirTemp("", "etcd")) // a socket's path is short
 	check(cmd.Start())
@@ -51,6 +55,11 @@ func startPeer(t *testing.T) *grpc.ClientConn {
 type draw struct {
 	*rand.Rand
 	revision int64
+	old      bool // the real server is etcd 3.4
+	enabled  bool // authentication
+	exists   map[string]bool
+	logins   map[string]peerLogin
+	leader   *v3electionpb.LeaderKey // of the last campaign
 }
 
 func (d *draw) oneIn(n int) bool { return d.IntN(n) == 0 }
@@ -178,7 +187,29 @@ var sameAnswer = []cmp.Option{
 	protocmp.Transform(),
 	protocmp.IgnoreFields(&pb.ResponseHeader{}, "cluster_id", "member_id", "raft_term"),
 	protocmp.IgnoreFields(&pb.LeaseTimeToLiveResponse{}, "TTL"),
+	protocmp.IgnoreFields(&pb.AuthenticateResponse{}, "token"),
 	protocmp.FilterField(&pb.LeaseTimeToLiveResponse{}, "keys", protocmp.SortRepeated(func(a, b []byte) bool { return string(a) < string(b) })),
+}
+
+// dropLeases clears the leases in responses to keys-only ranges, which etcd 3.7 usually omits.
+func dropLeases(request, answer proto.Message) {
+	switch a := answer.(type) {
+	case *pb.RangeResponse:
+		for _, k := range a.GetKvs() {
+			if request.(*pb.RangeRequest).GetKeysOnly() {
+				k.Lease = 0
+			}
+		}
+	case *pb.TxnResponse:
+		steps := request.(*pb.TxnRequest).GetFailure()
+		if a.GetSucceeded() {
+			steps = request.(*pb.TxnRequest).GetSuccess()
+		}
+		for i, response := range a.GetResponses() {
+			dropLeases(steps[i].GetRequestRange(), response.GetResponseRange())
+			dropLeases(steps[i].GetRequestTxn(), response.GetResponseTxn())
+		}
+	}
 }
 
 func watchAll(ctx context.Context, conn *grpc.ClientConn) (upTo func(revision int64) []*mvccpb.Event) {
@@ -195,23 +226,35 @@ func watchAll(ctx context.Context, conn *grpc.ClientConn) (upTo func(revision in
 
 func TestRandomRequestsGetTheAnswersOfARealEtcd(t *testing.T) {
 	t.Parallel()
-	ctx, d := t.Context(), &draw{Rand: rand.New(rand.NewPCG(*peerSeed, 0)), revision: 1}
-	theirs, ours := startPeer(t), connect(t, newCluster(t, 1, settings.Coordination{})[0].Address).ActiveConnection()
-	theirEvents, ourEvents, refused := watchAll(ctx, theirs), watchAll(ctx, ours), 0
+	ctx, d := t.Context(), &draw{Rand: rand.New(rand.NewPCG(*peerSeed, 0)), revision: 1, exists: map[string]bool{}, logins: map[string]peerLogin{}}
+	n := newCluster(t, 1, settings.Coordination{})[0]
+	theirs, ours, admin := startPeer(t), connect(t, n.Address).ActiveConnection(), connect(t, addressFor(t, n, etcd.Caller{})).ActiveConnection()
+	d.old = strings.HasPrefix(must(pb.NewMaintenanceClient(theirs).Status(ctx, &pb.StatusRequest{})).Version, "3.4.")
+	theirEvents, ourEvents, refused, accepted := watchAll(ctx, theirs), watchAll(ctx, admin), 0, map[string]int{}
 	for i := range *peerRounds {
-		method, request, want := d.call()
-		got := proto.Clone(want)
-		wantErr, gotErr := theirs.Invoke(ctx, method, request, want), ours.Invoke(ctx, method, request, got)
+		method, request, want := d.next()
+		got, sender := proto.Clone(want), d.sender(method, request)
+		wantErr, gotErr := theirs.Invoke(withToken(ctx, sender.theirs), method, request, want), ours.Invoke(withToken(ctx, sender.ours), method, request, got)
+		if !d.old {
+			dropLeases(request, want)
+			dropLeases(request, got)
+		}
 		if diff := cmp.Diff(want, got, sameAnswer...); diff != "" || fmt.Sprint(gotErr) != fmt.Sprint(wantErr) {
-			t.Fatalf("request %d: %s %v\ngot %v, want %v\n%s", i, method, request, gotErr, wantErr, diff)
+			t.Errorf("request %d: %s %v\ngot %v, want %v\n%s", i, method, request, gotErr, wantErr, diff)
+			if gotErr == nil || wantErr == nil { // the stores may differ now
+				t.FailNow()
+			}
 		}
 		if gotErr != nil {
 			refused++
+		} else {
+			accepted[path.Base(method)]++
+			d.record(request, want, got)
 		}
 		d.revision = max(d.revision, got.(interface{ GetHeader() *pb.ResponseHeader }).GetHeader().GetRevision())
 		if diff := cmp.Diff(theirEvents(d.revision), ourEvents(d.revision), sameAnswer...); diff != "" {
 			t.Fatalf("the events of request %d: %s %v\n%s", i, method, request, diff)
 		}
 	}
-	t.Logf("%d requests, %d refused, %d revisions", *peerRounds, refused, d.revision)
+	t.Logf("%d requests, %d refused, %d revisions; accepted: %v", *peerRounds, refused, d.revision, accepted)
 }

@@ -43,16 +43,18 @@ func callerOf(ctx context.Context) Caller {
 // administers reports whether the caller is a cluster administrator, whom the store's users and roles do not restrict.
 func (c Caller) administers() bool { return !c.Public && c.Client == "" }
 
-func (c Caller) credentials() auth.Credentials {
-	switch {
+// credentialsOf omits the token.
+func credentialsOf(ctx context.Context) auth.Credentials {
+	switch c, conn := callerOf(ctx), connectionOf(ctx); {
 	case c.administers():
 		return auth.Credentials{Origin: auth.Administrator}
 	case c.Client != "":
 		return auth.Credentials{Origin: auth.SpaceCertificate, Name: c.Client}
-	case c.CommonName == "" && !c.Remote && (c.Address.IsLoopback() || !c.Address.IsValid()):
+	case conn != nil && conn.port == settings.Etcd:
 		return auth.Credentials{Origin: auth.Loopback}
+	default:
+		return auth.Credentials{Origin: auth.Network, Name: c.CommonName}
 	}
-	return auth.Credentials{Origin: auth.Network, Name: c.CommonName}
 }
 
 func tokenOf(ctx context.Context) string {
@@ -123,7 +125,7 @@ func (a access) mayUseSession(mode auth.Mode, id int64) bool {
 
 // enforce authenticates the caller and checks a rule, in one version of the store.
 func (s *Server) enforce(ctx context.Context, store *kv.Store, current bool, permitted rule) (a access, err error) {
-	c := callerOf(ctx).credentials()
+	c := credentialsOf(ctx)
 	if store.Auth().Enabled {
 		c.Token = tokenOf(ctx)
 	} else if s.needsPassword(connectionOf(ctx)) { // authentication was disabled after the call began
@@ -155,10 +157,13 @@ func (s *Server) latest(ctx context.Context, permitted rule) (access, error) {
 
 // freshest returns the latest store, or without quorum this node's copy, so that an operator can still save a snapshot.
 func (s *Server) freshest(ctx context.Context) (*kv.Store, error) {
-	if !s.store.Log.View().Quorum {
-		return s.store.Store(), s.store.Err()
+	if s.store.Log.View().Quorum {
+		if store, err := s.store.Latest(ctx); err == nil || s.store.Log.View().Quorum {
+			return store, err
+		}
 	}
-	return s.store.Latest(ctx)
+	err := s.store.CatchUp(ctx)
+	return s.store.Store(), err
 }
 
 // propose queues an operation if a rule permits it, and returns the function that waits for the result.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 )
@@ -14,19 +13,16 @@ import (
 // snapshotChunk is the size of etcd's messages, which every client accepts.
 const snapshotChunk = 32 << 10
 
-// Snapshot streams the keys and leases in etcd's file format. As in etcd, it also works without quorum.
+// Snapshot streams the keys, leases, users and roles in etcd's file format. As in etcd, it also works without quorum.
 func (s *Server) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
 	ctx := stream.Context()
-	if callerOf(ctx).Client != "" {
-		return rpctypes.ErrGRPCPermissionDenied
+	store, err := s.freshest(ctx)
+	if err == nil {
+		_, err = s.enforce(ctx, store, true, isRoot) // in the version that is sent
 	}
-	if s.store.Log.View().Quorum {
-		_, _ = s.store.Latest(ctx) // if quorum has just been lost, the local copy is used
-	}
-	if err := s.store.CatchUp(ctx); err != nil {
+	if err != nil {
 		return err
 	}
-	store := s.store.Store()
 	size, write := transfer.Snapshot(store, time.Now())
 	sender := &snapshotSender{stream: stream, header: s.header(store.Revision), remaining: size}
 	buffer := bufio.NewWriterSize(sender, snapshotChunk)

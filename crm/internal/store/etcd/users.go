@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Authenticate exchanges a password for a token. It writes nothing to the log.
@@ -185,9 +185,5 @@ func (s *Server) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb.Aut
 	if _, exists := a.store.Auth().Roles[r.Role]; !exists {
 		return nil, rpctypes.ErrGRPCRoleNotFound
 	}
-	answer := &pb.AuthRoleGetResponse{Header: s.header(a.store.Revision)}
-	for _, p := range a.store.Auth().Permissions(r.Role) {
-		answer.Perm = append(answer.Perm, &authpb.Permission{PermType: authpb.Permission_Type(p.Mode), Key: p.Key, RangeEnd: p.End})
-	}
-	return answer, nil
+	return &pb.AuthRoleGetResponse{Header: s.header(a.store.Revision), Perm: lists.Map(a.store.Auth().Permissions(r.Role), auth.Permission.Message)}, nil
 }

@@ -28,3 +28,14 @@ func (s *Store) changeAuth(change *auth.Change, c Cluster) error {
 	}
 	return err
 }
+
+// authAfter returns the value of AuthState after a load.
+func (s *Store) authAfter(l *Load) (*auth.State, error) {
+	if l.Accounts == nil {
+		return s.AuthState, nil
+	}
+	if err := s.Auth().Conflict(l.Accounts); err != nil && l.Mode == Add {
+		return nil, err
+	}
+	return s.Auth().Load(l.Accounts, l.Secret, l.Mode == Replace)
+}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
@@ -63,6 +64,9 @@ type Load struct {
 	Cancel bool     `json:"cancel,omitempty"` // it drops the earlier pieces
 
 	Ceiling Ceiling `json:"ceiling,omitzero"` // in the last piece, if the source is a backup that has a ceiling
+
+	Accounts *auth.Accounts `json:"accounts,omitempty"` // in the last piece, if the source has users or roles
+	Secret   string         `json:"secret,omitempty"`   // random; it signs tokens if Accounts enables authentication
 }
 
 // Source is the store from which keys were read.
@@ -149,6 +153,13 @@ func CheckLoad(l *Load, in *settings.Coordination) error {
 	if f, c := l.Finish, l.Ceiling; f != nil && (min(f.Revision, c.Revision, c.Zxid) < 0 || max(f.Revision, c.Revision, c.Zxid) > maxSourceRev || f.At <= 0) {
 		return status.Error(codes.InvalidArgument, "the imported data has an invalid revision or timestamp")
 	}
+	if l.Accounts != nil {
+		if l.Finish == nil || len(l.Secret) < 16 {
+			return status.Error(codes.InvalidArgument, "users and roles must be in the last chunk, with a random secret of at least 16 characters")
+		} else if err := l.Accounts.Check(); err != nil {
+			return err
+		}
+	}
 	if !l.Cancel && !slices.Contains([]LoadMode{Add, Overwrite, Replace}, l.Mode) {
 		return status.Errorf(codes.InvalidArgument, "the import mode must be add, overwrite or replace, not %.20q", l.Mode)
 	}
@@ -228,6 +239,10 @@ func (s *Store) forgetLoad(now int64, c Cluster) {
 
 // finish judges the whole load, and then carries it out, which can not fail.
 func (s *Store) finish(l *Load, at int64, c Cluster) (done Loaded, err error) {
+	accounts, err := s.authAfter(l)
+	if err != nil {
+		return done, err
+	}
 	var g growth
 	var revisions []int64
 	for _, k := range s.loading.keys {
@@ -248,6 +263,7 @@ func (s *Store) finish(l *Load, at int64, c Cluster) (done Loaded, err error) {
 	} else if err := s.room(g); err != nil {
 		return done, err
 	}
+	s.AuthState = accounts
 	defer s.raiseCeiling(at)
 	sourceRevision, sourceZxid := s.sourceReach(l, at, c)
 	done.KeptOut = s.finishZnodes(l.Mode, sourceZxid)

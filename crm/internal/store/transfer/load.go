@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -59,6 +60,9 @@ func (s *Stream) Load(ctx context.Context, to Target, mode kv.LoadMode, progress
 	}
 	if err == nil {
 		piece.Finish, piece.Ceiling = &s.Source, s.Ceiling
+		if s.Accounts != nil {
+			piece.Accounts, piece.Secret = s.Accounts, cryptorand.Text()
+		}
 		return to(ctx, piece)
 	}
 	if piece.Before > 0 {

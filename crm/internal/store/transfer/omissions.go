@@ -34,7 +34,7 @@ var wording = map[Kind]struct{ noun, message string }{
 	V2Keys:       {"v2 key", "Warning: %s NOT imported. Holdfast does not serve etcd's v2 API; switch its clients to v3."},
 	LeasedKeys:   {"key", "Skipped: %s with a lease. Applications recreate their leased keys when they connect."},
 	Leases:       {"lease", "Skipped: %s."},
-	Users:        {"user", "Warning: %s NOT imported. Set up access control before clients connect."},
+	Users:        {"user", "Warning: %s NOT imported. To copy users and roles, import a snapshot file without --prefix."},
 	Roles:        {"role", "Warning: %s NOT imported."},
 	History:      {"", "Skipped: past revisions. Clients must read the keys again before they watch."},
 	Alarms:       {"alarm", "Warning: the source has %s, so its data may be outdated or damaged."},

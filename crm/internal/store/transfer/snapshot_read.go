@@ -89,10 +89,8 @@ func (x *snapshotIndex) add(bucket string, item boltfile.Item) (err error) {
 		}
 	case leaseBucket:
 		x.Omitted.count(Leases, 1)
-	case userBucket:
-		x.Omitted.Add(Users, string(item.Key))
-	case roleBucket:
-		x.Omitted.Add(Roles, string(item.Key))
+	case authBucket, userBucket, roleBucket:
+		return x.addAccount(bucket, item)
 	case alarmBucket:
 		var alarm pb.AlarmMember
 		err = proto.Unmarshal(item.Key, &alarm)

@@ -22,6 +22,7 @@ const (
 	metaBucket  = "meta"
 	leaseBucket = "lease"
 	alarmBucket = "alarm"
+	authBucket  = "auth"
 	userBucket  = "authUsers"
 	roleBucket  = "authRoles"
 	headBucket  = "holdfast" // the Head as JSON; etcd ignores this bucket
@@ -35,7 +36,7 @@ func appendRevision(b []byte, revision int64, position int) []byte {
 	return binary.BigEndian.AppendUint64(append(binary.BigEndian.AppendUint64(b, uint64(revision)), '_'), uint64(position))
 }
 
-// Snapshot prepares an etcd snapshot of a store's keys and leases. It returns the size of the database,
+// Snapshot prepares an etcd snapshot of a store's keys, leases, users and roles. It returns the size of the database,
 // and a function that writes the database and returns the checksum that must follow it.
 //
 // Znodes are omitted, because their ACLs grant nothing to etcd clients.
@@ -46,7 +47,10 @@ func Snapshot(s *kv.Store, now time.Time) (size int64, write func(io.Writer) (su
 		leaseBucket: leaseItems(s),
 		metaBucket:  oneItem(compactedKey, appendRevision(nil, s.Revision, 0)),
 		headBucket:  oneItem("head", head),
-		alarmBucket: nil, userBucket: nil, roleBucket: nil, "auth": nil, "cluster": nil, "members": nil, "members_removed": nil,
+		authBucket:  authItems(s.Auth()),
+		userBucket:  namedItems(s.Auth().Users, userMessage),
+		roleBucket:  namedItems(s.Auth().Roles, roleMessage),
+		alarmBucket: nil, "cluster": nil, "members": nil, "members_removed": nil,
 	})
 	return size, func(w io.Writer) ([]byte, error) {
 		sum := sha256.New()

@@ -12,6 +12,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
@@ -26,7 +27,8 @@ type Head struct {
 	Leased int   `json:"leased,omitempty"` // keys that stay behind, because they belong to a session
 	Behind bool  `json:"behind,omitempty"` // the node had no quorum, so its copy may lack the latest writes
 
-	Ceiling kv.Ceiling `json:"ceiling,omitzero"`
+	Ceiling  kv.Ceiling     `json:"ceiling,omitzero"`
+	Accounts *auth.Accounts `json:"accounts,omitempty"` // nil without users and roles
 }
 
 // Stream is the keys of a store at one revision.
@@ -53,6 +55,9 @@ func Dump(s *kv.Store, now time.Time) *Stream {
 	head := Head{
 		Source: kv.Source{Revision: s.Revision, At: now.UnixMilli()}, Keys: s.Len() - s.Leased(), Leased: s.Leased(),
 		Zxid: s.Tree.Zxid, Znodes: s.Tree.Len() - s.Tree.EphemeralCount(), Ceiling: s.Ceiling,
+	}
+	if a := s.Auth().Accounts; len(a.Users)+len(a.Roles) > 0 {
+		head.Accounts = &a
 	}
 	return &Stream{Head: head, Each: func(take func(kv.Saved) error) error {
 		for k := range s.Keys(kv.Prefix("")) {
@@ -152,6 +157,9 @@ type checksum struct{ hash.Hash }
 func newChecksum(h Head) checksum {
 	c := checksum{sha256.New()}
 	c.numbers(h.Revision, h.At, int64(h.Keys))
+	if h.Accounts != nil {
+		_ = json.NewEncoder(c).Encode(h.Accounts) // plain data
+	}
 	return c
 }
 
