@@ -2,6 +2,7 @@ package etcd_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -51,7 +52,7 @@ func (d *draw) sender(method string, request proto.Message) peerLogin {
 	return d.logins[d.pick("ann", "ann", "ann", "bob", "bob", "anonymous")]
 }
 
-// hasEmptyRange finds a range that ends before its key. Whether etcd permits it depends on the shape of an internal tree.
+// hasEmptyRange finds a range that ends before its key, or a transaction without keys. The manual lists both as differences.
 func hasEmptyRange(request proto.Message) bool {
 	switch r := request.(type) {
 	case *pb.RangeRequest:
@@ -59,11 +60,8 @@ func hasEmptyRange(request proto.Message) bool {
 	case *pb.DeleteRangeRequest:
 		return hasEmptyRange(kv.Single(r))
 	case *pb.TxnRequest:
-		for span := range kv.Spans(r) {
-			if !span.Has(span.Key) {
-				return true
-			}
-		}
+		spans := slices.Collect(kv.Spans(r))
+		return len(spans) == 0 || slices.ContainsFunc(spans, func(s kv.Span) bool { return !s.Has(s.Key) })
 	}
 	return false
 }

@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/testing/protocmp"
 
@@ -48,7 +49,14 @@ func startPeer(t *testing.T) *grpc.ClientConn {
 	})
 	c := connect(t, "unix://"+filepath.Join(cmd.Dir, "localhost:1"))
 	must(c.Get(t.Context(), "ready"))
-	return c.ActiveConnection()
+	return dialWithoutRetries(t, c.Endpoints()[0])
+}
+
+// dialWithoutRetries avoids clientv3, which repeats a request with a revoked token a hundred times.
+func dialWithoutRetries(t *testing.T, target string) *grpc.ClientConn {
+	conn := must(grpc.NewClient(target, grpc.WithTransportCredentials(insecure.NewCredentials())))
+	t.Cleanup(func() { conn.Close() })
+	return conn
 }
 
 // draw makes random requests on a few keys and leases, so that they meet.
@@ -228,7 +236,7 @@ func TestRandomRequestsGetTheAnswersOfARealEtcd(t *testing.T) {
 	t.Parallel()
 	ctx, d := t.Context(), &draw{Rand: rand.New(rand.NewPCG(*peerSeed, 0)), revision: 1, exists: map[string]bool{}, logins: map[string]peerLogin{}}
 	n := newCluster(t, 1, settings.Coordination{})[0]
-	theirs, ours, admin := startPeer(t), connect(t, n.Address).ActiveConnection(), connect(t, addressFor(t, n, etcd.Caller{})).ActiveConnection()
+	theirs, ours, admin := startPeer(t), dialWithoutRetries(t, n.Address), dialWithoutRetries(t, addressFor(t, n, etcd.Caller{}))
 	d.old = strings.HasPrefix(must(pb.NewMaintenanceClient(theirs).Status(ctx, &pb.StatusRequest{})).Version, "3.4.")
 	theirEvents, ourEvents, refused, accepted := watchAll(ctx, theirs), watchAll(ctx, admin), 0, map[string]int{}
 	for i := range *peerRounds {
