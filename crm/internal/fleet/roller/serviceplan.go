@@ -126,14 +126,28 @@ func (j *judge) predictTurns(nodes []string) []ServiceTurn {
 
 // PlanRollout returns the turns that follow the change from one state to another, in their order.
 func PlanRollout(from, to *state.State, w preview.World) []ServiceTurn {
+	resumed := resumedTurns(from, to, w)
 	if w.Cluster.Format < state.RolloutFormat || len(to.Deliveries.Files)+len(to.OldParameters) == 0 {
-		return nil
+		return resumed
 	}
 	st := withWaitingFiles(from, to, w)
 	if !st.RolloutPending() {
+		return resumed
+	}
+	return append(resumed, rolloutJudge(st, w).predictTurns(mapkeys.Sorted(st.Nodes))...)
+}
+
+// resumedTurns returns the turns of a rolling restart that have waited for a maintenance which a change ends.
+func resumedTurns(from, to *state.State, w preview.World) []ServiceTurn {
+	r := from.ServiceRoll
+	if !r.Open() || r.Restart == "" || !to.ServiceRoll.Open() {
 		return nil
 	}
-	return rolloutJudge(st, w).predictTurns(mapkeys.Sorted(st.Nodes))
+	before := PlanRestart(from, w, r.Spec)
+	return lists.Filter(PlanRestart(to, w, r.Spec), func(t ServiceTurn) bool {
+		return !t.Deferred && slices.Contains(r.In(roll.Queued, roll.Draining), t.Node) &&
+			slices.ContainsFunc(before, func(b ServiceTurn) bool { return b.Node == t.Node && b.Deferred })
+	})
 }
 
 // withWaitingFiles predicts the receipts with which the nodes answer a change.
