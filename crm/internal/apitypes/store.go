@@ -24,6 +24,7 @@ type Store struct {
 	Broken string       `json:"broken,omitempty"` // why this node's copy answers no client
 
 	MaxRequestSize int          `json:"max-request-size,omitempty"` // bytes
+	NoSpace        bool         `json:"no-space,omitempty"`         // etcd's NOSPACE alarm is active because of the quota, or at a client's request
 	Shares         []StoreShare `json:"shares,omitempty"`
 }
 

@@ -141,6 +141,9 @@ func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (st
 	text := fmt.Sprintf("  the store: its %s will be ROLLED BACK to the backup's %s; sessions and locks are kept (--no-store skips the store)\n", Contents(lasting, znodes), Contents(keys.Keys, keys.Znodes))
 	if keys.Accounts != nil {
 		text += "  the store's access control: will be REPLACED by the backup's " + accountsText(keys.Accounts) + "\n"
+		if !keys.Accounts.Enabled {
+			text += "  the store's authentication: will be DISABLED\n"
+		}
 	}
 	return text, nil
 }

@@ -18,7 +18,7 @@ func DescribeStore(b Backend) *apitypes.Store {
 	service := StoreOf(b)
 	s, in := service.Store(), service.Settings()
 	out := &apitypes.Store{Revision: s.Revision, Oldest: max(s.Compacted, 1), Keys: s.Len(), Leased: s.Leased(), Bytes: s.Bytes(), Quota: in.Whole().Quota, Sessions: s.SessionCount()}
-	out.MaxRequestSize = in.RequestLimit()
+	out.MaxRequestSize, out.NoSpace = in.RequestLimit(), s.Full(in) || len(s.RaisedAlarms()) > 0
 	addShare := func(resource string, u share.Usage) {
 		if u.Held > 0 {
 			out.Shares = append(out.Shares, apitypes.StoreShare{Resource: resource, Holder: u.Holder.String(), Held: u.Held, Allowed: u.Allowed(), Total: u.Total, Limit: u.Limit})

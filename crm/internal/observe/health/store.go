@@ -9,12 +9,18 @@ import (
 // StoreFills is the code for the store, or one of its spaces, near its quota.
 const StoreFills finding.Code = "store-nearly-full"
 
+// StoreAlarm is the code for etcd's NOSPACE alarm.
+const StoreAlarm finding.Code = "store-alarm"
+
 // StoreShareFills is the code for a holder near its share of one of the store's limits.
 const StoreShareFills finding.Code = "store-share-nearly-used"
 
 var storeCodes = []finding.Explanation{{
 	Code: StoreFills, Meaning: "The coordination store, or one of its spaces, has used 90% of its quota. At the quota, writes that add data are refused.",
 	Remedy: "Delete keys with 'crm kv del' or znodes with 'crm zk delete', or raise the quota in the coordination block. Both take effect immediately.",
+}, {
+	Code: StoreAlarm, Meaning: "The store has refused a write for lack of space, or a client has raised etcd's NOSPACE alarm. The store's /health fails on all nodes.",
+	Remedy: "Delete keys or raise the quota, or run 'etcdctl alarm disarm'. A space that reaches its own quota does not raise the alarm.",
 }, {
 	Code: StoreShareFills, Meaning: "An application has used 90% of its share of the store's bytes, leases, watches, sessions, connections or buffers, or all applications together have used 90% of the limit.",
 	Remedy: "Check the named holder for a leak, or raise quota, max-leases or max-watches in the coordination block.",
@@ -36,6 +42,9 @@ func (b *builder) fillingStore() {
 	fills := func(bytes, quota int64) bool { return quota > 0 && 10*bytes >= 9*quota }
 	if fills(s.Bytes, s.Quota) {
 		b.warn(StoreFills, "the store has used %d%% of %s; writes fail when it is full: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
+	}
+	if s.NoSpace {
+		b.warn(StoreAlarm, "the store's NOSPACE alarm is active, so some writes and /health fail: delete keys, raise the quota, or run 'etcdctl alarm disarm'")
 	}
 	for _, u := range s.Shares {
 		if fills(u.Held, u.Allowed) || fills(u.Total, u.Limit) {

@@ -17,3 +17,10 @@ func TestAShareWarningNamesItsHolder(t *testing.T) {
 		t.Errorf("the warnings are %q", got)
 	}
 }
+
+func TestAnAlarmIsReportedBelowTheWarningLevel(t *testing.T) {
+	b := &builder{out: &apitypes.Status{Store: &apitypes.Store{Bytes: 77, Quota: 100, NoSpace: true}}}
+	if b.fillingStore(); len(b.found.Of(StoreAlarm)) != 1 {
+		t.Errorf("the warnings are %v", b.found)
+	}
+}

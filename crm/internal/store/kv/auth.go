@@ -37,5 +37,8 @@ func (s *Store) authAfter(l *Load) (*auth.State, error) {
 	if err := s.Auth().Conflict(l.Accounts); err != nil && l.Mode == Add {
 		return nil, err
 	}
+	if l.Mode == Add && l.Accounts.Enabled && !s.Auth().Enabled && s.Len()+s.SessionCount() > 0 {
+		return nil, status.Error(codes.AlreadyExists, "the import would enable authentication in a store that is in use, and lock out clients without credentials")
+	}
 	return s.Auth().Load(l.Accounts, l.Secret, l.Mode == Replace)
 }

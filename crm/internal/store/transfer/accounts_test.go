@@ -52,6 +52,11 @@ func TestAccountsAreNotChangedByAccident(t *testing.T) {
 	if err := restore(t.Context(), dumped(t, filled(1, 1)), to, func(int) {}); err != nil || to.Auth() != before {
 		t.Errorf("a dump without accounts leaves %v: %v", to.Auth(), err)
 	}
+	inUse := &store{Store: kv.New()}
+	inUse.do(kv.Op{Grant: &kv.Session{ID: 1, TTL: 60}})
+	if err := importSnapshot(t, snapshot, inUse); status.Code(err) != codes.AlreadyExists || inUse.Auth().Enabled {
+		t.Errorf("an import that locks clients out: %v", err)
+	}
 	part, err := ReadSnapshot(bytes.NewReader(snapshot), int64(len(snapshot)), "k", time.UnixMilli(1e12))
 	if err != nil || part.Accounts != nil || part.Omitted.of(Users).Count != 1 {
 		t.Errorf("the import of a prefix has %v: %v", part, err)
