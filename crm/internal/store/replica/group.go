@@ -8,7 +8,7 @@ import (
 const (
 	minGroup      = 8        // requests in a round, below which the next round starts immediately
 	largeBatch    = 64 << 10 // bytes, above which a larger batch saves little
-	maxGroupDelay = 2 * time.Millisecond
+	maxGroupDelay = 4 * time.Millisecond
 )
 
 // group delays a round of the log until most clients of the previous round have sent their next request, like
@@ -27,7 +27,7 @@ func (g *group) arrive() {
 	}
 }
 
-// await is called after a round has answered some requests. It waits at most as long as that round took.
+// await is called after a round has answered some requests. The wait is shorter after a fast round.
 func (g *group) await(answered int, took time.Duration) {
 	if answered < minGroup {
 		return
@@ -39,6 +39,6 @@ func (g *group) await(answered int, took time.Duration) {
 	g.missing.Store(int64(answered) * 3 / 4)
 	select {
 	case <-g.complete:
-	case <-time.After(min(took, maxGroupDelay)):
+	case <-time.After(min(8*took, maxGroupDelay)):
 	}
 }
