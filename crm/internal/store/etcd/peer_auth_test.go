@@ -68,7 +68,9 @@ func hasEmptyRange(request proto.Message) bool {
 
 // record notes the effect of a successful request.
 func (d *draw) record(request, theirs, ours proto.Message) {
-	revoke := func(name string) { d.logins[name] = peerLogin{theirs: d.logins[name].theirs, ours: d.logins[name].ours} }
+	revoke := func(name string) {
+		d.logins[name] = peerLogin{theirs: d.logins[name].theirs, ours: d.logins[name].ours}
+	}
 	switch r := request.(type) {
 	case *pb.AuthenticateRequest:
 		d.logins[r.Name] = peerLogin{theirs.(*pb.AuthenticateResponse).Token, ours.(*pb.AuthenticateResponse).Token, true}

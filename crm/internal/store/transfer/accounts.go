@@ -2,11 +2,11 @@ package transfer
 
 import (
 	"bytes"
+	"encoding/binary"
+	"errors"
 	"maps"
 	"slices"
 	"unicode/utf8"
-	"errors"
-	"encoding/binary"
 
 	"go.etcd.io/etcd/api/v3/authpb"
 	"google.golang.org/protobuf/proto"
