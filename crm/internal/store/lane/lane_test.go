@@ -203,3 +203,26 @@ func TestABacklogDoesNotDelayOtherHolders(t *testing.T) {
 		}
 	}
 }
+
+func TestWritesYieldOnlyAtTheStartOfAFailover(t *testing.T) {
+	running, starts := map[string]*state.Fencing{"n2": {}}, map[string]*state.Operation{"8.1": {}}
+	var y Yield
+	for _, step := range []struct {
+		name     string
+		second   time.Duration
+		state    state.State
+		requests int
+		want     time.Duration
+	}{
+		{"long after a fencing", 0, state.State{FenceLog: []state.FenceRecord{{Index: 2, OK: true}}}, 500, 0},
+		{"a fencing begins", 1, state.State{Fencing: running}, 500, maxYield},
+		{"a single request", 2, state.State{Fencing: running}, 1, 0},
+		{"the fencing keeps failing", 3, state.State{Fencing: running, FenceLog: []state.FenceRecord{{Index: 5}}}, 500, 0},
+		{"the fencing succeeds", 9, state.State{Pending: starts, FenceLog: []state.FenceRecord{{Index: 7, OK: true}}}, 3, 2 * yieldPerRequest},
+		{"later", 11, state.State{Pending: starts, FenceLog: []state.FenceRecord{{Index: 7, OK: true}}}, 500, 0},
+	} {
+		if got := y.Pause(begin.Add(step.second*time.Second), &step.state, step.requests); got != step.want {
+			t.Errorf("%s: the pause is %v, want %v", step.name, got, step.want)
+		}
+	}
+}

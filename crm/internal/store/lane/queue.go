@@ -154,6 +154,7 @@ type Turn[C any] struct {
 	Batch   []byte        // nil: there is nothing to send
 	Sent    []*Request[C] // in the order of its operations
 	Refused []*Request[C] // they have had no effect
+	Full    bool          // more requests are ready than fit in the batch
 	Wait    time.Duration // without a batch: when to ask again even if nothing is added; 0 is never
 
 	ops   [][]byte
@@ -184,6 +185,7 @@ func (q *Queue[C]) take(now time.Time, c *settings.Coordination, f *flow[C], t *
 	case waited >= Timeout:
 		r.Err = status.Error(codes.Unavailable, "the request was not sent in time, and has had no effect")
 	case len(t.ops) == batchOps || len(t.ops) > 0 && t.bytes+len(r.encoded) > batchBytes:
+		t.Full = true
 		return false
 	case q.rates.pay(now, c, r.cost):
 		q.turns++

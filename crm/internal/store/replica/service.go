@@ -127,6 +127,7 @@ func (s *Service) BeginFor(holder share.Holder, op kv.Op) func(context.Context) 
 }
 
 func (s *Service) runWrites(ctx context.Context) {
+	var yield lane.Yield
 	for ctx.Err() == nil {
 		s.mu.Lock()
 		turn := s.queue.Next(time.Now(), s.Settings())
@@ -136,7 +137,10 @@ func (s *Service) runWrites(ctx context.Context) {
 		}
 		if turn.Batch != nil {
 			began := time.Now()
-			if s.send(ctx, turn); len(turn.Batch) < largeBatch {
+			s.send(ctx, turn)
+			if pause := yield.Pause(time.Now(), s.state(), len(turn.Sent)); pause > 0 {
+				time.Sleep(pause)
+			} else if len(turn.Batch) < largeBatch && !turn.Full {
 				s.writers.await(len(turn.Sent), time.Since(began))
 			}
 			continue
