@@ -143,10 +143,13 @@ func resumedTurns(from, to *state.State, w preview.World) []ServiceTurn {
 	if !r.Open() || r.Restart == "" || !to.ServiceRoll.Open() {
 		return nil
 	}
-	before := PlanRestart(from, w, r.Spec)
+	deferred := lists.Filter(PlanRestart(from, w, r.Spec), func(t ServiceTurn) bool { return t.Deferred })
+	if len(deferred) == 0 {
+		return nil
+	}
 	return lists.Filter(PlanRestart(to, w, r.Spec), func(t ServiceTurn) bool {
 		return !t.Deferred && slices.Contains(r.In(roll.Queued, roll.Draining), t.Node) &&
-			slices.ContainsFunc(before, func(b ServiceTurn) bool { return b.Node == t.Node && b.Deferred })
+			slices.ContainsFunc(deferred, func(d ServiceTurn) bool { return d.Node == t.Node })
 	})
 }
 
