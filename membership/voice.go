@@ -76,6 +76,12 @@ func Speak(cfg Config) (*Voice, error) {
 	return v, nil
 }
 
+// Peers returns the members that the previous daemon knew. The caller must not change them.
+func (v *Voice) Peers() []core.Peer { return v.last.Peers }
+
+// Deadline returns the time at which the heartbeats stop if the log is still not open.
+func (v *Voice) Deadline() time.Time { return v.core.Deadline() }
+
 // Close ends the voice. The transport stays open.
 func (v *Voice) Close() { v.stop() }
 

@@ -81,7 +81,6 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	}
 	d.finishNames()
 	d.twoWatchdogs()
-	d.shortWatchdogs()
 	d.checkACLs()
 	d.assignJobLocations()
 	d.checkJobs()

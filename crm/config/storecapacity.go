@@ -1,15 +1,12 @@
 package config
 
 import (
-	"cmp"
 	"strconv"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
-	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // storeCapacity reads the limits of the coordination block that a space cannot set.
@@ -24,29 +21,6 @@ func (d *decoder) storeCapacity(b *block) settings.Capacity {
 		MaxLeases:      b.integer("max-leases", 0, 1, 500_000),
 		MaxWatches:     b.integer("max-watches", 0, 1, 1_000_000),
 		History:        int64(history / time.Second),
-	}
-}
-
-// shortWatchdogs warns of watchdogs that may expire while a restarted daemon reads a large store.
-func (d *decoder) shortWatchdogs() {
-	const largeQuota, minTimeout = 256 << 20, 30 * time.Second
-	c := d.out.Cluster
-	if c.Coordination == nil || c.Coordination.Quota <= largeQuota {
-		return
-	}
-	check := func(at policy.Pos, timeout time.Duration) {
-		if timeout < minTimeout {
-			d.warnf(d.lineRange(at), syntax.ShortWatchdog, "Short watchdog timeout",
-				"a restarted daemon may need more than %s to read a store of %s, and the watchdog would reset the node; set timeout to at least %s", timeout, bytesize.Text(c.Coordination.Quota), minTimeout)
-		}
-	}
-	if c.Watchdog != nil {
-		check(c.Watchdog.Pos, c.Watchdog.Timeout)
-	}
-	for _, f := range d.out.Fences {
-		if timeout, err := fencing.ParseDuration(cmp.Or(f.Params["timeout"], DefaultWatchdogTimeout.String())); f.Agent == "watchdog" && err == nil {
-			check(f.Pos, timeout)
-		}
 	}
 }
 

@@ -133,6 +133,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer bridgeWatchdog(ctx, d, member)()
 	if err := d.open(ctx, member); err != nil {
 		member.Voice.Close()
 		return nil, errors.Join(err, d.net.Close())

@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -97,7 +96,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 	var tried selfFencing // the configuration whose run has ended; not repeated before retry
 	var retry <-chan time.Time
 	said := ""
-	record := selfFencingRecord(filepath.Join(d.cfg.RunDir, "self-fencing"))
+	record := selfFencingRecordIn(d.cfg.RunDir)
 	var recorded *selfFencing
 	wanted := func() selfFencing {
 		if !d.member.Replayed() {
@@ -162,7 +161,7 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 	timeout, stopped := w.timeout, func() {}
 	switch {
 	case w.disks != "":
-		count := timeoutSaver{d.cfg.Machine, filepath.Join(d.cfg.RunDir, "watchdog")}
+		count := newTimeoutSaver(d.cfg)
 		machine, timeout, stopped = count, count.left(), count.forget
 	case w.promised:
 		var end func()
@@ -195,7 +194,9 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 		case idle := <-d.retire:
 			if idle {
 				leave <- true
-				err = <-ended
+				if err = <-ended; err == nil { // the next daemon has no watchdog to take over
+					err = selfFencingRecordIn(d.cfg.RunDir).write(selfFencing{})
+				}
 			}
 			return true, err
 		case err := <-ended:

@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -145,25 +146,55 @@ func TestTheWatchdogIsFedDuringALongReplay(t *testing.T) {
 	if _, err := n1.client.Commit(t.Context(), api.Candidate{Documents: []state.Document{{Name: "test.hcl", Text: text}}}); err != nil {
 		t.Fatal(err)
 	}
-	awaitLog := func(words string, times int) {
-		if !testenv.Poll(func() bool {
-			log, _ := os.ReadFile(filepath.Join(n3.dir, "log"))
-			return strings.Count(string(log), words) == times
-		}) {
-			t.Fatalf("n3 has not logged %q %d times", words, times)
-		}
-	}
-	awaitLog("watchdog protection is active on this node: ", 1)
+	n3.awaitLog(watchdogArmed, 1)
 	n3.kill()
 	n3.start()
 	began := time.Now()
-	awaitLog("watchdog protection is active on this node: ", 2)
+	n3.awaitLog(watchdogArmed, 2)
 	armed := time.Since(began)
 	if s, err := n3.client.Status(t.Context()); err != nil || s.Index >= writers*each {
 		t.Errorf("the watchdog was taken over only after the replay (%v)", err)
 	}
-	awaitLog("this node is a member", 2)
+	n3.awaitLog("this node is a member", 2)
 	t.Logf("the watchdog was taken over after %v, and the node joined after %v", armed, time.Since(began))
+}
+
+// A named pipe in place of a snapshot blocks the daemon while it opens its log, as a large snapshot on a slow disk does.
+func TestTheWatchdogIsFedWhileTheLogIsOpened(t *testing.T) {
+	t.Parallel()
+	nodes := form(t)
+	n1, n3 := nodes[0], nodes[2]
+	text := "fence \"watchdog\" \"dogs\" {\n  targets = [n1, n2, n3]\n  timeout = 10\n}\n"
+	if _, err := n1.client.Commit(t.Context(), api.Candidate{Documents: []state.Document{{Name: "test.hcl", Text: text}}}); err != nil {
+		t.Fatal(err)
+	}
+	n3.awaitLog(watchdogArmed, 1)
+	n3.kill()
+	snapshots, _ := filepath.Glob(filepath.Join(daemon.MembershipDir(config(n3.dir).StateDir), "snapshots", "*.snap"))
+	newest := slices.Max(snapshots)
+	content, err := os.ReadFile(newest)
+	if err := errors.Join(err, os.Remove(newest), syscall.Mkfifo(newest, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	n3.start()
+	n3.awaitLog(watchdogArmed, 2)
+	if err := os.WriteFile(newest, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n3.awaitLog(watchdogArmed, 3)
+	n3.awaitLog("this node is a member", 2)
+}
+
+const watchdogArmed = "watchdog protection is active on this node: "
+
+func (n *node) awaitLog(words string, times int) {
+	n.t.Helper()
+	if !testenv.Poll(func() bool {
+		log, _ := os.ReadFile(filepath.Join(n.dir, "log"))
+		return strings.Count(string(log), words) >= times
+	}) {
+		n.t.Fatalf("%s has not logged %q %d times", n.name, words, times)
+	}
 }
 
 // TestTheClustersWatchdogIsStoppedWithItsDaemon, where no fence device needs it.

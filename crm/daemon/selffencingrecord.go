@@ -3,6 +3,7 @@ package daemon
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/durable"
@@ -12,6 +13,10 @@ import (
 // the previous daemon keeps counting while a new daemon replays its log, and the new one must take over
 // that watchdog, not one from an old configuration.
 type selfFencingRecord string
+
+func selfFencingRecordIn(runDir string) selfFencingRecord {
+	return selfFencingRecord(filepath.Join(runDir, "self-fencing"))
+}
 
 const selfFencingFormat = "%q %q %q %d %t %t\n"
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -47,14 +48,24 @@ func (d *Daemon) leaseFromPeers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	members := roster.Members
-	answers := make(chan bool, len(members))
-	for _, m := range members {
-		d.work.Go(func() {
-			answers <- m.Name != d.name && m.Role == core.Voter && !m.Witness && d.grantsLease(ctx, m.Peer)
-		})
+	var voters []core.Peer
+	for _, m := range roster.Members {
+		if m.Role == core.Voter && !m.Witness {
+			voters = append(voters, m.Peer)
+		}
 	}
-	for range members {
+	return d.leaseFrom(ctx, voters)
+}
+
+// leaseFrom returns nil if any of the peers confirms this node's membership with a linearizable read.
+func (d *Daemon) leaseFrom(ctx context.Context, peers []core.Peer) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	answers := make(chan bool, len(peers))
+	for _, peer := range peers {
+		d.work.Go(func() { answers <- peer.Name != d.name && d.grantsLease(ctx, peer) })
+	}
+	for range peers {
 		if <-answers {
 			return nil
 		}
@@ -143,6 +154,10 @@ func (t armReporter) Arm(device string, virtual bool, timeout time.Duration) (wa
 type timeoutSaver struct {
 	watcher.Machine
 	file string
+}
+
+func newTimeoutSaver(cfg Config) timeoutSaver {
+	return timeoutSaver{cfg.Machine, filepath.Join(cfg.RunDir, "watchdog")}
 }
 
 // Arm starts the watchdog.

@@ -57,6 +57,9 @@ const (
 	lastCount = 5 * time.Second
 )
 
+// ErrHandover is the cause with which to cancel [Run] if another call is about to take over the watchdog.
+var ErrHandover = errors.New("another watcher takes over the watchdog")
+
 // Run watches until a value arrives by leave and nobody relies on the watchdog
 // any more, or a message lets it go: then it returns nil, and the watchdog is
 // stopped. The value says that nothing runs here that a fencing would have to end.
@@ -128,7 +131,9 @@ func (r *run) watch(ctx context.Context, wd Watchdog, found []selffence.Event, l
 			event = r.next(ctx, tick.C, leave)
 		}
 		if event == nil {
-			r.cfg.Log.Warn("the watchdog is still armed: it will reset this machine unless the daemon is started again", "within", wd.Timeout())
+			if !errors.Is(context.Cause(ctx), ErrHandover) {
+				r.cfg.Log.Warn("the watchdog is still armed: it will reset this machine unless the daemon is started again", "within", wd.Timeout())
+			}
 			return errors.Join(ctx.Err(), wd.Abandon())
 		}
 		for _, effect := range w.Step(r.cfg.Now(), event) {

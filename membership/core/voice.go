@@ -41,6 +41,9 @@ func NewVoice(now time.Time, o Options, spoken time.Duration) *Voice {
 	return v
 }
 
+// Deadline returns the time at which the heartbeats stop. It may be called from any goroutine.
+func (v *Voice) Deadline() time.Time { return v.until }
+
 // Tick returns the heartbeats that are due.
 func (v *Voice) Tick(now time.Time) []Beat {
 	if !now.Before(v.until) {

@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/membership"
+)
+
+// slowStart is how long a daemon may take to open its log before it feeds the watchdog in parallel.
+const slowStart = 500 * time.Millisecond
+
+// bridgeWatchdog feeds the watchdog that the previous daemon left armed, while this daemon opens its log and
+// verifies its snapshot. It needs the same evidence as regular self-fencing, and gives up when the early heartbeats do.
+// The returned function closes the watchdog without disarming it, so that runSelfFencing can take over.
+func bridgeWatchdog(ctx context.Context, d *Daemon, member membership.Config) (stop func()) {
+	w := selfFencingRecordIn(d.cfg.RunDir).duringReplay(state.New(), d.name, member.Life.Boot)
+	if w == (selfFencing{}) {
+		return func() {}
+	}
+	cfg := watcher.Config{
+		Node: w.slot, Boot: member.Life.Boot, Disks: strings.Fields(w.disks), Timeout: w.timeout,
+		Machine: d.cfg.Machine, Device: w.watchdog, Virtual: w.virtual, Now: watcher.Now, Log: d.log.Named("watcher"),
+		Vouch: func(ctx context.Context) error { return d.leaseFrom(ctx, member.Voice.Peers()) },
+	}
+	if w.disks != "" {
+		saver := newTimeoutSaver(d.cfg)
+		cfg.Machine, cfg.Timeout = saver, saver.left()
+	} else if !w.promised { // no other node relies on this watchdog
+		cfg.Vouch = context.Context.Err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		ctx, cancel := context.WithDeadline(ctx, member.Voice.Deadline())
+		defer cancel()
+		select {
+		case <-ctx.Done():
+		case <-time.After(slowStart):
+			if err := watcher.Run(ctx, cfg, nil); err != nil && ctx.Err() == nil {
+				d.log.Error("cannot feed the watchdog while the Raft log is being opened", "error", err)
+			}
+		}
+	})
+	return func() {
+		cancel(watcher.ErrHandover)
+		running.Wait()
+	}
+}
