@@ -70,7 +70,11 @@ func (s *storeService) run(ctx context.Context) {
 	endpoints := func() []settings.Endpoint {
 		return s.store.Settings().Endpoints(lists.Map(s.net.Addresses(), func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
-	keepListening(ctx, &s.machine.changes, endpoints, s.listenAt, func(failed []unopened[settings.Endpoint]) {
+	listen := func(e settings.Endpoint) (func(context.Context), error) {
+		_ = s.store.CatchUp(ctx) // a new member gets the settings from a snapshot whose store is still being loaded
+		return s.listenAt(e)
+	}
+	keepListening(ctx, &s.machine.changes, endpoints, listen, func(failed []unopened[settings.Endpoint]) {
 		s.unserved.Store(new(fault.List(lists.Map(failed, s.notListening))))
 	})
 }

@@ -25,6 +25,7 @@ type contender struct {
 	queue          kv.Span
 	key            []byte
 	lease, created int64
+	mayHold        bool // the key is from an earlier call, which may have acquired the lock
 }
 
 // permitted reports whether a contender may keep waiting.
@@ -72,7 +73,7 @@ func (s *Server) enqueue(ctx context.Context, name, value []byte, lease int64) (
 	}
 	c.created = answer.Header.Revision
 	for _, existing := range answer.Responses[0].GetResponseRange().GetKvs() {
-		c.created = existing.CreateRevision
+		c.created, c.mayHold = existing.CreateRevision, true
 	}
 	return c, answer, nil
 }
@@ -97,12 +98,15 @@ func (s *Server) awaitTurn(ctx context.Context, c contender) (*pb.TxnResponse, e
 			if len(older) == 0 {
 				return answer, nil
 			}
+			c.mayHold = false
 			deletion := &kv.Watch{Span: kv.Span{Key: older[0].Key}, From: answer.Header.Revision + 1, NoPuts: true}
 			err = s.watchUntil(ctx, deletion, c.permitted, func(*mvccpb.Event) bool { return true })
 		}
-		if err != nil {
+		if err != nil && !c.mayHold {
 			// The caller may have lost its permission, so the server removes the key. If that fails, the key expires with its lease.
 			s.store.Do(context.WithoutCancel(ctx), kv.Op{Txn: ifCreatedAt(c.key, c.created, kv.Single(&pb.DeleteRangeRequest{Key: c.key}))})
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -139,6 +143,7 @@ func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, permitted rule, do
 		return err
 	}
 	defer s.store.Watches(func(all *kv.Watches) { all.Remove(w) })
+	leader, checkLeader := s.leaderChecks(ctx)
 	for {
 		var news kv.News
 		s.store.Watches(func(all *kv.Watches) { news = all.Next(w) })
@@ -153,6 +158,10 @@ func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, permitted rule, do
 		}
 		select {
 		case <-woken:
+		case <-leader:
+			if err := checkLeader(); err != nil {
+				return err
+			}
 		case <-ctx.Done():
 			return status.FromContextError(ctx.Err()).Err()
 		}

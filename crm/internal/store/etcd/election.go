@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -92,6 +93,9 @@ func (s *Server) Leader(ctx context.Context, r *v3electionpb.LeaderRequest) (*v3
 func (s *Server) Observe(r *v3electionpb.LeaderRequest, stream v3electionpb.Election_ObserveServer) (err error) {
 	for err == nil {
 		err = s.observeLeader(queueNamed(r.Name), stream)
+	}
+	if errors.Is(err, rpctypes.ErrGRPCNoLeader) { // keeps its code, so that the client tries another member
+		return err
 	}
 	return rpctypes.Error(err)
 }

@@ -37,13 +37,15 @@ var audiences = map[string]audience{
 	"Watch/Watch":        anyone, // clients expect each watch to be refused, not the stream
 }
 
-// admit refuses a caller outside the method's audience. The request is nil for a stream.
+// admit refuses a caller outside the method's audience, or one that requires a missing leader. The request is nil for a stream.
 func (s *Server) admit(ctx context.Context, fullMethod string, request any) error {
 	who := audiences[fullMethod[strings.LastIndexByte(fullMethod, '.')+1:]]
 	if alarm, _ := request.(*pb.AlarmRequest); alarm.GetAction() != pb.AlarmRequest_GET {
 		who = rootOnly
 	}
 	switch {
+	case !s.store.Log.View().Quorum && requiresLeader(ctx):
+		return rpctypes.ErrGRPCNoLeader
 	case who == anyone, callerOf(ctx).administers():
 		return nil
 	case who == authenticated:

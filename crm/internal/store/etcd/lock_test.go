@@ -189,3 +189,19 @@ func TestLocksAndElectionsInJSON(t *testing.T) {
 		t.Errorf("the waiter stayed until its lease expired: %v", leases)
 	}
 }
+
+func TestACanceledRepetitionKeepsTheLock(t *testing.T) {
+	t.Parallel()
+	c := connect(t, newCluster(t, 1, settings.Coordination{})[0].Address)
+	locks := v3lockpb.NewLockClient(c.ActiveConnection())
+	request := &v3lockpb.LockRequest{Name: []byte("l"), Lease: int64(must(c.Grant(t.Context(), 600)).ID)}
+	held := must(locks.Lock(t.Context(), request))
+	for i := range time.Duration(200) { // some of these deadlines pass while the call waits for the log
+		ctx, cancel := context.WithTimeout(t.Context(), i*10*time.Microsecond)
+		_, _ = locks.Lock(ctx, request)
+		cancel()
+	}
+	if keys := must(c.Get(t.Context(), string(held.Key))).Kvs; len(keys) != 1 || keys[0].CreateRevision != held.Header.Revision {
+		t.Errorf("the lock of revision %d was released: %v", held.Header.Revision, keys)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 )
 
 // Caller is who has sent a request. The zero value may do everything.
@@ -108,7 +109,9 @@ func (a access) mayRun(r *pb.TxnRequest) bool {
 
 // sees reports whether a session is visible. The sessions of tenants and of 'crm lock' are private.
 func (a access) sees(session *kv.Session) bool {
-	return a.Root || session.Guard == nil && (session.Client == a.Owner() || session.Client == a.Name)
+	named := session.Holder.Kind == share.User || session.Holder.Kind == share.Certificate
+	grantedBeforeTenancy := session.Client == "" && !a.spacesOnly && named && session.Holder.Name == a.Name
+	return a.Root || session.Guard == nil && (session.Client == a.Owner() || session.Client == a.Name || grantedBeforeTenancy)
 }
 
 // mayUseSession requires access to all keys of a session, as etcd does.

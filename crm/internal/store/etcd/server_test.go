@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -95,8 +96,18 @@ func TestWithoutAMajority(t *testing.T) {
 	c := connect(t, nodes[2].Address)
 	news := c.Watch(clientv3.WithRequireLeader(ctx), "b")
 	must(c.Put(ctx, "a", "1"))
+	must(c.Put(ctx, "election/1", "leader"))
+	leaders := must(v3electionpb.NewElectionClient(c.ActiveConnection()).Observe(clientv3.WithRequireLeader(ctx), &v3electionpb.LeaderRequest{Name: []byte("election")}))
+	must(leaders.Recv())
 	nodes[0].Stop()
 	nodes[1].Stop()
+	if _, err := leaders.Recv(); !errors.Is(err, rpctypes.ErrGRPCNoLeader) {
+		t.Errorf("an observer that requires a leader gets %v", err)
+	}
+	stale := &pb.RangeRequest{Key: []byte("a"), Serializable: true}
+	if _, err := pb.NewKVClient(c.ActiveConnection()).Range(clientv3.WithRequireLeader(ctx), stale); !errors.Is(err, rpctypes.ErrGRPCNoLeader) {
+		t.Errorf("a serializable read that requires a leader gets %v", err)
+	}
 	if answer := <-news; !errors.Is(answer.Err(), rpctypes.ErrNoLeader) {
 		t.Errorf("a watch that wants a leader gets %v", answer.Err())
 	}

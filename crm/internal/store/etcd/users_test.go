@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/storetest"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -83,6 +84,32 @@ func TestAPasswordOpensASpace(t *testing.T) {
 		t.Errorf("a write to another space gets %v", err)
 	}
 	check(bcrypt.CompareHashAndPassword(f.nodes[0].Store().Auth().Users["a"].Hash, []byte("open sesame")))
+}
+
+func TestAUserKeepsItsLeasesWhenItGetsASpace(t *testing.T) {
+	t.Parallel()
+	ctx, f := t.Context(), newSecured(t, 1)
+	check(f.nodes[0].Do(ctx, kv.Op{Grant: &kv.Session{ID: 7, TTL: 600, Holder: share.Holder{Kind: share.User, Name: "a"}}}).Err)
+	c := connect(t, f.nodes[0].Address)
+	if _, err := c.Revoke(withToken(ctx, f.login("b")), 7); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+		t.Errorf("another tenant gets %v", err)
+	}
+	must(c.Revoke(withToken(ctx, f.login("a")), 7))
+}
+
+func TestARevocationSurvivesARestartWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	f := newSecured(t, 3)
+	must(f.admin.UserDelete(t.Context(), "helper"))
+	n := f.nodes[0]
+	for _, each := range f.nodes {
+		each.Stop()
+	}
+	n.Start()
+	n.AwaitReplay()
+	if users := n.Store().Auth().Users; users["helper"].Hash != nil || users["a"].Hash == nil {
+		t.Errorf("the users are %v", users)
+	}
 }
 
 func TestGrantsAndRevocationsApplyOnEveryMember(t *testing.T) {

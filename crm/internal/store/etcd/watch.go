@@ -9,7 +9,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
@@ -54,12 +53,10 @@ func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
 	}()
 	requests, ended := receive(ctx, stream.Recv, 0, func(r *pb.WatchRequest) *pb.WatchRequest { return r })
 	// A timer's own channel would be put on the runtime's heap and taken off again for each event.
-	progress, leader, led := make(chan struct{}, 1), (<-chan time.Time)(nil), s.store.Log.View().Quorum
+	progress := make(chan struct{}, 1)
 	timer := time.AfterFunc(progressEvery, func() { progress <- struct{}{} })
 	defer timer.Stop()
-	if slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
-		leader = time.Tick(leaderEvery)
-	}
+	leader, checkLeader := s.leaderChecks(ctx)
 	// Some clients do not look at the end of a watch, only at that of its stream.
 	for err == nil && (requests != nil || len(ws.watches) > 0) {
 		select {
@@ -75,10 +72,7 @@ func (s *Server) Watch(stream pb.Watch_WatchServer) (err error) {
 			err = ws.tellProgress(false)
 			timer.Reset(progressEvery)
 		case <-leader:
-			before := led
-			if led = s.store.Log.View().Quorum; !led && !before {
-				err = rpctypes.ErrGRPCNoLeader
-			}
+			err = checkLeader()
 		case <-ctx.Done():
 			err = status.FromContextError(ctx.Err()).Err()
 		}

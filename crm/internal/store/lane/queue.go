@@ -39,6 +39,7 @@ type Request[C any] struct {
 
 	cost    cost
 	encoded []byte
+	access  bool // it changes users or roles
 	since   time.Time
 	next    *Request[C] // in its flow
 }
@@ -53,7 +54,8 @@ func NewRequest[C any](op kv.Op, caller C) (*Request[C], error) {
 	case op.Expire != nil: // mass expiries must not delay the keepalives of guarded locks
 		holder.Kind = share.Anonymous
 	}
-	return &Request[C]{Caller: caller, Holder: holder, cost: costOf(op), encoded: encoded}, err
+	access := op.Auth != nil || op.Load != nil && op.Load.Accounts != nil
+	return &Request[C]{Caller: caller, Holder: holder, cost: costOf(op), encoded: encoded, access: access}, err
 }
 
 // Queue gathers a member's requests into batches. The zero value is ready.
@@ -159,6 +161,11 @@ type Turn[C any] struct {
 
 	ops   [][]byte
 	bytes int
+}
+
+// ChangesAccess reports whether the batch may change users or roles.
+func (t Turn[C]) ChangesAccess() bool {
+	return slices.ContainsFunc(t.Sent, func(r *Request[C]) bool { return r.access })
 }
 
 // Next takes the next batch, once the last one has been answered.

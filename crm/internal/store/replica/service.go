@@ -171,6 +171,11 @@ func (s *Service) send(ctx context.Context, turn lane.Turn[chan kv.Result]) {
 			}
 		}
 	}
+	// Members save the commit index of data only with their next entry. Without that entry, a member
+	// that restarts without quorum would enforce the previous permissions.
+	if err == nil && turn.ChangesAccess() {
+		_, err = s.Log.ProposeData(ctx, kv.EncodeBatch(time.Now().UnixMilli()))
+	}
 	for i, r := range turn.Sent {
 		if err != nil {
 			r.Caller <- kv.Result{Err: statusOf(err)}

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/memnet"
@@ -121,4 +122,12 @@ func (n *Node) Await(holds func(core.View) bool) {
 			return
 		}
 	}
+}
+
+// AwaitReplay returns when the store has all entries that the node's disk records as committed.
+func (n *Node) AwaitReplay() {
+	if !testenv.Poll(n.member.Replayed) {
+		n.t.Fatal("the log was not replayed")
+	}
+	Check(n.CatchUp(n.t.Context()))
 }
