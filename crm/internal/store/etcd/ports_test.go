@@ -197,6 +197,7 @@ func TestCertificateRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, ca := newSite(t)
 		s := etcd.NewServer(storetest.AloneWith(t, settings.Coordination{Etcd: &e}))
+		expired := siteCertificate("n1", ca) // by the time it is installed
 		after := func(d time.Duration) fault.List { return s.CertificateFaults(<-time.After(d)) }
 		if got := after(21 * time.Hour); len(got) != 1 || got[0].Code != fault.CredentialExpiring {
 			t.Errorf("three hours before the expiry: %v", got)
@@ -210,7 +211,22 @@ func TestCertificateRenewal(t *testing.T) {
 		if got := after(time.Second); len(got) != 0 {
 			t.Errorf("after the renewal: %v", got)
 		}
+		installPair(e, expired)
+		if got := after(4 * time.Hour); len(got) != 1 || got[0].Code != fault.StoreCertificate {
+			t.Errorf("an expired certificate must not replace a valid one: %v", got)
+		}
 	})
+}
+
+func TestACABundleLoadsWholeOrNotAtAll(t *testing.T) {
+	e, _ := newSite(t)
+	ca := string(must(os.ReadFile(e.ClientCAFile)))
+	for bundle, faults := range map[string]int{"\ufeff" + ca + "\ufeff" + ca: 0, ca + ca[:100]: 1, ca[:len(ca)-1] + ca + ca: 1} {
+		check(os.WriteFile(e.ClientCAFile, []byte(bundle), 0o600))
+		if got := etcd.NewServer(storetest.AloneWith(t, settings.Coordination{Etcd: &e})).CertificateFaults(time.Now()); len(got) != faults {
+			t.Errorf("%q gives %v", bundle, got)
+		}
+	}
 }
 
 // twoLinks is the log of n1 in a cluster with two links.

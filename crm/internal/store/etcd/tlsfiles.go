@@ -1,10 +1,11 @@
 package etcd
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
+	"encoding/pem"
 	"fmt"
 	"os"
 	"sync"
@@ -59,10 +60,19 @@ func (f *tlsFiles) loadPair() error {
 		return err
 	}
 	pair, err := tls.X509KeyPair(cert, key)
-	if err == nil {
-		f.pair = &pair
+	if err != nil {
+		return err
 	}
-	return err
+	if f.pair != nil && isCurrent(f.pair.Leaf) && !isCurrent(pair.Leaf) {
+		return fmt.Errorf("%s has expired or is not valid yet", f.certFile)
+	}
+	f.pair = &pair
+	return nil
+}
+
+func isCurrent(c *x509.Certificate) bool {
+	now := time.Now()
+	return !now.Before(c.NotBefore) && !now.After(c.NotAfter)
 }
 
 func (f *tlsFiles) loadClientCAs() error {
@@ -75,7 +85,7 @@ func (f *tlsFiles) loadClientCAs() error {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return errors.New("the file contains no PEM certificate")
+		return fmt.Errorf("%s contains no PEM certificate", f.caFile)
 	}
 	if !pool.Equal(f.clientCAs) { // a new pool has all open connections verified again
 		f.clientCAs = pool
@@ -83,11 +93,21 @@ func (f *tlsFiles) loadClientCAs() error {
 	return nil
 }
 
+// readPEM refuses a file with a damaged block, which the standard library would skip silently.
 func readPEM(path string) ([]byte, error) {
 	if info, err := os.Stat(path); err == nil && (!info.Mode().IsRegular() || info.Size() > maxPEMFile) {
 		return nil, fmt.Errorf("%s is not a regular file of at most 1 MiB", path)
 	}
-	return os.ReadFile(path)
+	text, err := os.ReadFile(path)
+	text = bytes.ReplaceAll(text, []byte("\ufeff"), nil) // a bundle has one for each file that was concatenated
+	unread := bytes.Count(text, []byte("-----BEGIN "))
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		unread--
+	}
+	if unread > 0 {
+		return nil, fmt.Errorf("%s has a truncated or damaged PEM block", path)
+	}
+	return text, err
 }
 
 // CertificateFaults reads the files of the TLS port, and reports those that are unusable or expire soon.
