@@ -288,7 +288,9 @@ func (w *world) repeat(topic string, word int, c state.Command) {
 	}
 	c.By = "operator"
 	l := w.leader()
-	if l == nil {
+	// The rule roll-needs-standby refuses this command. The operator forces it only after a fault.
+	refused := c.SetNode != nil && c.SetNode.Standby != nil && !*c.SetNode.Standby && !w.jobTruth.faulted && w.truth.state.Roll.NeedsEmpty(c.SetNode.Node)
+	if l == nil || refused {
 		w.after(time.Second, func() { w.repeat(topic, word, c) })
 		return
 	}

@@ -26,6 +26,8 @@ func TestRolloutsWithJobsLocksAndRolls(t *testing.T) {
 func TestRolloutRegressions(t *testing.T) {
 	for name, o := range map[string]Options{
 		"a ban leaves the instances of a clone in place":     {Seed: 32, Duration: 12 * time.Second},
+		"no job starts on a node that a roll is rebooting":   {Seed: 63501195, Nodes: 2, Jobs: true, Rolls: true, Clients: true, Duration: 10 * time.Second},
+		"all nodes are in standby when a rollout begins":     {Seed: 63502587, Nodes: 2, Jobs: true, Rolls: true, Clients: true, Duration: 10 * time.Second},
 		"an unverified change is not tried on a second node": {Seed: 63200223, Nodes: 3, Jobs: true, Rolls: true, Clients: true, Duration: 10 * time.Second},
 		"a plan names a resource that is about to start":     {Seed: 197, Duration: 20 * time.Second},
 	} {

@@ -27,3 +27,17 @@ var RollStartsCopy = guard.Rule{
 		}
 	},
 }
+
+// RollNeedsStandby finds a node that would get resources and jobs in the middle of its upgrade or just before its reboot.
+var RollNeedsStandby = guard.Rule{
+	Code: "roll-needs-standby", Level: finding.NeedsForce, On: guard.Online,
+	Meaning: "A rolling change is running its command on a drained node, or is rebooting it. That would interrupt resources and jobs that start on the node now.",
+	Remedy:  "Wait for the node's turn to finish, or cancel the rolling change with 'crm roll abort'.",
+	Judge: func(c *guard.Case) {
+		for _, node := range c.Nodes {
+			if r := c.From.Roll; r.NeedsEmpty(node) && c.From.InStandby(node) {
+				c.Report("", node, "roll %d is changing or rebooting %s, and would interrupt anything that starts there: see 'crm roll status'", r.ID, node)
+			}
+		}
+	},
+}

@@ -17,6 +17,7 @@ var All = []guard.Rule{
 	DocumentOmitted,
 	SecondCopy,
 	RollStartsCopy,
+	RollNeedsStandby,
 
 	// What would cost a service.
 	MajorityNeeded,

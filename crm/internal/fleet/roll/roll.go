@@ -148,6 +148,12 @@ func (r *Roll) In(steps ...Step) (nodes []string) {
 // Holds says whether a node is in standby only for an open roll.
 func (r *Roll) Holds(node string) bool { return r.Open() && r.Turn(node) != nil && r.Turn(node).Holds }
 
+// NeedsEmpty reports whether the roll has drained a node and is running its command or reboot there.
+func (r *Roll) NeedsEmpty(node string) bool {
+	t := r.Turn(node)
+	return r.Open() && r.Drain && t != nil && t.Step == Running && t.Failed == ""
+}
+
 // Order is the turn for which a boot of a node has to run something now, or nil.
 //
 // Invariant: an order is for one boot. The node remembers that it has begun only until it boots again.
