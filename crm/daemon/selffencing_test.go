@@ -165,6 +165,7 @@ func TestTheWatchdogIsFedWhileTheLogIsOpened(t *testing.T) {
 	nodes := form(t)
 	n1, n3 := nodes[0], nodes[2]
 	text := "fence \"watchdog\" \"dogs\" {\n  targets = [n1, n2, n3]\n  timeout = 10\n}\n"
+	text += "cluster \"test\" { failure-timeout = \"30s\" }\n" // a slow restart must not get n3 fenced
 	if _, err := n1.client.Commit(t.Context(), api.Candidate{Documents: []state.Document{{Name: "test.hcl", Text: text}}}); err != nil {
 		t.Fatal(err)
 	}
