@@ -135,6 +135,8 @@ var (
 // cluster is a running cluster on hosts.
 type cluster struct {
 	t      testing.TB
+	name   string
+	nodes  []string // all hosts of the lab, or those of one site
 	lab    *hosts.Lab
 	faulty *hostagent.Faulty
 	seen   *hosts.Observer
@@ -155,6 +157,15 @@ func newClusterOn(t testing.TB, cfg hosts.Config) *cluster {
 
 // newClusterOver forms a cluster that uses only the first links.
 func newClusterOver(t testing.TB, cfg hosts.Config, links int) *cluster {
+	t.Helper()
+	c := bootHosts(t, cfg)
+	c.form(links)
+	c.startObservers()
+	return c
+}
+
+// bootHosts boots hosts that have the program, a shared disk and a power switch.
+func bootHosts(t testing.TB, cfg hosts.Config) *cluster {
 	t.Helper()
 	if reasons := hosts.Missing(true); len(reasons) > 0 {
 		testenv.Missing(t, "%s", strings.Join(reasons, "; "))
@@ -181,7 +192,8 @@ func newClusterOver(t testing.TB, cfg hosts.Config, links int) *cluster {
 		hosts.File{Path: "/etc/nginx/nginx.conf", Data: []byte(nginxConf)},
 		hosts.File{Path: "/srv/www/.keep"},
 	)
-	c := &cluster{t: t, lab: newLab(t, cfg)}
+	c := &cluster{t: t, name: "test", lab: newLab(t, cfg)}
+	c.nodes = c.lab.Hosts()
 	if _, err := c.lab.NewDisk("shared", 16, hosts.File{Path: "/index.html", Data: []byte("from the shared disk\n")}); err != nil {
 		t.Fatal(err)
 	}
@@ -190,11 +202,18 @@ func newClusterOver(t testing.TB, cfg hosts.Config, links int) *cluster {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.explain)
+	return c
+}
+
+// form creates the cluster on its first node, and joins the others.
+func (c *cluster) form(links int) {
+	t := c.t
+	t.Helper()
 	began := time.Now()
-	for _, name := range c.lab.Hosts() {
-		command := []string{"crm", "cluster", "init", "test"}
-		if name != "n1" {
-			command = []string{"crm", "cluster", "join", mustExec(t, c.lab, "n1", "crm", "cluster", "token")}
+	for _, name := range c.nodes {
+		command := []string{"crm", "cluster", "init", c.name}
+		if name != c.nodes[0] {
+			command = []string{"crm", "cluster", "join", mustExec(t, c.lab, c.nodes[0], "crm", "cluster", "token")}
 		}
 		command = append(command, "--name", name)
 		for link := range links {
@@ -203,12 +222,14 @@ func newClusterOver(t testing.TB, cfg hosts.Config, links int) *cluster {
 		mustExec(t, c.lab, name, command...)
 	}
 	c.await("every node is a member", 20*time.Second, c.settled)
-	t.Logf("a cluster of %d after %v", cfg.Count, time.Since(began).Round(time.Millisecond))
+	t.Logf("a cluster of %d after %v", len(c.nodes), time.Since(began).Round(time.Millisecond))
+}
+
+func (c *cluster) startObservers() {
 	c.seen = c.lab.Observe(wholeSet...)
-	t.Cleanup(c.seen.Stop)
+	c.t.Cleanup(c.seen.Stop)
 	c.asked = c.lab.ProbeHTTP(webServer)
-	t.Cleanup(c.asked.Stop)
-	return c
+	c.t.Cleanup(c.asked.Stop)
 }
 
 // explain prints what one needs to understand a failed test.
@@ -247,7 +268,7 @@ func catchesUp(s *api.Status) bool {
 // status asks a host that is on, has quorum and has caught up.
 func (c *cluster) status(ctx context.Context) (*api.Status, error) {
 	var last error
-	for _, name := range c.lab.Hosts() {
+	for _, name := range c.nodes {
 		if !c.lab.On(name) {
 			continue
 		}
@@ -287,19 +308,19 @@ func (c *cluster) settled(s *api.Status) bool {
 			members++
 		}
 	}
-	return members == len(c.lab.Hosts()) && len(s.Pending) == 0 && len(s.Next) == 0 && len(s.Fencing) == 0
+	return members == len(c.nodes) && len(s.Pending) == 0 && len(s.Next) == 0 && len(s.Fencing) == 0
 }
 
 // whole says that all is quiet and every host votes: one that was fenced needs ten
 // seconds for that.
 func (c *cluster) whole(s *api.Status) bool {
-	return c.settled(s) && s.Cluster.Voters == len(c.lab.Hosts())
+	return c.settled(s) && s.Cluster.Voters == len(c.nodes)
 }
 
 // configure replaces the configuration.
 func (c *cluster) configure(clusterBody string, parts ...string) {
 	c.t.Helper()
-	c.configureOn("n1", clusterBody, parts...)
+	c.configureOn(c.nodes[0], clusterBody, parts...)
 }
 
 // configureOn replaces the configuration through one host's daemon.
@@ -309,14 +330,14 @@ func (c *cluster) configureOn(host, clusterBody string, parts ...string) {
 }
 
 func (c *cluster) commit(host, clusterBody string, parts ...string) error {
-	text := fmt.Sprintf(`cluster "test" { %s }
+	text := fmt.Sprintf(`cluster %q { %s }
 fence "fence_hosts" "power" {
   targets = [%s]
   socket  = %q
   op "monitor" { interval = "20s" }
 }
 defaults "resource" { resource-stickiness = 100 }
-%s`, clusterBody, strings.Join(c.lab.Hosts(), ", "), hosts.FenceSocket, strings.Join(parts, "\n"))
+%s`, c.name, clusterBody, strings.Join(c.nodes, ", "), hosts.FenceSocket, strings.Join(parts, "\n"))
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	client := c.client(host)

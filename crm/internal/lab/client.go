@@ -65,11 +65,14 @@ func (c *Client) Records(ctx context.Context) (*records.Report, error) {
 	return ask[records.Report](ctx, c, http.MethodGet, "records", struct{}{})
 }
 
-// Host is a host that is on.
+// Host is a host that is on. For the name of a site, it is the result of [Client.Node].
 func (c *Client) Host(ctx context.Context, name string) (*Host, error) {
 	s, err := c.Machines(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if s.isSite(name) {
+		return c.Node(ctx, name)
 	}
 	i := slices.IndexFunc(s.Hosts, func(h Host) bool { return h.Name == name })
 	if i < 0 {
@@ -87,18 +90,24 @@ func (c *Client) Host(ctx context.Context, name string) (*Host, error) {
 	return &s.Hosts[i], nil
 }
 
-// Node is a node that is on and, where there is a cluster, has a majority.
-func (c *Client) Node(ctx context.Context) (*Host, error) {
+// Node is a node that is on and, where there is a cluster, has a majority. The site is empty in a lab without sites.
+func (c *Client) Node(ctx context.Context, site string) (*Host, error) {
 	s, err := c.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkSite(site); err != nil {
+		return nil, err
+	}
 	for _, view := range []string{"online, DC", "online", ""} {
 		for i, h := range s.Hosts {
-			if h.responsive() && h.Name != hosts.Client && h.Name != Witness && (h.View == view || view == "") {
+			if h.Site == site && h.responsive() && h.Name != hosts.Client && h.Name != Witness && (h.View == view || view == "") {
 				return &s.Hosts[i], nil
 			}
 		}
+	}
+	if site != "" {
+		return nil, fail(api.NotApplicable, "no node of site %s is running: see 'crm lab status', or run 'crm lab boot %s'", site, site)
 	}
 	if s.Accel != "" {
 		return nil, fail(api.NotApplicable, "no node of lab %s is running: see 'crm lab status'", s.Name)
@@ -106,7 +115,7 @@ func (c *Client) Node(ctx context.Context) (*Host, error) {
 	return nil, fail(api.NotApplicable, "all hosts of lab %s are off: run 'crm lab boot' to switch them on", s.Name)
 }
 
-// Hosts are the names of a lab's hosts, for completion. Everybody may ask.
+// Hosts are the names of a lab's hosts and sites, for completion. Everybody may ask.
 func Hosts(name string) []string {
 	p, err := placeOf(name)
 	if err != nil {

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/records"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // What the keeper inherits from 'crm lab up', beside the usual three.
@@ -139,13 +140,15 @@ func (k *keeper) open(ctx context.Context) error {
 	if err := k.startMachines(ctx); err != nil {
 		return err
 	}
-	if err := os.WriteFile(k.place.words(), []byte(strings.Join(k.lab.Hosts(), "\n")+"\n"), 0o644); err != nil {
+	if err := os.WriteFile(k.place.words(), []byte(strings.Join(append(k.lab.Hosts(), k.options.sites()...), "\n")+"\n"), 0o644); err != nil {
 		return err
 	}
 	k.tell("%s up", are(k.lab.Hosts()))
 	if k.options.Cluster != "" {
-		if err := k.form(ctx); err != nil {
-			return err
+		for _, site := range k.options.sites() {
+			if err := k.form(ctx, k.hostsAt(site)); err != nil {
+				return err
+			}
 		}
 	}
 	return k.serve()
@@ -225,43 +228,45 @@ func (o *Options) formLimit() time.Duration {
 // its own, so that a user's documents come beside it.
 const powerFile = "/root/lab-power.hcl"
 
-func (k *keeper) power() string {
+func powerDocument(nodes []string) string {
 	return fmt.Sprintf(`# The lab's power switch: it kills a host and boots it again.
 fence "fence_hosts" "lab-power" {
   targets = [%s]
   socket  = %q
   op "monitor" { interval = "60s" }
 }
-`, strings.Join(k.nodes(), ", "), hosts.FenceSocket)
+`, strings.Join(nodes, ", "), hosts.FenceSocket)
 }
 
 // form makes the hosts a cluster, with the commands that an administrator uses.
-func (k *keeper) form(ctx context.Context) error {
+func (k *keeper) form(ctx context.Context, members []string) error {
 	limit := k.options.formLimit()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the hosts have not formed a cluster after %v", limit))
 	defer cancel()
-	first := k.nodes()[0]
-	if err := k.joinAll(ctx, first); err != nil {
+	nodes := lists.Filter(members, func(name string) bool { return name != Witness })
+	first := nodes[0]
+	if err := k.joinAll(ctx, members); err != nil {
 		return err
 	}
 	if !k.options.OwnFencing {
-		if err := k.apply(ctx, first, powerFile, k.power()); err != nil {
+		if err := k.apply(ctx, first, powerFile, powerDocument(nodes)); err != nil {
 			return err
 		}
 	}
-	if err := k.awaitMembers(ctx); err != nil {
+	if err := k.awaitMembers(ctx, nodes); err != nil {
 		return err
 	}
-	k.tell("%s cluster %q", are(k.nodes()), k.options.Cluster)
+	k.tell("%s cluster %q", are(nodes), k.options.clusterOf(first))
 	return nil
 }
 
 // joinAll creates the cluster on the first node, and adds the other hosts. Virtual machines are slow,
 // so they join concurrently, and the steps are reported.
-func (k *keeper) joinAll(ctx context.Context, first string) error {
+func (k *keeper) joinAll(ctx context.Context, members []string) error {
+	first, others := members[0], members[1:]
 	join := func(name string) error { return k.join(ctx, name, first) }
 	if k.vms == nil {
-		for _, name := range k.lab.Hosts() {
+		for _, name := range members {
 			if err := join(name); err != nil {
 				return err
 			}
@@ -272,7 +277,6 @@ func (k *keeper) joinAll(ctx context.Context, first string) error {
 	if err := join(first); err != nil {
 		return err
 	}
-	others := k.lab.Hosts()[1:]
 	if err := k.setFailureTimeout(ctx, first); err != nil || len(others) == 0 {
 		return err
 	}
@@ -291,7 +295,7 @@ func (k *keeper) apply(ctx context.Context, node, path, text string) error {
 
 // join makes a host a member. The first node makes the cluster.
 func (k *keeper) join(ctx context.Context, name, first string) error {
-	command := []string{"crm", "cluster", "init", k.options.Cluster}
+	command := []string{"crm", "cluster", "init", k.options.clusterOf(name)}
 	if name != first {
 		token, err := k.machines.Exec(ctx, first, "crm", "cluster", "token")
 		if err != nil {
@@ -315,8 +319,7 @@ func (k *keeper) join(ctx context.Context, name, first string) error {
 }
 
 // awaitMembers waits until every node takes part.
-func (k *keeper) awaitMembers(ctx context.Context) error {
-	names := k.nodes()
+func (k *keeper) awaitMembers(ctx context.Context, names []string) error {
 	client := api.NewClient(k.host(names[0]).daemonSocket())
 	defer client.Close()
 	enough := errors.New("all nodes have joined")

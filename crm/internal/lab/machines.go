@@ -88,7 +88,7 @@ func (k *keeper) serveHosts() error {
 			owner = k.lab
 		}
 		for socket, serve := range map[string]func(net.Listener) error{
-			hosts.FenceSocket: func(l net.Listener) error { return hostagent.Serve(k.serving, l, k.fence) },
+			hosts.FenceSocket: func(l net.Listener) error { return hostagent.Serve(k.serving, l, k.powerFor(name)) },
 			records.Socket: func(l net.Listener) error {
 				return netdev.Serve(k.serving, l, func(c net.Conn) { k.observer.Observe(name, c) })
 			},

@@ -41,6 +41,8 @@ type Options struct {
 // Node is a host that is to be a node.
 type Node struct {
 	Name string `json:"name"`
+	// Site is empty in a lab without sites. The nodes of a site are adjacent, and form a cluster with its name.
+	Site string `json:"site,omitempty"`
 	// Addresses on each link; none: usual ones.
 	Addresses [][]netip.Prefix `json:"addresses,omitempty"`
 }

@@ -97,7 +97,7 @@ const (
 // Change is a request to do something to hosts.
 type Change struct {
 	Verb  Verb     `json:"verb"`
-	Hosts []string `json:"hosts"` // none: all of them
+	Hosts []string `json:"hosts"` // or sites; none: all of them
 	// For Cut and Heal:
 	From   []string `json:"from,omitempty"`  // only between the hosts and these; none: everybody
 	Links  []int    `json:"links,omitempty"` // only on these; none: all
@@ -124,6 +124,9 @@ func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 	if len(c.Hosts) == 0 {
 		c.Hosts = k.lab.Hosts()
 	}
+	if c.Verb != Cut && c.Verb != Heal {
+		c.Hosts = k.status().Expand(c.Hosts...)
+	}
 	var err error
 	switch c.Verb {
 	case Kill:
@@ -146,7 +149,7 @@ func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 }
 
 func (k *keeper) checkChange(c Change) error {
-	for _, name := range slices.Concat(c.Hosts, c.From) {
+	for _, name := range k.status().Expand(slices.Concat(c.Hosts, c.From)...) {
 		if !slices.Contains(k.everybody(), name) {
 			return fail(api.NoSuch, "there is no host %q in lab %s: the hosts are %s", name, k.options.Name, list(k.everybody()))
 		}
@@ -178,22 +181,20 @@ func each(names []string, do func(string) error) error {
 
 // rewire cuts or heals wires at the switch, all at once.
 func (k *keeper) rewire(c Change) error {
+	s := k.status()
 	k.changing.Lock()
 	defer k.changing.Unlock()
 	loss := 0
 	if c.Verb == Cut {
 		loss = cmp.Or(c.Loss, 100)
 	}
-	others, links := c.From, c.Links
-	if len(others) == 0 {
-		others = k.everybody()
-	}
+	links := c.Links
 	if len(links) == 0 {
 		for link := range k.options.Links {
 			links = append(links, link)
 		}
 	}
-	next := k.wires.cut(c.Hosts, others, links, loss, c.OneWay)
+	next := s.rewire(k.wires, c, links, loss)
 	if err := k.lab.SetCuts(next.rules()...); err != nil {
 		return err
 	}

@@ -24,8 +24,11 @@ type Status struct {
 	// Fencing is how the fence device misbehaves, in words.
 	Fencing []string `json:"fencing,omitempty"`
 	// Cluster is what a node with a majority says of it, or else any node; nil where
-	// no daemon answers.
+	// no daemon answers, and in a lab with sites.
 	Cluster *Cluster `json:"cluster,omitempty"`
+	// Sites are the names of the sites, and Clusters are those of their clusters in which a daemon answers.
+	Sites    []string   `json:"sites,omitempty"`
+	Clusters []*Cluster `json:"clusters,omitempty"`
 	// Accel is the accelerator of the virtual machines; empty if the hosts are containers.
 	Accel string `json:"accel,omitempty"`
 }
@@ -33,6 +36,7 @@ type Status struct {
 // Host is one machine of a lab.
 type Host struct {
 	Name      string   `json:"name"`
+	Site      string   `json:"site,omitempty"`
 	On        bool     `json:"on"`
 	Init      int      `json:"init,omitempty"` // its process 1, as this machine numbers it
 	Addresses []string `json:"addresses"`      // one for each link
@@ -64,11 +68,6 @@ type Cluster struct {
 	Nodes   int        `json:"nodes"`
 }
 
-// nodes are the hosts that can be members, without the witness.
-func (k *keeper) nodes() []string {
-	return slices.DeleteFunc(k.lab.Hosts(), func(name string) bool { return name == Witness })
-}
-
 // everybody is every host at the switch.
 func (k *keeper) everybody() []string { return append(k.lab.Hosts(), hosts.Client) }
 
@@ -78,6 +77,7 @@ func (k *keeper) status() *Status {
 	k.changing.Lock()
 	s := &Status{Name: k.options.Name, Since: k.began, Cuts: k.wires.describe(k.everybody(), k.options.Links), Fencing: describeFaults(k.faults)}
 	k.changing.Unlock()
+	s.Sites = slices.DeleteFunc(k.options.sites(), func(site string) bool { return site == "" })
 	s.Disks = k.options.diskPaths()
 	if k.options.VM != nil {
 		s.Accel = k.options.VM.Accel
@@ -89,7 +89,7 @@ func (k *keeper) status() *Status {
 }
 
 func (k *keeper) host(name string) *Host {
-	h := &Host{Name: name, Init: k.lab.Init(name)}
+	h := &Host{Name: name, Site: k.options.siteOf(name), Init: k.lab.Init(name)}
 	h.On = h.Init > 0
 	if k.vms != nil && name != hosts.Client {
 		h.VM = k.vms.Machine(name).Status()
@@ -121,20 +121,31 @@ func (s *Status) askDaemons(ctx context.Context) {
 		}
 	}
 	all.Wait()
-	for _, c := range said {
-		if c == nil || s.Cluster != nil && !c.Cluster.Quorum {
+	s.Cluster = s.summarize("", said)
+	for _, site := range s.Sites {
+		if c := s.summarize(site, said); c != nil {
+			s.Clusters = append(s.Clusters, c)
+		}
+	}
+}
+
+// summarize describes the cluster of a site, given the answer of each host.
+func (s *Status) summarize(site string, said []*api.Status) (summary *Cluster) {
+	for i, c := range said {
+		if c == nil || s.Hosts[i].Site != site || summary != nil && !c.Cluster.Quorum {
 			continue
 		}
-		s.Cluster = &Cluster{Name: c.Cluster.Name, Health: c.Health, Reasons: c.Reasons, Nodes: len(c.Nodes)}
+		summary = &Cluster{Name: c.Cluster.Name, Health: c.Health, Reasons: c.Reasons, Nodes: len(c.Nodes)}
 		for _, n := range c.Nodes {
 			if n.Online {
-				s.Cluster.Online++
+				summary.Online++
 			}
 		}
 		if c.Cluster.Quorum {
-			return
+			break
 		}
 	}
+	return summary
 }
 
 // ask is what a host's daemon says, and that in a few words.

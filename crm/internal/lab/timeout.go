@@ -23,7 +23,7 @@ func (k *keeper) setFailureTimeout(ctx context.Context, node string) error {
 	if k.options.VM == nil || k.options.VM.Accel != vm.TCG {
 		return nil
 	}
-	text := fmt.Sprintf("# Emulated machines can be silent for seconds.\ncluster %q {\n  failure-timeout = %q\n}\n", k.options.Cluster, EmulatedTimeout)
+	text := fmt.Sprintf("# Emulated machines can be silent for seconds.\ncluster %q {\n  failure-timeout = %q\n}\n", k.options.clusterOf(node), EmulatedTimeout)
 	return k.apply(ctx, node, Home+"/"+timeoutDocument, text)
 }
 

@@ -88,8 +88,15 @@ func labText(s *lab.Status) string {
 	}
 	var b strings.Builder
 	b.WriteString(console.Table(append([][]string{head}, rows...)))
-	if c := s.Cluster; c != nil {
-		b.WriteString("\nCluster " + c.Name + ": " + plain.Count(c.Nodes, "node") + ", " + string(c.Health))
+	clusters := s.Clusters
+	if s.Cluster != nil {
+		clusters = []*lab.Cluster{s.Cluster}
+	}
+	if len(clusters) > 0 {
+		b.WriteString("\n")
+	}
+	for _, c := range clusters {
+		b.WriteString("Cluster " + c.Name + ": " + plain.Count(c.Nodes, "node") + ", " + string(c.Health))
 		if len(c.Reasons) > 0 {
 			b.WriteString(": " + c.Reasons[0])
 		}
@@ -164,7 +171,8 @@ func newLabExec(app *console.App, name *string) *cobra.Command {
 		Short: "Run a command or a shell on a host",
 		Long: `Run a command or a shell on a host. It gets your standard input, and a terminal if
 you have one; crm exits with its exit code. The host "client" is outside the cluster
-and can reach it only over the network.`,
+and can reach it only over the network. The name of a site selects one of its nodes,
+preferably the DC.`,
 		Example:           "  crm lab exec n1\n  crm lab exec n1 -- crm status\n  crm lab exec client -- curl http://10.77.0.100/",
 		Args:              console.Takes(1, -1, "a host"),
 		ValidArgsFunction: console.CompleteOne(completeLabHosts(name, hosts.Client)),
@@ -206,7 +214,7 @@ func newLabCopy(app *console.App, name *string) *cobra.Command {
 		Short: "Copy files to hosts, from hosts and between them",
 		Long: `Copy files and directories to hosts, from hosts and between them. HOST:PATH is a path on a
 host, where relative paths start in /root. Other paths are on this machine, where an
-existing file is replaced only with -F.`,
+existing file is replaced only with -F. The destination SITE:PATH means every node of a site.`,
 		Example: "  crm lab copy site.conf n1:/etc/nginx/conf.d/\n  crm lab copy n1:/var/log/syslog .",
 		Args:    console.Takes(2, -1, "a source and a destination"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -216,25 +224,42 @@ existing file is replaced only with -F.`,
 			}
 			defer c.Close()
 			last := len(args) - 1
-			to, err := labSpot(cmd.Context(), c, args[last])
+			site, path, onHost := strings.Cut(args[last], ":")
+			if !onHost {
+				return copyInLab(cmd.Context(), app, c, args[:last], args[last])
+			}
+			s, err := c.Machines(cmd.Context())
 			if err != nil {
 				return err
 			}
-			to.Keep = to.Host == nil && !app.Force // what is on a host of a lab ends with the lab
-			for _, arg := range args[:last] {
-				from, err := labSpot(cmd.Context(), c, arg)
-				if err != nil {
+			for _, host := range s.Expand(site) {
+				if err := copyInLab(cmd.Context(), app, c, args[:last], host+":"+path); err != nil {
 					return err
-				}
-				if err := lab.Copy(cmd.Context(), from, to); errors.Is(err, fs.ErrExist) {
-					return exit.Refuse(exit.Exists, clicodes.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
-				} else if err != nil {
-					return exit.Errorf(exit.CannotCreate, "copy %s to %s: %w", arg, args[last], err)
 				}
 			}
 			return nil
 		},
 	}
+}
+
+func copyInLab(ctx context.Context, app *console.App, c *lab.Client, sources []string, destination string) error {
+	to, err := labSpot(ctx, c, destination)
+	if err != nil {
+		return err
+	}
+	to.Keep = to.Host == nil && !app.Force // what is on a host of a lab ends with the lab
+	for _, arg := range sources {
+		from, err := labSpot(ctx, c, arg)
+		if err != nil {
+			return err
+		}
+		if err := lab.Copy(ctx, from, to); errors.Is(err, fs.ErrExist) {
+			return exit.Refuse(exit.Exists, clicodes.FileExists, "copy %s to %s: %w: replace it with -F", arg, destination, err)
+		} else if err != nil {
+			return exit.Errorf(exit.CannotCreate, "copy %s to %s: %w", arg, destination, err)
+		}
+	}
+	return nil
 }
 
 // labSpot reads HOST:PATH. What has a slash before the colon is a path.

@@ -43,7 +43,7 @@ func changeText(s *lab.Status, c lab.Change) string {
 	}
 	var b strings.Builder
 	for _, h := range s.Hosts {
-		if h.Name != hosts.Client && (len(c.Hosts) == 0 || slices.Contains(c.Hosts, h.Name)) {
+		if h.Name != hosts.Client && (len(c.Hosts) == 0 || slices.Contains(s.Expand(c.Hosts...), h.Name)) {
 			fmt.Fprintf(&b, "%s is %s\n", h.Name, power(h))
 		}
 	}
@@ -63,7 +63,9 @@ func newLabKill(app *console.App, name *string) *cobra.Command {
 		Short: "Cut the power of hosts",
 		Long: `Cut the power of hosts: all their processes die immediately, as in a crash. The disk
 is kept; a virtual machine loses the data that it has not synced.
-For a shutdown: crm lab exec HOST -- systemctl poweroff`,
+For a shutdown: crm lab exec HOST -- systemctl poweroff
+
+The name of a site stands for all its nodes. They stay off until 'crm lab boot'.`,
 		Example:           "  crm lab kill n2",
 		Args:              console.Takes(1, -1, "hosts"),
 		ValidArgsFunction: completeLabHosts(name),
@@ -92,7 +94,9 @@ func newLabCut(app *console.App, name *string) *cobra.Command {
 		Use:   "cut HOST…",
 		Short: "Drop all network traffic to and from hosts",
 		Long: `Drop all network traffic to and from hosts. Their interfaces stay up, as when an
-upstream switch fails. The fence device remains reachable.`,
+upstream switch fails. The fence device remains reachable.
+
+A site is cut off from the other sites. Its nodes still reach each other and the client.`,
 		Example: `  crm lab cut n2
   crm lab cut n2 --from n3 --link 1
   crm lab cut n1 --loss 20

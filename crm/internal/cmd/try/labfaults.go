@@ -140,6 +140,13 @@ across boots, until "works" repairs the disks.
 
 // completeFromVMs offers words from the status of the lab's virtual machines.
 func completeFromVMs(app *console.App, name *string, words func(*vm.Status) []string) console.Completer {
+	return completeFromLab(app, name, func(s *lab.Status) []string {
+		return fromVMs(s, func(h lab.Host) []string { return words(h.VM) })
+	})
+}
+
+// completeFromLab offers words from the status of the lab.
+func completeFromLab(app *console.App, name *string, words func(*lab.Status) []string) console.Completer {
 	return app.Offer(func(ctx context.Context, _ *console.App, _ []string) []string {
 		c, err := lab.NewClient(*name)
 		if err != nil {
@@ -150,7 +157,7 @@ func completeFromVMs(app *console.App, name *string, words func(*vm.Status) []st
 		if err != nil {
 			return nil
 		}
-		all := fromVMs(s, func(h lab.Host) []string { return words(h.VM) })
+		all := words(s)
 		slices.Sort(all)
 		return slices.Compact(all)
 	})

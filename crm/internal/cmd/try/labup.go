@@ -3,6 +3,7 @@ package try
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,7 @@ import (
 // labUp is what "crm lab up" was told.
 type labUp struct {
 	nodes   string
+	sites   []string
 	disks   []string
 	bare    bool
 	files   labFiles
@@ -39,10 +41,14 @@ If you pass configuration files, the hosts are created to match: with the names 
 addresses of the nodes, and with networks, disks and directories for the resources. The
 files are then applied, as by 'crm lab apply'.
 
+With --sites each site gets its own cluster, with two nodes unless --nodes gives another
+number. The other commands then accept the name of a site in place of a host.
+
 With --vm the hosts are QEMU virtual machines with Debian's kernel, a watchdog and a
 blank disk /dev/local. Their image is built on first use; see 'crm lab image'.`,
 		Example: `  crm lab up
   crm lab up cluster.hcl web.hcl
+  crm lab up --sites a,b
   crm lab up --vm --package nginx-light
   crm lab up --name upgrade --nodes 5 --links 2
   crm lab up --nodes db1,db2 --witness --disk /dev/vg/data:256`,
@@ -50,11 +56,16 @@ blank disk /dev/local. Their image is built on first use; see 'crm lab image'.`,
 			if err := up.complete(cmd, *name); err != nil {
 				return err
 			}
+			if err := up.divideIntoSites(cmd, args); err != nil {
+				return err
+			}
 			return upLab(cmd.Context(), app, &up, args)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&up.nodes, "nodes", "3", "the number of hosts, or a list of host names such as db1,db2")
+	f.StringSliceVar(&up.sites, "sites", nil, "create one cluster for each of these sites, such as a,b")
+	_ = cmd.RegisterFlagCompletionFunc("sites", cobra.NoFileCompletions) // the flag exists
 	f.IntVar(&up.options.Links, "links", up.options.Links, "number of networks between the hosts")
 	f.StringArrayVar(&up.disks, "disk", nil, "a disk that all nodes share, PATH[:MIB[:TYPE]], or none (default /dev/shared:64:ext4)")
 	f.BoolVar(&up.options.Witness, "witness", false, "add a witness host, which only votes")
@@ -149,10 +160,32 @@ func (u *labUp) complete(cmd *cobra.Command, name string) (err error) {
 	return nil
 }
 
+// divideIntoSites replaces the nodes with those of the sites, if --sites was given.
+func (u *labUp) divideIntoSites(cmd *cobra.Command, files []string) (err error) {
+	count := 2
+	switch {
+	case !cmd.Flags().Changed("sites"):
+		return nil
+	case len(files) > 0:
+		return exit.Errorf(exit.Usage, "each site has its own configuration: omit the files, and then run 'crm lab apply --site SITE FILE'")
+	case u.options.Witness:
+		return exit.Errorf(exit.Usage, "a lab with sites cannot have a witness: for a third vote at each site, use --nodes 3")
+	case cmd.Flags().Changed("nodes"):
+		if count, err = strconv.Atoi(u.nodes); err != nil {
+			return exit.Errorf(exit.Usage, "with --sites, --nodes must be the number of nodes at each site, not %q", u.nodes)
+		}
+	}
+	if u.options.Nodes, err = lab.SiteNodes(u.sites, count); err != nil {
+		return exit.Errorf(exit.Usage, "--sites: %w", err)
+	}
+	return nil
+}
+
 // labFiles are configuration files for a lab.
 type labFiles struct {
 	vars map[string]string
-	asIs bool // with their own fence devices
+	site string // whose cluster gets them
+	asIs bool   // with their own fence devices
 }
 
 func (f *labFiles) flags(cmd *cobra.Command) {
@@ -179,6 +212,8 @@ power switch, because the hosts have no BMCs.`,
 		},
 	}
 	files.flags(cmd)
+	cmd.Flags().StringVar(&files.site, "site", "", "in a lab with sites: the site to configure")
+	_ = cmd.RegisterFlagCompletionFunc("site", completeFromLab(app, name, func(s *lab.Status) []string { return s.Sites })) // the flag exists
 	return cmd
 }
 
@@ -189,7 +224,7 @@ func applyInLab(ctx context.Context, a *console.App, name string, docs []config.
 		return err
 	}
 	defer c.Close()
-	h, err := c.Node(ctx)
+	h, err := c.Node(ctx, files.site)
 	if err != nil {
 		return err
 	}
