@@ -66,8 +66,8 @@ func (m *model) ruledOut(r *resource, n *node) []Reason {
 	}
 	for _, u := range r.ticketUses() {
 		frozen := u.policy == "freeze" && len(r.active) > 0
-		if u.role == unknown && !frozen && (!u.ticket.granted || u.ticket.standby) {
-			list = addReason(list, ticketReason(u.ticket.id))
+		if u.role == unknown && !frozen && !u.ticket.held() {
+			list = addReason(list, u.ticket.reason())
 		}
 	}
 	return list
@@ -199,10 +199,6 @@ func (m *model) leftOut(r *resource, n *node) []Reason {
 		return []Reason{{Rule: "opt-in", Object: r.outermost().name, Text: "resource-discovery excludes the node, and no location allows " + r.outermost().name + " there"}}
 	}
 	return []Reason{{Rule: "opt-in", Object: r.outermost().name, Text: "symmetric-cluster is false, and no location allows " + r.outermost().name + " there"}}
-}
-
-func ticketReason(id string) Reason {
-	return Reason{Rule: "ticket", Object: id, Text: "ticket " + id + " is not granted here"}
 }
 
 // ticketUses are the tickets of a resource and of what it is part of.

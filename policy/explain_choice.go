@@ -241,8 +241,8 @@ func (m *model) whyRole(r *resource, n *node) []Reason {
 			list = addReason(list, Reason{Rule: "promotion-colocation", Object: c.id, Pos: c.pos, Text: text + " to be promoted"})
 		}
 	}
-	if clone.ticketForbidsPromotion() {
-		list = append(list, Reason{Rule: "ticket", Object: clone.id, Text: "a ticket required for promotion is not granted to this cluster"})
+	if t := r.ticketAgainstPromotion(); t != nil {
+		list = addReason(list, t.reason())
 	}
 	barred := banned || slices.ContainsFunc(list, func(r Reason) bool { return r.Rule != "promotion-location" })
 	switch score, set := m.promotionScore(r, n); {

@@ -31,7 +31,7 @@ func (t *trace) reason(x *traced, s *step) Reason {
 	case "failed-too-often":
 		return t.m.whyTooOften(x.r, s.n)
 	case "ticket":
-		return ticketReason(s.object)
+		return t.m.ticket(s.object).reason()
 	case "utilization":
 		r.Object, r.Text = s.n.name, s.note
 	case "resource-discovery":

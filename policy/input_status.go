@@ -143,4 +143,7 @@ type TicketState struct {
 	Standby     bool   `json:"standby,omitempty"`
 	LastGranted int64  `json:"last-granted,omitempty"` // epoch seconds; -1: never
 	Attributes  []Pair `json:"attributes,omitempty"`
+
+	// Unconfirmed means that another site may hold the granted ticket. Its resources gain no new node or role.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }

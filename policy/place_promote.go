@@ -200,7 +200,7 @@ func (m *model) sumPromotion(clone *resource) {
 		switch {
 		case !inst.managed && inst.nextState() == promoted:
 			inst.promo = infinity
-		case n == nil:
+		case n == nil, inst.ticketAgainstPromotion() != nil:
 			inst.promo = -infinity
 		case inst.promo < 0:
 		default:

@@ -1,12 +1,44 @@
 package policy
 
-import "strings"
+import (
+	"strings"
+	"unicode"
+)
+
+// ValidTicketName reports whether a ticket with this name can be granted.
+func ValidTicketName(name string) bool {
+	return strings.Trim(name, ".") != "" && len(name) <= 200 && !strings.ContainsFunc(name, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_-.:", r)
+	})
+}
+
+// Condition completes the sentence "the ticket is".
+func (s TicketState) Condition() string {
+	switch {
+	case !s.Granted:
+		return "not granted"
+	case s.Standby:
+		return "in standby"
+	case s.Unconfirmed:
+		return "unconfirmed"
+	}
+	return "granted"
+}
 
 // ticket is a geo-cluster ticket.
 type ticket struct {
-	id      string
-	granted bool
-	standby bool
+	id          string
+	granted     bool
+	standby     bool
+	unconfirmed bool
+}
+
+func (t *ticket) held() bool { return t.granted && !t.standby }
+
+// reason explains why a resource cannot use the ticket.
+func (t *ticket) reason() Reason {
+	s := TicketState{Granted: t.granted, Standby: t.standby, Unconfirmed: t.unconfirmed}
+	return Reason{Rule: "ticket", Object: t.id, Text: "ticket " + t.id + " is " + s.Condition() + " here"}
 }
 
 // ticketUse ties a resource to a ticket.
@@ -21,7 +53,7 @@ func (m *model) readTicket(s *TicketState) {
 		return
 	}
 	t := m.ticket(s.ID)
-	t.granted, t.standby = s.Granted, s.Standby
+	t.granted, t.standby, t.unconfirmed = s.Granted, s.Standby, s.Unconfirmed
 }
 
 // ticket finds a ticket; one that nobody knows yet is not granted.
@@ -85,17 +117,28 @@ func (m *model) useTicket(c *Ticket, t *ticket, r *resource, roleText string) {
 		}
 	}
 	r.tickets = append(r.tickets, u)
-	if t.granted && !t.standby {
-		return
+	switch {
+	case !t.held():
+		r.primitives(func(p *resource) { m.withoutTicket(p, u) })
+	case t.unconfirmed && (u.role != promoted || u.policy == "stop"):
+		r.primitives(m.confine)
 	}
-	r.primitives(func(p *resource) { m.withoutTicket(p, u) })
+}
+
+// confine bans a primitive from the nodes where it is not active.
+func (m *model) confine(r *resource) {
+	for _, n := range m.nodes {
+		if !r.activeOn(n) {
+			m.apply(r, n, -infinity)
+		}
+	}
 }
 
 // withoutTicket applies the loss of a ticket to a primitive.
 func (m *model) withoutTicket(r *resource, u *ticketUse) {
 	ban := func() {
 		m.applyAll(r, -infinity)
-		r.placedBy = append(r.placedBy, Reason{Rule: "ticket", Object: u.ticket.id, Text: "ticket " + u.ticket.id + " is not available"})
+		r.placedBy = append(r.placedBy, u.ticket.reason())
 	}
 	if u.ticket.granted || len(r.active) == 0 {
 		if u.role != promoted || u.policy == "stop" {
@@ -129,9 +172,23 @@ func (m *model) withoutTicket(r *resource, u *ticketUse) {
 // promoted instances.
 func (r *resource) ticketForbidsPromotion() bool {
 	for _, u := range r.tickets {
-		if u.role == promoted && (!u.ticket.granted || u.ticket.standby) {
+		if u.role == promoted && !u.ticket.held() {
 			return true
 		}
 	}
 	return false
+}
+
+// ticketAgainstPromotion returns a ticket that keeps an instance from being promoted, or nil. The constraint
+// may name the clone or a part of the instance. An unconfirmed ticket lets a promoted instance stay so.
+func (r *resource) ticketAgainstPromotion() *ticket {
+	var found *ticket
+	r.primitives(func(p *resource) {
+		for _, u := range p.ticketUses() {
+			if u.role == promoted && !u.ticket.held() || u.ticket.unconfirmed && (p.role != promoted || r.location() == nil || !p.activeOn(r.location())) {
+				found = u.ticket
+			}
+		}
+	})
+	return found
 }

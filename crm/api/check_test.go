@@ -14,27 +14,26 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-const ticketed = `
+const bundled = `
 options { fencing-enabled = false }
 resource "process" "web" { command = "/bin/true" }
-ticket "t1" {
-  ticket   = "paris"
-  resource = web
+bundle "b1" {
+  podman { image = "x" }
 }
 `
 
-// TestATicketOfAnEarlierVersionStaysOpen: what an earlier program took can be changed,
+// TestABundleOfAnEarlierVersionStaysOpen: what an earlier program took can be changed,
 // backed up and restored. What was not there is refused.
-func TestATicketOfAnEarlierVersionStaysOpen(t *testing.T) {
+func TestABundleOfAnEarlierVersionStaysOpen(t *testing.T) {
 	f := newFakeDaemon(t, "n1")
 	f.frozen = true
 	c := serve(t, f)
-	if _, err := c.Commit(t.Context(), document(ticketed)); kindOf(err) != Invalid || !strings.Contains(err.Error(), "does not have tickets") {
-		t.Fatalf("a new ticket: %v", err)
+	if _, err := c.Commit(t.Context(), document(bundled)); kindOf(err) != Invalid || !strings.Contains(err.Error(), "does not have bundles") {
+		t.Fatalf("a new bundle: %v", err)
 	}
 
 	// As the log of such a program has it.
-	docs := document(ticketed).Documents
+	docs := document(bundled).Documents
 	dec, found := config.Decode(apitypes.SetOf(docs), config.Options{NoLints: true})
 	if found.HasErrors() {
 		t.Fatal(found)
@@ -45,7 +44,7 @@ func TestATicketOfAnEarlierVersionStaysOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	change := document(ticketed + "resource \"process\" \"db\" { command = \"/bin/true\" }\n")
+	change := document(bundled + "resource \"process\" \"db\" { command = \"/bin/true\" }\n")
 	change.Base = 1
 	if _, err := c.Commit(t.Context(), change); err != nil {
 		t.Errorf("another change beside it: %v", err)

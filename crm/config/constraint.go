@@ -145,7 +145,7 @@ func (d *decoder) order(b instance) {
 // ticket reads a ticket constraint.
 func (d *decoder) ticket(b instance) {
 	t := policy.Ticket{ID: b.name, Pos: posOf(b.head())}
-	t.Ticket = b.required("ticket", `"app"`)
+	t.Ticket = b.ticketName(b.required("ticket", `"app"`))
 	if r, ok := d.ref(b.block, "resource"); ok && d.noAction(r) {
 		t.Resource, t.ResourceRole = r.means, r.role
 	}
@@ -157,6 +157,14 @@ func (d *decoder) ticket(b instance) {
 	t.LossPolicy = b.word("loss-policy", "stop", "demote", "fence", "freeze")
 	b.done()
 	d.out.Policy.Constraints = append(d.out.Policy.Constraints, policy.Constraint{Ticket: &t})
+}
+
+// ticketName checks the value of the argument "ticket". An invalid name is only a warning, because earlier releases stored any name.
+func (b *block) ticketName(name string) string {
+	if name != "" && !policy.ValidTicketName(name) {
+		b.d.warnf(b.rangeOf("ticket"), syntax.WrongName, "Wrong name", "ticket %.40q cannot be granted: use at most 200 letters, digits, _ - . and : in its name", name)
+	}
+	return name
 }
 
 // sets reads the set blocks of a constraint.

@@ -22,7 +22,7 @@ func jobArguments(j jobstate.Spec) []string {
 		"description", j.Description, "command", j.Command, "shell", j.Shell, "input", j.Input, "user", j.User, "directory", j.Directory,
 		"schedule", j.Schedule, "timezone", j.Timezone, "timeout", spanText(j.Timeout), "overlap", j.Overlap, "missed", j.Missed,
 		"start-within", spanText(j.StartWithin), "limit", countText(j.Limit), "on", on, "shards", countText(j.Shards),
-		"on-lost", j.OnLost, "on-drain", j.OnDrain, "background", j.Background, "renamed-from", j.RenamedFrom,
+		"on-lost", j.OnLost, "on-drain", j.OnDrain, "background", j.Background, "renamed-from", j.RenamedFrom, "ticket", j.Ticket,
 	}
 }
 

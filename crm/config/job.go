@@ -34,6 +34,7 @@ func (d *decoder) job(b instance) {
 	d.jobCommand(b.block, &j)
 	d.jobTimes(b.block, &j)
 	d.jobPlaces(b.block, &j)
+	j.Ticket = b.ticketName(b.text("ticket"))
 	j.OnLost, j.OnDrain = b.word("on-lost", "fence", "start", "fail"), b.word("on-drain", "wait", "stop")
 	if retry := b.one("retry"); retry != nil && retry.labels() {
 		j.Retries, j.RetryDelay = retry.integer("attempts", 1, 0, 100), retry.span("delay")

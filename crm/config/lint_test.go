@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-// TestWhatIsInForceStaysOpen: a cluster that was given a bundle or a ticket by an earlier
+// TestWhatIsInForceStaysOpen: a cluster that was given a bundle by an earlier
 // version can still be changed, and each thing of this kind that is new is refused.
 func TestWhatIsInForceStaysOpen(t *testing.T) {
 	ar, err := txtar.ParseFile("testdata/unheeded.txt")
@@ -28,9 +28,9 @@ func TestWhatIsInForceStaysOpen(t *testing.T) {
 	if again.HasErrors() || len(again) != len(fresh) {
 		t.Errorf("%d findings became %d:\n%s", len(fresh), len(again), again.Errors())
 	}
-	_, more := Decode(set.With(Document{Name: "b.hcl", Text: []byte("ticket \"tick2\" {\n  ticket   = \"rome\"\n  resource = vm\n}\n")}), opt)
+	_, more := Decode(set.With(Document{Name: "b.hcl", Text: []byte("bundle \"b9\" {\n  podman { image = \"x\" }\n}\n")}), opt)
 	if errs := more.Errors(); len(errs) != 1 || errs[0].File != "b.hcl" {
-		t.Errorf("a second ticket: %s", errs)
+		t.Errorf("another bundle: %s", errs)
 	}
 	opt.ToRun, opt.InForce = false, nil
 	if _, found := Decode(set, opt); found.HasErrors() {

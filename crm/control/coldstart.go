@@ -38,6 +38,17 @@ func StartsCold(s *state.State, members map[string]Presence) bool {
 	return true
 }
 
+// Continues reports whether a daemon that has joined, and has neither left nor been fenced, is running now.
+// Unlike [StartsCold], it ignores old heartbeats, and detects an outage in which no machine rebooted.
+func Continues(s *state.State, members map[string]Presence) bool {
+	for name, n := range s.Nodes {
+		if p := members[name]; p.Up && n.Phase != state.PhaseDown && p.Boot == n.Boot && p.Incarnation == n.Incarnation {
+			return true
+		}
+	}
+	return false
+}
+
 // mayBeBooting reports whether the fencing of a lost node has to wait because the cluster has started cold.
 func (t *turn) mayBeBooting(n *state.Node) bool {
 	c := t.c

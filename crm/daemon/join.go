@@ -80,9 +80,10 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 			return told
 		}
 	}
+	s, members := d.machine.State(), fenceloop.Presence(d.member.View())
 	cmd := state.Command{By: d.name, At: time.Now().UnixMilli(), Join: &state.Join{
 		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true, Crashed: d.afterCrash.Load(),
-		Cold: control.StartsCold(d.machine.State(), fenceloop.Presence(d.member.View())),
+		Cold: control.StartsCold(s, members), Continues: control.Continues(s, members),
 	}}
 	out, err := state.Outcome{Refused: state.Rehearse(d.machine.State(), cmd)}, error(nil)
 	if out.Refused == nil {

@@ -132,7 +132,8 @@ func (d *daemon) joinLoop() {
 	d.joining = true
 	d.barrier(5*time.Second, func(err error) {
 		cmd := state.Command{By: d.h.name, At: d.clock().UnixMilli(), Join: &state.Join{Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Remember: true}}
-		cmd.Join.Cold = control.StartsCold(d.state, fenceloop.Presence(d.view))
+		members := fenceloop.Presence(d.view)
+		cmd.Join.Cold, cmd.Join.Continues = control.StartsCold(d.state, members), control.Continues(d.state, members)
 		if err != nil || !d.wantsIn() || state.Rehearse(d.state, cmd) != nil {
 			d.joining = false
 			return

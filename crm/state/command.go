@@ -63,6 +63,8 @@ type Command struct {
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 
+	SetTicket *SetTicket `json:"set-ticket,omitempty"`
+
 	AskRun    *jobstate.Request `json:"ask-run,omitempty"`
 	OrderRuns *jobstate.Orders  `json:"order-runs,omitempty"`
 	RunEnded  *jobstate.Report  `json:"run-ended,omitempty"`
@@ -104,6 +106,7 @@ var commands = []kind{
 		field(8, func(j *Join) *bool { return &j.Remember }), // else a restarted daemon forgets what its monitors found
 		field(8, func(j *Join) *bool { return &j.Crashed }),
 		field(9, func(j *Join) *bool { return &j.Cold }),
+		field(TicketFormat, func(j *Join) *bool { return &j.Continues }),
 	}},
 	row[Lost]{apply: (*transition).lost, added: []addition[Lost]{
 		field(8, func(l *Lost) *string { return &l.Why }),
@@ -182,6 +185,7 @@ var commands = []kind{
 	}},
 	row[RenameAttribute]{since: 9, apply: (*transition).renameAttribute},
 	row[SetResource]{apply: (*transition).setResource, unchanged: sameSettings[SetResource]},
+	row[SetTicket]{since: TicketFormat, apply: (*transition).setTicket, unchanged: sameTicket},
 	row[ManualRule]{apply: (*transition).addRule, unchanged: sameRule},
 	row[ClearRules]{apply: (*transition).clearRules},
 	row[Move]{apply: (*transition).startMove, unchanged: sameMove, added: []addition[Move]{required(8, (*Move).hasOptions)}},

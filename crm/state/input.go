@@ -197,7 +197,7 @@ func (s *State) NextExpiry(now time.Time) time.Time {
 func (s *State) Status(dc string, quorum bool) *policy.Status { return s.status(dc, quorum, true) }
 
 func (s *State) status(dc string, quorum, histories bool) *policy.Status {
-	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc), Careful: true}
+	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc), Careful: true, Tickets: s.ticketStates()}
 	names := mapkeys.Sorted(s.Nodes)
 	for _, n := range s.Config.Policy.Nodes {
 		if s.Nodes[n.Name] == nil {

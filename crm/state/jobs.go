@@ -76,7 +76,7 @@ const JobRulesFormat = 10
 // hasNewJobSyntax reports whether a configuration's jobs need [JobRulesFormat].
 func (c *SetConfig) hasNewJobSyntax() bool {
 	return slices.ContainsFunc(c.Jobs, func(j jobstate.Spec) bool {
-		return len(j.Locations) > 0 || j.Background != "" || j.RenamedFrom != "" || schedule.IsQuartz(j.Schedule) ||
+		return len(j.Locations) > 0 || j.Background != "" || j.RenamedFrom != "" || j.Ticket != "" || schedule.IsQuartz(j.Schedule) ||
 			slices.ContainsFunc(c.Files, func(f file.Spec) bool { return slices.Contains(f.On, j.Name) })
 	})
 }

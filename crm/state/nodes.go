@@ -57,6 +57,9 @@ func (t *transition) join(j *Join) *Refusal {
 	if j.Cold {
 		t.startCold()
 	}
+	if t.s.endsOutage(j) {
+		t.unconfirmTickets()
+	}
 	n := t.addNode(j.Node)
 	n.ColdStart = 0
 	t.endPowerOn(j.Node)
@@ -333,6 +336,9 @@ type Join struct {
 
 	// Cold says that the cluster starts cold: the node hears none in the boot in which that has joined, itself included.
 	Cold bool `json:"cold,omitempty"`
+
+	// Continues means that a daemon which joined earlier is still running, so the cluster had no full outage.
+	Continues bool `json:"continues,omitempty"`
 }
 
 // Lost says that a member fell silent on all links for the failure timeout. Seen is the

@@ -70,6 +70,9 @@ type State struct {
 	// Shutdown is set while the whole cluster is being stopped.
 	Shutdown *Shutdown `json:"shutdown,omitempty"`
 
+	// Tickets are the tickets that were ever set, by name.
+	Tickets map[string]Ticket `json:"tickets,omitempty"`
+
 	// Drafts are configurations in preparation, by name.
 	Drafts map[string]Draft `json:"drafts,omitempty"`
 

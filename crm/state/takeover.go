@@ -25,6 +25,7 @@ func (t *transition) recovered(r *Recovered) *Refusal {
 			return refused
 		}
 	}
+	t.unconfirmTickets()
 	t.audit(AuditRecord{}, "the cluster was recovered on %s without its majority: %s", r.Node, r.Account)
 	return nil
 }

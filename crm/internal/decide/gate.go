@@ -29,6 +29,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 	holdMountedAside(s, plan, held, blocked)
 	holdUnfencing(s, plan, held, blocked)
 	awaitOwners(c, s, plan, held, blocked)
+	awaitTickets(c, s, plan, held, blocked)
 	awaitFiles(s, plan, held, blocked)
 	if !FencingEnabled(c) {
 		return held

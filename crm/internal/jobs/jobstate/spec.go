@@ -55,6 +55,7 @@ type Spec struct {
 	StartWithin time.Duration `json:"start-within-ns,omitempty"`
 	Limit       int           `json:"limit,omitempty"` // maximum number of concurrent runs
 
+	Ticket    string            `json:"ticket,omitempty"` // the job runs only while the cluster holds it
 	With      []Tie             `json:"with,omitempty"`
 	Nodes     []Tie             `json:"nodes,omitempty"` // prefers and avoids
 	Locations []policy.Location `json:"locations,omitempty"`

@@ -26,7 +26,7 @@ type timetable struct {
 
 // fire orders the firing that is due, with those before it as missed.
 func (t *turn) fire(j *jobstate.Job) {
-	if j.Schedule == "" || j.Removed {
+	if j.Schedule == "" || j.Removed || t.state.Tickets[j.Ticket].Unconfirmed {
 		return
 	}
 	table := t.tables[j.Spec]
@@ -61,6 +61,8 @@ func (t *turn) fire(j *jobstate.Job) {
 		step.Why = "the job was paused"
 	} else if t.replacesInMaintenance(j) {
 		step.Why = "a new run cannot replace the active run during maintenance"
+	} else {
+		step.Why = t.withoutTicket(j, latest)
 	}
 	t.order(step)
 }

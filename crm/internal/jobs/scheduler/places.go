@@ -78,6 +78,7 @@ func (pl *Placer) Places(job *jobstate.Spec) []Place {
 	for _, t := range job.With {
 		pl.applyTie(t, out)
 	}
+	pl.requireTicket(job, out)
 	for i, n := range nodes {
 		out[i].judge(n, pl.state)
 	}

@@ -25,6 +25,8 @@ func (t *turn) advance(j *jobstate.Job) {
 	for i, r := range j.Waiting {
 		why := ""
 		switch deadline := j.Deadline(); {
+		case t.forfeited(j, r) != "":
+			why = t.forfeited(j, r)
 		case r.Cause == jobstate.Scheduled && deadline > 0 && t.reached(time.UnixMilli(r.Due).Add(deadline)):
 			why = fmt.Sprintf("it could not start within %v", deadline)
 		case paused && r.Cause != jobstate.ByHand, len(j.Active)+i >= j.AtOnce():
@@ -66,7 +68,7 @@ func (t *turn) startParts(j *jobstate.Job, r *jobstate.Run) (ordered bool) {
 		free := slices.DeleteFunc(slices.Clone(open), func(c Place) bool {
 			return t.load[c.Node] >= t.limit || t.state.DependencyChanged(j.Spec, c.Node, t.placer.decision.Index)
 		})
-		switch hopeless := hopeless(places, p); {
+		switch hopeless := cmp.Or(t.forfeited(j, r), hopeless(places, p)); {
 		case len(open) == 0 && hopeless != "":
 			step.Do, step.Attempt, step.Why = jobstate.GiveUp, step.Attempt-1, hopeless
 			t.order(step)

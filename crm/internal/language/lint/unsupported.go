@@ -14,7 +14,7 @@ import (
 // InsteadOfBundles says what to do where a Pacemaker cluster has a bundle.
 const InsteadOfBundles = "run the containers from systemd units, or with ocf:heartbeat:podman or ocf:heartbeat:docker"
 
-// unsupported finds remote nodes, guests, bundles and tickets.
+// unsupported finds remote nodes, guests and bundles.
 func unsupported(c *config) (out finding.List) {
 	remote := func(name string, at policy.Pos) {
 		out = append(out, raise(finding.Refuse, warn(at, "this version does not have remote nodes and guests: add the machine of %q as a full cluster node ('crm cluster join')", name), "node", name))
@@ -46,15 +46,6 @@ func unsupported(c *config) (out finding.List) {
 	guests(c.Config.ResourceDefaults)
 	walk(c.Config.Resources)
 	walk(c.Config.Templates)
-	for _, con := range c.Config.Constraints {
-		if t := con.Ticket; t != nil {
-			held := []string{t.Resource}
-			for _, s := range t.Sets {
-				held = append(held, s.Resources...)
-			}
-			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: %q cannot be granted, so resources that need it would stop. Remove the ticket, and use 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
-		}
-	}
 	return out
 }
 
