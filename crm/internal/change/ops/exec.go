@@ -16,17 +16,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/handshake"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 const (
 	recordLimit = 5 * time.Second                   // for the audit; an errand goes on without it
-	dialLimit   = 10 * time.Second                  // for a connection to a member
 	answerLimit = remoteexec.Grace + 10*time.Second // after the deadline, for a node to end the errand and say so
 )
-
-// maxDials limits the concurrent TLS handshakes of a daemon's errands, which compete with its heartbeats for the CPU.
-const maxDials = 16
 
 const switchedOff = `the fleet block has run = "off"`
 
@@ -38,13 +35,13 @@ type Errands struct {
 	*Service
 	host   *remoteexec.Host
 	ask    AskMember
-	dials  chan struct{} // one value for each connection that is being opened
-	failed sync.Map      // by author, the nodes on which their last errand has failed
+	dials  handshake.Limiter
+	failed sync.Map // by author, the nodes on which their last errand has failed
 }
 
 // NewErrands also ends the commands that an earlier daemon has left.
 func NewErrands(s *Service, ask AskMember) *Errands {
-	x := &Errands{Service: s, ask: ask, dials: make(chan struct{}, maxDials), host: remoteexec.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
+	x := &Errands{Service: s, ask: ask, dials: handshake.NewLimiter(), host: remoteexec.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
 	if isDaemon := backend.ServicesOf(s.backend).Members != nil; isDaemon {
 		x.host.EndOrphans()
 	}
@@ -198,13 +195,21 @@ func (t *trip) pass(p remoteexec.Progress) {
 
 // visit returns soon after the deadline, even if the node's disk or daemon hangs.
 func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel context.CancelCauseFunc) remoteexec.Outcome {
+	var conn net.Conn
+	if node != t.backend.Self() { // the wait for a connection does not count against the timeout
+		var err error
+		if conn, err = t.dial(ctx, node); err != nil {
+			return remoteexec.Ended(remoteexec.Unreached, "%v", err)
+		}
+		defer conn.Close()
+	}
 	limit := t.errand.Head().Timeout()
 	defer time.AfterFunc(limit+answerLimit, func() { cancel(remoteexec.Ended(remoteexec.TimedOut, "it has not answered within %v", limit)) }).Stop()
 	tell := func(p remoteexec.Progress) {
 		t.pass(remoteexec.Progress{Node: node, Stdout: p.Stdout, Stderr: p.Stderr})
 	}
-	if node != t.backend.Self() {
-		return t.elsewhere(ctx, node, content, tell)
+	if conn != nil {
+		return t.elsewhere(ctx, conn, content, tell)
 	}
 	if t.backend.State().Config.Cluster.Fleet.Off {
 		return remoteexec.Ended(remoteexec.Failed, switchedOff)
@@ -221,15 +226,10 @@ func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel
 
 // elsewhere asks another member.
 //
-// Invariant: there is one connection and no second try, so the errand is done at most once.
-func (t *trip) elsewhere(ctx context.Context, node string, content io.Reader, tell func(remoteexec.Progress)) remoteexec.Outcome {
-	conn, err := t.dial(ctx, node)
-	if err != nil {
-		return remoteexec.Ended(remoteexec.Unreached, "%v", err)
-	}
-	defer conn.Close()
+// Invariant: only connecting is retried. The errand is sent once, so it is done at most once.
+func (t *trip) elsewhere(ctx context.Context, conn net.Conn, content io.Reader, tell func(remoteexec.Progress)) remoteexec.Outcome {
 	var out *remoteexec.Outcome
-	err = t.ask(ctx, conn, t.errand, content, func(p remoteexec.Progress) {
+	err := t.ask(ctx, conn, t.errand, content, func(p remoteexec.Progress) {
 		if p.Outcome != nil {
 			out = p.Outcome
 		} else if p.Node != "" {
@@ -260,15 +260,8 @@ func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 	case m.State == "lost":
 		return nil, errors.New("lost since " + m.LastHeard.Format(lookup.TimeFormat))
 	}
-	select {
-	case t.dials <- struct{}{}:
-		defer func() { <-t.dials }()
-	case <-ctx.Done():
-		return nil, errors.New("no connection was attempted before the command ended")
-	}
-	ctx, cancel := context.WithTimeout(ctx, dialLimit)
-	defer cancel()
-	switch conn, err := members.DialMember(ctx, node); {
+	open := func(ctx context.Context) (net.Conn, error) { return members.DialMember(ctx, node) }
+	switch conn, err := t.dials.DialRetrying(ctx, open); {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return nil, errors.New("its daemon is not running")
 	case errors.Is(err, context.DeadlineExceeded), err != nil && ctx.Err() != nil:
