@@ -75,9 +75,10 @@ func (d *Daemon) peer(node string) (*api.Client, error) {
 	if member.Name == "" {
 		return nil, fmt.Errorf("%s is not currently a member", node)
 	}
-	return d.clientFor(node, member.ID), nil
+	return api.NewNodeClient(node, func(ctx context.Context) (net.Conn, error) { return d.queries.dial(ctx, member, "http/1.1") }), nil
 }
 
+// clientFor is like peer, but its connections never wait for other handshakes.
 func (d *Daemon) clientFor(node string, id core.ID) *api.Client {
 	return api.NewNodeClient(node, func(ctx context.Context) (net.Conn, error) { return d.net.Dial(ctx, id, "http/1.1") })
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/handshake"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
@@ -43,6 +44,8 @@ type Daemon struct {
 
 	machine *machine
 	net     *wire.Net
+	traffic telemetry.Traffic
+	queries queryDialer
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
 	store   *replica.Service
@@ -240,10 +243,11 @@ func (d *Daemon) startHeartbeats() (cfg membership.Config, err error) {
 	if err != nil {
 		return cfg, err
 	}
+	d.queries = queryDialer{d.net, handshake.NewLimiter()}
 	d.remote = d.net.Listener("http/1.1") // early callers wait until the API is served
 	cfg = membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.Name, cfg.Life = dir, d.cfg.RunDir, d.name, life
-	cfg.Transport, cfg.App, cfg.Logger = d.net, d.machine, d.log.Named("membership")
+	cfg.Transport, cfg.App, cfg.Logger = countingTransport{d.net, &d.traffic}, d.machine, d.log.Named("membership")
 	cfg.Timing.AwaitFormerVoters = true
 	if cfg.Voice, err = membership.Speak(cfg); err != nil {
 		return cfg, errors.Join(err, d.net.Close())
@@ -257,6 +261,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 		return err
 	}
 	d.telemetry = telemetry.New(d.machine.past)
+	d.telemetry.ExportTraffic(&d.traffic)
 	cfg.Latency = d.telemetry
 	if d.member, err = membership.Open(ctx, cfg); err != nil {
 		return err
@@ -319,6 +324,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 			d.work.Go(func() { loop(ctx) })
 		}
 	}
+	d.work.Go(func() { d.telemetry.CountMemberEvents(ctx, d.member.Events()) })
 	start(d.runNotify, d.runSelfFencing, d.machine.past.Run, d.coordination.run)
 	ready()
 	if !d.awaitReplay(ctx) {

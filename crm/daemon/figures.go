@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/handshake"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/collect"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
@@ -51,7 +52,7 @@ type metricsService struct {
 }
 
 func (s *metricsService) newGauge() *service.Gauge {
-	return service.New(s.name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.localNode, s.net}, s.log.Named("metrics"))
+	return service.New(s.name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.localNode, queryDialer{s.net, handshake.NewLimiter()}}, s.log.Named("metrics"))
 }
 
 // run measures this node.
@@ -158,7 +159,7 @@ func pidIn(file string) int {
 // gaugeCluster is the cluster without its witnesses.
 type gaugeCluster struct {
 	localNode
-	net *wire.Net
+	queryDialer
 }
 
 // figuresFormat is the log format of the first version that measures.
@@ -177,7 +178,7 @@ func (c gaugeCluster) Members() (out []service.Member) {
 
 // Dial implements gauge.Cluster.
 func (c gaugeCluster) Dial(ctx context.Context, node string) (net.Conn, error) {
-	return c.net.Dial(ctx, c.view().Named(node).ID, service.Protocol)
+	return c.dial(ctx, c.view().Named(node), service.Protocol)
 }
 
 // Caller implements gauge.Cluster.

@@ -25,6 +25,7 @@ type Registry struct {
 	failovers, fencings, operations, commits, storeCalls timedCounter
 	fsyncs                                               prometheus.Histogram
 	expiries                                             *prometheus.GaugeVec
+	memberEvents                                         *prometheus.CounterVec
 	etcd                                                 etcdMetrics
 
 	scraping  sync.Mutex // guards the fields below
@@ -55,6 +56,7 @@ func New(past *history.Store) *Registry {
 	r.storeCalls = newTimedCounter(f, "store_request", "store requests served by this node", fast, "protocol", "result")
 	r.fsyncs = f.NewHistogram(prometheus.HistogramOpts{Name: "fsync_duration_seconds", Help: "Time to write and sync a batch of the Raft log.", Buckets: fast})
 	r.expiries = f.NewGaugeVec(prometheus.GaugeOpts{Name: "credential_expiry_timestamp_seconds", Help: "Expiry time of a certificate or token in use on this node."}, []string{"kind", "name", "id"})
+	r.memberEvents = f.NewCounterVec(prometheus.CounterOpts{Name: "member_events_total", Help: "Number of suspected members, lost members and leader changes that this node has seen."}, []string{"event"})
 
 	r.etcd = newEtcdMetrics()
 
