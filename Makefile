@@ -34,7 +34,7 @@ INSTALL  = ./packaging/install-test-packages
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist unit test integration e2e vm soak seeds fuzz versions packages layers lint docs race bench sizes failover store adopt screenshots demo clean
+.PHONY: build static dist unit test integration e2e vm soak seeds fuzz versions packages layers lint docs race bench sizes scale failover store adopt screenshots demo clean
 
 build: ## build the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -161,6 +161,9 @@ bench: static ## run the Go benchmarks, and compare the policy engine with Pacem
 
 sizes: build ## measure overhead by number of resources, for docs/measurements.md; needs root
 	./bench/sizes bin/crm
+
+scale: static ## measure traffic and CPU time by number of nodes, for docs/measurements.md; needs root
+	$(GO) run ./bench/scale -crm bin/crm $(SCALEFLAGS)
 
 failover: static ## compare database failover times with other managers, for docs/measurements.md; needs root on Debian
 	@$(INSTALL) e2e

@@ -12,7 +12,11 @@ import (
 	"syscall"
 	"text/tabwriter"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/bench/internal/loopback"
 )
+
+const nodes = 3
 
 type options struct {
 	crm, before  string
@@ -48,14 +52,17 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	clusters := []*cluster{{crm: o.before, dir: filepath.Join(dir, "before")}, {crm: o.crm, dir: filepath.Join(dir, "now")}}
+	clusters := []*loopback.Cluster{{CRM: o.before, Dir: filepath.Join(dir, "before")}, {CRM: o.crm, Dir: filepath.Join(dir, "now")}}
 	for _, c := range clusters {
-		defer c.end()
-		if err := c.form(ctx); err != nil {
+		defer c.Kill()
+		if err := c.Form(ctx, nodes); err != nil {
+			return err
+		}
+		if err := c.Await(ctx, 0, fmt.Sprint(nodes, " voters")); err != nil {
 			return err
 		}
 	}
-	if err := pause(ctx, o.settle); err != nil {
+	if err := loopback.Pause(ctx, o.settle); err != nil {
 		return err
 	}
 	all := make([]figures, len(clusters))
@@ -69,11 +76,11 @@ func run(ctx context.Context, o options) error {
 }
 
 // measureIdle looks once a second, because the memory rises and falls with the collector.
-func measureIdle(ctx context.Context, clusters []*cluster, seconds int, into []figures) error {
+func measureIdle(ctx context.Context, clusters []*loopback.Cluster, seconds int, into []figures) error {
 	first, began := make([]usage, len(clusters)), time.Now()
 	for look := range seconds + 1 {
 		for i, c := range clusters {
-			u, err := c.usage()
+			u, err := usageOf(c)
 			if err != nil {
 				return err
 			}
@@ -86,20 +93,20 @@ func measureIdle(ctx context.Context, clusters []*cluster, seconds int, into []f
 			into[i].wakeUps = (float64(u.wakeUps) - float64(first[i].wakeUps)) / daemonSeconds
 			into[i].ownMiB += float64(u.own) / (1 << 20) / float64(nodes*seconds)
 		}
-		if err := pause(ctx, time.Second); err != nil {
+		if err := loopback.Pause(ctx, time.Second); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func measureStatus(ctx context.Context, clusters []*cluster, runs int, into []figures) error {
+func measureStatus(ctx context.Context, clusters []*loopback.Cluster, runs int, into []figures) error {
 	times := make([][]time.Duration, len(clusters))
 	for range runs {
 		for i, c := range clusters {
-			cmd := c.command(ctx, 0, "status")
+			cmd := c.Command(ctx, 0, "status")
 			if err := cmd.Run(); err != nil {
-				return fmt.Errorf("%s status: %w", c.crm, err)
+				return fmt.Errorf("%s status: %w", c.CRM, err)
 			}
 			times[i] = append(times[i], cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 		}

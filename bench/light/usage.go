@@ -6,6 +6,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/bench/internal/loopback"
 )
 
 // usage is what the daemons of a cluster have taken so far, all together.
@@ -15,8 +17,8 @@ type usage struct {
 	own     uint64 // bytes of RssAnon
 }
 
-func (c *cluster) usage() (u usage, err error) {
-	for _, d := range c.daemons {
+func usageOf(c *loopback.Cluster) (u usage, err error) {
+	for _, d := range c.Daemons {
 		pid := d.Process.Pid
 		var cpu unix.Timespec
 		if err := unix.ClockGettime(int32(^pid<<3|2), &cpu); err != nil { // clock_getcpuclockid(3); /proc has only ticks
@@ -35,7 +37,7 @@ func (c *cluster) usage() (u usage, err error) {
 			u.wakeUps += status.VoluntaryCtxtSwitches
 		}
 		if status.RssAnon == 0 {
-			return u, fmt.Errorf("a daemon of %s has exited", c.crm)
+			return u, fmt.Errorf("a daemon of %s has exited", c.CRM)
 		}
 		u.own += status.RssAnon
 	}
