@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// form founds the cluster, lets the others join, and waits until all runs.
-func (w *world) form() {
+// found starts the first member.
+func (w *world) found() {
 	first := peer(1, 0)
 	data, err := core.FirstSnapshot("sim", "sim", first)
 	if err != nil {
@@ -30,6 +30,11 @@ func (w *world) form() {
 		HardState: &raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(1))},
 	}
 	h.start()
+}
+
+// form founds the cluster, lets the others join, and waits until all runs.
+func (w *world) form() {
+	w.found()
 	for n := 2; n <= w.opts.Nodes && w.violation == nil; n++ {
 		w.admit(n)
 	}
@@ -49,7 +54,7 @@ func (w *world) nodes() []*host { return w.hosts[:min(len(w.hosts), w.opts.Nodes
 
 func peer(n, edition int) core.Peer {
 	p := core.Peer{Name: fmt.Sprintf("n%d", n), Addresses: []string{"sim:1"}, Key: make([]byte, 32), Cert: make([]byte, 32)}
-	copy(p.Key, []byte{byte(n), byte(edition)})
+	copy(p.Key, []byte{byte(n), byte(edition), byte(n >> 8)})
 	copy(p.Cert, p.Key)
 	return p
 }

@@ -177,7 +177,7 @@ func (d *daemon) perform(e core.Effect) core.Input {
 		d.notifyJobs()
 		d.notify()
 	case core.TakeSnapshot:
-		data, err := w.machine.snapshot(d.state)
+		data, err := w.machine.snapshot(d.state, e.Bulk)
 		if err == nil {
 			data, err = datalane.Snapshot(data, 0, d.copy.Store())
 		}
@@ -322,7 +322,7 @@ func (d *daemon) notify() {
 		return
 	}
 	d.notifying = true
-	d.after(d.h.w.between(0, 5*time.Millisecond), func() {
+	d.after(d.h.w.gather+d.h.w.between(0, 5*time.Millisecond), func() {
 		d.notifying = false
 		d.work()
 		d.syncFiles()

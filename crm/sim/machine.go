@@ -24,9 +24,10 @@ type applied struct {
 
 // saved is a state's snapshot.
 type saved struct {
-	of   *state.State
-	data []byte
-	read bool // Restore has read it once
+	of      *state.State
+	data    []byte
+	compact bool
+	read    bool // Restore has read it once
 }
 
 func newMachine() machine {
@@ -42,17 +43,24 @@ func (m *machine) apply(before *state.State, e state.Entry) (*state.State, state
 	return after, out
 }
 
-func (m *machine) snapshot(s *state.State) ([]byte, error) {
+func (m *machine) snapshot(s *state.State, compact bool) ([]byte, error) {
 	for _, known := range slices.Backward(m.saved) {
-		if known.of == s {
+		if known.of == s && known.compact == compact {
 			return known.data, nil
 		}
 	}
-	data, err := s.Snapshot()
+	data, err := render(s, compact)
 	if err == nil {
-		m.saved = append(m.saved, saved{of: s, data: data})
+		m.saved = append(m.saved, saved{of: s, data: data, compact: compact})
 	}
 	return data, err
+}
+
+func render(s *state.State, compact bool) ([]byte, error) {
+	if compact {
+		return s.CompactSnapshot()
+	}
+	return s.Snapshot()
 }
 
 // restore reads a snapshot, and compares it with what applying the log came to.
@@ -70,12 +78,13 @@ func (m *machine) restore(data []byte) (*state.State, error) {
 	if !ok {
 		return s, nil
 	}
-	if same, err := m.snapshot(known.after); err != nil || !bytes.Equal(same, data) {
+	compact := data[0] != '{'
+	if same, err := m.snapshot(known.after, compact); err != nil || !bytes.Equal(same, data) {
 		return nil, fmt.Errorf("the snapshot of index %d differs from the state built from the log (%v)", s.Index, err)
 	}
-	if again, err := s.Snapshot(); err != nil || !bytes.Equal(again, data) {
+	if again, err := render(s, compact); err != nil || !bytes.Equal(again, data) {
 		return nil, fmt.Errorf("the snapshot of index %d decodes to a different state (%v)", s.Index, err)
 	}
-	m.saved = append(m.saved, saved{known.after, data, true})
+	m.saved = append(m.saved, saved{known.after, data, compact, true})
 	return known.after, nil
 }

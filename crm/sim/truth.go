@@ -126,7 +126,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 		if out.Refused != nil {
 			verdict = "refused: " + out.Refused.Text
 		}
-		w.log("log", "%d: %.200s: %s", e.Index, e.Data, verdict)
+		w.log("log", "%d: %.200s: %s", e.Index, readable(e.Data), verdict)
 	}
 	if exposed := !t.protected(out.Command, before, next); !exposed {
 		t.exposed = 0
@@ -145,11 +145,19 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	}
 }
 
+// readable returns an entry as plain JSON.
+func readable(data []byte) []byte {
+	if c, err := state.DecodeCommand(data); err == nil {
+		data, _ = c.Encode() // it came from JSON
+	}
+	return data
+}
+
 // checkCommand checks a command that the log has accepted.
 func (t *truth) checkCommand(w *world, before *state.State, e core.Entry, out state.Outcome) {
 	if c := out.Command; c != nil {
 		if c.Term != 0 && c.Term != e.Term {
-			w.violate("I5", "a decision made in Raft term %d took effect in term %d: %.200s", c.Term, e.Term, e.Data)
+			w.violate("I5", "a decision made in Raft term %d took effect in term %d: %.200s", c.Term, e.Term, readable(e.Data))
 		}
 		t.checkClock(w, c)
 		if c.FenceBegin != nil {

@@ -23,6 +23,7 @@ type worker struct {
 	told      map[string]uint64 // per resource, the index of its last report
 	checks    map[string]func() // per resource, what ends the recurring monitor that runs at this moment
 	adopted   bool
+	batch     resultBatch
 	ends      executor.LocalEnds
 	ended     map[string]bool // resources whose last operation was a stop or demotion without an order
 }
@@ -295,7 +296,7 @@ func (d *daemon) report(name string, r state.Result) { d.reportThen(name, r, fun
 func (d *daemon) reportThen(name string, r state.Result, heard func(index uint64)) {
 	r.Node, r.Incarnation = d.h.name, d.inc
 	enqueue(d.reports, name, func(done func()) {
-		d.insist(state.Command{By: d.h.name, Result: &r}, func(a reply) {
+		d.proposeResult(r, func(a reply) {
 			d.told[name] = a.index
 			heard(a.index)
 			done()

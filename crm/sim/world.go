@@ -23,7 +23,8 @@ type world struct {
 	disksFull time.Time // until then
 	net       network
 	power     power
-	calm      bool // only people and agents make mistakes
+	calm      bool          // only people and agents make mistakes
+	gather    time.Duration // for so long daemons collect results and new states, as real ones do under load
 	timing    core.Config
 	file      configFile
 	words     map[string]int  // the number of operators' commands, by topic

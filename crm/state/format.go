@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/deflate"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -27,10 +28,13 @@ func (c *Command) EncodeFor(inForce uint64) ([]byte, error) {
 	if r := own.TooNew(inForce); r != nil {
 		return nil, r
 	}
+	if inForce >= compactFormat && (c.Begin != nil || c.Result != nil || c.Results != nil) {
+		return own.encodeCompact()
+	}
 	return own.Encode()
 }
 
-// Encode renders a command for the log.
+// Encode renders a command as plain JSON, which a log of any format can hold.
 func (c *Command) Encode() ([]byte, error) {
 	b, err := json.Marshal(c)
 	if err != nil {
@@ -42,13 +46,23 @@ func (c *Command) Encode() ([]byte, error) {
 // DecodeCommand reads a command from the log. Unknown fields are refused: a
 // command of a newer version must not be half understood.
 func DecodeCommand(b []byte) (*Command, error) {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
 	c := &Command{}
-	if err := d.Decode(c); err != nil {
+	var err error
+	if _, compact := deflate.Size(b); compact {
+		err = c.decodeCompact(b)
+	} else {
+		err = decodeStrictly(b, c)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("decode command: %w", err)
 	}
 	return c, nil
+}
+
+func decodeStrictly(b []byte, v any) error {
+	d := json.NewDecoder(bytes.NewReader(b))
+	d.DisallowUnknownFields()
+	return d.Decode(v)
 }
 
 // Format returns the log format that a command needs (membership/core numbers them).

@@ -1,13 +1,13 @@
 package state
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/deflate"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -18,6 +18,8 @@ const Format = 1
 type snapshot struct {
 	Format int    `json:"format"`
 	State  *State `json:"state"`
+
+	Stopped stoppedSets `json:"stopped,omitzero"` // only in a compact snapshot
 }
 
 // Snapshot renders the state. Equal states give equal bytes.
@@ -55,8 +57,14 @@ func (s *State) AppendSnapshot(head []byte) ([]byte, error) {
 	return slices.Concat(append(parts, []byte("},"), rest[len("{"):], []byte("}"))...), nil
 }
 
-// Restore reads a snapshot.
+// Restore reads a snapshot, plain or compact.
 func Restore(b []byte) (*State, error) {
+	if _, compact := deflate.Size(b); compact {
+		var err error
+		if b, err = deflate.Expand(b); err != nil {
+			return nil, fmt.Errorf("the snapshot of the state cannot be read: %w", err)
+		}
+	}
 	var head struct {
 		Format int `json:"format"`
 	}
@@ -66,14 +74,15 @@ func Restore(b []byte) (*State, error) {
 	if head.Format < 1 || head.Format > Format {
 		return nil, fmt.Errorf("the snapshot has format %d, but this binary supports formats only up to %d: use the newer binary that wrote it", head.Format, Format)
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
 	snap := snapshot{State: New()}
-	if err := d.Decode(&snap); err != nil {
+	if err := decodeStrictly(b, &snap); err != nil {
 		return nil, fmt.Errorf("the snapshot of the state cannot be read: %w", err)
 	}
 	if snap.State == nil || snap.State.Config.Policy == nil {
 		return nil, errors.New("the snapshot of the state has no configuration: it is damaged")
+	}
+	if err := snap.Stopped.restore(snap.State); err != nil {
+		return nil, err
 	}
 	return snap.State, nil
 }

@@ -173,7 +173,7 @@ func (c *Copy) FreezeBulk(s *state.State) func(bulk io.Writer) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return s.Snapshot()
+		return s.CompactSnapshot() // it needs the same log format as a bulk file
 	}
 }
 
