@@ -233,3 +233,24 @@ func TestACommandOpensFewConnectionsAtATime(t *testing.T) {
 		}
 	})
 }
+
+// busyOnce is a daemon whose first connection times out.
+type busyOnce struct {
+	*linked
+	tried atomic.Bool
+}
+
+func (b *busyOnce) DialMember(ctx context.Context, node string) (net.Conn, error) {
+	if !b.tried.Swap(true) {
+		return nil, context.DeadlineExceeded
+	}
+	return b.linked.DialMember(ctx, node)
+}
+
+func TestACommandReachesABusyNode(t *testing.T) {
+	n1 := &busyOnce{linked: newLinked(t, "n1")}
+	n1.link(t, "n2", newLinked(t, "n2").handler())
+	if all, err := serve(t, n1).Exec(t.Context(), runOn("n2", "true"), nil); err != nil || all[0].Result != remoteexec.OK {
+		t.Errorf("%#v, %v", all, err)
+	}
+}

@@ -47,7 +47,7 @@ var optionKinds = map[string]valueKind{
 	"fencing-timeout": isDuration, "stonith-timeout": isDuration,
 	"fencing-watchdog-timeout": isTimeout, "stonith-watchdog-timeout": isTimeout, "have-watchdog": isBoolean,
 	"join-finalization-timeout": isDuration, "join-integration-timeout": isDuration, "last-lrm-refresh": anyValue, "load-threshold": anyValue,
-	"job-limit": isInteger, "maintenance-mode": isBoolean, "migration-limit": isInteger,
+	"job-limit": isInteger, "maintenance-mode": isBoolean, "mass-fencing-interval": isDuration, "migration-limit": isInteger,
 	"no-quorum-policy":  words("stop", "freeze", "ignore", "demote", "fence", "suicide"),
 	"node-action-limit": isInteger, "node-health-base": isScore, "node-health-green": isScore, "node-health-red": isScore,
 	"node-health-strategy": words("none", "migrate-on-red", "only-green", "progressive", "custom"), "node-health-yellow": isScore,

@@ -180,6 +180,7 @@ type Controller struct {
 	standing    *standing // nil: the next turn decides
 	causes      causes
 	losses      losses
+	fenceStarts fenceStarts
 	tookOver    *state.Node     // until the next decision; see takenOver
 	spared      map[string]bool // notes already logged by tellSpared
 	// since holds the start times of all waits, on this node's clock.
@@ -210,7 +211,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]decide.FailedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, notifyRepeats: map[string]notifyRepeat{}, together: decide.Relations{Capacity: true}, positive: decide.Relations{Positive: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]decide.FailedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, fenceStarts: fenceStarts{}, notifyRepeats: map[string]notifyRepeat{}, together: decide.Relations{Capacity: true}, positive: decide.Relations{Positive: true}}
 }
 
 // Step takes one event and says what to do.
@@ -247,6 +248,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 		c.pauses.observe(now, c.state, ev.State)
 		c.releases.observe(now, c.state, ev.State)
 		c.losses.observe(now, c.state, ev.State)
+		c.fenceStarts.observe(now, c.state, ev.State)
 		c.tookOver = cmp.Or(c.takenOver(c.state, ev.State), c.tookOver)
 		if c.state.Config.Version != ev.State.Config.Version {
 			c.configuredAt = now

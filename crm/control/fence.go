@@ -34,12 +34,20 @@ func (t *turn) fence(d *decide.Decision) {
 			Reasons: []policy.Reason{{Text: f.Reason}},
 		}
 	}
+	queue := t.fenceQueue(d)
 	for _, target := range mapkeys.Sorted(asked) {
-		t.fenceOne(d, asked[target])
+		if !slices.Contains(queue, target) {
+			t.fenceOne(d, asked[target], false)
+		}
+	}
+	for _, target := range queue {
+		if a, ready := asked[target]; ready {
+			t.fenceOne(d, a, true)
+		}
 	}
 }
 
-func (t *turn) fenceOne(d *decide.Decision, a policy.Action) {
+func (t *turn) fenceOne(d *decide.Decision, a policy.Action, queued bool) {
 	s := t.c.state
 	n := s.Nodes[a.Node]
 	if n == nil || n.Phase == state.PhaseDown && s.Fencing[a.Node] == nil {
@@ -70,7 +78,7 @@ func (t *turn) fenceOne(d *decide.Decision, a policy.Action) {
 		}
 		attempt = failed + 1
 	}
-	if t.returns(n) || t.mayBeBooting(n) {
+	if t.returns(n) || t.mayBeBooting(n) || queued && !t.admitFencing(n) {
 		return
 	}
 	executor := t.executor(d, a.Node, attempt)

@@ -41,6 +41,9 @@ func (p waitTimers) observe(now time.Time, s *state.State) {
 		note(powerOnKey(w))
 	}
 	for _, n := range s.Nodes {
+		if n.Phase == state.PhaseLost {
+			note(lostKey(n))
+		}
 		if n.ColdStart != 0 {
 			note(coldStartKey(n))
 		}
@@ -100,6 +103,8 @@ func joinKey(n *state.Node) sinceKey { return sinceKey{kind: "join", name: n.Nam
 func coldStartKey(n *state.Node) sinceKey {
 	return sinceKey{kind: "cold", name: n.Name, at: uint64(n.ColdStart)}
 }
+
+func lostKey(n *state.Node) sinceKey { return sinceKey{kind: "lost", name: n.Name, at: n.Joined} }
 
 // backKey is for a lost node that is heard again.
 func backKey(n *state.Node) sinceKey { return sinceKey{kind: "back", name: n.Name, at: n.Joined} }

@@ -62,6 +62,9 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	unprotected(x, d)
 	out := &Explanation{Explanation: &apitypes.Explanation{Explanation: x, Caveats: caveats(st, c, x, parts)}}
 	awaitColdStart(out, health.ColdStartWaits(st, c, d, now))
+	if queue, why := health.FenceQueue(st, c, d, now); len(queue) > 0 {
+		awaitFenceQueue(out, d.Plan, parts, queue, why)
+	}
 	x.Stopped = fromOuter(st, x.Stopped)
 	for _, m := range health.ManualRules(st, now) {
 		stops := func(r policy.Reason) bool { return r.Object == m.Object && m.ID == settingIDs[r.Rule]+r.Object }

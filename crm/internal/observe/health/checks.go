@@ -16,6 +16,7 @@ import (
 var checks = []func(*builder){
 	(*builder).wrongDevices,
 	(*builder).quorum,
+	(*builder).slowedFencing,
 	(*builder).nodeStates,
 	(*builder).fencingUnderWay,
 	(*builder).lostStorage,

@@ -40,6 +40,7 @@ const (
 const (
 	BeingFenced      finding.Code = "being-fenced"
 	FencingFailed    finding.Code = "fencing-failed"
+	FencingSlowed    finding.Code = "fencing-slowed"
 	AwaitsFencing    finding.Code = "awaits-fencing"
 	DeviceWrong      finding.Code = "fence-device-wrong"
 	Unfenceable      finding.Code = "node-unfenceable"
@@ -112,6 +113,7 @@ var Codes = slices.Concat(databaseCodes, storageCodes, balancerCodes, storeCodes
 
 	{Code: BeingFenced, Meaning: "A node is being fenced.", Remedy: "Wait."},
 	{Code: FencingFailed, Meaning: "All attempts to fence the node have failed so far. The cluster keeps retrying, and does not recover the node's resources until fencing succeeds.", Remedy: "Fix the fence device. Alternatively, make sure that the machine is off, and only then run 'crm node confirm-off NODE' in a shell."},
+	{Code: FencingSlowed, Meaning: "More than a third of a cluster of 16 or more nodes fell silent together, which suggests a network fault. The nodes are fenced in batches, and a node that returns before its turn is not fenced.", Remedy: "Repair the network. 'crm node fence NODE' fences a node immediately, and the option mass-fencing-interval = 0 disables the limit."},
 	{Code: AwaitsFencing, Meaning: "Resources that may be running on a lost node start elsewhere only after that node is confirmed off.", Remedy: "Wait until the node has been fenced. If no device can fence the node, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
 	{Code: DeviceWrong, Meaning: "A fence device reported a running node as powered off, or controls the wrong machine. The cluster no longer relies on the device to fence that node.", Remedy: "Correct the device's plug or address, then test it as the message says."},
 	{Code: Unfenceable, Meaning: "A node has no working fence device. If the node is lost, its resources cannot fail over.", Remedy: "Add or fix a fence device, then run 'crm fence test NODE'."},

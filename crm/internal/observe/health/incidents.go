@@ -16,7 +16,7 @@ func incidents(found finding.List) (lines []string) {
 	for _, f := range found {
 		at, unclean := lost[f.Node]
 		switch name := state.BaseName(f.Resource); {
-		case f.Code == OperationFailed && down[name], f.Code == AwaitsFencing && unclean && found.Has(BeingFenced):
+		case f.Code == OperationFailed && down[name], f.Code == AwaitsFencing && unclean && (found.Has(BeingFenced) || found.Has(FencingSlowed)):
 			continue
 		case f.Code == BeingFenced && unclean:
 			lines[at] += "; it is being fenced"
