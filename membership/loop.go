@@ -208,7 +208,7 @@ func (m *Member) perform(e core.Effect) {
 	case core.SetPeers:
 		m.transport.SetPeers(e.Self, e.Peers)
 		m.keepSelf(e.Self)
-		m.keepPeers(e.Peers)
+		m.keepPeers(e)
 	case core.SendDatagram:
 		m.transport.SendDatagram(e.To, e.Link, e.Payload)
 	case core.Probe:

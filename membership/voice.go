@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,7 @@ type Voice struct {
 type lastLife struct {
 	ClusterID string
 	Peers     []core.Peer
+	Voters    []core.ID `json:",omitempty"`
 	// Spoken is how many seconds a Voice has run since the log was last read. Each start
 	// counts for one at least.
 	Spoken int `json:",omitempty"`
@@ -78,6 +80,12 @@ func Speak(cfg Config) (*Voice, error) {
 
 // Peers returns the members that the previous daemon knew. The caller must not change them.
 func (v *Voice) Peers() []core.Peer { return v.last.Peers }
+
+// Contacts returns the peers to ask about the cluster: in a large cluster only the voters, if the previous daemon recorded them.
+func (v *Voice) Contacts() []core.Peer {
+	all := !core.Large(len(v.last.Peers)) || len(v.last.Voters) == 0
+	return slices.DeleteFunc(slices.Clone(v.last.Peers), func(p core.Peer) bool { return !all && !slices.Contains(v.last.Voters, p.ID) })
+}
 
 // Deadline returns the time at which the heartbeats stop if the log is still not open.
 func (v *Voice) Deadline() time.Time { return v.core.Deadline() }
@@ -168,8 +176,8 @@ func (l lastLife) write(file string) error {
 
 // keepPeers notes for the next daemon the current peers, and that this one has read the
 // log.
-func (m *Member) keepPeers(peers []core.Peer) {
-	l := lastLife{ClusterID: m.id.ClusterID, Peers: peers}
+func (m *Member) keepPeers(e core.SetPeers) {
+	l := lastLife{ClusterID: m.id.ClusterID, Peers: e.Peers, Voters: e.Voters}
 	m.writes.put(func() {
 		if err := l.write(lastLifeFile(m.cfg.RunDir)); err != nil {
 			m.logger.Warn("after its next start, the daemon will not send heartbeats until it has read its Raft log", "error", err)

@@ -134,7 +134,7 @@ func free(h Header, slots []Slot) (int, error) {
 			return i, nil
 		}
 	}
-	return 0, errors.New("all slots are in use: recreate them with crm sbd create while no node is watching the disk")
+	return 0, errors.New("all slots are in use, and a disk has at most 255: recreate them with crm sbd create while no node is watching the disk")
 }
 
 // claim writes the node's name into a free slot and waits for competing nodes to write

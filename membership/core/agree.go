@@ -59,6 +59,7 @@ func (n *Node) drain() {
 		rd := n.rn.Ready()
 		n.readStates(rd.ReadStates)
 		n.noteEntries(rd.Entries)
+		n.classifyEntries(rd.Entries)
 		w := &write{at: n.now, w: Write{HardState: rd.HardState, Entries: rd.Entries}}
 		if !raft.IsEmptySnap(rd.Snapshot) {
 			w.w.Snapshot, w.w.Install = rd.Snapshot, true
@@ -213,9 +214,7 @@ func (n *Node) sendRaft(m *raftpb.Message) {
 		n.sendSnapshot(m)
 		return
 	}
-	if m = n.hold(m); m != nil {
-		n.post(m)
-	}
+	n.postOrHold(m)
 }
 
 // post hands a raft message to the transport.
@@ -239,22 +238,6 @@ func (n *Node) post(m *raftpb.Message) {
 
 // maxBeat keeps a raft heartbeat in one unfragmented packet.
 const maxBeat = 1200
-
-// skipsHeartbeat reports whether a raft heartbeat can be skipped. Learners have no election timer,
-// and in a large cluster their heartbeats are most of the leader's traffic. A learner gets
-// every fifth one, or every tenth in a large cluster while it is caught up. A heartbeat
-// that a read or a promotion waits for is always sent.
-func (n *Node) skipsHeartbeat(m *raftpb.Message) bool {
-	if m.GetType() != raftpb.MsgHeartbeat || len(m.GetContext()) > 0 || ID(m.GetTo()) == n.promotion.id {
-		return false
-	}
-	every := uint64(5)
-	if Large(len(n.det.peers)) && m.GetCommit() >= n.applied {
-		every = 10
-	}
-	voter, _ := inConf(n.conf, ID(m.GetTo()))
-	return !voter && (n.ticks+m.GetTo())%every != 0
-}
 
 // isBeat reports whether m is a raft heartbeat, or its response, that can go as a datagram.
 // These are frequent and tolerate loss and reordering, so they need no stream. But datagrams

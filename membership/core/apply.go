@@ -57,7 +57,7 @@ func (n *Node) applyProposal(e *raftpb.Entry) error {
 	}
 	if !m.Worked && env.kind != kindData && n.roster.format() >= WitnessFormat {
 		m.Worked = true
-		n.peersChanged()
+		n.watchPeers()
 	}
 	key := uint64(0)
 	if env.proposer == n.self.ID && env.incarnation == n.inc && n.forgetProposal(env.seq) {
@@ -83,7 +83,11 @@ func (n *Node) applyCommand(e *raftpb.Entry, env envelope, key uint64) {
 	}
 	if err == nil && (c.Admit != nil || c.Remove != nil || c.Update != nil) {
 		n.rosterIndex = e.GetIndex()
-		n.peersChanged()
+		if c.Admit != nil && key == 0 { // the new member calls the one that admitted it first
+			n.peerAdmitted()
+		} else {
+			n.peersChanged()
+		}
 	}
 	if key != 0 {
 		n.emit(Resolved{Key: key, Index: e.GetIndex(), Term: e.GetTerm(), Value: value, Err: err})
@@ -118,6 +122,7 @@ func (n *Node) applyConf(e *raftpb.Entry) error {
 	gone := n.roster.setConf(n.conf, e.GetIndex())
 	for _, m := range gone {
 		n.once.forget(m.ID)
+		delete(n.feeds.to, m.ID)
 		n.notify([]Event{{Kind: Removed, Peer: m.ID}})
 		if m.ID == n.self.ID && len(n.conf.GetVoters()) == 1 {
 			n.outSince, n.outAt = n.now, n.now // see awaitRemovalNotice
@@ -128,7 +133,11 @@ func (n *Node) applyConf(e *raftpb.Entry) error {
 		}
 		n.sendRemovalNotice(m.Peer)
 	}
-	n.peersChanged()
+	if len(gone) == 0 && slices.Equal(before, n.conf.GetVoters()) {
+		n.watchPeers()
+	} else {
+		n.peersChanged()
+	}
 	n.finishTakeover()
 	return nil
 }

@@ -83,7 +83,7 @@ var (
 	ErrNameTaken    = errors.New("a member with this name exists; remove it first or choose another name")
 	ErrCertTaken    = errors.New("this certificate belongs to another member; create a new key")
 	ErrRevoked      = errors.New("this certificate was revoked when its member was removed; join again with a new key")
-	ErrFull         = fmt.Errorf("the cluster is full: this version supports %d members", MaxMembers)
+	ErrFull         = fmt.Errorf("the cluster is full: this version supports %d members", MemberLimit)
 	ErrWitness      = errors.New("the cluster already has a witness, and can use only one")
 	ErrNoMember     = errors.New("no such member")
 	ErrLastVoter    = errors.New("the last voter cannot be removed")
@@ -191,8 +191,10 @@ func (r *Roster) admissible(c Admit, t *Token) error {
 		return ErrCertTaken
 	case c.Witness && r.witness() != nil:
 		return ErrWitness
-	case len(r.Members) >= MaxMembers:
+	case len(r.Members) >= MemberLimit:
 		return ErrFull
+	case len(r.Members) >= MaxMembers && r.format() < scaleFormat:
+		return fmt.Errorf("%w, but only %d until all nodes are upgraded", ErrFull, MaxMembers)
 	}
 	return nil
 }

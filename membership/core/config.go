@@ -8,12 +8,16 @@ import (
 
 // Limits of this version.
 const (
-	MaxLinks   = 8       // links between two members
-	MaxVoters  = 7       // every further voter makes each commit slower and adds little
-	MaxMembers = 128     // every voter exchanges heartbeats with every member
-	MaxData    = 8 << 20 // bytes in one proposal; keeps one entry far below the transport's frame limit
-	maxPending = 4096    // proposals that one member may have under way
+	MaxLinks    = 8       // links between two members
+	MaxVoters   = 7       // every further voter makes each commit slower and adds little
+	MemberLimit = 256     // every voter exchanges heartbeats with every member
+	MaxMembers  = 128     // replaces MemberLimit while the log format is below 10
+	MaxData     = 8 << 20 // bytes in one proposal; keeps one entry far below the transport's frame limit
+	maxPending  = 4096    // proposals that one member may have under way
 )
+
+// scaleFormat is the first log format that allows MemberLimit members, and runs in the rows of heartbeats.
+const scaleFormat = 10
 
 // Config holds the timing of detector and agreement. Take DefaultConfig and
 // change what must differ.

@@ -124,15 +124,14 @@ func NewDetector(cfg Config, self ID, boot, incarnation uint64) *Detector {
 // SetPeers replaces the set of watched peers; what is known about those that
 // stay is kept. selfVoter says whether this member is a voter.
 func (d *Detector) SetPeers(now time.Time, selfVoter bool, peers []Watched) {
-	old := d.peers
-	d.voter, d.peers = selfVoter, nil
+	next := make([]*peerState, 0, len(peers))
 	for _, p := range peers {
 		if p.ID == d.self {
 			continue
 		}
-		w := &peerState{id: p.ID, since: now}
-		if i := slices.IndexFunc(old, func(o *peerState) bool { return o.id == p.ID }); i >= 0 {
-			w = old[i]
+		w := d.find(p.ID)
+		if w == nil {
+			w = &peerState{id: p.ID, since: now}
 		}
 		w.voter, w.known, w.unsure = p.Voter, p.Known || p.Voter, p.Unsure
 		n := min(max(p.Links, 1), MaxLinks)
@@ -140,8 +139,9 @@ func (d *Detector) SetPeers(now time.Time, selfVoter bool, peers []Watched) {
 			w.links = append(w.links, link{})
 		}
 		w.links = w.links[:n]
-		d.peers = append(d.peers, w)
+		next = append(next, w)
 	}
+	d.voter, d.peers = selfVoter, next
 	slices.SortFunc(d.peers, func(a, b *peerState) int { return cmp.Compare(a.id, b.id) })
 }
 
@@ -165,6 +165,7 @@ type Own struct {
 	Unread   bool // it has not read its log yet, so its row is no evidence: see Voice
 
 	asks  bool // all members send a message when they are asked; see stall.go
+	runs  bool // all members can decode runs in a row; see row.go
 	led   bool // it knows a leader
 	waits bool // it has a proposal under way
 }
@@ -245,6 +246,11 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 	if own.Unread {
 		h.Settled, h.Row = false, nil
 	}
+	plain := encodeRow(h.Row, false)
+	compact := plain
+	if own.runs && Large(len(d.peers)) {
+		compact = encodeRow(h.Row, true)
+	}
 	beats := make([]Beat, 0, len(d.peers))
 	size := 64 // the later ones are about as long as the first
 	for _, p := range d.peers {
@@ -252,6 +258,10 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 			continue
 		}
 		h.Missed = p.longest
+		row := compact
+		if p.format < scaleFormat { // a new member may turn out to be too old
+			row = plain
+		}
 		for i := range p.links {
 			l := &p.links[i]
 			h.Echo, h.EchoDelay = l.seq, 0
@@ -259,7 +269,7 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 				h.EchoDelay = now.Sub(l.seqAt)
 			}
 			h.Large = d.seq%largeEvery == 0
-			payload := h.AppendBinary(make([]byte, 0, size))
+			payload := h.appendWith(make([]byte, 0, size), row)
 			beats = append(beats, Beat{To: p.id, Link: i, Payload: payload})
 			size = len(payload) + 8
 		}

@@ -3,7 +3,6 @@ package core
 import (
 	"encoding/binary"
 	"errors"
-	"slices"
 	"time"
 )
 
@@ -58,18 +57,18 @@ const (
 var errHeartbeat = errors.New("heartbeat: malformed")
 
 // AppendBinary appends the encoding of h to b.
-func (h *Heartbeat) AppendBinary(b []byte) []byte {
+func (h *Heartbeat) AppendBinary(b []byte) []byte { return h.appendWith(b, encodeRow(h.Row, false)) }
+
+// appendWith is AppendBinary with a row that is already encoded.
+func (h *Heartbeat) appendWith(b, row []byte) []byte {
 	begin := len(b)
 	b = append(b, heartbeatVersion)
 	for _, v := range []uint64{
-		h.Boot, h.Incarnation, h.Seq, h.Echo, micros(h.EchoDelay), h.Term, h.Applied, micros(h.DiskAge), bit(h.Settled, 1) | bit(h.Idle, 2) | bit(h.Rightful, 4) | bit(h.Waits, 8), uint64(len(h.Row)),
+		h.Boot, h.Incarnation, h.Seq, h.Echo, micros(h.EchoDelay), h.Term, h.Applied, micros(h.DiskAge), bit(h.Settled, 1) | bit(h.Idle, 2) | bit(h.Rightful, 4) | bit(h.Waits, 8),
 	} {
 		b = binary.AppendUvarint(b, v)
 	}
-	for _, s := range h.Row {
-		b = binary.AppendUvarint(b, uint64(s.ID))
-		b = append(b, byte(bit(s.Hears, 1)|bit(s.Lost, 2)|bit(s.Hung, 4)|bit(s.Lossy, 8)|bit(s.Answers, 64))|byte(s.Stream)<<4)
-	}
+	b = append(b, row...)
 	for _, v := range []uint64{h.Format, h.Disk.Term, h.Disk.LastTerm, h.Disk.Last, millis(h.Timeout), millis(h.Missed.Daemon), millis(h.Missed.Machine), uint64(h.Wall), uint64(h.ClusterTime)} {
 		b = binary.AppendUvarint(b, v)
 	}
@@ -92,20 +91,7 @@ func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 	h.EchoDelay, h.Term, h.Applied, h.DiskAge = duration(r.uvarint()), r.uvarint(), r.uvarint(), duration(r.uvarint())
 	flags := r.uvarint()
 	h.Settled, h.Idle, h.Rightful, h.Waits = flags&1 != 0, flags&2 != 0, flags&4 != 0, flags&8 != 0
-	n := r.uvarint()
-	if r.bad || n > uint64(len(r.b))/2 {
-		return Heartbeat{}, errHeartbeat
-	}
-	if n > 0 {
-		h.Row = slices.Grow(room[:0], int(n))
-	}
-	for range n {
-		s := Sight{ID: ID(r.uvarint())}
-		flags := r.byte()
-		s.Hears, s.Lost, s.Hung, s.Lossy, s.Stream = flags&1 != 0, flags&2 != 0, flags&4 != 0, flags&8 != 0, Stream(flags>>4&3)
-		s.Answers = flags&64 != 0
-		h.Row = append(h.Row, s)
-	}
+	h.Row = r.row(room)
 	if len(r.b) > 0 {
 		h.Format = r.uvarint()
 	}

@@ -32,7 +32,7 @@ type introduction struct {
 // introduce tells a member that lags behind the present roster about its peers. Only voters
 // send introductions; see introduced.
 func (n *Node) introduce(to ID, applied uint64) {
-	if voter, _ := inConf(n.conf, n.self.ID); !voter || applied >= n.rosterIndex || n.roster.Member(to) == nil {
+	if !isVoter(n.conf, n.self.ID) || applied >= n.rosterIndex || n.roster.Member(to) == nil || applied == 0 && n.awaitsItsTurn(to) {
 		delete(n.behind, to)
 		return
 	}
@@ -56,6 +56,12 @@ func (n *Node) introduce(to ID, applied uint64) {
 	n.emit(SendMessage{To: to, Payload: append([]byte{msgPeers}, msg...)})
 }
 
+// awaitsItsTurn reports whether the leader of a large cluster has yet to add a member to raft. It adds one
+// per tick, and until then the member's log has not stalled.
+func (n *Node) awaitsItsTurn(id ID) bool {
+	return Large(len(n.det.peers)) && n.roster.Member(id).Role == Joining
+}
+
 // isNewTo reports whether the leader, with its current keys, is unknown to a member that
 // has applied the log up to this index. A member with an empty log learned its peers at
 // admission.
@@ -70,7 +76,7 @@ func (n *Node) isNewTo(applied uint64) bool {
 func (n *Node) introduced(from ID, body []byte) {
 	var in introduction
 	m := n.roster.Member(from)
-	if m == nil || m.Role == Leaving || m.Observer || json.Unmarshal(body, &in) != nil || in.Index <= n.applied || len(in.Peers) > MaxMembers {
+	if m == nil || m.Role == Leaving || m.Observer || json.Unmarshal(body, &in) != nil || in.Index <= n.applied || len(in.Peers) > MemberLimit {
 		return
 	}
 	in.Peers = slices.DeleteFunc(in.Peers, func(p Peer) bool {

@@ -99,10 +99,11 @@ type Node struct {
 	outSince     time.Time // after this member's removal: since when the last voter is heard
 	outAt        time.Time // when it was removed
 
-	introducedPeers introduction           // peers that the own log does not know yet
-	behind          map[ID]behind          // see introduce
-	held            map[ID]*raftpb.Message // see hold
-	sights          []Sight                // room for the row of the next heartbeat
+	introducedPeers introduction  // peers that the own log does not know yet
+	behind          map[ID]behind // see introduce
+	peersStale      bool          // see peerAdmitted
+	feeds           feeds         // see holdentries.go
+	sights          []Sight       // room for the row of the next heartbeat
 
 	snap     snapshotting
 	sending  []*sending // snapshots on their way, by peer
@@ -124,7 +125,7 @@ func New(now time.Time, o Options) (*Node, error) {
 	n := &Node{
 		cfg: o.Config, timeout: o.Config.FailureTimeout, self: o.Self.Clone(), boot: o.Boot, inc: o.Incarnation, began: now, spoke: now, now: now, nextTick: now,
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
-		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, held: map[ID]*raftpb.Message{}, format: cmp.Or(o.Format, Format),
+		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, feeds: feeds{to: map[ID]*feed{}}, format: cmp.Or(o.Format, Format),
 		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]diskRecord{}, lapsed: map[ID]lapsed{},
 		older: map[ID]firstHeard{},
 	}
@@ -275,12 +276,15 @@ func (n *Node) dispatch(in Input) {
 	case BulkWritten:
 		n.bulkWritten(in)
 	case Dropped:
-		n.rn.ReportUnreachable(uint64(in.To))
+		n.unreachable(in.To)
 	}
 }
 
 // tick drives all timers and retries. Quick heartbeats bring further ticks, for what a failover waits for.
 func (n *Node) tick() {
+	if n.peersStale {
+		n.peersChanged()
+	}
 	n.detect()
 	n.hurryElection()
 	if n.Period() < n.cfg.Tick && n.now.Before(n.nextTick) {
@@ -352,7 +356,7 @@ func (n *Node) soleVoter() bool {
 func (n *Node) detect() {
 	beats, events := n.det.Tick(n.now, Own{
 		Leading: n.role == raft.StateLeader, Term: n.term, Applied: n.applied, DiskAge: n.DiskAge(), Format: n.format, Rightful: n.hasTakeoverRight(), Disk: n.disk(),
-		asks: n.roster.format() >= stallFormat, led: n.led, waits: len(n.proposals) > 0,
+		asks: n.roster.format() >= stallFormat, runs: n.roster.format() >= scaleFormat, led: n.led, waits: len(n.proposals) > 0,
 	})
 	for _, b := range beats {
 		n.emit(SendDatagram(b))
@@ -423,10 +427,21 @@ func (n *Node) fatal(err error) {
 	n.emit(Fatal{err})
 }
 
-// peersChanged tells detector and transport the current peers.
-func (n *Node) peersChanged() {
+// peerAdmitted is peersChanged for a new member. The learners of a large cluster exchange no
+// packets with it, so they update their transport only once per tick.
+func (n *Node) peerAdmitted() {
+	if !Large(len(n.det.peers)) || isVoter(n.conf, n.self.ID) {
+		n.peersChanged()
+		return
+	}
+	n.peersStale = true
+	n.changes++
+}
+
+// watchPeers tells the detector the current peers.
+func (n *Node) watchPeers() {
 	selfVoter, seed := false, len(n.conf.GetVoters()) == 0
-	var watched []Watched
+	watched := make([]Watched, 0, len(n.roster.Members))
 	for _, m := range n.roster.Members {
 		if m.ID == n.self.ID {
 			n.self = m.Peer.Clone()
@@ -446,6 +461,12 @@ func (n *Node) peersChanged() {
 	n.det.SetPeers(n.now, selfVoter, watched)
 	n.SetFailureTimeout(n.timeout)
 	n.changes++
+}
+
+// peersChanged tells detector and transport the current peers.
+func (n *Node) peersChanged() {
+	n.peersStale = false
+	n.watchPeers()
 	peers := n.roster.Peers(n.self.ID)
 	for _, g := range n.introducedPeers.Peers { // newer than our own record, if there is one
 		peers = append(slices.DeleteFunc(peers, func(p Peer) bool { return p.ID == g.ID }), g.Clone())
@@ -453,7 +474,11 @@ func (n *Node) peersChanged() {
 	for _, p := range n.removedPeers {
 		peers = append(peers, p.peer.Clone())
 	}
-	n.emit(SetPeers{Self: n.self.Clone(), Peers: peers})
+	var voters []ID
+	for _, id := range n.conf.GetVoters() {
+		voters = append(voters, ID(id))
+	}
+	n.emit(SetPeers{Self: n.self.Clone(), Peers: peers, Voters: voters})
 }
 
 // quiet drops raft's log lines: what matters reaches the owner as events, and

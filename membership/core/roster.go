@@ -152,10 +152,11 @@ func (r *Roster) setConf(conf *raftpb.ConfState, index uint64) []Member {
 }
 
 func inConf(conf *raftpb.ConfState, id ID) (voter, learner bool) {
-	u := uint64(id)
-	voter = slices.Contains(conf.GetVoters(), u) || slices.Contains(conf.GetVotersOutgoing(), u)
-	learner = slices.Contains(conf.GetLearners(), u) || slices.Contains(conf.GetLearnersNext(), u)
-	return voter, learner
+	return isVoter(conf, id), slices.Contains(conf.GetLearners(), uint64(id)) || slices.Contains(conf.GetLearnersNext(), uint64(id))
+}
+
+func isVoter(conf *raftpb.ConfState, id ID) bool {
+	return slices.Contains(conf.GetVoters(), uint64(id)) || slices.Contains(conf.GetVotersOutgoing(), uint64(id))
 }
 
 // Voters counts the members that vote now or are about to leave but still vote.

@@ -72,11 +72,14 @@ func TestRosterStory(t *testing.T) {
 	do("update c with a's certificate", Command{Update: &Update{Peer: func() Peer { p := testPeer(3); p.ID, p.Cert = 3, testPeer(1).Cert; return p }()}})
 	few := r
 	r = r.Clone()
-	for len(r.Members) < MaxMembers {
-		r.Members = append(r.Members, Member{Peer: Peer{ID: r.NextID, Name: fmt.Sprint("m", r.NextID)}})
-		r.NextID++
+	for i, limit := range []int{MaxMembers, MemberLimit} {
+		r.Format = uint64(scaleFormat - 1 + i)
+		for len(r.Members) < limit {
+			r.Members = append(r.Members, Member{Peer: Peer{ID: r.NextID, Name: fmt.Sprint("m", r.NextID)}})
+			r.NextID++
+		}
+		do(fmt.Sprintf("admit d to %d members in format %d", limit, r.Format), admit("t2", 4, 0, hash))
 	}
-	do("admit d where there is no room", admit("t2", 4, 0, hash))
 	r = few
 	do("revoke t2", Command{RevokeToken: &RevokeToken{ID: "t2"}})
 	do("a command that says nothing", Command{})

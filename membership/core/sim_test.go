@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"container/heap"
 	"encoding/json"
 	"errors"
@@ -30,8 +31,13 @@ type world struct {
 		Sum64() uint64
 	}
 
+	cfg     Config // of new machines
+	format  uint64 // likewise
+	traffic traffic
+
 	loss, dup float64
 	slow      time.Duration // longest delay of a packet
+	fsync     time.Duration // longest time of a write
 	cut       map[[2]ID]bool
 	blocked   map[[2]ID]bool // messages do not pass, datagrams do
 	mute      ID             // its packets arrive, its messages do not
@@ -115,7 +121,7 @@ func simConfig() Config {
 func newWorld(t *testing.T, seed uint64) *world {
 	cryptotest.SetGlobalRandom(t, seed)
 	return &world{
-		t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1_700_000_000, 0), slow: 5 * time.Millisecond,
+		t: t, cfg: simConfig(), seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1_700_000_000, 0), slow: 5 * time.Millisecond, fsync: 2 * time.Millisecond,
 		cut: map[[2]ID]bool{}, blocked: map[[2]ID]bool{}, leaders: map[place]ID{}, log: map[place]string{}, acked: map[string]bool{}, trace: fnv.New64a(),
 		power: power{slow: 100 * time.Millisecond, late: 100 * time.Millisecond, back: 5 * time.Second, barriers: map[uint64]ID{}},
 	}
@@ -168,6 +174,9 @@ func (w *world) fail(format string, args ...any) {
 
 func testPeer(n int) Peer {
 	p := Peer{Name: string(rune('a' + n - 1)), Addresses: []string{"x:1"}, Key: make([]byte, 32), Cert: make([]byte, 32)}
+	if n > 26 {
+		p.Name = fmt.Sprint("n", n)
+	}
 	p.Key[0], p.Cert[0] = byte(n), byte(n)
 	return p
 }
@@ -178,6 +187,9 @@ func (w *world) found(n int) {
 	data, err := FirstSnapshot("id", "sim", first)
 	if err != nil {
 		w.t.Fatal(err)
+	}
+	if w.format != 0 { // padded, to keep the length
+		data = bytes.Replace(data, fmt.Appendf(nil, `"Format":%d`, Format), fmt.Appendf(nil, `"Format":%2d`, w.format), 1)
 	}
 	first.ID = 1
 	h := w.machine(first)
@@ -195,7 +207,7 @@ func (w *world) found(n int) {
 }
 
 func (w *world) machine(p Peer) *machine {
-	h := &machine{w: w, id: p.ID, self: p, cfg: simConfig(), asked: map[uint64]string{}, answer: map[uint64]Resolved{}}
+	h := &machine{w: w, id: p.ID, self: p, cfg: w.cfg, format: w.format, asked: map[uint64]string{}, answer: map[uint64]Resolved{}}
 	w.hosts = append(w.hosts, h)
 	return h
 }
@@ -245,10 +257,13 @@ func (w *world) command(c Command) any {
 	return r.Value
 }
 
+// leading is View.Leading without the cost of a view.
+func (h *machine) leading() bool { return h.node != nil && h.node.leads() && h.node.proxy.peer == 0 }
+
 func (w *world) leader() *machine {
 	var best *machine
 	for _, h := range w.hosts {
-		if h.node != nil && h.node.View().Leading && (best == nil || h.node.term > best.node.term) {
+		if h.leading() && (best == nil || h.node.term > best.node.term) {
 			best = h
 		}
 	}
@@ -357,6 +372,7 @@ func (h *machine) step(in Input) {
 func (h *machine) perform(n *Node, e Effect) Input {
 	w := h.w
 	fmt.Fprintf(w.trace, "%d %d %T", w.now.UnixNano(), h.id, e)
+	w.traffic.count(e)
 	switch e := e.(type) {
 	case SendDatagram:
 		w.send(h, e.To, func(to *machine) Input { return Datagram{From: h.id, Link: e.Link, Payload: e.Payload, At: w.now} })
@@ -432,7 +448,7 @@ func (h *machine) persist(n *Node, e Persist) {
 // spin does the oldest write after a while, and not before a hang is over.
 func (h *machine) spin(n *Node) {
 	w := h.w
-	delay := time.Duration(w.rand.Int64N(int64(2 * time.Millisecond)))
+	delay := time.Duration(w.rand.Int64N(int64(w.fsync)))
 	if h.hang.After(w.now) {
 		delay += h.hang.Sub(w.now)
 	}
@@ -509,7 +525,7 @@ func (h *machine) apply(e Apply) {
 
 // check holds the standing invariants against one machine.
 func (w *world) check(h *machine) {
-	if h.node == nil || !h.node.View().Leading {
+	if !h.leading() {
 		return
 	}
 	at := place{h.node.era, h.node.term}

@@ -122,8 +122,9 @@ type Effect interface{ effect() }
 type (
 	// SetPeers gives the transport a new set of peers.
 	SetPeers struct {
-		Self  Peer
-		Peers []Peer
+		Self   Peer
+		Peers  []Peer
+		Voters []ID // empty until the log shows them
 	}
 	// SendDatagram sends a heartbeat.
 	SendDatagram struct {

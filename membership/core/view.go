@@ -95,8 +95,7 @@ func (n *Node) View() View {
 	addresses := make([]string, 0, len(n.roster.Members)) // of all
 	for i := range n.roster.Members {
 		m, mv := &n.roster.Members[i], &v.Members[i]
-		voter, _ := inConf(n.conf, m.ID)
-		*mv = MemberView{ID: m.ID, Name: m.Name, Role: m.Role, Voter: voter, Witness: m.Witness, Observer: m.Observer, Voted: m.Voted, Rests: n.voteSuspended(m)}
+		*mv = MemberView{ID: m.ID, Name: m.Name, Role: m.Role, Voter: isVoter(n.conf, m.ID), Witness: m.Witness, Observer: m.Observer, Voted: m.Voted, Rests: n.voteSuspended(m)}
 		first := len(addresses)
 		addresses = append(addresses, m.Addresses...)
 		mv.Addresses = slices.Clip(addresses[first:])
@@ -134,7 +133,7 @@ func (n *Node) View() View {
 // detector instead. A new leader's last heartbeat may predate its election.
 func (n *Node) noteLeader() {
 	led := n.leader != 0 && !n.det.givenUpBy(n.now, n.leader)
-	if voter, _ := inConf(n.conf, n.self.ID); led && !voter {
+	if led && !isVoter(n.conf, n.self.ID) {
 		p := n.det.find(n.leader)
 		settled := n.now.Sub(n.leaderAt) >= n.cfg.SuspectTimeout
 		led = p != nil && n.now.Sub(n.det.lastBeat(p)) < n.cfg.SuspectTimeout && !(p.idle && settled) && !n.det.shuns(n.now, n.leader)

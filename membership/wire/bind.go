@@ -15,9 +15,9 @@ import (
 // can have.
 const freePortTries = 16
 
-// receiveBuffer is asked of the kernel for datagrams, in bytes: room for the
-// beats of a hundred nodes while this process is paused for a second.
-const receiveBuffer = 4 << 20
+// socketBuffer is requested for datagrams in each direction, in bytes. A voter sends and reads the heartbeats
+// of all members at once, and those to dead machines stay in the buffer while the kernel resolves their addresses.
+const socketBuffer = 4 << 20
 
 // linkSocket is this node's end of one link.
 type linkSocket struct {
@@ -74,7 +74,7 @@ func bindBoth(want netip.AddrPort) (*linkSocket, error) {
 		return nil, explainBind(err)
 	}
 	udp := packets.(*net.UDPConn)
-	udp.SetReadBuffer(receiveBuffer) // the kernel may grant less; nothing to do about it
+	growBuffers(udp)
 	bare, err := bareOf(udp)
 	if err != nil {
 		tcp.Close()

@@ -4,13 +4,15 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // Limits on unauthenticated callers.
 const (
-	maxGreetings     = 256 // handshakes at a time
-	maxGreetingsFrom = 32  // from one address
-	maxJoins         = 128 // joins at a time: a whole cluster may be told to form at once
+	maxGreetings     = 2 * core.MemberLimit // handshakes at a time
+	maxGreetingsFrom = 32                   // from one address
+	maxJoins         = core.MemberLimit     // joins at a time: a whole cluster may be told to form at once
 )
 
 // gate bounds what unauthenticated peers may keep busy. The zero value is ready.

@@ -8,11 +8,12 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
 // backlog is how many connections wait for Accept, per protocol.
-const backlog = 128
+const backlog = core.MemberLimit
 
 // Listener accepts connections of one ALPN protocol on all links. Each is a
 // *tls.Conn of a present member, its handshake done.

@@ -18,7 +18,7 @@ func repeated(format string, n int) string {
 
 func TestValidateAndImportKnowTheLimits(t *testing.T) {
 	for input, want := range map[string]string{
-		repeated("node \"n%d\" {}\n", 129):                             "129 nodes; at most 128",
+		repeated("node \"n%d\" {}\n", 257):                             "257 nodes; at most 256",
 		repeated("# ---- d%d.hcl\n", 1001):                             "1001 documents; at most 1000",
 		repeated("# ---- d%d.hcl\n#"+strings.Repeat("<", 5e5)+"\n", 3): "bytes in a request",
 	} {
@@ -26,7 +26,7 @@ func TestValidateAndImportKnowTheLimits(t *testing.T) {
 			t.Errorf("validate: %v, want %s:\n%s", err, want, said)
 		}
 	}
-	if said, err := run(t, Import, repeated("node n%d\n", 129), "-"); err == nil || !strings.Contains(said, "129 nodes; at most 128") {
+	if said, err := run(t, Import, repeated("node n%d\n", 257), "-"); err == nil || !strings.Contains(said, "257 nodes; at most 256") {
 		t.Errorf("import: %v:\n%s", err, said)
 	}
 }

@@ -56,7 +56,7 @@ func (s Size) Excess(inForce Size) (out finding.List) {
 	}{
 		{s.Documents, inForce.Documents, maxDocuments, "documents", "merge some of the documents"},
 		{s.Bytes, inForce.Bytes, MaxRequest, "bytes in a request", "shorten the configuration with for_each or templates"},
-		{s.Nodes, inForce.Nodes, core.MaxMembers, "nodes", "divide them among several clusters"},
+		{s.Nodes, inForce.Nodes, core.MemberLimit, "nodes", "divide them among several clusters"},
 		{s.Resources, inForce.Resources, maxResources, "resources", "divide them among several clusters"},
 	} {
 		if l.has > max(l.most, l.had) {

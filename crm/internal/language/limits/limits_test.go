@@ -13,10 +13,10 @@ func TestExcess(t *testing.T) {
 		size, inForce Size
 		refused       string
 	}{
-		{Size{maxDocuments, MaxRequest, 128, maxResources}, Size{}, ""},
+		{Size{maxDocuments, MaxRequest, 256, maxResources}, Size{}, ""},
 		{Size{Documents: maxDocuments + 1}, Size{}, "1001 documents; at most 1000"},
 		{Size{Bytes: MaxRequest + 1}, Size{}, "bytes"},
-		{Size{Nodes: 129}, Size{}, "129 nodes; at most 128"},
+		{Size{Nodes: 257}, Size{}, "257 nodes; at most 256"},
 		{Size{Resources: maxResources + 1}, Size{}, "10001 resources; at most 10000"},
 		{Size{Documents: maxDocuments + 5, Resources: maxResources + 5}, large, ""},
 		{Size{Documents: maxDocuments + 6}, large, "documents"},

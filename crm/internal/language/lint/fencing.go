@@ -146,8 +146,8 @@ func (c *config) earlyStarts() map[*primitive]string {
 	return out
 }
 
-// mostPlans bounds devices times nodes, so that no text takes long. 128 nodes with a device each are well below it.
-const mostPlans = 20_000
+// mostPlans bounds devices times nodes, so that no text takes long. 256 nodes with a device each are well below it.
+const mostPlans = 80_000
 
 // fencePlans plans the fencing of each node, and reports what would stand in the way.
 func fencePlans(c *config) (out finding.List) {
