@@ -53,6 +53,20 @@ func selfFencingOf(s *state.State, node string) selfFencing {
 	return alone
 }
 
+// watcherConfig returns the watcher's configuration without Vouch, and a function to call once the watchdog is disarmed.
+func (w selfFencing) watcherConfig(d *Daemon, boot uint64) (cfg watcher.Config, stopped func()) {
+	cfg = watcher.Config{
+		Node: w.slot, Boot: boot, Disks: strings.Fields(w.disks), Timeout: w.timeout,
+		Machine: d.cfg.Machine, Device: w.watchdog, Virtual: w.virtual, Now: watcher.Now, Log: d.log.Named("watcher"),
+	}
+	if w.disks == "" {
+		return cfg, func() {}
+	}
+	saver := newTimeoutSaver(d.cfg)
+	cfg.Machine, cfg.Timeout = saver, saver.left()
+	return cfg, saver.forget
+}
+
 // canArm says why this node's watchdog could not be armed, if its machine can tell beforehand.
 func (d *Daemon) canArm(device string, virtual bool) error {
 	if m, ok := d.cfg.Machine.(interface{ CanArm(string, bool) error }); ok {
@@ -157,26 +171,22 @@ var errReconfigured = errors.New("the watchdog was released because its configur
 // ending.
 func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func() selfFencing) (over bool, err error) {
 	leave, ended := make(chan bool, 2), make(chan error, 1)
-	machine, confirmMembership, takeBack := d.cfg.Machine, d.confirmMembership, func() { leave <- false }
-	timeout, stopped := w.timeout, func() {}
+	cfg, stopped := w.watcherConfig(d, d.member.View().Boot)
+	cfg.DiskLost = func(path string, lost bool) { d.lostDisks.Store(path, lost) }
+	var takeBack func()
 	switch {
 	case w.disks != "":
-		count := newTimeoutSaver(d.cfg)
-		machine, timeout, stopped = count, count.left(), count.forget
+		cfg.Vouch, takeBack = d.confirmMembership, func() { leave <- false }
 	case w.promised:
 		var end func()
-		machine, takeBack, end = d.startPromise(ctx, leave)
-		confirmMembership = d.rebootIfFenced
+		cfg.Machine, takeBack, end = d.startPromise(ctx, leave)
+		cfg.Vouch = d.rebootIfFenced
 		defer end()
 	default:
-		confirmMembership, takeBack = d.answers, func() { leave <- true }
+		cfg.Vouch, takeBack = d.answers, func() { leave <- true }
 	}
 	d.work.Go(func() {
-		err := watcher.Run(ctx, watcher.Config{
-			Node: w.slot, Boot: d.member.View().Boot, Disks: strings.Fields(w.disks), Timeout: timeout,
-			Machine: machine, Device: w.watchdog, Virtual: w.virtual, Vouch: confirmMembership, Now: watcher.Now, Log: d.log.Named("watcher"),
-			DiskLost: func(path string, lost bool) { d.lostDisks.Store(path, lost) },
-		}, leave)
+		err := watcher.Run(ctx, cfg, leave)
 		d.lostDisks.Clear()
 		if err == nil {
 			stopped()
@@ -195,7 +205,9 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 			if idle {
 				leave <- true
 				if err = <-ended; err == nil { // the next daemon has no watchdog to take over
-					err = selfFencingRecordIn(d.cfg.RunDir).write(selfFencing{})
+					if err := selfFencingRecordIn(d.cfg.RunDir).write(selfFencing{}); err != nil {
+						d.log.Warn("cannot record that the watchdog is disarmed; the next daemon will arm it while it reads its Raft log", "error", err)
+					}
 				}
 			}
 			return true, err

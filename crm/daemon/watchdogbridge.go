@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,15 +21,9 @@ func bridgeWatchdog(ctx context.Context, d *Daemon, member membership.Config) (s
 	if w == (selfFencing{}) {
 		return func() {}
 	}
-	cfg := watcher.Config{
-		Node: w.slot, Boot: member.Life.Boot, Disks: strings.Fields(w.disks), Timeout: w.timeout,
-		Machine: d.cfg.Machine, Device: w.watchdog, Virtual: w.virtual, Now: watcher.Now, Log: d.log.Named("watcher"),
-		Vouch: func(ctx context.Context) error { return d.leaseFrom(ctx, member.Voice.Peers()) },
-	}
-	if w.disks != "" {
-		saver := newTimeoutSaver(d.cfg)
-		cfg.Machine, cfg.Timeout = saver, saver.left()
-	} else if !w.promised { // no other node relies on this watchdog
+	cfg, _ := w.watcherConfig(d, member.Life.Boot)
+	cfg.Vouch = func(ctx context.Context) error { return d.leaseFrom(ctx, member.Voice.Contacts()) }
+	if w.disks == "" && !w.promised { // no other node relies on this watchdog
 		cfg.Vouch = context.Context.Err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
