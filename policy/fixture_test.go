@@ -36,7 +36,8 @@ import (
 //	spread S a b c -1000
 //	order O db then web [NAME=VALUE …]
 //	order O promote db then start web
-//	ticket T web [loss-policy=fence]
+//	ticket T web [loss-policy=fence] [role=Promoted]
+//	granted T [standby|unconfirmed]
 //	unprobed web …                    nothing is known of these (default: all is)
 //	web on n1: start, monitor 10s     what happened there, oldest first
 //	web on n1: start failed 1, stop failed, start pending
@@ -147,7 +148,10 @@ func (f *fixture) line(w []string, line string) error {
 		f.order(w)
 	case "ticket":
 		c := &Ticket{ID: "ticket-" + w[1] + "-" + w[2], Ticket: w[1], Resource: w[2], LossPolicy: attr(nameValues(w[3:]), "loss-policy")}
+		c.ResourceRole = attr(nameValues(w[3:]), "role")
 		f.cfg.Constraints = append(f.cfg.Constraints, Constraint{Ticket: c})
+	case "granted":
+		f.st.Tickets = append(f.st.Tickets, TicketState{ID: w[1], Granted: true, Standby: w[len(w)-1] == "standby", Unconfirmed: w[len(w)-1] == "unconfirmed"})
 	case "unprobed":
 		for _, r := range w[1:] {
 			f.unprobed[r] = true

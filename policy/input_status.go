@@ -144,6 +144,7 @@ type TicketState struct {
 	LastGranted int64  `json:"last-granted,omitempty"` // epoch seconds; -1: never
 	Attributes  []Pair `json:"attributes,omitempty"`
 
-	// Unconfirmed means that another site may hold the granted ticket. Its resources gain no new node or role.
+	// Unconfirmed means that another site may hold the granted ticket. Its resources stay where they are. The
+	// caller must hold back the starts and promotions that a plan still has for them, such as restarts.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }

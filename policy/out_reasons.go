@@ -63,6 +63,9 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		if len(list) == 0 && a.task == TaskDemote && r.askedRole == unpromoted {
 			list = append(list, Reason{Rule: "target-role", Object: r.name, Text: "target-role is " + r.meta["target-role"], Pos: r.cfg.Pos})
 		}
+		if t := r.ticketAgainstPromotion(); len(list) == 0 && a.task == TaskDemote && t != nil {
+			list = append(list, t.reason())
+		}
 		if len(list) == 0 && a.task == TaskDemote && r.next == unpromoted {
 			list = append(m.whyDrawnAway(r, a.node), whyAnother(r)...)
 		}
@@ -419,7 +422,7 @@ func (m *model) whyNotFenced(n *node) []Reason {
 }
 
 func (m *model) whyBlocked(r *resource) []Reason {
-	var list []Reason
+	list := r.whyFrozen()
 	for _, n := range r.active {
 		if why, ok := r.failures[n.index]; ok {
 			list = append(list, Reason{Rule: "failed", Object: r.id, Text: why, Pos: r.cfg.Pos})

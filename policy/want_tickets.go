@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -121,12 +122,16 @@ func (m *model) useTicket(c *Ticket, t *ticket, r *resource, roleText string) {
 	case !t.held():
 		r.primitives(func(p *resource) { m.withoutTicket(p, u) })
 	case t.unconfirmed && (u.role != promoted || u.policy == "stop"):
-		r.primitives(m.confine)
+		r.primitives(func(p *resource) { m.confine(p, t) })
 	}
 }
 
-// confine bans a primitive from the nodes where it is not active.
-func (m *model) confine(r *resource) {
+// confine bans a primitive from the nodes where it is not active. While a probe may still find it, a ban would stop its dependents.
+func (m *model) confine(r *resource, t *ticket) {
+	if len(r.active) == 0 && !r.top.isClone() && slices.ContainsFunc(m.nodes, func(n *node) bool { return n.online && !r.known.has(n) }) {
+		return
+	}
+	r.placedBy = append(r.placedBy, t.reason())
 	for _, n := range m.nodes {
 		if !r.activeOn(n) {
 			m.apply(r, n, -infinity)
@@ -191,4 +196,15 @@ func (r *resource) ticketAgainstPromotion() *ticket {
 		}
 	})
 	return found
+}
+
+// whyFrozen names the tickets whose loss policy keeps a resource running.
+func (r *resource) whyFrozen() (list []Reason) {
+	for _, u := range r.ticketUses() {
+		if why := u.ticket.reason(); u.policy == "freeze" && !u.ticket.granted {
+			why.Text += ", and loss-policy=freeze leaves the resource running"
+			list = append(list, why)
+		}
+	}
+	return list
 }

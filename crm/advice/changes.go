@@ -134,7 +134,7 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "instances":
 		return Change{Text: "raise clone-node-max of " + r.Object + place(r), do: func(w *imagined) { w.setMeta(r.Object, "clone-node-max", "99") }}
 	case "ticket":
-		return Change{Text: "delete the constraint that needs ticket " + r.Object + " (in a Pacemaker cluster: grant the ticket)", do: func(w *imagined) { w.grant(r.Object) }}
+		return f.changeTicket(r.Object)
 	}
 	return f.changeStopped(r, name)
 }
@@ -173,4 +173,15 @@ func place(r policy.Reason) string {
 func base(name string) string {
 	name, _, _ = strings.Cut(name, ":")
 	return name
+}
+
+// changeTicket gives no command to run for a grant, because only the operator knows whether another site holds the ticket.
+func (f *fixer) changeTicket(name string) Change {
+	grant := func(w *imagined) { w.grant(name) }
+	for _, t := range f.in.Status.Tickets {
+		if t.ID == name && t.Granted && t.Standby {
+			return command(grant, "ticket", "activate", name)
+		}
+	}
+	return Change{Text: "if no other site holds the ticket: crm ticket grant " + name, do: grant}
 }

@@ -7,15 +7,14 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// No command grants a ticket, so the advice begins with what can be done here.
-func TestATicketIsNotToBeGranted(t *testing.T) {
+func TestAdviceToGrantATicketWarnsOfOtherSites(t *testing.T) {
 	in := cluster()
 	in.Config.Constraints = []policy.Constraint{{Ticket: &policy.Ticket{ID: "site", Ticket: "paris", Resource: "web"}}}
 	x, err := policy.Explain(in, "web", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"delete the constraint that needs ticket paris (in a Pacemaker cluster: grant the ticket)"}
+	want := []string{"if no other site holds the ticket: crm ticket grant paris"}
 	if got := Fixes(in, x)["n1"]; !slices.Equal(got, want) {
 		t.Errorf("%q, for\n%s", got, x)
 	}

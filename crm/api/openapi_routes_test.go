@@ -37,6 +37,7 @@ var pathParams = map[string]param{
 	"node":   {kind: "string", text: "The name of a node. Standby, online, maintenance and ready take several, separated by commas, as one change."},
 	"rsc":    {kind: "string", text: "The name of a resource, group or clone."},
 	"server": {kind: "string", text: "The name of a server of that virtual server."},
+	"ticket": {kind: "string", text: "The name of a ticket."},
 	"job":    {kind: "string", text: "The name of a job."},
 	"run":    {kind: "integer", text: "The number of a run."},
 	"agent":  {kind: "string", text: "An agent, such as `vip` or `ocf:heartbeat:IPaddr2`."},
@@ -322,6 +323,13 @@ var routeTexts = map[string]routeText{
 		},
 	},
 
+	"GET /v1/tickets": {id: "listTickets", summary: "List the tickets", answer: []Ticket{}, try: "GET /v1/tickets"},
+	"POST /v1/tickets/{ticket}/{verb}": {
+		id: "changeTicket", summary: "Grant or revoke a ticket, or change its standby", body: TicketRequest{}, answer: Change{}, keyed: true, errors: changeErrorsAnd(NoSuch, Unsafe, Invalid),
+		more:   "All actions except `standby` and `activate` need the role `configure`. After `revoke`, wait until the list shows the ticket as `released`.",
+		params: []param{{name: "verb", kind: "string", text: "The action to perform. `update` sets attributes.", values: []string{"grant", "revoke", "standby", "activate", "update", "delete"}}},
+		try:    `POST /v1/tickets/shop/grant {}`,
+	},
 	"GET /v1/jobs": {id: "listJobs", summary: "List the jobs", answer: []apitypes.Job{}, try: "GET /v1/jobs"},
 	"GET /v1/jobs/{job}": {
 		id: "getJob", summary: "Get a job's latest runs, and what they wait for", answer: apitypes.JobDetails{}, errors: []Kind{NoSuch}, try: "GET /v1/jobs/backup",

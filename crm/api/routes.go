@@ -77,6 +77,8 @@ func (s *Server) table() []route {
 		{"GET /v1/locks", look, s.answer(s.getLocks)},
 		{"POST /v1/locks", operate, s.answer(withBody(s.postLock))},
 		{"POST /v1/locks/{session}/{verb}", operate, s.answer(withBody(s.postClaim))},
+		{"GET /v1/tickets", look, s.answer(bare(s, (*ops.Request).Tickets))},
+		{"POST /v1/tickets/{ticket}/{verb}", operate.withDryRun().by(ticketNeed), s.answer(s.once(withBody(s.postTicket)))},
 		{"GET /v1/jobs", look, s.answer(bare(s, (*ops.Request).Jobs))},
 		{"GET /v1/jobs/{job}", look, s.answer(s.getJob)},
 		{"GET /v1/jobs/{job}/runs/{run}", look, s.answer(s.getRun)},

@@ -244,7 +244,7 @@ var commands = map[string]command{
 	"crm_resource":        {crmResource, true, "Show resources, move them and change their settings."},
 	"crm_simulate":        {crmSimulate, true, "Simulate the actions that a cluster would take."},
 	"crm_standby":         {crmStandby, false, "Show or set whether a node is in standby."},
-	"crm_ticket":          {crmTicket, false, "List tickets. The list is always empty, because this version does not support tickets."},
+	"crm_ticket":          {crmTicket, false, "List, grant and revoke tickets."},
 	"crm_verify":          {crmVerify, false, "Check the configuration of this cluster, or a CIB."},
 	"crmadmin":            {crmadmin, true, "Show whether the daemon of a node is running."},
 	"pacemakerd":          {pacemakerd, true, "Print the Pacemaker version that these commands emulate."},

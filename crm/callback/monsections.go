@@ -114,6 +114,9 @@ func (d display) narrow(all *api.Status) *api.Status {
 	if !d.showsNode("") {
 		shape.Resources = kept(shape.Resources, func(r policy.Resource) bool { return len(activeIn(&st, &r)) > 0 })
 	}
+	if !d.sections["tickets"] {
+		st.Tickets = nil
+	}
 	st.Failures = kept(all.Failures, func(f api.Failure) bool { return d.sections["failures"] && shown(f.Resource, f.Node) })
 	st.Fencing = kept(all.Fencing, func(f api.Fencing) bool { return d.sections["fencing-pending"] && d.showsNode(f.Target) })
 	st.FenceLog = kept(all.FenceLog, func(f api.FenceRecord) bool {

@@ -73,7 +73,7 @@ func (d display) text(v snapshot) string {
 		bans.item(1, "%s\tprevents %s from running on %s", l.ID, l.Resource, l.Node)
 	}
 	var parts []string
-	for _, b := range slices.Concat(blocks, []block{d.attributes(v.Status), d.history(v)}, last, []block{bans}) {
+	for _, b := range slices.Concat(blocks, []block{d.attributes(v.Status), d.history(v)}, last, []block{ticketsBlock(v.Status), bans}) {
 		if len(b.lines) > 0 {
 			parts = append(parts, b.text(!d.options.NoHeaders))
 		}

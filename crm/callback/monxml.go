@@ -37,7 +37,7 @@ func (d display) xml(v snapshot) *element {
 	if d.sections["resources"] {
 		root.add(d.resourcesXML(v.Status))
 	}
-	root.addFilled(d.attributesXML(v.Status), d.historyXML(v), failuresXML(v.Status), fencingsXML(v.Status), d.bansXML(v))
+	root.addFilled(d.attributesXML(v.Status), d.historyXML(v), failuresXML(v.Status), fencingsXML(v.Status), ticketsXML(v.Status), d.bansXML(v))
 	if d.format != "old-xml" {
 		root.add(newElement("status", "code", 0, "message", "OK"))
 	}

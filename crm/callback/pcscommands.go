@@ -109,7 +109,7 @@ func shows(crm ...string) func(*pcsCall, context.Context) error {
 var pcsReplaced = map[string]string{
 	"acl":                  "write acl blocks into the configuration: see 'crm access --help'",
 	"alert":                "'crm configure alert' adds an alert, and 'crm alert test' tests it",
-	"booth":                "this version does not support tickets",
+	"booth":                "booth is not supported: move tickets manually with 'crm ticket'",
 	"client":               "no authentication is needed, because commands connect through this node's local socket",
 	"cluster":              "see 'crm cluster --help'",
 	"cluster auth":         "nodes join with a token: 'crm cluster token'",

@@ -46,7 +46,7 @@ func TestCodesWithoutADaemon(t *testing.T) {
 		{"crm_mon -s", 2, "CLUSTER CRIT: no cluster runs"},
 		{"crm_mon -1 --include=nodez", 64, "there is no section"},
 		{"crm_ticket -L", 102, "no cluster runs"},
-		{"crm_ticket -t a -g", 64, "does not support tickets"},
+		{"crm_ticket -t a -g", 64, "confirm with --force"},
 		{"crm_resource -r a -B -U", 64, "are mutually exclusive"},
 		{"crm_resource -C web", 64, `unexpected argument "web"`},
 		{"crm_resource -W -r a --output-as=xml", 64, "crm -o json"},

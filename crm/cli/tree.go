@@ -48,6 +48,7 @@ func tasks() []task {
 			{"resource", operate.Resource},
 			{"node", operate.Node},
 			{"maintenance", operate.Maintenance},
+			{"ticket", operate.Ticket},
 			{"job", job.Job},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},

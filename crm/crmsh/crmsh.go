@@ -36,7 +36,7 @@ func Commands() []Command {
 		statement("tag", "Tag several objects with a common name", "tag services web db", (*line).tag),
 		statement("fencing_topology", "Define the levels of devices that fence a node", "fencing_topology n1: ipmi-n1 sbd", (*line).topology),
 		statement("rsc_template", "Add a template for resources", "rsc_template vm VirtualDomain op monitor interval=30s", (*line).primitive),
-		statement("rsc_ticket", "Tie a resource to a ticket (not supported in this version)", "rsc_ticket t1 paris: web loss-policy=stop", (*line).ticket),
+		statement("rsc_ticket", "Tie a resource to a ticket", "rsc_ticket t1 paris: web loss-policy=stop", (*line).ticket),
 		{
 			"modgroup", "ID add RESOURCE [before|after RESOURCE] | remove RESOURCE", "Add, reorder or remove a member of a group",
 			"modgroup web add extra before www", (*line).modgroup,

@@ -135,7 +135,8 @@ func (s *jobService) runRunner(ctx context.Context) {
 	}
 	for boot := s.view().Boot; ctx.Err() == nil; {
 		changed := s.machine.entries.wait()
-		s.runs.Sync(s.machine.State().Jobs, boot)
+		st := s.machine.State()
+		s.runs.Sync(st.Jobs, boot, st.UnusableTickets()...)
 		select {
 		case <-changed:
 		case <-ctx.Done():

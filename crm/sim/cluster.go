@@ -44,6 +44,10 @@ func (w *world) form() {
 	if w.opts.Disks {
 		w.after(0, w.rebootFenced)
 	}
+	if w.opts.Tickets {
+		w.operateTicket()
+		w.watchOutages()
+	}
 	w.applyFile()
 	w.settle(Settle)
 	w.log("", "the cluster is formed")
@@ -167,6 +171,9 @@ func (w *world) missing() string {
 		case runs && !wanted:
 			return rsc + " is still running although it was deleted"
 		}
+	}
+	if w.awaitsTicket() {
+		return ticketService + " runs nowhere, or lacks its ticket"
 	}
 	if w.replicated() && !slices.ContainsFunc(w.hosts, (*host).promoted) {
 		return replica + " is promoted nowhere"

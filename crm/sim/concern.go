@@ -76,7 +76,7 @@ func forbidden(n *state.Node, rsc string) bool {
 // which the order was decided.
 func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBegin) {
 	n := before.Nodes[f.Target]
-	if f.Requested != "" || n.Phase != state.PhaseMember || before.Fencing[f.Target] != nil {
+	if f.Requested != "" || n.Phase != state.PhaseMember || before.Fencing[f.Target] != nil || w.fencedForTicket(before, f) {
 		return
 	}
 	h, this := w.host(f.Target), bootOf{f.Target, n.Boot}

@@ -27,7 +27,8 @@
 //   - a wrong clock on one node does not change the time that the cluster uses for its decisions (I39);
 //   - a job runs only with its resources, and only planned stops occur without a fault (I40 to I42);
 //   - a service reads whole sets of files, a broken version stays on one node, and all nodes converge (I43 to
-//     I45).
+//     I45);
+//   - nothing starts or stays active under a ticket that another site may hold (I46 to I48).
 //
 // The same seed always produces the same trace, byte for byte. Components that use goroutines or I/O are
 // replaced by models: the daemon's loops, the executor's queues, the network, the disk and the power switch.

@@ -34,6 +34,9 @@ func (w *world) text() *policy.Config {
 	if w.opts.Files {
 		w.addProxies(c)
 	}
+	if w.opts.Tickets {
+		w.addTicketUsers(c)
+	}
 	if w.file.parts != "" {
 		find(c, "web").Params = params("web", "parts", w.file.parts)
 	}

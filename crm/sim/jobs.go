@@ -17,7 +17,7 @@ func (w *world) jobs() []jobstate.Spec {
 	if !w.opts.Jobs {
 		return nil
 	}
-	return []jobstate.Spec{
+	all := []jobstate.Spec{
 		{Name: "backup", Schedule: "@every 20s", Retries: 1, RetryDelay: 2 * time.Second},
 		{Name: "prune", After: []string{"backup"}, OnLost: "fail"},
 		{Name: "dump", Schedule: "@every 15s", Overlap: "wait", With: []jobstate.Tie{{Name: "web", Score: jobstate.Infinity}}},
@@ -26,6 +26,10 @@ func (w *world) jobs() []jobstate.Spec {
 		{Name: "report", Schedule: "@every 25s", OnLost: "start"},
 		{Name: "queue", Limit: 3, Retries: 2},
 	}
+	if w.opts.Tickets {
+		all = append(all, jobstate.Spec{Name: ticketJob, Schedule: "@every 10s", Ticket: siteTicket})
+	}
+	return all
 }
 
 // attempt is the command of a job, with its file. It outlives the daemon, and not the boot.
@@ -127,7 +131,7 @@ func (d *daemon) runJobs() {
 func (h *host) launch(duty jobstate.Duty) {
 	w, p := h.w, &attempt{Duty: duty}
 	h.processes[duty.Token] = p
-	if duty.Halt != "" {
+	if duty.Halt != "" || slices.Contains(h.daemon.state.UnusableTickets(), duty.Job.Ticket) {
 		p.end = &jobstate.End{Result: jobstate.Interrupted, Why: duty.Halt}
 		return
 	}

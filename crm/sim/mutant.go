@@ -68,6 +68,8 @@ type mutant struct {
 	trustsOwnDisk bool
 	// startsAnywhere starts a daemon on a copy of another machine's disk.
 	startsAnywhere bool
+	// releasesAtOnce reports a ticket as released without waiting for what depends on it.
+	releasesAtOnce bool
 	// noReserve fails every write on a full disk.
 	noReserve bool
 	// awaitsAllStops starts nothing while web is being stopped without quorum.

@@ -39,6 +39,8 @@ type Options struct {
 	Rolls bool
 	// Files adds a clone with managed files, and an operator who rolls out good and bad versions. Then the seed chooses 2 to 5 nodes.
 	Files bool
+	// Tickets adds a ticket, an operator who grants and revokes it, and outages of all nodes. Then the seed chooses 2 to 5 nodes.
+	Tickets bool
 	// FailureTimeout, if set, replaces 3 s, and adds daemons that pause or restart for a moment, and nodes with little room.
 	FailureTimeout time.Duration
 	// Trace gets one line for all that happens.
@@ -85,7 +87,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I45, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I48, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }
@@ -120,6 +122,9 @@ type Stats struct {
 
 	Rollouts        int `json:"rollouts,omitempty"`         // rollouts and rolling restarts
 	StoppedRollouts int `json:"stopped-rollouts,omitempty"` // those that failed or were aborted
+
+	Releases int `json:"releases,omitempty"` // completed revocations and standbys of the ticket
+	Outages  int `json:"outages,omitempty"`  // of all nodes, in runs with a ticket
 }
 
 // Add sums up runs.
@@ -142,6 +147,8 @@ func (s *Stats) Add(o Stats) {
 	s.Turns += o.Turns
 	s.Rollouts += o.Rollouts
 	s.StoppedRollouts += o.StoppedRollouts
+	s.Releases += o.Releases
+	s.Outages += o.Outages
 }
 
 // Result is what came of a run.
@@ -164,6 +171,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		w.inject(f)
 	}
 	w.form()
+	w.tickets.moving = true
 	faults := w.opts.Faults
 	for _, f := range faults {
 		w.after(f.At, func() { w.inject(f) })
@@ -190,6 +198,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		w.run(time.Second)
 		w.countExcuses()
 	}
+	w.tickets.moving = false
 	w.endRollLosses()
 	w.heal()
 	w.endApplications()
@@ -219,7 +228,7 @@ func (o Options) withEveryday(faults []Fault) []Fault {
 
 func newWorld(o Options) *world {
 	rng := rand.New(rand.NewPCG(o.Seed, 1))
-	if (o.Clients || o.Jobs || o.Rolls || o.Files) && !o.Watchdogs {
+	if (o.Clients || o.Jobs || o.Rolls || o.Files || o.Tickets) && !o.Watchdogs {
 		o.Nodes = cmp.Or(o.Nodes, 2+rng.IntN(4))
 	}
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
@@ -232,8 +241,11 @@ func newWorld(o Options) *world {
 		o.Faults = o.withEveryday(drawLate(rand.New(rand.NewPCG(o.Seed, 6)), o.members(), o.Duration, o.storm()))
 		if o.FailureTimeout != 0 {
 			o.Faults = drawHiccups(rand.New(rand.NewPCG(o.Seed, 8)), o.members(), o.Duration, o.Faults)
-		} else if !o.Clients && !o.Jobs && !o.Rolls && !o.Files {
+		} else if !o.Clients && !o.Jobs && !o.Rolls && !o.Files && !o.Tickets {
 			o.Faults = drawPair(rand.New(rand.NewPCG(o.Seed, 9)), o.Nodes, o.Duration, o.Faults)
+		}
+		if o.Tickets {
+			o.Faults = drawOutage(rand.New(rand.NewPCG(o.Seed, 12)), o.Nodes, o.Duration, o.Faults)
 		}
 		if o.SBD {
 			o.Faults = drawLostPaths(rand.New(rand.NewPCG(o.Seed, 10)), o.Duration, o.Faults)

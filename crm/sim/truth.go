@@ -48,6 +48,7 @@ func newTruth() truth {
 // look is I1: what may run once runs once.
 func (t *truth) look(w *world) {
 	w.lookAtRoles()
+	w.lookAtTicket()
 	for _, rsc := range t.single {
 		if rsc == thing(twin) && !w.now.After(t.twice) {
 			continue
@@ -138,6 +139,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	w.checkJobOrders(d, before, next, out.Command)
 	w.rollApplied(before, next, out.Command)
 	w.rolloutApplied(d, before, next, out)
+	w.ticketApplied(d, before, next, out)
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])
 		t.interrupts(w, next.Pending[id])

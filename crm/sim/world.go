@@ -37,6 +37,7 @@ type world struct {
 	jobTruth jobTruth
 	rolls    rollTruth
 	rollouts rolloutTruth
+	tickets  ticketTruth
 
 	machine machine
 	trace   io.Writer // nil: nobody reads it

@@ -71,3 +71,8 @@ func (s *State) TicketNames() []string {
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+// UnusableTickets returns the names of the stored tickets under which nothing may start.
+func (s *State) UnusableTickets() []string {
+	return slices.DeleteFunc(mapkeys.Sorted(s.Tickets), func(name string) bool { return s.Tickets[name].Usable() })
+}

@@ -83,6 +83,8 @@ type Status struct {
 
 	Store *Store `json:"store,omitempty"` // of applications, once it is configured or used
 
+	Tickets []Ticket `json:"tickets,omitempty"`
+
 	Jobs []Job       `json:"jobs,omitempty"`
 	Roll *RollStatus `json:"roll,omitempty"` // while one is not over
 

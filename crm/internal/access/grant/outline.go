@@ -16,7 +16,7 @@ func Outline(st *state.State) *state.State {
 	out := state.New()
 	out.Index, out.Term, out.Clock = st.Index, st.Term, st.Clock
 	out.Settings, out.Attributes, out.Needs, out.Untried = st.Settings, st.Attributes, st.Needs, st.Untried
-	out.Fencing, out.FenceLog = st.Fencing, st.FenceLog
+	out.Fencing, out.FenceLog, out.Tickets = st.Fencing, st.FenceLog, st.Tickets
 	c := *st.Config.Policy
 	c.Resources, c.Templates = withoutValues(c.Resources), withoutValues(c.Templates)
 	out.Config = state.Config{Version: st.Config.Version, Policy: &c, Cluster: st.Config.Cluster, Author: st.Config.Author, At: st.Config.At}

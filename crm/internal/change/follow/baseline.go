@@ -30,6 +30,8 @@ type Baseline struct {
 	brought map[string]bool // resources that the change brings, or brings back
 	move    state.Move      // that it asks for, which may be over before anybody waits
 
+	releases bool // it revokes a ticket, or puts one in standby
+
 	Scope func() map[string]bool // see scopeOf; nil: nothing is known of the change
 }
 
@@ -101,7 +103,7 @@ func (b *Baselines) get(index uint64) *Baseline {
 // Before takes the baseline for a change that is about to be made. foreseen may be nil.
 func Before(b backend.Backend, cmd state.Command, foreseen *Reach, now time.Time) *Baseline {
 	from, w := b.State(), preview.World{Cluster: b.Cluster(), Now: now}
-	base := &Baseline{ready: map[string]bool{}, blocked: map[string]bool{}, move: moveOf(w, from, cmd)}
+	base := &Baseline{ready: map[string]bool{}, blocked: map[string]bool{}, move: moveOf(w, from, cmd), releases: releasesTicket(cmd.SetTicket)}
 	base.Scope = sync.OnceValue(func() map[string]bool { return scopeOf(w, from, cmd, foreseen) }) // for waiting clients
 	d, err := b.Decision(now)
 	if err != nil {

@@ -14,9 +14,13 @@ import (
 
 // held is what the change wanted and can not have: what is blocked for its
 // object, or, when it has none, what was not blocked before.
-func (f *Follower) held(d *decide.Decision) []policy.Blocked {
+func (f *Follower) held(s *state.State, d *decide.Decision) []policy.Blocked {
 	var out []policy.Blocked
-	for _, b := range lookup.Blocked(d) {
+	blocked := lookup.Blocked(d)
+	if f.object == "" || f.ticket() != "" { // the start of a named resource does report a missing ticket
+		blocked = lookup.BlockedUnexpectedly(s, d)
+	}
+	for _, b := range blocked {
 		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] || f.keepsFromEmptying(d, b) {
 			out = append(out, b)
 		}

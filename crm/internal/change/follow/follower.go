@@ -81,6 +81,8 @@ type Follower struct {
 	failed  []apitypes.Ended
 	widened int        // how many of failed the scope accounts for
 	move    state.Move // of the object, if one was seen
+
+	releasing []string // what has yet to stop under the ticket that the change gives up
 }
 
 // isAbout says whether a node is the object of the change, or one of several.
@@ -115,6 +117,7 @@ func (f *Follower) Look(s *state.State, decide func() *decide.Decision, quorum b
 			f.parts = map[string]bool{}
 		}
 		maps.Copy(f.parts, state.Descendants(state.FindResource(s.Config.Policy, f.object)))
+		f.addTicketParts(s)
 	}
 	var events []apitypes.Event
 	for _, e := range slices.Concat(f.ended(s), f.began(s), f.fencing(s)) {
@@ -231,12 +234,14 @@ func (f *Follower) settled(s *state.State, decide func() *decide.Decision, quoru
 	if f.widen(s, d.Ready) || f.ready(s, d) || f.queued(s, d) {
 		return nil
 	}
-	held := slices.Concat(f.held(d), f.unfenced(s, d), f.uncertain(s, d), WentBack(s, d, f.move))
+	held := f.awaitRelease(s, d, slices.Concat(f.held(s, d), f.unfenced(s, d), f.uncertain(s, d), WentBack(s, d, f.move)))
 	switch {
 	case len(f.failed) > 0:
 		return f.final(apitypes.SomeFailed, s, held)
 	case len(held) > 0:
 		return f.final(apitypes.HeldBack, s, held)
+	case len(f.releasing) > 0:
+		return nil
 	}
 	return f.final(apitypes.Done, s, nil)
 }
@@ -263,7 +268,7 @@ func (f *Follower) again() bool {
 func (f *Follower) final(r apitypes.Result, s *state.State, held []policy.Blocked) *apitypes.Final {
 	out := &apitypes.Final{Result: r, Index: s.Index, Failed: f.failed, Blocked: held}
 	if r == apitypes.StillWorking {
-		out.Waiting = append(f.waiting(s), f.older(s)...)
+		out.Waiting = slices.Concat(f.waiting(s), f.older(s), f.releasing)
 	}
 	return out
 }

@@ -152,6 +152,7 @@ const (
 	Release                     // the end of a maintenance
 	Attribute                   // set by a person or a script
 	Fence                       // a node, or confirm that it is off
+	Ticket                      // grant or revoke one, or change its standby
 	WhatIf                      // a plan with imagined events
 
 	SetServer // drain or weigh a server of a virtual server

@@ -78,6 +78,12 @@ func (p *Supposition) event(text string) error {
 		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &stopped}
 	case "resource-start":
 		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &started}
+	case "ticket-grant", "ticket-revoke", "ticket-standby", "ticket-activate":
+		if !slices.Contains(p.State.TicketNames(), object) {
+			return apitypes.Errorf(apitypes.NoSuch, "there is no ticket %.60q: see 'crm ticket list'", object)
+		}
+		cmd.SetTicket, _ = TicketCommand(object, strings.TrimPrefix(what, "ticket-"))
+		return p.apply(cmd)
 	default:
 		return apitypes.Errorf(apitypes.BadRequest, "cannot simulate %q: use one of the events in 'crm plan --help', such as node-fail=NODE", text)
 	}

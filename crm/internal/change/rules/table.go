@@ -21,6 +21,7 @@ var All = []guard.Rule{
 
 	// What would cost a service.
 	MajorityNeeded,
+	TicketLossFences,
 	ShutdownUnclean,
 	ShutdownKeeps,
 	ShutdownBreaksRoll,
@@ -86,6 +87,9 @@ var All = []guard.Rule{
 	ResourcesRemoved,
 	RunGoesOn,
 	JobRenamed,
+	TicketStaysInUse,
+	TicketWithoutEffect,
+	TicketMissing,
 	lbrules.ConnectionsReset,
 	lbrules.DrainLost,
 	lbrules.BalancingDeferred,

@@ -21,7 +21,7 @@ import (
 
 // UnmountsUnmanaged finds a stop that ends an unmanaged resource, or whose start has to wait for one.
 var UnmountsUnmanaged = guard.Rule{
-	Code: "harms-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart | guard.Stop,
+	Code: "harms-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Restart | guard.Stop | guard.Ticket,
 	Meaning: "The change causes an outage that involves an unmanaged resource. If the change unmounts a file system that the unmanaged resource uses, the resource's processes are killed and not restarted. If the change stops a resource that depends on the unmanaged resource, the dependent resource cannot start again until the unmanaged resource has started.",
 	Remedy:  "Let the cluster manage that resource first.",
 	Judge: func(c *guard.Case) {

@@ -24,7 +24,8 @@ func Plan(app *console.App) *cobra.Command {
 and with its reason. With --if, show how the cluster would react to an event:
 node-fail=NODE, node-standby=NODE, node-online=NODE, node-maintenance=NODE,
 link-fail=LINK, link-fail=NODE:LINK, resource-fail=NAME, resource-stop=NAME,
-resource-start=NAME, quorum-lost. Multiple events are treated as simultaneous.
+resource-start=NAME, ticket-grant=NAME, ticket-revoke=NAME, ticket-standby=NAME,
+ticket-activate=NAME, quorum-lost. Multiple events are treated as simultaneous.
 Nothing is executed.
 
 Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do.`,

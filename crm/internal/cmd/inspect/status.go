@@ -19,7 +19,7 @@ var statusWords = map[string]string{
 	"active": "running resources only", "brief": "count resources by agent and node", "ops": "running and upcoming operations",
 	"failcounts": "fail counts of resources", "fencing": "the whole fencing history", "attributes": "attributes of nodes",
 	"noheaders": "omit the headings", "simple": "print one line for monitoring systems, and exit with 0, 1 or 2", "verbose": "the same as full",
-	"quiet": "the same as brief",
+	"quiet": "the same as brief", "tickets": "also show tickets (the default)",
 }
 
 // Status is "crm status".

@@ -34,6 +34,17 @@ func proofLine(st *api.Status) []string {
 	return []string{strings.Join(parts, ", ")}
 }
 
+func ticketLines(st *api.Status) (lines []string) {
+	for _, t := range st.Tickets {
+		line := t.Name + ": " + t.State
+		if len(t.InUse) > 0 {
+			line += ", but " + t.InUse[0]
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
 // statusText is the display that users of crm_mon know, followed by what cannot happen and why, and
 // by the operators' settings.
 func statusText(st *api.Status, v *statusView, color bool) (string, error) {
@@ -56,6 +67,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	s := &sections{out: &b, headers: !v.words["noheaders"]}
 	s.list("Left to Clean Up", cleanupLines(st))
 	s.list("Replication", replicationLines(st))
+	s.list("Tickets", ticketLines(st))
 	s.list("Jobs", jobLines(st))
 	s.list("Rolling Change", rollLines(st))
 	s.list("Wrong Fence Devices", DoubtLines(st))

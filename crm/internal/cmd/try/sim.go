@@ -85,6 +85,7 @@ Nothing outside of this process is touched.`,
 	f.BoolVar(&o.Jobs, "with-jobs", false, "also simulate jobs of every kind (2 to 5 nodes, depending on the seed)")
 	f.BoolVar(&o.Files, "with-files", false, "also simulate rollouts of working and faulty files and parameters (2 to 5 nodes, depending on the seed)")
 	f.BoolVar(&o.Rolls, "with-rolls", false, "also simulate rolling commands and reboots (2 to 5 nodes, depending on the seed)")
+	f.BoolVar(&o.Tickets, "with-tickets", false, "also simulate a ticket and outages of all nodes (2 to 5 nodes, depending on the seed)")
 	f.BoolVar(&trace, "trace", false, "print every simulated event")
 	return cmd
 }
@@ -188,6 +189,9 @@ func simText(s simSummary) string {
 	if s.Stats.Turns > 0 {
 		text += fmt.Sprintf("%d rolling updates completed, %d commands and reboots started\n", s.Stats.Rolls, s.Stats.Turns)
 	}
+	if s.Stats.Releases > 0 {
+		text += fmt.Sprintf("%d releases of the ticket, %d outages of all nodes\n", s.Stats.Releases, s.Stats.Outages)
+	}
 	if s.Stats.Rollouts > 0 {
 		text += fmt.Sprintf("%d rollouts and rolling restarts, of which %d stopped early\n", s.Stats.Rollouts, s.Stats.StoppedRollouts)
 	}
@@ -243,7 +247,8 @@ func simProcess(ctx context.Context, self string, o sim.Options, seeds uint64) (
 	cmd := exec.CommandContext(ctx, self, "sim", "--jobs=1", "-o", "json", "--start", strconv.FormatUint(o.Seed, 10),
 		"--seeds", strconv.FormatUint(seeds, 10), "--nodes", strconv.Itoa(o.Nodes), "--duration", o.Duration.String(), "--watchdogs="+strconv.FormatBool(o.Watchdogs),
 		"--witness="+strconv.FormatBool(o.Witness), "--disks="+strconv.FormatBool(o.Disks), "--clients="+strconv.FormatBool(o.Clients), "--with-jobs="+strconv.FormatBool(o.Jobs),
-		"--sbd="+strconv.FormatBool(o.SBD), "--with-rolls="+strconv.FormatBool(o.Rolls), "--with-files="+strconv.FormatBool(o.Files), "--failure-timeout", o.FailureTimeout.String())
+		"--sbd="+strconv.FormatBool(o.SBD), "--with-rolls="+strconv.FormatBool(o.Rolls), "--with-files="+strconv.FormatBool(o.Files),
+		"--with-tickets="+strconv.FormatBool(o.Tickets), "--failure-timeout", o.FailureTimeout.String())
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still says what it has done
 	cmd.WaitDelay = 5 * time.Second

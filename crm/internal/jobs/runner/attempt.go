@@ -50,6 +50,9 @@ func (r *Runner) attend(token uint64, d *Task) *attempt {
 	a.release = sync.OnceFunc(func() { close(a.released) })
 	if d != nil {
 		a.halt(d.Halt)
+		if d.Order == nil {
+			d = nil
+		}
 	}
 	if r.attempts[token] = a; r.life.Err() == nil {
 		r.work.Go(func() { r.see(a, d) })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -59,18 +60,23 @@ func (r *Runner) Close() {
 // Task is a command that the log has as running in this boot of this node.
 type Task struct {
 	Token uint64
-	Title string // in the list of processes
-	Halt  string // why it has to end
-	Order func() (Order, error)
+	Title string                // in the list of processes
+	Halt  string                // why it has to end
+	Order func() (Order, error) // nil if it may continue, but must not start
 }
 
-// Sync is Carry for the attempts of a book.
-func (r *Runner) Sync(b jobstate.Book, boot uint64) {
+// Sync is Carry for the attempts of a book. An attempt does not start if its ticket has become unusable since it was ordered.
+func (r *Runner) Sync(b jobstate.Book, boot uint64, unusableTickets ...string) {
 	var tasks []Task
 	for _, d := range b.On(r.Node) {
-		if d.Boot == boot {
-			tasks = append(tasks, Task{d.Token, fmt.Sprintf("%s/%d", d.Job.Name, d.Run.ID), d.Halt, func() (Order, error) { return r.orderFor(d) }})
+		if d.Boot != boot {
+			continue
 		}
+		task := Task{Token: d.Token, Title: fmt.Sprintf("%s/%d", d.Job.Name, d.Run.ID), Halt: d.Halt}
+		if !slices.Contains(unusableTickets, d.Job.Ticket) {
+			task.Order = func() (Order, error) { return r.orderFor(d) }
+		}
+		tasks = append(tasks, task)
 	}
 	r.Carry(tasks, unrecorded(b))
 }

@@ -70,7 +70,17 @@ func (n *node) restart() {
 			return "sesame", nil
 		},
 	})
-	n.Sync(n.book, 1)
+	n.Sync(n.book, 1, "revoked")
+}
+
+func TestAnOrderedAttemptDoesNotStartWithoutItsTicket(t *testing.T) {
+	for ticket, want := range map[string]jobstate.Result{"granted": jobstate.OK, "revoked": jobstate.Interrupted} {
+		n := newNode(t, jobstate.Spec{Command: "touch ran", Ticket: ticket})
+		end := <-n.ends
+		if _, err := os.Stat(n.dir + "/ran"); end.Result != want || (err == nil) != (want == jobstate.OK) {
+			t.Errorf("%s: %+v, %v", ticket, end, err)
+		}
+	}
 }
 
 // meet returns when the command has written to its pipe.

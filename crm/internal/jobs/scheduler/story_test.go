@@ -80,6 +80,8 @@ func (c *story) do(words []string, ar *txtar.Archive) {
 		c.apply(state.Command{SetAttribute: &state.SetAttribute{Node: object, Name: rest[0], Value: rest[1]}})
 	case "maintain": // RESOURCE true|false
 		c.apply(state.Command{SetResource: &state.SetResource{Resource: object, Maintenance: &rest[0]}})
+	case "grant", "revoke":
+		c.apply(state.Command{SetTicket: &state.SetTicket{Name: object, Granted: new(verb == "grant"), Shared: new(true)}})
 	case "pass":
 		c.pass(span)
 	case "jump":

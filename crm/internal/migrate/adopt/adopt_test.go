@@ -100,7 +100,8 @@ func TestObstaclesStopItBeforeAnythingIsChanged(t *testing.T) {
 		"reset a node when Pacemaker stops": resource(`<primitive id="disks" class="stonith" type="fence_sbd"/>`),
 		"bundle":                            resource(`<bundle id="box"><docker image="a"/></bundle>`),
 		"remote":                            resource(`<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`),
-		"ticket":                            {"</constraints>", `<rsc_ticket id="t" rsc="web" ticket="site"/></constraints>`},
+		"Holdfast would stop":               {"</constraints>", `<rsc_ticket id="t" rsc="web" ticket="site"/></constraints>`},
+		"managed by booth":                  {"</status>", `<tickets><ticket_state id="site" granted="true" expires="1"/></tickets></status>`},
 		"no-quorum-policy=suicide":          option("no-quorum-policy", "suicide"),
 		"deny is not supported":             append(option("enable-acl", "true"), "</constraints>", `</constraints><acls><acl_role id="r"><acl_permission id="p" kind="deny" xpath="//op"/></acl_role></acls>`),
 		"Pacemaker does not run on n4":      {"</nodes>", `<node id="4" uname="n4"/></nodes>`},
@@ -118,6 +119,14 @@ func TestObstaclesStopItBeforeAnythingIsChanged(t *testing.T) {
 				t.Errorf("with force: %v", err)
 			}
 		})
+	}
+}
+
+func TestAGrantedTicketIsNoObstacle(t *testing.T) {
+	m := newMachine(t, running(t, "</constraints>", `<rsc_ticket id="t" rsc="web" ticket="site"/></constraints>`,
+		"</status>", `<tickets><ticket_state id="site" granted="true"/></tickets></status>`))
+	if _, err := m.Forward(t.Context()); !errors.Is(err, errDeclined) {
+		t.Errorf("the survey did not reach the confirmation: %v", err)
 	}
 }
 

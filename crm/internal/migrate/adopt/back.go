@@ -91,7 +91,7 @@ func (a *Adoption) prepareBack(ctx context.Context, rec *record, out *Result) (*
 		if err != nil {
 			return nil, err
 		}
-		rec = &record{Node: status.Node, Back: true, CIB: string(text), Attributes: transientAttributes(st, status.Node)}
+		rec = &record{Node: status.Node, Back: true, CIB: string(text), Attributes: transientAttributes(st, status.Node), Tickets: st.Tickets}
 	}
 	return rec, a.save(rec)
 }
@@ -233,6 +233,9 @@ func (a *Adoption) restore(ctx context.Context, rec *record) error {
 func (a *Adoption) finishBack(ctx context.Context, rec *record, out *Result) error {
 	now, err := a.rejoin(ctx, rec)
 	if err != nil {
+		return err
+	}
+	if err := a.Pacemaker.setTickets(ctx, rec.Tickets); err != nil {
 		return err
 	}
 	m := now.marker

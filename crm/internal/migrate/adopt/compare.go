@@ -51,7 +51,7 @@ func (t *translation) input(old *snapshot, failed string, now time.Time) policy.
 	for node, scores := range t.scores {
 		st.Nodes[node] = &state.Node{Name: node, Lasting: scores}
 	}
-	in := policy.Input{Now: now, Config: st.Effective(now), Status: &policy.Status{Quorum: true}}
+	in := policy.Input{Now: now, Config: st.Effective(now), Status: &policy.Status{Quorum: true, Tickets: old.Status.Tickets}}
 	for _, node := range in.Config.Nodes {
 		n := old.nodeState(node.Name)
 		n.ID, n.Attributes, n.History = node.ID, slices.Clone(n.Attributes), slices.Clone(n.History)

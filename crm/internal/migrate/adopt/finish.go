@@ -84,6 +84,9 @@ func (a *Adoption) configure(ctx context.Context, st *state.State, m *marker, ol
 		return err
 	}
 	if st.Config.Version == 0 {
+		if err := a.copyTickets(ctx, old.Status.Tickets); err != nil {
+			return err
+		}
 		a.step("committing the configuration as %s", documentName)
 		if err := a.commit(ctx, t); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
@@ -69,6 +70,9 @@ type record struct {
 	// Attributes are this node's until-reboot attributes, and Boot is the boot that they belong to.
 	Attributes map[string]string `json:"attributes,omitempty"`
 	Boot       string            `json:"boot"`
+
+	// Tickets are those that Pacemaker gets on the way back.
+	Tickets map[string]state.Ticket `json:"tickets,omitempty"`
 }
 
 func (a *Adoption) recordPath() string { return filepath.Join(a.Dir, "record.json") }

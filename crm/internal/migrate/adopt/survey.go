@@ -36,6 +36,7 @@ func (s *Survey) surveyConfig(old *snapshot, t *translation, catalog config.Agen
 		s.Remarks = append(s.Remarks, r)
 	}
 	s.surveySelfFencing(old)
+	s.surveyTickets(old)
 	for _, r := range allResources(old.Config) {
 		s.surveyResource(r)
 	}
@@ -93,7 +94,7 @@ func (s *Survey) surveyNames() {
 	}
 }
 
-// surveyText finds what a cluster would refuse to commit, such as bundles, remote nodes and tickets.
+// surveyText finds what a cluster would refuse to commit, such as bundles.
 func (s *Survey) surveyText(t *translation, catalog config.AgentCatalog) {
 	set := config.NewSet(config.Document{Name: documentName, Text: t.Text})
 	d, found := config.Decode(set, config.Options{Agents: catalog, ToRun: true, Force: true, NoLints: true})

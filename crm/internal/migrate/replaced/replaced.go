@@ -23,9 +23,9 @@ func Words() map[string]string {
 		"crm cluster crash_test":          "use crm fence test NODE, or simulate failures in a lab: crm lab",
 		"crm cluster disable":             "on each node: systemctl disable holdfast",
 		"crm cluster enable":              "on each node: systemctl enable holdfast",
-		"crm cluster geo_init":            "this version does not support tickets: run a separate cluster at each site",
-		"crm cluster geo_init_arbitrator": "this version does not support tickets: run a separate cluster at each site",
-		"crm cluster geo_join":            "this version does not support tickets: run a separate cluster at each site",
+		"crm cluster geo_init":            "booth is not supported: move tickets manually with 'crm ticket'",
+		"crm cluster geo_init_arbitrator": "booth is not supported: move tickets manually with 'crm ticket'",
+		"crm cluster geo_join":            "booth is not supported: move tickets manually with 'crm ticket'",
 		"crm cluster health":              "crm doctor",
 		"crm cluster rename":              "a cluster cannot be renamed; create a new cluster and use crm cluster backup and crm cluster restore",
 		"crm cluster restart":             "on each node in turn: systemctl restart holdfast",
@@ -157,7 +157,6 @@ func Arguments() map[string]map[string]string {
 		"crm status": {
 			`xml|html`:      "for machine-readable output: crm status -o json",
 			`timing|detail`: "use 'crm status full' for details, and 'crm history' for the times of operations",
-			`tickets`:       "this version has no tickets",
 		},
 	}
 }

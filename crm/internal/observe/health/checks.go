@@ -26,6 +26,7 @@ var checks = []func(*builder){
 	(*builder).unservedAddresses,
 	(*builder).objections,
 	(*builder).strays,
+	(*builder).tickets,
 	(*builder).blockedActions,
 	(*builder).failedOperations,
 	(*builder).maintenance,

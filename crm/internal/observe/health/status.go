@@ -44,11 +44,12 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 			NoMajority:  strings.EqualFold(state.Option(b.config, "no-quorum-policy"), "ignore"),
 		},
 		Shape: Shape(b.config), Problems: slices.Concat(plan.Problems, policy.OrderLoops(c.Policy)),
-		Placement: plan.Current, Blocked: lookup.Blocked(b.decision), Spared: b.decision.Spared,
+		Placement: plan.Current, Blocked: lookup.BlockedUnexpectedly(b.state, b.decision), Spared: b.decision.Spared,
 	}
 	b.describe()
 	b.describeStore(node)
 	b.listDatabases(node)
+	b.out.Tickets = Tickets(b.state, b.decision)
 	b.out.Jobs = jobview.List(b.state, now)
 	if b.state.ServiceRoll.Open() {
 		b.out.Roll = rollview.OfServices(b.state, now)

@@ -110,7 +110,7 @@ var commands = map[string]func(*call) error{
 	"alert delete":        (*call).deleteObjects,
 	"alert recipient add": (*call).recipient,
 	"acl":                 leftOut("write acl blocks instead: see 'crm access --help'"),
-	"booth":               leftOut("this version does not support tickets"),
+	"booth":               leftOut("booth is not supported: move tickets manually with 'crm ticket'"),
 }
 
 // passive matches the commands that leave the configuration as it is.
