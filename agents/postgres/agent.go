@@ -30,6 +30,8 @@ type Config struct {
 type Agent struct {
 	cfg   Config
 	holds replicated.Holds[hold]
+
+	upstream func(resource string) Upstream
 }
 
 // hold is the agent's memory of one resource. All of it can be rebuilt after a restart.
@@ -37,6 +39,9 @@ type hold struct {
 	mu   sync.Mutex      // serializes commands to the server
 	jobs replicated.Jobs // what goes on in the background
 	view view
+
+	source   sourceCache // at a standby site
+	progress lastProgress
 
 	password sync.Mutex // held while the password file is written
 
@@ -53,7 +58,7 @@ func New(cfg Config) *Agent {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	return &Agent{cfg: cfg}
+	return &Agent{cfg: cfg, upstream: func(string) Upstream { return Upstream{} }}
 }
 
 // Join gives the agent its cluster, before the first operation.

@@ -22,6 +22,9 @@ func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (
 	if !rec.allows(op.Node) {
 		return "", nil
 	}
+	if rec.Handover != nil {
+		return a.lacksHandover(ctx, op, c, rec)
+	}
 	role, had, remedy := "the primary", rec.Data, "Only "+replicated.IfRestored(op.s.recordName())
 	if rec.Primary != op.Node {
 		role, had, remedy = "a replica", rec.Folders[op.Node], "Start the server on "+rec.Primary+". "+remedy
@@ -69,6 +72,9 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 	rec, err := a.record(op.s)
 	if err != nil || rec.Primary == op.Node {
 		return "", err
+	}
+	if rec.standby {
+		return fmt.Sprintf("this server accepts writes, but the cluster is a standby of %s: these writes will be discarded", rec.Primary), nil
 	}
 	n, _, err := a.primary(ctx, op, rec)
 	switch {

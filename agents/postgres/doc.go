@@ -42,6 +42,11 @@
 //
 // Until the first primary is chosen, no server reads the WAL archive, so a restored backup stays as it was.
 //
+// # A standby site
+//
+// With an [Upstream], no instance is promoted, and all of them follow the primary of another cluster
+// asynchronously. A [Handover] says which of them may be promoted when the sites exchange their roles.
+//
 // The agent relies on these sections of the PostgreSQL documentation, versions 13 to 18: "High Availability,
 // Load Balancing, and Replication", "Streaming Replication Protocol", pg_rewind, pg_basebackup,
 // pg_controldata.

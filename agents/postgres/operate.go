@@ -74,6 +74,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 // stop ends the server and any job on its data.
 func (a *Agent) stop(ctx context.Context, op operation) error {
 	op.hold.jobs.Drop()
+	defer op.hold.progress.Store(nil)
 	remark := a.shutDown(ctx, op, op.Timeout*3/4)
 	if replicated.Refused(remark) {
 		return remark

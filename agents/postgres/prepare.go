@@ -119,6 +119,9 @@ func (a *Agent) leader(op operation) string {
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
 		return ""
 	}
+	if rec.standby {
+		return a.upstreamLeader(op)
+	}
 	n, ok := a.node(rec.Primary)
 	if !ok {
 		return ""
@@ -191,9 +194,13 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 
 // primary asks the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, p peer, err error) {
+	if rec.standby {
+		from := a.findSource(ctx, op)
+		return from.Node, from.peer, from.err
+	}
 	n, known := a.node(rec.Primary)
 	switch {
-	case rec.Primary == "" || rec.Primary == op.Node:
+	case rec.Primary == "" || rec.Primary == op.Node || rec.Handover != nil:
 		return n, p, errors.New("there is no primary yet")
 	case !known:
 		return n, p, fmt.Errorf("the primary was on %s, which is not a cluster member", rec.Primary)
@@ -235,6 +242,10 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 // there is no primary.
 func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c control) (done bool, err error) {
 	n, p, err := a.primary(ctx, op, rec)
+	if err != nil && (rec.standby || rec.Handover != nil) { // the other site may be gone, and a takeover needs a running server
+		op.hold.view.found()
+		return true, nil
+	}
 	if err != nil {
 		j.Now(true, "the server is waiting for a new primary to be promoted (%v)", err) // which may be promoted only when this start has ended
 		return false, nil
@@ -331,7 +342,12 @@ func (c session) forked(ctx context.Context, latest, from uint64) (position, err
 	if err != nil {
 		return 0, err
 	}
-	for line := range strings.Lines(row[1]) {
+	return forkIn(row[1], from)
+}
+
+// forkIn is the position at which a timeline ends in a history file, or 0.
+func forkIn(history string, from uint64) (position, error) {
+	for line := range strings.Lines(history) {
 		fields := strings.Fields(line)
 		if len(fields) >= 2 && fields[0] == strconv.FormatUint(from, 10) {
 			return parsePosition(fields[1])

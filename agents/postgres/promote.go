@@ -146,6 +146,9 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 	if err != nil {
 		return err
 	}
+	if rec.standby {
+		return fmt.Errorf("this cluster is a standby of %s: use 'crm site switchover'", rec.Primary)
+	}
 	if rec.Primary != "" && !rec.allows(op.Node) {
 		_ = a.instance(op).Score(ctx, "")
 		return fmt.Errorf("this replica may lack transactions committed on %s; %s", rec.Primary, others(rec))

@@ -26,10 +26,15 @@ type Record struct {
 	Data     string   `json:"data,omitempty"` // the primary's data folder, see identity
 
 	Folders map[string]string `json:"folders,omitempty"` // the data folders of the nodes in May
+
+	Handover *Handover `json:"handover,omitempty"` // set if Primary is another site, which this one succeeds
+	standby  bool      // Primary is another site, which this one follows
 }
 
 // allows says whether a node may become primary.
-func (r Record) allows(node string) bool { return r.Primary == node || slices.Contains(r.May, node) }
+func (r Record) allows(node string) bool {
+	return r.Primary == node || slices.Contains(r.May, node) || r.Handover != nil
+}
 
 // admit adds a replica to those that may become primary.
 func (r *Record) admit(one replica) {
@@ -53,6 +58,9 @@ func (r Record) admitsAs(other Record) bool {
 
 // record is the last one of the database.
 func (a *Agent) record(s settings) (Record, error) {
+	if up := a.upstream(s.name); up.Site != "" {
+		return Record{Primary: "site " + up.Site, standby: true}, nil
+	}
 	name := s.name
 	if system := a.holds.Of(name).system.Load(); system != nil {
 		name = cmp.Or(a.cfg.Cluster.Attribute("", lastName(*system)), name)

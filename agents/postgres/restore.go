@@ -122,14 +122,19 @@ func historyOnly(command string, own, used uint64) string {
 		own, used, cmp.Or(command, "false"))
 }
 
-// promoteRestored promotes restored data as the first primary, to a timeline that was never used. It does nothing,
-// and says so, where a plain promotion does the same.
+// promoteRestored promotes restored data, or the data of a site that takes over, to a timeline that was never used.
+// It does nothing, and says so, where a plain promotion does the same.
 func (a *Agent) promoteRestored(ctx context.Context, op operation, c session, system string) (done bool, err error) {
-	if rec, err := a.record(op.s); err != nil || rec.Primary != "" || !op.s.has(restoredFile) {
+	rec, err := a.record(op.s)
+	takeover := rec.Handover != nil && rec.Handover.Skip > 0
+	if err != nil || !takeover && (rec.Primary != "" || !op.s.has(restoredFile)) {
 		return false, err
 	}
 	own, err := c.timeline(ctx)
 	command, used := op.s.setting("restore_command"), a.usedTimeline(system)
+	if takeover {
+		used = max(used, own) + rec.Handover.Skip
+	}
 	if err != nil || command == "" && used <= own {
 		return false, err
 	}
@@ -150,7 +155,7 @@ func (a *Agent) promoteRestored(ctx context.Context, op operation, c session, sy
 		return true, err
 	}
 	now, err := c.timeline(ctx)
-	if err := errors.Join(err, op.s.fillHistory(own, now)); err != nil {
+	if err := errors.Join(err, op.s.fillHistory(cmp.Or(rec.Timeline, own), now)); err != nil {
 		return true, err
 	}
 	return true, a.restartAsPrimary(ctx, op)

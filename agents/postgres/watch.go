@@ -17,6 +17,9 @@ import (
 // beatEvery is how often a watch looks after its server.
 const beatEvery = 250 * time.Millisecond
 
+// quietLimit is how long a replica may receive nothing before the watch looks for the cause.
+const quietLimit = 3 * time.Second
+
 // Watch looks after the server between operations.
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	s, problems := read(req.Params)
@@ -252,15 +255,20 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		return v, err
 	}
 	lags := map[string]Lag{}
+	progress := Progress{System: v.system, Timeline: v.timeline, Received: uint64(v.end), Replayed: uint64(v.end), Primary: true}
 	for _, row := range rows {
-		if _, member := a.node(row[0]); !member || row[0] == op.Node { // a copy under way, or an archive
+		lag, known := parseLag(row[5], row[6])
+		if known && strings.HasPrefix(row[0], remotePrefix) && (progress.StandbyLag == nil || lag.Bytes < progress.StandbyLag.Bytes) {
+			progress.StandbyLag = &lag
+		}
+		if _, member := a.node(row[0]); !member || row[0] == op.Node { // a copy under way, an archive, or a standby site
 			continue
 		}
 		flushed, err := parsePosition(row[2])
 		if err != nil {
 			return v, err
 		}
-		if lag, known := parseLag(row[5], row[6]); known {
+		if known {
 			lags[row[0]] = lag
 		}
 		v.connected = v.connected || row[0] == v.waits && row[1] == "streaming"
@@ -273,6 +281,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		})
 	}
 	op.hold.view.lags.Note(lags, now)
+	op.hold.progress.note(progress)
 	passOverHindered(v.replicas)
 	passOverUnwanted(v.replicas)
 	return v, nil
@@ -301,27 +310,39 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err != nil {
 		return err
 	}
-	receiver := ""
+	receiver, timeline := "", uint64(0)
 	if len(rows) > 0 {
 		receiver = rows[0][1]
 		if lag, err := strconv.ParseUint(rows[0][0], 10, 64); err == nil {
 			op.hold.view.behind(lag, time.Now())
 		}
-		if rows[0][2] == strconv.FormatUint(rec.Timeline, 10) { // diverged data never reaches the primary's timeline
+		if timeline, _ = strconv.ParseUint(rows[0][2], 10, 32); timeline != 0 && timeline == rec.Timeline { // diverged data never reaches the primary's timeline
 			markMember(op, rec.System)
 		}
 	}
 	silence, follows := op.hold.view.silent(receiver, time.Now())
+	if p, err := c.progress(ctx); err == nil {
+		p.Streaming = follows
+		op.hold.progress.note(p)
+	}
+	if !follows {
+		timeline = 0
+	}
+	if !rec.standby {
+		op.hold.source.last.Store(nil)
+	} else if found, err := a.watchUpstream(ctx, op, timeline, silence); !found || err != nil {
+		return err
+	}
 	if err := op.hold.view.link.Tell(ctx, a.instance(op), rec.Primary, follows, time.Now()); err != nil {
 		return err
 	}
-	if silence < 3*time.Second || op.hold.view.lost() {
+	if silence < quietLimit || op.hold.view.lost() {
 		return nil
 	}
 	if noRoom(op.s.data) != "" { // it can not even fetch a timeline's history, so its silence says nothing of the data
 		return nil
 	}
-	if conflict.pid != "" && len(rec.May) == 0 {
+	if conflict.pid != "" && len(rec.May) == 0 && !rec.standby {
 		if _, _, err := a.primary(ctx, op, rec); err == nil {
 			c.resolve(ctx, op, conflict, "the primary has no other replica")
 		}
@@ -396,7 +417,13 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 			return fmt.Sprintf("the data has diverged from that of %s: the local WAL ends at %s, but the primary's timeline forked at %s", n.Name, end, fork), false
 		}
 	}
-	if text := conn.refuses(ctx, end, p.timeline); text != "" {
+	if rec.standby && timeline > p.timeline {
+		return fmt.Sprintf("the data has diverged from that of %s: the local timeline is %d, but the primary's is %d", n.Name, timeline, p.timeline), false
+	}
+	if !rec.standby { // after a broken link, a standby site may still need WAL of an earlier timeline
+		timeline = p.timeline
+	}
+	if text := conn.refuses(ctx, end, timeline); text != "" {
 		return fmt.Sprintf("%s no longer has the WAL that this replica lacks (%s)", n.Name, text), true
 	}
 	return "", false

@@ -1,0 +1,90 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+	"time"
+)
+
+// When a standby site becomes the primary site, the cluster replaces the [Record] with one that has a Handover.
+// The first primary then writes an ordinary record.
+
+// Handover states what a replica needs to become the first primary of its site.
+type Handover struct {
+	// Reach is the WAL position that it must have on the record's timeline.
+	Reach uint64 `json:"reach"`
+	// Skip is the number of timelines to leave unused. The other site may have begun timelines that never arrived
+	// here, and neither pg_rewind nor a replica can tell two timelines with the same number apart.
+	Skip uint64 `json:"skip,omitempty"`
+}
+
+// lacksHandover says why a replica does not satisfy the record's handover, or is "".
+func (a *Agent) lacksHandover(ctx context.Context, op operation, c session, rec Record) (string, error) {
+	p, err := c.progress(ctx)
+	if err != nil {
+		return "", err
+	}
+	has, needs := position(p.Received), position(rec.Handover.Reach)
+	if p.Timeline != rec.Timeline { // an interrupted promotion has begun a new timeline
+		history, _ := os.ReadFile(filepath.Join(op.s.data, "pg_wal", fmt.Sprintf("%08X.history", p.Timeline))) // timeline 1 has none
+		if has, err = forkIn(string(history), rec.Timeline); err != nil {
+			return "", err
+		}
+	}
+	if p.System != rec.System || has < needs {
+		return fmt.Sprintf("the data on %s lacks the WAL of %s up to %s on timeline %d", op.Node, rec.Primary, needs, rec.Timeline), nil
+	}
+	return "", nil
+}
+
+// Progress is how far a server's WAL is.
+type Progress struct {
+	System     string
+	Timeline   uint64
+	Received   uint64    // on a primary: flushed
+	Replayed   uint64    // on a primary: flushed
+	LastCommit time.Time // of the last replayed transaction, by the primary's clock; zero if unknown
+	Primary    bool
+	Streaming  bool
+	StandbyLag *Lag // on a primary: that of the most advanced replica at the standby site, if one is connected
+
+	at time.Time
+}
+
+// lastProgress is what the watch saw last.
+type lastProgress struct{ atomic.Pointer[Progress] }
+
+func (l *lastProgress) note(p Progress) {
+	p.at = time.Now()
+	l.Store(&p)
+}
+
+// Progress returns a recent observation of this node's server. It does not block.
+func (a *Agent) Progress(resource string) (p Progress, known bool) {
+	if last := a.holds.Of(resource).progress.Load(); last != nil && time.Since(last.at) < 5*time.Second {
+		return *last, true
+	}
+	return p, false
+}
+
+// progress queries a replica.
+func (c session) progress(ctx context.Context) (p Progress, err error) {
+	row, err := c.row(ctx, 4, "SELECT (SELECT system_identifier FROM pg_control_system()), "+ownEnd+" - '0/0'::pg_lsn, "+
+		"coalesce(pg_last_wal_replay_lsn() - '0/0'::pg_lsn, 0), extract(epoch FROM pg_last_xact_replay_timestamp())::bigint")
+	if err != nil {
+		return p, err
+	}
+	if _, err := fmt.Sscan(row[1]+" "+row[2], &p.Received, &p.Replayed); err != nil {
+		return p, err
+	}
+	if seconds, err := strconv.ParseInt(row[3], 10, 64); err == nil {
+		p.LastCommit = time.Unix(seconds, 0).UTC()
+	}
+	p.System = row[0]
+	p.Timeline, err = c.timeline(ctx)
+	return p, err
+}

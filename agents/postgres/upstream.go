@@ -1,0 +1,120 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A standby site is a cluster without a primary. Each of its replicas streams from the primary of another cluster,
+// which it finds by asking that cluster's servers. Replication therefore does not depend on the other cluster's API.
+//
+// Invariant: a replica at a standby site has no promotion score and refuses a promotion, whatever record is stored.
+
+// Upstream is the site that a database follows. The zero value means that the primary belongs in this cluster.
+type Upstream struct {
+	Site  string
+	Hosts []string
+}
+
+// FollowSites tells the agent how to look up a resource's upstream. Call it before the first operation.
+func (a *Agent) FollowSites(upstream func(resource string) Upstream) { a.upstream = upstream }
+
+// remotePrefix begins the application name of a replica at a standby site. A node name has no spaces, so the primary
+// never waits for such a replica or admits it to the record, even if both sites use the same node names.
+const remotePrefix = "standby site "
+
+// searchLimit is how long a server at the other site has to answer.
+const searchLimit = 2 * time.Second
+
+// source is the result of a search for the other site's primary. If there is none, err says why, and Node is the most
+// advanced replica, if any: a demoted primary may still have WAL that this site needs.
+type source struct {
+	Node
+	peer peer
+	err  error
+}
+
+// sourceCache keeps the last search, so that a watch never waits for the other site.
+type sourceCache struct {
+	searching sync.Mutex
+	last      atomic.Pointer[source]
+}
+
+func (c *sourceCache) get() source {
+	return *cmp.Or(c.last.Load(), &source{err: errors.New("the other site has not answered yet")})
+}
+
+// findSource asks all servers of the other site at once, and returns when a primary answers.
+func (a *Agent) findSource(ctx context.Context, op operation) source {
+	ctx, cancel := context.WithTimeout(ctx, searchLimit)
+	defer cancel()
+	up, port := a.upstream(op.s.name), a.port(op.s)
+	answers := make(chan source, len(up.Hosts))
+	for _, host := range up.Hosts {
+		go func() {
+			p, err := op.s.ask(ctx, host, port)
+			answers <- source{Node{Name: host + " at site " + up.Site, Address: host}, p, err}
+		}()
+	}
+	best := source{err: fmt.Errorf("no primary answers at site %s", up.Site)}
+	for range up.Hosts {
+		switch s := <-answers; {
+		case answered(s.err):
+			best.err = primaryError{s.Name, s.err}
+		case s.err != nil:
+		case !s.peer.replica:
+			return s
+		case cmp.Or(cmp.Compare(s.peer.timeline, best.peer.timeline), cmp.Compare(s.peer.end, best.peer.end)) > 0:
+			best.Node, best.peer = s.Node, s.peer
+		}
+	}
+	return best
+}
+
+// refreshSource starts a search in the background, unless one is running.
+func (a *Agent) refreshSource(ctx context.Context, op operation) {
+	cache := &op.hold.source
+	if !cache.searching.TryLock() {
+		return
+	}
+	go func() {
+		defer cache.searching.Unlock()
+		found := a.findSource(context.WithoutCancel(ctx), op)
+		if old := cache.get(); found.err == nil && (old.err != nil || old.Node != found.Node) {
+			op.hold.view.launched() // the silence so far says nothing about the data
+		}
+		cache.last.Store(&found)
+	}()
+}
+
+// upstreamLeader is the connection string of the server to follow at the other site, or "".
+func (a *Agent) upstreamLeader(op operation) string {
+	from := op.hold.source.get()
+	if from.Address == "" {
+		return ""
+	}
+	return op.s.following(remotePrefix+op.Node, from.Address, a.port(op.s))
+}
+
+// watchUpstream keeps the source of a replica current. timeline is the one on which it streams, or 0. found reports
+// whether the other site has a primary.
+func (a *Agent) watchUpstream(ctx context.Context, op operation, timeline uint64, silence time.Duration) (found bool, err error) {
+	from := op.hold.source.get()
+	if from.err == nil && timeline == from.peer.timeline {
+		markMember(op, from.peer.system)
+		return true, a.instance(op).NotDetached(ctx)
+	}
+	a.refreshSource(ctx, op)
+	if silence < quietLimit {
+		return from.err == nil, nil
+	}
+	if from.err != nil {
+		op.hold.view.alone.Is(from.err.Error())
+	}
+	return from.err == nil, a.instance(op).Flag(ctx, "detached", true)
+}
