@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -87,4 +88,23 @@ func (c session) progress(ctx context.Context) (p Progress, err error) {
 	p.System = row[0]
 	p.Timeline, err = c.timeline(ctx)
 	return p, err
+}
+
+// RecordAttribute is the name of the cluster attribute that holds a resource's record.
+func RecordAttribute(resource string) string { return settings{name: resource}.recordName() }
+
+// Attributes returns the cluster attributes that make r the record of a resource.
+func (r Record) Attributes(resource string) map[string]string {
+	text, _ := json.Marshal(r) // only strings and numbers
+	return map[string]string{RecordAttribute(resource): string(text), lastName(r.System): resource}
+}
+
+// Demoted reads a resource's record from the cluster attributes. end is the position of the shutdown checkpoint if the
+// last primary was demoted in order, and otherwise 0.
+func Demoted(attributes map[string]string, resource string) (r Record, end uint64) {
+	if json.Unmarshal([]byte(attributes[RecordAttribute(resource)]), &r) != nil {
+		return Record{}, 0
+	}
+	at, _ := parsePosition(r.End) // 0 on error
+	return r, uint64(at)
 }

@@ -195,7 +195,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 // primary asks the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, p peer, err error) {
 	if rec.standby {
-		from := a.findSource(ctx, op)
+		from := a.findSource(ctx, op, a.upstream(op.s.name))
 		return from.Node, from.peer, from.err
 	}
 	n, known := a.node(rec.Primary)

@@ -50,10 +50,10 @@ func (c *sourceCache) get() source {
 }
 
 // findSource asks all servers of the other site at once, and returns when a primary answers.
-func (a *Agent) findSource(ctx context.Context, op operation) source {
+func (a *Agent) findSource(ctx context.Context, op operation, up Upstream) source {
 	ctx, cancel := context.WithTimeout(ctx, searchLimit)
 	defer cancel()
-	up, port := a.upstream(op.s.name), a.port(op.s)
+	port := a.port(op.s)
 	answers := make(chan source, len(up.Hosts))
 	for _, host := range up.Hosts {
 		go func() {
@@ -76,6 +76,17 @@ func (a *Agent) findSource(ctx context.Context, op operation) source {
 	return best
 }
 
+// PrimaryAmong returns a host on which a resource's database accepts writes. It is "" if none answers, or if the
+// resource has not run on this node.
+func (a *Agent) PrimaryAmong(ctx context.Context, resource string, hosts []string) string {
+	if s := a.holds.Of(resource).latest.Load(); s != nil {
+		if from := a.findSource(ctx, operation{s: *s}, Upstream{Hosts: hosts}); from.err == nil {
+			return from.Address
+		}
+	}
+	return ""
+}
+
 // refreshSource starts a search in the background, unless one is running.
 func (a *Agent) refreshSource(ctx context.Context, op operation) {
 	cache := &op.hold.source
@@ -84,7 +95,7 @@ func (a *Agent) refreshSource(ctx context.Context, op operation) {
 	}
 	go func() {
 		defer cache.searching.Unlock()
-		found := a.findSource(context.WithoutCancel(ctx), op)
+		found := a.findSource(context.WithoutCancel(ctx), op, a.upstream(op.s.name))
 		if old := cache.get(); found.err == nil && (old.err != nil || old.Node != found.Node) {
 			op.hold.view.launched() // the silence so far says nothing about the data
 		}

@@ -193,6 +193,29 @@ var routeTexts = map[string]routeText{
 		id: "getDirected", summary: "Get the servers of a virtual server that runs on this node", answer: balance.Status{},
 		params: []param{{name: "index", kind: "integer", text: "Answer only when this entry of the log has taken effect."}},
 	},
+	"GET /v1/site": {
+		id: "getSites", summary: "Get the roles of both sites and the progress of their databases", answer: apitypes.Sites{}, errors: []Kind{NotApplicable, NoQuorum},
+	},
+	"GET /v1/site/cached": {
+		id: "getCachedSites", summary: "Get this node's latest observation of both sites", answer: apitypes.Sites{}, errors: []Kind{NotApplicable, Unavailable},
+	},
+	"GET /v1/site/servers": {
+		id: "getSiteServers", summary: "Get the WAL positions of the servers on this node", answer: apitypes.SiteServers{}, errors: []Kind{NotApplicable},
+	},
+	"POST /v1/site/report": {
+		id: "askSite", summary: "Get this site's report for the other site", body: apitypes.SiteQuestion{}, answer: apitypes.SiteReport{}, errors: []Kind{NotApplicable, NoQuorum},
+		try: "POST /v1/site/report {}",
+	},
+	"POST /v1/site/switchover": {
+		id: "switchSites", summary: "Begin a switchover to the standby site", body: apitypes.SwitchoverRequest{}, answer: apitypes.SiteChange{}, errors: changeErrorsAnd(Unsafe, NoSuch),
+		more: "The switchover is complete when `GET /v1/site` reports the new primary site as `serving`.",
+		try:  "POST /v1/site/switchover?dry-run=1 {}",
+	},
+	"POST /v1/site/takeover": {
+		id: "takeOverSite", summary: "Make this site the primary site", body: apitypes.TakeoverRequest{}, answer: apitypes.SiteChange{}, errors: changeErrorsAnd(Unsafe),
+		more: "Make a dry run first, then verify that the other site is off, and send the dry run's `revision`.",
+		try:  `POST /v1/site/takeover?dry-run=1 {"revision":0}`,
+	},
 	"GET /v1/databases/{rsc}/lags": {
 		id: "getLags", summary: "Get the lags of the replicas that follow a primary on this node", more: "The status of any node has them too.",
 		answer: apitypes.Lags{}, errors: []Kind{NoSuch},

@@ -25,6 +25,7 @@ var blocks = [][2]string{
 	{`file "PATH" { }`, "a file that the cluster maintains on the nodes, from inline content or a source file; see crm file"},
 	{`attachment "SOURCE" { }`, "the content of a source file, which crm apply appends to the document"},
 	{`secret "NAME" { }`, "a secret that the cluster generates; see crm secret"},
+	{`site "NAME" { }`, "the other one of two sites: its nodes, the shared ticket and a client certificate; see crm site"},
 	{`fleet { }`, "the users who are allowed to run commands on the nodes; see crm run"},
 	{`coordination { }`, "the key-value store for applications: listen addresses for etcd and ZooKeeper clients, quotas, and access to keys"},
 	{`variable "NAME" { }, locals { }`, "named values: var.NAME, local.NAME"},

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/remote"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/rolling"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/site"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
 )
 
@@ -49,6 +50,7 @@ func tasks() []task {
 			{"node", operate.Node},
 			{"maintenance", operate.Maintenance},
 			{"ticket", operate.Ticket},
+			{"site", site.Site},
 			{"job", job.Job},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},

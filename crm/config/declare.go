@@ -47,7 +47,7 @@ var shapes = map[string][]string{
 	"location": {"NAME"}, "colocation": {"NAME"}, "order": {"NAME"}, "spread": {"NAME"}, "ticket": {"NAME"},
 	"tag": {"NAME"}, "alert": {"script|mail|webhook|otlp", "NAME"},
 	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"}, "coordination": {}, "job": {"NAME"},
-	"file": {"PATH"}, "attachment": {"SOURCE"}, "secret": {"NAME"}, "fleet": {},
+	"file": {"PATH"}, "attachment": {"SOURCE"}, "secret": {"NAME"}, "fleet": {}, "site": {"NAME"},
 }
 
 // BlockTypes lists the kinds of blocks that a document can have.
@@ -84,7 +84,7 @@ func (d *decoder) declareBlock(b *block) {
 // declareInstance enters the names of one object; false when it has none.
 func (d *decoder) declareInstance(in instance) bool {
 	switch in.Type {
-	case "cluster", "options", "defaults", "coordination", "attachment", "secret", "fleet":
+	case "cluster", "options", "defaults", "coordination", "attachment", "secret", "fleet", "site":
 		return true
 	case "file":
 		if strings.HasPrefix(in.name, "/") { // a path is no name

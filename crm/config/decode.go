@@ -137,7 +137,7 @@ var readers = map[string]func(*decoder, instance){
 	"location": (*decoder).location, "colocation": (*decoder).colocation, "order": (*decoder).order, "spread": (*decoder).spread,
 	"ticket": (*decoder).ticket, "tag": (*decoder).tag, "alert": (*decoder).alert, "acl_role": (*decoder).aclRole,
 	"acl_user": (*decoder).aclSubject, "acl_group": (*decoder).aclSubject, "coordination": (*decoder).coordination,
-	"job": (*decoder).job, "file": (*decoder).file, "secret": (*decoder).secretBlock, "fleet": (*decoder).fleet,
+	"job": (*decoder).job, "file": (*decoder).file, "secret": (*decoder).secretBlock, "fleet": (*decoder).fleet, "site": (*decoder).site,
 	"attachment": func(d *decoder, in instance) { d.attachment(in.block) },
 }
 

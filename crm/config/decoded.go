@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	fleet "github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -56,6 +57,9 @@ type Cluster struct {
 
 	Fleet    fleet.Fleet `json:"fleet,omitzero"`
 	FleetPos policy.Pos  `json:"fleet-pos,omitzero"`
+
+	Site    *protocol.Peer `json:"site,omitempty"` // the other site, or nil
+	SitePos policy.Pos     `json:"site-pos,omitzero"`
 }
 
 // Network is one link between the nodes.

@@ -85,6 +85,7 @@ func (w *writer) document(d *Decoded) []byte {
 		w.job(j.Spec)
 	}
 	w.fleet(d)
+	w.site(d.Cluster.Site)
 	w.alerts(d)
 	return Format([]byte(w.b.String()))
 }

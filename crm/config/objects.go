@@ -94,6 +94,7 @@ func (d *Decoded) objects() []object {
 		l.job(j)
 	}
 	l.fleet()
+	l.site()
 	l.alerts()
 	return l.all
 }

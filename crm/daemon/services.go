@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/link"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
 
@@ -24,6 +25,7 @@ type services struct {
 	telemetry    *telemetry.Registry
 	coordination *storeService
 	replication  *lagService
+	sites        *link.Link
 	history      *historyService
 	alerts       *alertService
 	quorumEvents *quorumEventService
@@ -56,6 +58,8 @@ func (d *Daemon) newServices() {
 		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
 	d.replication = &lagService{localNode: node, agents: d.agents, peer: d.peer}
+	d.sites = link.New(link.Config{Node: d, Joined: node.joined, Member: d.peer, Secret: d.secret, Postgres: d.agents.databases, Log: d.log})
+	d.agents.databases.FollowSites(d.sites.Upstream)
 	d.metrics = &metricsService{
 		localNode: node, stateDir: d.cfg.StateDir, net: d.net, lookup: d.agents.Lookup, proposeOnce: d.proposeOnce,
 		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec }, lags: d.replication, balance: d.agents.balance,
@@ -105,7 +109,7 @@ func (d *Daemon) Services() backend.Services {
 	return backend.Services{
 		Store: d.store, Etcd: d.coordination, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
 		Metrics: d.metrics.gauge, Replication: d.replication, Members: d, Reports: d, Audit: d, Credentials: d,
-		Telemetry: d.telemetry,
+		Telemetry: d.telemetry, Sites: d.sites,
 	}
 }
 

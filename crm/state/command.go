@@ -64,6 +64,7 @@ type Command struct {
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 
 	SetTicket *SetTicket `json:"set-ticket,omitempty"`
+	SetSite   *SetSite   `json:"set-site,omitempty"`
 
 	AskRun    *jobstate.Request `json:"ask-run,omitempty"`
 	OrderRuns *jobstate.Orders  `json:"order-runs,omitempty"`
@@ -186,6 +187,7 @@ var commands = []kind{
 	row[RenameAttribute]{since: 9, apply: (*transition).renameAttribute},
 	row[SetResource]{apply: (*transition).setResource, unchanged: sameSettings[SetResource]},
 	row[SetTicket]{since: TicketFormat, apply: (*transition).setTicket, unchanged: sameTicket},
+	row[SetSite]{since: TicketFormat, apply: (*transition).setSite},
 	row[ManualRule]{apply: (*transition).addRule, unchanged: sameRule},
 	row[ClearRules]{apply: (*transition).clearRules},
 	row[Move]{apply: (*transition).startMove, unchanged: sameMove, added: []addition[Move]{required(8, (*Move).hasOptions)}},

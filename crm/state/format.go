@@ -123,6 +123,8 @@ func (c *SetConfig) format() uint64 {
 
 func (c *Cluster) format() uint64 {
 	switch {
+	case c.Site != nil:
+		return TicketFormat
 	case c.Coordination.NeedsExtendedFormat():
 		return settings.ExtendedFormat
 	case c.Coordination != nil, c.Fleet.Off, c.Fleet.Allow != nil, c.MetricsPort != 0, c.DiskWarning != 0, c.PressureWarning != 0,

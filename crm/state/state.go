@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	fleet "github.com/holdfast-ha/holdfast/crm/internal/fleet/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -72,6 +73,8 @@ type State struct {
 
 	// Tickets are the tickets that were ever set, by name.
 	Tickets map[string]Ticket `json:"tickets,omitempty"`
+	// Site is the last step of the protocol between two sites; see [State.SiteRecord].
+	Site protocol.Record `json:"site,omitzero"`
 
 	// Drafts are configurations in preparation, by name.
 	Drafts map[string]Draft `json:"drafts,omitempty"`
@@ -183,6 +186,8 @@ type Cluster struct {
 	Coordination *settings.Coordination `json:"coordination,omitempty"`
 	// Fleet is the block of that name.
 	Fleet fleet.Fleet `json:"fleet,omitzero"`
+	// Site is the block of that name, or nil.
+	Site *protocol.Peer `json:"site,omitempty"`
 }
 
 // Version is an earlier configuration, kept for comparison and rollback.

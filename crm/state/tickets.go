@@ -176,7 +176,7 @@ func (s *State) endsOutage(j *Join) bool {
 func (t *transition) unconfirmTickets() {
 	for _, name := range mapkeys.Sorted(t.s.Tickets) {
 		k := t.s.Tickets[name]
-		if !k.Shared {
+		if !k.Shared && name != t.s.SiteTicket() {
 			continue
 		}
 		if k.Granted && !k.Unconfirmed {

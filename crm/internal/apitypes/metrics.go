@@ -29,6 +29,7 @@ func (st *Status) Metrics() []byte {
 	m.links(st)
 	m.resources(st)
 	m.replication(st.Databases)
+	m.sites(st.Sites)
 	m.servers(st)
 	m.store(st.Store)
 	m.jobs(st.Jobs)

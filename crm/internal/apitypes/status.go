@@ -75,6 +75,7 @@ type Status struct {
 	VirtualServers []VirtualServer `json:"virtual-servers,omitempty"` // without connections
 
 	Databases []Database `json:"databases,omitempty"` // each instance's role, state and lag
+	Sites     *Sites     `json:"sites,omitempty"`     // if the configuration has a site block
 
 	Replication []Replication `json:"replication,omitempty"` // of the built-in database agents
 	NoTakeover  []string      `json:"no-takeover,omitempty"` // for which of them no replica may take over, and why

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 )
 
 // tables has one line for each package that makes findings.
@@ -33,6 +34,7 @@ var tables = [][]finding.Explanation{
 	lint.Codes,
 	decide.Codes,
 	health.Codes,
+	protocol.Codes,
 	precheck.Codes,
 }
 

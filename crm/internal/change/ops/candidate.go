@@ -105,6 +105,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: grant.Enforces(&now, dec.Policy),
 		MetricsPort: dec.Cluster.MetricsPort, DiskWarning: dec.Cluster.DiskWarning, PressureWarning: dec.Cluster.PressureWarning,
 		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames, Coordination: dec.Cluster.Coordination, Fleet: dec.Cluster.Fleet,
+		Site: dec.Cluster.Site,
 	}
 	for _, n := range dec.Cluster.Networks {
 		cluster.Priorities = append(cluster.Priorities, n.Priority)

@@ -18,6 +18,7 @@ var All = []guard.Rule{
 	SecondCopy,
 	RollStartsCopy,
 	RollNeedsStandby,
+	SiteTicket,
 
 	// What would cost a service.
 	MajorityNeeded,
@@ -35,6 +36,8 @@ var All = []guard.Rule{
 	FollowerUnmanaged,
 	dbrules.NoPrimaryLeft,
 	dbrules.WritesStall,
+	SiteDetached,
+	SiteDemotes,
 	UnprovenDevice,
 	UnprotectedStop,
 	UnmountsUnmanaged,

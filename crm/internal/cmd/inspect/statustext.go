@@ -68,6 +68,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	s.list("Left to Clean Up", cleanupLines(st))
 	s.list("Replication", replicationLines(st))
 	s.list("Tickets", ticketLines(st))
+	s.list("Sites", SiteLines(st.Sites))
 	s.list("Jobs", jobLines(st))
 	s.list("Rolling Change", rollLines(st))
 	s.list("Wrong Fence Devices", DoubtLines(st))

@@ -68,7 +68,7 @@ func add(out []Entry, b *hclsyntax.Block, top bool) []Entry {
 		e.Key = Topology
 	case "node":
 		e.Key = NodeKey(e.Name)
-	case "variable", "locals", "attachment", "secret":
+	case "variable", "locals", "attachment", "secret", "site":
 		e.Key = b.Type + " " + e.Name
 	default:
 		e.Key = e.Name

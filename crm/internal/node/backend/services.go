@@ -24,6 +24,7 @@ type Services struct {
 	Metrics     Figures
 	Telemetry   Telemetry
 	Replication Replication
+	Sites       Sites
 	Members     Members
 	Reports     Reports
 	Audit       Audit

@@ -52,6 +52,7 @@ var checks = []func(*builder){
 	(*builder).fencedAndRunning,
 	(*builder).fenceTrials, // after the two above that mark nodes as unprotected
 	(*builder).replication,
+	(*builder).sites,
 	(*builder).notBackFromFencing,
 	(*builder).ownFaults,
 	(*builder).unenforcedACLs,

@@ -46,7 +46,7 @@ func (b *builder) listDatabases(node backend.Backend) {
 // replication lists the databases that have a promoted instance, and finds those where no replica may take over.
 func (b *builder) replication() {
 	state.EachResource(b.config, func(c *policy.Resource) {
-		if !db.KeepsRecord(c) {
+		if !db.KeepsRecord(c) || b.state.FollowsSite(c.ID) {
 			return
 		}
 		r := db.ReadReplication(b.state, c)

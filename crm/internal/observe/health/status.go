@@ -50,6 +50,7 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	b.describeStore(node)
 	b.listDatabases(node)
 	b.out.Tickets = Tickets(b.state, b.decision)
+	b.describeSites(node)
 	b.out.Jobs = jobview.List(b.state, now)
 	if b.state.ServiceRoll.Open() {
 		b.out.Roll = rollview.OfServices(b.state, now)

@@ -85,7 +85,7 @@ func (d describer) state(n policy.NodeView, p policy.Placement) apitypes.Instanc
 		return apitypes.InstanceNotReady
 	case !builtIn || promoted:
 		return apitypes.InstanceRunning
-	case d.attribute(n.Name, d.c.ID+"-detached") != "" || !d.hasPrimary():
+	case d.attribute(n.Name, d.c.ID+"-detached") != "" || !d.hasPrimary() && !d.State.FollowsSite(d.c.ID):
 		return apitypes.InstanceDetached
 	}
 	return apitypes.InstanceStreaming
@@ -110,6 +110,8 @@ func (d describer) keptOut(n policy.NodeView, p policy.Placement) string {
 		return "the replica on " + n.Name + " is in maintenance"
 	case p.Failed:
 		return "the replica on " + n.Name + " has failed"
+	case d.State.FollowsSite(d.c.ID):
+		return "this is the standby site"
 	case d.banned(n.Name):
 		return d.c.ID + " is banned from being promoted on " + n.Name
 	}

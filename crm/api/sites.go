@@ -1,0 +1,73 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+)
+
+// Sites describes both sites. With cached, the node returns its latest observation instead of asking the other site.
+func (c *Client) Sites(ctx context.Context, cached bool) (*apitypes.Sites, error) {
+	path := "site"
+	if cached {
+		path += "/cached"
+	}
+	return call[apitypes.Sites](ctx, c, http.MethodGet, path, nil)
+}
+
+// SiteServers returns the progress of the node's databases that are replicated between the sites.
+func (c *Client) SiteServers(ctx context.Context) (*apitypes.SiteServers, error) {
+	return call[apitypes.SiteServers](ctx, c, http.MethodGet, "site/servers", nil)
+}
+
+// AskSite requests a site's report on behalf of the other site.
+func (c *Client) AskSite(ctx context.Context, q apitypes.SiteQuestion) (*apitypes.SiteReport, error) {
+	return call[apitypes.SiteReport](ctx, c, http.MethodPost, "site/report", q)
+}
+
+// SiteSwitchover begins to exchange the roles of the sites.
+func (c *Client) SiteSwitchover(ctx context.Context, req apitypes.SwitchoverRequest, dry bool) (*apitypes.SiteChange, error) {
+	return call[apitypes.SiteChange](ctx, c, http.MethodPost, "site/switchover"+dryQuery(dry), req)
+}
+
+// SiteTakeover makes the node's site the primary site.
+func (c *Client) SiteTakeover(ctx context.Context, req apitypes.TakeoverRequest, dry bool) (*apitypes.SiteChange, error) {
+	return call[apitypes.SiteChange](ctx, c, http.MethodPost, "site/takeover"+dryQuery(dry), req)
+}
+
+func (s *Server) sites() backend.Sites { return backend.ServicesOf(s.backend).Sites }
+
+// withSite refuses a request unless there is a second site.
+func (s *Server) withSite(next handler) handler {
+	return func(r *http.Request) (any, error) {
+		if s.sites() == nil || s.backend.State().SiteTicket() == "" {
+			return nil, backend.NoSite()
+		}
+		return next(r)
+	}
+}
+
+func (s *Server) getSites(r *http.Request) (any, error) { return s.sites().Status(r.Context()) }
+
+func (s *Server) getCachedSites(*http.Request) (any, error) {
+	if last := s.sites().Last(); last != nil {
+		return last, nil
+	}
+	return nil, apitypes.Errorf(Unavailable, "this node has not asked the other site yet: try again in a moment")
+}
+
+func (s *Server) getSiteServers(*http.Request) (any, error) { return s.sites().Servers(), nil }
+
+func (s *Server) postSiteReport(r *http.Request, q apitypes.SiteQuestion) (any, error) {
+	return s.sites().Answer(r.Context(), s.request(r).By, q)
+}
+
+func (s *Server) postSwitchover(r *http.Request, req apitypes.SwitchoverRequest) (any, error) {
+	return s.sites().Switchover(r.Context(), s.request(r).By, req, dryRun(r))
+}
+
+func (s *Server) postTakeover(r *http.Request, req apitypes.TakeoverRequest) (any, error) {
+	return s.sites().Takeover(r.Context(), s.request(r).By, req, dryRun(r))
+}

@@ -1,0 +1,56 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// SiteTicket keeps manual ticket commands from bypassing the protocol between the sites.
+var SiteTicket = guard.Rule{
+	Code: "site-ticket", Level: finding.Refuse,
+	Meaning: "The site block names this ticket, so the two sites coordinate who holds it. A manual change could create a second primary or lose commits.",
+	Remedy:  "Use 'crm site switchover' or 'crm site takeover'. To stop what depends on the ticket, use 'crm ticket standby'.",
+	Judge: func(c *guard.Case) {
+		before, _ := c.From.SiteRecord()
+		if after, _ := c.To.SiteRecord(); c.Command.SetTicket != nil && after != before {
+			c.Report("", "", "ticket %s is shared with site %s: use 'crm site switchover' or 'crm site takeover'", c.From.SiteTicket(), c.From.Config.Cluster.Site.Name)
+		}
+	},
+}
+
+// SiteDetached finds a configuration that frees a database from the protocol between the sites.
+var SiteDetached = guard.Rule{
+	Code: "site-detached", Level: finding.NeedsForce, On: guard.Apply | guard.Restore,
+	Meaning: "The change removes the site block or a database's ticket constraint, or names another ticket. The database could then have a primary at both sites.",
+	Remedy:  "Use -F if the sites are to be separated permanently.",
+	Judge: func(c *guard.Case) {
+		for _, name := range c.From.SiteDatabases() {
+			tied := c.To.SiteTicket() == c.From.SiteTicket() && slices.Contains(c.To.SiteDatabases(), name)
+			if !tied && state.FindResource(c.To.Config.Policy, name) != nil {
+				c.Report(name, "", "%s would no longer be coordinated with site %s, and could get a primary at both sites", name, c.From.Config.Cluster.Site.Name)
+			}
+		}
+	},
+}
+
+// SiteDemotes finds a running primary whose cluster would become a standby site.
+var SiteDemotes = guard.Rule{
+	Code: "site-demotes", Level: finding.NeedsForce, On: guard.Apply,
+	Meaning: "The database has a primary here, but this cluster does not hold the site's ticket. The primary would be demoted, and would follow the other site.",
+	Remedy:  "If this is to be the primary site, run 'crm ticket grant' before you add the site block.",
+	Judge: func(c *guard.Case) {
+		if r, _ := c.To.SiteRecord(); r.Role != protocol.Standby {
+			return
+		}
+		for _, name := range c.To.SiteDatabases() {
+			if !c.From.FollowsSite(name) && len(lookup.PromotedNodes(lookup.ByResource(c.Running)[name])) > 0 {
+				c.Report(name, "", "%s would lose its primary: to make this the primary site, first run 'crm ticket grant %s'", name, c.To.SiteTicket())
+			}
+		}
+	},
+}

@@ -1,0 +1,108 @@
+package link
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents/postgres"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// Upstream tells the PostgreSQL agent which site a database follows.
+func (l *Link) Upstream(resource string) postgres.Upstream {
+	if st := l.Node.State(); st.FollowsSite(resource) {
+		return postgres.Upstream{Site: st.Config.Cluster.Site.Name, Hosts: st.Config.Cluster.Site.Nodes}
+	}
+	return postgres.Upstream{}
+}
+
+// endOf is where a database's last primary was shut down in order, or nil.
+func endOf(st *state.State, resource string) *apitypes.WALPosition {
+	if rec, end := postgres.Demoted(st.Attributes, resource); end != 0 {
+		return &apitypes.WALPosition{System: rec.System, Timeline: rec.Timeline, Offset: end}
+	}
+	return nil
+}
+
+// stepTo is the command that gives this site a new record, unless its record has changed since the view was taken.
+func (v *view) stepTo(next protocol.Record) *state.SetSite {
+	return &state.SetSite{Seen: v.Local.Revision, Record: next, Attributes: map[string]string{}}
+}
+
+// next is the step that follows without an operator. overdue says that the sites have waited too long for each other.
+func (v *view) next(overdue bool) *state.SetSite {
+	step := v.stepTo(protocol.Next(v.Local.Site, v.Other.Site, v.work(overdue)))
+	for name, db := range v.Local.Databases {
+		switch was, is := v.Local.Role, step.Record.Role; {
+		case was == protocol.Standby && is == protocol.Primary:
+			first := slices.IndexFunc(db.Servers, func(s apitypes.SiteServer) bool { return v.caughtUp(name, s) })
+			v.handOver(step, name, db.Servers[first].Replayed, 0)
+		case is == protocol.Standby && v.Other.Role != protocol.Standby: // the last primary here is out of date
+			step.Attributes[postgres.RecordAttribute(name)] = ""
+		}
+	}
+	return step
+}
+
+// work is the state of this site's part of a switchover.
+func (v *view) work(overdue bool) protocol.Outcome {
+	switch {
+	case v.Local.Role == protocol.Releasing && len(v.Local.Active) == 0:
+		for _, db := range v.Local.Databases {
+			if db.End == nil { // the primary crashed, so nothing can prove that the other site has all commits
+				return protocol.Failed
+			}
+		}
+		return protocol.Done
+	case v.Local.Role != protocol.Standby || v.Other.Role != protocol.Released:
+	case v.sameDatabases() && v.unpromotable(v.caughtUp) == "":
+		return protocol.Done
+	case overdue:
+		return protocol.Failed
+	}
+	return protocol.Pending
+}
+
+func (v *view) sameDatabases() bool {
+	return slices.Equal(mapkeys.Sorted(v.Local.Databases), mapkeys.Sorted(v.Other.Databases))
+}
+
+// caughtUp reports whether a server has replayed the shutdown checkpoint of the other site's primary.
+func (v *view) caughtUp(resource string, s apitypes.SiteServer) bool {
+	end, at := v.Other.Databases[resource].End, s.Replayed
+	return end != nil && at.System == end.System && at.Timeline == end.Timeline && at.Offset > end.Offset
+}
+
+// unpromotable says why this site, given the ticket, would not promote an eligible server of each database, or is "".
+func (v *view) unpromotable(eligible func(resource string, s apitypes.SiteServer) bool) string {
+	names := mapkeys.Sorted(v.Local.Databases)
+	supposed := []state.Command{{SetSite: v.stepTo(protocol.Record{Role: protocol.Primary})}}
+	for _, name := range names {
+		before := len(supposed)
+		for _, s := range v.Local.Databases[name].Servers {
+			if eligible(name, s) {
+				supposed = append(supposed, state.Command{SetAttribute: &state.SetAttribute{Node: s.Node, Name: "master-" + name, Value: "800"}})
+			}
+		}
+		if len(supposed) == before {
+			return "no replica of " + name + " is ready"
+		}
+	}
+	placed := lookup.ByResource(v.world.Placement(v.world.With(v.state, supposed...)))
+	for _, name := range names {
+		if len(lookup.PromotedNodes(placed[name])) == 0 {
+			return name + " would not be promoted because of maintenance, a standby or a constraint"
+		}
+	}
+	return ""
+}
+
+// handOver replaces a database's record, so that only a replica that has reached a position can be promoted.
+func (v *view) handOver(step *state.SetSite, resource string, at apitypes.WALPosition, skip uint64) {
+	rec := postgres.Record{Primary: "site " + v.Other.Name, System: at.System, Timeline: at.Timeline, Handover: &postgres.Handover{Reach: at.Offset, Skip: skip}}
+	maps.Copy(step.Attributes, rec.Attributes(resource))
+}

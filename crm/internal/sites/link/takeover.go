@@ -1,0 +1,114 @@
+package link
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// skippedTimelines exceeds the number of promotions that the other site is assumed to have made unnoticed.
+const skippedTimelines = 32
+
+// Takeover implements [backend.Sites].
+//
+// Invariant: the grant is conditional on the revision of the dry run. If the other site boots while the operator reads
+// the plan, and asks whether it may resume, the takeover fails.
+func (l *Link) Takeover(ctx context.Context, by string, req apitypes.TakeoverRequest, dry bool) (*apitypes.SiteChange, error) {
+	writable := make(chan string, 1)
+	go func() { writable <- l.remotePrimary(ctx) }()
+	v, err := l.observe(ctx, apitypes.SiteQuestion{Acquiring: !dry})
+	if err != nil {
+		return nil, err
+	}
+	change := &apitypes.SiteChange{To: v.Local.Name, Revision: v.Local.Revision, Changed: v.Local.Role != protocol.Primary}
+	if req.ConfirmOff != "" && req.ConfirmOff != v.Other.Name {
+		return nil, refuse(protocol.NotConfirmedOff, "the other site is %s, not %.60q: nothing was done", v.Other.Name, req.ConfirmOff)
+	}
+	if !change.Changed {
+		return change, nil
+	}
+	step, err := v.takeover(<-writable, change)
+	switch {
+	case err != nil || dry:
+		return change, err
+	case change.Silent != "" && req.ConfirmOff == "":
+		return nil, refuse(protocol.NotConfirmedOff, "site %s does not answer: make sure that all its nodes are off, then pass --confirm-off %[1]s", change.Silent)
+	case req.Revision != v.Local.Revision:
+		return nil, apitypes.Errorf(apitypes.Stale, "the ticket has changed since the plan was made, so site %s may be running: check it, and try again", v.Other.Name)
+	}
+	defer l.hurry()
+	return change, l.propose(ctx, by, step)
+}
+
+// remotePrimary names a server at the other site that accepts writes, or is "". It works without that site's API.
+func (l *Link) remotePrimary(ctx context.Context) string {
+	st := l.Node.State()
+	for _, name := range st.SiteDatabases() {
+		if host := l.Postgres.PrimaryAmong(ctx, name, st.Config.Cluster.Site.Nodes); host != "" {
+			return name + " on " + host
+		}
+	}
+	return ""
+}
+
+// takeover returns the step of a takeover, and describes its effects in change.
+func (v *view) takeover(writable string, change *apitypes.SiteChange) (*state.SetSite, error) {
+	other := v.Other.Site
+	if v.silence != nil {
+		other, change.Silent = protocol.Site{}, v.Other.Name
+		change.Effects = []string{fmt.Sprintf("site %s does not answer: %s", v.Other.Name, v.Error)}
+	}
+	next, possible := protocol.TakeOver(v.Local.Site, other)
+	switch {
+	case !possible:
+		return nil, refuse(protocol.OtherActive, "site %s holds ticket %s: use 'crm site switchover', or switch that site off", other.Name, v.Ticket)
+	case writable != "":
+		return nil, refuse(protocol.OtherActive, "site %s is not off: %s accepts writes", v.Other.Name, writable)
+	case v.silence != nil && isRefusal(v.silence):
+		return nil, refuse(protocol.OtherActive, "site %s is not off, and may hold the ticket: %s", v.Other.Name, v.Error)
+	}
+	step := v.stepTo(next)
+	for _, name := range mapkeys.Sorted(v.Local.Databases) {
+		effect, err := v.takeDatabase(step, name)
+		if err != nil {
+			return nil, err
+		}
+		change.Effects = append(change.Effects, name+": "+effect)
+	}
+	return step, nil
+}
+
+// takeDatabase chooses the data with which a database continues, and says what may be lost.
+func (v *view) takeDatabase(step *state.SetSite, name string) (effect string, err error) {
+	db, skip := v.Local.Databases[name], uint64(skippedTimelines)
+	if v.Local.Name > v.Other.Name { // both sites may take over from the same timeline
+		skip *= 2
+	}
+	switch {
+	case !v.state.FollowsSite(name):
+		if v.Local.Role == protocol.Released && db.End != nil {
+			v.handOver(step, name, *db.End, skip)
+		}
+		return fmt.Sprintf("resumes with this site's data; if site %s has had a primary in the meantime, its commits are lost", v.Other.Name), nil
+	case len(db.Servers) == 0:
+		return "", refuse(protocol.NotReady, "no server of %s is running with data at this site: see 'crm status'", name)
+	case v.Local.Epoch == 0 && v.Other.Epoch == 0 && v.silence == nil: // the agent chooses the first primary as in any cluster
+		return "this site's data will be replicated to site " + v.Other.Name, nil
+	}
+	best := db.Servers[0]
+	v.handOver(step, name, best.Replayed, skip)
+	effect = "commits that have not reached " + best.Node + " are lost"
+	if !best.LastCommit.IsZero() {
+		effect += "; its last one is from " + best.LastCommit.Format(time.DateTime+" MST")
+	}
+	if theirs := v.Other.Databases[name].Servers; len(theirs) > 0 {
+		missing := theirs[0].Received - min(theirs[0].Received, best.Received)
+		return fmt.Sprintf("%s; it lacks %d bytes of the WAL that site %s had %s ago", effect, missing, v.Other.Name, time.Since(v.Heard).Round(time.Second)), nil
+	}
+	return effect + "; the lag is unknown", nil
+}

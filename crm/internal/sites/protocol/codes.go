@@ -1,0 +1,23 @@
+package protocol
+
+import "github.com/holdfast-ha/holdfast/crm/internal/finding"
+
+// The codes of refused switchovers and takeovers, and of the health of the sites.
+const (
+	NotReady        finding.Code = "site-not-ready"
+	OtherActive     finding.Code = "site-still-active"
+	NotConfirmedOff finding.Code = "site-not-confirmed-off"
+	Unreachable     finding.Code = "site-unreachable"
+	NotReplicating  finding.Code = "site-not-replicating"
+	NoPrimary       finding.Code = "no-primary-site"
+)
+
+// Codes explains them.
+var Codes = []finding.Explanation{
+	{Code: NotReady, Meaning: "A site cannot give up or take over the primary role now. Nothing was changed.", Remedy: "Correct the cause in the message; 'crm status' at that site has the details."},
+	{Code: OtherActive, Meaning: "The other site holds the ticket, or is running and may hold it. A takeover could create a second primary.", Remedy: "Use 'crm site switchover', or switch off all nodes of the other site."},
+	{Code: NotConfirmedOff, Meaning: "The other site does not answer. If only the link has failed, it still accepts writes, and a takeover would lose them.", Remedy: "Make sure that all its nodes are off, then run 'crm site takeover --confirm-off SITE'."},
+	{Code: Unreachable, Meaning: "The API of the other site does not answer, or refuses the certificate. Switchovers are impossible, and after a full outage this site would wait for an operator.", Remedy: "Check the link, the site blocks and the certificate's expiry. If the primary site is lost, run 'crm site takeover'."},
+	{Code: NotReplicating, Meaning: "The standby site is not streaming from the primary, or is more than a minute behind. A takeover could lose recent commits.", Remedy: "Run 'crm status' at the standby site. The warning is normal during the first copy."},
+	{Code: NoPrimary, Meaning: "Neither site is known to be the primary site. This is normal for a few seconds during a switchover and after a full outage.", Remedy: "Restore the link between the sites, or run 'crm site takeover' at the site with the current data."},
+}

@@ -1,0 +1,49 @@
+// Package protocol decides which of two sites holds their ticket. It performs no I/O.
+//
+// Each site keeps a [Record] in its own log, and derives its next record from both ([Next]). Nothing else is
+// remembered, so any node can resume after an interruption.
+//
+//	primary → releasing → released → standby    the site that gives up the ticket
+//	standby                  → primary          the other site
+//
+// The caller must follow one rule. It reads its own record, then the other site's, and writes the result only if its
+// own revision is unchanged. If the step [Acquires] the ticket, it must read the other record with a write that changes
+// that record's revision. Of two concurrent acquisitions, one therefore sees the other, or fails.
+package protocol
+
+// Role is a site's relation to the ticket.
+type Role string
+
+// The roles.
+const (
+	Standby     Role = "standby"     // follows the other site
+	Primary     Role = "primary"     // holds the ticket
+	Unconfirmed Role = "unconfirmed" // held the ticket before a full outage, and promotes nothing
+	Releasing   Role = "releasing"   // is stopping or demoting what depends on the ticket
+	Released    Role = "released"    // has finished that, and offers the ticket
+)
+
+// Switching reports whether the role belongs to a switchover in progress.
+func (r Role) Switching() bool { return r == Releasing || r == Released }
+
+// Record is the durable state of one site.
+type Record struct {
+	Role Role `json:"role"`
+	// Epoch increases whenever the ticket changes hands. It is 0 at a site that has never seen a primary site.
+	Epoch uint64 `json:"epoch"`
+	// Forced marks a takeover that the other site has not acknowledged yet.
+	Forced bool `json:"forced,omitempty"`
+	// Declined marks a released site that returns the ticket unused.
+	Declined bool `json:"declined,omitempty"`
+}
+
+// Site is a record with the facts on which the next step depends.
+type Site struct {
+	Name string `json:"name"`
+	Record
+	// Promoted reports whether a database still has a primary here, whatever the role.
+	Promoted bool `json:"promoted,omitempty"`
+}
+
+// Acquires reports whether a step allows a site to promote again.
+func Acquires(from, to Record) bool { return from.Role != Primary && to.Role == Primary }
