@@ -78,16 +78,21 @@ func (c *cluster) health(name, path string) int {
 type pgRows struct{ *pgconn.PgConn }
 
 func connectPostgres(ctx context.Context, dial dialer) (rows, error) {
-	cfg, err := pgconn.ParseConfig("host=10.77.0.100 port=5432 user=replicator password=secret dbname=postgres sslmode=disable passfile=/dev/null")
+	conn, err := connectPostgresAt(ctx, "10.77.0.100", dial)
 	if err != nil {
 		return nil, err
+	}
+	return conn, nil
+}
+
+func connectPostgresAt(ctx context.Context, host string, dial dialer) (pgRows, error) {
+	cfg, err := pgconn.ParseConfig("host=" + host + " port=5432 user=replicator password=secret dbname=postgres sslmode=disable passfile=/dev/null")
+	if err != nil {
+		return pgRows{}, err
 	}
 	cfg.DialFunc = pgconn.DialFunc(dial)
 	conn, err := pgconn.ConnectConfig(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	return pgRows{conn}, nil
+	return pgRows{conn}, err
 }
 
 func (c pgRows) add(ctx context.Context, id int) error {
@@ -124,14 +129,19 @@ func TestPostgresAsync(t *testing.T) {
 	postgresFails(t, "async")
 }
 
-// postgresCluster sets the template up on new hosts.
-func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database) {
+func postgresVersion(t *testing.T) string {
 	t.Helper()
 	found, _ := filepath.Glob(hostsRoot() + "/etc/postgresql/*/main")
 	if len(found) == 0 {
 		testenv.Missing(t, "needs PostgreSQL (package postgresql)")
 	}
-	version := filepath.Base(filepath.Dir(found[len(found)-1]))
+	return filepath.Base(filepath.Dir(found[len(found)-1]))
+}
+
+// postgresCluster sets the template up on new hosts.
+func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database) {
+	t.Helper()
+	version := postgresVersion(t)
 	dropIn := hosts.File{Path: "/etc/systemd/system/postgresql@.service.d/files.conf", Data: []byte("[Service]\nLimitNOFILE=4321\n")}
 	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true, Files: []hosts.File{dropIn}})
 	t.Log(mustExec(t, c.lab, "n1", "/usr/lib/postgresql/"+version+"/bin/postgres", "--version"))
