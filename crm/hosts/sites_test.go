@@ -14,7 +14,7 @@ import (
 func newSites(t testing.TB, files ...hosts.File) (a, b *cluster) {
 	t.Helper()
 	names := []string{"a1", "a2", "b1", "b2"}
-	cfg := hosts.Config{Count: len(names), Links: 1, Files: files}
+	cfg := hosts.Config{Count: len(names), Links: 1, WithClient: true, Files: files}
 	for i, name := range names {
 		address := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 77, 0, byte(11 + i)}), 24)
 		cfg.Machines = append(cfg.Machines, hosts.Machine{Name: name, Addresses: [][]netip.Prefix{{address}}})
