@@ -202,6 +202,9 @@ var routeTexts = map[string]routeText{
 	"GET /v1/site/servers": {
 		id: "getSiteServers", summary: "Get the WAL positions of the servers on this node", answer: apitypes.SiteServers{}, errors: []Kind{NotApplicable},
 	},
+	"GET /v1/site/report": {
+		id: "getSiteReport", summary: "Get this site's role without asking the other site", answer: apitypes.SiteReport{}, errors: []Kind{NotApplicable, NoQuorum},
+	},
 	"POST /v1/site/report": {
 		id: "askSite", summary: "Get this site's report for the other site", body: apitypes.SiteQuestion{}, answer: apitypes.SiteReport{}, errors: []Kind{NotApplicable, NoQuorum},
 		try: "POST /v1/site/report {}",

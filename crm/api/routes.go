@@ -44,6 +44,7 @@ func (s *Server) table() []route {
 		{"GET /v1/site", look, s.answer(s.withSite(s.getSites))},
 		{"GET /v1/site/cached", look.orMember(), s.answer(s.withSite(s.getCachedSites))},
 		{"GET /v1/site/servers", look.orMember(), s.answer(s.withSite(s.getSiteServers))},
+		{"GET /v1/site/report", look, s.answer(s.withSite(s.getSiteReport))},
 		{"POST /v1/site/report", operate, s.answer(s.withSite(withBody(s.postSiteReport)))},
 		{"POST /v1/site/switchover", operate.withDryRun(), s.answer(s.withSite(withBody(s.postSwitchover)))},
 		{"POST /v1/site/takeover", all.withDryRun(), s.answer(s.withSite(withBody(s.postTakeover)))},

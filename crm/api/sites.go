@@ -17,6 +17,11 @@ func (c *Client) Sites(ctx context.Context, cached bool) (*apitypes.Sites, error
 	return call[apitypes.Sites](ctx, c, http.MethodGet, path, nil)
 }
 
+// SiteReport describes the node's site, without waiting for the other one.
+func (c *Client) SiteReport(ctx context.Context) (*apitypes.SiteReport, error) {
+	return call[apitypes.SiteReport](ctx, c, http.MethodGet, "site/report", nil)
+}
+
 // SiteServers returns the progress of the node's databases that are replicated between the sites.
 func (c *Client) SiteServers(ctx context.Context) (*apitypes.SiteServers, error) {
 	return call[apitypes.SiteServers](ctx, c, http.MethodGet, "site/servers", nil)
@@ -50,6 +55,8 @@ func (s *Server) withSite(next handler) handler {
 }
 
 func (s *Server) getSites(r *http.Request) (any, error) { return s.sites().Status(r.Context()) }
+
+func (s *Server) getSiteReport(r *http.Request) (any, error) { return s.sites().Report(r.Context()) }
 
 func (s *Server) getCachedSites(*http.Request) (any, error) {
 	if last := s.sites().Last(); last != nil {

@@ -16,7 +16,7 @@ import (
 func follow(ctx context.Context, app *console.App, change *apitypes.SiteChange) error {
 	began, limit, told := time.Now(), cmp.Or(time.Duration(app.Wait), 2*time.Minute), ""
 	for console.Sleep(ctx, 100*time.Millisecond) {
-		s, err := app.API().Sites(ctx, false)
+		s, err := observe(ctx, app, change)
 		if err != nil {
 			app.Note("the change continues in the background: see 'crm site status'")
 			return err
@@ -44,6 +44,18 @@ func follow(ctx context.Context, app *console.App, change *apitypes.SiteChange) 
 		}
 	}
 	return exit.Errorf(exit.Failure, "interrupted: the change was accepted and continues; see 'crm site status'")
+}
+
+// observe does not wait for a site that is off.
+func observe(ctx context.Context, app *console.App, change *apitypes.SiteChange) (*apitypes.Sites, error) {
+	if change.Silent == "" {
+		return app.API().Sites(ctx, false)
+	}
+	local, err := app.API().SiteReport(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &apitypes.Sites{Local: *local}, nil
 }
 
 // waitsFor says what the sites are waiting for, or is "".

@@ -86,7 +86,7 @@ func Words() map[string]string {
 		"crm resource reprobe":            "crm resource cleanup --probe",
 		"crm resource secret":             "to refer to a secret on the nodes: crm resource param NAME set PARAMETER secret:SECRET",
 		"crm script":                      "to start from an example: crm new",
-		"crm site":                        "this version does not support tickets: run a separate cluster at each site",
+		"crm site ticket":                 "crm ticket",
 		"crm stonith":                     "crm fence",
 		"crm template":                    "to start from an example: crm new",
 		"crm verify":                      "crm configure verify",

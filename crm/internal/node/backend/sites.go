@@ -12,6 +12,8 @@ type Sites interface {
 	Last() *apitypes.Sites
 	// Status asks the other site.
 	Status(ctx context.Context) (*apitypes.Sites, error)
+	// Report describes only this site.
+	Report(ctx context.Context) (*apitypes.SiteReport, error)
 	// Servers returns the progress of the databases on this node.
 	Servers() apitypes.SiteServers
 	// Answer returns this site's report to the other site.

@@ -71,6 +71,12 @@ func (v *view) sameDatabases() bool {
 	return slices.Equal(mapkeys.Sorted(v.Local.Databases), mapkeys.Sorted(v.Other.Databases))
 }
 
+// keepsUp reports whether a replica streams, and its agent has found no obstacle such as a paused replay or a full disk.
+func (v *view) keepsUp(resource string, s apitypes.SiteServer) bool {
+	n := v.state.Nodes[s.Node]
+	return s.Streaming && n != nil && n.Attributes[resource+"-hindered"] == ""
+}
+
 // caughtUp reports whether a server has replayed the shutdown checkpoint of the other site's primary.
 func (v *view) caughtUp(resource string, s apitypes.SiteServer) bool {
 	end, at := v.Other.Databases[resource].End, s.Replayed

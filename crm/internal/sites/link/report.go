@@ -36,6 +36,15 @@ func (l *Link) Status(ctx context.Context) (*apitypes.Sites, error) {
 	return &v.Sites, nil
 }
 
+// Report implements [backend.Sites].
+func (l *Link) Report(ctx context.Context) (*apitypes.SiteReport, error) {
+	v, err := l.local(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &v.Local, nil
+}
+
 // observe reads this site's record and then the other's. The protocol depends on that order.
 func (l *Link) observe(ctx context.Context, q apitypes.SiteQuestion) (*view, error) {
 	v, err := l.local(ctx)
@@ -95,7 +104,7 @@ func (l *Link) Answer(ctx context.Context, by string, q apitypes.SiteQuestion) (
 		l.hurry()
 	}
 	if v.Local.Role == protocol.Standby && q.Precheck {
-		v.Local.Obstacle = v.unpromotable(func(_ string, s apitypes.SiteServer) bool { return s.Streaming })
+		v.Local.Obstacle = v.unpromotable(v.keepsUp)
 		if l.ask(ctx, v, apitypes.SiteQuestion{}); v.silence != nil {
 			v.Local.Obstacle = fmt.Sprintf("it cannot query site %s: %s", q.From, v.Error)
 		}

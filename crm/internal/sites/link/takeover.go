@@ -102,13 +102,19 @@ func (v *view) takeDatabase(step *state.SetSite, name string) (effect string, er
 	}
 	best := db.Servers[0]
 	v.handOver(step, name, best.Replayed, skip)
-	effect = "commits that have not reached " + best.Node + " are lost"
+	return v.loss(name, best), nil
+}
+
+// loss describes what the best replica may lack.
+func (v *view) loss(name string, best apitypes.SiteServer) string {
+	text := "commits that have not reached " + best.Node + " are lost"
 	if !best.LastCommit.IsZero() {
-		effect += "; its last one is from " + best.LastCommit.Format(time.DateTime+" MST")
+		text = "commits after " + best.LastCommit.Format(time.DateTime+" MST") + " may be lost"
 	}
-	if theirs := v.Other.Databases[name].Servers; len(theirs) > 0 {
-		missing := theirs[0].Received - min(theirs[0].Received, best.Received)
-		return fmt.Sprintf("%s; it lacks %d bytes of the WAL that site %s had %s ago", effect, missing, v.Other.Name, time.Since(v.Heard).Round(time.Second)), nil
+	theirs := v.Other.Databases[name].Servers
+	if len(theirs) == 0 {
+		return text + "; the amount is unknown"
 	}
-	return effect + "; the lag is unknown", nil
+	missing := theirs[0].Received - min(theirs[0].Received, best.Received)
+	return fmt.Sprintf("%s: %d bytes of known WAL, and whatever site %s wrote since it last answered %s ago", text, missing, v.Other.Name, time.Since(v.Heard).Round(time.Second))
 }
