@@ -49,7 +49,7 @@ func (c *sourceCache) get() source {
 	return *cmp.Or(c.last.Load(), &source{err: errors.New("the other site has not answered yet")})
 }
 
-// findSource asks all servers of the other site at once, and returns when a primary answers.
+// findSource asks all servers of the other site concurrently, and returns when a primary answers.
 func (a *Agent) findSource(ctx context.Context, op operation, up Upstream) source {
 	ctx, cancel := context.WithTimeout(ctx, searchLimit)
 	defer cancel()

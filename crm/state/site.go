@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
-	"github.com/holdfast-ha/holdfast/internal/trait"
 )
 
 // SetSite is a step of the protocol between two sites. It changes the ticket that the site block names.
@@ -56,7 +55,7 @@ func (s *State) SiteDatabases() (names []string) {
 	}
 	for _, need := range TicketNeeds(s.Config.Policy) {
 		for _, name := range need.Primitives {
-			if r := FindResource(s.Config.Policy, name); need.Ticket == s.SiteTicket() && trait.Database.Of(r) && r.Type == "postgres" {
+			if r := FindResource(s.Config.Policy, name); need.Ticket == s.SiteTicket() && r != nil && r.Class == "holdfast" && r.Type == "postgres" {
 				names = append(names, name)
 			}
 		}

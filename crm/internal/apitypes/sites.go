@@ -81,7 +81,7 @@ type SiteQuestion struct {
 
 	Acquiring bool `json:"acquiring,omitempty"` // the sender is about to acquire the ticket, so the question is written to the log
 	Precheck  bool `json:"precheck,omitempty"`  // the sender wants to know whether this site could accept a switchover
-	Switching bool `json:"switching,omitempty"` // the sender has begun a switchover, so this site should act at once
+	Switching bool `json:"switching,omitempty"` // the sender has begun a switchover, so this site should act immediately
 }
 
 // SwitchoverRequest asks the sites to exchange their roles.
