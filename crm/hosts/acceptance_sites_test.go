@@ -251,3 +251,40 @@ func (p *sitePair) awaitEither() {
 	}
 	p.awaitWhole()
 }
+
+// TestSiteSetbacks: a standby site that cannot catch up returns the ticket, a stopped cluster asks before it promotes,
+// and a false confirmation is resolved when the link returns.
+func TestSiteSetbacks(t *testing.T) {
+	alongside(t)
+	p := newSitePair(t)
+	a, b := p.primary, p.standby
+	onAll := func(c *cluster, script string) {
+		c.must(c.concurrently(func(node string) error {
+			_, err := c.lab.Exec(t.Context(), node, "sh", "-c", script)
+			return err
+		}))
+	}
+	const receiver = ` $(cd /; runuser -u postgres -- psql -h /run/postgresql -Atc 'SELECT pid FROM pg_stat_wal_receiver')`
+	onAll(b, "kill -STOP"+receiver)
+	p.refused(a, "site switchover", "remains the primary site")
+	onAll(b, "kill -CONT"+receiver)
+	p.awaitWhole()
+
+	if err := b.commit("b1", "", postgresUnit(t, postgresVersion(t))); err == nil || apitypes.AsError(err).Code != "site-detached" {
+		t.Fatalf("removing the site block: %v", err)
+	}
+	p.run(a, "cluster stop --all")
+	a.cutFrom(b)
+	onAll(a, "systemctl restart holdfast")
+	a.awaitUnconfirmed()
+	a.heal()
+	p.awaitWhole()
+
+	a.cutFrom(b)
+	p.run(b, "site takeover --confirm-off a")
+	a.heal()
+	a.awaitSites("the old primary has given up", func(s *apitypes.Sites) bool { return s.Local.Role == protocol.Standby && !s.Local.Promoted })
+	p.writer.acceptLoss()
+	p.swap()
+	p.awaitWhole()
+}
