@@ -126,7 +126,7 @@ job "backup" {
 func TestAnswersFitTheirDescription(t *testing.T) {
 	f := newRecording(t, "n1", "n2", "n3", "n4")
 	f.broken["site"] = true
-	c := serve(t, answering{f, storetest.Alone(t, f.State)})
+	c := serve(t, withSites{answering{f, storetest.Alone(t, f.State)}})
 	o := newOracle(t, c)
 	o.try(200, "POST /v1/config", candidate(0, lab))
 	for _, route := range []string{"validate?all=1", "plan?unasked=1", "config?force=1"} {
@@ -142,7 +142,7 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	o.script(changeRequests)
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})
 	o.script(readRequests)
-	o.try(200, "POST /v1/config?force=1", candidate(f.State().Config.Version, richLab+`file "/etc/motd" { content = "" }`))
+	o.try(200, "POST /v1/config?force=1", candidate(f.State().Config.Version, richLab+siteBlock+`file "/etc/motd" { content = "" }`))
 	for _, r := range Routes() {
 		if request := routeTexts[r.Pattern].try; request != "" {
 			o.script("200 " + request)

@@ -194,16 +194,16 @@ var routeTexts = map[string]routeText{
 		params: []param{{name: "index", kind: "integer", text: "Answer only when this entry of the log has taken effect."}},
 	},
 	"GET /v1/site": {
-		id: "getSites", summary: "Get the roles of both sites and the progress of their databases", answer: apitypes.Sites{}, errors: []Kind{NotApplicable, NoQuorum},
+		id: "getSites", try: "GET /v1/site", summary: "Get the roles of both sites and the progress of their databases", answer: apitypes.Sites{}, errors: []Kind{NotApplicable, NoQuorum},
 	},
 	"GET /v1/site/cached": {
-		id: "getCachedSites", summary: "Get this node's latest observation of both sites", answer: apitypes.Sites{}, errors: []Kind{NotApplicable, Unavailable},
+		id: "getCachedSites", try: "GET /v1/site/cached", summary: "Get this node's latest observation of both sites", answer: apitypes.Sites{}, errors: []Kind{NotApplicable, Unavailable},
 	},
 	"GET /v1/site/servers": {
-		id: "getSiteServers", summary: "Get the WAL positions of the servers on this node", answer: apitypes.SiteServers{}, errors: []Kind{NotApplicable},
+		id: "getSiteServers", try: "GET /v1/site/servers", summary: "Get the WAL positions of the servers on this node", answer: apitypes.SiteServers{}, errors: []Kind{NotApplicable},
 	},
 	"GET /v1/site/report": {
-		id: "getSiteReport", summary: "Get this site's role without asking the other site", answer: apitypes.SiteReport{}, errors: []Kind{NotApplicable, NoQuorum},
+		id: "getSiteReport", try: "GET /v1/site/report", summary: "Get this site's role without asking the other site", answer: apitypes.SiteReport{}, errors: []Kind{NotApplicable, NoQuorum},
 	},
 	"POST /v1/site/report": {
 		id: "askSite", summary: "Get this site's report for the other site", body: apitypes.SiteQuestion{}, answer: apitypes.SiteReport{}, errors: []Kind{NotApplicable, NoQuorum},

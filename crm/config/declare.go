@@ -201,7 +201,6 @@ func (d *decoder) declareRemote(raw *hclsyntax.Block, name string) {
 // absentBlocks are whole blocks, with what to do instead.
 var absentBlocks = map[string]string{
 	"witness":     "a witness joins like a node: run 'crm witness join' on its machine",
-	"site":        "run a separate cluster at each site",
 	"fence_level": "use a fence_topology block that contains level blocks",
 }
 

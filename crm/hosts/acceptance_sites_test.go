@@ -270,7 +270,7 @@ func TestSiteSetbacks(t *testing.T) {
 	onAll(b, "kill -CONT"+receiver)
 	p.awaitWhole()
 
-	if err := b.commit("b1", "", postgresUnit(t, postgresVersion(t))); err == nil || apitypes.AsError(err).Code != "site-detached" {
+	if err := b.commit("b1", "", strings.ReplaceAll(postgresUnit(t, postgresVersion(t)), "10.77.0.10", "10.77.0.11")); err == nil || apitypes.AsError(err).Code != "site-detached" {
 		t.Fatalf("removing the site block: %v", err)
 	}
 	p.run(a, "cluster stop --all")
