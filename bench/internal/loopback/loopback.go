@@ -83,7 +83,7 @@ func (c *Cluster) start(ctx context.Context, node int) error {
 	daemon.Stderr = log
 	if c.Isolated {
 		daemon.Path, daemon.Args = "/bin/sh", []string{"sh", "-c", `mount -t proc proc /proc && exec "$0" agent`, c.CRM}
-		daemon.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS, Setsid: true}
+		daemon.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS}
 	}
 	if err := daemon.Start(); err != nil {
 		return err
