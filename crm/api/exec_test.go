@@ -226,7 +226,7 @@ func TestACommandOpensFewConnectionsAtATime(t *testing.T) {
 		go func() {
 			done <- NewServer(n1, hclog.NewNullLogger()).errands.Spread(&ops.Request{Ctx: t.Context()}, &run, nil, func(remoteexec.Progress) error { return nil })
 		}()
-		synctest.Wait()
+		<-time.After(900 * time.Millisecond)
 		first := n1.begun.Load()
 		if err := <-done; err != nil || first != 16 || n1.begun.Load() != 99 {
 			t.Errorf("%d connections at first, %d in total: %v", first, n1.begun.Load(), err)

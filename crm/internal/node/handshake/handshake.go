@@ -18,9 +18,11 @@ import (
 const (
 	// slots is the number of concurrent attempts.
 	slots = 16
-	// slotTime is how long an attempt keeps its slot. A slower one is waiting for its peer and uses no CPU.
+	// slotTime is how long Dial keeps a slot. Queries have short deadlines, and must not miss them behind silent peers.
 	slotTime = 500 * time.Millisecond
-	// attempts and retryPause apply to DialRetrying. The transport limits each attempt to 2 s.
+	// attemptTime exceeds the transport's own limit for an attempt on all links.
+	attemptTime = 10 * time.Second
+	// attempts and retryPause apply to DialRetrying.
 	attempts   = 4
 	retryPause = 250 * time.Millisecond
 )
@@ -36,6 +38,10 @@ func NewLimiter() Limiter { return Limiter{make(chan struct{}, slots)} }
 
 // Dial waits for a slot and calls open once.
 func (l Limiter) Dial(ctx context.Context, open DialFunc) (net.Conn, error) {
+	return l.dial(ctx, open, slotTime)
+}
+
+func (l Limiter) dial(ctx context.Context, open DialFunc, keepSlot time.Duration) (net.Conn, error) {
 	select {
 	case l.taken <- struct{}{}:
 	case <-ctx.Done():
@@ -43,14 +49,15 @@ func (l Limiter) Dial(ctx context.Context, open DialFunc) (net.Conn, error) {
 	}
 	release := sync.OnceFunc(func() { <-l.taken })
 	defer release()
-	defer time.AfterFunc(slotTime, release).Stop()
+	defer time.AfterFunc(keepSlot, release).Stop()
 	return open(ctx)
 }
 
 // DialRetrying is like Dial, but repeats an attempt that failed in a way typical of a busy peer.
+// Each attempt keeps its slot to the end, because it may be slow for lack of CPU time on this node.
 func (l Limiter) DialRetrying(ctx context.Context, open DialFunc) (net.Conn, error) {
 	for attempt := 1; ; attempt++ {
-		conn, err := l.Dial(ctx, open)
+		conn, err := l.dial(ctx, open, attemptTime)
 		if attempt == attempts || !transient(err) {
 			return conn, err
 		}
