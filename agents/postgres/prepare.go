@@ -82,6 +82,7 @@ func markReplica(op operation) error {
 
 // awaitReady waits until the server takes connections.
 func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error) error {
+	seconds := time.Tick(time.Second)
 	for wait := time.Millisecond; ; wait = min(wait*3/2, 100*time.Millisecond) {
 		r, err := look(op.s.data)
 		if err != nil {
@@ -106,6 +107,8 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 		select {
 		case err := <-ended:
 			return a.startFailure(ctx, op, err)
+		case <-seconds:
+			a.feedStartup(ctx, op, r)
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return ctx.Err()
@@ -195,7 +198,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 // primary asks the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, p peer, err error) {
 	if rec.standby {
-		from := a.findSource(ctx, op, a.upstream(op.s.name))
+		from := a.updateSource(ctx, op)
 		return from.Node, from.peer, from.err
 	}
 	n, known := a.node(rec.Primary)

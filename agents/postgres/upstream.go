@@ -95,12 +95,36 @@ func (a *Agent) refreshSource(ctx context.Context, op operation) {
 	}
 	go func() {
 		defer cache.searching.Unlock()
-		found := a.findSource(context.WithoutCancel(ctx), op, a.upstream(op.s.name))
-		if old := cache.get(); found.err == nil && (old.err != nil || old.Node != found.Node) {
-			op.hold.view.launched() // the silence so far says nothing about the data
-		}
-		cache.last.Store(&found)
+		a.updateSource(context.WithoutCancel(ctx), op)
 	}()
+}
+
+// updateSource searches, and remembers the result.
+func (a *Agent) updateSource(ctx context.Context, op operation) source {
+	found := a.findSource(ctx, op, a.upstream(op.s.name))
+	if ctx.Err() != nil { // an incomplete search must not end a working stream
+		return found
+	}
+	switch old := op.hold.source.get(); {
+	case found.Address == "": // the present stream may still work, for example after a password has changed
+		found.Node = old.Node
+	case found.err == nil && (old.err != nil || old.Node != found.Node):
+		op.hold.view.launched() // the silence so far says nothing about the data
+	}
+	op.hold.source.last.Store(&found)
+	return found
+}
+
+// feedStartup keeps a starting replica at a standby site connected to the current source. After a rewind it may need
+// more WAL before it accepts connections, and until then no watch looks after it.
+func (a *Agent) feedStartup(ctx context.Context, op operation, r *running) {
+	if r == nil || a.upstream(op.s.name).Site == "" {
+		return
+	}
+	a.refreshSource(ctx, op)
+	if _, err := a.command(op.s, r, orders{follow: a.upstreamLeader(op), waits: nobody}); err != nil {
+		op.log.Debug("cannot point the starting server to the other site", "error", err)
+	}
 }
 
 // upstreamLeader is the connection string of the server to follow at the other site, or "".

@@ -2,6 +2,8 @@ package api
 
 import (
 	"context"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -60,4 +62,15 @@ func TestTheSiteTicketIsGrantedOnlyByACurrentStep(t *testing.T) {
 	_, step.Seen = f.State().SiteRecord()
 	f.must(t, state.Command{SetSite: step})
 	o.try(412, "POST /v1/tickets/shared/revoke", `{"force":true}`)
+}
+
+func TestStatusAndMetricsShowTheSites(t *testing.T) {
+	f := newRecording(t, "n1", "n2")
+	c := serve(t, withSites{answering{recording: f}})
+	newOracle(t, c).try(200, "POST /v1/config?force=1", candidate(0, lab+siteBlock))
+	for path, want := range map[string]string{"/v1/status": string(protocol.NoPrimary), "/v1/metrics": `holdfast_site_role{role="standby"} 1`} {
+		if text := must(io.ReadAll(fetch(t, c, "GET", path, "").Body)); !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %s:\n%s", path, want, text)
+		}
+	}
 }

@@ -121,7 +121,7 @@ func (l *Link) askSite(ctx context.Context, peer *protocol.Peer, q apitypes.Site
 			l.preferred.Store(int64(a.node))
 			return a.report, nil
 		}
-		if ctx.Err() == nil && !isRefusal(failure) {
+		if broke := apitypes.AsError(a.err).Kind == apitypes.Unknown; !broke && ctx.Err() == nil && !isRefusal(failure) {
 			failure = a.err
 		}
 	}
@@ -131,5 +131,5 @@ func (l *Link) askSite(ctx context.Context, peer *protocol.Peer, q apitypes.Site
 // isRefusal reports whether an error was sent by a running daemon.
 func isRefusal(err error) bool {
 	kind := apitypes.AsError(err).Kind
-	return kind != apitypes.NotConnected && kind != apitypes.Timeout && kind != apitypes.Unknown
+	return kind != apitypes.NotConnected && kind != apitypes.Timeout
 }
