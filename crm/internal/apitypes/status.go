@@ -155,8 +155,11 @@ type Resource struct {
 	Disabled    bool               `json:"disabled,omitempty"`
 	Orphaned    bool               `json:"orphaned,omitempty"`
 	StandsBy    bool               `json:"stands-by,omitempty"` // a fence device that works, although a location leaves it no node
-	Pending     string             `json:"pending,omitempty"`   // "start on n1"
-	Children    []Resource         `json:"children,omitempty"`
+
+	AwaitsTicket bool `json:"awaits-ticket,omitempty"` // its start or promotion needs a ticket that the cluster does not hold
+
+	Pending  string     `json:"pending,omitempty"` // "start on n1"
+	Children []Resource `json:"children,omitempty"`
 }
 
 // Failure is an operation that went wrong and was not cleaned up.

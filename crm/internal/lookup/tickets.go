@@ -12,8 +12,14 @@ import (
 // BlockedUnexpectedly is [Blocked] without the starts and promotions that wait for a ticket which the cluster does not
 // hold, directly or through another resource. That is the normal state of a standby site.
 func BlockedUnexpectedly(s *state.State, d *decide.Decision) []policy.Blocked {
-	c, blocked := s.InForce(), Blocked(d)
-	idle := map[string]bool{} // primitives
+	_, blocked := AwaitingTickets(s, d)
+	return blocked
+}
+
+// AwaitingTickets returns the resources that wait for such a ticket, and the actions that are blocked for other reasons.
+func AwaitingTickets(s *state.State, d *decide.Decision) (idle map[string]bool, blocked []policy.Blocked) {
+	c := s.InForce()
+	idle, blocked = map[string]bool{}, Blocked(d)
 	for _, need := range state.TicketNeeds(c) {
 		if !s.Tickets[need.Ticket].Held() {
 			maps.Copy(idle, state.Descendants(state.FindResource(c, need.Resource)))
@@ -31,7 +37,7 @@ func BlockedUnexpectedly(s *state.State, d *decide.Decision) []policy.Blocked {
 			return waits
 		})
 	}
-	return blocked
+	return idle, blocked
 }
 
 // awaited returns the resources that a primitive waits for according to one reason, with their members.

@@ -137,6 +137,9 @@ func (b *builder) failingPromotions() {
 // unpromoted finds the promotable clones whose instances all run unpromoted, mostly because the agent has set no promotion score.
 func (b *builder) unpromoted() {
 	for _, name := range b.decision.Plan.Unpromoted {
+		if b.awaitsTicket[name] {
+			continue
+		}
 		b.critical(NotPromoted, "%s has no promoted instance, and no instance is eligible for promotion: see crm explain %[1]s", name).about(name, "")
 	}
 }

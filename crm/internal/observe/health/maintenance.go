@@ -55,7 +55,7 @@ func unmanagedAs(r apitypes.Resource, role policy.Role) []string {
 	for _, child := range r.Children {
 		names = append(names, unmanagedAs(child, role)...)
 	}
-	if r.Kind == policy.Primitive && r.Unmanaged && r.Role == role && !r.Disabled && !r.Orphaned && !r.Failed && !r.StandsBy && r.Pending == "" {
+	if r.Kind == policy.Primitive && r.Unmanaged && r.Role == role && !r.Disabled && !r.Orphaned && !r.Failed && !r.StandsBy && !r.AwaitsTicket && r.Pending == "" {
 		names = append(names, r.ID)
 	}
 	return names

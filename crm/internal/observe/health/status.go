@@ -44,8 +44,9 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 			NoMajority:  strings.EqualFold(state.Option(b.config, "no-quorum-policy"), "ignore"),
 		},
 		Shape: Shape(b.config), Problems: slices.Concat(plan.Problems, policy.OrderLoops(c.Policy)),
-		Placement: plan.Current, Blocked: lookup.BlockedUnexpectedly(b.state, b.decision), Spared: b.decision.Spared,
+		Placement: plan.Current, Spared: b.decision.Spared,
 	}
+	b.awaitsTicket, b.out.Blocked = lookup.AwaitingTickets(b.state, b.decision)
 	b.describe()
 	b.describeStore(node)
 	b.listDatabases(node)
@@ -88,6 +89,8 @@ type builder struct {
 	decision  *decide.Decision
 	undecided error
 	dangers   finding.List // of the configuration
+
+	awaitsTicket map[string]bool // by resource
 
 	out    *apitypes.Status
 	placed map[string][]policy.Placement // by primitive
@@ -137,7 +140,7 @@ func (b *builder) resource(c *policy.Resource, configured map[string]bool) apity
 		if trait.Balancer.Has(class, typ) {
 			r.Address = lookup.Address(params, "address")
 		}
-		r.StandsBy = b.decision.StandsBy(c.ID)
+		r.StandsBy, r.AwaitsTicket = b.decision.StandsBy(c.ID), b.awaitsTicket[c.ID]
 		for _, p := range b.placed[c.ID] {
 			addInstance(&r, p)
 		}

@@ -211,6 +211,8 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 		return badge{bad, "Blocked"}
 	case m.starting[r.ID] && lost == 0 && !slices.ContainsFunc(m.status.Fencing, func(f api.Fencing) bool { return f.LastError != "" }):
 		return badge{busy, "Waiting"}
+	case r.AwaitsTicket && !found.Critical:
+		return badge{idle, "No ticket"}
 	case serving > 0:
 		return notPromoted
 	case r.Disabled || m.status.Options.StopAll:
