@@ -68,7 +68,7 @@ func TestStatusAndMetricsShowTheSites(t *testing.T) {
 	f := newRecording(t, "n1", "n2")
 	c := serve(t, withSites{answering{recording: f}})
 	newOracle(t, c).try(200, "POST /v1/config?force=1", candidate(0, lab+siteBlock))
-	for path, want := range map[string]string{"/v1/status": string(protocol.NoPrimary), "/v1/metrics": `holdfast_site_role{role="standby"} 1`} {
+	for path, want := range map[string]string{"/v1/status": string(protocol.NoPrimary), "/v1/metrics": `holdfast_site_role{role=\"standby\"} 1`} {
 		if text := must(io.ReadAll(fetch(t, c, "GET", path, "").Body)); !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %s:\n%s", path, want, text)
 		}
