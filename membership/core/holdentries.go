@@ -19,7 +19,7 @@ import (
 // whatever a learner's own proposals and reads wait for are sent as soon as they are committed.
 
 const (
-	burstReports = 16        // reports that are sent immediately; each tick restores one
+	burstReports = 16        // reports that are sent immediately; each tick without reports restores one
 	batchEntries = 64        // held entries count against raft's flow control, so a batch stays far below its limits
 	batchBytes   = 256 << 10 // likewise
 )
@@ -27,8 +27,10 @@ const (
 // feeds is what the leader has sent to its learners, and what it holds back.
 type feeds struct {
 	to      map[ID]*feed
-	urgent  uint64 // the last entry that no learner gets in a batch
-	reports int    // how much of burstReports is used up
+	pending []uint64 // uncommitted entries that must not wait for a batch
+	urgent  uint64   // the last such entry that is committed
+	busy    bool     // a report was appended since the last tick
+	reports int      // how much of burstReports is used up
 }
 
 // feed is the traffic to one learner.
@@ -46,21 +48,25 @@ func (fs *feeds) of(id ID) *feed {
 	return fs.to[id]
 }
 
-// classifyEntries notes which of the leader's new entries may be batched.
+// classifyEntries notes which of the leader's new entries may be batched, and which of the others are now due.
 func (n *Node) classifyEntries(entries []*raftpb.Entry) {
 	if !n.leads() {
+		n.feeds.pending = nil
 		return
 	}
 	for _, e := range entries {
 		switch env, err := decodeEnvelope(e.GetData()); {
 		case e.GetType() != raftpb.EntryNormal || err != nil || env.kind != kindApp || env.proposer == n.self.ID:
-			n.feeds.urgent = e.GetIndex()
+			n.feeds.pending = append(n.feeds.pending, e.GetIndex())
 		case n.feeds.reports < burstReports:
-			n.feeds.reports++
-			n.feeds.urgent = e.GetIndex()
+			n.feeds.reports, n.feeds.busy = n.feeds.reports+1, true
+			n.feeds.pending = append(n.feeds.pending, e.GetIndex())
 		default:
-			n.feeds.of(env.proposer).awaited = e.GetIndex()
+			n.feeds.of(env.proposer).awaited, n.feeds.busy = e.GetIndex(), true
 		}
+	}
+	for fs, commit := &n.feeds, n.rn.BasicStatus().HardState.GetCommit(); len(fs.pending) > 0 && fs.pending[0] <= commit; {
+		fs.urgent, fs.pending = fs.pending[0], fs.pending[1:]
 	}
 }
 
@@ -125,7 +131,10 @@ func (n *Node) flush(f *feed) {
 
 // release sends all held messages. It is called once per tick.
 func (n *Node) release() {
-	n.feeds.reports = max(n.feeds.reports-1, 0)
+	if !n.feeds.busy {
+		n.feeds.reports = max(n.feeds.reports-1, 0)
+	}
+	n.feeds.busy = false
 	for _, m := range n.roster.Members { // in order
 		if f := n.feeds.to[m.ID]; f != nil {
 			n.flush(f)
