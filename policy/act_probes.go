@@ -120,7 +120,7 @@ func (m *model) startAfterProbes() {
 
 func (m *model) mayProbe(r *resource, n *node) bool {
 	switch {
-	case n.remote && (r.fenceDevice || r.connection), n.isGuest() && r.runsGuest():
+	case n.excludes(r), n.isGuest() && r.runsGuest():
 		return false
 	case r.launcher != nil && !r.connection, r.removed:
 		return false

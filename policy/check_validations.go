@@ -31,7 +31,7 @@ func ValidationsOn(in Input, node string) iter.Seq[Action] {
 				return // the instances of a clone are asked the same
 			}
 			for _, n := range m.nodes {
-				if !more || node != "" && n.name != node || n.remote || !n.online || n.unclean || n.shutdown || n.standby || !allowedWhole(r, n) {
+				if !more || node != "" && n.name != node || n.remote || n.excludes(r) || !n.online || n.unclean || n.shutdown || n.standby || !allowedWhole(r, n) {
 					continue
 				}
 				x := Action{Kind: ResourceAction, Task: TaskValidate, Resource: r.id, Node: n.name}

@@ -83,7 +83,7 @@ func (x *traced) belongs(n *node) bool {
 	if host := x.r.inside(); host != nil && host != n {
 		return false
 	}
-	return !(n.remote && (x.r.connection || x.r.fenceDevice)) && !slices.ContainsFunc(x.steps, func(s step) bool {
+	return !n.excludes(x.r) && !slices.ContainsFunc(x.steps, func(s step) bool {
 		return s.n == n && s.rule == "structure" && s.to <= -infinity
 	})
 }

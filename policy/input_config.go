@@ -66,6 +66,7 @@ type Node struct {
 	ID          string  `json:"id"`
 	Name        string  `json:"name"`
 	Type        string  `json:"type,omitempty"`  // "", "member", "remote"
+	Kind        string  `json:"kind,omitempty"`  // "" or [KindRemote]
 	Score       string  `json:"score,omitempty"` // base score
 	Attributes  []NVSet `json:"attributes,omitempty"`
 	Utilization []NVSet `json:"utilization,omitempty"`

@@ -446,6 +446,9 @@ func (m *model) whyNowhere(r *resource) []Reason {
 		}
 		if e := r.allowed.at(n); e == nil || e.score < 0 {
 			why := m.whyBanned(r, n)
+			if len(why) == 0 && r.fenceDevice && n.excludes(r) {
+				why = []Reason{{Rule: "structure", Text: "fence devices cannot run on remote nodes"}}
+			}
 			if len(why) == 0 {
 				why = m.tooSmall(r, n)
 			}

@@ -119,6 +119,9 @@ func (m *model) readNodes() {
 		}
 		n := m.addNode(c.ID, name, remote, score)
 		n.cfg = c
+		if c.IsRemote() {
+			n.attrs["#kind"] = KindRemote
+		}
 		n.unclean = !remote && m.opt.startupFencing
 		m.setBuiltinAttributes(n)
 		m.fill(n.attrs, paramSets, c.Attributes, "", &ruleContext{})

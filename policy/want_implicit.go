@@ -76,7 +76,7 @@ func (m *model) allowedNodes(r *resource) []*node {
 
 func (m *model) banFromRemoteNodes(r *resource) {
 	for i := range r.allowed {
-		if r.allowed[i].in && m.byIndex[i].remote {
+		if r.allowed[i].in && m.byIndex[i].excludes(r) {
 			r.allowed[i].score = -infinity
 		}
 	}

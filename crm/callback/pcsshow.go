@@ -83,7 +83,7 @@ func (p *pcsCall) statusNodes(ctx context.Context) error {
 		for _, word := range []string{"Online", "Standby", draining, "Maintenance", "Offline"} {
 			p.line(" %s:%s", word, nodes[word])
 		}
-		clear(nodes) // this version has no remote nodes
+		clear(nodes) // remote nodes are members, and are listed with the others
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ const ExportSchema = "pacemaker-3.9"
 // tools that read its XML. Reading it back gives the same configuration. Ids are
 // made where there are none, unique and valid in XML; the same configuration
 // always gives the same text. A character that XML cannot hold becomes U+FFFD.
+// A node of [policy.KindRemote] becomes a Pacemaker Remote node with a connection resource.
 func Export(cfg *policy.Config, w io.Writer) error {
 	return (&Document{Config: cfg}).Export(w)
 }
@@ -29,7 +30,7 @@ func (d *Document) Export(w io.Writer) error {
 
 // tree is the document as elements.
 func (d *Document) tree() *element {
-	cfg := cmp.Or(d.Config, &policy.Config{})
+	cfg := withConnections(*cmp.Or(d.Config, &policy.Config{}), d.Members)
 	x := exporter{ids: newIDs(cfg)}
 	for _, r := range d.Roles {
 		for _, p := range r.Permissions {

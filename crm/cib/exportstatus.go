@@ -24,7 +24,13 @@ func (d *Document) ExportWithStatus(w io.Writer) error {
 	}
 	status := root.children[len(root.children)-1]
 	x := exporter{ids: newIDs(&policy.Config{})}
-	status.add(lists.Map(d.Status.Nodes, x.nodeState)...)
+	for _, n := range d.Status.Nodes {
+		e := x.nodeState(n)
+		if d.Config.IsRemoteNode(n.Name) {
+			e.set(kindAttribute, policy.KindRemote)
+		}
+		status.add(e)
+	}
 	if len(d.Status.Tickets) > 0 {
 		status.add(newElement("tickets").add(lists.Map(d.Status.Tickets, ticketElement)...))
 	}

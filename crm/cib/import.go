@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -20,6 +21,9 @@ type Document struct {
 	Alerts []config.Alert      `json:",omitempty"`
 	Roles  []config.ACLRole    `json:",omitempty"`
 	Users  []config.ACLSubject `json:",omitempty"`
+
+	// Members has the addresses of the nodes of [policy.KindRemote]. A CIB has no place for those of other nodes.
+	Members []config.Member `json:",omitempty"`
 
 	// Schema is the schema that the document claims to follow, such as
 	// "pacemaker-3.9"; "" if it does not say.
@@ -37,13 +41,14 @@ type Document struct {
 // Decoded is the document as the configuration language holds it, to be written
 // with config.Encode.
 func (d *Document) Decoded() *config.Decoded {
-	return &config.Decoded{Policy: d.Config, Alerts: d.Alerts, Roles: d.Roles, Users: d.Users}
+	return &config.Decoded{Cluster: config.Cluster{Members: d.Members}, Policy: d.Config, Alerts: d.Alerts, Roles: d.Roles, Users: d.Users}
 }
 
 // FromDecoded is the part of a configuration that a CIB can hold, for Export.
 // The status is empty.
 func FromDecoded(d *config.Decoded) *Document {
-	return &Document{Config: d.Policy, Status: &policy.Status{}, Alerts: d.Alerts, Roles: d.Roles, Users: d.Users}
+	remote := lists.Filter(d.Cluster.Members, func(m config.Member) bool { return d.Policy.IsRemoteNode(m.Name) })
+	return &Document{Config: d.Policy, Members: remote, Status: &policy.Status{}, Alerts: d.Alerts, Roles: d.Roles, Users: d.Users}
 }
 
 // Import reads a CIB: its configuration, its status, and what it could not make
@@ -76,6 +81,9 @@ func Read(r io.Reader, file string) (*Document, error) {
 	doc.Roles, doc.Users = in.acls(in.section("acls"))
 	if seconds, ok := integer(root.attr("execution-date")); ok && seconds > 0 && seconds < 1<<40 {
 		doc.ExecutionDate = time.Unix(seconds, 0).UTC()
+	}
+	for _, status := range in.sections["status"] {
+		doc.dropConnections(status)
 	}
 	in.normalise(doc)
 	doc.Problems = in.problems

@@ -137,7 +137,10 @@ func (d *decoder) member(b instance) {
 	n := policy.Node{ID: cmp.Or(b.text("id"), b.name), Name: b.name, Pos: posOf(b.head())}
 	m := Member{Name: b.name, Pos: n.Pos}
 	if n.Type = b.word("type", "member", "remote", "guest"); n.Type == "guest" {
-		n.Type = "remote" // neither is in this version
+		n.Type = "remote" // Pacemaker's form, with a connection resource: only for simulations
+	}
+	if b.word("kind", "cluster", policy.KindRemote) == policy.KindRemote {
+		n.Kind = policy.KindRemote
 	}
 	n.Score = b.score("score")
 	if votes := b.integer("votes", 1, 0, math.MaxInt16); votes != 1 {

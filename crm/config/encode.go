@@ -199,6 +199,7 @@ func (w *writer) node(n policy.Node, members []Member) {
 		w.raw("id", quoted(n.ID))
 	}
 	w.optional("type", n.Type, wordCheck("member", "remote"))
+	w.optional("kind", n.Kind, wordCheck(policy.KindRemote))
 	w.optional("score", n.Score, scoreCheck("score"))
 	w.sets("attributes", n.Attributes, setAny)
 	w.sets("utilization", n.Utilization, setInteger)

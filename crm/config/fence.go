@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -40,8 +41,9 @@ func (d *decoder) fence(b instance) {
 // twoWatchdogs refuses to rely on watchdogs alone where that ends both nodes. The
 // daemons refuse it as well: they know who has joined.
 func (d *decoder) twoWatchdogs() {
+	voters := lists.Filter(d.out.Cluster.Members, func(m Member) bool { return !d.out.Policy.IsRemoteNode(m.Name) })
 	for _, f := range d.out.Fences {
-		if f.Agent == "watchdog" && len(d.out.Cluster.Members) == 2 {
+		if f.Agent == "watchdog" && len(voters) == 2 {
 			d.errorf(d.ranges[f.Name], syntax.TwoWatchdogs, "Two nodes", "when one of two nodes is lost, the other loses quorum and is reset by its watchdog; "+
 				"add a node, disks (fence \"sbd\"), or a power fence device")
 		}

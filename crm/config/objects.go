@@ -57,6 +57,7 @@ func (d *Decoded) objects() []object {
 			o.arg("name", n.Name)
 		}
 		o.arg("type", n.Type)
+		o.arg("kind", n.Kind)
 		o.arg("score", n.Score)
 		for _, m := range d.Cluster.Members {
 			if m.Name == n.Name {

@@ -183,8 +183,7 @@ func (t *turn) executor(d *decide.Decision, target string, attempt int) string {
 	s := t.c.state
 	var order []string
 	add := func(node string) {
-		n := s.Nodes[node]
-		if node != target && n != nil && n.Phase == state.PhaseMember && !slices.Contains(order, node) {
+		if node != target && s.CanFence(node) && !slices.Contains(order, node) {
 			order = append(order, node)
 		}
 	}

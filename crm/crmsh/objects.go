@@ -31,9 +31,13 @@ func (l *line) node() (err error) {
 	if l.Description != "" {
 		return fmt.Errorf("nodes do not support a description; to store it as an attribute, write: node %s attributes description=%q", n.Name, l.Description)
 	}
+	if n.Type == "remote" {
+		n.Type, n.Kind = "", policy.KindRemote
+	}
 	if !l.exists(n.Name) {
 		b := newBlock("node", n.Name)
 		b.optional("type", n.Type)
+		b.optional("kind", n.Kind)
 		b.sets("attributes", n.Attributes)
 		b.sets("utilization", n.Utilization)
 		return l.add(b)

@@ -262,6 +262,9 @@ func (d *Daemon) admit(ctx context.Context, r identity.JoinRequest) (identity.Jo
 	if token == nil || !r.Verify(token.Hash) {
 		return identity.JoinAnswer{}, &identity.Refusal{Code: identity.WrongToken, Reason: "the cluster does not recognize this token"}
 	}
+	if !r.Observer && d.machine.State().Config.Policy.IsRemoteNode(r.Name) {
+		return identity.JoinAnswer{}, &identity.Refusal{Code: identity.ObserverOnly, Reason: "the configuration declares " + r.Name + " as a remote node"}
+	}
 	if err := d.forgetNamesake(ctx, roster, r.Name); err != nil {
 		return identity.JoinAnswer{}, err
 	}

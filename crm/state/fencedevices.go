@@ -111,11 +111,17 @@ func (s *State) HasDeviceFor(node string) bool {
 	return slices.ContainsFunc(s.Config.Policy.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && CanTarget(&r, node) })
 }
 
+// CanFence reports whether a node is a member that may run fence devices.
+func (s *State) CanFence(name string) bool {
+	n := s.Nodes[name]
+	return n != nil && n.Phase == PhaseMember && !s.Config.Policy.IsRemoteNode(name)
+}
+
 // OthersAtWork are the nodes that could fence this one: none can confirm its own fencing.
 func (s *State) OthersAtWork(name string) []string {
 	var out []string
 	for _, other := range mapkeys.Sorted(s.Nodes) {
-		if other != name && s.Nodes[other].Phase == PhaseMember {
+		if other != name && s.CanFence(other) {
 			out = append(out, other)
 		}
 	}

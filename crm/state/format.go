@@ -112,6 +112,9 @@ func (c *Command) Fit(inForce uint64) {
 
 // format returns the log format that the text of a configuration needs, whether it is applied or restored.
 func (c *SetConfig) format() uint64 {
+	if c.Policy != nil && slices.ContainsFunc(c.Policy.Nodes, func(n policy.Node) bool { return n.Kind != "" }) {
+		return 10
+	}
 	if c.needsRollouts() || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return f.Directory }) {
 		return RolloutFormat
 	}

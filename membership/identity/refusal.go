@@ -16,6 +16,7 @@ const (
 	VersionTooOld RefusalCode = "version-too-old" // the joiner is older than the cluster allows
 	ClusterFull   RefusalCode = "cluster-full"    // no room for one more member
 	WitnessTaken  RefusalCode = "witness-taken"   // the cluster has a witness
+	ObserverOnly  RefusalCode = "observer-only"   // a member of that name must not vote
 	BadRequest    RefusalCode = "bad-request"     // the request can not be understood or makes no sense
 	Unavailable   RefusalCode = "unavailable"     // this member can not decide now (no leader, say): try another
 )
@@ -31,6 +32,7 @@ var advice = map[RefusalCode]string{
 	VersionTooOld: "install the version of crm that the cluster runs",
 	ClusterFull:   "remove a member first",
 	WitnessTaken:  "remove that witness first: 'crm cluster remove NAME'",
+	ObserverOnly:  "join with --observer",
 	BadRequest:    "check that both sides run compatible versions of crm",
 	Unavailable:   "try again when the cluster has a leader",
 }

@@ -14,11 +14,12 @@ import (
 type evidence struct {
 	doubts   []state.FenceDoubt
 	answered map[string]bool
+	config   *policy.Config
 	nodes    map[string]*state.Node
 }
 
 func evidenceOf(s *state.State) evidence {
-	return evidence{doubts: s.FenceDoubts, answered: s.Answered, nodes: s.Nodes}
+	return evidence{doubts: s.FenceDoubts, answered: s.Answered, config: s.Config.Policy, nodes: s.Nodes}
 }
 
 func (d *Decision) evidence() evidence {
@@ -71,7 +72,7 @@ func (e evidence) hasFailed(device string) bool {
 func (e evidence) lackedByOthers(device, node string) bool {
 	others := 0
 	for name, n := range e.nodes {
-		if name == node {
+		if name == node || e.config.IsRemoteNode(name) {
 			continue
 		}
 		if others++; !n.Lacks(device) {
@@ -81,12 +82,15 @@ func (e evidence) lackedByOthers(device, node string) bool {
 	return others > 0
 }
 
-// hasNoNode reports whether a location keeps a device from the nodes that are left. A device that is
-// stopped for any other reason, such as a node that cannot be unfenced, protects nobody.
+// hasNoNode reports whether a location keeps a device from the nodes that are left, or a standby leaves only remote nodes.
+// A device that is stopped for any other reason, such as a node that cannot be unfenced, protects nobody.
 func hasNoNode(plan *policy.Plan, device string) bool {
 	inService := func(n policy.NodeView) bool { return n.Online && !n.Remote && !n.Standby && !n.Maintenance }
 	banned := func(b policy.Blocked) bool {
-		return state.BaseName(b.Resource) == device && b.Node == "" && slices.ContainsFunc(b.Reasons, func(r policy.Reason) bool { return r.Rule == "location" })
+		has := func(rule string) bool {
+			return slices.ContainsFunc(b.Reasons, func(r policy.Reason) bool { return r.Rule == rule })
+		}
+		return state.BaseName(b.Resource) == device && b.Node == "" && (has("location") || has("structure") && has("standby"))
 	}
 	return slices.ContainsFunc(plan.Nodes, inService) && slices.ContainsFunc(plan.Blocked, banned) && !slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool {
 		return state.BaseName(p.Resource) == device && (p.Role != policy.RoleStopped || p.Disabled || p.Unmanaged)

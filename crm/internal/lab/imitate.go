@@ -19,7 +19,9 @@ func (o *Options) Imitate(d *config.Decoded) (notes []string) {
 	o.Cluster = cmp.Or(d.Cluster.Name, o.Cluster)
 	o.OwnFencing = len(d.Fences) > 0
 	if len(d.Cluster.Members) > 0 {
+		usual := o.Nodes
 		o.imitateNodes(d.Cluster)
+		o.imitateRemoteNodes(d.Policy, usual)
 	}
 	each := func(want func(policy.Resource) string) {
 		for _, r := range primitives(d.Policy) {
@@ -94,6 +96,23 @@ func (o *Options) imitateNodes(c config.Cluster) {
 	for _, network := range c.Networks {
 		o.Ports = append(o.Ports, network.Port)
 	}
+}
+
+// imitateRemoteNodes makes remote nodes join last, as observers. If the configuration describes
+// no other nodes, the usual ones are the voters.
+func (o *Options) imitateRemoteNodes(c *policy.Config, usual []Node) {
+	var voters, observers []Node
+	for _, n := range o.Nodes {
+		if n.Observer = c.IsRemoteNode(n.Name); n.Observer {
+			observers = append(observers, n)
+		} else {
+			voters = append(voters, n)
+		}
+	}
+	if len(voters) == 0 {
+		voters = slices.DeleteFunc(usual, func(n Node) bool { return c.IsRemoteNode(n.Name) })
+	}
+	o.Nodes = append(voters, observers...)
 }
 
 // usualBits is the length of the prefix of most networks.

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -304,6 +305,8 @@ func (k *keeper) join(ctx context.Context, name, first string) error {
 		command = []string{"crm", "cluster", "join", strings.TrimSpace(token)}
 		if name == Witness {
 			command[1] = "witness"
+		} else if slices.ContainsFunc(k.options.Nodes, func(n Node) bool { return n.Name == name && n.Observer }) {
+			command = append(command, "--observer")
 		}
 	}
 	command = append(command, "--name", name)

@@ -41,6 +41,8 @@ type Options struct {
 // Node is a host that is to be a node.
 type Node struct {
 	Name string `json:"name"`
+	// Observer makes the node join without a vote. The first node is never one.
+	Observer bool `json:"observer,omitempty"`
 	// Site is empty in a lab without sites. The nodes of a site are adjacent, and form a cluster with its name.
 	Site string `json:"site,omitempty"`
 	// Addresses on each link; none: usual ones.
@@ -178,8 +180,8 @@ func (o *Options) machines() []hosts.Machine {
 		m := hosts.Machine{Name: n.Name, Addresses: slices.Clone(n.Addresses)}
 		for link := len(m.Addresses); link < o.Links; link++ {
 			network := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 77, byte(link), 0}), 24)
-			if first := nodes[0].Addresses; link < len(first) { // the witness is where the nodes are
-				network = first[link][0].Masked()
+			if first := slices.IndexFunc(nodes, func(n Node) bool { return link < len(n.Addresses) }); first >= 0 { // all hosts share a network
+				network = nodes[first].Addresses[link][0].Masked()
 			}
 			m.Addresses = append(m.Addresses, []netip.Prefix{free(network, 11+i, taken)})
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -87,6 +88,9 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 		return nil, err
 	}
 	st := r.backend.State()
+	if self := r.backend.Self(); st.Config.Policy.IsRemoteNode(self) {
+		return nil, unsafe(rules.RemoteNodeVotes.Code, self, "%s is a remote node, and cannot vote: recover the cluster on another node, or rebuild it from a backup", self)
+	}
 	out.Changed, out.Config = lookup.Time(st.Clock), st.Config.Version
 	if out.Majority {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster has quorum: no recovery is needed")

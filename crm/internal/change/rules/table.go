@@ -15,6 +15,7 @@ var All = []guard.Rule{
 	RestartImpossible,
 	DiskInUse,
 	DocumentOmitted,
+	RemoteNodeVotes,
 	SecondCopy,
 	RollStartsCopy,
 	RollNeedsStandby,

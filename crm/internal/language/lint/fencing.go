@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -64,10 +65,11 @@ func noFencing(c *config) finding.List {
 }
 
 func twoNodesUnfenced(c *config) finding.List {
-	if len(c.Members) != 2 || len(c.fences()) > 0 {
+	voters := lists.Filter(c.Members, func(m Member) bool { return !c.Config.IsRemoteNode(m.Name) })
+	if len(voters) != 2 || len(c.fences()) > 0 {
 		return nil
 	}
-	last := c.Members[1]
+	last := voters[1]
 	return finding.List{warn(last.Pos, "a two-node cluster needs fencing to survive the loss of a node, but there is no fence device: add a fence block, or a third node").About("", last.Name)}
 }
 

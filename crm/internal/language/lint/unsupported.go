@@ -14,10 +14,10 @@ import (
 // InsteadOfBundles says what to do where a Pacemaker cluster has a bundle.
 const InsteadOfBundles = "run the containers from systemd units, or with ocf:heartbeat:podman or ocf:heartbeat:docker"
 
-// unsupported finds remote nodes, guests and bundles.
+// unsupported finds connections to remote nodes, guests and bundles.
 func unsupported(c *config) (out finding.List) {
 	remote := func(name string, at policy.Pos) {
-		out = append(out, raise(finding.Refuse, warn(at, "this version does not have remote nodes and guests: add the machine of %q as a full cluster node ('crm cluster join')", name), "node", name))
+		out = append(out, raise(finding.Refuse, warn(at, `guest nodes and connection resources are not supported: write node %q { kind = "remote" }, and join with --observer`, name), "node", name))
 	}
 	guests := func(meta []policy.NVSet) {
 		for _, p := range pairs(meta, "remote-node") {
@@ -62,7 +62,7 @@ var idleOptions = []struct {
 	{"a node joins as soon as it has received the replicated log", []string{"join-finalization-timeout", "join-integration-timeout", "node-pending-timeout"}},
 	{"a node that is still running after being fenced stops its resources", []string{"fence-reaction", "fencing-reaction"}},
 	{"failed fencing is retried until the node is off or has rejoined", []string{"fencing-max-attempts", "stonith-max-attempts"}},
-	{"there are no remote nodes", []string{"fence-remote-without-quorum"}},
+	{"a remote node is fenced like any other node", []string{"fence-remote-without-quorum"}},
 	{"add a watchdog block to the cluster block, and define a fence \"watchdog\" or fence \"sbd\" device", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
 	{"scheduling decisions are not saved to files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
 	{"a node that shuts down has five minutes to hand over its resources", []string{"shutdown-escalation"}},

@@ -53,6 +53,12 @@ func (t *translation) input(old *snapshot, failed string, now time.Time) policy.
 	}
 	in := policy.Input{Now: now, Config: st.Effective(now), Status: &policy.Status{Quorum: true, Tickets: old.Status.Tickets}}
 	for _, node := range in.Config.Nodes {
+		if node.IsRemote() {
+			in.Status.Nodes = append(in.Status.Nodes, policy.NodeState{
+				ID: node.ID, Name: node.Name, InCCM: new("false"), Online: new("offline"), Join: new("down"), Expected: new("down"),
+			})
+			continue
+		}
 		n := old.nodeState(node.Name)
 		n.ID, n.Attributes, n.History = node.ID, slices.Clone(n.Attributes), slices.Clone(n.History)
 		take(&n.Attributes, func(name string) bool { return strings.HasPrefix(name, "fail-count-") })

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -60,6 +61,9 @@ func (s *Survey) export(st *state.State, m *marker, old *snapshot, installed hea
 func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot) {
 	if !slices.Equal(s.Nodes, old.nodes()) {
 		s.refuse("Holdfast has the nodes %s, and Pacemaker had %s: the two node lists must match", strings.Join(s.Nodes, ", "), strings.Join(old.nodes(), ", "))
+	}
+	for _, name := range lists.Filter(s.Nodes, d.Policy.IsRemoteNode) {
+		s.refuse("remote node %s cannot return to Pacemaker while it is a member: run 'crm cluster leave' there first", name)
 	}
 	if d.Cluster.Watchdog != nil {
 		s.refuse("the last nodes in Holdfast would lose quorum during the return to Pacemaker and be reset by the watchdog: remove the watchdog block first")
@@ -129,6 +133,9 @@ func update(sets *[]policy.NVSet, values map[string]string) {
 func exportNodes(c *policy.Config, st *state.State, old *snapshot) {
 	var nodes []policy.Node
 	for _, was := range old.Config.Nodes {
+		if was.Type == "remote" {
+			continue
+		}
 		n := policy.Node{Name: was.Name}
 		if i := slices.IndexFunc(c.Nodes, func(n policy.Node) bool { return n.Name == was.Name }); i >= 0 {
 			n = c.Nodes[i]
@@ -143,7 +150,7 @@ func exportNodes(c *policy.Config, st *state.State, old *snapshot) {
 		update(&n.Attributes, map[string]string{"standby": on[set.Standby], "maintenance": on[set.Maintenance]})
 		nodes = append(nodes, n)
 	}
-	c.Nodes = nodes
+	c.Nodes = append(nodes, lists.Filter(c.Nodes, policy.Node.IsRemote)...)
 }
 
 // exportSettings writes the operators' settings as Pacemaker's tools would have, so that these can take

@@ -103,6 +103,9 @@ func (a *Adoption) survey(ctx context.Context, old *snapshot) (*Survey, error) {
 	} else if member {
 		s.refuse("this machine already belongs to a Holdfast cluster: run 'crm cluster leave' first")
 	}
+	if err := s.surveyRemoteNodes(old, t, time.Now()); err != nil {
+		return nil, err
+	}
 	if s.surveyStatus(old); len(s.Obstacles) > 0 {
 		return s, nil
 	}

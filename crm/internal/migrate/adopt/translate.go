@@ -34,10 +34,15 @@ func translate(s *snapshot, corosync []byte, agents config.AgentCatalog) (*trans
 	take(&doc.Config.Options, func(name string) bool {
 		return slices.Contains([]string{markerName, maintenanceOption, "dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh"}, name)
 	})
-	for i := range doc.Config.Nodes {
-		t.takeAttributes(&doc.Config.Nodes[i])
+	remote := releaseRemoteNodes(doc.Config) // they join later, so their settings stay in the text
+	for i, n := range doc.Config.Nodes {
+		if !remote[n.Name] {
+			t.takeAttributes(&doc.Config.Nodes[i])
+		}
 	}
-	doc.Config.Constraints = slices.DeleteFunc(doc.Config.Constraints, t.takeRule)
+	doc.Config.Constraints = slices.DeleteFunc(doc.Config.Constraints, func(k policy.Constraint) bool {
+		return k.Location != nil && !remote[k.Location.Node] && !remote[k.Location.Resource] && t.takeRule(k)
+	})
 	var text bytes.Buffer
 	if err := doc.Export(&text); err != nil {
 		return nil, err

@@ -18,6 +18,7 @@ func adapt(c *model.Cluster, opt Options) {
 	c.Pending = nil
 	dropObsolete(c)
 	remarkDoubles(c)
+	convertRemoteNodes(c)
 	inlineFenceTemplates(c)
 	for _, r := range c.Resources() {
 		c.At = r.Pos

@@ -49,10 +49,10 @@ func (l *Loop) isUnassigned(target string) bool {
 	if !l.in.View.Quorum || s.Waking[target] == nil || target == l.self || s.Shutdown.Ends(l.self, l.in.View.Incarnation) {
 		return false
 	}
-	for _, n := range s.Nodes {
-		if n.Phase == state.PhaseMember {
+	for name := range s.Nodes {
+		if s.CanFence(name) {
 			return false
 		}
 	}
-	return true
+	return !s.Config.Policy.IsRemoteNode(l.self)
 }

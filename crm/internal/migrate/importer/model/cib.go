@@ -16,6 +16,9 @@ func (c *Cluster) AddCIB(doc *cib.Document) {
 		c.Remarks = append(c.Remarks, Remark{Pos: p.Pos, Object: p.Object, Text: p.Text})
 	}
 	c.addNodes(from.Nodes)
+	for _, m := range doc.Members {
+		c.AddMember(m.Name, m.Addresses)
+	}
 	c.addSets(hclindex.Options, from.Options)
 	c.addSets(hclindex.ResourceDefaults, from.ResourceDefaults)
 	c.addSets(hclindex.OpDefaults, from.OpDefaults)

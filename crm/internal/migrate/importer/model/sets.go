@@ -180,6 +180,11 @@ func SetInSection(set config.Set, section string, pairs []policy.Pair) (_ config
 // SetInNode sets the attributes and capacities of n in its existing block, and
 // leaves the rest of the block alone.
 func SetInNode(set config.Set, n policy.Node) (_ config.Set, err error) {
+	if n.Kind != "" {
+		if set, err = config.SetArgument(set, n.Name, "kind", n.Kind); err != nil {
+			return set, err
+		}
+	}
 	for i, sets := range [][]policy.NVSet{n.Attributes, n.Utilization} {
 		kind := [...]string{"attributes", "utilization"}[i]
 		for _, s := range sets {

@@ -96,13 +96,16 @@ var commands = map[string]func(*call) error{
 	"cluster standby":    operates("crm node standby"),
 	"cluster unstandby":  operates("crm node online"),
 
-	"cluster setup":           (*call).setup,
-	"cluster config update":   (*call).corosyncOptions,
-	"cluster node add":        (*call).addNodes,
-	"cluster node add-remote": absent("remote nodes: add the machine as a full node with 'crm cluster join'"),
-	"cluster node add-guest":  absent("guest nodes: add the machine as a full node with 'crm cluster join'"),
-	"quorum update":           (*call).corosyncOptions,
-	"quorum device add":       func(c *call) error { c.Rest(); c.Cluster.NeedsWitness("quorum device"); return nil },
+	"cluster setup":          (*call).setup,
+	"cluster config update":  (*call).corosyncOptions,
+	"cluster node add":       (*call).addNodes,
+	"cluster node add-guest": absent("guest nodes: add the machine as a full node with 'crm cluster join'"),
+	"quorum update":          (*call).corosyncOptions,
+	"quorum device add":      func(c *call) error { c.Rest(); c.Cluster.NeedsWitness("quorum device"); return nil },
+
+	"cluster node add-remote":    (*call).addRemote,
+	"cluster node delete-remote": (*call).deleteRemote,
+	"cluster node remove-remote": (*call).deleteRemote,
 
 	"tag create":          (*call).tag,
 	"tag delete":          (*call).deleteObjects,

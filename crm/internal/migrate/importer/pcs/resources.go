@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -37,7 +38,9 @@ func (c *call) create() error {
 	if c.has("master") {
 		c.moveToMaster(r, &clone)
 	}
-	c.defaultOps(r)
+	if !static.IsRemote(r.Resource) { // the import drops a connection with its operations
+		c.defaultOps(r)
+	}
 	outer := r
 	switch {
 	case clone.kind != "":
