@@ -55,6 +55,8 @@ type identity struct {
 	Eras        []string    `json:",omitempty"` // of the log, where it started over
 	// Again: this member's log is about to be set aside, see startOver.
 	Again bool `json:",omitempty"`
+
+	Book core.AddressBook `json:",omitzero"`
 }
 
 // ErrExists is returned for a folder that holds a member's files already.

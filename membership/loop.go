@@ -267,13 +267,14 @@ func (m *Member) carryOut(what any) core.Input {
 	return nil
 }
 
-// keepSelf writes our own record to our files when the cluster changed it: the
+// keepSelf writes our own record and the address book to our files when they changed: the
 // next start binds these addresses.
 func (m *Member) keepSelf(self core.Peer) {
-	if reflect.DeepEqual(self, m.id.Self) {
+	book := m.node.AddressBook()
+	if reflect.DeepEqual(self, m.id.Self) && reflect.DeepEqual(book, m.id.Book) {
 		return
 	}
-	m.id.Self = self.Clone()
+	m.id.Self, m.id.Book = self.Clone(), book
 	id := m.id
 	m.writes.put(func() {
 		if err := writeJSON(identityFile(m.cfg.Dir), id); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -112,7 +113,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 		}
 	}
 	node, err := core.New(time.Now(), core.Options{
-		Config: cfg.timing(), Self: id.Self, Boot: life.Boot, Incarnation: life.Incarnation, Stored: stored, Seed: id.seed(),
+		Config: cfg.timing(), Self: id.Self, Boot: life.Boot, Incarnation: life.Incarnation, Stored: stored, Seed: id.seed(), Book: id.Book,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("membership in %s: %w", cfg.Dir, err)
@@ -137,6 +138,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 	go m.pumpEvents()
 	go m.runStorage()
 	go m.run(first)
+	m.workers.Go(func() { m.settlePins(maps.Clone(id.Book.Pinned)) })
 	return m, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/storage"
@@ -41,6 +42,9 @@ func beginAgain(dir string, s *core.StartOver) error {
 	l.Boot, l.Incarnation, l.BootID = max(l.Boot, s.After), max(l.Incarnation, s.After), ""
 	if err := writeJSON(file, l); err != nil {
 		return err
+	}
+	if !slices.Equal(id.Eras, s.Eras) {
+		id.forgetRevisions()
 	}
 	id.Members, id.Eras, id.Again = s.Peers, s.Eras, true
 	if err := writeJSON(identityFile(dir), id); err != nil {

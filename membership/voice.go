@@ -64,6 +64,9 @@ func Speak(cfg Config) (*Voice, error) {
 	} else {
 		v.last = lastLife{ClusterID: id.ClusterID, Peers: id.Members}
 	}
+	for i, p := range v.last.Peers {
+		v.last.Peers[i] = id.Book.Locate(p)
+	}
 	v.core = core.NewVoice(time.Now(), core.Options{
 		Config: cfg.timing(), Self: id.Self, Boot: cfg.Life.Boot, Incarnation: cfg.Life.Incarnation, Seed: seed,
 	}, time.Duration(v.last.Spoken)*time.Second)

@@ -81,7 +81,7 @@ func (n *Node) applyCommand(e *raftpb.Entry, env envelope, key uint64) {
 	if err == nil {
 		value, err = n.roster.apply(c, e.GetIndex())
 	}
-	if err == nil && (c.Admit != nil || c.Remove != nil || c.Update != nil) {
+	if err == nil && (c.Admit != nil || c.Remove != nil || c.Update != nil || c.SetAddresses != nil) {
 		n.rosterIndex = e.GetIndex()
 		if c.Admit != nil && key == 0 { // the new member calls the one that admitted it first
 			n.peerAdmitted()

@@ -21,6 +21,8 @@ type Command struct {
 	Remove      *Remove      `json:",omitempty"`
 	Update      *Update      `json:",omitempty"`
 	Rest        *SuspendVote `json:",omitempty"`
+
+	SetAddresses *SetAddresses `json:",omitempty"`
 }
 
 // CreateToken adds a join token, and drops those that expired a day ago.
@@ -63,7 +65,8 @@ func (r *Roster) Removal(name string) Command {
 }
 
 // Update replaces a member's addresses, key and certificate. The old
-// certificate is not revoked: it ends with its own lifetime.
+// certificate is not revoked: it ends with its own lifetime. The addresses stay if
+// Peer.Revision is not the member's current one.
 type Update struct{ Peer Peer }
 
 // SuspendVote removes the vote of a daemon that has ended, so that quorum is counted
@@ -116,6 +119,8 @@ func (r *Roster) apply(c Command, index uint64) (any, error) {
 		return nil, r.remove(*c.Remove)
 	case c.Update != nil:
 		return nil, r.update(*c.Update, index)
+	case c.SetAddresses != nil:
+		return nil, r.setAddresses(*c.SetAddresses)
 	case c.Rest != nil:
 		return nil, r.suspendVote(*c.Rest)
 	}
@@ -243,7 +248,7 @@ func (r *Roster) update(c Update, index uint64) error {
 	if !bytes.Equal(m.Cert, c.Peer.Cert) && r.format() >= WitnessFormat {
 		m.Keyed = index
 	}
-	m.Peer = c.Peer.Clone()
+	m.Peer = r.updated(m.Peer, c.Peer.Clone())
 	return nil
 }
 

@@ -24,6 +24,8 @@ type Options struct {
 	// Seed is the roster to go by until the log brings one: what the join
 	// answer said. Ignored when Stored has a snapshot.
 	Seed *Roster
+	// Book is what [Node.AddressBook] returned last.
+	Book AddressBook
 }
 
 // Node is one member as a value machine: detector, agreement and roster. Step
@@ -32,6 +34,7 @@ type Options struct {
 type Node struct {
 	cfg  Config
 	self Peer
+	book AddressBook
 	boot uint64
 	inc  uint64
 
@@ -101,6 +104,7 @@ type Node struct {
 
 	introducedPeers introduction  // peers that the own log does not know yet
 	behind          map[ID]behind // see introduce
+	announcedAt     time.Time     // see announceAddresses
 	peersStale      bool          // see peerAdmitted
 	feeds           feeds         // see holdentries.go
 	sights          []Sight       // room for the row of the next heartbeat
@@ -127,7 +131,7 @@ func New(now time.Time, o Options) (*Node, error) {
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, feeds: feeds{to: map[ID]*feed{}}, format: cmp.Or(o.Format, Format),
 		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]diskRecord{}, lapsed: map[ID]lapsed{},
-		older: map[ID]firstHeard{},
+		older: map[ID]firstHeard{}, book: o.Book.clone(),
 	}
 	if o.Seed != nil {
 		n.roster = o.Seed.Clone()
@@ -307,6 +311,7 @@ func (n *Node) tick() {
 	n.dropRemovedPeers()
 	n.awaitRemovalNotice()
 	n.dropIntroduced()
+	n.announceAddresses()
 }
 
 // tickRaft advances raft's clock by one tick, however late we are, so that a pause of our
@@ -443,6 +448,7 @@ func (n *Node) watchPeers() {
 	selfVoter, seed := false, len(n.conf.GetVoters()) == 0
 	watched := make([]Watched, 0, len(n.roster.Members))
 	for _, m := range n.roster.Members {
+		m.Peer = n.book.Locate(m.Peer)
 		if m.ID == n.self.ID {
 			n.self = m.Peer.Clone()
 			selfVoter = m.Role == Voter
@@ -470,6 +476,9 @@ func (n *Node) peersChanged() {
 	peers := n.roster.Peers(n.self.ID)
 	for _, g := range n.introducedPeers.Peers { // newer than our own record, if there is one
 		peers = append(slices.DeleteFunc(peers, func(p Peer) bool { return p.ID == g.ID }), g.Clone())
+	}
+	for i := range peers {
+		peers[i] = n.book.Locate(peers[i])
 	}
 	for _, p := range n.removedPeers {
 		peers = append(peers, p.peer.Clone())

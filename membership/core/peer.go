@@ -17,11 +17,17 @@ type Peer struct {
 	Key []byte
 	// Cert is the SHA-256 of the node certificate's public key, 32 bytes.
 	Cert []byte
+
+	// Spare is a second list of addresses, at which the member also listens while its addresses are changed.
+	Spare []string `json:",omitempty"`
+	// Revision is the [Roster.AddressRevision] that last changed Addresses or Spare, or 0.
+	Revision uint64 `json:",omitempty"`
 }
 
 // Clone returns a copy that shares no memory with p.
 func (p Peer) Clone() Peer {
 	p.Addresses = append([]string(nil), p.Addresses...)
+	p.Spare = append([]string(nil), p.Spare...)
 	p.Key = append([]byte(nil), p.Key...)
 	p.Cert = append([]byte(nil), p.Cert...)
 	return p

@@ -66,6 +66,8 @@ type Roster struct {
 	Format      uint64  `json:",omitempty"` // that the log uses, see the constant; 0 is 1
 	VotersSince uint64  `json:",omitempty"` // log index at which the present voters came to vote
 
+	AddressRevision uint64 `json:",omitempty"` // counts the changes of addresses, see SetAddresses
+
 	Eras     []string `json:",omitempty"` // one for each recovery from a minority, the present one last
 	EraSince uint64   `json:",omitempty"` // the last index that was written before it
 }

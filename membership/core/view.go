@@ -38,6 +38,8 @@ type View struct {
 	FailureTimeout time.Duration // in force; a large cluster has at least 1 s
 	Heartbeat      time.Duration // the pause between two
 
+	AddressRevision uint64 // of the roster
+
 	clock clockReading
 }
 
@@ -79,6 +81,8 @@ type MemberView struct {
 	LastAnswer time.Time
 	// Awaited says that it is a former voter, and that this member does not continue alone before it answers or is off.
 	Awaited bool
+	// Spare is [Peer.Spare].
+	Spare []string
 }
 
 // View returns what this member knows now.
@@ -88,7 +92,7 @@ func (n *Node) View() View {
 		Boot: n.boot, Incarnation: n.inc, Term: n.term, Leader: n.leader, Leading: n.leads() && n.proxy.peer == 0,
 		Quorum: n.led && n.proxy.peer == 0, Waiting: n.readmission.waiting, Right: n.mayGoOn(), Fence: n.takeoverRequest,
 		DiskAge: n.DiskAge(), Applied: n.applied, Change: n.changes, Format: n.roster.format(),
-		FailureTimeout: n.cfg.FailureTimeout, Heartbeat: n.cfg.beat(), clock: n.det.clock,
+		FailureTimeout: n.cfg.FailureTimeout, Heartbeat: n.cfg.beat(), clock: n.det.clock, AddressRevision: n.roster.AddressRevision,
 	}
 	seen := n.det.Sightings(n.leader) // sorted by id, as the members are
 	v.Members = make([]MemberView, len(n.roster.Members))
@@ -97,7 +101,9 @@ func (n *Node) View() View {
 		m, mv := &n.roster.Members[i], &v.Members[i]
 		*mv = MemberView{ID: m.ID, Name: m.Name, Role: m.Role, Voter: isVoter(n.conf, m.ID), Witness: m.Witness, Observer: m.Observer, Voted: m.Voted, Rests: n.voteSuspended(m)}
 		first := len(addresses)
-		addresses = append(addresses, m.Addresses...)
+		located := n.book.Locate(m.Peer)
+		mv.Spare = slices.Clone(located.Spare)
+		addresses = append(addresses, located.Addresses...)
 		mv.Addresses = slices.Clip(addresses[first:])
 		if m.ID == n.self.ID {
 			mv.State, mv.Boot, mv.Incarnation, mv.DiskAge = Up, n.boot, n.inc, v.DiskAge

@@ -17,13 +17,14 @@ import (
 // greetingTimeout bounds a handshake that somebody else began.
 const greetingTimeout = 5 * time.Second
 
-// acceptOn is the accepting loop of one link.
-func (n *Net) acceptOn(link int, l net.Listener) {
+// acceptOn is the accepting loop of one socket, which is nil for an address of visitors.
+func (n *Net) acceptOn(socket *linkSocket, l net.Listener) {
 	for {
 		conn, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
+		link := n.sockets.Load().linkOf(socket, noLink)
 		if err != nil {
 			n.complaints.about(l.Addr().(*net.TCPAddr).AddrPort().Addr(), "accept", "cannot accept connections", "link", link, "why", err)
 			if !rest(n.ctx, 100*time.Millisecond) { // out of file descriptors, most likely

@@ -162,7 +162,7 @@ func (n *Net) watchShut(ctx context.Context, id core.ID, link int, calls *callba
 // Shut lists the peers that accept no new connections from this node on some link, and call back instead. It is sorted.
 func (n *Net) Shut() (ids []core.ID) {
 	for id, p := range n.table.Load().byID {
-		for link := range n.links {
+		for link := range n.links() {
 			if p.pair.calls[link].shut.Load() && p.heardOn(link) {
 				ids = append(ids, id)
 				break

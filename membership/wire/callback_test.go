@@ -33,7 +33,7 @@ func TestAPeerThatAcceptsNoConnectionsCallsBack(t *testing.T) {
 	nodes := cluster(t, 2, 1)
 	n1, n2 := nodes[0], nodes[1]
 	served := n2.Listener("test/1")
-	n2.links[0].tcp.Close()
+	n2.links()[0].tcp.Close()
 
 	beatUntil(t, n2, n1, "a message and a warning", func() bool { return len(n2.messages) > 0 && slices.Equal(n1.Shut(), []core.ID{2}) })
 	if got := <-n2.messages; got.from != 1 || string(got.payload) != "knock" {
@@ -65,12 +65,12 @@ func TestAPeerThatAcceptsNoConnectionsCallsBack(t *testing.T) {
 		t.Errorf("n2 read %q", text)
 	}
 
-	again, err := net.Listen("tcp", n2.links[0].local.String())
+	again, err := net.Listen("tcp", n2.links()[0].local.String())
 	if err != nil {
 		t.Skipf("left out: the port was taken meanwhile (%v)", err)
 	}
 	defer again.Close()
-	n2.spawn(func(context.Context) { n2.acceptOn(0, again) })
+	n2.spawn(func(context.Context) { n2.acceptOn(n2.links()[0], again) })
 	beatUntil(t, n2, n1, "the end of the warning", func() bool { return !n1.table.Load().byID[2].pair.calls[0].needed.Load() })
 	if shut := n1.Shut(); shut != nil {
 		t.Errorf("still shut: %v", shut)

@@ -40,7 +40,7 @@ func (n *Net) connect(ctx context.Context, to core.ID, protocol string, count in
 	}
 	var links []int
 	for _, link := range p.out.links()[:count] {
-		if _, has := p.addr(link); has && link < len(n.links) {
+		if _, has := p.addr(link); has && link < len(n.links()) {
 			links = append(links, link)
 		}
 	}
@@ -59,7 +59,7 @@ func (n *Net) race(ctx context.Context, p *peer, protocol string, links []int) (
 	results := make(chan attempt)
 	turn := time.NewTicker(n.timing.Stagger)
 	defer turn.Stop()
-	failures := make([]error, len(n.links))
+	failures := make([]error, MaxLinks)
 	running := 0
 	for len(links) > 0 || running > 0 {
 		if len(links) > 0 {
@@ -85,7 +85,7 @@ func (n *Net) race(ctx context.Context, p *peer, protocol string, links []int) (
 	if err := errors.Join(failures...); err != nil {
 		return nil, 0, err
 	}
-	return nil, 0, errors.New("the two nodes have no link in common")
+	return nil, 0, errNoCommonLink
 }
 
 // try is one runner of the race.
@@ -102,19 +102,25 @@ func (n *Net) try(ctx context.Context, p *peer, link int, protocol string, resul
 
 // openDirectly opens a TCP connection on one link, from this node's address there.
 func (n *Net) openDirectly(ctx context.Context, p *peer, link int) (net.Conn, error) {
-	addr, _ := p.addr(link)
-	dialer := net.Dialer{LocalAddr: hostOf(n.links[link].local)}
-	return dialer.DialContext(ctx, "tcp", addr.String())
+	return routeOver(n.links(), p, link).open(ctx)
+}
+
+func (r route) open(ctx context.Context) (net.Conn, error) {
+	if r.from == nil { // the link has just been removed
+		return nil, errNoCommonLink
+	}
+	dialer := net.Dialer{LocalAddr: hostOf(r.from.local)}
+	return dialer.DialContext(ctx, "tcp", r.to.String())
 }
 
 // dialLink opens a connection on one link and shakes hands.
 func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string, open func(context.Context, *peer, int) (net.Conn, error)) (_ *tls.Conn, err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.timing.Dial)
 	defer cancel()
-	addr, _ := p.addr(link)
+	r := routeOver(n.links(), p, link)
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("link %d, %s: %w", link, addr, identity.ExplainRefusal(err))
+			err = fmt.Errorf("link %d, %s: %w", link, r.to, identity.ExplainRefusal(err))
 		}
 	}()
 	raw, err := open(ctx, p, link)
@@ -130,6 +136,7 @@ func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string, 
 	if c == nil {
 		return nil, net.ErrClosed
 	}
+	c.route = r
 	conn := tls.Client(c, n.identity.Load().ClientTLS(protocol, func(node string, certHash []byte) error {
 		switch {
 		case bytes.Equal(certHash, p.info.Cert):

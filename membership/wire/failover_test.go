@@ -118,7 +118,7 @@ func TestStreamFollowsTheLinks(t *testing.T) {
 	talk(t, n1, n2, "link 0")
 	awaitLink(t, n1, n2, 0)
 
-	l := n2.links[0]
+	l := n2.links()[0]
 	l.tcp.Close()
 	n2.mu.Lock()
 	for c := range n2.conns {
@@ -134,7 +134,7 @@ func TestStreamFollowsTheLinks(t *testing.T) {
 		t.Skipf("left out: the port was taken meanwhile (%v)", err)
 	}
 	t.Cleanup(func() { again.Close() })
-	n2.spawn(func(context.Context) { n2.acceptOn(0, again) })
+	n2.spawn(func(context.Context) { n2.acceptOn(n2.links()[0], again) })
 	defer again.Close()
 	awaitLink(t, n1, n2, 0)
 	talk(t, n1, n2, "link 0 again")
@@ -210,7 +210,7 @@ func TestStreamGoesWherePreferred(t *testing.T) {
 	talk(t, n1, n2, "on the last link")
 	n1.Prefer(2, []int{0})
 	awaitLink(t, n1, n2, 0)
-	n2.links[1].tcp.Close()
+	n2.links()[1].tcp.Close()
 	n1.Prefer(2, []int{1, 2, 0})
 	awaitLink(t, n1, n2, 2)
 	talk(t, n1, n2, "on the second best")

@@ -6,8 +6,6 @@ import (
 	"net"
 	"syscall"
 	"time"
-
-	"golang.org/x/net/ipv4"
 )
 
 // Gather says how datagrams are delivered. Usually that is as they arrive. While on
@@ -22,18 +20,18 @@ func (n *Net) Gather(on bool) {
 	if n.closed || n.handler == nil || n.config.Mux != nil || on == n.gathers {
 		return
 	}
-	for link, l := range n.links {
+	for _, l := range n.sockets.Load().all {
 		if on {
 			l.udp.Close() // ends its reader
 			continue
 		}
 		udp, err := l.bare.conn()
 		if err != nil {
-			n.log.Error("cannot watch a link for incoming packets; they are still read periodically", "link", link, "why", err)
+			n.log.Error("cannot watch a link for incoming packets; they are still read periodically", "address", l.local, "why", err)
 			return
 		}
 		l.udp = udp
-		n.spawnLocked(func(context.Context) { n.readDatagrams(link, udp) })
+		n.spawnLocked(func(context.Context) { n.readDatagrams(l, udp) })
 	}
 	n.gathers, n.collected = on, time.Now()
 }
@@ -48,14 +46,14 @@ func (n *Net) Collect() {
 	if !gathers {
 		return
 	}
-	for link, l := range n.links {
-		n.collectLink(link, l.batch, since)
+	for _, l := range n.sockets.Load().all {
+		n.collectLink(l, since)
 	}
 }
 
 // Flush sends the datagrams that wait.
 func (n *Net) Flush() {
-	for _, l := range n.links {
+	for _, l := range n.sockets.Load().all {
 		l.out.flush(l.batch)
 	}
 }
@@ -64,12 +62,12 @@ func (n *Net) Flush() {
 // not hold up the caller.
 const collectMost = 4096
 
-func (n *Net) collectLink(link int, from *ipv4.PacketConn, since time.Time) {
+func (n *Net) collectLink(l *linkSocket, since time.Time) {
 	if n.tray == nil {
 		n.tray = newTray()
 	}
 	for taken := 0; taken < collectMost; {
-		size, err := from.ReadBatch(n.tray, syscall.MSG_DONTWAIT)
+		size, err := l.batch.ReadBatch(n.tray, syscall.MSG_DONTWAIT)
 		if err != nil {
 			if errors.Is(err, syscall.EAGAIN) || errors.Is(err, net.ErrClosed) {
 				return
@@ -81,7 +79,7 @@ func (n *Net) collectLink(link int, from *ipv4.PacketConn, since time.Time) {
 		now := time.Now()
 		for _, m := range n.tray[:size] {
 			source := m.Addr.(*net.UDPAddr).AddrPort()
-			n.receiveDatagram(link, source, m.Buffers[0][:m.N], arrival(now, since, arrivalStamp(m.OOB[:m.NN])))
+			n.receiveAt(l, source, m.Buffers[0][:m.N], arrival(now, since, arrivalStamp(m.OOB[:m.NN])))
 		}
 		if size < len(n.tray) {
 			return

@@ -61,7 +61,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 
 // Addr is the address of the first link.
 func (l *Listener) Addr() net.Addr {
-	return net.TCPAddrFromAddrPort(l.n.links[0].local)
+	return net.TCPAddrFromAddrPort(l.n.links()[0].local)
 }
 
 // Close stops accepting. Connections that were accepted live on.

@@ -51,12 +51,11 @@ type sharedSocket struct {
 // tenant is a Net's link on a shared address.
 type tenant struct {
 	n       *Net
-	link    int
 	started bool
 }
 
 // take binds an address for one more Net, or shares it.
-func (x *Mux) take(n *Net, link int, address string) (*linkSocket, error) {
+func (x *Mux) take(n *Net, address string) (*linkSocket, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	s := x.sockets[address]
@@ -77,7 +76,7 @@ func (x *Mux) take(n *Net, link int, address string) (*linkSocket, error) {
 		return nil, fmt.Errorf("cluster %s already uses that address, and its packets would be indistinguishable from those of cluster %s: use another port",
 			other.n.config.Identity.ClusterID(), n.config.Identity.ClusterID())
 	}
-	s.tenants[n.cluster] = &tenant{n: n, link: link}
+	s.tenants[n.cluster] = &tenant{n: n}
 	return s.linkSocket, nil
 }
 
@@ -105,26 +104,24 @@ func (x *Mux) of(n *Net) []*sharedSocket {
 	return out
 }
 
-// leave ends the delivery to n, and closes the addresses that nobody else uses.
-func (x *Mux) leave(n *Net) error {
-	var errs []error
-	for _, s := range x.of(n) {
-		x.mu.Lock()
-		s.mu.Lock()
-		delete(s.tenants, n.cluster)
-		last := len(s.tenants) == 0
-		s.mu.Unlock()
-		if last {
-			delete(x.sockets, s.local.String())
-			s.end()
-			errs = append(errs, s.close())
-		}
-		x.mu.Unlock()
-		if last {
-			s.work.Wait()
-		}
+// leave ends the delivery to n at one address, and closes it if nobody else uses it.
+func (x *Mux) leave(n *Net, l *linkSocket) (err error) {
+	x.mu.Lock()
+	s := x.sockets[l.local.String()]
+	s.mu.Lock()
+	delete(s.tenants, n.cluster)
+	last := len(s.tenants) == 0
+	s.mu.Unlock()
+	if last {
+		delete(x.sockets, s.local.String())
+		s.end()
+		err = s.close()
 	}
-	return errors.Join(errs...)
+	x.mu.Unlock()
+	if last {
+		s.work.Wait()
+	}
+	return err
 }
 
 // readDatagrams is the receiving loop of one address.
@@ -145,7 +142,7 @@ func (s *sharedSocket) readDatagrams() {
 		}
 		s.mu.RLock()
 		if t := s.tenants[[clusterSize]byte(buf[offCluster:])]; t != nil && t.started {
-			t.n.receiveDatagram(t.link, source, buf[:size], at)
+			t.n.receiveAt(s.linkSocket, source, buf[:size], at)
 		}
 		s.mu.RUnlock()
 	}
@@ -198,7 +195,7 @@ func (s *sharedSocket) route(conn net.Conn) error {
 	if found.n == nil {
 		return fmt.Errorf("the connecting node asks for cluster %q, which is not served here", cluster)
 	}
-	found.n.welcome(found.link, whole)
+	found.n.welcome(found.n.sockets.Load().linkOf(s.linkSocket, noLink), whole)
 	return nil
 }
 

@@ -44,7 +44,9 @@ type Net struct {
 	cluster [clusterSize]byte
 	salt    [saltSize]byte // of this run
 	began   time.Time
-	links   []*linkSocket
+
+	sockets atomic.Pointer[socketSet]
+	binding sync.Mutex // held while sockets are opened or closed, and taken before mu
 
 	complaints complaints
 	gate       gate
@@ -102,12 +104,14 @@ func Listen(config Config) (*Net, error) {
 	n.complaints.log = config.Logger
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.table.Store(&table{self: config.Self.ID})
+	own := &socketSet{}
+	n.sockets.Store(own)
 	for link, address := range config.Self.Addresses {
-		l, err := n.bind(link, address)
+		l, err := n.bind(address)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("wire: link %d at %s: %w", link, address, err), n.Close())
 		}
-		n.links = append(n.links, l)
+		own.links, own.all = append(own.links, l), append(own.all, l)
 		n.spawn(func(context.Context) { // among thousands of addresses this takes longer than all else here
 			if !isHere(l.local.Addr()) {
 				n.log.Warn("no interface has this link's address; the link will work once the address is assigned", "link", link, "address", address)
@@ -117,17 +121,10 @@ func Listen(config Config) (*Net, error) {
 	return n, nil
 }
 
-func (n *Net) bind(link int, address string) (*linkSocket, error) {
-	if n.config.Mux != nil {
-		return n.config.Mux.take(n, link, address)
-	}
-	return bindLink(address)
-}
-
 // Addresses are the bound host:port per link.
 func (n *Net) Addresses() []string {
 	var out []string
-	for _, l := range n.links {
+	for _, l := range n.links() {
 		out = append(out, l.local.String())
 	}
 	return out
@@ -169,23 +166,19 @@ func (n *Net) Start(h Handler) error {
 	if n.config.Mux != nil {
 		n.config.Mux.start(n)
 	} else {
-		n.readLinks()
+		for _, l := range n.sockets.Load().all {
+			n.readSocket(l)
+		}
 	}
 	n.startOutboxes(n.table.Load())
 	return nil
 }
 
-// readLinks begins to read what arrives on this node's own addresses.
-func (n *Net) readLinks() {
-	for link, l := range n.links {
-		udp := l.udp // Gather may put another one there before the reader runs
-		n.spawnLocked(func(context.Context) { n.acceptOn(link, l.tcp) })
-		n.spawnLocked(func(context.Context) { n.readDatagrams(link, udp) })
-	}
-}
-
 // Close ends all connections and waits until nothing is delivered any more.
 func (n *Net) Close() error {
+	n.binding.Lock()
+	n.cancel() // no socket is opened after this
+	n.binding.Unlock()
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
@@ -193,22 +186,16 @@ func (n *Net) Close() error {
 		return nil
 	}
 	n.closed = true
-	n.cancel()
 	n.probes.close()
-	var errs []error
-	if n.config.Mux == nil {
-		for _, l := range n.links {
-			errs = append(errs, l.close())
-		}
-	}
 	for c := range n.conns {
 		c.Conn.Close()
 	}
 	listeners := n.listeners
 	n.listeners = nil
 	n.mu.Unlock()
-	if n.config.Mux != nil {
-		errs = append(errs, n.config.Mux.leave(n))
+	var errs []error
+	for _, l := range n.sockets.Load().all {
+		errs = append(errs, n.unbind(l))
 	}
 	for _, l := range listeners {
 		l.shut()
@@ -254,6 +241,7 @@ type trackedConn struct {
 	net.Conn
 	n *Net
 
+	route   route  // of a connection that this node has dialled
 	release func() // gives a visitor's place back; set during the handshake
 
 	// Guarded by n.mu.

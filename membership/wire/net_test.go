@@ -221,7 +221,7 @@ func replace(t testing.TB, n *node, timing Timing, peers ...*node) *node {
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again := openWith(t, timing, n.id, n.peer.ID, len(n.links), 1, 2)
+	again := openWith(t, timing, n.id, n.peer.ID, len(n.links()), 1, 2)
 	introduce(append(peers, again)...)
 	if err := again.Start(again.ear); err != nil {
 		t.Fatal(err)
@@ -337,7 +337,7 @@ func TestIPv6(t *testing.T) {
 	second := joined(t, first, "n2")
 	a := openAt(t, quick(), first, 1, 1, 1, "127.0.0.1:0", "[::1]:0")
 	b := openAt(t, quick(), second, 2, 1, 1, "127.0.0.1:0", "[::1]:0")
-	b.links[0].tcp.Close() // only IPv6 is left for the stream
+	b.links()[0].tcp.Close() // only IPv6 is left for the stream
 	introduce(a, b)
 	for _, n := range []*node{a, b} {
 		if err := n.Start(n.ear); err != nil {

@@ -29,6 +29,7 @@ type outbox struct {
 	cut     bool // no link worked at the last try
 	refused bool // see Refused
 	status  StreamStats
+	route   route // of the stream
 	meter   meter
 	order   []int // of all links that there may be, see Prefer
 }

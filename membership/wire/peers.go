@@ -37,6 +37,7 @@ type pair struct {
 	opener *opener
 	links  [MaxLinks]linkMeter
 	calls  [MaxLinks]callbacks
+	trials [MaxLinks]atomic.Uint64 // the number in the latest answer, see trial.go
 
 	// The newest run of the peer that was heard, and when, in nanoseconds since
 	// the Net began.
@@ -78,8 +79,9 @@ type table struct {
 
 // SetPeers replaces the set of peers. Connections and datagrams of nodes that
 // are not in it, or whose certificate changed, are cut off before it returns.
-// self gives this node's id; self among peers is ignored.
+// self gives this node's id and, if it has a revision, its addresses; self among peers is ignored.
 func (n *Net) SetPeers(self core.Peer, peers []core.Peer) {
+	rebound := n.rebind(self)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.closed {
@@ -107,6 +109,11 @@ func (n *Net) SetPeers(self core.Peer, peers []core.Peer) {
 	}
 	n.table.Store(t)
 	n.cutOff(old, t)
+	for id, p := range t.byID {
+		if before := old.byID[id]; before != nil && (rebound || !slices.Equal(before.addrs, p.addrs)) {
+			signal(p.out.turn) // its stream may have to move
+		}
+	}
 	if n.handler != nil {
 		n.startOutboxes(t)
 	}
@@ -181,8 +188,8 @@ func (n *Net) pairWith(self core.ID, info core.Peer) (*pair, error) {
 	return p, nil
 }
 
-// checkOwnAddresses warns when the roster moved this node elsewhere: sockets
-// stay where Listen bound them.
+// checkOwnAddresses warns when the roster moved this node elsewhere, and its sockets
+// did not follow.
 func (n *Net) checkOwnAddresses(self core.Peer) {
 	bound := n.Addresses()
 	if len(self.Addresses) == 0 || slices.Equal(bound, self.Addresses) {

@@ -43,7 +43,7 @@ func (n *Net) Probe(to core.ID) {
 	if p == nil || n.probes.closed {
 		return
 	}
-	for link, l := range n.links {
+	for link, l := range n.links() {
 		if addr, has := p.addr(link); has {
 			n.probes.send(probe{to: to, link: link, local: addr.Addr().IsLoopback() || addr.Addr() == l.local.Addr()}, l.local.Addr(), addr)
 		}

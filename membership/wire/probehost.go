@@ -30,7 +30,7 @@ func (n *Net) ProbeHost(ctx context.Context, to core.ID) string {
 	}
 	answers := make(chan string)
 	asked := 0
-	for link := range n.links {
+	for link, l := range n.links() {
 		addr, has := p.addr(link)
 		if !has {
 			continue
@@ -40,7 +40,7 @@ func (n *Net) ProbeHost(ctx context.Context, to core.ID) string {
 			if conn != nil {
 				conn.NetConn().Close()
 			}
-			foreign := isHere(addr.Addr()) || errors.Is(err, syscall.ECONNREFUSED) && firewallRejects(n.links[link].local.Addr(), addr)
+			foreign := isHere(addr.Addr()) || errors.Is(err, syscall.ECONNREFUSED) && firewallRejects(l.local.Addr(), addr)
 			answers <- answerOf(err, addr.String(), foreign)
 		}) {
 			asked++

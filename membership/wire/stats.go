@@ -80,14 +80,14 @@ type linkMeter struct {
 
 // Stats counts what happened so far.
 func (n *Net) Stats() Stats {
-	t := n.table.Load()
+	t, links := n.table.Load(), n.links()
 	s := Stats{Strays: n.strays.dropped()}
 	for _, p := range t.byID {
 		ps := PeerStats{ID: p.info.ID, Name: p.info.Name, Stream: p.out.stats()}
-		for link := range min(len(n.links), len(p.addrs)) {
+		for link := range min(len(links), len(p.addrs)) {
 			m := &p.pair.links[link]
 			ls := LinkStats{
-				Link: link, Local: n.links[link].local.String(), Remote: p.info.Addresses[link],
+				Link: link, Local: links[link].local.String(), Remote: p.info.Addresses[link],
 				Sent: m.sent.Load(), Received: m.received.Load(), Dropped: m.dropped(),
 			}
 			if last := m.last.Load(); last != 0 {

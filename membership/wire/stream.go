@@ -18,7 +18,7 @@ const batchSize = 64 << 10
 // link works again.
 func (o *outbox) stream(conn *tls.Conn, link int) {
 	for conn != nil {
-		o.setConnected(link)
+		o.setConnected(link, conn.NetConn().(*trackedConn).route)
 		better, err := o.use(conn, link)
 		conn.NetConn().Close()
 		o.setDisconnected(err)
@@ -221,7 +221,8 @@ func (o *outbox) watch(life *keepaliveConn) error {
 }
 
 // lookForBetter tries the links that are preferred to this one, now and then and when
-// the preference changes, and hands over a connection if one works.
+// the preference changes, and hands over a connection if one works. If the addresses of this
+// link have changed, any link is better.
 func (o *outbox) lookForBetter(ctx context.Context, link int, found chan<- attempt) {
 	again := time.NewTicker(o.n.timing.Return)
 	defer again.Stop()
@@ -233,6 +234,10 @@ func (o *outbox) lookForBetter(ctx context.Context, link int, found chan<- attem
 		case <-again.C:
 		}
 		preferred := slices.Index(o.links(), link)
+		if o.outdated(link, o.route) {
+			preferred = MaxLinks
+			again.Reset(o.n.timing.BackoffMax)
+		}
 		if preferred == 0 {
 			continue
 		}
@@ -249,8 +254,9 @@ func (o *outbox) lookForBetter(ctx context.Context, link int, found chan<- attem
 	}
 }
 
-func (o *outbox) setConnected(link int) {
+func (o *outbox) setConnected(link int, r route) {
 	o.mu.Lock()
+	o.route = r
 	again := o.status.LastError != ""
 	o.cut, o.refused = false, false
 	o.status.Connected, o.status.Link, o.status.Since, o.status.LastError = true, link, time.Now(), ""

@@ -20,8 +20,8 @@ func (n *Net) SendDatagram(to core.ID, link int, payload []byte) {
 		n.strays.drop(UnknownPeer)
 		return
 	}
-	addr, has := p.addr(link)
-	if !has || link >= len(n.links) {
+	r := routeOver(n.links(), p, link)
+	if r.from == nil {
 		n.strays.drop(NoLink)
 		return
 	}
@@ -33,10 +33,10 @@ func (n *Net) SendDatagram(to core.ID, link int, payload []byte) {
 	s := scratches.Get().(*scratch)
 	pkt := p.pair.sealer.seal(s, link, p.pair.heardLately(time.Since(n.began)), payload)
 	if n.crowded.Load() {
-		n.links[link].out.add(pkt, addr, s, m)
+		r.from.out.add(pkt, r.to, s, m)
 		return
 	}
-	if err := n.links[link].bare.send(pkt, addr); err != nil {
+	if err := r.from.bare.send(pkt, r.to); err != nil {
 		m.drop(SendFailed)
 	} else {
 		m.sent.Add(1)
@@ -63,7 +63,7 @@ func sendTo(fd int, pkt []byte, to netip.AddrPort) error {
 }
 
 // readDatagrams is the receiving loop of one link.
-func (n *Net) readDatagrams(link int, sock *net.UDPConn) {
+func (n *Net) readDatagrams(l *linkSocket, sock *net.UDPConn) {
 	buf := make([]byte, maxSealed+1) // one more, to see what is too long
 	for {
 		size, source, err := sock.ReadFromUDPAddrPort(buf)
@@ -78,7 +78,7 @@ func (n *Net) readDatagrams(link int, sock *net.UDPConn) {
 			}
 			continue
 		}
-		n.receiveDatagram(link, source, buf[:size], at)
+		n.receiveAt(l, source, buf[:size], at)
 	}
 }
 
@@ -106,6 +106,9 @@ func (n *Net) receiveDatagram(link int, source netip.AddrPort, pkt []byte, at ti
 	}
 	if why != ok {
 		n.dropDatagram(&m.meter, source, link, why, p.info.Name)
+		return
+	}
+	if n.receiveTrial(p, link, payload) {
 		return
 	}
 	p.pair.hear(markOf(h.salt), at.Sub(n.began))

@@ -47,7 +47,7 @@ func (n *Net) ListenForVisitors(address netip.AddrPort) (io.Closer, error) {
 	}
 	if !n.spawn(func(ctx context.Context) {
 		defer context.AfterFunc(ctx, func() { l.Close() })()
-		n.acceptOn(noLink, l)
+		n.acceptOn(nil, l)
 	}) {
 		l.Close()
 		return nil, net.ErrClosed
