@@ -175,6 +175,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		return false, err
 	}
 	markMember(op, v.system)
+	c.endStaleSenders(ctx, op, v.replicas)
 	op.hold.view.unconfirmed.Note(v.mode == Strict && !v.connected)
 	if err := a.enforceCommitLevel(ctx, op, c, r); err != nil { // as on a full disk; the replicas still need looking after
 		op.log.Debug("cannot update synchronous_commit", "error", err)

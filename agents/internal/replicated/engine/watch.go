@@ -132,11 +132,13 @@ func (w *watch) round(ctx context.Context) {
 	remote, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	w.interrupt.Store(&interrupt)
-	if latest := *w.latest.Load(); latest.Replication != w.s.Replication || latest.Password != w.s.Password {
+	latest := *w.latest.Load()
+	latest.Address = cmp.Or(w.address(w.Node), latest.Address) // it may change while the server runs
+	if latest.Replication != w.s.Replication || latest.Password != w.s.Password || latest.Address != w.s.Address {
 		w.surveyed = time.Time{}
 		w.disconnect()
 	}
-	w.s, w.surveying = *w.latest.Load(), time.Since(w.surveyed) >= surveyEvery
+	w.s, w.surveying = latest, time.Since(w.surveyed) >= surveyEvery
 	err := w.maintain(ctx, remote)
 	if errors.Is(remote.Err(), context.Canceled) { // the next round repeats the work
 		return
