@@ -293,6 +293,11 @@ var routeTexts = map[string]routeText{
 	},
 	"POST /v1/cluster/rekey":  {id: "rekey", summary: "Replace this node's keys", answer: Change{}, errors: changeErrors},
 	"POST /v1/cluster/remove": {id: "removeNode", summary: "Remove a node that is down", body: RemoveRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe)},
+	"POST /v1/cluster/addresses": {
+		id: "setAddresses", summary: "Change the addresses or links of members", body: AddressRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe),
+		more: "All members test the new addresses first. The response is sent when the old ones are no longer used.",
+		try:  "POST /v1/cluster/addresses?dry-run=1 {}",
+	},
 	"POST /v1/cluster/recover": {
 		id: "recoverCluster", summary: "Recover from a permanent loss of quorum", body: RecoverRequest{}, answer: Recovery{}, errors: []Kind{Unsafe, NotApplicable, NoSuch, Unknown},
 		more: "A dry run reports which changes may be lost.",

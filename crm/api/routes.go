@@ -54,6 +54,7 @@ func (s *Server) table() []route {
 		{"POST /v1/cluster/token", all, s.answer(posted(s, (*ops.Request).Token))},
 		{"POST /v1/cluster/leave", all, s.answer(s.postLeave)},
 		{"POST /v1/cluster/stop", all.withDryRun(), s.answer(posted(s, (*ops.Request).Shutdown))},
+		{"POST /v1/cluster/addresses", all.withDryRun(), s.answer(posted(s, (*ops.Request).SetAddresses))},
 		{"POST /v1/cluster/rekey", all, s.answer(bare(s, (*ops.Request).Rekey))},
 		{"POST /v1/cluster/maintenance", operate.withDryRun().by(maintenanceNeed), s.answer(s.once(posted(s, (*ops.Request).Maintenance)))},
 		{"POST /v1/cluster/remove", all, s.answer(posted(s, (*ops.Request).Remove))},

@@ -118,6 +118,7 @@ func (d *Daemon) Cluster() api.Cluster {
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}
+	c.MissingAddresses = d.ownAddresses.missing(v)
 	if d.folder.gone() {
 		c.StateGone = d.cfg.StateDir
 	}
@@ -129,7 +130,7 @@ func (d *Daemon) Cluster() api.Cluster {
 		am := api.Member{
 			Name: m.Name, Number: uint64(m.ID), Addresses: m.Addresses, Voter: m.Voter, Witness: m.Witness, Observer: m.Observer, State: stateOf(v, m).String(), Boot: m.Boot, Needed: m.State == core.Up && v.Needs(m.Name),
 			Incarnation: m.Incarnation, LastHeard: m.LastHeard, Rests: m.Voted && !m.Voter && !m.Witness && c.Voters < core.MaxVoters,
-			CutFrom: m.CutFrom, DiskHangs: m.DiskHangs, Unprobed: m.Unprobed, SilentMS: m.Longest.Machine.Milliseconds(), DaemonSilentMS: m.Longest.Daemon.Milliseconds(),
+			SpareAddresses: m.Spare, CutFrom: m.CutFrom, DiskHangs: m.DiskHangs, Unprobed: m.Unprobed, SilentMS: m.Longest.Machine.Milliseconds(), DaemonSilentMS: m.Longest.Daemon.Milliseconds(),
 		}
 		for i, l := range m.Links {
 			link := api.Link{

@@ -325,7 +325,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 		}
 	}
 	d.work.Go(func() { d.telemetry.CountMemberEvents(ctx, d.member.Events()) })
-	start(d.runNotify, d.runSelfFencing, d.machine.past.Run, d.coordination.run)
+	start(d.runNotify, d.runSelfFencing, d.machine.past.Run, d.coordination.run, d.readdress.Serve)
 	ready()
 	if !d.awaitReplay(ctx) {
 		return

@@ -63,7 +63,7 @@ func (s *fileService) deliveryOrder(st *state.State) delivery.Order {
 func (s *fileService) run(ctx context.Context) {
 	var (
 		order          delivery.Order
-		seen           [3]uint64 // what the order was made of
+		seen           [4]uint64 // what the order was made of
 		pass           *delivery.Pass
 		ended          <-chan struct{}  // while the pass runs
 		report         <-chan time.Time // while a report is owed
@@ -76,7 +76,7 @@ func (s *fileService) run(ctx context.Context) {
 		changed, st := s.machine.changes.wait(), s.machine.State()
 		// Before this daemon has joined, the state may be old, and would bring old files back.
 		if me := st.Nodes[s.name]; st.Deliveries.Index > 0 && me != nil && me.Incarnation == s.view().Incarnation {
-			if now := [3]uint64{st.Deliveries.Index, st.Changed["config"], st.Changed["nodes"]}; now != seen {
+			if now := [4]uint64{st.Deliveries.Index, st.Changed["config"], st.Changed["nodes"], s.view().AddressRevision}; now != seen {
 				next := s.deliveryOrder(st)
 				lacks := len(me.Receipt.Faults.Of(fault.SecretNotCarried)) > 0 // a node that has the value may have returned
 				differs := next.Index != order.Index || !reflect.DeepEqual(next.Facts, order.Facts) || !reflect.DeepEqual(next.Specs(), order.Specs())

@@ -57,6 +57,9 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	add(fault.PortClosed, c.ShutOut...)
 	add(fault.AlertsLost, c.LostAlerts...)
 	add(fault.DiskFull, api.Cluster{Disk: c.Disk}.ForOthers())
+	if c.Format >= core.AddressFormat {
+		add(fault.AddressMissing, c.AddressFault())
+	}
 	if c.ClockOffset.Abs() > time.Minute {
 		add(fault.ClockWrong, "its clock differs from the cluster's time by more than a minute: check the time synchronization")
 	}
@@ -160,9 +163,9 @@ func linksDown(v core.View, told fault.List) fault.List {
 		if m.Name == v.SelfName || !heard {
 			continue
 		}
-		for i, l := range m.Links {
+		for i := range core.MaxLinks { // a removed link is no longer down
 			link := fault.Fault{Code: fault.LinkDown, Object: history.LinkTo(i, m.Name)}
-			if down = slices.DeleteFunc(down, func(f fault.Fault) bool { return f == link }); !l.Up {
+			if down = slices.DeleteFunc(down, func(f fault.Fault) bool { return f == link }); i < len(m.Links) && !m.Links[i].Up {
 				down = append(down, link)
 			}
 		}

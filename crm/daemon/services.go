@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/link"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
@@ -38,6 +39,8 @@ type services struct {
 	results      *resultService
 	settings     *settingsService
 	ports        *portService
+	readdress    *readdress.Service
+	ownAddresses addressCheck
 }
 
 // newServices connects the services to their dependencies. startLoops starts them.
@@ -65,7 +68,7 @@ func (d *Daemon) newServices() {
 		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec }, lags: d.replication, balance: d.agents.balance,
 	}
 	d.coordination = &storeService{
-		localNode: node, stateDir: d.cfg.StateDir, net: d.net, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
+		localNode: node, stateDir: d.cfg.StateDir, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
 		publishFaults: d.publishFaults, secret: d.secret,
 	}
 	d.history = &historyService{localNode: node, peer: d.peer}
@@ -99,6 +102,7 @@ func (d *Daemon) newServices() {
 	d.rolls.guard, d.files.disk.Guard = guard.begin, guard.begin
 	d.results = &resultService{localNode: node, propose: d.Propose, scans: d.scans, balancing: d.balancing, reports: make(chan reported)}
 	d.settings = &settingsService{localNode: node, member: d.member, collector: d.cfg.Collector, systemd: d.agents.systemd, process: d.agents.process}
+	d.readdress = &readdress.Service{Net: d.net, Member: d.member}
 	d.ports = &portService{localNode: node, roles: roleSource{d}}
 }
 
@@ -109,7 +113,7 @@ func (d *Daemon) Services() backend.Services {
 	return backend.Services{
 		Store: d.store, Etcd: d.coordination, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
 		Metrics: d.metrics.gauge, Replication: d.replication, Members: d, Reports: d, Audit: d, Credentials: d,
-		Telemetry: d.telemetry, Sites: d.sites,
+		Telemetry: d.telemetry, Sites: d.sites, Addresses: d.readdress,
 	}
 }
 

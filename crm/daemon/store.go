@@ -26,7 +26,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zookeeper"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/internal/lists"
-	"github.com/holdfast-ha/holdfast/membership/wire"
 )
 
 // storeService serves the store over the etcd, ZooKeeper and DNS protocols, and maintains the disk reserve.
@@ -34,7 +33,6 @@ type storeService struct {
 	localNode
 	stateDir      string
 	secret        secretReader
-	net           *wire.Net
 	store         *replica.Service
 	locks         *lock.Keeper
 	awaitReplay   func(context.Context) bool
@@ -68,7 +66,7 @@ func (s *storeService) run(ctx context.Context) {
 	servers.Go(func() { s.locks.Run(ctx) })
 	servers.Go(func() { s.etcd.SampleMembers(ctx) })
 	endpoints := func() []settings.Endpoint {
-		return s.store.Settings().Endpoints(lists.Map(s.net.Addresses(), func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
+		return s.store.Settings().Endpoints(lists.Map(s.view().Named(s.name).Addresses, func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
 	listen := func(e settings.Endpoint) (func(context.Context), error) {
 		_ = s.store.CatchUp(ctx) // a new member gets the settings from a snapshot whose store is still being loaded

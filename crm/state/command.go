@@ -61,6 +61,8 @@ type Command struct {
 
 	RenameAttribute *RenameAttribute `json:"rename-attribute,omitempty"`
 
+	RecordAddresses *RecordAddresses `json:"record-addresses,omitempty"`
+
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 
 	SetTicket *SetTicket `json:"set-ticket,omitempty"`
@@ -216,6 +218,7 @@ var commands = []kind{
 	row[Delivered]{since: 9, apply: (*transition).delivered, added: []addition[Delivered]{
 		optional(RolloutFormat, func(d *Delivered) bool { return len(d.Waiting)+len(d.Unusable) > 0 || d.Unfinished }, func(d *Delivered) { d.Waiting, d.Unusable, d.Unfinished = nil, nil, false }),
 	}},
+	row[RecordAddresses]{since: 10, apply: (*transition).recordAddresses},
 	row[RecordExec]{since: 9, apply: (*transition).recordExec},
 	row[StartRoll]{since: 9, apply: (*transition).startRoll, added: []addition[StartRoll]{
 		required(RolloutFormat, func(c *StartRoll) bool { return c.OfServices() || c.DrainLimit != 0 }),

@@ -179,8 +179,8 @@ type Cluster struct {
 	// RemoteNames are host names and addresses under which people reach the nodes, beside
 	// those of the links.
 	RemoteNames []string `json:"remote-names,omitempty"`
-	// Priorities are those of the networks, in their order; nil if no network is
-	// preferred.
+	// Priorities are those of the networks, in their order; nil for one network without a priority.
+	// Older releases also stored nil for several networks without priorities.
 	Priorities []int `json:"network-priorities,omitempty"`
 	// Coordination is the block of that name, or nil.
 	Coordination *settings.Coordination `json:"coordination,omitempty"`

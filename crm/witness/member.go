@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
@@ -85,6 +86,9 @@ func (s *clusterMember) serve(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, net.Close())
 	}
+	var addresses sync.WaitGroup
+	defer addresses.Wait()
+	addresses.Go(func() { readdress.Service{Net: net, Member: m}.Serve(ctx) })
 	s.set(m, nil)
 	select {
 	case <-ctx.Done():

@@ -50,6 +50,9 @@ func Ailments(c Cluster) finding.List {
 	if text := c.Disk.Fault(); text != "" {
 		add(fault.DiskFull, text)
 	}
+	if text := c.AddressFault(); text != "" {
+		add(fault.AddressMissing, text)
+	}
 	if c.Stalled {
 		add(fault.Stalled, c.Stall())
 	}

@@ -33,6 +33,8 @@ type Cluster struct {
 
 	Starting bool `json:"starting,omitempty"` // the daemon has just started, and it is too early to miss a majority
 
+	MissingAddresses []string `json:"missing-addresses,omitempty"` // IP addresses of this node that its machine does not have
+
 	Stalled bool `json:"stalled,omitempty"` // this node has quorum, and its proposals have got no answer for a while
 
 	StateGone string `json:"-"` // the state folder, if this node's keys or log are no longer in it
@@ -104,6 +106,9 @@ const justStarted = "the daemon has just started and has not reached quorum yet:
 
 // WithoutQuorum says in a sentence how a node without quorum gets it back.
 func (c Cluster) WithoutQuorum() string {
+	if c.Unaddressed() {
+		return c.AddressFault()
+	}
 	if c.Starting && c.Alone == "" {
 		return justStarted
 	}
@@ -175,6 +180,8 @@ type Member struct {
 	Incarnation uint64    `json:"incarnation,omitempty"`
 	LastHeard   time.Time `json:"last-heard,omitzero"`
 	Links       []Link    `json:"links,omitempty"`
+
+	SpareAddresses []string `json:"spare-addresses,omitempty"` // at which it also listens during a change of addresses
 
 	CutFrom   []string `json:"cut-from,omitempty"`   // the members with which its heartbeats pass, but no messages
 	DiskHangs bool     `json:"disk-hangs,omitempty"` // a write to the member's log has been pending for several seconds

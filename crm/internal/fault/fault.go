@@ -42,24 +42,25 @@ const (
 
 // Faults of the node and its links.
 const (
-	StartsAtBoot finding.Code = "starts-at-boot"
-	StateGone    finding.Code = "state-folder-gone"
-	NoWatchdog   finding.Code = "watchdog-unusable"
-	SBDDiskLost  finding.Code = "sbd-disk-lost" // Object is its path
-	TableDamaged finding.Code = "table-damaged"
-	PortClosed   finding.Code = "cluster-port-closed"
-	PortUnopened finding.Code = "port-not-opened" // Object is the argument of the cluster block
-	AlertsLost   finding.Code = "alerts-lost"
-	DiskFull     finding.Code = "disk-nearly-full"
-	NoSpace      finding.Code = "disk-full"
-	ClockWrong   finding.Code = "clock-wrong"
-	DiskFilling  finding.Code = "disk-filling"     // Object is the mount point
-	Pressure     finding.Code = "lasting-pressure" // Object is the metric
-	Other        finding.Code = "node-fault"
-	LinkDown     finding.Code = "link-down" // Object is the link and the member, as "1:n2"
-	LinkDegraded finding.Code = "link-degraded"
-	Stalled      finding.Code = "log-stalled"
-	Unheard      finding.Code = "member-unheard" // Object is the member
+	StartsAtBoot   finding.Code = "starts-at-boot"
+	StateGone      finding.Code = "state-folder-gone"
+	NoWatchdog     finding.Code = "watchdog-unusable"
+	SBDDiskLost    finding.Code = "sbd-disk-lost" // Object is its path
+	AddressMissing finding.Code = "own-address-missing"
+	TableDamaged   finding.Code = "table-damaged"
+	PortClosed     finding.Code = "cluster-port-closed"
+	PortUnopened   finding.Code = "port-not-opened" // Object is the argument of the cluster block
+	AlertsLost     finding.Code = "alerts-lost"
+	DiskFull       finding.Code = "disk-nearly-full"
+	NoSpace        finding.Code = "disk-full"
+	ClockWrong     finding.Code = "clock-wrong"
+	DiskFilling    finding.Code = "disk-filling"     // Object is the mount point
+	Pressure       finding.Code = "lasting-pressure" // Object is the metric
+	Other          finding.Code = "node-fault"
+	LinkDown       finding.Code = "link-down" // Object is the link and the member, as "1:n2"
+	LinkDegraded   finding.Code = "link-degraded"
+	Stalled        finding.Code = "log-stalled"
+	Unheard        finding.Code = "member-unheard" // Object is the member
 )
 
 // Faults of the applications' store on the node.
@@ -101,7 +102,7 @@ var (
 	// Strains are what the node's own figures show.
 	Strains = []finding.Code{DiskFilling, Pressure}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, StoreCertificate, CredentialExpiring, Other}, Hazards...)
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, SBDDiskLost, AddressMissing, TableDamaged, PortClosed, PortUnopened, AlertsLost, DiskFull, NoSpace, ClockWrong, DiskFilling, Pressure, StoreBroken, StoreUnserved, StoreCertificate, CredentialExpiring, Other}, Hazards...)
 )
 
 // Codes explains them.
@@ -121,6 +122,7 @@ var Codes = []finding.Explanation{
 	{Code: NoWatchdog, Meaning: "A node cannot use the watchdog that the configuration asks for.", Remedy: "Load the watchdog's driver, or stop the program that holds the device."},
 	{Code: SBDDiskLost, Meaning: "A node cannot read its slot on an SBD disk. The node resets itself if it loses both quorum and access to a majority of the SBD disks.", Remedy: "Restore that node's access to the disk. To see the error, run 'journalctl -u holdfast' on that node."},
 	{Code: TableDamaged, Meaning: "A virtual server's load-balancing table in the kernel was changed outside the cluster. The cluster does not repair the table during maintenance.", Remedy: "End the maintenance."},
+	{Code: AddressMissing, Meaning: "No network interface of a member's machine has the address at which the other members expect it.", Remedy: "Add the address to an interface, or change it with 'crm cluster address'. Without quorum, stop the daemons and run 'crm cluster renumber' on each member."},
 	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
 	{Code: PortUnopened, Meaning: "A node cannot open the health-port or the metrics-port, usually because another program is using the port. If that program stops, Holdfast binds the port, and the program will then fail to restart.", Remedy: "Configure another port, or stop the other program."},
 	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the alert's recipient. The message shows the last delivery error."},

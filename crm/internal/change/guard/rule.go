@@ -159,6 +159,7 @@ const (
 	Record    // something that no placement depends on, and what agents report
 	Shutdown  // of the whole cluster
 	Roll      // a command or reboot on one node after the other
+	Readdress // members; [Intent.Nodes] are those that are not up
 )
 
 // Sets of verbs.

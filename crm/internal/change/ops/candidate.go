@@ -110,7 +110,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 	for _, n := range dec.Cluster.Networks {
 		cluster.Priorities = append(cluster.Priorities, n.Priority)
 	}
-	if !slices.ContainsFunc(cluster.Priorities, func(p int) bool { return p != 0 }) {
+	if slices.Equal(cluster.Priorities, []int{0}) {
 		cluster.Priorities = nil
 	}
 	if w := dec.Cluster.Watchdog; w != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -94,6 +95,9 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 	out.Changed, out.Config = lookup.Time(st.Clock), st.Config.Version
 	if out.Majority {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster has quorum: no recovery is needed")
+	}
+	if c := r.backend.Cluster(); c.Unaddressed() { // then the silence of the others proves nothing
+		return nil, unsafe(fault.AddressMissing, c.Self, "%s", c.AddressFault())
 	}
 	if err := r.allSilent(ctx, out.Names()); err != nil {
 		return nil, err

@@ -113,9 +113,10 @@ func (s *Service) Wait(ctx context.Context, index uint64, object string, tell fu
 
 // The codes of what requests find by themselves. All else is found by rules.
 const (
-	UnknownAccount finding.Code = "unknown-account"
-	MayBeOn        finding.Code = "node-may-be-on"
-	MayLoseChanges finding.Code = "may-lose-changes"
+	UnknownAccount     finding.Code = "unknown-account"
+	AddressUnreachable finding.Code = "address-unreachable"
+	MayBeOn            finding.Code = "node-may-be-on"
+	MayLoseChanges     finding.Code = "may-lose-changes"
 )
 
 // Codes explains them.
@@ -123,6 +124,7 @@ var Codes = []finding.Explanation{
 	{Code: UnknownAccount, Meaning: "An acl_user or acl_group block names an account that this node does not know, so it grants nothing there.", Remedy: "Check the spelling, or create the account on all nodes."},
 	{Code: SecretInUse, Meaning: "The secret to be deleted or regenerated is used by the configuration. Without its current value, a resource may not start, or a node cannot be fenced.", Remedy: "Remove the secret from the configuration first. To change a password, set a known value and configure the service with the same value."},
 	{Code: SecretNotRolledBack, Meaning: "A rollback restores old files, but a secret used with them was changed later by 'crm secret set' and keeps its new value. For example, the old certificate would not match the new key.", Remedy: "Add --secrets to restore the previous value too. Keep the new value if another system already requires it."},
+	{Code: AddressUnreachable, Meaning: "A member could not listen on its new address, or two members could not reach each other over the new links. The old addresses stay in force.", Remedy: "Check the addresses and routes, and open the cluster's port for TCP and UDP in both directions."},
 	{Code: MayBeOn, Meaning: "The command requires a node to be off, but the node has responded recently or was not confirmed as off. Its resources could end up running on two nodes.", Remedy: "Switch the machine off, wait until it stops responding, and repeat the command."},
 	{Code: MayLoseChanges, Meaning: "The missing nodes may have committed changes that this node has not received. If this node continues alone, those changes are lost.", Remedy: "Switch the other node on. If that node is permanently lost, run 'crm node confirm-off NODE --accept-loss'."},
 }

@@ -20,6 +20,8 @@ var All = []guard.Rule{
 	RollStartsCopy,
 	RollNeedsStandby,
 	SiteTicket,
+	AddressTaken,
+	AddressCutsOff,
 
 	// What would cost a service.
 	MajorityNeeded,
@@ -58,11 +60,14 @@ var All = []guard.Rule{
 	MoveReturns,
 	dbrules.ReplicaBehind,
 	dbrules.PrimaryBusy,
+	AddressUntested,
+	AddressReplicates,
 
 	// What a person is asked about.
 	LastFenceDevice,
 	ClusterBlockRemoved,
 	GrantsRights,
+	AddressInTemplate,
 	RegroupEndsSettings,
 	StopPostponed,
 	ReleaseInterrupts,
@@ -94,6 +99,7 @@ var All = []guard.Rule{
 	TicketStaysInUse,
 	TicketWithoutEffect,
 	TicketMissing,
+	AddressStillNamed,
 	lbrules.ConnectionsReset,
 	lbrules.DrainLost,
 	lbrules.BalancingDeferred,

@@ -81,7 +81,7 @@ func doctorText(wrong, notes finding.List) (text string) {
 }
 
 // unsafeCodes are the findings of the status by which a failover would not happen, or would do harm.
-var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover, fault.CredentialExpiring)
+var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover, health.NetworkMissing, fault.CredentialExpiring)
 
 // faults makes findings of sentences that come without a code.
 func faults(code finding.Code, texts ...string) (out finding.List) {
@@ -96,6 +96,8 @@ func examine(ctx context.Context, a *console.App, c *api.Cluster) (finding.List,
 	switch {
 	case c.Alone.Refused():
 		return faults(health.NodeRefused, c.Alone.String()), nil
+	case !c.Quorum && len(c.MissingAddresses) > 0:
+		return faults(fault.AddressMissing, "this node has no quorum, and "+c.AddressFault()), nil
 	case !c.Quorum: // nobody could be asked
 		return faults(health.NoQuorum, "this node has no quorum: "+c.WithoutQuorum()), nil
 	case c.Stalled: // a test of fencing needs the log

@@ -2,19 +2,15 @@ package setup
 
 import (
 	"bufio"
-	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/ownaddress"
 )
 
 // addresses are the node's addresses as IP:PORT, one per link: as they were
@@ -123,62 +119,18 @@ func haveAddresses(list []string) error {
 		if err != nil {
 			return exit.Errorf(exit.Usage, "%w", err)
 		}
-		if ip := ap.Addr(); !isOwn(ip) {
+		if ip := ap.Addr(); !ownaddress.Has(ip) {
 			return exit.Refuse(exit.Usage, clicodes.ForeignAddress, "%s is not an address of this machine, which has %s; use -F if you are preparing another machine or the link is down", ip, ownAddresses())
 		}
 	}
 	return nil
 }
 
-// isOwn says whether this machine has an address. It looks at the interfaces first, since a
-// tentative IPv6 address cannot be bound. Then it tries a bind, which also finds all of 127.0.0.0/8.
-func isOwn(ip netip.Addr) bool {
-	if slices.Contains(interfaceAddresses(), ip.WithZone("").Unmap()) {
-		return true
-	}
-	if bindsAnything(ip) {
-		return ip.IsLoopback()
-	}
-	var config net.ListenConfig
-	socket, err := config.ListenPacket(context.Background(), "udp", netip.AddrPortFrom(ip, 0).String())
-	if err != nil {
-		return !errors.Is(err, unix.EADDRNOTAVAIL) // another error says nothing about the address
-	}
-	_ = socket.Close() // nothing was sent
-	return true
-}
-
-// bindsAnything says whether the kernel lets programs bind addresses that the machine
-// does not have (ip_nonlocal_bind in the kernel's ip-sysctl documentation), as load
-// balancers want it.
-func bindsAnything(ip netip.Addr) bool {
-	family := "ipv6"
-	if ip.Unmap().Is4() {
-		family = "ipv4"
-	}
-	value, err := os.ReadFile("/proc/sys/net/" + family + "/ip_nonlocal_bind")
-	return err == nil && strings.TrimSpace(string(value)) == "1"
-}
-
-func interfaceAddresses() []netip.Addr {
-	list, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil // then a bind is all that can be known
-	}
-	var out []netip.Addr
-	for _, a := range list {
-		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
-			out = append(out, prefix.Addr().Unmap())
-		}
-	}
-	return out
-}
-
 // ownAddresses are the machine's addresses in words: those that others can reach, or
 // else all.
 func ownAddresses() string {
 	var far, all []string
-	for _, ip := range interfaceAddresses() {
+	for _, ip := range ownaddress.All() {
 		all = append(all, ip.String())
 		if ip.IsGlobalUnicast() {
 			far = append(far, ip.String())

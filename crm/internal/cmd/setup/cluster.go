@@ -19,7 +19,7 @@ import (
 func Cluster(app *console.App) *cobra.Command {
 	cmd := console.Noun("cluster", "Create, join, inspect and leave a cluster",
 		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
-		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app), newClusterStop(app),
+		newClusterAddress(app), newClusterRenumber(app), newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app), newClusterStop(app),
 		remote.ClusterRun(app), remote.ClusterCopy(app), remote.ClusterDiff(app))
 	cmd.Example = "  crm cluster init prod\n  echo 1-prod-8f3k… | crm cluster join -"
 	return cmd
@@ -57,6 +57,9 @@ func clusterText(c *api.Cluster, now time.Time) string {
 		fmt.Fprintf(&b, "%s\n", c.WithoutQuorum())
 	case c.Alone != "":
 		fmt.Fprintf(&b, "%s\n", c.Takeover())
+	}
+	if text := c.AddressFault(); text != "" && (c.Quorum || !c.Unaddressed()) {
+		fmt.Fprintf(&b, "%s\n", text)
 	}
 	b.WriteByte('\n')
 	rows := [][]string{{"MEMBER", "STATE", "VOTE", "BOOT", "ADDRESS", "LINK", "RTT", "HEARD"}}

@@ -45,6 +45,11 @@ func review(a *console.App, q question) error {
 	return a.Confirm(q.why, cmp.Or(q.text, "Continue?"))
 }
 
+// ReviewFindings asks about the dry run of a change that has no plan, if a finding asks.
+func ReviewFindings(a *console.App, dry *api.Change) error {
+	return review(a, question{found: dry.Findings})
+}
+
 // findingsOf are the findings of plans. Older daemons send none, only lists of sentences.
 func findingsOf(plans ...*api.Plan) (out finding.List) {
 	for _, p := range plans {

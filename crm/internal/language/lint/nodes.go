@@ -32,8 +32,8 @@ func (c *config) compareAddresses() (wrong finding.List, right int) {
 			if slices.ContainsFunc(has, func(own string) bool { return describesAddress(text, own) }) {
 				right++
 			} else if len(has) > 0 { // else it has not joined yet, or nobody was asked
-				wrong = append(wrong, warn(m.Pos, "node %q has the address %s; editing its block cannot change it to %s: run 'crm cluster leave' on that node, and rejoin with --address %[3]s",
-					m.Name, strings.Join(has, ", "), text).About("", m.Name))
+				wrong = append(wrong, warn(m.Pos, "node %q has the address %s; editing its block does not give it %s: run 'crm cluster address %[1]s=%[4]s'",
+					m.Name, strings.Join(has, ", "), text, strings.Join(m.Addresses, ",")).About("", m.Name))
 			}
 		}
 	}

@@ -180,8 +180,8 @@ var table = []lint{
 	},
 	{
 		code: OtherAddress, title: "Other address", flags: advice, find: otherAddresses,
-		meaning: "A node block has a different address from the one that the node joined with. The block does not change the node's address.",
-		remedy:  "Correct the block, or run 'crm cluster leave' on the node and join again with --address.",
+		meaning: "A node block has a different address from the one that the node uses. The block does not change the node's address.",
+		remedy:  "Correct the block, or change the node's addresses with 'crm cluster address'.",
 	},
 	{
 		code: OtherCluster, title: "Another cluster", flags: advice, find: otherCluster,

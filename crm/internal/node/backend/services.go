@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
@@ -26,6 +27,7 @@ type Services struct {
 	Replication Replication
 	Sites       Sites
 	Members     Members
+	Addresses   *readdress.Service
 	Reports     Reports
 	Audit       Audit
 	Credentials Credentials

@@ -58,6 +58,8 @@ var checks = []func(*builder){
 	(*builder).unenforcedACLs,
 	(*builder).reportedFaults,
 	(*builder).brokenPaths,
+	(*builder).missingNetworks,
+	(*builder).spareAddresses,
 	(*builder).fillingStore,
 	(*builder).jobs,
 	(*builder).deliveries,

@@ -19,6 +19,8 @@ const (
 	NoDecision      finding.Code = "no-decision"
 	NotConfigured   finding.Code = "not-configured"
 	CatchingUp      finding.Code = "catching-up"
+	NetworkMissing  finding.Code = "network-missing"
+	AddressChanging finding.Code = "address-change-unfinished"
 	ACLsNotEnforced finding.Code = "acls-not-enforced"
 )
 
@@ -98,6 +100,8 @@ var Codes = slices.Concat(databaseCodes, storageCodes, balancerCodes, storeCodes
 	{Code: NoDecision, Meaning: "The policy engine failed to compute resource placement, so no resource is started, stopped or recovered.", Remedy: "Correct the configuration as the message says, or go back with 'crm rollback'."},
 	{Code: NotConfigured, Meaning: "The cluster has no configuration.", Remedy: "Write a configuration, and run 'crm apply FILE'."},
 	{Code: CatchingUp, Meaning: "This node is still reading the cluster's log.", Remedy: "Check again in a few seconds, or query another node."},
+	{Code: NetworkMissing, Meaning: "The configuration has more network blocks than a node has addresses, so that redundancy does not exist.", Remedy: "Run 'crm cluster address --add-link NODE=ADDRESS...', or remove the network block."},
+	{Code: AddressChanging, Meaning: "A change of addresses is in progress or was interrupted. Members listen on both the old and the new addresses.", Remedy: "Run 'crm cluster address --finish'. 'crm cluster status' then shows which addresses are in force."},
 	{Code: ACLsNotEnforced, Meaning: "enable-acl was set under a version that did not enforce it. The acl blocks grant nothing yet.", Remedy: "Review the acl blocks with 'crm access list'. To activate them, set enable-acl to false, and then back to true."},
 
 	{Code: NodeUnclean, Meaning: "A node is lost or has failed, and may still run its resources.", Remedy: "Wait for the node to be fenced. Its resources start elsewhere once it is known to be off."},

@@ -25,7 +25,7 @@ func (b *builder) ownFaults() {
 	c := b.cluster
 	for _, f := range apitypes.Ailments(c) {
 		switch f.Code {
-		case fault.Stalled, fault.Stray: // these have checks of their own
+		case fault.Stalled, fault.Stray, fault.AddressMissing: // these have checks of their own
 		case fault.TableDamaged, fault.PortClosed, fault.StoreBroken, fault.StoreUnserved, fault.NoSpace:
 			b.warnOn(c.Self, f.Code, f.Text)
 		default: // its text names the node or the link

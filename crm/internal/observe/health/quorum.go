@@ -57,13 +57,16 @@ func (b *builder) quorum() {
 	if c.Alone.Refused() {
 		b.critical(NodeRefused, "%s", c.Alone)
 	}
+	if text := c.AddressFault(); text != "" {
+		b.add(fault.AddressMissing, criticalIf(!c.Quorum), "%s: %s", c.Self, text).on(c.Self)
+	}
 	if b.stalledMembers(); c.Stalled && !b.found.Has(fault.Stalled) {
 		b.critical(fault.Stalled, "%s", c.Stall()).on(c.Self)
 	}
 	if !c.Quorum {
 		b.critical(NoQuorum, "no quorum: this node does not start, move or recover resources")
 	}
-	if c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet {
+	if c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting && !c.Unaddressed() || c.Alone == apitypes.AloneNotYet {
 		b.add(CannotGoOnAlone, criticalIf(c.Alone != apitypes.AloneNotYet), "%s", c.Takeover())
 	}
 }
@@ -102,6 +105,9 @@ func (b *builder) missingVoters() {
 	}
 	if at := lookup.Time(b.state.Clock); !at.IsZero() {
 		b.warn(StatusStale, "the status of other nodes and their resources is as of %s, and may be out of date", at.Format(lookup.TimeFormat))
+	}
+	if c.Unaddressed() { // the other nodes are not the problem
+		return
 	}
 	var away []string
 	for _, m := range c.Members {
