@@ -50,6 +50,7 @@ func Renumber(dir string, choose func(current map[string][]string) (map[string][
 	current := map[string][]string{id.Self.Name: id.Self.Addresses}
 	for _, p := range peers {
 		current[p.Name] = id.Book.Locate(p).Addresses
+		id.PinnedAfter = max(id.PinnedAfter, p.Revision)
 	}
 	chosen, err := choose(current)
 	if err != nil {
@@ -72,7 +73,7 @@ func (id *identity) pin(addresses map[string][]string) {
 
 // forgetRevisions prepares for a recovered log, which may lack changes of addresses and then reuses their revisions.
 func (id *identity) forgetRevisions() {
-	if id.Book.Newest = nil; id.Self.Revision > 0 {
+	if id.Book.Newest, id.PinnedAfter = nil, 0; id.Self.Revision > 0 {
 		id.pin(map[string][]string{id.Self.Name: id.Self.Addresses})
 	}
 }
@@ -82,28 +83,24 @@ const pinInterval = 500 * time.Millisecond
 
 // settlePins writes this member's pinned addresses to the log. It drops a pin when the roster agrees with it, or when
 // the member's addresses are set later. Only an up-to-date roster counts, because an old one may agree by chance.
-func (m *Member) settlePins(pinned map[string][]string) {
+func (m *Member) settlePins(pinned map[string][]string, after uint64) {
 	ctx := context.Background() // all calls return when the member stops
-	var first *core.Roster
-	for len(pinned) > 0 {
+	for caughtUp := false; len(pinned) > 0; {
 		select {
 		case <-m.done:
 			return
 		case <-time.After(pinInterval):
 		}
-		if first == nil && m.Barrier(ctx) != nil {
+		if caughtUp = caughtUp || m.Barrier(ctx) == nil; !caughtUp {
 			continue
 		}
 		roster, err := m.Roster(ctx)
 		if err != nil {
 			return
 		}
-		if first == nil {
-			first = roster
-		}
 		for name, addresses := range pinned {
 			switch p := roster.Named(name); {
-			case p == nil, slices.Equal(p.Addresses, addresses), p.ID != m.View().Self && p.Revision > first.AddressRevision:
+			case p == nil, slices.Equal(p.Addresses, addresses), p.ID != m.View().Self && p.Revision > after:
 				delete(pinned, name)
 				err = m.inspect(ctx, func(n *core.Node) { n.Unpin(name) })
 			case p.ID == m.View().Self:

@@ -57,6 +57,8 @@ type identity struct {
 	Again bool `json:",omitempty"`
 
 	Book core.AddressBook `json:",omitzero"`
+	// PinnedAfter is the newest revision of addresses that the log had when the book's pins were set.
+	PinnedAfter uint64 `json:",omitempty"`
 }
 
 // ErrExists is returned for a folder that holds a member's files already.

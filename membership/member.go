@@ -138,7 +138,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 	go m.pumpEvents()
 	go m.runStorage()
 	go m.run(first)
-	m.workers.Go(func() { m.settlePins(maps.Clone(id.Book.Pinned)) })
+	m.workers.Go(func() { m.settlePins(maps.Clone(id.Book.Pinned), id.PinnedAfter) })
 	return m, nil
 }
 

@@ -48,7 +48,7 @@ func TestSetPeersCutsOff(t *testing.T) {
 	n2.SendMessage(1, []byte("before"))
 	next(t, n1.messages, "a message")
 	old := sealedBy(n2, n1, "before")
-	n1.receiveDatagram(0, n2.links()[0].local, bytes.Clone(old), time.Now())
+	n1.receiveDatagram(0, 0, n2.links()[0].local, bytes.Clone(old), time.Now())
 	next(t, n1.datagrams, "a datagram")
 
 	n1.SetPeers(n1.peer, []core.Peer{n1.peer})
@@ -61,11 +61,11 @@ func TestSetPeersCutsOff(t *testing.T) {
 	n1.log.awaitWhile(t, probe, "refused a connection", "node n2", "does not belong to a current member")
 	n2.log.awaitWhile(t, probe, "all links to a peer are down", "refused this node's certificate")
 	next(t, n2.lost, "word of the loss")
-	n1.receiveDatagram(0, n2.links()[0].local, sealedBy(n2, n1, "after"), time.Now())
+	n1.receiveDatagram(0, 0, n2.links()[0].local, sealedBy(n2, n1, "after"), time.Now())
 	n1.log.await(t, "dropped a datagram", "the sender is not a member")
 
 	n1.SetPeers(n1.peer, []core.Peer{n1.peer, n2.peer})
-	n1.receiveDatagram(0, n2.links()[0].local, bytes.Clone(old), time.Now())
+	n1.receiveDatagram(0, 0, n2.links()[0].local, bytes.Clone(old), time.Now())
 	if got := n1.Stats().Peers[0].Links[0].Dropped; len(got) != 1 || got[0] != (Drop{Replayed, 1}) {
 		t.Errorf("a packet from before the removal: dropped %v", got)
 	}
@@ -143,15 +143,15 @@ func TestMisdirectedDatagrams(t *testing.T) {
 	nodes := cluster(t, 2, 2)
 	n1, n2 := nodes[0], nodes[1]
 	source := n1.links()[0].local
-	n2.receiveDatagram(1, source, sealedBy(n1, n2, "crossed"), time.Now())
+	n2.receiveDatagram(1, 1, source, sealedBy(n1, n2, "crossed"), time.Now())
 	n2.log.await(t, "the packet was sent on another link", "claims_to_be=n1")
-	n1.receiveDatagram(0, source, sealedBy(n1, n2, "mine"), time.Now())
+	n1.receiveDatagram(0, 0, source, sealedBy(n1, n2, "mine"), time.Now())
 	n1.log.await(t, "the packet is for another node")
 	forged := sealedBy(n1, n2, "forged")
 	forged[len(forged)-1]++
-	n2.receiveDatagram(0, source, forged, time.Now())
+	n2.receiveDatagram(0, 0, source, forged, time.Now())
 	n2.log.await(t, "not authenticated with the key", "source="+source.String())
-	n2.receiveDatagram(0, source, []byte("GET / HTTP/1.1\r\n\r\n"), time.Now())
+	n2.receiveDatagram(0, 0, source, []byte("GET / HTTP/1.1\r\n\r\n"), time.Now())
 	n2.log.await(t, "the packet is too short")
 	if len(n1.datagrams)+len(n2.datagrams) != 0 {
 		t.Error("something was delivered")
@@ -192,7 +192,7 @@ func TestReplayAfterOwnRestart(t *testing.T) {
 	recorded := bytes.Clone(p.sealer.seal(new(scratch), 0, p.heardLately(time.Since(n2.began)), []byte("n2 is alive")))
 
 	n1 = replace(t, n1, quick(), n2)
-	n1.receiveDatagram(0, n2.links()[0].local, recorded, time.Now())
+	n1.receiveDatagram(0, 0, n2.links()[0].local, recorded, time.Now())
 	if got := n1.Stats().Peers[0].Links[0].Dropped; len(got) != 1 || got[0] != (Drop{OldReceiver, 1}) {
 		t.Errorf("dropped %v", got)
 	}

@@ -39,8 +39,9 @@ func (n *Net) receiveAt(l *linkSocket, source netip.AddrPort, pkt []byte, at tim
 	if len(pkt) > offLink {
 		claimed = int(pkt[offLink])
 	}
-	if link := n.sockets.Load().linkOf(l, claimed); link != noLink {
-		n.receiveDatagram(link, source, pkt, at)
+	own := n.sockets.Load()
+	if link := own.linkOf(l, claimed); link != noLink {
+		n.receiveDatagram(link, own.linkOf(l, noLink), source, pkt, at)
 	}
 }
 

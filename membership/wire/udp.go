@@ -82,8 +82,9 @@ func (n *Net) readDatagrams(l *linkSocket, sock *net.UDPConn) {
 	}
 }
 
-// receiveDatagram opens one packet, in place, and delivers or drops it.
-func (n *Net) receiveDatagram(link int, source netip.AddrPort, pkt []byte, at time.Time) {
+// receiveDatagram opens one packet, in place, and delivers or drops it. The sender's number
+// for the link differs from ownLink while an earlier link is being removed.
+func (n *Net) receiveDatagram(link, ownLink int, source netip.AddrPort, pkt []byte, at time.Time) {
 	h, why := parseHeader(pkt, n.cluster)
 	if why != ok {
 		n.dropDatagram(&n.strays, source, link, why, "")
@@ -118,7 +119,7 @@ func (n *Net) receiveDatagram(link int, source netip.AddrPort, pkt []byte, at ti
 		n.callBack(p, link)
 		return
 	}
-	n.handler.Datagram(h.from, h.boot, link, append([]byte(nil), payload...), at)
+	n.handler.Datagram(h.from, h.boot, ownLink, append([]byte(nil), payload...), at)
 }
 
 // dropDatagram counts and, now and then, logs. sender is the claimed one; ""

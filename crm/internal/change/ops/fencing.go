@@ -190,6 +190,9 @@ func (s *Service) silent(ctx context.Context, name string, word fencing.ManualCo
 	if word.Forced >= 2 {
 		return nil
 	}
+	if s.backend.Cluster().Unaddressed() {
+		return unsafe(MayBeOn, name, "%s may be on: this machine lacks its own address and cannot hear it; see 'crm status', or use --insist --insist", name)
+	}
 	if how := s.backend.ProbeHost(ctx, name); how != "" {
 		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; if you are sure that a different machine responded, use --insist --insist", name, how)
 	}

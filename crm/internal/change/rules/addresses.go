@@ -65,6 +65,8 @@ var AddressUntested = guard.Rule{
 				c.Report("", node, "%s is down and cannot test its new addresses: it needs 'crm cluster renumber' before it starts", node)
 			} else if len(wanted) > 0 {
 				c.Report("", node, "%s is down and cannot test the new addresses", node)
+			} else if slices.ContainsFunc(c.Cluster.Members, func(m apitypes.Member) bool { return m.Name == node && len(m.SpareAddresses) > 0 }) {
+				c.Report("", node, "%s is down and may have missed the change: keep its old and new addresses until it is back", node)
 			}
 		}
 	},
@@ -73,7 +75,7 @@ var AddressUntested = guard.Rule{
 // AddressReplicates finds a database that replicates over an address that changes.
 var AddressReplicates = guard.Rule{
 	Code: "address-replicates", Level: finding.NeedsForce, On: guard.Readdress,
-	Meaning: "Built-in databases replicate over each node's first address, and reconnect when it changes. A server that does not listen on the new address, or rejects it, stops replicating.",
+	Meaning: "Built-in databases replicate over each node's first address, and reconnect when it changes. A server that does not listen on the new address, or rejects it, stops replicating. A Redis server that does not listen there also fails its monitor and is stopped.",
 	Remedy:  "Check the servers' listen addresses, access rules such as pg_hba.conf, and the firewalls. Then use -F.",
 	Judge: func(c *guard.Case) {
 		moves := slices.ContainsFunc(c.Cluster.Members, func(m apitypes.Member) bool {
@@ -82,7 +84,7 @@ var AddressReplicates = guard.Rule{
 		})
 		for _, r := range configuredPrimitives(c) {
 			if moves && trait.Database.Of(&r) {
-				c.Report(r.ID, "", "%s will replicate over the new addresses: check that its servers listen on them and accept connections from them", r.ID)
+				c.Report(r.ID, "", "%s will use the new addresses, and may fail unless its servers listen on them and accept connections from them", r.ID)
 			}
 		}
 	},
@@ -113,6 +115,9 @@ var AddressStillNamed = guard.Rule{
 			for _, old := range lists.Map(m.Addresses, static.IP) {
 				if len(next) == 0 || slices.Contains(next, old) {
 					continue
+				}
+				if c.From.Config.Cluster.Site != nil && !m.Witness {
+					c.Report("", m.Name, "the other site may still use %s for %s: update its site block before you remove that address", old, m.Name)
 				}
 				if names := documentsWith(c.From.Config.Documents, old); len(names) > 0 {
 					c.Report("", m.Name, "%s, the former address of %s, is still in %s: update the configuration", old, m.Name, strings.Join(names, ", "))
