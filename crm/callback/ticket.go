@@ -129,7 +129,7 @@ func (t *ticketCall) list(tickets []api.Ticket, verb string) {
 		if verb == "raw" {
 			t.line("%s", k.Name)
 		} else {
-			t.line("%s", ticketLine(k, verb == "details"))
+			t.line("%s\t%s", k.Name, ticketLine(k, verb == "details"))
 		}
 	}
 }
@@ -150,7 +150,7 @@ func ticketStatus(k api.Ticket) string {
 }
 
 func ticketLine(k api.Ticket, details bool) string {
-	line := k.Name + "\t" + ticketStatus(k)
+	line := ticketStatus(k)
 	if k.Standby {
 		line += " [standby]"
 	}
@@ -166,7 +166,7 @@ func ticketLine(k api.Ticket, details bool) string {
 func ticketsBlock(st *api.Status) block {
 	b := block{title: "Tickets"}
 	for _, k := range st.Tickets {
-		b.item(1, "%s", ticketLine(k, false))
+		b.item(1, "%s\t%s", k.Name, ticketLine(k, false))
 	}
 	return b
 }

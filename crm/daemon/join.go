@@ -80,7 +80,11 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 			return told
 		}
 	}
-	s, members := d.machine.State(), fenceloop.Presence(d.member.View())
+	s, heard := d.machine.State(), d.member.View()
+	if fenceloop.JoinIsPremature(s, heard) {
+		return told
+	}
+	members := fenceloop.Presence(heard)
 	cmd := state.Command{By: d.name, At: time.Now().UnixMilli(), Join: &state.Join{
 		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true, Crashed: d.afterCrash.Load(),
 		Cold: control.StartsCold(s, members), Continues: control.Continues(s, members),

@@ -74,6 +74,14 @@ func (w *world) operateTicket() {
 	w.operate(state.Command{SetTicket: set})
 }
 
+// raceWithStarts withdraws some grants at once, so that the command overtakes the orders that the grant has caused.
+func (w *world) raceWithStarts(was, is state.Ticket) {
+	if w.tickets.moving && w.opts.Seed%2 == 0 && is.Usable() && !was.Usable() && w.rng.IntN(2) == 0 {
+		set := &state.SetTicket{Name: siteTicket, Standby: new(true), IfChanged: new(is.Changed)}
+		w.after(w.between(0, 3*time.Millisecond), func() { w.operate(state.Command{SetTicket: set}) })
+	}
+}
+
 // awaitsTicket reports whether the ticket or its service has yet to return to this cluster.
 func (w *world) awaitsTicket() bool {
 	return w.opts.Tickets && (!w.truth.state.Tickets[siteTicket].Usable() || !slices.ContainsFunc(w.hosts, (*host).runsTicketService))

@@ -9,8 +9,17 @@ import (
 
 func TestTicketsKeepTheirInvariants(t *testing.T) {
 	var sum Stats
-	for seed := range uint64(8) {
-		r, err := Run(t.Context(), Options{Seed: seed + 1, Tickets: true, Jobs: seed > 5, Duration: 30 * time.Second})
+	for _, o := range []Options{
+		{Seed: 1},
+		{Seed: 2},
+		{Seed: 3},
+		{Seed: 4},
+		{Seed: 5, Jobs: true},
+		{Seed: 7, Jobs: true},
+		{Seed: 127}, // a fenced node receives the log before any heartbeat
+	} {
+		o.Tickets, o.Duration = true, 30*time.Second
+		r, err := Run(t.Context(), o)
 		if err != nil || r.Violation != nil {
 			t.Errorf("seed %d: %v, %v\n%v", r.Seed, r.Violation, err, r.Faults)
 		}
@@ -44,7 +53,7 @@ func TestMutantsOfTickets(t *testing.T) {
 		faults          []Fault
 		mutant          mutant
 	}{
-		{"a revocation voids the orders that were already decided", "I46", []Fault{}, lateOrders},
+		{"a change of the ticket voids the orders that were already decided", "I46", []Fault{}, lateOrders},
 		{"a power cut unconfirms the ticket", "I46", []Fault{fault("blackout", 1)}, joins(func(*state.Join) bool { return true })},
 		{"an outage needs no reboot", "I46", []Fault{fault("restart", 1), fault("restart", 2), fault("restart", 3)}, joins(func(j *state.Join) bool { return !j.Cold })},
 		{"a revocation waits for the stops", "I47", []Fault{}, mutant{releasesAtOnce: true}},

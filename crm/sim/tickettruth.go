@@ -67,6 +67,7 @@ func (w *world) ticketApplied(d *daemon, before, next *state.State, out state.Ou
 		return
 	case c.SetTicket != nil:
 		t.follow(c.SetTicket, next.Index)
+		w.raceWithStarts(before.Tickets[siteTicket], next.Tickets[siteTicket])
 	case c.Join != nil:
 		w.checkJoin(c.Join, before, next)
 	case !t.granted || t.standby || t.doubtful:

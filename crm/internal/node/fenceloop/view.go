@@ -43,3 +43,9 @@ func Presence(v core.View) map[string]control.Presence {
 	}
 	return out
 }
+
+// JoinIsPremature reports whether a node has to wait for the leader's heartbeat before it joins. The log can arrive
+// first, and a node that has heard nobody would report an outage of the whole cluster, which unconfirms tickets.
+func JoinIsPremature(s *state.State, v core.View) bool {
+	return len(s.Tickets) > 0 && v.Named(v.LeaderName).State != core.Up && !control.Continues(s, Presence(v))
+}
