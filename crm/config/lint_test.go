@@ -62,7 +62,7 @@ func TestWarningsNeverRefuse(t *testing.T) {
 // decides and acts, or it is among the idle ones.
 func TestEachOptionDoesSomethingOrSaysSo(t *testing.T) {
 	var code strings.Builder
-	for _, dir := range []string{"policy", "crm/control", "crm/state", "crm/fencejob", "crm/daemon", "crm/internal/jobs/scheduler"} {
+	for _, dir := range []string{"policy", "crm/control", "crm/state", "crm/fencejob", "crm/daemon", "crm/internal/decide", "crm/internal/jobs/scheduler"} {
 		files, err := filepath.Glob(filepath.Join("..", "..", dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(dir, err)
