@@ -51,13 +51,13 @@ func (r *Request) SetAddresses(req apitypes.AddressRequest) (*apitypes.Change, e
 		if err != nil {
 			return nil, addressError(err)
 		}
-		r.Ctx = context.WithoutCancel(r.Ctx) // the addresses are in force, so the rest is done even if the caller has gone
+		r.Ctx = context.WithoutCancel(r.Ctx) // the addresses are active, so the rest is done even if the caller has gone
 		answer := &apitypes.Change{Changed: true, Text: ch.Text}
 		if len(wanted) > 0 {
 			answer, err = propose()
 		}
 		if err = errors.Join(err, change.Finish(r.Ctx)); err != nil {
-			return nil, apitypes.Errorf(apitypes.Unknown, "the new addresses are in force, but keep the old ones until 'crm cluster address --finish' succeeds: %v", err)
+			return nil, apitypes.Errorf(apitypes.Unknown, "the new addresses are active, but keep the old ones until 'crm cluster address --finish' succeeds: %v", err)
 		}
 		return answer, nil
 	}

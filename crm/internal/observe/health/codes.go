@@ -101,7 +101,7 @@ var Codes = slices.Concat(databaseCodes, storageCodes, balancerCodes, storeCodes
 	{Code: NotConfigured, Meaning: "The cluster has no configuration.", Remedy: "Write a configuration, and run 'crm apply FILE'."},
 	{Code: CatchingUp, Meaning: "This node is still reading the cluster's log.", Remedy: "Check again in a few seconds, or query another node."},
 	{Code: NetworkMissing, Meaning: "The configuration has more network blocks than a node has addresses, so that redundancy does not exist.", Remedy: "Run 'crm cluster address --add-link NODE=ADDRESS...', or remove the network block."},
-	{Code: AddressChanging, Meaning: "A change of addresses is in progress or was interrupted. Members listen on both the old and the new addresses.", Remedy: "Run 'crm cluster address --finish'. 'crm cluster status' then shows which addresses are in force."},
+	{Code: AddressChanging, Meaning: "A change of addresses is in progress or was interrupted. Members listen on both the old and the new addresses.", Remedy: "Run 'crm cluster address --finish'. 'crm cluster status' then shows which addresses are active."},
 	{Code: ACLsNotEnforced, Meaning: "enable-acl was set under a version that did not enforce it. The acl blocks grant nothing yet.", Remedy: "Review the acl blocks with 'crm access list'. To activate them, set enable-acl to false, and then back to true."},
 
 	{Code: NodeUnclean, Meaning: "A node is lost or has failed, and may still run its resources.", Remedy: "Wait for the node to be fenced. Its resources start elsewhere once it is known to be off."},
