@@ -72,6 +72,17 @@ func (a *Agent) Progress(resource string) (p Progress, known bool) {
 	return p, false
 }
 
+// noteProgress observes a replica if there is another site. The query lists pg_wal, which can delay a promotion.
+func (a *Agent) noteProgress(ctx context.Context, op operation, c session, streaming bool) {
+	if a.upstream(op.s.name).Site == "" {
+		return
+	}
+	if p, err := c.progress(ctx); err == nil {
+		p.Streaming = streaming
+		op.hold.progress.note(p)
+	}
+}
+
 // progress queries a replica.
 func (c session) progress(ctx context.Context) (p Progress, err error) {
 	row, err := c.row(ctx, 4, "SELECT (SELECT system_identifier FROM pg_control_system()), "+ownEnd+" - '0/0'::pg_lsn, "+

@@ -172,7 +172,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	_ = a.instance(op).Stalled(ctx, "")
 	if why := op.hold.view.astray(); why != "" {
-		return errors.New(why)
+		return a.diverged(op, why)
 	}
 	if full := noRoom(op.s.data); full != "" {
 		return replicated.Says(agents.Degraded, "%s: this replica cannot keep up with the primary", full)

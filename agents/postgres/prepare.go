@@ -122,7 +122,7 @@ func (a *Agent) leader(op operation) string {
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
 		return ""
 	}
-	if rec.standby {
+	if rec.standby || rec.switching() {
 		return a.upstreamLeader(op)
 	}
 	n, ok := a.node(rec.Primary)

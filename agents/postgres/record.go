@@ -36,6 +36,10 @@ func (r Record) allows(node string) bool {
 	return r.Primary == node || slices.Contains(r.May, node) || r.Handover != nil
 }
 
+// switching reports whether a switchover waits for its first primary. Until then the replicas keep streaming from the
+// other site, because the only one that has caught up may be lost.
+func (r Record) switching() bool { return r.Handover != nil && r.Handover.Skip == 0 }
+
 // admit adds a replica to those that may become primary.
 func (r *Record) admit(one replica) {
 	r.May = append(r.May, one.name)
@@ -58,7 +62,7 @@ func (r Record) admitsAs(other Record) bool {
 
 // record is the last one of the database.
 func (a *Agent) record(s settings) (Record, error) {
-	if up := a.upstream(s.name); up.Site != "" {
+	if up := a.upstream(s.name); up.Follows {
 		return Record{Primary: "site " + up.Site, standby: true}, nil
 	}
 	name := s.name

@@ -8,6 +8,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // A standby site is a cluster without a primary. Each of its replicas streams from the primary of another cluster,
@@ -15,10 +18,12 @@ import (
 //
 // Invariant: a replica at a standby site has no promotion score and refuses a promotion, whatever record is stored.
 
-// Upstream is the site that a database follows. The zero value means that the primary belongs in this cluster.
+// Upstream is the other site of a database. The zero value means that there is none.
 type Upstream struct {
-	Site  string
-	Hosts []string
+	Site    string
+	Hosts   []string
+	Follows bool        // this cluster is the standby site
+	Managed func() bool // whether this node's server may be restarted now
 }
 
 // FollowSites tells the agent how to look up a resource's upstream. Call it before the first operation.
@@ -118,7 +123,7 @@ func (a *Agent) updateSource(ctx context.Context, op operation) source {
 // feedStartup keeps a starting replica at a standby site connected to the current source. After a rewind it may need
 // more WAL before it accepts connections, and until then no watch looks after it.
 func (a *Agent) feedStartup(ctx context.Context, op operation, r *running) {
-	if r == nil || a.upstream(op.s.name).Site == "" {
+	if r == nil || !a.upstream(op.s.name).Follows {
 		return
 	}
 	a.refreshSource(ctx, op)
@@ -152,4 +157,21 @@ func (a *Agent) watchUpstream(ctx context.Context, op operation, timeline uint64
 		op.hold.view.alone.Is(from.err.Error())
 	}
 	return from.err == nil, a.instance(op).Flag(ctx, "detached", true)
+}
+
+// diverged is a monitor's result for a replica that cannot follow the primary. At a standby site that is an ordinary
+// consequence of a failover or takeover, and must not count towards a ban, so the agent restarts the server itself.
+func (a *Agent) diverged(op operation, why string) error {
+	if up := a.upstream(op.s.name); !up.Follows || op.s.returns == Manual || !up.Managed() {
+		return errors.New(why)
+	}
+	op.log.Info("restarting the replica so that it can follow the other site", "reason", why)
+	op.hold.jobs.Begin(op.log, func(ctx context.Context, j *job) error {
+		if err := a.shutDown(ctx, op, op.Timeout); replicated.Refused(err) {
+			return err
+		}
+		op.hold.progress.Store(nil)
+		return a.bringUp(ctx, op, j)
+	}).Detach()
+	return replicated.Says(agents.Degraded, "%s", why)
 }

@@ -322,14 +322,13 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		}
 	}
 	silence, follows := op.hold.view.silent(receiver, time.Now())
-	if p, err := c.progress(ctx); err == nil {
-		p.Streaming = follows
-		op.hold.progress.note(p)
-	}
+	a.noteProgress(ctx, op, c, follows)
 	if !follows {
 		timeline = 0
 	}
-	if !rec.standby {
+	if rec.switching() {
+		a.refreshSource(ctx, op)
+	} else if !rec.standby {
 		op.hold.source.last.Store(nil)
 	} else if found, err := a.watchUpstream(ctx, op, timeline, silence); !found || err != nil {
 		return err

@@ -72,7 +72,7 @@ func (s *Server) postSiteReport(r *http.Request, q apitypes.SiteQuestion) (any, 
 }
 
 func (s *Server) postSwitchover(r *http.Request, req apitypes.SwitchoverRequest) (any, error) {
-	return s.sites().Switchover(r.Context(), s.request(r).By, req, dryRun(r))
+	return s.request(r).Switchover(s.sites(), req)
 }
 
 func (s *Server) postTakeover(r *http.Request, req apitypes.TakeoverRequest) (any, error) {

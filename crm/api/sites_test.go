@@ -40,7 +40,7 @@ func (f fixedSites) Answer(context.Context, string, apitypes.SiteQuestion) (*api
 	return &f.report, nil
 }
 
-func (fixedSites) Switchover(context.Context, string, apitypes.SwitchoverRequest, bool) (*apitypes.SiteChange, error) {
+func (fixedSites) Switchover(context.Context, string, apitypes.SwitchoverRequest, bool, backend.StepJudge) (*apitypes.SiteChange, error) {
 	return &apitypes.SiteChange{To: "b"}, nil
 }
 
@@ -73,4 +73,22 @@ func TestStatusAndMetricsShowTheSites(t *testing.T) {
 			t.Errorf("%s lacks %s:\n%s", path, want, text)
 		}
 	}
+}
+
+func TestASiteReturnsFromADrillOnlyWithoutTheTicket(t *testing.T) {
+	f := newRecording(t, "n1", "n2")
+	o := newOracle(t, serve(t, f))
+	o.try(200, "POST /v1/config", candidate(0, lab+siteBlock))
+	f.must(t, state.Command{SetSite: &state.SetSite{Record: protocol.Record{Role: protocol.Standby, Epoch: 1}}})
+	o.try(200, "POST /v1/config", candidate(f.State().Config.Version, lab))
+	o.try(200, "POST /v1/tickets/shared/grant", `{}`)
+	o.try(412, "POST /v1/config", candidate(f.State().Config.Version, lab+siteBlock))
+	o.try(200, "POST /v1/tickets/shared/revoke", `{}`)
+	o.try(200, "POST /v1/config", candidate(f.State().Config.Version, lab+siteBlock))
+}
+
+func TestTheSiteCertificateIsASecretInUse(t *testing.T) {
+	o := newOracle(t, serve(t, newRecording(t, "n1", "n2")))
+	o.try(200, "POST /v1/config?force=1", candidate(0, lab+siteBlock))
+	o.try(412, "POST /v1/secrets/other-site", `{"delete":true}`)
 }

@@ -107,6 +107,7 @@ func TestSiteSwitchover(t *testing.T) {
 		p.run(p.standby, "site switchover "+p.primary.name) // changes nothing
 		p.awaitWhole()
 	}
+	p.checkNoFailures()
 	p.standby.await("a healthy standby site", time.Minute, func(s *api.Status) bool {
 		return !slices.ContainsFunc(s.Findings, func(f apitypes.Finding) bool { return f.Critical || f.Resource != "" })
 	})
@@ -132,11 +133,42 @@ func TestSiteTakeover(t *testing.T) {
 		if round%2 == 1 {
 			old.heal()
 		}
-		if old.powerOn(); round%2 == 0 {
+		if round == 0 {
+			p.bootOneByOne(old)
+		} else {
+			old.powerOn()
+		}
+		if round%2 == 0 {
 			old.awaitUnconfirmed()
 			old.heal()
 		}
 		p.awaitWhole()
+		p.checkNoFailures()
+	}
+}
+
+// bootOneByOne lets the first node of a site run alone, at first without quorum. The writer would notice a primary.
+func (p *sitePair) bootOneByOne(c *cluster) {
+	p.t.Helper()
+	c.must(c.lab.Boot(p.t.Context(), c.nodes[0]))
+	testenv.Await(p.t, "the node continues alone", func() bool {
+		_, err := c.lab.Exec(p.t.Context(), c.nodes[0], "crm", "-y", "--no-wait", "node", "confirm-off", c.nodes[1], "--typed", c.nodes[1], "--accept-loss")
+		return err == nil
+	})
+	c.awaitSites("one replica waits", func(s *apitypes.Sites) bool {
+		return s.Local.Role == protocol.Unconfirmed && len(s.Local.Databases["db"].Servers) == 1
+	})
+	if s := c.await("nothing is planned", time.Minute, func(s *api.Status) bool { return len(s.Pending)+len(s.Next) == 0 }); holder(s, "db") != "" {
+		p.t.Fatalf("%s has promoted alone", c.nodes[0])
+	}
+	c.must(c.lab.Boot(p.t.Context(), c.nodes[1]))
+}
+
+// checkNoFailures checks that nothing counts towards a ban, or needs a cleanup.
+func (p *sitePair) checkNoFailures() {
+	p.t.Helper()
+	for _, c := range []*cluster{p.primary, p.standby} {
+		c.await("site "+c.name+" has no failures", time.Minute, func(s *api.Status) bool { return len(s.Failures) == 0 })
 	}
 }
 
@@ -252,8 +284,8 @@ func (p *sitePair) awaitEither() {
 	p.awaitWhole()
 }
 
-// TestSiteSetbacks: a standby site that cannot catch up returns the ticket, a stopped cluster asks before it promotes,
-// and a false confirmation is resolved when the link returns.
+// TestSiteSetbacks: a busy primary stays, a standby site that cannot catch up returns the ticket, a stopped cluster
+// asks before it promotes, and a false confirmation is resolved when the link returns.
 func TestSiteSetbacks(t *testing.T) {
 	alongside(t)
 	p := newSitePair(t)
@@ -264,9 +296,15 @@ func TestSiteSetbacks(t *testing.T) {
 			return err
 		}))
 	}
+	backup := `systemd-run --unit slow-backup --uid postgres pg_basebackup -h /run/postgresql -D /tmp/backup -X none -c fast -r 32k
+		until runuser -u postgres -- psql -h /run/postgresql -Atc 'SELECT pid FROM pg_stat_progress_basebackup' | grep -q .; do systemctl -q is-active slow-backup || exit; done`
+	mustExec(t, a.lab, a.promoted("db"), "sh", "-c", backup)
+	p.refused(b, "site switchover", "primary-busy")
+	mustExec(t, a.lab, a.promoted("db"), "systemctl", "stop", "slow-backup")
+
 	const receiver = ` $(cd /; runuser -u postgres -- psql -h /run/postgresql -Atc 'SELECT pid FROM pg_stat_wal_receiver')`
 	onAll(b, "kill -STOP"+receiver)
-	p.refused(a, "site switchover", "remains the primary site")
+	p.refused(a, "-F site switchover", "remains the primary site")
 	onAll(b, "kill -CONT"+receiver)
 	p.awaitWhole()
 
@@ -281,8 +319,19 @@ func TestSiteSetbacks(t *testing.T) {
 	p.awaitWhole()
 
 	a.cutFrom(b)
+	for _, verb := range []string{"standby", "activate"} {
+		p.run(b, "ticket "+verb+" main")
+		if plan := mustExec(t, b.lab, "b1", "crm", "site", "takeover", "--dry-run"); strings.Contains(plan, "would not be promoted") != (verb == "standby") {
+			t.Errorf("the plan after 'ticket %s':\n%s", verb, plan)
+		}
+	}
+	p.run(a, "maintenance on")
 	p.run(b, "site takeover --confirm-off a")
 	a.heal()
+	b.await("the second primary is reported", time.Minute, func(s *api.Status) bool {
+		return slices.ContainsFunc(s.Findings, func(f apitypes.Finding) bool { return f.Critical && f.Code == protocol.TwoPrimaries })
+	})
+	p.run(a, "--no-wait maintenance off")
 	a.awaitSites("the old primary has given up", func(s *apitypes.Sites) bool { return s.Local.Role == protocol.Standby && !s.Local.Promoted })
 	p.writer.acceptLoss()
 	p.swap()

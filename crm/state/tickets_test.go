@@ -69,3 +69,10 @@ func TestARestoreChangesNoTicket(t *testing.T) {
 		t.Errorf("%+v", s.Tickets)
 	}
 }
+
+func TestATicketConstraintNeedsTheFormatOfTickets(t *testing.T) {
+	c := Command{SetConfig: &SetConfig{Policy: &policy.Config{Constraints: []policy.Constraint{{Ticket: &policy.Ticket{Ticket: "main"}}}}}}
+	if got := c.Format(); got != TicketFormat {
+		t.Errorf("the format is %d", got)
+	}
+}

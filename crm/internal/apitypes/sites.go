@@ -87,7 +87,7 @@ type SiteQuestion struct {
 // SwitchoverRequest asks the sites to exchange their roles.
 type SwitchoverRequest struct {
 	To    string `json:"to,omitempty"`    // the new primary site; default: the standby site
-	Force bool   `json:"force,omitempty"` // accept a large lag
+	Force bool   `json:"force,omitempty"` // accept a large lag or a busy primary
 }
 
 // TakeoverRequest makes this site the primary site.

@@ -63,6 +63,9 @@ func usedSecrets(dec *config.Decoded) (names []string) {
 	for _, f := range dec.Files {
 		names = append(names, f.Secrets...)
 	}
+	if site := dec.Cluster.Site; site != nil {
+		names = append(names, site.Certificate)
+	}
 	return names
 }
 

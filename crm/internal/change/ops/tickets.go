@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -45,5 +46,14 @@ func (r *Request) ChangeTicket(name, verb string, req apitypes.TicketRequest) (*
 	return r.Submit(Change{
 		Intent: guard.Intent{Verb: guard.Ticket, Force: req.Force}, Commands: []state.Command{{SetTicket: set}},
 		Object: apitypes.TicketObject + name, Text: "ticket " + name + " is " + outcome,
+	})
+}
+
+// Switchover begins to exchange the roles of two sites, unless a rule refuses the release of their ticket.
+func (r *Request) Switchover(sites backend.Sites, req apitypes.SwitchoverRequest) (*apitypes.SiteChange, error) {
+	return sites.Switchover(r.Ctx, r.By, req, r.DryRun, func(from *state.State, release *state.SetSite) error {
+		intent := guard.Intent{Verb: guard.Ticket, Force: req.Force, DryRun: r.DryRun}
+		_, _, err := r.judge(from, Change{Intent: intent, Commands: []state.Command{{SetSite: release}}}, &inquiry.Answers{})
+		return err
 	})
 }

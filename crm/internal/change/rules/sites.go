@@ -54,3 +54,32 @@ var SiteDemotes = guard.Rule{
 		}
 	},
 }
+
+// SiteRejoins finds a site that was separated from the other one, and returns with a manually granted ticket.
+var SiteRejoins = guard.Rule{
+	Code: "site-rejoins-granted", Level: finding.NeedsForce, On: guard.Apply | guard.Restore, Refuses: guard.Apply | guard.Restore,
+	Meaning: "The ticket was granted manually while this cluster had no site block, as in a drill. Both sites could be primary sites, and the other one could be rewound to this site's data.",
+	Remedy:  "Revoke the ticket first. Use -F only if this site has the current data.",
+	Judge: func(c *guard.Case) {
+		name, last := c.To.SiteTicket(), c.From.Site.Epoch
+		if k := c.To.Tickets[name]; name != c.From.SiteTicket() && k.Granted && last > 0 && k.Epoch != last {
+			c.Report("", "", "ticket %s was granted manually, so this site's data could replace that of site %s: first run 'crm ticket revoke %[1]s'", name, c.To.Config.Cluster.Site.Name)
+		}
+	},
+}
+
+// SiteConstraint finds a ticket constraint with which a database cannot be replicated between the sites.
+var SiteConstraint = guard.Rule{
+	Code: "site-constraint", Level: finding.Refuse, On: guard.Apply | guard.Restore,
+	Meaning: "Without the site's ticket, a database must run as replicas. This constraint would stop the replicas, or leave the primary running.",
+	Remedy:  "Name the promoted role in the constraint, as in resource = db.Promoted, and use the loss policy demote or fence.",
+	Judge: func(c *guard.Case) {
+		for _, name := range c.To.SiteDatabases() {
+			for _, need := range state.TicketNeeds(c.To.Config.Policy) {
+				if need.Ticket == c.To.SiteTicket() && slices.Contains(need.Primitives, name) && (!need.OnlyPromotion() || need.LossPolicy == "freeze") {
+					c.Report(name, "", "%s must run as replicas without ticket %s: use resource = %[1]s.Promoted, with the loss policy demote or fence", name, need.Ticket)
+				}
+			}
+		}
+	},
+}

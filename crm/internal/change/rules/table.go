@@ -22,6 +22,7 @@ var All = []guard.Rule{
 	SiteTicket,
 	AddressTaken,
 	AddressCutsOff,
+	SiteConstraint,
 
 	// What would cost a service.
 	MajorityNeeded,
@@ -41,6 +42,7 @@ var All = []guard.Rule{
 	dbrules.WritesStall,
 	SiteDetached,
 	SiteDemotes,
+	SiteRejoins,
 	UnprovenDevice,
 	UnprotectedStop,
 	UnmountsUnmanaged,

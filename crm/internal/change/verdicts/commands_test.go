@@ -62,6 +62,8 @@ func (f *fixture) request(c *cluster, words []string, force bool) (path string, 
 		return "cluster/maintenance", map[string]any{"off": arg(1) == "off"}
 	case "node":
 		path = "nodes/" + arg(2) + "/" + arg(1)
+	case "ticket":
+		path = "tickets/" + arg(2) + "/" + arg(1)
 	case "lb":
 		path = "virtual-servers/" + arg(2) + "/" + arg(3) + "/" + arg(1)
 		if arg(1) == "weight" {

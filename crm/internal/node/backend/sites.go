@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // Sites connects this cluster to the other site. by is the author of a change.
@@ -19,10 +20,13 @@ type Sites interface {
 	// Answer returns this site's report to the other site.
 	Answer(ctx context.Context, by string, q apitypes.SiteQuestion) (*apitypes.SiteReport, error)
 	// Switchover begins a switchover, which the daemons then finish.
-	Switchover(ctx context.Context, by string, req apitypes.SwitchoverRequest, dry bool) (*apitypes.SiteChange, error)
+	Switchover(ctx context.Context, by string, req apitypes.SwitchoverRequest, dry bool, judge StepJudge) (*apitypes.SiteChange, error)
 	// Takeover grants the ticket to this site.
 	Takeover(ctx context.Context, by string, req apitypes.TakeoverRequest, dry bool) (*apitypes.SiteChange, error)
 }
+
+// StepJudge returns an error if a rule refuses a step of the protocol between the sites.
+type StepJudge func(from *state.State, step *state.SetSite) error
 
 // NoSite is the error of a cluster that has no second site.
 func NoSite() error {

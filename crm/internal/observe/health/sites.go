@@ -18,7 +18,7 @@ func (b *builder) describeSites(node backend.Backend) {
 	}
 }
 
-// sites finds a broken link, a missing primary site and a standby site that falls behind.
+// sites finds a broken link, a missing or second primary site and a standby site that falls behind.
 func (b *builder) sites() {
 	s := b.out.Sites
 	if s == nil {
@@ -30,6 +30,8 @@ func (b *builder) sites() {
 		if me.Role != protocol.Primary && me.Role != protocol.Standby {
 			b.critical(protocol.NoPrimary, "this site is %s, and promotes nothing until site %s answers: if that site is off, run 'crm site takeover'", me.Role, other.Name)
 		}
+	case (me.Promoted || me.Serving) && (other.Promoted || other.Serving):
+		b.critical(protocol.TwoPrimaries, "both site %s and site %s accept writes: stop the clients of one, and see 'crm explain %s'", me.Name, other.Name, protocol.TwoPrimaries)
 	case me.Role != protocol.Primary && other.Role != protocol.Primary:
 		b.critical(protocol.NoPrimary, "site %s is %s and site %s is %s: if this persists, run 'crm site takeover' at the site with the current data", me.Name, me.Role, other.Name, other.Role)
 	default:

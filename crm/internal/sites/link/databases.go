@@ -3,6 +3,7 @@ package link
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -10,14 +11,24 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Upstream tells the PostgreSQL agent which site a database follows.
+// Upstream tells the PostgreSQL agent with which site a database is replicated.
 func (l *Link) Upstream(resource string) postgres.Upstream {
-	if st := l.Node.State(); st.FollowsSite(resource) {
-		return postgres.Upstream{Site: st.Config.Cluster.Site.Name, Hosts: st.Config.Cluster.Site.Nodes}
+	if st := l.Node.State(); slices.Contains(st.SiteDatabases(), resource) {
+		peer := st.Config.Cluster.Site
+		return postgres.Upstream{Site: peer.Name, Hosts: peer.Nodes, Follows: st.FollowsSite(resource), Managed: func() bool { return l.manages(resource) }}
 	}
 	return postgres.Upstream{}
+}
+
+// manages reports whether the cluster may restart this node's instance of a resource.
+func (l *Link) manages(resource string) bool {
+	d, err := l.Node.Decision(time.Now())
+	return err == nil && slices.ContainsFunc(lookup.ByResource(d.Plan.Current)[resource], func(p policy.Placement) bool {
+		return p.Node == l.Node.Self() && !p.Unmanaged
+	})
 }
 
 // endOf is where a database's last primary was shut down in order, or nil.
@@ -111,4 +122,21 @@ func (v *view) unpromotable(eligible func(resource string, s apitypes.SiteServer
 func (v *view) handOver(step *state.SetSite, resource string, at apitypes.WALPosition, skip uint64) {
 	rec := postgres.Record{Primary: "site " + v.Other.Name, System: at.System, Timeline: at.Timeline, Handover: &postgres.Handover{Reach: at.Offset, Skip: skip}}
 	maps.Copy(step.Attributes, rec.Attributes(resource))
+}
+
+// satisfies reports whether a server has the WAL that a record's handover requires, if there is one.
+func satisfies(s apitypes.SiteServer, rec postgres.Record) bool {
+	return rec.Handover == nil || s.Replayed.Timeline > rec.Timeline || s.Replayed.Timeline == rec.Timeline && s.Received >= rec.Handover.Reach
+}
+
+// stranded reports whether a database waits for its first primary at this site, and no running replica can become it.
+func (v *view) stranded(resource string) bool {
+	for _, op := range v.state.Pending {
+		if op.Action.Task == policy.TaskPromote { // its server reports no progress meanwhile
+			return false
+		}
+	}
+	rec, _ := postgres.Demoted(v.state.Attributes, resource)
+	servers := v.Local.Databases[resource].Servers
+	return len(servers) > 0 && !slices.ContainsFunc(servers, func(s apitypes.SiteServer) bool { return satisfies(s, rec) })
 }

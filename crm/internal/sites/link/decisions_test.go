@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
@@ -81,6 +82,22 @@ func TestATakeoverIsRefusedAtAnySignOfLife(t *testing.T) {
 		}
 		if err == nil && (change.Silent != "a" || !strings.Contains(strings.Join(change.Effects, "\n"), "20 bytes")) {
 			t.Errorf("%s: the plan is %+v", name, change)
+		}
+	}
+}
+
+func TestATakeoverReplacesOnlyAHandoverThatNoReplicaSatisfies(t *testing.T) {
+	for reach, replaced := range map[uint64]bool{100: false, 120: true} {
+		v := newView(protocol.Primary, protocol.Standby)
+		v.state.Tickets = map[string]state.Ticket{"main": {Granted: true, Epoch: 2}}
+		v.state.Attributes = postgres.Record{System: "7", Timeline: 3, Handover: &postgres.Handover{Reach: reach, Skip: 64}}.Attributes("db")
+		step, err := v.takeover("", &apitypes.SiteChange{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		rec, _ := postgres.Demoted(step.Attributes, "db")
+		if (rec.Handover != nil) != replaced || replaced && *rec.Handover != (postgres.Handover{Reach: 100, Skip: 128}) {
+			t.Errorf("a handover at %d becomes %+v", reach, rec.Handover)
 		}
 	}
 }

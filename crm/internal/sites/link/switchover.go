@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -18,7 +19,7 @@ func refuse(code finding.Code, format string, args ...any) error {
 }
 
 // Switchover implements [backend.Sites]. A standby site passes the request to the primary site.
-func (l *Link) Switchover(ctx context.Context, by string, req apitypes.SwitchoverRequest, dry bool) (*apitypes.SiteChange, error) {
+func (l *Link) Switchover(ctx context.Context, by string, req apitypes.SwitchoverRequest, dry bool, judge backend.StepJudge) (*apitypes.SiteChange, error) {
 	v, err := l.observe(ctx, apitypes.SiteQuestion{Precheck: true})
 	if err != nil {
 		return nil, err
@@ -43,6 +44,9 @@ func (l *Link) Switchover(ctx context.Context, by string, req apitypes.Switchove
 		return c.SiteSwitchover(ctx, req, dry)
 	}
 	next, err := v.release(req.Force)
+	if err == nil {
+		err = judge(v.state, v.stepTo(next))
+	}
 	if err == nil && !dry {
 		err = l.propose(ctx, by, v.stepTo(next))
 		l.hurry()

@@ -3,8 +3,10 @@ package link
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -25,7 +27,8 @@ func (l *Link) Takeover(ctx context.Context, by string, req apitypes.TakeoverReq
 	if err != nil {
 		return nil, err
 	}
-	change := &apitypes.SiteChange{To: v.Local.Name, Revision: v.Local.Revision, Changed: v.Local.Role != protocol.Primary}
+	change := &apitypes.SiteChange{To: v.Local.Name, Revision: v.Local.Revision}
+	change.Changed = v.Local.Role != protocol.Primary || slices.ContainsFunc(v.state.SiteDatabases(), v.stranded)
 	if req.ConfirmOff != "" && req.ConfirmOff != v.Other.Name {
 		return nil, refuse(protocol.NotConfirmedOff, "the other site is %s, not %.60q: nothing was done", v.Other.Name, req.ConfirmOff)
 	}
@@ -80,6 +83,13 @@ func (v *view) takeover(writable string, change *apitypes.SiteChange) (*state.Se
 		}
 		change.Effects = append(change.Effects, name+": "+effect)
 	}
+	eligible := func(name string, s apitypes.SiteServer) bool {
+		rec, _ := postgres.Demoted(step.Attributes, name)
+		return satisfies(s, rec)
+	}
+	if why := v.unpromotable(eligible); why != "" { // not a refusal, because the operator can also correct it afterwards
+		change.Effects = append(change.Effects, "warning: "+why+": see 'crm status'")
+	}
 	return step, nil
 }
 
@@ -90,6 +100,10 @@ func (v *view) takeDatabase(step *state.SetSite, name string) (effect string, er
 		skip *= 2
 	}
 	switch {
+	case v.stranded(name):
+		if rec, _ := postgres.Demoted(v.state.Attributes, name); rec.Handover.Skip > 0 { // the lost replica may have begun that timeline
+			skip = rec.Handover.Skip + 2*skippedTimelines
+		}
 	case !v.state.FollowsSite(name):
 		if v.Local.Role == protocol.Released && db.End != nil {
 			v.handOver(step, name, *db.End, skip)

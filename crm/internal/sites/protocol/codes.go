@@ -10,6 +10,7 @@ const (
 	Unreachable     finding.Code = "site-unreachable"
 	NotReplicating  finding.Code = "site-not-replicating"
 	NoPrimary       finding.Code = "no-primary-site"
+	TwoPrimaries    finding.Code = "two-primary-sites"
 )
 
 // Codes explains them.
@@ -19,5 +20,6 @@ var Codes = []finding.Explanation{
 	{Code: NotConfirmedOff, Meaning: "The other site does not answer. If only the link has failed, it still accepts writes, and a takeover would lose them.", Remedy: "Make sure that all its nodes are off, then run 'crm site takeover --confirm-off SITE'."},
 	{Code: Unreachable, Meaning: "The API of the other site does not answer, or refuses the certificate. Switchovers are impossible, and after a full outage this site would wait for an operator.", Remedy: "Check the link, the site blocks and the certificate's expiry. If the primary site is lost, run 'crm site takeover'."},
 	{Code: NotReplicating, Meaning: "The standby site is not streaming from the primary, or is more than a minute behind. A takeover could lose recent commits.", Remedy: "Run 'crm status' at the standby site. The warning is normal during the first copy."},
+	{Code: TwoPrimaries, Meaning: "Both sites accept writes, after a false confirmation or a manual grant. The writes of one site will be lost.", Remedy: "At the site that is to be the standby site, end any maintenance and correct 'site-unreachable'. If it keeps the ticket, remove its site block, revoke the ticket, and add the block again."},
 	{Code: NoPrimary, Meaning: "Neither site is known to be the primary site. This is normal for a few seconds during a switchover and after a full outage.", Remedy: "Restore the link between the sites, or run 'crm site takeover' at the site with the current data."},
 }

@@ -27,7 +27,7 @@ func Next(me, other Site, work Outcome) Record {
 		return Record{Role: Standby, Epoch: other.Epoch}
 	case other.Role != Standby || other.Promoted:
 	case me.Role == Unconfirmed, me.Role == Releasing && work == Failed:
-		return Record{Role: Primary, Epoch: me.Epoch}
+		return Record{Role: Primary, Epoch: me.Epoch, Forced: me.Forced && other.Epoch < me.Epoch}
 	case me.Role == Releasing && work == Done:
 		return Record{Role: Released, Epoch: me.Epoch}
 	}
@@ -40,7 +40,7 @@ func nextAsPrimary(me, other Site) Record {
 		return Record{Role: Primary, Epoch: other.Epoch}
 	case me.Forced && other.Role != Primary && other.Epoch >= me.Epoch: // the other site was off, so this takeover is the later one
 		return Record{Role: Primary, Epoch: other.Epoch + 1, Forced: true}
-	case outranks(other, me):
+	case other.Forced && outranks(other, me): // any other claim is a manual grant, as in a drill
 		return Record{Role: Standby, Epoch: other.Epoch}
 	}
 	return me.Record

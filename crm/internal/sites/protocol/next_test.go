@@ -9,6 +9,7 @@ import (
 type model struct {
 	Site
 	off     bool
+	latest  bool // it has acquired the ticket more recently than the other site
 	pending Record
 }
 
@@ -42,7 +43,12 @@ func (w world) moves(i int, questionIsWrite bool, visit func(string, world)) {
 		}
 	})
 	try("promotes or demotes", true, func(me, _ *model) { me.Promoted = me.Role == Primary })
-	try("writes", me.pending.Role != "", func(me, _ *model) { me.write(me.pending) })
+	try("writes", me.pending.Role != "", func(me, other *model) {
+		if Acquires(me.Record, me.pending) {
+			me.latest, other.latest = true, false
+		}
+		me.write(me.pending)
+	})
 	if other.off {
 		r, possible := TakeOver(me.Site, Site{})
 		decide("takes over alone", r, possible && me.Role != Primary)
@@ -104,6 +110,11 @@ func TestEveryInterleaving(t *testing.T) {
 			s := w.settled()
 			return w[0].Role == Primary && s[0].Role != Primary || w[1].Role == Primary && s[1].Role != Primary
 		},
+		"the latest writes are rewound": func(w world) bool {
+			s := w.settled()
+			loses := func(i int) bool { return w[i].latest && w[i].Role == Unconfirmed && s[1-i].Role == Primary }
+			return loses(0) || loses(1)
+		},
 		"the sites never agree": func(w world) bool {
 			s := w.settled()
 			_, a := Release(s[0].Site, s[1].Site)
@@ -129,4 +140,12 @@ func ExampleNext() {
 	b := Site{Name: "b", Record: Record{Role: Primary, Epoch: 4, Forced: true}}
 	fmt.Println(Next(a, b, Pending).Role, Next(b, a, Pending).Role)
 	// Output: standby primary
+}
+
+func TestAPrimarySiteDoesNotYieldToAManualGrant(t *testing.T) {
+	production := Site{Name: "a", Record: Record{Role: Primary, Epoch: 1}}
+	drill := Site{Name: "b", Record: Record{Role: Primary, Epoch: 2}}
+	if next := Next(production, drill, Pending); next != production.Record {
+		t.Errorf("the production site becomes %+v", next)
+	}
 }

@@ -108,7 +108,8 @@ var PrimaryBusy = guard.Rule{
 			primary := func(p policy.Placement) bool {
 				return state.BaseName(p.Resource) == r.ID && p.Role == policy.RolePromoted && !p.Failed
 			}
-			if !db.KeepsRecord(r) || !slices.ContainsFunc(c.Running, primary) || c.Verb != guard.Restart && !slices.ContainsFunc(c.After.Plan.Placement, primary) {
+			returns := c.Verb == guard.Restart || c.Command.SetSite != nil // here, or at the other site
+			if !db.KeepsRecord(r) || !slices.ContainsFunc(c.Running, primary) || !returns && !slices.ContainsFunc(c.After.Plan.Placement, primary) {
 				continue // a failed primary has to go, and nobody waits for one that is to stay stopped
 			}
 			look := inquiry.Question{Node: a.Node, Checks: []precheck.Question{precheck.Unfinished(r.ID, r.Type, unfinishedLimit)}, Limit: inquiry.ShortLimit}

@@ -1,0 +1,41 @@
+package postgres
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// n1 stands for the old site. n2 has missed its last commit, and the replica that had caught up is lost.
+func TestAReplicaCatchesUpDuringAHandover(t *testing.T) {
+	w := newTown(t)
+	w.do("n1", agents.Start)
+	w.do("n1", agents.Promote)
+	w.do("n2", agents.Start)
+	w.until("the watch has seen n2 stream", func() bool {
+		_, known := w.agents["n2"].Behind("db")
+		return known
+	})
+	w.await("n2 is synchronous", func(r Record) bool { return len(r.May) == 1 })
+	if _, known := w.agents["n2"].Progress("db"); known {
+		t.Error("a replica without a second site queries its progress")
+	}
+	w.do("n2", agents.Stop)
+	w.ask("n1", "SET synchronous_commit = local; INSERT INTO t VALUES (1)")
+	w.do("n1", agents.Demote)
+	w.do("n1", agents.Start)
+
+	w.mu.Lock()
+	old, end := Demoted(map[string]string{"postgres-db": w.values["/postgres-db"]}, "db")
+	handover := Record{Primary: "site a", System: old.System, Timeline: old.Timeline, Handover: &Handover{Reach: end + 1}}
+	w.values["/postgres-db"] = handover.Attributes("db")["postgres-db"]
+	w.mu.Unlock()
+	w.away("n1", true)
+	w.agents["n2"].FollowSites(func(string) Upstream { return Upstream{Site: "a", Hosts: []string{"127.0.0.1"}} })
+	w.do("n2", agents.Start)
+	w.until("n2 can be promoted", func() bool { return member{w}.Attribute("n2", "master-db") != "" })
+	w.do("n2", agents.Promote)
+	if got := w.ask("n2", "SELECT count(*) FROM t"); got != "[[1]]" {
+		t.Errorf("the new primary has %s rows", got)
+	}
+}
