@@ -99,6 +99,9 @@ func TestSiteSwitchover(t *testing.T) {
 	p.refused(p.standby, "site takeover --confirm-off a", string(protocol.OtherActive))
 	p.refused(p.standby, "-F ticket grant main", "site-ticket")
 	p.refused(p.standby, "site switchover c", "no site")
+	p.run(p.standby, "resource stop db_ip")
+	p.refused(p.primary, "site switchover", "db_ip would stop")
+	p.run(p.standby, "--no-wait resource start db_ip")
 	for round := range min(rounds()+1, 10) {
 		began := time.Now()
 		p.run([]*cluster{p.primary, p.standby, p.standby}[round%3], "site switchover")

@@ -25,6 +25,10 @@ type SiteReport struct {
 	Active    []string                `json:"active,omitempty"`   // what may be running under the ticket
 	Obstacle  string                  `json:"obstacle,omitempty"` // why it cannot do its part of a switchover
 	Databases map[string]SiteDatabase `json:"databases,omitempty"`
+
+	// Only a standby site's answer to a precheck has these.
+	Stopped  []string `json:"stopped,omitempty"`  // the resources that would not run even with the ticket
+	Warnings []string `json:"warnings,omitempty"` // about degraded replicas
 }
 
 // SiteDatabase is one site's part of a replicated database.
@@ -87,7 +91,7 @@ type SiteQuestion struct {
 // SwitchoverRequest asks the sites to exchange their roles.
 type SwitchoverRequest struct {
 	To    string `json:"to,omitempty"`    // the new primary site; default: the standby site
-	Force bool   `json:"force,omitempty"` // accept a large lag or a busy primary
+	Force bool   `json:"force,omitempty"` // accept a large lag, a busy primary, or a resource that would run at neither site
 }
 
 // TakeoverRequest makes this site the primary site.

@@ -96,26 +96,29 @@ func (v *view) caughtUp(resource string, s apitypes.SiteServer) bool {
 
 // unpromotable says why this site, given the ticket, would not promote an eligible server of each database, or is "".
 func (v *view) unpromotable(eligible func(resource string, s apitypes.SiteServer) bool) string {
-	names := mapkeys.Sorted(v.Local.Databases)
-	supposed := []state.Command{{SetSite: v.stepTo(protocol.Record{Role: protocol.Primary})}}
-	for _, name := range names {
-		before := len(supposed)
-		for _, s := range v.Local.Databases[name].Servers {
-			if eligible(name, s) {
-				supposed = append(supposed, state.Command{SetAttribute: &state.SetAttribute{Node: s.Node, Name: "master-" + name, Value: "800"}})
-			}
-		}
-		if len(supposed) == before {
+	placed := lookup.ByResource(v.world.Placement(v.asPrimary(eligible)))
+	for _, name := range mapkeys.Sorted(v.Local.Databases) {
+		if !slices.ContainsFunc(v.Local.Databases[name].Servers, func(s apitypes.SiteServer) bool { return eligible(name, s) }) {
 			return "no replica of " + name + " is ready"
 		}
-	}
-	placed := lookup.ByResource(v.world.Placement(v.world.With(v.state, supposed...)))
-	for _, name := range names {
 		if len(lookup.PromotedNodes(placed[name])) == 0 {
 			return name + " would not be promoted because of maintenance, a standby or a constraint"
 		}
 	}
 	return ""
+}
+
+// asPrimary is the state in which this site has the ticket, and the eligible servers have promotion scores.
+func (v *view) asPrimary(eligible func(resource string, s apitypes.SiteServer) bool) *state.State {
+	supposed := []state.Command{{SetSite: v.stepTo(protocol.Record{Role: protocol.Primary})}}
+	for name, db := range v.Local.Databases {
+		for _, s := range db.Servers {
+			if eligible(name, s) {
+				supposed = append(supposed, state.Command{SetAttribute: &state.SetAttribute{Node: s.Node, Name: "master-" + name, Value: "800"}})
+			}
+		}
+	}
+	return v.world.With(v.state, supposed...)
 }
 
 // handOver replaces a database's record, so that only a replica that has reached a position can be promoted.

@@ -104,7 +104,7 @@ func (l *Link) Answer(ctx context.Context, by string, q apitypes.SiteQuestion) (
 		l.hurry()
 	}
 	if v.Local.Role == protocol.Standby && q.Precheck {
-		v.Local.Obstacle = v.unpromotable(v.keepsUp)
+		v.precheck()
 		if l.ask(ctx, v, apitypes.SiteQuestion{}); v.silence != nil {
 			v.Local.Obstacle = fmt.Sprintf("it cannot query site %s: %s", q.From, v.Error)
 		}
@@ -138,6 +138,9 @@ func (l *Link) local(ctx context.Context) (*view, error) {
 		if r.Active = append(r.Active, user.Text); user.Stuck {
 			r.Obstacle = user.Text
 		}
+	}
+	if r.Obstacle != "" && st.InMaintenance() {
+		r.Obstacle = "the cluster is in maintenance"
 	}
 	placed := lookup.ByResource(d.Plan.Current)
 	for _, name := range st.SiteDatabases() {

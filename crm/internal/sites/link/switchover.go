@@ -3,12 +3,17 @@ package link
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // maxLag is the WAL that a standby site can be expected to receive and replay in about a second.
@@ -51,7 +56,7 @@ func (l *Link) Switchover(ctx context.Context, by string, req apitypes.Switchove
 		err = l.propose(ctx, by, v.stepTo(next))
 		l.hurry()
 	}
-	return &apitypes.SiteChange{To: to.Name, Changed: true, Effects: v.Local.Active}, err
+	return &apitypes.SiteChange{To: to.Name, Changed: true, Effects: slices.Concat(v.Local.Active, v.Other.Warnings)}, err
 }
 
 // receives reports whether this site is the target of the switchover in progress, or else of the next one.
@@ -78,5 +83,43 @@ func (v *view) release(force bool) (protocol.Record, error) {
 			return next, apitypes.Refuse(apitypes.Unsafe, finding.New(protocol.NotReady, finding.NeedsForce, "%s lags by %s at site %s: try again when it has caught up", name, lag, other.Name))
 		}
 	}
+	if name := v.runsNowhere(next); name != "" && !force {
+		return next, apitypes.Refuse(apitypes.Unsafe, finding.New(protocol.NotReady, finding.NeedsForce, "%s would stop at site %s, but not start at site %s: run 'crm explain %[1]s' there", name, me.Name, other.Name))
+	}
 	return next, nil
+}
+
+// runsNowhere names a resource that a release stops here and that the other site would not start, or is "".
+func (v *view) runsNowhere(release protocol.Record) string {
+	before := v.stopped(v.state)
+	for _, name := range v.stopped(v.world.With(v.state, state.Command{SetSite: v.stepTo(release)})) {
+		if !slices.Contains(before, name) && slices.Contains(v.Other.Stopped, name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// stopped lists the primitives that would not run in a state.
+func (v *view) stopped(st *state.State) (names []string) {
+	placed := lookup.ByResource(v.world.Placement(st))
+	state.EachResource(st.Config.Policy, func(r *policy.Resource) {
+		if r.Kind == policy.Primitive && !slices.ContainsFunc(placed[r.ID], lookup.Active) {
+			names = append(names, r.ID)
+		}
+	})
+	return names
+}
+
+// precheck adds to a standby site's report what would go wrong if it became the primary site.
+func (v *view) precheck() {
+	r := &v.Local
+	r.Obstacle, r.Stopped = v.unpromotable(v.keepsUp), v.stopped(v.asPrimary(v.keepsUp))
+	for _, name := range mapkeys.Sorted(r.Databases) {
+		for _, s := range r.Databases[name].Servers {
+			if why := lookup.DegradedOn(v.state, name, s.Node); why != "" {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("warning: %s is degraded on %s: %s", name, s.Node, why))
+			}
+		}
+	}
 }
