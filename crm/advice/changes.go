@@ -182,6 +182,9 @@ func (f *fixer) changeTicket(name string) Change {
 		if t.ID == name && t.Granted && t.Standby {
 			return command(grant, "ticket", "activate", name)
 		}
+		if t.ID == name && t.Unconfirmed {
+			return Change{Text: "restore the link to the other site, or if that site is off: crm site takeover", do: grant}
+		}
 	}
 	return Change{Text: "if no other site holds the ticket: crm ticket grant " + name, do: grant}
 }

@@ -69,6 +69,8 @@ func waitsFor(s *apitypes.Sites) string {
 			return fmt.Sprintf("waiting for site %s to release the ticket: %s", one.Name, one.Active[0])
 		case one.Role == protocol.Released && other.Role == protocol.Standby:
 			return fmt.Sprintf("waiting for site %s to replay the last WAL", other.Name)
+		case one.Role == protocol.Primary && !one.Serving && one.Obstacle != "":
+			return fmt.Sprintf("waiting for site %s: %s", one.Name, one.Obstacle)
 		case one.Role == protocol.Primary && !one.Serving:
 			return fmt.Sprintf("waiting for site %s to promote and start its resources", one.Name)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // bench is a cluster without resources, led by n1. The simulator and the test hosts have some.
@@ -174,5 +175,24 @@ func TestACommandWaitsForMaintenance(t *testing.T) {
 		forced.do(maintenance(true))
 		forced.after(0)
 		forced.want(roll.Running, "n2")
+	}
+}
+
+func TestWhatHasLostItsTicketIsNotMissed(t *testing.T) {
+	b := newBench(t, upgrade, "n1", "n2")
+	b.do(state.Command{SetConfig: &state.SetConfig{Policy: &policy.Config{
+		Resources:   []policy.Resource{{ID: "app", Kind: policy.Primitive, Class: "systemd", Type: "app"}},
+		Constraints: []policy.Constraint{{Ticket: &policy.Ticket{ID: "needs", Ticket: "main", Resource: "app"}}},
+	}}})
+	for granted, want := range map[bool]string{true: "app runs nowhere", false: ""} {
+		b.do(state.Command{SetTicket: &state.SetTicket{Name: "main", Granted: &granted}})
+		d, err := b.Decide(b.st)
+		if err != nil {
+			t.Fatal(err)
+		}
+		j := &judge{World: b.World, st: b.st, decision: d}
+		if got := j.whyMissing(roll.Baseline{Ran: map[string][]string{"app": {"n1"}}}, nil); got != want {
+			t.Errorf("granted %t: got %q, want %q", granted, got, want)
+		}
 	}
 }

@@ -61,10 +61,18 @@ func within(wave, nodes []string) []string {
 }
 
 // whyMissing names a service that ran before and does not now, or that lacks an instance which one of the nodes that
-// are back had. What an operator has stopped or removed meanwhile is not missed.
+// are back had. What an operator has stopped or removed meanwhile is not missed, nor is what has lost its ticket.
 func (j *judge) whyMissing(before roll.Baseline, back []string) string {
 	runs, promoted := j.services()
-	stopped := map[string]bool{}
+	stopped, _ := lookup.AwaitingTickets(j.st, j.decision)
+	demoted := map[string]bool{}
+	for _, need := range state.TicketNeeds(j.st.InForce()) {
+		if need.OnlyPromotion() && !j.st.Tickets[need.Ticket].Held() { // its replicas must still run
+			for _, name := range need.Primitives {
+				stopped[name], demoted[name] = false, true
+			}
+		}
+	}
 	for _, at := range j.decision.Plan.Placement {
 		if at.Disabled {
 			stopped[state.BaseName(at.Resource)] = true
@@ -75,7 +83,7 @@ func (j *judge) whyMissing(before roll.Baseline, back []string) string {
 		case stopped[name] || len(is) == 0 && state.FindResource(j.st.Config.Policy, name) == nil:
 		case len(is) == 0:
 			return name + " runs nowhere"
-		case slices.Contains(before.Promoted, name) && !slices.Contains(promoted, name):
+		case slices.Contains(before.Promoted, name) && !slices.Contains(promoted, name) && !demoted[name]:
 			return name + " is promoted nowhere"
 		case len(is) < len(was) && len(within(back, is)) < len(within(back, was)):
 			return name + " has not restarted on " + within(back, was)[0] + "; if its start failed, run 'crm resource cleanup'"

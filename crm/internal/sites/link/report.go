@@ -142,6 +142,9 @@ func (l *Link) local(ctx context.Context) (*view, error) {
 	if r.Obstacle != "" && st.InMaintenance() {
 		r.Obstacle = "the cluster is in maintenance"
 	}
+	if r.Role == protocol.Primary && st.Tickets[v.Ticket].Standby {
+		r.Obstacle = fmt.Sprintf("ticket %s is in standby: run 'crm ticket activate %[1]s' at that site", v.Ticket)
+	}
 	placed := lookup.ByResource(d.Plan.Current)
 	for _, name := range st.SiteDatabases() {
 		promoted := len(lookup.PromotedNodes(placed[name])) > 0

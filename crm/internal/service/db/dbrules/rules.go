@@ -32,7 +32,7 @@ var NoPrimaryLeft = guard.Rule{
 		}
 		lastGoodMirror(c)
 		for r, m := range ofPrimaries(c) {
-			if len(m.To) == 0 || c.Verb == guard.Promote { // what stops or is demoted everywhere needs no primary
+			if len(m.To) == 0 || c.Verb.In(guard.Promote|guard.Ticket) { // what stops or is demoted everywhere needs no primary
 				continue
 			}
 			record := db.ReadReplication(c.From, r)
