@@ -3,9 +3,11 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -40,6 +42,26 @@ func (a *Agent) lacksHandover(ctx context.Context, op operation, c session, rec 
 		return fmt.Sprintf("the data on %s lacks the WAL of %s up to %s on timeline %d", op.Node, rec.Primary, needs, rec.Timeline), nil
 	}
 	return "", nil
+}
+
+// dropUnreachedTimelines removes the history files that are later than all WAL of a stopped server. A replica that was
+// interrupted while it fetched them would try to recover to a skipped or discarded timeline. It fetches them again.
+func dropUnreachedTimelines(wal string) error {
+	const segmentName = 24        // characters
+	entries, _ := os.ReadDir(wal) // the server reports a missing directory
+	var later []string
+	for _, e := range slices.Backward(entries) { // a history file sorts before the segments of its timeline
+		if ext := filepath.Ext(e.Name()); ext == ".history" {
+			later = append(later, filepath.Join(wal, e.Name()))
+		} else if ext == "" && len(e.Name()) == segmentName {
+			var err error
+			for _, path := range later {
+				err = errors.Join(err, os.Remove(path))
+			}
+			return err
+		}
+	}
+	return nil
 }
 
 // Progress is how far a server's WAL is.

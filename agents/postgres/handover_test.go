@@ -1,6 +1,8 @@
 package postgres
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -37,5 +39,23 @@ func TestAReplicaCatchesUpDuringAHandover(t *testing.T) {
 	w.do("n2", agents.Promote)
 	if got := w.ask("n2", "SELECT count(*) FROM t"); got != "[[1]]" {
 		t.Errorf("the new primary has %s rows", got)
+	}
+}
+
+func TestOnlyUnreachedTimelinesAreDropped(t *testing.T) {
+	wal := t.TempDir()
+	kept := map[string]bool{"00000002.history": true, "00000003.history": true, "000000030000000000000006": true, "00000004.history": false, "00000043.history": false}
+	for name := range kept {
+		if err := os.WriteFile(filepath.Join(wal, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := dropUnreachedTimelines(wal); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range kept {
+		if isFile(filepath.Join(wal, name)) != want {
+			t.Errorf("%s: want kept %t", name, want)
+		}
 	}
 }

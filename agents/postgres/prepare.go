@@ -41,6 +41,11 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 			return err
 		}
 		j.Now(false, "the server is starting")
+		if a.upstream(op.s.name).Site != "" {
+			if err := dropUnreachedTimelines(filepath.Join(op.s.data, "pg_wal")); err != nil {
+				return err
+			}
+		}
 		if err := a.markRestored(ctx, op); err != nil {
 			return err
 		}

@@ -150,6 +150,31 @@ func TestSiteTakeover(t *testing.T) {
 	}
 }
 
+// TestSiteTakeoverIsReversed: a site takes over and is lost, and the old site resumes with its own data. The first is
+// then rewound to an earlier timeline, and must still be able to take over.
+func TestSiteTakeoverIsReversed(t *testing.T) {
+	alongside(t)
+	p := newSitePair(t)
+	a, b := p.primary, p.standby
+	a.powerCut()
+	p.run(b, "site takeover --confirm-off a")
+	p.writer.awaitRow("b")
+	b.powerCut()
+	a.powerOn()
+	a.awaitUnconfirmed()
+	p.writer.acceptLoss()
+	p.run(a, "site takeover --confirm-off b")
+	b.powerOn()
+	p.awaitWhole()
+
+	a.powerCut()
+	p.run(b, "site takeover --confirm-off a")
+	p.writer.acceptLoss()
+	p.swap()
+	a.powerOn()
+	p.awaitWhole()
+}
+
 // bootOneByOne lets the first node of a site run alone, at first without quorum. The writer would notice a primary.
 func (p *sitePair) bootOneByOne(c *cluster) {
 	p.t.Helper()
