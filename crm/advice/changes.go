@@ -186,5 +186,5 @@ func (f *fixer) changeTicket(name string) Change {
 			return Change{Text: "restore the link to the other site, or if that site is off: crm site takeover", do: grant}
 		}
 	}
-	return Change{Text: "if no other site holds the ticket: crm ticket grant " + name, do: grant}
+	return Change{Text: "if no other site holds the ticket: crm ticket grant " + name + " (with a site block: crm site switchover)", do: grant}
 }

@@ -14,7 +14,7 @@ func TestAdviceToGrantATicketWarnsOfOtherSites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"if no other site holds the ticket: crm ticket grant paris"}
+	want := []string{"if no other site holds the ticket: crm ticket grant paris (with a site block: crm site switchover)"}
 	if got := Fixes(in, x)["n1"]; !slices.Equal(got, want) {
 		t.Errorf("%q, for\n%s", got, x)
 	}
