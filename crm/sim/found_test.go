@@ -99,10 +99,18 @@ func TestNoFalseAlarms(t *testing.T) {
 
 // A node is reverted to a lower boot number, and its network is late. Its peer must still be able to fence it by SBD.
 func TestARevertedNodeKeepsTheSlotOfItsLaterBoot(t *testing.T) {
-	for _, mutated := range []bool{false, true} {
-		r, err := Run(t.Context(), Options{Seed: 59213303, Nodes: 2, SBD: true, Duration: 20 * time.Second, mutant: mutant{overwritesNewerSlot: mutated}})
-		if err != nil || (r.Violation != nil) != mutated {
-			t.Errorf("mutant %v: %v, %v", mutated, err, r.Violation)
+	o := Options{Seed: 59213303, Nodes: 2, SBD: true, Duration: 20 * time.Second}
+	o.Faults = newWorld(o).opts.Faults
+	for range 100 { // the same faults with other timing, which any change to the log's encoding shifts
+		mutated := o
+		mutated.mutant.overwritesNewerSlot = true
+		if r, err := Run(t.Context(), mutated); err == nil && r.Violation != nil {
+			if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+				t.Error(o.Seed, err, r.Violation)
+			}
+			return
 		}
+		o.Seed++
 	}
+	t.Error("the mutant was not caught")
 }
