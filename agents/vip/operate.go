@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/secondaries"
 )
 
 // atOnce is how long a place may take to be found while nobody can have taken an address
@@ -67,7 +68,7 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 		return outcome.Of(agents.ErrGeneric, "cancelled before the address was added")
 	}
 	if cfg.ip.Is4() {
-		if err := keepSecondaries(p.iface.name); err != nil {
+		if err := secondaries.Keep(p.iface.name); err != nil {
 			a.log.Debug("promote_secondaries could not be set", "interface", p.iface.name, "error", err)
 		}
 	}
@@ -154,7 +155,7 @@ func (a *Agent) removeAddress(cfg config) agents.Result {
 		for _, f := range here {
 			forgetNeighbour(f.iface.index, cfg.ip)
 			if cfg.ip.Is4() {
-				_ = keepSecondaries(f.iface.name) // sysctl.d may have undone it since the start; the address must go either way
+				_ = secondaries.Keep(f.iface.name) // sysctl.d may have undone it since the start; the address must go either way
 			}
 			if err := delAddress(f.iface.index, f.entry.prefix); err != nil {
 				return outcome.Of(agents.ErrGeneric, "cannot remove %s from %s: %v", f.entry.prefix, f.iface.name, err)

@@ -7,6 +7,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/secondaries"
 )
 
 // yieldPrimary keeps the floating address from being the source address of the node's own connections.
@@ -29,7 +31,7 @@ func (w *watch) yieldPrimary(f found) error {
 	if !displaced || w.alone != nil && w.alone() {
 		return err
 	}
-	if err := keepSecondaries(f.iface.name); err != nil { // the deletion would remove the node's address too
+	if err := secondaries.Keep(f.iface.name); err != nil { // the deletion would remove the node's address too
 		return err
 	}
 	if err := delAddress(f.iface.index, f.entry.prefix); err != nil {

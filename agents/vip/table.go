@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"strings"
 
 	"github.com/vishvananda/netlink"
@@ -159,10 +158,4 @@ func explainAdd(err error, p place, ip netip.Addr) error {
 		return fmt.Errorf("cannot add %s to %s: IPv6 is disabled there; see sysctl net.ipv6.conf.%s.disable_ipv6", ip, name, name)
 	}
 	return fmt.Errorf("cannot add %s/%d to %s: %w", ip, p.prefix, name, err)
-}
-
-// keepSecondaries makes the kernel keep a subnet's other addresses when its
-// oldest is deleted. Where that cannot be set there is nothing else to do.
-func keepSecondaries(name string) error {
-	return os.WriteFile("/proc/sys/net/ipv4/conf/"+name+"/promote_secondaries", []byte("1"), 0o644)
 }

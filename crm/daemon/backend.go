@@ -139,6 +139,9 @@ func (d *Daemon) Cluster() api.Cluster {
 			if i < len(m.Addresses) {
 				link.Address = m.Addresses[i]
 			}
+			if !l.Up {
+				link.AnsweredBy = v.Named(d.net.AnsweredBy(m.ID, i)).Name
+			}
 			am.Links = append(am.Links, link)
 		}
 		if c.Members = append(c.Members, am); m.Awaited {
@@ -180,6 +183,8 @@ func takeoverByHand(s *state.State, v core.View) string {
 
 func alone(v core.View, voters int) api.Alone {
 	switch {
+	case v.Named(v.SelfName).Observer:
+		return ""
 	case v.Waiting && voters == 2, slices.ContainsFunc(v.Members, func(m core.MemberView) bool { return m.Awaited }):
 		return api.AloneWaiting
 	case v.Fence.ID != 0:

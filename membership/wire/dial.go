@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -118,7 +119,9 @@ func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string, 
 	ctx, cancel := context.WithTimeout(ctx, n.timing.Dial)
 	defer cancel()
 	r := routeOver(n.links(), p, link)
+	var other *otherNode
 	defer func() {
+		p.pair.others[link].Store(other)
 		if err != nil {
 			err = fmt.Errorf("link %d, %s: %w", link, r.to, identity.ExplainRefusal(err))
 		}
@@ -144,6 +147,7 @@ func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string, 
 		case node == p.info.Name:
 			return fmt.Errorf("node %s presented keys that differ from those stored on this node", node)
 		}
+		other = &otherNode{node, r.to}
 		return fmt.Errorf("node %s answers at that address, not %s", node, p.info.Name)
 	}))
 	if err := n.finishDial(ctx, conn, c, p, protocol); err != nil {
@@ -173,4 +177,24 @@ func (n *Net) finishDial(ctx context.Context, conn *tls.Conn, c *trackedConn, p 
 		err = ctx.Err()
 	}
 	return err
+}
+
+// otherNode is a node that has answered in place of a peer.
+type otherNode struct {
+	name string
+	at   netip.AddrPort
+}
+
+// AnsweredBy returns the other node that answered the latest attempt to connect to a peer on a link, or "".
+func (n *Net) AnsweredBy(id core.ID, link int) string {
+	p := n.table.Load().byID[id]
+	if p == nil {
+		return ""
+	}
+	if at, ok := p.addr(link); ok {
+		if other := p.pair.others[link].Load(); other != nil && other.at == at {
+			return other.name
+		}
+	}
+	return ""
 }

@@ -137,6 +137,13 @@ func TestDialFindsAnotherMember(t *testing.T) {
 	if _, err := n1.Dial(context.Background(), 2, PeerProtocol); err == nil || !strings.Contains(err.Error(), "node n3 answers at that address, not n2") {
 		t.Errorf("got %v", err)
 	}
+	if got := n1.AnsweredBy(2, 0); got != "n3" {
+		t.Errorf("answered by %q", got)
+	}
+	n1.SetPeers(n1.peer, []core.Peer{n2.peer, n3.peer})
+	if got := n1.AnsweredBy(2, 0); got != "" {
+		t.Errorf("after the correction, answered by %q", got)
+	}
 }
 
 func TestJoinsNeedADecider(t *testing.T) {

@@ -37,6 +37,7 @@ type pair struct {
 	opener *opener
 	links  [MaxLinks]linkMeter
 	calls  [MaxLinks]callbacks
+	others [MaxLinks]atomic.Pointer[otherNode]
 	trials [MaxLinks]atomic.Uint64 // the number in the latest answer, see trial.go
 
 	// The newest run of the peer that was heard, and when, in nanoseconds since

@@ -1,6 +1,7 @@
 package apitypes
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -119,4 +120,24 @@ func (c Cluster) AddressFault() string {
 		remedy = "stop the daemon and run 'crm cluster renumber'"
 	}
 	return "the machine does not have its cluster address " + strings.Join(c.MissingAddresses, ", ") + ": restore the address, or " + remedy
+}
+
+// WrongAddress names a member that answers at the address of another, or is "".
+func (c Cluster) WrongAddress() string {
+	for _, m := range c.Members {
+		for _, l := range m.Links {
+			if l.AnsweredBy != "" {
+				return fmt.Sprintf("%s expects %s at %s, but %s answers there: stop the daemon on %[1]s and correct the addresses with 'crm cluster renumber'", c.Self, m.Name, l.Address, l.AnsweredBy)
+			}
+		}
+	}
+	return ""
+}
+
+// Isolation is a hint for a node that hears no other member, or "".
+func (c Cluster) Isolation() string {
+	if c.Starting || len(c.Members) < 2 || slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name != c.Self && m.State == "up" }) {
+		return ""
+	}
+	return "this node hears no member: if addresses have changed, see 'crm cluster renumber'"
 }

@@ -2,12 +2,15 @@ package apitypes
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
 func TestResolveAddresses(t *testing.T) {
 	current := map[string][]string{"a": {"10.0.0.1:7"}, "b": {"10.0.0.2:7", "10.1.0.2:8"}}
-	of := func(node string, addresses ...string) map[string][]string { return map[string][]string{node: addresses} }
+	of := func(node string, addresses ...string) map[string][]string {
+		return map[string][]string{node: addresses}
+	}
 	for _, c := range []struct {
 		request AddressRequest
 		want    any
@@ -35,6 +38,24 @@ func TestResolveAddresses(t *testing.T) {
 		}
 		if got != fmt.Sprint(c.want) {
 			t.Errorf("%+v gives %s (%v), want %v", c.request, got, err, c.want)
+		}
+	}
+}
+
+func TestAdviceWithoutQuorumConsidersAddresses(t *testing.T) {
+	for _, c := range []struct {
+		observer  bool
+		peer      Member
+		want, not string
+	}{
+		{false, Member{Name: "n3", Links: []Link{{Address: "10.0.0.2:7", AnsweredBy: "n2"}}}, "n1 expects n3 at 10.0.0.2:7, but n2 answers", "recover"},
+		{false, Member{Name: "n3"}, "renumber", "answers"},
+		{true, Member{Name: "n3"}, "renumber", "recover"},
+		{false, Member{Name: "n3", State: "up"}, "recover", "renumber"},
+	} {
+		got := Cluster{Self: "n1", Members: []Member{{Name: "n1", State: "up", Observer: c.observer}, c.peer}}.WithoutQuorum()
+		if !strings.Contains(got, c.want) || strings.Contains(got, c.not) || len(got) > 160 {
+			t.Errorf("%+v: %s", c, got)
 		}
 	}
 }

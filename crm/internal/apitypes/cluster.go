@@ -3,6 +3,7 @@ package apitypes
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,6 +84,8 @@ func (c Cluster) Takeover() string {
 	switch {
 	case c.Starting && c.Alone == AloneWaiting:
 		return justStarted
+	case c.Alone == AloneWaiting && c.WrongAddress() != "":
+		return c.WrongAddress()
 	case len(c.Awaited) > 0:
 		fate := cmp.Or(c.FenceError, "is fenced after dc-deadtime")
 		if c.ByHand != "" {
@@ -109,6 +112,9 @@ func (c Cluster) WithoutQuorum() string {
 	if c.Unaddressed() {
 		return c.AddressFault()
 	}
+	if text := c.WrongAddress(); text != "" {
+		return text
+	}
 	if c.Starting && c.Alone == "" {
 		return justStarted
 	}
@@ -122,6 +128,12 @@ func (c Cluster) WithoutQuorum() string {
 		}
 	}
 	const last = "if the other nodes are permanently lost: crm cluster recover --from-minority"
+	if hint := c.Isolation(); hint != "" {
+		if slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == c.Self && m.Observer }) {
+			return hint + "; otherwise run 'crm status' on a voting node"
+		}
+		return hint + "; " + last
+	}
 	if len(voters) == 0 {
 		return "the cluster takes no action until quorum is restored; " + last
 	}
@@ -207,6 +219,8 @@ type Link struct {
 	Priority int `json:"priority"`
 	// Used is true if this link currently carries the messages to the member. Heartbeats use all links.
 	Used bool `json:"used,omitempty"`
+
+	AnsweredBy string `json:"answered-by,omitempty"` // another member that answers at this address
 }
 
 // TokenRequest asks for a join token.

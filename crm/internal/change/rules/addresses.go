@@ -127,6 +127,26 @@ var AddressStillNamed = guard.Rule{
 	},
 }
 
+// LinkIncomplete finds the nodes that a new link leaves out. A witness is often elsewhere, and need not have it.
+var LinkIncomplete = guard.Rule{
+	Code: "link-incomplete", Level: finding.Warn, On: guard.Readdress,
+	Meaning: "A link is added to some nodes only. It provides no redundancy for connections to the other nodes.",
+	Remedy:  "Run 'crm cluster address --add-link' for the other nodes too.",
+	Judge: func(c *guard.Case) {
+		wanted, links := c.Command.RecordAddresses.Nodes, 0
+		for _, m := range c.Cluster.Members {
+			if n := len(wanted[m.Name]); n > len(m.Addresses) {
+				links = max(links, n)
+			}
+		}
+		for _, m := range c.Cluster.Members {
+			if n := max(len(m.Addresses), len(wanted[m.Name])); n < links && !m.Witness {
+				c.Report("", m.Name, "%s has no address on link %d: run 'crm cluster address --add-link %[1]s=ADDRESS'", m.Name, n)
+			}
+		}
+	},
+}
+
 func documentsWith(documents []state.Document, ip netip.Addr) (names []string) {
 	word := regexp.MustCompile(`(?i)\b` + regexp.QuoteMeta(ip.String()) + `\b`)
 	for _, d := range documents {

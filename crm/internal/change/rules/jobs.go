@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -37,12 +38,12 @@ func affectedRuns(c *guard.Case) []preview.AffectedRun { return c.AffectedRuns()
 // RunStops finds the runs that a change interrupts.
 var RunStops = guard.Rule{
 	Code: "run-stops", Level: finding.Ask, On: guard.Placing | guard.Shutdown, Lists: guard.Notes,
-	Meaning: "The change stops a running job. The run starts again from the beginning, or fails if the job has on-lost = \"fail\".",
+	Meaning: "The change stops a running job. The run starts again from the beginning, or fails if the job has on-lost = \"fail\". A scheduled run also fails if the job loses its ticket.",
 	Remedy:  "Wait until the run has finished. 'crm job pause' prevents new runs in the meantime.",
 	Judge: func(c *guard.Case) {
 		report := func(run jobstate.Duty, why string) {
 			outcome := "has to start again"
-			if run.Job.OnLost == "fail" {
+			if run.Job.OnLost == "fail" || scheduler.Forfeits(c.To, run.Job.Ticket, run.Run) {
 				outcome = "fails"
 			}
 			c.Report("", run.Node, "run %d of job %s is stopped and %s: %s", run.Run.ID, run.Job.Name, outcome, why)

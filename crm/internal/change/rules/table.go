@@ -102,6 +102,7 @@ var All = []guard.Rule{
 	TicketWithoutEffect,
 	TicketMissing,
 	AddressStillNamed,
+	LinkIncomplete,
 	lbrules.ConnectionsReset,
 	lbrules.DrainLost,
 	lbrules.BalancingDeferred,

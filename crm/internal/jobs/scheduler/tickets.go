@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // requireTicket closes all nodes to a job whose ticket is not usable. Runs continue while it is only unconfirmed.
@@ -28,10 +29,15 @@ func (t *turn) withoutTicket(j *jobstate.Job, due time.Time) string {
 	return ""
 }
 
-// forfeited says why a run does not wait for the job's ticket, or is "". Only this cluster knows of the runs that
-// were requested here, so those do wait.
+// Forfeits reports whether a run is given up because the cluster does not hold its job's ticket. Only this cluster
+// knows of the runs that were requested here, so those wait instead.
+func Forfeits(s *state.State, ticket string, r *jobstate.Run) bool {
+	return ticket != "" && !s.Tickets[ticket].Held() && r.Cause != jobstate.Submitted && r.Cause != jobstate.ByHand
+}
+
+// forfeited says why a run does not wait for the job's ticket, or is "".
 func (t *turn) forfeited(j *jobstate.Job, r *jobstate.Run) string {
-	if r.Cause == jobstate.Submitted || r.Cause == jobstate.ByHand || t.state.Tickets[j.Ticket].Held() {
+	if !Forfeits(t.state, j.Ticket, r) {
 		return ""
 	}
 	return t.withoutTicket(j, t.now)

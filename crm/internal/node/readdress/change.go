@@ -83,7 +83,11 @@ func (c *Change) test(ctx context.Context) error {
 
 func (c *Change) askAll(ctx context.Context, try []core.ID) error {
 	return forAll(ctx, c.running, func(ctx context.Context, p core.Peer) error {
-		return c.service.ask(ctx, p, question{Revision: c.revision, Changed: c.changed, Try: try})
+		q := question{Revision: c.revision, Changed: c.changed, Try: try}
+		if try != nil {
+			q.Keep = c.wanted[p.Name]
+		}
+		return c.service.ask(ctx, p, q)
 	})
 }
 

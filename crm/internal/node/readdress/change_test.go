@@ -260,3 +260,17 @@ func TestAnOlderUpdateOfKeysKeepsTheAddresses(t *testing.T) {
 	must(t, nodes[0].Member.UpdateMember(t.Context(), before))
 	await(t, nodes, next)
 }
+
+func TestAMistypedPinYieldsToALaterChange(t *testing.T) {
+	nodes, at := form(t, 3)
+	nodes[1].stop()
+	must(t, membership.Renumber(nodes[1].dir, func(addresses) (addresses, error) { return addresses{"n3": free(t)}, nil }))
+	if !testenv.PollFor(testenv.Hang, func() bool { return nodes[0].Member.View().Named("n2").State != core.Up }) {
+		t.Fatal("n2 is still up")
+	}
+	next := addresses{"n3": free(t)}
+	nodes[0].change(at, next, "n2")
+	nodes[1].start()
+	at["n3"] = next["n3"]
+	await(t, nodes, at)
+}

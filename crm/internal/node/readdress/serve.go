@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/node/ownaddress"
+	"github.com/holdfast-ha/holdfast/internal/secondaries"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/wire"
@@ -26,9 +28,10 @@ const (
 	maxMessage   = 64 << 10
 )
 
-// question asks a member to catch up with the log and to check something. It changes nothing.
+// question asks a member to catch up with the log and to check something.
 type question struct {
 	Own      []string // addresses that the member's machine must have
+	Keep     []string // addresses that must survive the deletion of others
 	Revision uint64   // that the member must use for Changed
 	Changed  []core.ID
 	Try      []core.ID // peers whose planned routes must work
@@ -77,6 +80,15 @@ func (s Service) serve(ctx context.Context, conn net.Conn) {
 func (s Service) answer(ctx context.Context, q question) *Problem {
 	if missing := ownaddress.Missing(q.Own); len(missing) > 0 {
 		return &Problem{Text: "the machine does not have the address " + strings.Join(missing, ", "), Foreign: true}
+	}
+	for _, address := range q.Keep {
+		at, err := netip.ParseAddrPort(address)
+		if err == nil {
+			err = secondaries.Protect(at.Addr())
+		}
+		if err != nil {
+			return &Problem{Text: err.Error()}
+		}
 	}
 	err := s.catchUp(ctx, q)
 	if self := s.Member.View().Self; err == nil {

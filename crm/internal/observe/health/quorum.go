@@ -115,12 +115,15 @@ func (b *builder) missingVoters() {
 			away = append(away, m.Name)
 		}
 	}
-	if len(away) > 0 && !c.Starting {
+	if len(away) > 0 && !c.Starting && c.WrongAddress() == "" {
 		text := "no quorum without " + strings.Join(away, " or ")
 		if 2*len(away) < len(c.Members) {
 			text += " (a node that was fenced or has just joined may have no vote yet)"
 		}
 		b.warn(VotersMissing, "%s: start the missing nodes or their daemons, or repair the network", text)
+	}
+	if hint := c.Isolation(); hint != "" && c.Alone == apitypes.AloneWaiting {
+		b.warn(VotersMissing, "%s", hint)
 	}
 	if e := b.warn(VotersMissing, "%s", c.WithoutQuorum()); c.Alone != "" {
 		e.Level = finding.Note // CannotGoOnAlone says the same
