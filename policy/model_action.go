@@ -128,6 +128,9 @@ func (m *model) createKey(r *resource, key opKey, task string, n *node, optional
 
 // existing finds the oldest action that a request means.
 func (m *model) existing(r *resource, key opKey, n *node) *action {
+	if n != nil && !r.mayHave(key, n) {
+		return nil
+	}
 	for _, a := range r.with(key) {
 		if n == nil || a.node == n {
 			return a

@@ -38,6 +38,28 @@ func appendTo[T any](list []T, x T) []T {
 type keyed struct {
 	key  opKey
 	list []*action
+
+	nodes    nodeSet // of the actions when they were filed
+	nodeless bool    // one had none, and may have got any since
+}
+
+func (k *keyed) add(a *action) {
+	k.list = append(k.list, a)
+	if a.node == nil {
+		k.nodeless = true
+	} else {
+		k.nodes.add(a.node)
+	}
+}
+
+// mayHave is false if no action of an operation can be on a node. It saves each new probe a search of all others.
+func (r *resource) mayHave(key opKey, n *node) bool {
+	for i := range r.keyed {
+		if k := &r.keyed[i]; k.key == key {
+			return k.nodeless || k.nodes.has(n)
+		}
+	}
+	return false
 }
 
 // with lists the actions of an operation.
@@ -64,12 +86,11 @@ func (m *model) file(r *resource, a *action) {
 		if len(k.list) == 1 { // where there are two, there is mostly one for each node
 			k.list = append(m.listSlab.list(1 + len(m.nodes))[:0], k.list...)
 		}
-		k.list = append(k.list, a)
+		k.add(a)
 		return
 	}
-	list := m.listSlab.list(1)
-	list[0] = a
-	r.keyed = append(r.keyed, keyed{a.key, list})
+	r.keyed = append(r.keyed, keyed{key: a.key, list: m.listSlab.list(1)[:0]})
+	r.keyed[len(r.keyed)-1].add(a)
 }
 
 // newAction makes an action and files it.

@@ -551,7 +551,7 @@ func TestARefusedProposalIsNotRepeatedAtOnce(t *testing.T) {
 // A migration under way is given up. What replaces it waits for both halves; the
 // state machine would refuse it.
 func TestNothingChangesAResourceWhileItMigrates(t *testing.T) {
-	f := inFlightSet{here: map[string]bool{}, changing: map[string][]string{}, migrations: map[string]int{}}
+	f := inFlightSet{here: map[string]map[string]bool{}, changing: map[string][]string{}, migrations: map[string]int{}}
 	f.add(policy.Action{Task: policy.TaskMigrateTo, Resource: "vm", Node: "n1"})
 	for node, want := range map[string]bool{"n1": true, "n2": true} {
 		if got := f.conflicts(policy.Action{Task: policy.TaskStop, Resource: "vm", Node: node}); got != want {

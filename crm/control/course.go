@@ -264,6 +264,17 @@ func (c *Controller) merge(d *decide.Decision, p *progress, fresh *course) *deci
 // wait for. Once the preceding stops are done, the new decision may see nothing on that
 // node that needs unfencing, although the earlier one still starts resources there.
 func accessFor(s *state.State, actions []policy.Action, courses []*course) []policy.Action {
+	var due []policy.Action
+	for _, co := range courses {
+		for i := range co.plan.Actions {
+			if a := &co.plan.Actions[i]; a.Kind == policy.FenceAction && a.Task == policy.TaskOn && s.Nodes[a.Node] != nil && s.Nodes[a.Node].Unfencing.Done == 0 {
+				due = append(due, *a)
+			}
+		}
+	}
+	if len(due) == 0 {
+		return nil
+	}
 	here, awaited := map[string]bool{}, map[string]bool{}
 	for _, a := range actions {
 		here[a.ID] = true
@@ -272,13 +283,10 @@ func accessFor(s *state.State, actions []policy.Action, courses []*course) []pol
 		}
 	}
 	var out []policy.Action
-	for _, co := range courses {
-		for _, a := range co.plan.Actions {
-			n := s.Nodes[a.Node]
-			if a.Kind == policy.FenceAction && a.Task == policy.TaskOn && awaited[a.ID] && !here[a.ID] && n != nil && n.Unfencing.Done == 0 {
-				here[a.ID] = true
-				out = append(out, a)
-			}
+	for _, a := range due {
+		if awaited[a.ID] && !here[a.ID] {
+			here[a.ID] = true
+			out = append(out, a)
 		}
 	}
 	return out

@@ -97,7 +97,7 @@ func (t *turn) expireOperations() {
 		if p := t.c.members[op.Node]; p.Up && p.Incarnation > op.Incarnation {
 			limit += t.c.cfg.JoinLimit
 		}
-		deadline := t.c.since.begun(opKey(id), t.now).Add(limit)
+		deadline := t.c.since.begun(batchKey(op.Index), t.now).Add(limit)
 		if t.now.Before(deadline) {
 			t.wake(deadline)
 			continue

@@ -154,8 +154,8 @@ func demoted(n *state.Node, a policy.Action) bool {
 // with it. They are the state machine's: an order that it would refuse is not
 // proposed.
 type inFlightSet struct {
-	here     map[string]bool     // node + resource: an executor does one thing at a time with it
-	changing map[string][]string // resource -> nodes where it is being changed
+	here     map[string]map[string]bool // by node and resource: an executor does one thing at a time with it
+	changing map[string][]string        // resource -> nodes where it is being changed
 
 	// The option migration-limit is the controller's own rule.
 	migrations     map[string]int // node -> migrate_to operations from or to it
@@ -163,7 +163,7 @@ type inFlightSet struct {
 }
 
 func (t *turn) inFlight() inFlightSet {
-	f := inFlightSet{here: map[string]bool{}, changing: map[string][]string{}, migrations: map[string]int{}}
+	f := inFlightSet{here: map[string]map[string]bool{}, changing: map[string][]string{}, migrations: map[string]int{}}
 	f.migrationLimit, _ = strconv.Atoi(state.Option(t.c.state.Config.Policy, "migration-limit")) // 0 if it is not set
 	for _, op := range t.c.state.Pending {
 		f.add(op.Action)
@@ -172,7 +172,10 @@ func (t *turn) inFlight() inFlightSet {
 }
 
 func (f inFlightSet) add(a policy.Action) {
-	f.here[a.Node+" "+decide.HistoryName(a)] = true
+	if f.here[a.Node] == nil {
+		f.here[a.Node] = map[string]bool{}
+	}
+	f.here[a.Node][decide.HistoryName(a)] = true
 	if changesOnOneNode(a.Task) || migrates(a.Task) {
 		f.changing[a.Resource] = append(f.changing[a.Resource], a.Node)
 	}
@@ -183,7 +186,7 @@ func (f inFlightSet) add(a policy.Action) {
 }
 
 func (f inFlightSet) conflicts(a policy.Action) bool {
-	if f.here[a.Node+" "+decide.HistoryName(a)] {
+	if f.here[a.Node][decide.HistoryName(a)] {
 		return true
 	}
 	if a.Task == policy.TaskMigrateTo && f.migrationLimit > 0 {
@@ -207,8 +210,10 @@ func changesOnOneNode(task string) bool {
 // unconfirmed member.
 func (t *turn) unsettled(d *decide.Decision) func(instance string) bool {
 	wanted := map[string]bool{}
-	for _, a := range d.Plan.Actions {
-		wanted[a.ID] = true
+	for i := range d.Plan.Actions {
+		if a := &d.Plan.Actions[i]; a.Task != policy.TaskMonitor { // probes can be most of a plan, and change nothing
+			wanted[a.ID] = true
+		}
 	}
 	out, behind, ties := map[string]bool{}, map[string]bool{}, t.c.related.Dependence(t.c.state)
 	for _, op := range t.c.state.Pending {

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -96,10 +95,11 @@ func (c *Controller) noteOrdered(ev Answered) {
 	if c.ordering == nil || c.ordering.tag != ev.Tag {
 		return
 	}
+	begun := ev.Outcome.Ops // in the order of the batch
 	for i, op := range c.ordering.ops {
 		op.ID, op.Index = state.OperationID(ev.Outcome.Index, i), ev.Outcome.Index
-		if slices.Contains(ev.Outcome.Ops, op.ID) {
-			c.ordered = append(c.ordered, &op)
+		if len(begun) > 0 && begun[0] == op.ID {
+			c.ordered, begun = append(c.ordered, &op), begun[1:]
 		}
 	}
 	c.ordering = nil

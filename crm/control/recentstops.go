@@ -110,7 +110,7 @@ func recent(now time.Time, at int64) bool { return now.Sub(time.UnixMilli(at)).A
 func (r releases) observeStops(now time.Time, was, is *state.State) {
 	for id, op := range was.Pending {
 		a := &op.Action
-		if is.Pending[id] != nil || !state.Changes(a.Task) {
+		if !state.Changes(a.Task) || is.Pending[id] != nil {
 			continue
 		}
 		delete(r, a.HistoryID)

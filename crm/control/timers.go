@@ -26,13 +26,17 @@ type sinceKey struct {
 
 // observe notes what is new and forgets what is over.
 func (p waitTimers) observe(now time.Time, s *state.State) {
-	here := map[sinceKey]bool{} // but for the operations, which may be many
+	here := map[sinceKey]bool{}
 	note := func(key sinceKey) {
 		here[key] = true
 		p.begun(key, now)
 	}
-	for id := range s.Pending {
-		p.begun(opKey(id), now)
+	batches := map[uint64]bool{} // far fewer than the operations
+	for _, op := range s.Pending {
+		batches[op.Index] = true
+	}
+	for index := range batches {
+		note(batchKey(index))
 	}
 	for _, f := range s.Fencing {
 		note(fenceKey(f))
@@ -62,7 +66,7 @@ func (p waitTimers) observe(now time.Time, s *state.State) {
 		}
 	}
 	for key := range p {
-		if flying := key == opKey(key.name) && s.Pending[key.name] != nil; !flying && !here[key] {
+		if !here[key] {
 			delete(p, key)
 		}
 	}
@@ -87,7 +91,8 @@ func (p waitTimers) begun(key sinceKey, now time.Time) time.Time {
 	return now
 }
 
-func opKey(id string) sinceKey { return sinceKey{kind: "op", name: id} }
+// batchKey is for the operations that one entry has ordered.
+func batchKey(index uint64) sinceKey { return sinceKey{kind: "batch", at: index} }
 
 func fenceKey(f *state.Fencing) sinceKey {
 	return sinceKey{kind: "fence", name: f.ID, attempt: f.Attempt, running: f.Running}

@@ -200,7 +200,7 @@ func (t *turn) search(strays map[string]map[string]string) *search {
 		}
 	}
 	probes, err := probesFor(s, t.now, t.c.cfg.Self, func(instance, node string) bool {
-		return doubted(instance, node) && !flight.here[node+" "+instance]
+		return doubted(instance, node) && !flight.here[node][instance]
 	})
 	if err != nil { // the decision has just been made on the same configuration
 		t.note("cannot schedule probes: %v", err)

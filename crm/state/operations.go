@@ -86,7 +86,11 @@ func (t *transition) mayBegin(b *Begin, op *Operation, flying inFlight) *Refusal
 			return refuse(Stale, "%s is outdated: it was scheduled at log index %d, but %s changed at index %d", op.Key, b.Seen, topic, t.s.Changed[topic])
 		}
 	}
-	for _, other := range slices.Concat(flying[name], flying[op.Action.Resource]) {
+	others := flying[name]
+	if op.Action.Resource != name {
+		others = slices.Concat(others, flying[op.Action.Resource])
+	}
+	for _, other := range others {
 		same := other.Action.HistoryID == name && other.Node == op.Node
 		twin := other.Action.Resource == op.Action.Resource && Changes(other.Action.Task) && Changes(op.Action.Task) &&
 			!migration(other.Action.Task)

@@ -116,7 +116,7 @@ func FindReady(d *Decision, s *state.State) {
 // plan any more, so what is left is undone. flying are the operations in flight: some are
 // of an earlier plan.
 func waiting(p *policy.Plan, flying map[string]bool) map[string]bool {
-	pseudo := map[string]bool{}
+	pseudo := make(map[string]bool, len(p.Actions))
 	for i := range p.Actions {
 		pseudo[p.Actions[i].ID] = p.Actions[i].Kind == policy.PseudoAction
 	}

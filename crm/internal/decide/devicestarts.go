@@ -21,9 +21,6 @@ type awaited struct {
 // unprotected action, since the two would wait for each other.
 func awaitedDevices(s *state.State, plan *policy.Plan, unprotected map[string]bool) *awaited {
 	w := &awaited{s: s, plan: plan, behind: map[string]bool{}}
-	if len(unprotected) == 0 {
-		return w
-	}
 	stuck := Behind(plan.Actions, func(a *policy.Action) bool { return unprotected[a.ID] })
 	for i := range plan.Actions {
 		if a := &plan.Actions[i]; startsDevice(a) && !stuck[a.ID] {

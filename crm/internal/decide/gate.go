@@ -45,9 +45,14 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 		if _, known := exposures[node]; !known {
 			exposures[node] = exposed(c, evidenceOf(s), plan, devices, []string{node})
 		}
-		unprotected[a.ID] = len(exposures[node]) > 0
+		if len(exposures[node]) > 0 {
+			unprotected[a.ID] = true
+		}
 	}
-	w, late := awaitedDevices(s, plan, unprotected), false
+	if len(unprotected) == 0 {
+		return held
+	}
+	w := awaitedDevices(s, plan, unprotected)
 	for i := range plan.Actions {
 		a := &plan.Actions[i]
 		if !unprotected[a.ID] {
@@ -55,7 +60,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 			continue
 		}
 		e := &exposures[home(a)][0]
-		if late = true; w.await(a, e) {
+		if w.await(a, e) {
 			continue
 		}
 		held[a.ID] = true
@@ -64,9 +69,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 			Reasons: []policy.Reason{{Rule: "unprotected", Object: home(a), Text: e.Text}},
 		})
 	}
-	if late {
-		w.spareRestarts(unprotected, held, blocked)
-	}
+	w.spareRestarts(unprotected, held, blocked)
 	w.sort()
 	return held
 }
