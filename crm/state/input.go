@@ -21,6 +21,11 @@ func (s *State) Input(now time.Time, dc string, quorum bool) policy.Input {
 	return policy.Input{Now: now, Config: s.Effective(now), Status: s.Status(dc, quorum)}
 }
 
+// InputWithoutHistories is enough for [policy.Validations], and much cheaper than [State.Input] in a large cluster.
+func (s *State) InputWithoutHistories(now time.Time) policy.Input {
+	return policy.Input{Now: now, Config: s.Effective(now), Status: s.status("", true, false)}
+}
+
 // Effective is the configuration in force with the operators' settings laid over it.
 // It shares what it does not change.
 func (s *State) Effective(now time.Time) *policy.Config {

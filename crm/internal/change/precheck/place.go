@@ -15,7 +15,7 @@ import (
 func Place(st *state.State, now time.Time, parts map[string]bool, node string) *Round {
 	r := newRound(st, now)
 	dependent := startNeeds(st.Config.Policy)
-	for a := range policy.Validations(st.Input(now, "", true)) {
+	for a := range policy.ValidationsOn(st.InputWithoutHistories(now), node) {
 		if a.Node != node || !parts[state.BaseName(a.Resource)] {
 			continue
 		}

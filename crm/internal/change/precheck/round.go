@@ -54,7 +54,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	input := func(c *policy.Config) policy.Input {
 		next := *st
 		next.Config.Policy, next.Removed = c, nil
-		return next.Input(now, "", true)
+		return next.InputWithoutHistories(now)
 	}
 	type place struct{ resource, node string }
 	type call struct {
@@ -102,10 +102,10 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	}
 	for name, c := range r.cases {
 		c.More, c.InForce = unchanged[name], inForce[name] || losesDevice && c.Agent.Class == "stonith" // it may be that device under a new name
-		c.Active, c.Settled = activeOn(st, name), len(r.cases) == 1
+		c.Active, c.Settled = activeOn(onlyNodes(st, runsOn[name]), name), len(r.cases) == 1
 		c.round = r
 		if old := former[name]; old != "" {
-			c.formerly = activeOn(st, old)
+			c.formerly = activeOn(onlyNodes(st, runsOn[old]), old)
 		}
 	}
 	r.tryNewChecks(before, after)
@@ -139,6 +139,15 @@ func activeOn(st *state.State, primitive string) map[string]bool {
 		out[node] = true
 	}
 	return out
+}
+
+// onlyNodes returns a state of some nodes, so that a search need not read the histories of all.
+func onlyNodes(st *state.State, names []string) *state.State {
+	part := &state.State{Nodes: map[string]*state.Node{}}
+	for _, name := range names {
+		part.Nodes[name] = st.Nodes[name]
+	}
+	return part
 }
 
 // takesOver says whether a resource brings an address that the cluster has already: another node,

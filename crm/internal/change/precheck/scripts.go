@@ -28,7 +28,7 @@ func Scripts(st *state.State, now time.Time) map[string]map[string]Script {
 		return nil
 	}
 	out := map[string]map[string]Script{}
-	for a := range policy.Validations(st.Input(now, "", true)) {
+	for a := range policy.Validations(st.InputWithoutHistories(now)) {
 		name := state.BaseName(a.Resource)
 		if script, _ := track.Read(name, specOf(a), a.Params); script.Attribute == name {
 			if out[name] == nil {

@@ -241,7 +241,7 @@ func (b *builder) nodeTests() {
 		}
 		failing := t.Failing(st)
 		if len(failing) > 0 && ruledOut == nil {
-			ruledOut = policy.RuledOut(st.AsConfigured(b.now))
+			ruledOut = policy.RuledOut(st.Allowed(b.now))
 		}
 		for _, node := range mapkeys.Sorted(failing) {
 			if lookup.RunsOn(st, t.Resource, node) {

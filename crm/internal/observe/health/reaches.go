@@ -17,7 +17,7 @@ import (
 // unreachedAddresses has one finding for each address of reaches that a node lacks, if that may run what needs it.
 func (b *builder) unreachedAddresses() {
 	needs := reach.Needs(b.state.Config.Policy)
-	ruledOut := sync.OnceValue(func() func(resource, node string) bool { return policy.RuledOut(b.state.AsConfigured(b.now)) })
+	ruledOut := sync.OnceValue(func() func(resource, node string) bool { return policy.RuledOut(b.state.Allowed(b.now)) })
 	for _, address := range reach.Addresses(needs) {
 		needing := slices.DeleteFunc(slices.Clone(needs), func(n reach.Need) bool { return !slices.Contains(n.Addresses, address) })
 		nodes := map[reach.Result][]string{}
