@@ -64,6 +64,8 @@ type Config struct {
 	Logger hclog.Logger
 	// Latency receives the duration of proposals and disk writes. Default: none.
 	Latency LatencyObserver
+	// Sizer is needed if App compresses its commands. Default: none.
+	Sizer core.Sizer
 }
 
 // LatencyObserver records latencies. Its methods are called concurrently and must not block.

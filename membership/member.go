@@ -113,7 +113,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 		}
 	}
 	node, err := core.New(time.Now(), core.Options{
-		Config: cfg.timing(), Self: id.Self, Boot: life.Boot, Incarnation: life.Incarnation, Stored: stored, Seed: id.seed(), Book: id.Book,
+		Config: cfg.timing(), Self: id.Self, Boot: life.Boot, Incarnation: life.Incarnation, Stored: stored, Seed: id.seed(), Book: id.Book, Sizer: cfg.Sizer,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("membership in %s: %w", cfg.Dir, err)

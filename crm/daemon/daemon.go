@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	fenceexec "github.com/holdfast-ha/holdfast/fencing/executor"
@@ -262,7 +263,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	}
 	d.telemetry = telemetry.New(d.machine.past)
 	d.telemetry.ExportTraffic(&d.traffic)
-	cfg.Latency = d.telemetry
+	cfg.Latency, cfg.Sizer = d.telemetry, state.EntrySizer{}
 	if d.member, err = membership.Open(ctx, cfg); err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func (h *host) startDaemon() {
 		h.starts++
 	}
 	n, err := core.New(h.clock(), core.Options{
-		Config: h.w.timing, Self: h.self, Boot: h.boot, Incarnation: h.starts, Stored: h.disk.read(), Seed: h.seed, Format: h.format,
+		Config: h.w.timing, Self: h.self, Boot: h.boot, Incarnation: h.starts, Stored: h.disk.read(), Seed: h.seed, Format: h.format, Sizer: state.EntrySizer{},
 	})
 	if err != nil {
 		h.w.violate("I2", "%s cannot start from the state on its own disk: %v", h.name, err)

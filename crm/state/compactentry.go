@@ -36,8 +36,11 @@ type nodeOrders struct {
 	Ops  []int  `json:"ops"` // indexes of the distinct operations
 }
 
-// EntrySize returns the size of an encoded command without compression.
-func EntrySize(data []byte) int {
+// EntrySizer measures encoded commands for the membership.
+type EntrySizer struct{}
+
+// Size returns the size of an encoded command without compression.
+func (EntrySizer) Size(data []byte) int {
 	size, _ := deflate.Size(data)
 	return size
 }
@@ -92,7 +95,7 @@ func (o *Operation) onNode(node string) Operation {
 }
 
 func (c *Command) decodeCompact(data []byte) error {
-	if EntrySize(data) > maxExpandedEntry {
+	if size, _ := deflate.Size(data); size > maxExpandedEntry {
 		return errEntryTooLarge
 	}
 	plain, err := deflate.Expand(data)

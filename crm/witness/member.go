@@ -81,6 +81,7 @@ func (s *clusterMember) serve(ctx context.Context) error {
 	}
 	cfg := membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.Name, cfg.Life = dir, s.runDir, s.id.Node(), life
+	cfg.Sizer = state.EntrySizer{}
 	cfg.Transport, cfg.App, cfg.Logger = net, &machine{state.New(), replica.NewCopy(s.log.Named("store"))}, s.log.Named("membership")
 	m, err := membership.Open(ctx, cfg)
 	if err != nil {

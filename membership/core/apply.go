@@ -65,6 +65,9 @@ func (n *Node) applyProposal(e *raftpb.Entry) error {
 	}
 	switch env.kind {
 	case kindApp, kindData:
+		if env.kind == kindApp && n.sizer != nil {
+			n.snap.bytes += uint64(max(n.sizer.Size(env.data)-len(env.data), 0))
+		}
 		n.hasApp = true
 		n.emit(Apply{Entry: Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: env.data, Lane: env.kind == kindData, Era: len(n.roster.Eras), Format: n.roster.format()}, Key: key})
 	case kindCommand:

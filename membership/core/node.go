@@ -26,6 +26,14 @@ type Options struct {
 	Seed *Roster
 	// Book is what [Node.AddressBook] returned last.
 	Book AddressBook
+	// Sizer is needed if the application compresses its commands.
+	Sizer Sizer
+}
+
+// Sizer returns the size of a command without compression. That size counts towards Config.SnapshotBytes, which
+// bounds the work of replaying the log.
+type Sizer interface {
+	Size(command []byte) int
 }
 
 // Node is one member as a value machine: detector, agreement and roster. Step
@@ -37,6 +45,8 @@ type Node struct {
 	book AddressBook
 	boot uint64
 	inc  uint64
+
+	sizer Sizer // or nil
 
 	timeout time.Duration // the failure timeout as it was set; cfg has the one in force
 
@@ -131,7 +141,7 @@ func New(now time.Time, o Options) (*Node, error) {
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, feeds: feeds{to: map[ID]*feed{}}, format: cmp.Or(o.Format, Format),
 		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]diskRecord{}, lapsed: map[ID]lapsed{},
-		older: map[ID]firstHeard{}, book: o.Book.clone(),
+		older: map[ID]firstHeard{}, book: o.Book.clone(), sizer: o.Sizer,
 	}
 	if o.Seed != nil {
 		n.roster = o.Seed.Clone()
