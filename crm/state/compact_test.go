@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -119,6 +120,7 @@ func TestDamagedCompactDataIsRefused(t *testing.T) {
 	for _, text := range []string{
 		`{"command":{"begin":{"ops":[{}]}},"orders":[{"ops":[1]}]}`,
 		`{"command":{"begin":{"ops":[{}]}},"orders":[{"ops":[-1]}]}`,
+		`{"command":{"begin":{"ops":[{}]}},"orders":[{"ops":[` + strings.Repeat("0,", maxOrders) + `0]}]}`,
 		`{"command":{"unknown":1}}`,
 		head + `{"n2":[]}}}`,
 		head + `{"n1":null}}}`,
@@ -127,7 +129,7 @@ func TestDamagedCompactDataIsRefused(t *testing.T) {
 	} {
 		data, _ := deflate.Compress([]byte(text))
 		if _, err := DecodeCommand(data); err == nil {
-			t.Errorf("accepted as a command: %s", text)
+			t.Errorf("accepted as a command: %.200s", text)
 		}
 		if _, err := Restore(data); err == nil {
 			t.Errorf("accepted as a snapshot: %s", text)

@@ -19,10 +19,13 @@ import (
 // compactFormat is the log format from which orders and results are compact.
 const compactFormat = 10
 
-// maxExpandedEntry bounds the memory that decoding an entry takes.
-const maxExpandedEntry = 256 << 20
+// These limits bound the memory that decoding an entry takes.
+const (
+	maxExpandedEntry = 256 << 20 // bytes of JSON
+	maxOrders        = 1 << 19   // operations; seven times what 256 nodes run concurrently by default
+)
 
-var errEntryTooLarge = errors.New("the log entry is larger than 256 MiB without compression")
+var errEntryTooLarge = errors.New("the log entry has over 256 MiB of JSON or over 524,288 operations: lower node-action-limit")
 
 // compactEntry is a command whose Begin, if any, holds only the distinct operations.
 type compactEntry struct {
@@ -34,6 +37,13 @@ type compactEntry struct {
 type nodeOrders struct {
 	Node string `json:"node"`
 	Ops  []int  `json:"ops"` // indexes of the distinct operations
+}
+
+func (e *compactEntry) operations() (n int) {
+	for _, orders := range e.Orders {
+		n += len(orders.Ops)
+	}
+	return n
 }
 
 // EntrySizer measures encoded commands for the membership.
@@ -55,7 +65,7 @@ func (c *Command) encodeCompact() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(plain) > maxExpandedEntry {
+	if len(plain) > maxExpandedEntry || e.operations() > maxOrders {
 		return nil, errEntryTooLarge
 	}
 	return deflate.Compress(plain)
@@ -105,6 +115,9 @@ func (c *Command) decodeCompact(data []byte) error {
 	var e compactEntry
 	if err := decodeStrictly(plain, &e); err != nil {
 		return err
+	}
+	if e.operations() > maxOrders {
+		return errEntryTooLarge
 	}
 	if *c = e.Command; c.Begin == nil {
 		return nil
