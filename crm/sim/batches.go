@@ -1,8 +1,32 @@
 package sim
 
 import (
+	"time"
+
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
+
+// notifyView schedules watchView. With world.gather, it sees only the latest of several views.
+func (d *daemon) notifyView() {
+	if w := d.h.w; w.gather == 0 || !d.viewDue {
+		d.viewDue = true
+		d.after(w.gather+w.between(0, time.Millisecond), func() {
+			d.viewDue = false
+			d.watchView()
+		})
+	}
+}
+
+// resultsIn returns the results of a command, which may be nil.
+func resultsIn(c *state.Command) state.Results {
+	switch {
+	case c != nil && c.Result != nil:
+		return state.Results{*c.Result}
+	case c != nil && c.Results != nil:
+		return *c.Results
+	}
+	return nil
+}
 
 // resultBatch holds the results that wait for a common entry.
 type resultBatch struct {

@@ -147,11 +147,14 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 // protected reports whether a fence device works, judged by the agent's true answers to the
 // operations that the log has recorded. A device that has worked as it is configured now needs no node.
 func (t *truth) protected(c *state.Command, before, s *state.State) bool {
-	if c != nil && c.Result != nil && c.Result.Resource == "power" {
-		t.devices[c.Result.Node] = t.works[c.Result.Op] || c.Result.Op == "" && c.Result.Record.RC == 0
-		if op := before.Pending[c.Result.Op]; t.works[c.Result.Op] && op != nil {
+	for _, r := range resultsIn(c) {
+		if r.Resource != "power" {
+			continue
+		}
+		t.devices[r.Node] = t.works[r.Op] || r.Op == "" && r.Record.RC == 0
+		if op := before.Pending[r.Op]; t.works[r.Op] && op != nil {
 			t.proven = op.Action.Params
-		} else if op != nil && op.Action.Task == policy.TaskStart && !c.Result.Void {
+		} else if op != nil && op.Action.Task == policy.TaskStart && !r.Void {
 			t.proven = nil
 		}
 	}

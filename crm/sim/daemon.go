@@ -25,6 +25,7 @@ type daemon struct {
 	view      core.View
 	key       uint64
 	waiting   map[uint64]func(reply)
+	viewDue   bool // a call of watchView is scheduled
 	notifying bool // a notification of the loops is scheduled
 
 	control control.Controller
@@ -148,7 +149,7 @@ func (d *daemon) step(in core.Input) {
 	if d.h.daemon == d && d.node.Changes() != d.view.Change {
 		d.view = d.node.View()
 		d.h.w.truth.leads(d)
-		d.after(d.h.w.between(0, time.Millisecond), d.watchView)
+		d.notifyView()
 	}
 }
 

@@ -29,7 +29,7 @@ type largeCluster struct {
 
 func newLargeCluster(tb testing.TB, timing core.Config, nodes, resources int) *largeCluster {
 	c := &largeCluster{world: newWorld(Options{Seed: 3, Nodes: nodes, Faults: []Fault{}}), tb: tb}
-	c.timing = timing
+	c.timing, c.gather = timing, time.Second
 	c.found()
 	for n := 2; n <= nodes; n++ {
 		c.await("a leader", func() bool { return c.leader() != nil })
@@ -38,6 +38,7 @@ func newLargeCluster(tb testing.TB, timing core.Config, nodes, resources int) *l
 		c.await("an admission", func() bool { return len(c.hosts) == n })
 	}
 	c.await("all joins", func() bool { return len(c.truth.state.Nodes) == nodes })
+	c.gather = 200 * time.Millisecond
 	c.applyFile()
 	c.settle(Settle)
 	tb.Logf("%d nodes have formed after %v", nodes, c.elapsed())
@@ -71,7 +72,7 @@ func (c *largeCluster) add(resources int) {
 	for i := range resources {
 		c.resources = append(c.resources, fmt.Sprintf("service-%d", i))
 	}
-	c.gather, c.truth.single = 200*time.Millisecond, nil // I1 would visit every host after every probe
+	c.truth.single = nil // I1 would visit every host after every probe
 	c.edit(func(config *policy.Config) {
 		for _, name := range c.resources {
 			r := primitive(name)

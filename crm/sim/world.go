@@ -24,7 +24,7 @@ type world struct {
 	net       network
 	power     power
 	calm      bool          // only people and agents make mistakes
-	gather    time.Duration // for so long daemons collect results and new states, as real ones do under load
+	gather    time.Duration // for so long daemons collect results, states and views, as real ones do under load
 	timing    core.Config
 	file      configFile
 	words     map[string]int  // the number of operators' commands, by topic

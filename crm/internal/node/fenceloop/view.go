@@ -32,13 +32,14 @@ func SignOfLife(s *state.State, v core.View, target string) fencing.TargetBeat {
 // Presence translates the failure detector's view of each member for package control.
 func Presence(v core.View) map[string]control.Presence {
 	out := make(map[string]control.Presence, len(v.Members))
+	noMajority := v.Needs("") // the answer for each of the many members without a vote
 	for _, m := range v.Members {
 		if m.Witness {
 			continue // it runs nothing, so nobody needs to know whether it is off
 		}
 		out[m.Name] = control.Presence{
 			Boot: m.Boot, Lost: m.State == core.StateLost, Up: m.State == core.Up, Votes: m.Voter && !m.Rests, Incarnation: m.Incarnation, Returning: m.Returning,
-			Needed: m.State == core.Up && v.Needs(m.Name), Stalled: m.Stalled, Answers: m.State == core.StateLost && m.Answers,
+			Needed: m.State == core.Up && (m.Voter && v.Needs(m.Name) || !m.Voter && noMajority), Stalled: m.Stalled, Answers: m.State == core.StateLost && m.Answers,
 		}
 	}
 	return out
