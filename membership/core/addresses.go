@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -41,7 +40,12 @@ func (r *Roster) setAddresses(c SetAddresses) error {
 	if c.Base != r.AddressRevision {
 		return ErrAddressesChanged
 	}
-	for _, id := range slices.Sorted(maps.Keys(c.Members)) {
+	var ids []ID
+	for id := range c.Members {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids) // every member must report the same error
+	for _, id := range ids {
 		m, a := r.Member(id), c.Members[id]
 		if m == nil {
 			return fmt.Errorf("set the addresses of member %d: %w", id, ErrNoMember)
@@ -96,7 +100,18 @@ func (b AddressBook) Locate(p Peer) Peer {
 }
 
 func (b AddressBook) clone() AddressBook {
-	return AddressBook{maps.Clone(b.Newest), maps.Clone(b.Pinned)}
+	return AddressBook{cloneMap(b.Newest), cloneMap(b.Pinned)}
+}
+
+func cloneMap[K comparable, V any](m map[K]V) map[K]V {
+	if m == nil {
+		return nil
+	}
+	out := make(map[K]V, len(m))
+	for k, v := range m {
+		out[k] = v
+	}
+	return out
 }
 
 // AddressBook returns what has to be stored for [Options.Book].
