@@ -26,10 +26,10 @@ func (c *cluster) prints(host, command string, want ...string) string {
 	return out
 }
 
-// editAddress adds or deletes an address of the first interface, and keeps the others of its subnet.
+// editAddress adds or deletes an address of the first interface.
 func (c *cluster) editAddress(host, verb, ip string) {
 	c.t.Helper()
-	mustExec(c.t, c.lab, host, "sh", "-ec", "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries; ip address "+verb+" "+ip+"/24 dev eth0")
+	mustExec(c.t, c.lab, host, "ip", "address", verb, ip+"/24", "dev", "eth0")
 }
 
 // awaitLinks waits until the answering node has so many links to each peer, all of them up, and checks that nobody was fenced.

@@ -30,7 +30,7 @@ func TestOtherAddress(t *testing.T) {
 				said = d.Text
 			}
 		}
-		if (said != "") != x.wrong || x.wrong && !strings.Contains(said, "crm cluster leave") {
+		if (said != "") != x.wrong || x.wrong && !strings.Contains(said, "crm cluster address n1=") {
 			t.Errorf("%s: %q", x.written, said)
 		}
 	}
