@@ -36,6 +36,9 @@ func headline(st *api.Status, d apitypes.Database) string {
 			primaries = append(primaries, i.Node)
 		}
 	}
+	if len(primaries) == 0 && st.Sites != nil {
+		return d.Resource + ": no primary at this site"
+	}
 	if len(primaries) == 0 {
 		return d.Resource + ": no primary"
 	}

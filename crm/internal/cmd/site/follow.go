@@ -34,7 +34,7 @@ func follow(ctx context.Context, app *console.App, change *apitypes.SiteChange) 
 				return fmt.Sprintf("site %s is the primary site; done in %.1fs\n", change.To, time.Since(began).Seconds())
 			})
 		case from.Role == protocol.Primary && to.Role != protocol.Primary:
-			return exit.Errorf(exit.Failure, "site %s remains the primary site, because a demotion failed or site %s did not catch up: see 'crm status' at both sites", from.Name, change.To)
+			return exit.Errorf(exit.Failure, "site %s remains the primary site: it took over, a demotion failed, or site %s did not catch up; see 'crm history' at both sites", from.Name, change.To)
 		case time.Since(began) > limit:
 			return apitypes.Errorf(apitypes.Timeout, "site %s is not serving after %s, but the change continues: see 'crm site status'", change.To, limit)
 		}
