@@ -54,6 +54,7 @@ func TestScripts(t *testing.T) {
 			"rc_of":   checkCodeOf,
 			"capture": capture,
 			"json":    checkJSON,
+			"log":     printLog,
 			"manual":  runManual,
 			"missing": missing,
 		},

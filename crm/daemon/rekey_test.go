@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -101,7 +102,7 @@ func openMember(ctx context.Context, t *testing.T, p Place) *Daemon {
 	}
 	cfg := DefaultConfig()
 	cfg.StateDir, cfg.RunDir = p.StateDir, t.TempDir()
-	d := &Daemon{cfg: cfg, log: cfg.Logger, id: id, name: p.Node, machine: newMachine(cfg.Logger), agents: &agentSet{balance: new(balance.Agent)}}
+	d := &Daemon{cfg: cfg, log: cfg.Logger, id: id, name: p.Node, machine: newMachine(cfg.Logger), agents: &agentSet{balance: new(balance.Agent), databases: new(postgres.Agent)}}
 	member, err := d.startHeartbeats()
 	if err != nil {
 		t.Fatal(err)
