@@ -49,7 +49,7 @@ func TestEveryNodeIsAskedForTheProgramsOfChecks(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", command, got, want)
 		}
 		want = strings.Replace(want, "n1, ", "", 1)
-		if got := fmt.Sprint(answered(Place(st, time.Now(), map[string]bool{"app": true}, "n2")).Unchecked()); got != want {
+		if got := fmt.Sprint(answered(NewArrivals(st, time.Now(), map[string][]string{"n2": {"app"}}).Place(map[string]bool{"app": true}, "n2")).Unchecked()); got != want {
 			t.Errorf("%s, before a move: got %s, want %s", command, got, want)
 		}
 	}

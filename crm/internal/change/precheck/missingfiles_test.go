@@ -41,7 +41,7 @@ func TestOnlyWhatCouldBringAFileExcusesItsLack(t *testing.T) {
 		st := state.New()
 		st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
 		st.Config.Policy = read(t, "group \"g\" {\n"+x.members+"\n}\n")
-		round := Place(st, time.Now(), map[string]bool{"app": true}, "n1")
+		round := NewArrivals(st, time.Now(), map[string][]string{"n1": {"app"}}).Place(map[string]bool{"app": true}, "n1")
 		a := Answer{Status: agents.Done, Code: agents.ErrInstalled, Reason: "there is no " + x.lacks, Absent: x.lacks}
 		if x.lacks != "" {
 			a.Paths = []string{x.lacks}

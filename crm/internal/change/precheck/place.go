@@ -10,23 +10,50 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// Arrivals has what [Arrivals.Place] needs for several nodes, so that the engine reads the configuration only once.
+type Arrivals struct {
+	state       *state.State
+	now         time.Time
+	needs       *needs
+	validations map[string][]policy.Action // by node
+}
+
+// NewArrivals prepares the questions about primitives, which are listed by the node on which they would start.
+func NewArrivals(st *state.State, now time.Time, coming map[string][]string) *Arrivals {
+	v := &Arrivals{st, now, startNeeds(st.Config.Policy), map[string][]policy.Action{}}
+	wanted, only := map[[2]string]bool{}, ""
+	for node, names := range coming {
+		for _, name := range names {
+			wanted[[2]string{node, name}] = true
+		}
+		if len(coming) == 1 {
+			only = node
+		}
+	}
+	for a := range policy.ValidationsOn(st.InputWithoutHistories(now), only) {
+		if wanted[[2]string{a.Node, state.BaseName(a.Resource)}] {
+			v.validations[a.Node] = append(v.validations[a.Node], a)
+		}
+	}
+	return v
+}
+
 // Place asks one node whether it could take resources over that run, and are about to be stopped
 // where they are. parts are the names of the primitives.
-func Place(st *state.State, now time.Time, parts map[string]bool, node string) *Round {
-	r := newRound(st, now)
-	dependent := startNeeds(st.Config.Policy)
-	for a := range policy.ValidationsOn(st.InputWithoutHistories(now), node) {
-		if a.Node != node || !parts[state.BaseName(a.Resource)] {
+func (v *Arrivals) Place(parts map[string]bool, node string) *Round {
+	r := newRound(v.state, v.now)
+	for _, a := range v.validations[node] {
+		if !parts[state.BaseName(a.Resource)] {
 			continue
 		}
 		a.Meta = with(with(a.Meta, runsElsewhere), hasAddress)
 		if a.Class == "stonith" {
 			a.Meta = with(a.Meta, ReplacesDevice)
 		}
-		r.add(a, dependent)
+		r.add(a, v.needs)
 		r.places[state.BaseName(a.Resource)] = []string{node}
 	}
-	r.askForChecks(&policy.Config{}, st.Config.Policy)
+	r.askForChecks(&policy.Config{}, v.state.Config.Policy)
 	return r
 }
 

@@ -159,23 +159,29 @@ const deviceLimit = 2 * time.Second
 // ask asks about the starts that are new, and returns a ban for each that would fail.
 func (o *Obstacles) ask(c *guard.Case, starts []lookup.Arrival) (bans []state.Command) {
 	devices, coming := lookup.FenceDevices(c.To), map[string]map[string]bool{}
-	rounds, fresh := map[string]*precheck.Round{}, []lookup.Arrival{}
+	rounds, fresh, byNode := map[string]*precheck.Round{}, []lookup.Arrival{}, map[string][]string{}
 	for _, at := range starts {
 		if !o.asked[at] {
 			o.asked[at], fresh = true, append(fresh, at)
+			byNode[at.Node] = append(byNode[at.Node], at.Resource)
 			if coming[at.Node] == nil {
 				coming[at.Node] = map[string]bool{}
 			}
 			coming[at.Node][at.Resource] = !devices[at.Resource]
 		}
 	}
+	if len(fresh) == 0 {
+		return nil
+	}
+	arrivals := precheck.NewArrivals(c.To, c.Now, byNode)
 	for _, at := range fresh {
 		if !devices[at.Resource] && rounds[at.Node] == nil {
-			rounds[at.Node] = o.askNode(c, at.Node, coming[at.Node])
+			rounds[at.Node] = arrivals.Place(coming[at.Node], at.Node)
+			o.askNode(c, at.Node, rounds[at.Node])
 		}
 		round := rounds[at.Node]
 		if devices[at.Resource] { // apart, so that no other answer waits for it
-			round = precheck.Place(c.To, c.Now, map[string]bool{at.Resource: true}, at.Node)
+			round = arrivals.Place(map[string]bool{at.Resource: true}, at.Node)
 			c.Answers.Put(round, deviceLimit)
 		}
 		if texts := round.ObstaclesOf(at.Resource); len(texts) > 0 {
@@ -188,8 +194,8 @@ func (o *Obstacles) ask(c *guard.Case, starts []lookup.Arrival) (bans []state.Co
 	return bans
 }
 
-func (o *Obstacles) askNode(c *guard.Case, node string, resources map[string]bool) *precheck.Round {
-	round, limit := precheck.Place(c.To, c.Now, resources, node), inquiry.ShortLimit
+func (o *Obstacles) askNode(c *guard.Case, node string, round *precheck.Round) {
+	limit := inquiry.ShortLimit
 	round.AskFirewalls(c.Now, c.Cluster.Addresses())
 	if c.Verb.In(guard.Move | guard.Restart) {
 		limit = inquiry.LongLimit
@@ -200,7 +206,6 @@ func (o *Obstacles) askNode(c *guard.Case, node string, resources map[string]boo
 	for _, text := range round.Unchecked() {
 		o.doubt("", node, "%s", inquiry.Discreet(c.To, text))
 	}
-	return round
 }
 
 func (o *Obstacles) object(at lookup.Arrival, texts []string) {
