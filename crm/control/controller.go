@@ -337,7 +337,7 @@ func (c *Controller) decide(now time.Time) (*decide.Decision, error) {
 		c.decided.At.Truncate(time.Second).Equal(now.Truncate(time.Second)) {
 		return c.decided, nil
 	}
-	d, err := decide.DecideNeeding(c.state, now, c.cfg.Self, true, needed...)
+	d, err := decide.Draft(c.state, now, c.cfg.Self, true, needed...)
 	if err == nil {
 		c.carryOn(d)
 		c.awaitRuns(d, now.Add(-c.clockOffset))

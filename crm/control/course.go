@@ -71,7 +71,8 @@ func (c *Controller) carryOn(d *decide.Decision) {
 	fresh := &course{plan: d.Plan, done: map[string]bool{}, changes: changesIn(d.Plan)}
 	fresh.known = fresh.countedOn(c.state)
 	next := &progress{state: c.state, follows: map[string]*course{}, fences: map[string]bool{}}
-	for _, a := range d.Plan.Actions {
+	for i := range d.Plan.Actions {
+		a := &d.Plan.Actions[i]
 		if a.Kind == policy.FenceAction && a.Task != policy.TaskOn {
 			next.fences[a.Node] = true
 		}
@@ -81,7 +82,6 @@ func (c *Controller) carryOn(d *decide.Decision) {
 	}
 	next.owed = append(next.owed, c.owedForTakeover(d)...)
 	c.progress, c.ordered = next, nil
-	d.Ready = nil // merge finds them anew
 	merged := c.merge(d, next, fresh)
 	if stuck := c.stuck(merged, next, fresh); len(stuck) > 0 {
 		for _, set := range stuck {
@@ -320,6 +320,9 @@ func (c *Controller) placements(p *progress, courses []*course) []policy.Placeme
 // flight or ready, or it would start or promote a resource that already has that role
 // elsewhere. These sets switch to the new decision.
 func (c *Controller) stuck(d *decide.Decision, p *progress, fresh *course) []string {
+	if len(p.follows) == 0 {
+		return nil
+	}
 	moves := map[string]bool{}
 	var out []string
 	var current map[string][]policy.Placement // by primitive

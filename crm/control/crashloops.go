@@ -123,9 +123,12 @@ func (c *Controller) CrashLoops(now time.Time) []decide.CrashLoop {
 // pausing says whether a start has to wait because the resource has died too often there just
 // now, and has the controller look again when that is over.
 func (t *turn) pausing(d *decide.Decision, a policy.Action) bool {
+	if a.Task != policy.TaskStart {
+		return false
+	}
 	c := t.c.pauses[a.Node+" "+decide.HistoryName(a)]
 	until := c.at.Add(c.pause())
-	if a.Task != policy.TaskStart || !t.now.Before(until) {
+	if !t.now.Before(until) {
 		return false
 	}
 	loops := func(node string) bool { return !t.c.pauses[node+" "+decide.HistoryName(a)].loopsUntil().Before(t.now) }

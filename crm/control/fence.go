@@ -23,9 +23,10 @@ const longestRetry = time.Minute
 // loss is not the reason.
 func (t *turn) fence(d *decide.Decision) {
 	asked := map[string]policy.Action{}
-	for _, a := range d.Ready {
+	for i := range d.Ready {
+		a := &d.Ready[i]
 		if a.Kind == policy.FenceAction && a.Task != policy.TaskOn {
-			asked[a.Node] = a
+			asked[a.Node] = *a
 		}
 	}
 	for target, f := range t.c.state.Fencing {

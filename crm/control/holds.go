@@ -65,7 +65,7 @@ func (c *Controller) hold(d *decide.Decision, draining map[string]bool) {
 	untested := c.untested(d)
 	d.Ready = slices.DeleteFunc(d.Ready, func(a policy.Action) bool {
 		return a.Task == policy.TaskStop && untested[c.setOf(a)] ||
-			draining[c.setOf(a)] && !strings.HasPrefix(a.ID, owedPrefix) ||
+			len(draining) > 0 && draining[c.setOf(a)] && !strings.HasPrefix(a.ID, owedPrefix) ||
 			a.Task == policy.TaskPromote && unsure[state.BaseName(a.Resource)] ||
 			(a.Task == policy.TaskStop || a.Task == policy.TaskStart) && sought[a.Resource] && !strings.Contains(a.Resource, ":")
 	})

@@ -22,7 +22,7 @@ func (t *turn) order(d *decide.Decision, moved *search) {
 	for _, list := range [][]policy.Action{moved.probes, d.Ready} {
 		for i := range list {
 			switch a := &list[i]; {
-			case a.Kind != policy.ResourceAction || moved.holds(*a, t.c.related.Of(t.c.state, a.Resource)):
+			case a.Kind != policy.ResourceAction || len(moved.sets) > 0 && moved.holds(*a, t.c.related.Of(t.c.state, a.Resource)):
 			case a.Task == policy.TaskClearFailCount || a.Task == policy.TaskLRMDelete:
 				t.tidy(*a)
 			case flight.conflicts(*a) || waits(*a):

@@ -56,9 +56,10 @@ func causeKey(task string, a *policy.Action) string {
 // wanted returns the reasons for a plan's starts and promotions.
 func wanted(plan *policy.Plan) causes {
 	out := causes{}
-	for _, a := range plan.Actions {
+	for i := range plan.Actions {
+		a := &plan.Actions[i]
 		if a.Task == policy.TaskStart || a.Task == policy.TaskPromote {
-			out[causeKey(a.Task, &a)] = cause{a.Node, a.Reasons}
+			out[causeKey(a.Task, a)] = cause{a.Node, a.Reasons}
 		}
 	}
 	return out

@@ -13,9 +13,10 @@ import (
 // unfence orders members to unfence themselves. Only the controller does so, and only while
 // no resource that needs unfencing runs or changes on the node; see state.Unfence for why.
 func (t *turn) unfence(d *decide.Decision) {
-	for _, a := range d.Ready {
+	for i := range d.Ready {
+		a := &d.Ready[i]
 		if a.Kind == policy.FenceAction && a.Task == policy.TaskOn && !t.stopsForNewDevice(d, a.Node) {
-			t.unfenceOne(a)
+			t.unfenceOne(*a)
 		}
 	}
 }

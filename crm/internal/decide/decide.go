@@ -34,6 +34,7 @@ type Decision struct {
 	evicted  []ban                    // bans for which a resource leaves a node that is cut off
 
 	devices evidence
+	held    map[string]bool // the actions that the gate holds back, by id
 }
 
 // Decide is [DecideNeeding] for a cluster that keeps its majority without any one node.
@@ -41,10 +42,28 @@ func Decide(s *state.State, now time.Time, dc string, quorum bool) (*Decision, e
 	return DecideNeeding(s, now, dc, quorum)
 }
 
-// DecideNeeding is the only path from a state to a decision. The controller acts on its
-// result, and the same function shows an operator what a change would do. dc is the
+// DecideNeeding and [Draft] are the only path from a state to a decision. The controller acts on the
+// result, which also shows an operator what a change would do. dc is the
 // leader, and needed are the nodes without which there would be no majority.
 func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*Decision, error) {
+	d, err := planAndGate(s, now, dc, quorum, needed)
+	if err == nil {
+		d.listReady(s)
+		d.addReasons(s)
+	}
+	return d, err
+}
+
+// Draft is [DecideNeeding] without Ready, for a caller that changes the plan and then calls [FindReady].
+func Draft(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*Decision, error) {
+	d, err := planAndGate(s, now, dc, quorum, needed)
+	if err == nil {
+		d.addReasons(s)
+	}
+	return d, err
+}
+
+func planAndGate(s *state.State, now time.Time, dc string, quorum bool, needed []string) (*Decision, error) {
 	in, unfit := s.Input(now.Truncate(time.Second), dc, quorum), UnfitNodes(s, now)
 	d := &Decision{Index: s.Index, At: now, Input: in, Doubts: s.FenceDoubts, devices: evidenceOf(s), bans: map[string]policy.Reason{}}
 	if err := d.plan(&sparing{s: s, c: in.Config, dc: dc, quorum: quorum, needed: needed}); err != nil {
@@ -54,16 +73,19 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 		return nil, err
 	}
 	d.tellBans()
-	FindReady(d, s)
+	d.applyGate(s)
 	if err := d.avoidUnfenceable(s); err != nil {
 		return nil, err
 	}
 	d.noteFlapping(s, unfit)
-	tellRemoved(d.Plan, in.Config, s.Removed)
+	return d, nil
+}
+
+func (d *Decision) addReasons(s *state.State) {
+	tellRemoved(d.Plan, d.Input.Config, s.Removed)
 	tellUntried(d.Plan, s)
 	tellRetried(d.Plan, s)
 	TellPassedOver(s, d.Plan.Actions)
-	return d, nil
 }
 
 // plan runs the engine, and again if a failure would empty or fence a node that must be spared.
@@ -95,13 +117,21 @@ func (d *Decision) again(c *policy.Config) (*policy.Plan, error) {
 
 // FindReady finds what of the plan may begin now.
 func FindReady(d *Decision, s *state.State) {
+	d.applyGate(s)
+	d.listReady(s)
+}
+
+func (d *Decision) applyGate(s *state.State) {
 	stopBeforeClearing(s, d.Plan)
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)
-	held := gate(d.Input.Config, s, d.Plan, &d.Gated)
+	d.held = gate(d.Input.Config, s, d.Plan, &d.Gated)
+}
+
+func (d *Decision) listReady(s *state.State) {
 	waits := waiting(d.Plan, InFlightKeys(s))
 	var ready []*policy.Action // they are large, and may be a small part of many thousands
 	for i := range d.Plan.Actions {
-		if a := &d.Plan.Actions[i]; a.Kind != policy.PseudoAction && !waits[a.ID] && !held[a.ID] {
+		if a := &d.Plan.Actions[i]; a.Kind != policy.PseudoAction && !waits[a.ID] && !d.held[a.ID] {
 			ready = append(ready, a)
 		}
 	}
@@ -116,21 +146,36 @@ func FindReady(d *Decision, s *state.State) {
 // plan any more, so what is left is undone. flying are the operations in flight: some are
 // of an earlier plan.
 func waiting(p *policy.Plan, flying map[string]bool) map[string]bool {
-	pseudo := make(map[string]bool, len(p.Actions))
-	for i := range p.Actions {
-		pseudo[p.Actions[i].ID] = p.Actions[i].Kind == policy.PseudoAction
-	}
-	waits := map[string]bool{}
+	pseudo, waits := pseudoIn(p), map[string]bool{}
 	for i := range p.Actions { // predecessors come first
 		a := &p.Actions[i]
 		for _, id := range a.After {
-			if isPseudo, known := pseudo[id]; known && (!isPseudo || waits[id]) || !known && flying[id] {
+			if isPseudo, known := pseudo(id); known && (!isPseudo || waits[id]) || !known && flying[id] {
 				waits[a.ID] = true
 				break
 			}
 		}
 	}
 	return waits
+}
+
+// pseudoIn returns a function that looks up an action by id. Probes can be most of a plan, and few of them are
+// looked up, so they are indexed only as far as necessary.
+func pseudoIn(p *policy.Plan) func(id string) (pseudo, known bool) {
+	index, probes := map[string]bool{}, make([]string, 0, len(p.Actions))
+	for i := range p.Actions {
+		if a := &p.Actions[i]; a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0 {
+			probes = append(probes, a.ID)
+		} else {
+			index[a.ID] = a.Kind == policy.PseudoAction
+		}
+	}
+	return func(id string) (pseudo, known bool) {
+		for pseudo, known = index[id]; !known && len(probes) > 0; probes = probes[1:] {
+			index[probes[0]], known = false, probes[0] == id
+		}
+		return pseudo, known
+	}
 }
 
 // LeavesAlone says whether the cluster takes no action on a resource on a node: the node,

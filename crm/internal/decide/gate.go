@@ -37,11 +37,12 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 	exposures := map[string][]Exposure{} // by node: one, or none
 	unprotected := map[string]bool{}
 	devices := lasting(plan)
-	for _, a := range plan.Actions {
+	for i := range plan.Actions {
+		a := &plan.Actions[i]
 		if a.Kind != policy.ResourceAction || !Begins(a.Task) || !a.Protected {
 			continue
 		}
-		node := home(&a)
+		node := home(a)
 		if _, known := exposures[node]; !known {
 			exposures[node] = exposed(c, evidenceOf(s), plan, devices, []string{node})
 		}
@@ -148,7 +149,8 @@ func Works(p policy.Placement) bool {
 // A managed resource is about to be stopped. An unmanaged one is reported as blocking, as
 // is a failed unfencing, which is retried.
 func holdUnfencing(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
-	for _, a := range plan.Actions {
+	for i := range plan.Actions {
+		a := &plan.Actions[i]
 		if a.Kind != policy.FenceAction || a.Task != policy.TaskOn {
 			continue
 		}

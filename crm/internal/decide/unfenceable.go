@@ -36,7 +36,7 @@ func (d *Decision) avoidUnfenceable(s *state.State) error {
 		}
 		d.tellBans()
 		d.missed = b.missed(first.Gated, d.Plan)
-		FindReady(d, s)
+		d.applyGate(s)
 	}
 	return nil
 }
