@@ -88,7 +88,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"one of two keeps it for the next daemon", "recovery.go", "l.in.View.Voters() != 2", always},
 	{"and does not act on it", "recovery.go", "n.forNext = true", skip},
 	{"a power-on without an executor is done", "loop.go", "l.acceptUnassigned()", skip},
-	{"but not while there is a member", "unassigned.go", "n.Phase == state.PhaseMember", never},
+	{"but not while there is a member", "unassigned.go", "s.CanFence(name)", never},
 	{"and not for ever", "unassigned.go", "round > unassignedLimit", never},
 	{"unfinished reboots are finished", "recovery.go", "l.followUnfinished(1)", skip},
 	{"but not with a majority", "recovery.go", "!l.in.View.Quorum", always},
