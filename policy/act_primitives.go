@@ -277,7 +277,7 @@ func (s *steps) start(n *node, required bool) {
 	r, m := s.r, s.m
 	a := m.create(r, TaskStart, 0, n, true)
 	flags := firstImpliesThen
-	if n != nil && n.attrs[AttrUnfencingKnown] == "true" { // a node that cannot be unfenced, because a resource there cannot stop, starts nothing
+	if n != nil && (n.awaitsUnfencing() || n.refusedAccess()) { // a node that cannot be unfenced, because a resource there cannot stop, starts nothing
 		flags |= unrunnableFirstBlocks
 	}
 	m.orderAfterUnfencing(r, n, a, flags)

@@ -79,13 +79,19 @@ func (m *model) orderAfterUnfencing(r *resource, n *node, a *action, flags relFl
 // refusedAccess tells whether a node's fence devices do not let it in.
 func (n *node) refusedAccess() bool { return n.attrs[AttrUnfencingFailed] == "true" }
 
+// awaitsUnfencing reports whether the caller knows that a node has to be unfenced.
+func (n *node) awaitsUnfencing() bool {
+	v := n.attrs[AttrUnfenced]
+	return n.attrs[AttrUnfencingKnown] == "true" && (v == "" || v == "0")
+}
+
 // getsNoAccess reports whether a node has to be unfenced and cannot be: its devices refuse, or a resource that must stop
 // first is not allowed or not able to stop.
 func (m *model) getsNoAccess(n *node) bool {
 	if n.refusedAccess() {
 		return true
 	}
-	if v := n.attrs[AttrUnfenced]; n.attrs[AttrUnfencingKnown] != "true" || v != "" && v != "0" {
+	if !n.awaitsUnfencing() {
 		return false
 	}
 	stays := false
@@ -125,7 +131,7 @@ func (m *model) retryUnfencing() {
 // if the node had access earlier in this boot, or if none was needed when they started. Also, one node without access
 // must not block starts on the others for lack of its probes.
 func (m *model) probedFirst(n *node) bool {
-	if v := n.attrs[AttrUnfenced]; n.attrs[AttrUnfencingKnown] != "true" || v != "" && v != "0" {
+	if !n.awaitsUnfencing() {
 		return false
 	}
 	first := n.attrs[AttrUnfencedBefore] == "true" || n.refusedAccess()

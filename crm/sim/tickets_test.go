@@ -67,3 +67,11 @@ func TestMutantsOfTickets(t *testing.T) {
 		})
 	}
 }
+
+// A resource that cannot stop prevents the unfencing of its node, which must not affect a node that has access.
+func TestAFrozenResourceStopsNoOtherWithDiskFencing(t *testing.T) {
+	r, err := Run(t.Context(), Options{Seed: 65000051, Tickets: true, Disks: true, Duration: 30 * time.Second})
+	if err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
