@@ -18,6 +18,8 @@ type SetSite struct {
 
 	// Attributes are the cluster attributes that change with the role, such as a database's record. "" deletes one.
 	Attributes map[string]string `json:"attributes,omitempty"`
+	// IfAttributes makes the step conditional: it is refused unless these cluster attributes have these values.
+	IfAttributes map[string]string `json:"if-attributes,omitempty"`
 }
 
 // SiteTicket returns the name of the ticket that this cluster shares with another site, or "".
@@ -80,6 +82,11 @@ func (t *transition) setSite(c *SetSite) *Refusal {
 		k.Changed, t.s.Tickets = t.s.Index, clone(t.s.Tickets)
 		t.s.Tickets[name] = k
 		return nil
+	}
+	for attribute, value := range c.IfAttributes {
+		if t.s.Attributes[attribute] != value {
+			return refuse(Stale, "a database was promoted in the meantime: check 'crm site status'")
+		}
 	}
 	old, _ := t.s.SiteRecord()
 	role := c.Record.Role

@@ -41,7 +41,7 @@ func endOf(st *state.State, resource string) *apitypes.WALPosition {
 
 // stepTo is the command that gives this site a new record, unless its record has changed since the view was taken.
 func (v *view) stepTo(next protocol.Record) *state.SetSite {
-	return &state.SetSite{Seen: v.Local.Revision, Record: next, Attributes: map[string]string{}}
+	return &state.SetSite{Seen: v.Local.Revision, Record: next, Attributes: map[string]string{}, IfAttributes: map[string]string{}}
 }
 
 // next is the step that follows without an operator. overdue says that the sites have waited too long for each other.

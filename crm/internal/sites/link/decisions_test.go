@@ -99,5 +99,9 @@ func TestATakeoverReplacesOnlyAHandoverThatNoReplicaSatisfies(t *testing.T) {
 		if (rec.Handover != nil) != replaced || replaced && *rec.Handover != (postgres.Handover{Reach: 100, Skip: 128}) {
 			t.Errorf("a handover at %d becomes %+v", reach, rec.Handover)
 		}
+		v.state.Attributes = postgres.Record{Primary: "b2", System: "7", Timeline: 68}.Attributes("db")
+		if refused := state.Rehearse(v.state, state.Command{SetSite: step}); (refused != nil) != replaced {
+			t.Errorf("a handover at %d, after a promotion: %v", reach, refused)
+		}
 	}
 }

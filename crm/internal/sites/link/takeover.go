@@ -101,6 +101,9 @@ func (v *view) takeDatabase(step *state.SetSite, name string) (effect string, er
 	}
 	switch {
 	case v.stranded(name):
+		record := postgres.RecordAttribute(name)
+		step.IfAttributes[record] = v.state.Attributes[record] // the missing replica may only be slow to answer
+
 		if rec, _ := postgres.Demoted(v.state.Attributes, name); rec.Handover.Skip > 0 { // the lost replica may have begun that timeline
 			skip = rec.Handover.Skip + 2*skippedTimelines
 		}

@@ -149,3 +149,13 @@ func TestAPrimarySiteDoesNotYieldToAManualGrant(t *testing.T) {
 		t.Errorf("the production site becomes %+v", next)
 	}
 }
+
+func TestAnUnconfirmedSiteDoesNotYieldToAManualGrant(t *testing.T) {
+	production := Site{Name: "a", Record: Record{Role: Unconfirmed, Epoch: 1}}
+	for _, role := range []Role{Primary, Unconfirmed} {
+		drill := Site{Name: "b", Record: Record{Role: role, Epoch: 2}}
+		if next := Next(production, drill, Pending); next != production.Record {
+			t.Errorf("beside a %s site, the production site becomes %+v", role, next)
+		}
+	}
+}
