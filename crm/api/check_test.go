@@ -308,3 +308,37 @@ resource "process" "web" { command = "/bin/web -k ${var.key}" }`
 		}
 	}
 }
+
+// upgradingDaemon belongs to a cluster in which some nodes have yet to be upgraded.
+type upgradingDaemon struct{ *fakeDaemon }
+
+func (d upgradingDaemon) Cluster() Cluster {
+	c := d.fakeDaemon.Cluster()
+	c.Format = 9
+	return c
+}
+
+func TestOnlyANewTicketIsRefusedDuringAnUpgrade(t *testing.T) {
+	const ticketed = `
+options { fencing-enabled = false }
+resource "process" "web" { command = "/bin/true" }
+ticket "t1" {
+  ticket   = "paris"
+  resource = web
+}
+`
+	f := newFakeDaemon(t, "n1")
+	f.frozen = true
+	c := serve(t, upgradingDaemon{f})
+	if _, err := c.Commit(t.Context(), document(ticketed)); err == nil || !strings.Contains(err.Error(), "until all nodes are upgraded") {
+		t.Fatalf("a new ticket: %v", err)
+	}
+	if _, err := serve(t, f).Commit(t.Context(), document(ticketed)); err != nil {
+		t.Fatal(err)
+	}
+	change := document(ticketed + `resource "process" "db" { command = "/bin/true" }`)
+	change.Base = 1
+	if _, err := c.Commit(t.Context(), change); err != nil {
+		t.Errorf("another change beside an existing ticket: %v", err)
+	}
+}

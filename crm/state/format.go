@@ -115,9 +115,6 @@ func (c *SetConfig) format() uint64 {
 	if c.Policy != nil && slices.ContainsFunc(c.Policy.Nodes, func(n policy.Node) bool { return n.Kind != "" }) {
 		return 10
 	}
-	if c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, func(k policy.Constraint) bool { return k.Ticket != nil }) {
-		return TicketFormat // before that, the ticket could not be granted
-	}
 	if c.needsRollouts() || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return f.Directory }) {
 		return RolloutFormat
 	}

@@ -70,9 +70,10 @@ func TestARestoreChangesNoTicket(t *testing.T) {
 	}
 }
 
-func TestATicketConstraintNeedsTheFormatOfTickets(t *testing.T) {
+// The first release accepted ticket constraints, so they must not block other changes during an upgrade.
+func TestATicketConstraintNeedsNoNewFormat(t *testing.T) {
 	c := Command{SetConfig: &SetConfig{Policy: &policy.Config{Constraints: []policy.Constraint{{Ticket: &policy.Ticket{Ticket: "main"}}}}}}
-	if got := c.Format(); got != TicketFormat {
-		t.Errorf("the format is %d", got)
+	if refused := c.TooNew(7); refused != nil {
+		t.Error(refused)
 	}
 }

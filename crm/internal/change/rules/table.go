@@ -100,6 +100,7 @@ var All = []guard.Rule{
 	JobRenamed,
 	TicketStaysInUse,
 	TicketWithoutEffect,
+	TicketTooEarly,
 	TicketMissing,
 	AddressStillNamed,
 	LinkIncomplete,

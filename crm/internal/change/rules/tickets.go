@@ -77,6 +77,24 @@ var TicketWithoutEffect = guard.Rule{
 	},
 }
 
+// TicketTooEarly refuses a new dependency on a ticket while no ticket can be granted.
+var TicketTooEarly = guard.Rule{
+	Code: "ticket-needs-upgrade", Level: finding.Refuse, Refuses: guard.Apply,
+	Meaning: "A ticket cannot be granted until all nodes support log format 10, so a resource that depends on one would stop.",
+	Remedy:  "Upgrade the remaining nodes, then apply the configuration again.",
+	Judge: func(c *guard.Case) {
+		if c.Cluster.Format >= state.TicketFormat {
+			return
+		}
+		known := state.TicketNeeds(c.From.InForce())
+		for _, need := range state.TicketNeeds(c.To.InForce()) {
+			if !slices.ContainsFunc(known, func(k state.TicketNeed) bool { return k.Ticket == need.Ticket && k.Resource == need.Resource }) {
+				c.Report(need.Resource, "", "%s would need ticket %s, which cannot be granted until all nodes are upgraded", need.Resource, need.Ticket)
+			}
+		}
+	},
+}
+
 // TicketMissing finds the tickets that a new configuration depends on and the cluster does not hold.
 var TicketMissing = guard.Rule{
 	Code: "ticket-not-granted", Level: finding.Warn, On: guard.Apply | guard.Restore, Lists: guard.Notes,
