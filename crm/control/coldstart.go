@@ -49,10 +49,12 @@ func Continues(s *state.State, members map[string]Presence) bool {
 	return false
 }
 
-// mayBeBooting reports whether the fencing of a lost node has to wait because the cluster has started cold.
+// mayBeBooting reports whether the fencing of a node has to wait because the cluster has started cold. A lost ticket or
+// a failed stop can require a fencing before the node is declared lost.
 func (t *turn) mayBeBooting(n *state.Node) bool {
 	c := t.c
-	if n.Phase != state.PhaseLost || c.state.Fencing[n.Name] != nil || c.members[n.Name].Boot == n.Boot {
+	missing := n.Phase == state.PhaseLost || n.Phase == state.PhaseMember && n.ColdStart != 0
+	if !missing || c.state.Fencing[n.Name] != nil || c.members[n.Name].Boot == n.Boot {
 		return false
 	}
 	if c.members != nil && StartsCold(c.state, c.members) {

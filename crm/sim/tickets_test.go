@@ -75,3 +75,10 @@ func TestAFrozenResourceStopsNoOtherWithDiskFencing(t *testing.T) {
 		t.Error(err, r.Violation)
 	}
 }
+
+func TestALostTicketFencesNoNodeThatMayBeBooting(t *testing.T) {
+	r, err := Run(t.Context(), Options{Seed: 65010147, Tickets: true, Disks: true, Duration: 30 * time.Second})
+	if err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
