@@ -53,8 +53,7 @@ func Continues(s *state.State, members map[string]Presence) bool {
 // a failed stop can require a fencing before the node is declared lost.
 func (t *turn) mayBeBooting(n *state.Node) bool {
 	c := t.c
-	missing := n.Phase == state.PhaseLost || n.Phase == state.PhaseMember && n.ColdStart != 0
-	if !missing || c.state.Fencing[n.Name] != nil || c.members[n.Name].Boot == n.Boot {
+	if c.state.Fencing[n.Name] != nil || c.members[n.Name].Boot == n.Boot {
 		return false
 	}
 	if c.members != nil && StartsCold(c.state, c.members) {

@@ -77,8 +77,12 @@ func TestAFrozenResourceStopsNoOtherWithDiskFencing(t *testing.T) {
 }
 
 func TestALostTicketFencesNoNodeThatMayBeBooting(t *testing.T) {
-	r, err := Run(t.Context(), Options{Seed: 65010147, Tickets: true, Disks: true, Duration: 30 * time.Second})
-	if err != nil || r.Violation != nil {
-		t.Error(err, r.Violation)
+	for story, o := range map[string]Options{
+		"before the first join": {Seed: 65301177, Tickets: true, Duration: 15 * time.Second},
+		"after the first join":  {Seed: 65010147, Tickets: true, Disks: true, Duration: 30 * time.Second},
+	} {
+		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+			t.Errorf("%s: %v, %v", story, err, r.Violation)
+		}
 	}
 }
