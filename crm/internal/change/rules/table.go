@@ -43,6 +43,7 @@ var All = []guard.Rule{
 	SiteDetached,
 	SiteDemotes,
 	SiteRejoins,
+	TicketInterrupts,
 	UnprovenDevice,
 	UnprotectedStop,
 	UnmountsUnmanaged,

@@ -86,13 +86,38 @@ var TicketTooEarly = guard.Rule{
 		if c.Cluster.Format >= state.TicketFormat {
 			return
 		}
-		known := state.TicketNeeds(c.From.InForce())
-		for _, need := range state.TicketNeeds(c.To.InForce()) {
-			if !slices.ContainsFunc(known, func(k state.TicketNeed) bool { return k.Ticket == need.Ticket && k.Resource == need.Resource }) {
-				c.Report(need.Resource, "", "%s would need ticket %s, which cannot be granted until all nodes are upgraded", need.Resource, need.Ticket)
+		for _, need := range newTicketNeeds(c) {
+			c.Report(need.Resource, "", "%s would need ticket %s, which cannot be granted until all nodes are upgraded", need.Resource, need.Ticket)
+		}
+	},
+}
+
+// TicketInterrupts finds the running resources that come to depend on a ticket which the cluster does not hold.
+var TicketInterrupts = guard.Rule{
+	Code: "ticket-interrupts", Level: finding.NeedsForce, Refuses: guard.Apply,
+	Meaning: "A running resource would depend on a ticket that this cluster does not hold, so its loss policy would apply immediately.",
+	Remedy:  "Check the name of the ticket. If no other site holds it, run 'crm ticket grant NAME' before you add the constraint.",
+	Judge: func(c *guard.Case) {
+		for _, need := range newTicketNeeds(c) {
+			replicated := c.To.SiteDatabases() // SiteDemotes reports these
+			affected := func(p policy.Placement) bool {
+				name := state.BaseName(p.Resource)
+				return lookup.Active(p) && (!need.OnlyPromotion() || p.Role == policy.RolePromoted) &&
+					slices.Contains(need.Primitives, name) && !slices.Contains(replicated, name)
+			}
+			if k := c.To.Tickets[need.Ticket]; !k.Held() && slices.ContainsFunc(c.Running, affected) {
+				c.Report(need.Resource, "", "%s is running, but would need ticket %s, which is %s: see 'crm ticket grant'", need.Resource, need.Ticket, k.Condition())
 			}
 		}
 	},
+}
+
+// newTicketNeeds lists the dependencies on tickets that a change adds.
+func newTicketNeeds(c *guard.Case) []state.TicketNeed {
+	known := state.TicketNeeds(c.From.InForce())
+	return slices.DeleteFunc(state.TicketNeeds(c.To.InForce()), func(need state.TicketNeed) bool {
+		return slices.ContainsFunc(known, func(k state.TicketNeed) bool { return k.Ticket == need.Ticket && k.Resource == need.Resource })
+	})
 }
 
 // TicketMissing finds the tickets that a new configuration depends on and the cluster does not hold.
