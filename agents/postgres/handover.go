@@ -33,8 +33,7 @@ func (a *Agent) lacksHandover(ctx context.Context, op operation, c session, rec 
 	}
 	has, needs := position(p.Received), position(rec.Handover.Reach)
 	if p.Timeline != rec.Timeline { // an interrupted promotion has begun a new timeline
-		history, _ := os.ReadFile(filepath.Join(op.s.data, "pg_wal", fmt.Sprintf("%08X.history", p.Timeline))) // timeline 1 has none
-		if has, err = forkIn(string(history), rec.Timeline); err != nil {
+		if has, err = forkIn(op.s.history(p.Timeline), rec.Timeline); err != nil {
 			return "", err
 		}
 	}

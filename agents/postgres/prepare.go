@@ -344,26 +344,6 @@ func (a *Agent) fits(ctx context.Context, op operation, n Node, p peer, c contro
 	return same, err
 }
 
-// forked is the position at which a later timeline forked from this one; 0 if this one is not its ancestor.
-func (c session) forked(ctx context.Context, latest, from uint64) (position, error) {
-	row, err := c.row(ctx, 2, fmt.Sprintf("TIMELINE_HISTORY %d", latest))
-	if err != nil {
-		return 0, err
-	}
-	return forkIn(row[1], from)
-}
-
-// forkIn is the position at which a timeline ends in a history file, or 0.
-func forkIn(history string, from uint64) (position, error) {
-	for line := range strings.Lines(history) {
-		fields := strings.Fields(line)
-		if len(fields) >= 2 && fields[0] == strconv.FormatUint(from, 10) {
-			return parsePosition(fields[1])
-		}
-	}
-	return 0, nil
-}
-
 // copier is the name under which copies are made.
 const copier = "holdfast_copy"
 

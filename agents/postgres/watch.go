@@ -262,7 +262,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		if known && strings.HasPrefix(row[0], remotePrefix) && (progress.StandbyLag == nil || lag.Bytes < progress.StandbyLag.Bytes) {
 			progress.StandbyLag = &lag
 		}
-		if _, member := a.node(row[0]); !member || row[0] == op.Node { // a copy under way, an archive, or a standby site
+		if _, member := a.node(row[0]); !member || row[0] == op.Node { // a base backup, an archive, or a standby site
 			continue
 		}
 		flushed, err := parsePosition(row[2])
@@ -419,6 +419,9 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 	}
 	if rec.standby && timeline > p.timeline {
 		return fmt.Sprintf("the data has diverged from that of %s: the local timeline is %d, but the primary's is %d", n.Name, timeline, p.timeline), false
+	}
+	if rec.standby && conn.forkedElsewhere(ctx, p.timeline, op.s.history(timeline)) { // pg_rewind does nothing if the numbers are equal
+		return fmt.Sprintf("the data has diverged from that of %s: each site began its own timeline %d", n.Name, timeline), timeline == p.timeline
 	}
 	if !rec.standby { // after a broken link, a standby site may still need WAL of an earlier timeline
 		timeline = p.timeline

@@ -19,6 +19,7 @@ type sitePair struct {
 	t                *testing.T
 	primary, standby *cluster
 	writer           *siteWriter
+	database, site   string // the configuration of site b, and its site block
 }
 
 const siteUnit = `
@@ -26,7 +27,9 @@ site %q {
   ticket      = "main"
   nodes       = ["%s", "%s"]
   certificate = secret("other-site")
-}
+}`
+
+const siteConstraint = `
 ticket "db_needs_main" {
   ticket   = "main"
   resource = db.Promoted
@@ -39,14 +42,15 @@ func newSitePair(t *testing.T) *sitePair {
 	for _, name := range a.lab.Hosts() {
 		mustExec(t, a.lab, name, "bash", "-c", strings.Replace(prepare, "= n1", "= a1", 1), version, createRole(t))
 	}
+	p := &sitePair{t: t, primary: a, standby: b}
 	for i, c := range []*cluster{a, b} {
 		other := []*cluster{b, a}[i]
 		pem := mustExec(t, c.lab, other.nodes[0], "sh", "-c", "cd /root && crm access issue site --role operate >/dev/null 2>&1 && cat site.pem")
 		mustExec(t, c.lab, c.nodes[0], "sh", "-c", `printf %s "$0" | crm secret set other-site`, pem)
-		c.configure("", strings.ReplaceAll(postgresUnit(t, version), "10.77.0.10", fmt.Sprint("10.77.0.1", i)),
-			fmt.Sprintf(siteUnit, other.name, c.lab.Address(other.nodes[0], 0), c.lab.Address(other.nodes[1], 0)))
+		p.database = strings.ReplaceAll(postgresUnit(t, version), "10.77.0.10", fmt.Sprint("10.77.0.1", i)) + siteConstraint
+		p.site = fmt.Sprintf(siteUnit, other.name, c.lab.Address(other.nodes[0], 0), c.lab.Address(other.nodes[1], 0))
+		c.configure("", p.database, p.site)
 	}
-	p := &sitePair{t: t, primary: a, standby: b}
 	a.awaitSites("a server with data", func(s *apitypes.Sites) bool { return s.Error == "" && len(s.Local.Databases["db"].Servers) > 0 })
 	p.run(a, "site takeover")
 	p.writer = startSiteWriter(t, a.lab)

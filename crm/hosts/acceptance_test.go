@@ -329,8 +329,9 @@ func (c *cluster) configureOn(host, clusterBody string, parts ...string) {
 	c.must(c.commit(host, clusterBody, parts...))
 }
 
-func (c *cluster) commit(host, clusterBody string, parts ...string) error {
-	text := fmt.Sprintf(`cluster %q { %s }
+// document is a configuration with a fence device for all hosts.
+func (c *cluster) document(clusterBody string, parts ...string) string {
+	return fmt.Sprintf(`cluster %q { %s }
 fence "fence_hosts" "power" {
   targets = [%s]
   socket  = %q
@@ -338,6 +339,10 @@ fence "fence_hosts" "power" {
 }
 defaults "resource" { resource-stickiness = 100 }
 %s`, c.name, clusterBody, strings.Join(c.nodes, ", "), hosts.FenceSocket, strings.Join(parts, "\n"))
+}
+
+func (c *cluster) commit(host, clusterBody string, parts ...string) error {
+	text := c.document(clusterBody, parts...)
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	client := c.client(host)

@@ -105,3 +105,10 @@ func TestATakeoverReplacesOnlyAHandoverThatNoReplicaSatisfies(t *testing.T) {
 		}
 	}
 }
+
+func TestOffsetsOnDifferentTimelinesAreNotCompared(t *testing.T) {
+	diverged := apitypes.SiteServer{Node: "b1", Replayed: apitypes.WALPosition{System: "7", Timeline: 4}, Received: 500}
+	if got := newView(protocol.Standby, protocol.Primary).loss("db", diverged); !strings.Contains(got, "unknown amount") {
+		t.Error(got)
+	}
+}

@@ -132,6 +132,9 @@ func (v *view) loss(name string, best apitypes.SiteServer) string {
 	if len(theirs) == 0 {
 		return text + "; the amount is unknown"
 	}
+	if a, b := best.Replayed, theirs[0].Replayed; a.System != b.System || a.Timeline != b.Timeline {
+		return fmt.Sprintf("an unknown amount is lost, because %s was not on the timeline of site %s", best.Node, v.Other.Name)
+	}
 	missing := theirs[0].Received - min(theirs[0].Received, best.Received)
 	return fmt.Sprintf("%s: %d bytes of known WAL, and whatever site %s wrote since it last answered %s ago", text, missing, v.Other.Name, time.Since(v.Heard).Round(time.Second))
 }

@@ -67,7 +67,8 @@ func outranks(a, b Site) bool {
 // Undecided reports whether only an operator can tell if an unconfirmed site has the current data: both sites
 // took over without knowing of each other, the other site may have lost its log, or its ticket was granted manually.
 func Undecided(me, other Site) bool {
-	return me.Role == Unconfirmed && (other.Epoch == 0 || other.Role == Unconfirmed && me.Forced == other.Forced || other.Role == Primary && !other.Forced)
+	manual := other.Role == Primary && !other.Forced || other.Role == Standby && other.Epoch > me.Epoch
+	return me.Role == Unconfirmed && (other.Epoch == 0 || other.Role == Unconfirmed && me.Forced == other.Forced || manual)
 }
 
 // Release begins a switchover. It is possible only if both sites agree that this one is the primary site.

@@ -152,7 +152,7 @@ func TestAPrimarySiteDoesNotYieldToAManualGrant(t *testing.T) {
 
 func TestAnUnconfirmedSiteDoesNotYieldToAManualGrant(t *testing.T) {
 	production := Site{Name: "a", Record: Record{Role: Unconfirmed, Epoch: 1}}
-	for _, role := range []Role{Primary, Unconfirmed} {
+	for _, role := range []Role{Primary, Unconfirmed, Standby} {
 		drill := Site{Name: "b", Record: Record{Role: role, Epoch: 2}}
 		if next := Next(production, drill, Pending); next != production.Record {
 			t.Errorf("beside a %s site, the production site becomes %+v", role, next)
