@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -98,12 +99,12 @@ var TicketInterrupts = guard.Rule{
 	Meaning: "A running resource would depend on a ticket that this cluster does not hold, so its loss policy would apply immediately.",
 	Remedy:  "Check the name of the ticket. If no other site holds it, run 'crm ticket grant NAME' before you add the constraint.",
 	Judge: func(c *guard.Case) {
+		databases := c.To.SiteDatabases()
 		for _, need := range newTicketNeeds(c) {
-			replicated := c.To.SiteDatabases() // SiteDemotes reports these
 			affected := func(p policy.Placement) bool {
 				name := state.BaseName(p.Resource)
-				return lookup.Active(p) && (!need.OnlyPromotion() || p.Role == policy.RolePromoted) &&
-					slices.Contains(need.Primitives, name) && !slices.Contains(replicated, name)
+				replicated := need.Ticket == c.To.SiteTicket() && slices.Contains(databases, name) // SiteDemotes reports these
+				return lookup.Active(p) && (!need.OnlyPromotion() || p.Role == policy.RolePromoted) && slices.Contains(need.Primitives, name) && !replicated
 			}
 			if k := c.To.Tickets[need.Ticket]; !k.Held() && slices.ContainsFunc(c.Running, affected) {
 				c.Report(need.Resource, "", "%s is running, but would need ticket %s, which is %s: see 'crm ticket grant'", need.Resource, need.Ticket, k.Condition())
@@ -112,12 +113,28 @@ var TicketInterrupts = guard.Rule{
 	},
 }
 
-// newTicketNeeds lists the dependencies on tickets that a change adds.
-func newTicketNeeds(c *guard.Case) []state.TicketNeed {
-	known := state.TicketNeeds(c.From.InForce())
-	return slices.DeleteFunc(state.TicketNeeds(c.To.InForce()), func(need state.TicketNeed) bool {
-		return slices.ContainsFunc(known, func(k state.TicketNeed) bool { return k.Ticket == need.Ticket && k.Resource == need.Resource })
-	})
+// newTicketNeeds lists the dependencies on tickets that a change adds or alters, each with only the affected primitives.
+func newTicketNeeds(c *guard.Case) (added []state.TicketNeed) {
+	type dependency struct {
+		ticket, primitive, lossPolicy string
+		onlyPromotion                 bool
+	}
+	of := func(n state.TicketNeed, primitive string) dependency {
+		return dependency{n.Ticket, primitive, n.LossPolicy, n.OnlyPromotion()}
+	}
+	known := map[dependency]bool{}
+	for _, need := range state.TicketNeeds(c.From.InForce()) {
+		for _, name := range need.Primitives {
+			known[of(need, name)] = true
+		}
+	}
+	for _, need := range state.TicketNeeds(c.To.InForce()) {
+		need.Primitives = lists.Filter(need.Primitives, func(name string) bool { return !known[of(need, name)] })
+		if len(need.Primitives) > 0 {
+			added = append(added, need)
+		}
+	}
+	return added
 }
 
 // TicketMissing finds the tickets that a new configuration depends on and the cluster does not hold.

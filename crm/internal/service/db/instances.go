@@ -115,6 +115,11 @@ func (d describer) keptOut(n policy.NodeView, p policy.Placement) string {
 	case d.banned(n.Name):
 		return d.c.ID + " is banned from being promoted on " + n.Name
 	}
+	for _, need := range state.TicketNeeds(d.Config) {
+		if k := d.State.Tickets[need.Ticket]; !k.Usable() && slices.Contains(need.Primitives, d.c.ID) {
+			return "ticket " + need.Ticket + " is " + k.Condition()
+		}
+	}
 	return ""
 }
 

@@ -12,6 +12,7 @@ import (
 // n1 is promoted, and n2 is not. Both have a promotion score, and the record would let n2 take over.
 func TestWhoCanTakeOver(t *testing.T) {
 	ban := policy.Constraint{Location: &policy.Location{Resource: "db-clone", Node: "n2", Score: "-INFINITY"}}
+	ticket := policy.Constraint{Ticket: &policy.Ticket{Ticket: "main", Resource: "db-clone", ResourceRole: "Promoted"}}
 	for _, x := range []struct {
 		what, class, agent string
 		change             func(*Scene)
@@ -20,6 +21,7 @@ func TestWhoCanTakeOver(t *testing.T) {
 		{"the primary's node is lost", "holdfast", "postgres", func(s *Scene) { s.Nodes[0].Unclean = true }, "primary unknown; synchronous replica detached, can take over"},
 		{"no quorum", "holdfast", "postgres", func(s *Scene) { s.Quorum = false }, "primary unknown; synchronous replica unknown, nothing is promoted without quorum"},
 		{"a ban", "holdfast", "postgres", func(s *Scene) { s.Config.Constraints = []policy.Constraint{ban} }, "primary running; synchronous replica streaming, db is banned from being promoted on n2"},
+		{"a missing ticket", "holdfast", "postgres", func(s *Scene) { s.Config.Constraints = []policy.Constraint{ticket} }, "primary running; synchronous replica streaming, ticket main is not granted"},
 		{"a failure", "holdfast", "postgres", func(s *Scene) { s.Placed[1].Failed = true }, "primary running; synchronous replica failed, the replica on n2 has failed"},
 		{"a server that the record does not name", "holdfast", "mariadb", func(*Scene) {}, "primary running; replica streaming, the replica on n2 may be missing commits from n1"},
 		{"Redis", "ocf", "redis", func(*Scene) {}, "primary running; replica running, data unknown, can take over"},
@@ -28,7 +30,7 @@ func TestWhoCanTakeOver(t *testing.T) {
 		{"Galera", "ocf", "galera", func(*Scene) {}, "primary running; not ready"},
 		{"a clone with room for one", "ocf", "galera", func(s *Scene) { s.Placed = s.Placed[:1] }, "primary running"},
 	} {
-		c := policy.Resource{ID: "db", Class: x.class, Type: x.agent}
+		c := policy.Resource{ID: "db", Kind: policy.Primitive, Class: x.class, Type: x.agent}
 		said := map[string]string{"master-db": "800", "db-serves": "yes"}
 		s := Scene{
 			State: &state.State{
