@@ -56,7 +56,8 @@ install -o hacluster -g haclient -m 600 /root/cib.xml /var/lib/pacemaker/cib/cib
 systemctl -q enable corosync pacemaker
 systemctl start corosync`
 
-// start brings Pacemaker up. The web group may run only where the until-reboot attribute uplink is set.
+// start brings Pacemaker up. The web group may run only where the until-reboot attribute uplink is set,
+// and needs a ticket.
 func (b *bed) start(ctx context.Context) error {
 	fmt.Println("starting Pacemaker")
 	all := b.lab.Hosts()
@@ -73,7 +74,7 @@ func (b *bed) start(ctx context.Context) error {
 	if err := b.await(ctx, "n1", "crm_mon -1 | grep -qF 'Online: [ "+strings.Join(all, " ")+" ]'"); err != nil {
 		return err
 	}
-	if _, err := b.sh(ctx, "n1", "for n in n2 "+strings.Join(all, " ")+"; do crm_attribute -N $n -l reboot -n uplink -v 1; done"); err != nil {
+	if _, err := b.sh(ctx, "n1", "for n in n2 "+strings.Join(all, " ")+"; do crm_attribute -N $n -l reboot -n uplink -v 1; done; crm_ticket -t site --grant --force"); err != nil {
 		return err
 	}
 	return b.await(ctx, "n1", `crm_resource --wait && crm_mon -1 >/tmp/mon && grep -q 'nginx.*Started n2' /tmp/mon &&

@@ -66,6 +66,7 @@
       <rsc_location id="web-on-n2" rsc="web" node="n2" score="50"/>
       <rsc_location id="cache-on-n1" rsc="cache-clone" role="Promoted" node="n1" score="50"/>
       <rsc_location id="state-on-n2" rsc="state-clone" role="Promoted" node="n2" score="50"/>
+      <rsc_ticket id="web-needs-site" rsc="web" ticket="site" loss-policy="stop"/>
     </constraints>
     <rsc_defaults>
       <meta_attributes id="defaults"><nvpair id="defaults-1" name="resource-stickiness" value="10"/></meta_attributes>

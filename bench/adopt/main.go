@@ -25,12 +25,12 @@ var packages = []diskcopy.Package{
 }
 
 var stories = map[string]func(context.Context, *bed) error{
-	"plain": plain, "interrupted": interrupted, "undone": undone, "protected": protected, "pair": pair,
+	"plain": plain, "interrupted": interrupted, "undone": undone, "canceled": canceled, "protected": protected, "pair": pair,
 }
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to test")
-	chosen := flag.String("stories", "plain,interrupted,undone,protected", "scenarios to run in sequence on the same hosts; or pair, for two nodes")
+	chosen := flag.String("stories", "plain,canceled,interrupted,undone,protected", "scenarios to run in sequence on the same hosts; or pair, for two nodes")
 	place := flag.String("keep", "", "directory that caches the installed packages between runs (default: in memory)")
 	flag.Parse()
 
@@ -45,7 +45,7 @@ func main() {
 func run(ctx context.Context, crm, place string, chosen []string) error {
 	for _, name := range chosen {
 		if stories[name] == nil {
-			return fmt.Errorf("unknown scenario %q: use plain, interrupted, undone, protected or pair", name)
+			return fmt.Errorf("unknown scenario %q: use plain, canceled, interrupted, undone, protected or pair", name)
 		}
 	}
 	if err := diskcopy.Prepare(ctx, place, crm, packages); err != nil {

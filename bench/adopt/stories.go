@@ -134,6 +134,18 @@ func undone(ctx context.Context, b *bed) error {
 	)
 }
 
+// canceled gives up after the last node has stopped Pacemaker. A directory in place of the configuration file fails the commit.
+func canceled(ctx context.Context, b *bed) error {
+	return b.play(ctx,
+		line{"n1", "crm cluster adopt -y"},
+		line{"n2", "echo TOKEN | crm cluster adopt -"},
+		line{"n3", "f=/var/lib/holdfast/adopt/cluster.hcl; rm -f $f; mkdir -p $f; echo TOKEN | crm cluster adopt - && exit 1; rmdir $f; test $(systemctl is-active pacemaker) = inactive"},
+		line{"n3", "crm cluster adopt --back -y"},
+		line{"n2", "crm cluster adopt --back"},
+		line{"n1", "crm cluster adopt --back; " + pacemakerManages},
+	)
+}
+
 // protected shows that Holdfast can stop, move and recover what Pacemaker has started. It disturbs the
 // services, and so comes last.
 func protected(ctx context.Context, b *bed) error {

@@ -81,7 +81,7 @@ func (a *Adoption) prepare(ctx context.Context, out *Result) (*record, error) {
 	if old, err = a.Pacemaker.query(ctx); err != nil {
 		return nil, err
 	}
-	rec := &record{Node: node, CIB: string(old.text), Attributes: old.attributes(node)}
+	rec := &record{Node: node, CIB: string(old.text), Attributes: old.attributes(node), Tickets: old.tickets()}
 	return rec, a.save(rec)
 }
 

@@ -46,15 +46,24 @@ func (a *Adoption) copyTickets(ctx context.Context, tickets []policy.TicketState
 	return nil
 }
 
+// tickets returns Pacemaker's tickets, which it needs again if the adoption is canceled.
+func (s *snapshot) tickets() map[string]state.Ticket {
+	tickets := map[string]state.Ticket{}
+	for _, t := range s.Status.Tickets {
+		tickets[t.ID] = state.Ticket{Granted: t.Granted, Standby: t.Standby}
+	}
+	return tickets
+}
+
 // setTickets gives a running Pacemaker the tickets. Its CIB on disk has no status, and so cannot carry them.
 func (p *Pacemaker) setTickets(ctx context.Context, tickets map[string]state.Ticket) error {
 	for _, name := range mapkeys.Sorted(tickets) {
-		t, flags := tickets[name], []string{"--activate", "--revoke"}
+		t, flags := tickets[name], []string{"--revoke", "--activate"}
 		if t.Standby {
-			flags[0] = "--standby"
+			flags[1] = "--standby"
 		}
 		if t.Granted && !t.Unconfirmed {
-			flags[1] = "--grant"
+			flags[0] = "--grant"
 		}
 		for _, flag := range flags {
 			if err := p.do(ctx, "crm_ticket", "--ticket="+name, flag, "--force"); err != nil {
