@@ -81,10 +81,13 @@ func (id *identity) forgetRevisions() {
 // pinInterval is how often pinned addresses are compared with the roster.
 const pinInterval = 500 * time.Millisecond
 
-// settlePins writes this member's pinned addresses to the log. It drops a pin when the roster agrees with it, or when
-// the member's addresses are set later. Only an up-to-date roster counts, because an old one may agree by chance.
+// settlePins writes this member's pinned addresses to the log. It drops a pin when the roster agrees with it.
+// Only an up-to-date roster counts, because an old one may agree by chance.
+//
+// A change that the local log lacked may be earlier or later than the pin, so it replaces only a pin that does not work.
 func (m *Member) settlePins(pinned map[string][]string, after uint64) {
-	ctx := context.Background() // all calls return when the member stops
+	ctx := context.Background()  // all calls return when the member stops
+	failures := map[string]int{} // consecutive
 	for caughtUp := false; len(pinned) > 0; {
 		select {
 		case <-m.done:
@@ -99,8 +102,11 @@ func (m *Member) settlePins(pinned map[string][]string, after uint64) {
 			return
 		}
 		for name, addresses := range pinned {
+			if failures[name]++; !misaddressed(m.View().Named(name)) {
+				failures[name] = 0
+			}
 			switch p := roster.Named(name); {
-			case p == nil, slices.Equal(p.Addresses, addresses), p.ID != m.View().Self && p.Revision > after:
+			case p == nil, slices.Equal(p.Addresses, addresses), p.ID != m.View().Self && p.Revision > after && failures[name] > 1:
 				delete(pinned, name)
 				err = m.inspect(ctx, func(n *core.Node) { n.Unpin(name) })
 			case p.ID == m.View().Self:
@@ -111,4 +117,9 @@ func (m *Member) settlePins(pinned map[string][]string, after uint64) {
 			}
 		}
 	}
+}
+
+// misaddressed reports whether a peer has shown signs of life, but no link to it works in both directions.
+func misaddressed(p core.MemberView) bool {
+	return (p.State == core.Up || !p.LastHeard.IsZero()) && !slices.ContainsFunc(p.Links, func(l core.LinkView) bool { return l.Up })
 }

@@ -200,7 +200,7 @@ type Options struct {
 	NoLints       bool                // leave out advice that no single line caused
 
 	// ToRun says that a cluster of this version is to act on the configuration: what it
-	// can not carry out, such as a bundle, is refused. Otherwise that draws a
+	// cannot run, such as a bundle, is refused. Otherwise that draws a
 	// warning, as does what the cluster has in force already, if there is one.
 	ToRun   bool
 	InForce *policy.Config

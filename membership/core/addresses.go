@@ -88,7 +88,7 @@ type AddressBook struct {
 	Pinned map[string][]string `json:",omitempty"`
 }
 
-// Locate returns p with the addresses that are in force.
+// Locate returns p with its effective addresses.
 func (b AddressBook) Locate(p Peer) Peer {
 	if pinned, ok := b.Pinned[p.Name]; ok {
 		return p.at(Addressing{Addresses: pinned})
@@ -129,7 +129,7 @@ func (n *Node) AddressBook() AddressBook {
 	return b
 }
 
-// Unpin puts the roster's addresses of a member back in force.
+// Unpin reverts to the roster's addresses of a member.
 func (n *Node) Unpin(name string) {
 	delete(n.book.Pinned, name)
 	n.peersChanged()

@@ -13,7 +13,7 @@ const (
 	MemberLimit = 256     // every voter exchanges heartbeats with every member
 	MaxMembers  = 128     // replaces MemberLimit while the log format is below 10
 	MaxData     = 8 << 20 // bytes in one proposal; keeps one entry far below the transport's frame limit
-	maxPending  = 4096    // proposals that one member may have under way
+	maxPending  = 4096    // proposals that one member may have pending
 )
 
 // scaleFormat is the first log format that allows MemberLimit members, and runs in the rows of heartbeats.

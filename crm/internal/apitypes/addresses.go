@@ -2,6 +2,7 @@ package apitypes
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -57,7 +58,25 @@ func (r AddressRequest) Resolve(current map[string][]string) (map[string][]strin
 		}
 		out[node] = next
 	}
-	return out, nil
+	return out, checkFamilies(current, out)
+}
+
+// checkFamilies refuses addresses with which two members cannot communicate. Links are paired by their numbers.
+func checkFamilies(current, wanted map[string][]string) error {
+	all := maps.Clone(current)
+	maps.Copy(all, wanted)
+	for _, node := range mapkeys.Sorted(wanted) {
+		for _, other := range mapkeys.Sorted(all) {
+			shared := false
+			for link := range min(len(all[node]), len(all[other])) {
+				shared = shared || strings.HasPrefix(all[node][link], "[") == strings.HasPrefix(all[other][link], "[")
+			}
+			if !shared && len(all[other]) > 0 {
+				return Errorf(BadRequest, "%s and %s would have no link on which both use IPv4 or both use IPv6: change both in one command", node, other)
+			}
+		}
+	}
+	return nil
 }
 
 func withoutLink(current map[string][]string, link int) (map[string][]string, error) {

@@ -23,6 +23,8 @@ func TestResolveAddresses(t *testing.T) {
 		{AddressRequest{RemoveLink: new(-1)}, NoSuch},
 		{AddressRequest{RemoveLink: new(1), Nodes: of("a", "10.5.0.1")}, BadRequest},
 		{AddressRequest{Nodes: of("c", "10.5.0.3")}, NoSuch},
+		{AddressRequest{Nodes: of("a", "fd00::1")}, BadRequest},
+		{AddressRequest{Nodes: of("b", "fd00::2", "10.0.0.2")}, BadRequest},
 		{AddressRequest{Nodes: of("a")}, BadRequest},
 		{AddressRequest{Nodes: of("a", "example.org")}, BadRequest},
 		{AddressRequest{Nodes: of("a", "0.0.0.0")}, BadRequest},

@@ -70,7 +70,7 @@ func (r *Request) SetAddresses(req apitypes.AddressRequest) (*apitypes.Change, e
 	return answer, err
 }
 
-// addressError explains why new addresses were not put in force.
+// addressError explains why new addresses were not applied.
 func addressError(err error) error {
 	switch p, ok := errors.AsType[*readdress.Problem](err); {
 	case ok && p.Foreign:

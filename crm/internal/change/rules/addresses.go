@@ -147,10 +147,15 @@ var LinkIncomplete = guard.Rule{
 	},
 }
 
+// documentsWith names the documents that contain an address. An IPv6 address has many spellings.
 func documentsWith(documents []state.Document, ip netip.Addr) (names []string) {
-	word := regexp.MustCompile(`(?i)\b` + regexp.QuoteMeta(ip.String()) + `\b`)
+	pattern := `\d+(\.\d+){3}`
+	if ip.Is6() {
+		pattern = `[[:xdigit:]]*(:[[:xdigit:]]*){2,}`
+	}
+	word := regexp.MustCompile(pattern)
 	for _, d := range documents {
-		if word.MatchString(d.Text) {
+		if slices.Contains(lists.Map(word.FindAllString(d.Text, -1), static.IP), ip.WithZone("")) {
 			names = append(names, d.Name)
 		}
 	}

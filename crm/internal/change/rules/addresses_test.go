@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -40,6 +41,15 @@ func TestAChangeOfAddressesReportsMembersThatAreLeftOut(t *testing.T) {
 		}
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s with %v, %v down: %q", c.rule.Code, c.wanted, c.down, got)
+		}
+	}
+}
+
+func TestAFormerAddressIsFoundInAnySpelling(t *testing.T) {
+	documents := []state.Document{{Name: "a.hcl", Text: `hosts = "10.0.0.11:80 [2001:0DB8::0011]:80 fd00::1:5/64"`}}
+	for ip, want := range map[string]int{"10.0.0.11": 1, "10.0.0.1": 0, "2001:db8::11": 1, "fd00::1:5": 1, "fd00::1": 0} {
+		if got := documentsWith(documents, netip.MustParseAddr(ip)); len(got) != want {
+			t.Errorf("%s is in %v", ip, got)
 		}
 	}
 }

@@ -39,8 +39,8 @@ func (s Service) Plan(ctx context.Context, base, wanted map[string][]string, abs
 	})
 }
 
-// Switch tests the new addresses and puts them in force. After an error other than [core.ErrOutcomeUnknown],
-// this change has not put them in force and never will.
+// Switch tests the new addresses and activates them. After an error other than [core.ErrOutcomeUnknown],
+// this change has not activated them and never will.
 func (c *Change) Switch(ctx context.Context) error {
 	err := c.write(ctx, func(old, next []string) core.Addressing { return core.Addressing{Addresses: old, Spare: next} })
 	if err != nil {

@@ -274,3 +274,27 @@ func TestAMistypedPinYieldsToALaterChange(t *testing.T) {
 	at["n3"] = next["n3"]
 	await(t, nodes, at)
 }
+
+func TestAPinSurvivesAnEarlierChangeThatTheMemberMissed(t *testing.T) {
+	nodes, old := form(t, 3)
+	nodes[2].stop()
+	testenv.Await(t, "the loss of n3", func() bool { return nodes[0].Member.View().Named("n3").State != core.Up })
+	nodes[0].change(old, addresses{"n2": free(t)}, "n3")
+	next := addresses{"n1": free(t), "n2": free(t), "n3": free(t)}
+	for _, n := range nodes {
+		n.stop()
+		must(t, membership.Renumber(n.dir, func(addresses) (addresses, error) { return next, nil }))
+	}
+	logged := func(name string) func() bool {
+		return func() bool {
+			roster, err := nodes[2].Member.Roster(t.Context())
+			return err == nil && slices.Equal(roster.Named(name).Addresses, next[name])
+		}
+	}
+	nodes[0].start()
+	nodes[2].start()
+	testenv.Await(t, "the new address of n3", logged("n3"))
+	nodes[0].stop()
+	nodes[1].start()
+	testenv.Await(t, "the new address of n2, which needs the vote of n3", logged("n2"))
+}
