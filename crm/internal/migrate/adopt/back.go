@@ -235,10 +235,8 @@ func (a *Adoption) finishBack(ctx context.Context, rec *record, out *Result) err
 	if err != nil {
 		return err
 	}
-	if rec.CIB == "" { // a canceled adoption: a ticket that Pacemaker still has may have been revoked since
-		for _, t := range now.Status.Tickets {
-			delete(rec.Tickets, t.ID)
-		}
+	if !rec.Back || rec.CIB == "" { // a canceled adoption
+		restrictTickets(rec.Tickets, now.Status.Tickets)
 	}
 	if err := a.Pacemaker.setTickets(ctx, rec.Tickets); err != nil {
 		return err

@@ -55,6 +55,16 @@ func (s *snapshot) tickets() map[string]state.Ticket {
 	return tickets
 }
 
+// restrictTickets adds Pacemaker's revocations and standbys to saved tickets. The nodes saved theirs at different times,
+// so a ticket stays usable only if all agree.
+func restrictTickets(saved map[string]state.Ticket, live []policy.TicketState) {
+	for _, t := range live {
+		if k, ok := saved[t.ID]; ok {
+			saved[t.ID] = state.Ticket{Granted: k.Granted && t.Granted, Standby: k.Standby || t.Standby}
+		}
+	}
+}
+
 // setTickets gives a running Pacemaker the tickets. Its CIB on disk has no status, and so cannot carry them.
 func (p *Pacemaker) setTickets(ctx context.Context, tickets map[string]state.Ticket) error {
 	for _, name := range mapkeys.Sorted(tickets) {
