@@ -16,6 +16,9 @@ func (t *transition) noteAnswer(op *Operation, rec policy.OpRecord) {
 	if !op.Remember || op.Class != "stonith" || !asked || failed(rec) || rec.Status != policy.OpDone || t.s.Answered[name] {
 		return
 	}
+	if t.c.Log >= 10 && op.Index < t.s.Changed["config"] && !usesDevice(op.Type, op.Action.Params, fenceDevices(t.s.Config.Policy)[name]) {
+		return // the device was changed during the operation
+	}
 	t.answered(name)
 }
 
@@ -56,8 +59,13 @@ func (h *ResourceHistory) startedAs(name string, configured map[string]string) b
 	if last, _ := h.LastRecord(name); h.Last == nil || last.Operation != policy.TaskStart || anyFailed(h) {
 		return false
 	}
-	given := map[string]string{"agent": h.Type}
-	for param, value := range h.Last.Params {
+	return usesDevice(h.Type, h.Last.Params, configured)
+}
+
+// usesDevice reports whether an operation's agent and parameters are those of a configured device.
+func usesDevice(agent string, params, configured map[string]string) bool {
+	given := map[string]string{"agent": agent}
+	for param, value := range params {
 		given["param "+param] = value
 	}
 	return maps.Equal(given, configured)

@@ -11,12 +11,33 @@ func startedByTheRelease(t *testing.T, configured string) *history {
 	h := begin(t)
 	h.join("n1", 1, 1)
 	h.join("n2", 1, 1)
-	device := policy.Resource{ID: "st", Kind: policy.Primitive, Class: "stonith", Type: "ipmi", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "ip", Value: configured}}}}}
-	h.must(Command{SetConfig: &SetConfig{Policy: &policy.Config{Resources: []policy.Resource{device}}}})
+	h.configureDevice(configured)
+	h.result(h.begin(deviceStart()), "n2", "st", 0)
+	return h
+}
+
+func (h *history) configureDevice(ip string) {
+	device := policy.Resource{ID: "st", Kind: policy.Primitive, Class: "stonith", Type: "ipmi", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "ip", Value: ip}}}}}
+	h.must(Command{SetConfig: &SetConfig{Base: h.s.Config.Version, Policy: &policy.Config{Resources: []policy.Resource{device}}}})
+}
+
+func deviceStart() Operation {
 	start := order("start", "n2", "st", policy.TaskStart, 0)
 	start.Class, start.Provider, start.Type, start.Action.Params = "stonith", "", "ipmi", map[string]string{"ip": "192.0.2.1"}
-	h.result(h.begin(start), "n2", "st", 0)
-	return h
+	return start
+}
+
+func TestAStartProvesNothingAboutParametersThatWereSetMeanwhile(t *testing.T) {
+	for ip, want := range map[string]bool{"192.0.2.1": true, "192.0.2.2": false} {
+		h, start := startedByTheRelease(t, "192.0.2.1"), deviceStart()
+		start.Remember = true
+		op := h.begin(start)
+		h.configureDevice(ip)
+		h.must(Command{Log: 10, Result: &Result{Op: op, Node: "n2", Incarnation: 1, Resource: "st"}})
+		if got := h.s.Answered["st"]; got != want {
+			t.Errorf("with ip=%s, answered is %t", ip, got)
+		}
+	}
 }
 
 func TestAnswersOfTheReleaseAreRecalled(t *testing.T) {
