@@ -232,16 +232,19 @@ func (m *Member) RemoveMember(ctx context.Context, name string) error {
 	}
 	views, cancel := m.Watch()
 	defer cancel()
-	if _, err := m.command(ctx, removal); err != nil {
-		return err
+	_, unknown := m.command(ctx, removal)
+	if unknown != nil && (ctx.Err() != nil || !errors.Is(unknown, core.ErrOutcomeUnknown)) {
+		return unknown
 	}
-	for {
+	for { // the roster shows the outcome even if the removal arrived in a snapshot
 		roster, err := m.Roster(ctx)
-		if err != nil {
-			return err
-		}
-		if roster.Named(name) == nil {
+		switch {
+		case err != nil:
+			return errors.Join(unknown, err)
+		case roster.Named(name) == nil:
 			return nil
+		case unknown != nil && roster.Named(name).Role != core.Leaving:
+			return unknown
 		}
 		select {
 		case <-views:
