@@ -42,6 +42,9 @@ func (c *conn) Close() { _ = c.server.Close() }
 
 // do runs the words of a command, followed by args. The first word of an error reply is its code.
 func (c *conn) do(ctx context.Context, command string, args ...any) (any, error) {
+	if err := c.server.Err(); err != nil { // a canceled command closes the connection, but may still be using its buffers
+		return nil, err
+	}
 	words := strings.Fields(command)
 	reply, err := redigo.DoContext(c.server, ctx, words[0], redigo.Args{}.AddFlat(words[1:]).Add(args...)...)
 	if refusal, ok := errors.AsType[redigo.Error](err); ok {
