@@ -22,8 +22,22 @@ type lateNode struct {
 	attempts int
 }
 
-// staleLimit delays the first query, so that a cached status does not date from before the node's last boot.
-const staleLimit = 10 * time.Second
+// staleLimit is the greatest age of a power status that a device may report.
+const staleLimit = time.Minute
+
+// firstQuery is how long to wait, until an "off" cannot date from before the boot that ran the node's resources.
+// The result of an operation shows that the boot had begun by then.
+func (n *lateNode) firstQuery() time.Duration {
+	wait := staleLimit
+	for _, h := range n.node.History {
+		for _, r := range h.Records {
+			if r.LastChange > 0 {
+				wait = min(wait, time.Unix(r.LastChange+1, 0).Add(staleLimit).Sub(n.begun))
+			}
+		}
+	}
+	return max(wait, longestPause)
+}
 
 // followColdStart starts one job for each node that the cluster waits for.
 func (l *Loop) followColdStart() {
@@ -44,7 +58,7 @@ func (l *Loop) followColdStart() {
 			delete(l.accepted, key)
 			l.cancel(&n.job)
 		})
-		l.sleep(staleLimit, n.attempt)
+		l.sleep(n.firstQuery(), n.attempt)
 	}
 }
 
