@@ -144,6 +144,7 @@ func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request
 	case fenceloop.StopResource:
 		done.Err = f.stopResource(ctx, r)
 	case fenceloop.StopAll:
+		f.exec.Find(ctx, r.Probes)
 		f.stopFencedBoot(ctx)
 	default:
 		done.Err = fmt.Errorf("unknown request %T", r)

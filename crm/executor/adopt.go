@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -68,6 +69,25 @@ func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() 
 		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: ctx.Err().Error()}
 	case <-e.ctx.Done():
 		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: "the executor stopped"}
+	}
+}
+
+// Find probes the resources of which this boot has no record, so that [Executor.EndAll] also stops those that run.
+func (e *Executor) Find(ctx context.Context, probes []policy.Action) {
+	for i, a := range probes {
+		a.HistoryID = cmp.Or(a.HistoryID, a.Resource)
+		op := &state.Operation{ID: fmt.Sprintf("%08d", i), Action: a, Node: e.cfg.Node, Class: a.Class, Provider: a.Provider, Type: a.Type}
+		e.mu.Lock()
+		known := e.runs[a.HistoryID].Order != nil
+		e.mu.Unlock()
+		if known {
+			continue
+		}
+		if res := e.run(ctx, op); res.Status == agents.Done && runs(int64(res.Code)) {
+			e.mu.Lock()
+			e.inherited = append(e.inherited, op)
+			e.mu.Unlock()
+		}
 	}
 }
 

@@ -131,6 +131,20 @@ func TestASlowStopWithoutQuorumDelaysOnlyRelatedStarts(t *testing.T) {
 	})
 }
 
+// The run directory was emptied too, so only a probe finds the address. A resource that does not run is not stopped.
+func TestADaemonWithoutRecordsStopsWhatItFinds(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		n := unsyncedNode(t, 2, fake.New(), state.New(), dir)
+		n.agent.Set("address", fake.Started)
+		n.exec.Find(t.Context(), []policy.Action{{Resource: "disk", Task: policy.TaskMonitor}, {Resource: "address", Task: policy.TaskMonitor}})
+		n.exec.EndAll(t.Context())
+		if got := n.agent.History(); strings.Count(got, "stop ") != 1 || n.agent.State("address") == fake.Started {
+			t.Errorf("agent ran:\n%s", got)
+		}
+	})
+}
+
 // A boot that was fenced cannot join, and the log has forgotten its resources.
 func TestADaemonThatNeverJoinedStopsItsPredecessorsResources(t *testing.T) {
 	dir := t.TempDir()

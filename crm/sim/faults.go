@@ -410,7 +410,7 @@ func (w *world) heal() {
 	w.after(35*time.Second, w.mendDeviceByHand)
 }
 
-// mendDeviceByHand configures the fence device anew if it has lied about every node, or during a rollout. Nothing
+// mendDeviceByHand configures the fence device again if it has lied about every node, or during a rollout. Nothing
 // starts or restarts on such a node, and the status asks for the repair.
 func (w *world) mendDeviceByHand() {
 	s := w.truth.state

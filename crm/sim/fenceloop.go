@@ -107,7 +107,7 @@ func (d *daemon) startFenceRequest(id fenceloop.ID, request fenceloop.Request) {
 	case fenceloop.StopResource:
 		d.stopWhile(r.Action, func() bool { return fenceloop.StillIsolated(d.state, d.view, r.Index) }, done)
 	case fenceloop.StopAll:
-		d.stopInOrder(d.allStops(), done)
+		d.find(r.Probes, func() { d.stopInOrder(d.allStops(), done) })
 	default:
 		done(fmt.Errorf("unknown request %T", r))
 	}

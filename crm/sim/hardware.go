@@ -61,7 +61,7 @@ func takesLong(rsc string, action agents.Action) func(*world, Fault, *host, *hos
 func emptyRunDirectory(_ *world, f Fault, h, _ *host) {
 	if h.daemon != nil {
 		h.restartDaemon(f.For)
-		h.marked, h.runs, h.forgot = false, executor.Runs{}, h.boot
+		h.marked, h.runs = false, executor.Runs{}
 	}
 }
 

@@ -39,7 +39,6 @@ type host struct {
 	identity   boot.Identity // of the running system
 	recorded   boot.Identity // on the disk
 	marked     bool          // the run directory has the mark of the recorded boot
-	forgot     uint64        // the last boot in which the run directory was emptied
 	stalled    time.Duration // it alone has had no streams; see watchStalls
 	duplicated time.Duration // it has kept a second copy; see watchDuplicates
 	starts     uint64        // of the daemon, in all boots

@@ -67,6 +67,20 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 	})
 }
 
+// find runs the probes of a fenced boot, and notes the resources that run.
+func (d *daemon) find(probes []policy.Action, then func()) {
+	if len(probes) == 0 || d.h.w.opts.mutant.probesNothing {
+		then()
+		return
+	}
+	op := &state.Operation{Action: probes[0]}
+	op.Action.HistoryID = decide.HistoryName(op.Action)
+	d.runAgent(op.Action, func(res agents.Result) {
+		d.h.runs.After(op, res)
+		d.find(probes[1:], then)
+	})
+}
+
 // allStops are the stops of all monitored resources, in the reverse order of their starts.
 func (d *daemon) allStops() []policy.Action {
 	var started []*state.Operation

@@ -46,6 +46,8 @@ type mutant struct {
 	ignoresOthers bool
 	// ignoresUnfit reports a missing secret with a code that placement does not read.
 	ignoresUnfit bool
+	// probesNothing lets a fenced boot stop only the resources that are in its records.
+	probesNothing bool
 	// runsStaleOrders starts what was ordered before the log knew what the node has ended alone.
 	runsStaleOrders bool
 	// runsBeforeJoin starts the attempts of jobs while the log is replayed.

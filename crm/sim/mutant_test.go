@@ -132,6 +132,18 @@ func TestShrink(t *testing.T) {
 	}
 }
 
+// A node is fenced by its disks while its daemon is down, and has no record of its resources afterwards.
+func TestAFencedBootWithoutRecordsStopsItsResources(t *testing.T) {
+	o := Options{Seed: 1, Nodes: 3, Disks: true, Duration: 25 * time.Second, mutant: mutant{probesNothing: true}, Faults: []Fault{
+		{At: time.Second, For: 6 * time.Second, Kind: "cut", Node: 2, With: 1},
+		{At: time.Second, For: 7 * time.Second, Kind: "run-emptied", Node: 2, With: 1},
+	}}
+	o.Seed, o.mutant = noticed(t, o).Seed, mutant{}
+	if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+		t.Fatal(err, r.Violation)
+	}
+}
+
 // TestOrdersFromBeforeKnowNothing: a node that had no majority is unmounting a disk when
 // there is one again, and the leader orders to start what stands on it.
 func TestOrdersFromBeforeKnowNothing(t *testing.T) {

@@ -26,7 +26,7 @@ type power struct {
 	flaky     time.Time       // until then it refuses half of the requests
 	noPowerOn time.Time       // until then it refuses "on"
 	blind     time.Time       // until then it reports every plug as off, and does not act
-	bars      *host           // this host can not unfence
+	bars      *host           // this host cannot unfence
 	swaps     [2]*host        // the plugs of these two are swapped
 }
 
@@ -220,7 +220,7 @@ func (w *world) host(name string) *host {
 	return nil
 }
 
-// mistyped says whether the device has parameters by which it can not work.
+// mistyped says whether the device has parameters by which it cannot work.
 func (w *world) mistyped() bool {
 	for _, d := range fencejob.Devices(w.truth.state.Config.Policy) {
 		if d.Params["refuse"] != "" {

@@ -96,7 +96,7 @@ func (w *world) watchDuplicates() {
 // canStop reports whether a daemon is idle, and is able and allowed to stop its resources.
 func (h *host) canStop() bool {
 	d := h.daemon
-	if d == nil || h.frozen.After(h.w.now) || len(h.open)+len(h.unstopped) > 0 || h.forgot == h.boot {
+	if d == nil || h.frozen.After(h.w.now) || len(h.open)+len(h.unstopped) > 0 {
 		return false
 	}
 	return !d.state.InMaintenance() && !d.state.Settings.Nodes[h.name].Maintenance && len(d.state.Unwatched) == 0

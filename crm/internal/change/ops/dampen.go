@@ -133,7 +133,7 @@ func (s *Service) bootOf(node string) uint64 {
 	return 0
 }
 
-// latestAttribute is the pending value of an attribute, or else the one in force.
+// latestAttribute is the pending value of an attribute, or else the current one.
 func (s *Service) latestAttribute(a apitypes.Attribute) *string {
 	s.delayed.mu.Lock()
 	defer s.delayed.mu.Unlock()
@@ -251,7 +251,7 @@ func (s *Service) writeDue(ctx context.Context, key apitypes.Attribute, w *delay
 // writeAttribute writes a value unless the log has it already.
 //
 // Invariant: this node's own value is proposed until the outcome is known. An abandoned proposal could still
-// be applied, after a later value had been found to be in force.
+// be applied, after a later value had been found to be current.
 func (s *Service) writeAttribute(ctx context.Context, a apitypes.Attribute, by string) error {
 	if err := s.catchUp(ctx); err != nil || sameValue(attribute(s.backend.State(), a), a.Value) {
 		return err

@@ -126,8 +126,9 @@ type StopResource struct {
 	Index  uint64
 }
 
-// StopAll stops every local resource, in the reverse order of their starts.
-type StopAll struct{}
+// StopAll stops every local resource, in the reverse order of their starts. The probes run first, for resources of
+// which this node has no record.
+type StopAll struct{ Probes []policy.Action }
 
 func (Sleep) request()          {}
 func (LearnDevices) request()   {}

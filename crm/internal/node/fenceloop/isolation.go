@@ -1,12 +1,16 @@
 package fenceloop
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // isolationPeriod is how often a node checks whether it has to stop resources by itself.
@@ -20,6 +24,7 @@ const joinGrace = 30 * time.Second
 type isolation struct {
 	timer    control.IsolationTimer
 	stopping bool                // the check is suspended meanwhile
+	probed   bool                // a fenced boot has looked for its resources
 	stops    *control.LocalStops // the current sequence of stops without a majority, or nil
 }
 
@@ -44,7 +49,11 @@ func (l *Loop) checkIsolation() {
 	case l.isolation.stopping:
 	case n != nil && n.Fenced && n.Phase == state.PhaseDown && n.Boot == v.Boot:
 		l.isolation.stopping = true
-		l.request(StopAll{}, func(Done) { l.isolation = isolation{} })
+		var stop StopAll
+		if !l.isolation.probed && n.Incarnation != v.Incarnation {
+			stop.Probes = l.probes()
+		}
+		l.request(stop, func(Done) { l.isolation = isolation{probed: true} })
 	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && n != nil && n.Boot == v.Boot && n.Phase != state.PhaseDown, s.Index, limit):
 		l.isolation.stopping = true
 		l.log(Warn, "no quorum: applying no-quorum-policy to the resources on this node", "for", limit)
@@ -53,6 +62,20 @@ func (l *Loop) checkIsolation() {
 		l.isolation.stops = stops
 		l.stopIsolated(stops)
 	}
+}
+
+// probes look for every resource on this node. A daemon that starts in a fenced boot needs them, because the log has
+// forgotten that boot, and the records in the run directory may have been deleted.
+func (l *Loop) probes() []policy.Action {
+	joined := *l.in.State
+	joined.Nodes = maps.Clone(joined.Nodes)
+	joined.Nodes[l.self] = &state.Node{Name: l.self, Phase: state.PhaseMember}
+	plan, err := policy.Decide(joined.Input(l.in.Now, l.self, true))
+	if err != nil {
+		l.log(Error, "cannot determine which resources may be running on this fenced node", "error", err)
+		return nil
+	}
+	return slices.DeleteFunc(plan.Actions, func(a policy.Action) bool { return a.Node != l.self || !decide.IsProbe(a) || a.Class == "stonith" })
 }
 
 // abandonStops gives up the sequence of stops once there was a majority again: stops in progress may have been
