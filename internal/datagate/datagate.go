@@ -49,11 +49,14 @@ type Kept struct {
 }
 
 func (k Kept) String() string {
+	if k.Time.IsZero() { // it does not expire
+		return fmt.Sprintf("%s: see %s", k.Content, k.Path)
+	}
 	return fmt.Sprintf("%s: %d bytes are kept in %s until %s; %s", k.Content, k.Bytes, k.Path, k.Time.Add(KeptFor).Format(time.DateOnly), k.Read)
 }
 
 // Decode reads the value of an attribute. The result is false if the attribute is unset or unreadable.
-func Decode[T Comparison | []Kept](value string) (report T, ok bool) {
+func Decode[T Comparison | []Kept | Choice](value string) (report T, ok bool) {
 	err := json.Unmarshal([]byte(value), &report)
 	return report, err == nil
 }

@@ -42,11 +42,10 @@ func (i Instance) TellData(ctx context.Context) {
 // NotFirst is why this node may not be promoted while there is no record, or "". If the cluster has
 // replicated this folder before, the record was deleted or the resource renamed, and the replicas go on.
 func (i Instance) NotFirst() string {
-	if i.First == i.Node {
+	if first := i.Chosen(i.First); first == i.Node {
 		return ""
-	}
-	if i.First != "" {
-		return "the first primary will be " + i.First
+	} else if first != "" {
+		return "the first primary will be " + first
 	}
 	if system := MemberOf(i.Data); system != "" && i.Cluster.Attribute("", i.Known(system)) != "" {
 		return ""
@@ -65,7 +64,7 @@ func (i Instance) NotFirst() string {
 	}
 	switch {
 	case len(filled) > 0:
-		return fmt.Sprintf("cannot choose the first primary, because there is also a database on %s: only one node may have data. If the data on %s is not needed, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
+		return fmt.Sprintf("cannot choose the first primary, because there is also a database on %s: only one node may have data. To use the data on %s, run 'crm db promote %[2]s --accept-loss --resource %s'", strings.Join(filled, ", "), i.Node, i.Name)
 	case len(unknown) > 0:
 		return fmt.Sprintf(`cannot choose the first primary until it is known whether there is a database on %s: wait, or set first = "NODE"`, strings.Join(unknown, ", "))
 	}

@@ -26,12 +26,16 @@ func (i Instance) Gate(ctx context.Context, c datagate.Comparison) error {
 }
 
 // report sets one of this node's attributes to a JSON value, or removes it for nil.
-func (i Instance) report(ctx context.Context, suffix string, value any) (err error) {
+func (i Instance) report(ctx context.Context, suffix string, value any) error {
+	return mentionJSON(ctx, i.Cluster, i.Node, i.Name+suffix, value)
+}
+
+func mentionJSON(ctx context.Context, c Cluster, node, name string, value any) (err error) {
 	var text []byte
 	if value != nil {
 		if text, err = json.Marshal(value); err != nil {
 			return err
 		}
 	}
-	return Mention(ctx, i.Cluster, i.Node, i.Name+suffix, string(text))
+	return Mention(ctx, c, node, name, string(text))
 }

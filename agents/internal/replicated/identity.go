@@ -18,5 +18,5 @@ func Identity(folder string) string {
 
 // IfRestored is the advice for a node that lacks the data which the record expects there. record names that attribute.
 func IfRestored(record string) string {
-	return `if you have restored a backup and accept losing all later commits, run /run/holdfast/bin/crm_attribute --name ` + record + ` --delete (manual: "Restoring a backup")`
+	return fmt.Sprintf("if you accept losing all later commits, run 'crm db promote NODE --accept-loss --resource %s'", resourceOf(record))
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Instance is one node's part of a replicated database.
@@ -27,12 +26,9 @@ type Instance struct {
 	Known   func(system string) string // names the cluster's attribute which says that a database has had a primary
 }
 
-// HowToCopy tells an operator how to replace this node's data by a copy. The ban stops the server
-// first. The old data is moved and not deleted, so the advice destroys nothing even when it is
-// followed too late. The folder itself stays, as it may be a mount point.
+// HowToCopy tells an operator how to replace this node's data with a copy of the primary's.
 func (i Instance) HowToCopy() string {
-	return fmt.Sprintf(`run on %[2]s: crm resource ban %[1]s %[2]s && find %[3]s/ -mindepth 1 -maxdepth 1 -exec mv -t "$(mktemp -d %[3]s.old.XXXX)" {} + && crm resource cleanup %[1]s && crm resource clear %[1]s --node %[2]s`,
-		i.Name, i.Node, program.Line([]string{i.Data}))
+	return fmt.Sprintf("run 'crm db rebuild %s --resource %s'", i.Node, i.Name)
 }
 
 // WayOut adds to a failure what to do if the data is damaged. live is the other node whose primary

@@ -25,12 +25,11 @@ func (i Instance) keptRoot() string { return filepath.Clean(i.Data) + ".discarde
 // about size bytes there. describe fills in Content and Read. After an error the data must not be overwritten.
 func (i Instance) Keep(ctx context.Context, size int64, fill func(dir string) error, describe func(*datagate.Kept)) error {
 	root, now := i.keptRoot(), time.Now().UTC()
-	var disk unix.Statfs_t
-	if err := errors.Join(os.MkdirAll(root, 0o700), unix.Statfs(root, &disk)); err != nil {
+	if err := os.MkdirAll(root, 0o700); err != nil {
 		return err
 	}
-	if free := int64(disk.Bavail) * int64(disk.Bsize); disk.Blocks > 0 && free < size+leastRoom {
-		return fmt.Errorf("keeping the discarded writes needs %d MB in %s, but only %d MB are free", (size+leastRoom)>>20, root, free>>20)
+	if err := needRoom("keeping the discarded writes", root, size); err != nil {
+		return err
 	}
 	dir, err := os.MkdirTemp(root, now.Format("20060102T150405Z-"))
 	if err != nil {
@@ -50,7 +49,22 @@ func (i Instance) Keep(ctx context.Context, size int64, fill func(dir string) er
 		return err
 	}
 	i.Log.Warn("discarded writes were set aside", "kept", kept.String())
-	return i.ReportKept(ctx, now)
+	if err := i.ReportKept(ctx, now); err != nil { // after an error the caller would keep the same writes again
+		i.Log.Info("cannot report the kept data to the cluster yet", "error", err)
+	}
+	return nil
+}
+
+// needRoom returns an error unless a directory has room for size more bytes.
+func needRoom(purpose, dir string, size int64) error {
+	var disk unix.Statfs_t
+	if err := unix.Statfs(dir, &disk); err != nil {
+		return err
+	}
+	if free := int64(disk.Bavail) * int64(disk.Bsize); disk.Blocks > 0 && free < size+leastRoom {
+		return fmt.Errorf("%s needs %d MB in %s, but only %d MB are free", purpose, (size+leastRoom)>>20, dir, free>>20)
+	}
+	return nil
 }
 
 // syncTree returns when all files and directories below a path are on the disk.
@@ -76,10 +90,13 @@ func (i Instance) ReportKept(ctx context.Context, now time.Time) (err error) {
 		var kept datagate.Kept
 		note, _ := os.ReadFile(filepath.Join(dir, keptNote))
 		switch {
-		case json.Unmarshal(note, &kept) != nil:
+		case !e.IsDir() || emptyFolder(dir):
+		case json.Unmarshal(note, &kept) != nil: // files that were moved exist only here
+			all = append(all, datagate.Kept{Path: dir, Content: "data that has not been set aside completely"})
 		case now.Sub(kept.Time) > datagate.KeptFor:
 			err = errors.Join(err, os.RemoveAll(dir))
 		default:
+			kept.Path = dir // the data directory may have been moved
 			all = append(all, kept)
 		}
 	}

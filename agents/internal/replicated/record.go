@@ -31,7 +31,13 @@ func Write(ctx context.Context, c Cluster, name string, r any) error {
 	if err := c.SetAttribute(ctx, "", name, string(text)); err != nil {
 		return fmt.Errorf("cannot report the primary to the cluster: %w", err)
 	}
-	return nil
+	return endChoice(ctx, c, resourceOf(name))
+}
+
+// resourceOf returns the resource of a record, whose name is AGENT-RESOURCE.
+func resourceOf(record string) string {
+	_, resource, _ := strings.Cut(record, "-")
+	return resource
 }
 
 // Record is the cluster's knowledge of a database in which any replica may acknowledge a write. [Next] maintains it.
