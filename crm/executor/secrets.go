@@ -83,6 +83,7 @@ func (v secretValues) reveal(a *policy.Action) (params map[string]string, comple
 // out of what it says.
 func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *state.Operation) agents.Result {
 	a := &op.Action
+	e.awaitDelivery(ctx, a)
 	now, missing := e.present(a)
 	e.mu.Lock()
 	_, mayRun := e.runs[a.HistoryID]
@@ -120,6 +121,29 @@ func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *s
 	}
 	res.Reason, res.Output = fenceagent.Hide(hidden, res.Reason), fenceagent.Hide(hidden, res.Output)
 	return res
+}
+
+// awaitDelivery delays an action that needs a secret which the cluster has yet to install on this node. The change that
+// sets a secret may also order probes. The node reports its delivery within seconds, even if that fails.
+func (e *Executor) awaitDelivery(ctx context.Context, a *policy.Action) {
+	for limit := time.After(time.Duration(a.TimeoutMS) * time.Millisecond); ; {
+		e.mu.Lock()
+		due := e.state != nil && e.state.FilesBehind(e.cfg.Node) && e.runs.NeedsSecrets(a)
+		e.mu.Unlock()
+		if !due {
+			return
+		}
+		if _, missing := e.present(a); missing == nil {
+			return
+		}
+		select {
+		case <-time.After(20 * time.Millisecond):
+		case <-limit:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // lacking is the result for a missing secret. The failure is cleared when the secret is there.
