@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // Config is what the agent needs beside a request.
@@ -42,6 +43,13 @@ type hold struct {
 
 	source   sourceCache // at a standby site
 	progress lastProgress
+
+	vetting   vetting
+	kept      atomic.Pointer[datagate.Kept] // discarded writes that the watch has yet to announce
+	streamed  atomic.Uint64                 // the timeline on which this server last streamed since its launch
+	recorded  atomic.Int64                  // when the record was last written, in Unix nanoseconds
+	archiving sync.Mutex                    // held while the agent archives WAL
+	histories atomic.Uint64                 // the timeline for which the earlier history files were archived
 
 	password sync.Mutex // held while the password file is written
 
@@ -154,6 +162,12 @@ func (o orders) text(s settings) string {
 		waits = `"` + strings.ReplaceAll(o.waits, `"`, `""`) + `"`
 	}
 	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(waits) + "\n"
+}
+
+// ordered reports whether the running server has been told to follow a connection string.
+func (a *Agent) ordered(s settings, follow string) bool {
+	text, _ := os.ReadFile(a.ownConfig(s))
+	return strings.Contains(string(text), firstOrder+literal(follow)+"\n")
 }
 
 // literal is a value in postgresql.conf.

@@ -16,7 +16,7 @@ func ownFile(path string) bool {
 	return replicated.Named(path, "PG_VERSION", "base", "global", "pg_commit_ts", "pg_dynshmem", "pg_logical", "pg_multixact", "pg_notify", "pg_replslot",
 		"pg_serial", "pg_snapshots", "pg_stat", "pg_stat_tmp", "pg_subtrans", "pg_tblspc", "pg_twophase", "pg_wal", "pg_xact", "postgresql.auto.conf",
 		"postmaster.opts", "postmaster.pid", "current_logfiles", "standby.signal", "recovery.signal", "backup_label", "backup_label.old",
-		"backup_manifest", "tablespace_map", "tablespace_map.old", "log", restoredFile)
+		"backup_manifest", "tablespace_map", "tablespace_map.old", "log", restoredFile, suspectFile, followedFile)
 }
 
 // setAside saves other people's files from a copy, and says where they are.

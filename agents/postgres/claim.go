@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 // Invariant: a node is promoted by the record only with the data that it had when the record was
 // true. Where the last primary was shut down in order, the record has the end of its log, and the
 // shutdown has waited until each replica of the record had all of it. After a crash it has the
-// identities of the data folders.
+// identities of the data folders, and a recent position, which exposes a snapshot or files restored in place.
 
 // void says why the record's claim for this node no longer holds, or is "".
 func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (string, error) {
@@ -30,18 +31,30 @@ func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (
 		role, had, remedy = "a replica", rec.Folders[op.Node], "Start the server on "+rec.Primary+". "+remedy
 	}
 	if rec.End == "" {
-		if had == "" || had == identity(op.s.data) {
+		if had != "" && had != identity(op.s.data) {
+			return fmt.Sprintf("%s is not the directory that %s used when it was %s: was an older copy restored? %s", op.s.data, op.Node, role, remedy), nil
+		}
+		if rec.Reached == "" {
 			return "", nil
 		}
-		return fmt.Sprintf("%s is not the directory that %s used when it was %s: was an older copy restored? %s", op.s.data, op.Node, role, remedy), nil
 	}
-	ended, err := parsePosition(rec.End)
+	ended, err := parsePosition(cmp.Or(rec.End, rec.Reached))
 	if err != nil {
 		return "", err
 	}
 	mine, err := c.position(ctx)
 	if err != nil || mine >= ended {
 		return "", err
+	}
+	if rec.End == "" { // a server that has just started has not replayed all of its WAL
+		w, err := openWAL(&op.s)
+		if err != nil {
+			return "", err
+		}
+		defer w.close()
+		if w.reaches(rec.Timeline, ended) {
+			return "", nil
+		}
 	}
 	return fmt.Sprintf("the data on %s ends at %s, but the last primary had reached %s: was an older copy restored? %s", op.Node, mine, ended, remedy), nil
 }
@@ -74,12 +87,12 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 		return "", err
 	}
 	if rec.standby {
-		return fmt.Sprintf("this server accepts writes, but the cluster is a standby of %s: these writes will be discarded", rec.Primary), nil
+		return fmt.Sprintf("this server accepts writes, but the cluster is a standby of %s, which does not receive them", rec.Primary), nil
 	}
 	n, _, err := a.primary(ctx, op, rec)
 	switch {
 	case err == nil:
-		return fmt.Sprintf("this server was promoted manually, but %s is the primary: writes to this server will be discarded", n.Name), nil
+		return fmt.Sprintf("this server was promoted manually, but %s is the primary: writes to this server are not replicated", n.Name), nil
 	case rec.Primary != "" && !rec.allows(op.Node):
 		return fmt.Sprintf("this server was promoted manually, and may lack transactions committed on %s", rec.Primary), nil
 	}
@@ -101,7 +114,8 @@ func (a *Agent) instance(op operation) replicated.Instance {
 // markMember notes in the data folder that the cluster replicates it. A failure, as on a full disk, only
 // keeps the folder from being replaced.
 func markMember(op operation, system string) {
-	if err := errors.Join(replicated.MarkMember(op.s.data, system, op.s.user), replicated.RemoveIfThere(filepath.Join(op.s.data, restoredFile))); err != nil {
+	if err := errors.Join(replicated.MarkMember(op.s.data, system, op.s.user), replicated.RemoveIfThere(filepath.Join(op.s.data, restoredFile)),
+		replicated.RemoveIfThere(filepath.Join(op.s.data, suspectFile))); err != nil {
 		op.log.Debug("cannot mark the data as replicated", "error", err)
 	}
 }

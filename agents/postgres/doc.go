@@ -29,7 +29,7 @@
 // # Rejoining a former primary
 //
 // A server that has diverged from the new primary is rewound (pg_rewind) or replaced by a copy
-// (pg_basebackup), according to the "return" parameter. An empty data directory is filled by a copy. This
+// (pg_basebackup), according to the "return" parameter, if the gate in gate.go allows that. An empty data directory is filled by a copy. This
 // work runs in the background while the instance is reported as a started replica, so that it cannot delay a
 // failover between other nodes. The agent never modifies a database with a different system identifier.
 // Because cloned machines share that identifier, it also never modifies a directory that has been neither

@@ -33,9 +33,11 @@ func (a *Agent) lacksHandover(ctx context.Context, op operation, c session, rec 
 	}
 	has, needs := position(p.Received), position(rec.Handover.Reach)
 	if p.Timeline != rec.Timeline { // an interrupted promotion has begun a new timeline
-		if has, err = forkIn(op.s.history(p.Timeline), rec.Timeline); err != nil {
+		l, err := parseLineage(op.s.history(p.Timeline), p.Timeline)
+		if err != nil {
 			return "", err
 		}
+		has = l.endOf(rec.Timeline)
 	}
 	if p.System != rec.System || has < needs {
 		return fmt.Sprintf("the data on %s lacks the WAL of %s up to %s on timeline %d", op.Node, rec.Primary, needs, rec.Timeline), nil

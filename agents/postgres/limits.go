@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
 )
 
 // A standby does not start if one of five limits is lower than on the primary that wrote its data
@@ -113,6 +115,10 @@ func (a *Agent) connect(ctx context.Context, op operation) (session, *running, e
 func (a *Agent) launchAndAwait(ctx context.Context, op operation, args []string) error {
 	op.hold.started.Add(1)
 	op.hold.view.launched()
+	op.hold.streamed.Store(0)
+	if op.Action == agents.Promote && a.upstream(op.s.name).Drill { // the sites may share an archive
+		args = append(args, "-c", "archive_mode=off")
+	}
 	ended, err := a.launch(ctx, op.s, args...)
 	if err != nil {
 		return err

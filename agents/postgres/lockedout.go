@@ -101,7 +101,7 @@ func (a *Agent) maintainLockedOut(ctx context.Context, op operation, r *running,
 		return err
 	}
 	if !primary {
-		_, err := a.command(op.s, r, orders{follow: a.leader(op), waits: nobody})
+		_, err := a.command(op.s, r, orders{follow: a.leader(ctx, op, true), waits: nobody})
 		if refusal.Code == tooManyConnections { // a slot may be free for a promotion, at the latest after a restart
 			return err
 		}

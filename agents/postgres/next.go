@@ -25,6 +25,10 @@ type scene struct {
 	connected bool // the one that commits wait for streams
 	marked    bool // the last checkpoint is on the current timeline
 	data      string
+
+	failovers []failover
+	archive   *archiveState
+	age       time.Duration // of the record
 }
 
 // replica is one that follows this primary.
@@ -47,8 +51,38 @@ type step struct {
 // server may still go by the old value: each takes it over for itself.
 const settled = 300 * time.Millisecond
 
+// Positions advance with every commit, so the record follows them only at intervals.
+const (
+	reachedEvery  = 5 * time.Second
+	archivedEvery = time.Second
+)
+
 // next says what a primary has to do.
 func next(v scene) step {
+	do := v.nextRoles()
+	if do == (step{}) {
+		archived := v.archive == v.record.Archive || v.archive != nil && v.record.Archive != nil && *v.archive == *v.record.Archive
+		if v.age >= reachedEvery && v.reached(v.record.May) != v.record.Reached || v.age >= archivedEvery && !archived {
+			do.write = &v.record
+		}
+	}
+	if r := do.write; r != nil {
+		r.Reached, r.Failovers, r.Archive = v.reached(r.May), v.failovers, v.archive
+	}
+	return do
+}
+
+// reached is the position that the primary and some replicas have all flushed.
+func (v scene) reached(replicas []string) string {
+	at := v.end
+	for _, name := range replicas {
+		at = min(at, v.flushed(name))
+	}
+	return at.String()
+}
+
+// nextRoles decides for which replica commits wait, and which may take over.
+func (v scene) nextRoles() step {
 	truth := Record{Primary: v.me, System: v.system, Timeline: v.timeline, Data: v.data}
 	if v.record.Primary != v.me || v.record.System != v.system || v.record.Timeline != v.timeline || v.record.End != "" || v.record.Data != v.data {
 		return step{write: &truth}
@@ -73,13 +107,16 @@ func next(v scene) step {
 	}
 	with := truth
 	with.admit(v.find(v.waits))
-	if v.record.admitsAs(with) {
+	// A replica that has less than the record says may have returned with an older copy of its data.
+	reached, _ := parsePosition(v.record.Reached) // 0 if there is none
+	whole := v.flushed(v.waits) >= reached
+	if v.record.admitsAs(with) && whole {
 		return step{}
 	}
 	if len(v.record.May) > 0 {
 		return step{write: &truth}
 	}
-	if v.barrier != 0 && v.flushed(v.waits) >= v.barrier {
+	if whole && v.barrier != 0 && v.flushed(v.waits) >= v.barrier {
 		return step{write: &with}
 	}
 	return step{}

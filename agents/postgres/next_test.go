@@ -41,12 +41,12 @@ func (m *model) confirmed() position {
 
 func (m *model) step() step {
 	v := scene{me: "n1", system: "s", timeline: 1, record: m.record, mode: m.mode, waits: m.waits, end: m.end, maxLag: 4}
-	v.barrier = m.view.waiting(m.waits, m.end, m.at())
 	for _, name := range []string{"n2", "n3"} {
 		r := m.replicas[name]
 		r.name = name
 		v.replicas = append(v.replicas, r)
 	}
+	v.barrier = m.view.waiting(m.waits, v.healthy(m.waits), m.end, m.at())
 	do := next(v)
 	if do.write != nil {
 		m.record = *do.write
@@ -82,6 +82,12 @@ func TestEveryCandidateHasAllCommits(t *testing.T) {
 				r := m.replicas[n]
 				r.healthy = !r.healthy
 				m.replicas[n] = r
+			},
+			"revert": func(t *rapid.T) { // the primary notices the lost connection, and the replica returns with older data
+				n := name.Draw(t, "replica")
+				m.replicas[n] = replica{flushed: m.replicas[n].flushed}
+				m.step()
+				m.replicas[n] = replica{healthy: true, flushed: m.replicas[n].flushed / 2}
 			},
 			"": func(t *rapid.T) {
 				m.acked = max(m.acked, m.confirmed())

@@ -65,7 +65,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 	}
 	defer c.close()
 	score, err := a.merit(ctx, op, c, rec)
-	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, op.hold.view.Deaf.String() == "")); err != nil {
+	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, op.hold.view.Deaf.String() == "" && a.held(op) == "")); err != nil {
 		op.log.Debug("cannot set the promotion score yet", "error", err)
 	}
 	return nil
@@ -165,7 +165,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
 		}
-		if why := cmp.Or(a.archiveBehind(ctx, op, c), c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
+		if why := cmp.Or(op.hold.view.gap.Lasts(), a.archiveBehind(ctx, op, c), c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		return replicated.Says(agents.RunningMaster, "")
@@ -173,6 +173,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	_ = a.instance(op).Stalled(ctx, "")
 	if why := op.hold.view.astray(); why != "" {
 		return a.diverged(op, why)
+	}
+	if why := a.held(op); why != "" {
+		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if full := noRoom(op.s.data); full != "" {
 		return replicated.Says(agents.Degraded, "%s: this replica cannot keep up with the primary", full)
@@ -248,6 +251,11 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	if at, err := op.s.control(ctx); err == nil && at.state == "shut down" {
 		if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node {
 			rec.End = at.end.String()
+			if w, err := openWAL(&op.s); err == nil {
+				if w.close(); rec.Archive != nil {
+					rec.Archive = a.archiveNow(op, rec, w.start(at.end), w.segment)
+				}
+			}
 			if err := a.write(ctx, op.s, rec); err != nil {
 				op.log.Info("cannot report the final WAL position to the next primary", "error", err)
 			}

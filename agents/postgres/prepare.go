@@ -37,11 +37,14 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		if err := replicated.PutBack(op.s.data); err != nil {
 			return err
 		}
-		if err := a.prepare(ctx, op, j); err != nil {
+		if err := a.obeyOperator(ctx, op, j); err != nil {
 			return err
 		}
-		j.Now(false, "the server is starting")
-		if a.upstream(op.s.name).Site != "" {
+		follow, err := a.prepareToFollow(ctx, op, j)
+		if err != nil {
+			return err
+		}
+		if a.upstream(op.s.name).Site != "" || a.held(op) != "" {
 			if err := dropUnreachedTimelines(filepath.Join(op.s.data, "pg_wal")); err != nil {
 				return err
 			}
@@ -49,12 +52,54 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		if err := a.markRestored(ctx, op); err != nil {
 			return err
 		}
-		if _, err := a.order(op.s, orders{follow: a.leader(op), waits: nobody}); err != nil {
+		if _, err := a.order(op.s, orders{follow: follow, waits: nobody}); err != nil {
 			return err
 		}
 		return a.launchReplica(ctx, op)
 	}
 	return a.awaitReady(ctx, op, nil)
+}
+
+// obeyOperator carries out 'crm db promote', 'crm db restore' and 'crm db rebuild', which may replace the data.
+func (a *Agent) obeyOperator(ctx context.Context, op operation, j *job) error {
+	links, _ := filepath.Glob(filepath.Join(op.s.data, "pg_tblspc", "*"))
+	links = slices.DeleteFunc(links, func(path string) bool { _, err := os.Readlink(path); return err != nil })
+	answers := func() bool {
+		rec, err := a.record(op.s)
+		if err == nil {
+			_, _, err = a.primary(ctx, op, rec)
+		}
+		return err == nil
+	}
+	before := identity(op.s.data)
+	err := a.instance(op).ObeyChoice(ctx, j, op.s.user, links...)
+	if err == nil {
+		err = a.instance(op).RebuildIfAsked(ctx, j, answers, links...)
+	}
+	if identity(op.s.data) != before {
+		op.hold.system.Store(nil)
+	}
+	if identity(op.s.data) != before || a.instance(op).Chosen("") == op.Node {
+		op.hold.view.found()
+	}
+	return err
+}
+
+// prepareToFollow returns the connection string with which the server starts. A replica's data shows only in the
+// comparison for that string whether it has diverged, and is then prepared again.
+func (a *Agent) prepareToFollow(ctx context.Context, op operation, j *job) (follow string, err error) {
+	for range 2 {
+		if err := a.prepare(ctx, op, j); err != nil {
+			return "", err
+		}
+		j.Now(false, "the server is starting")
+		lost := op.hold.view.lost()
+		op.hold.vetting.forget()
+		if follow = a.leader(ctx, op, false); lost || !op.hold.view.lost() {
+			break
+		}
+	}
+	return follow, nil
 }
 
 // launchReplica starts the server as a standby, with further arguments, and waits until it is up.
@@ -69,7 +114,7 @@ func (a *Agent) launchReplica(ctx context.Context, op operation, args ...string)
 	if raised != nil {
 		op.log.Info("starting the server with higher limits than configured, because WAL recovery requires them", "arguments", strings.Join(raised, " "))
 	}
-	return a.launchAndAwait(ctx, op, slices.Concat(raised, op.s.withoutArchive(), args))
+	return a.launchAndAwait(ctx, op, slices.Concat(raised, op.s.withoutArchive(a.held(op) != ""), args))
 }
 
 // markReplica tells the server that it is a replica when it starts next, and of nobody but the cluster's primary.
@@ -121,20 +166,41 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 	}
 }
 
-// leader is the connection string of the primary that this node should follow, or "".
-func (a *Agent) leader(op operation) string {
+// leader is the connection string of the primary that this node should follow, or "". A server that is running keeps
+// its primary without another comparison.
+func (a *Agent) leader(ctx context.Context, op operation, running bool) string {
 	rec, err := a.record(op.s)
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
 		return ""
 	}
 	if rec.standby || rec.switching() {
+		if !running {
+			op.hold.source.last.Store(nil)
+			a.updateSource(ctx, op)
+		}
 		return a.upstreamLeader(op)
 	}
 	n, ok := a.node(rec.Primary)
 	if !ok {
 		return ""
 	}
-	return op.s.following(op.Node, n.Address, a.port(op.s))
+	follow := op.s.following(op.Node, n.Address, a.port(op.s))
+	if running && a.ordered(op.s, follow) && a.held(op) == "" {
+		return follow
+	}
+	if !n.Online {
+		return ""
+	}
+	short, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	p, err := op.s.ask(short, n.Address, a.port(op.s))
+	if err != nil {
+		return ""
+	}
+	if fits, _ := a.vet(ctx, op, n, p); !fits { // the watch reports a lasting error
+		return ""
+	}
+	return follow
 }
 
 // port is where the servers listen.
@@ -203,7 +269,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 // primary asks the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, p peer, err error) {
 	if rec.standby {
-		from := a.updateSource(ctx, op)
+		from := a.findSource(ctx, op, a.upstream(op.s.name))
 		return from.Node, from.peer, from.err
 	}
 	n, known := a.node(rec.Primary)
@@ -264,19 +330,46 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	if p.system != c.system {
 		return true, fmt.Errorf("%s holds a different database from %s (system %s, not %s): to replace it with a copy, %s", op.s.data, n.Name, c.system, p.system, a.instance(op).HowToCopy())
 	}
-	fits, err := a.fits(ctx, op, n, p, c)
+	w, err := openWAL(&op.s)
+	if err != nil && op.s.has("backup_label") { // a backup without its WAL has no writes of its own
+		return true, nil
+	}
 	if err != nil {
 		return true, a.wayOut(ctx, op, err)
 	}
-	if fits {
-		return true, nil
+	defer w.close()
+	brief, cancel := context.WithTimeout(ctx, compareLimit)
+	defer cancel()
+	d, err := a.compare(brief, op, n, w, c.wasPrimary() && !op.s.has("backup_label"))
+	if err != nil || d.source.replica {
+		j.Now(true, "the server is waiting for a comparison with %s%s", n.Name, inBrackets(err))
+		return false, nil
+	}
+	if d.none() && !op.hold.view.lost() && (c.timeline == p.timeline || c.state == "shut down") { // a crash may have torn a record
+		return true, a.release(ctx, op)
 	}
 	if why := a.instance(op).Irreplaceable(p.system, n.Name); why != "" {
 		return true, errors.New(why)
 	}
+	held, err := a.gate(ctx, op, n, d)
+	if err != nil {
+		j.Now(true, "the server is waiting for a comparison with %s%s", n.Name, inBrackets(err))
+		return false, nil
+	}
+	if held != nil {
+		op.log.Warn("the data is not overwritten", "reason", held)
+		op.hold.view.found()
+		return true, nil
+	}
+	if d.needsCopy() {
+		op.hold.view.stray(d.describe(n), true)
+	}
 	if op.hold.view.needsCopy() {
 		if op.s.returns != Copy {
-			return true, fmt.Errorf("%s; to get a new copy, set return = %q or move the directory's contents away", op.hold.view.astray(), Copy)
+			return true, fmt.Errorf("%s; to get a new copy, set return = %q or %s", op.hold.view.astray(), Copy, a.instance(op).HowToCopy())
+		}
+		if !a.rescue(ctx, op, j, n, w, d) {
+			return false, nil
 		}
 		return true, a.copyFrom(ctx, op, j, n)
 	}
@@ -285,10 +378,13 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return false, nil
 	}
 	if op.s.returns == Manual {
-		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or move the directory's contents away so that the agent recopies the data", n.Name)
+		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or %s", n.Name, a.instance(op).HowToCopy())
 	}
 	if full := noRoom(op.s.data); full != "" { // a rewind that breaks off leaves the data unusable
 		j.Now(true, "%s: the existing data is unchanged, and will be rewound when there is enough space", full)
+		return false, nil
+	}
+	if !a.rescue(ctx, op, j, n, w, d) {
 		return false, nil
 	}
 	j.Now(true, "the data is being rewound to match %s", n.Name)
@@ -301,6 +397,28 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	}
 	op.log.Warn("the data cannot be rewound; copying it from the primary instead", "error", err)
 	return true, a.copyFrom(ctx, op, j, n)
+}
+
+// rescue saves what a rewind or copy would destroy: the WAL that is waiting for the archiver, and the commits that the
+// primary lacks. The result is false while that is not possible.
+func (a *Agent) rescue(ctx context.Context, op operation, j *job, n Node, w *wal, d divergence) bool {
+	j.Detach()
+	rec, err := a.sourceRecord(ctx, op, n)
+	if err != nil || rec.Timeline != d.source.timeline {
+		rec = Record{Timeline: d.source.timeline}
+	}
+	rec.Primary = "" // the other site may use this node's name
+	if err = a.fillArchive(ctx, op, rec, d.shared.end); err != nil && !errors.Is(err, errNotSpooled) {
+		op.log.Warn("the WAL that was waiting for the archiver will be archived later", "directory", spool(op.s.data), "error", err)
+		err = nil
+	}
+	if err == nil {
+		err = a.keep(ctx, op, n, w, d)
+	}
+	if err != nil {
+		j.Now(true, "the existing data is unchanged, because %v", err)
+	}
+	return err == nil
 }
 
 func inBrackets(err error) string {
@@ -319,32 +437,6 @@ func (a *Agent) marked(ctx context.Context, op operation, n Node, p peer) (bool,
 	defer conn.close()
 	row, err := conn.row(ctx, 1, "SELECT timeline_id FROM pg_control_checkpoint()")
 	return err == nil && row[0] == strconv.FormatUint(p.timeline, 10), err
-}
-
-// fits reports whether the stopped server's WAL is a prefix of the primary's: it was shut down cleanly before the
-// timelines forked, and no other server has written to it.
-func (a *Agent) fits(ctx context.Context, op operation, n Node, p peer, c control) (bool, error) {
-	if op.hold.view.lost() {
-		return false, nil
-	}
-	if c.timeline != p.timeline {
-		if c.timeline > p.timeline || c.state != "shut down" {
-			return false, nil
-		}
-		conn, err := op.s.remote(ctx, n.Address, a.port(op.s))
-		if err != nil {
-			return false, err
-		}
-		defer conn.close()
-		if fork, err := conn.forked(ctx, p.timeline, c.timeline); err != nil || c.end >= fork {
-			return false, err
-		}
-	}
-	same, err := a.sameLog(ctx, op, n, c)
-	if err == nil && !same {
-		op.hold.view.stray(fmt.Sprintf("%s was used by a second primary while %s was the primary, and contains writes that were not replicated", op.s.data, n.Name), true)
-	}
-	return same, err
 }
 
 // copier is the name under which copies are made.
@@ -399,7 +491,7 @@ func makeRoom(data string, o replicated.Owner) error {
 		return unmarkRewind(data)
 	}
 	if why := replicated.NoRoomForTwo(data, "pg_wal", "log"); why != "" && hasData(data) {
-		return fmt.Errorf("%s: free disk space or move the directory's contents away, then run crm resource cleanup", why)
+		return fmt.Errorf("%s: free disk space, then run crm resource cleanup", why)
 	}
 	return nil
 }
@@ -411,7 +503,7 @@ func baseBackup(ctx context.Context, s settings, o replicated.Owner, source stri
 	if entries, _ := os.ReadDir(s.data); len(entries) > 0 {
 		into = filepath.Join(s.data, ".holdfast-new")
 	}
-	_, err := o.Tell(ctx, s.program("pg_basebackup"), "--pgdata="+into, "--dbname="+source, "--checkpoint=fast", "--wal-method=stream", "--no-password")
+	_, err := o.Tell(ctx, s.program("pg_basebackup"), "--pgdata="+into, "--dbname="+source, "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
 	if err != nil || into == s.data {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // promote makes a primary of the replica.
@@ -249,21 +250,22 @@ func (a *Agent) ahead(ctx context.Context, op operation, rec Record, system stri
 			answers <- told{n, p, err}
 		}()
 	}
-	best := front{end: mine}
+	best, first := front{end: mine}, a.instance(op).Chosen(op.s.first)
 	var no error
 	for range asked {
 		t := <-answers
 		switch {
-		case t.err != nil && rec.Primary == "" && op.s.first == "" && answered(t.err):
+		case t.err != nil && rec.Primary == "" && first == "" && answered(t.err):
 			no = fmt.Errorf("%s has a server that may hold a different database (%s): to use the data on %s, set first = %q",
 				t.node.Name, inWords(t.err), op.Node, op.Node)
 		case t.err != nil:
 		case t.peer.system != system:
-			if rec.Primary == "" && op.s.first == "" {
+			if rec.Primary == "" && first == "" {
 				no = fmt.Errorf("%s and %s have different databases: choose the one to keep, for example with first = %q", op.Node, t.node.Name, op.Node)
 			}
 		case !t.peer.replica:
 			no = fmt.Errorf("the server on %s is still a primary", t.node.Name)
+		case a.cfg.Cluster.Attribute(t.node.Name, op.s.name+datagate.HeldSuffix) != "": // its WAL has diverged
 		case t.peer.end > best.end:
 			best = front{t.node, t.peer.end}
 		}
@@ -302,7 +304,7 @@ func (c session) refuses(ctx context.Context, from position, timeline uint64) st
 		}
 		switch m := msg.(type) {
 		case *pgproto3.ErrorResponse:
-			if m.Code == "58P01" { // undefined_file: the segment has been removed
+			if m.Code == undefinedFile {
 				return m.Message
 			}
 			return ""

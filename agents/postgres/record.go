@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -26,6 +27,10 @@ type Record struct {
 	Data     string   `json:"data,omitempty"` // the primary's data folder, see identity
 
 	Folders map[string]string `json:"folders,omitempty"` // the data folders of the nodes in May
+
+	Reached   string        `json:"reached,omitempty"` // a position that the primary and all nodes in May have flushed
+	Failovers []failover    `json:"failovers,omitempty"`
+	Archive   *archiveState `json:"archive,omitempty"` // nil unless the primary archives
 
 	Handover *Handover `json:"handover,omitempty"` // set if Primary is another site, which this one succeeds
 	standby  bool      // Primary is another site, which this one follows
@@ -79,6 +84,7 @@ func (a *Agent) write(ctx context.Context, s settings, r Record) error {
 	if err := replicated.Write(ctx, a.cfg.Cluster, s.recordName(), r); err != nil {
 		return err
 	}
+	a.holds.Of(s.name).recorded.Store(time.Now().UnixNano())
 	return replicated.Mention(ctx, a.cfg.Cluster, "", lastName(r.System), s.name)
 }
 

@@ -83,10 +83,10 @@ func (s *settings) wantsArchive(alone bool) string {
 	return ""
 }
 
-// withoutArchive are the arguments that keep restored data from the archive. Arguments override every file.
-func (s *settings) withoutArchive() (args []string) {
+// withoutArchive are the arguments that keep restored or held data from the archive. Arguments override every file.
+func (s *settings) withoutArchive(held bool) (args []string) {
 	for _, name := range archiveCommands {
-		if s.has(restoredFile) && s.setting(name) != "" {
+		if (held || s.has(restoredFile)) && s.setting(name) != "" {
 			args = append(args, "-c", name+"=")
 		}
 	}
@@ -122,12 +122,13 @@ func historyOnly(command string, own, used uint64) string {
 		own, used, cmp.Or(command, "false"))
 }
 
-// promoteRestored promotes restored data, or the data of a site that takes over, to a timeline that was never used.
+// promoteRestored promotes data that an operator has chosen, by a restore or a takeover for example,
+// to a timeline that was never used.
 // It does nothing, and says so, where a plain promotion does the same.
 func (a *Agent) promoteRestored(ctx context.Context, op operation, c session, system string) (done bool, err error) {
 	rec, err := a.record(op.s)
 	takeover := rec.Handover != nil && rec.Handover.Skip > 0
-	if err != nil || !takeover && (rec.Primary != "" || !op.s.has(restoredFile)) {
+	if err != nil || !takeover && rec.Primary != "" {
 		return false, err
 	}
 	own, err := c.timeline(ctx)
@@ -166,7 +167,7 @@ func (a *Agent) promoteRestored(ctx context.Context, op operation, c session, sy
 func (s *settings) fillHistory(from, to uint64) (err error) {
 	for timeline := from + 1; timeline < to; timeline++ {
 		if name := fmt.Sprintf("pg_wal/%08X.history", timeline); !s.has(name) {
-			err = errors.Join(err, replicated.WriteNote(filepath.Join(s.data, name), "# given up when a backup was restored\n", s.user))
+			err = errors.Join(err, replicated.WriteNote(filepath.Join(s.data, name), "# skipped by a restore or a site takeover\n", s.user))
 		}
 	}
 	return err

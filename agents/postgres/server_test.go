@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -306,6 +307,7 @@ func TestFailover(t *testing.T) {
 	w.do("n1", agents.Start)
 	w.await("both replicas are back", func(r Record) bool { return r.Primary == next && len(r.May) == 1 })
 	w.awaitStream(next, "n1")
+	w.keptCommits("n1", 1)
 	w.ask(next, "SET synchronous_commit = local; INSERT INTO t VALUES (1001)")
 	if text, _ := os.ReadFile(filepath.Join(w.dir, "n1", "data", alteredFile)); !strings.Contains(string(text), "7MB") {
 		t.Errorf("the rewind has taken the node's own settings: %s", text)
@@ -338,6 +340,7 @@ func TestFailover(t *testing.T) {
 	w.noticed(late + ": " + last + " no longer has the WAL that this replica lacks")
 	w.code(late, agents.ErrGeneric)
 	w.do(late, agents.Stop)
+	w.failedCopyKeepsTheData(late)
 	w.do(late, agents.Start)
 	w.awaitStream(last, late)
 	for _, n := range names {
@@ -548,7 +551,7 @@ func TestNoReplicaTakesOverFromAPrimaryStartedByHand(t *testing.T) {
 }
 
 // Somebody starts a replica's server by hand, as a primary, and writes. It is in the same timeline
-// as the cluster's primary, and may be ahead of it or not: what it has does not count.
+// as the cluster's primary, and may be ahead of it or not. Its rows stay until an operator rebuilds it.
 func TestWrittenByHand(t *testing.T) {
 	w := newTown(t)
 	for _, n := range names {
@@ -570,9 +573,10 @@ func TestWrittenByHand(t *testing.T) {
 			t.Fatalf("%v: %s", err, out)
 		}
 		w.ask("n1", fmt.Sprintf("INSERT INTO t SELECT generate_series(1, %d)", later))
-		if later == 1 {
-			w.failedCopyKeepsTheData("n2")
-		}
+		w.do("n2", agents.Start)
+		w.isHeld("n2", "SELECT count(*) FROM t WHERE i = -7", "[[1000]]")
+		w.do("n2", agents.Stop)
+		w.set("n2", "db"+datagate.RebuildSuffix, "yes")
 		w.do("n2", agents.Start)
 		w.until("a copy is made", func() bool { return w.run("n2", agents.Monitor).Code == agents.OK })
 		w.until("the replica has caught up", func() bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // says runs an operation whose reason has to contain some texts.
@@ -39,13 +40,13 @@ func TestADamagedReplica(t *testing.T) {
 	data := filepath.Join(w.dir, "n2", "data")
 	shell := func(command string) {
 		t.Helper()
-		c := exec.Command("sh", "-c", "crm() { :; }; "+command)
+		c := exec.Command("sh", "-c", command)
 		c.Dir = data
 		if out, err := c.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v: %s", command, err, out)
 		}
 	}
-	const wayOut = "new copy from the primary on n1; run on n2: "
+	const wayOut = "crm db rebuild n2"
 	shell("echo garbage >global/pg_filenode.map")
 	w.says("n2", agents.Start, agents.ErrGeneric, "pg_filenode.map", wayOut)
 	w.do("n2", agents.Stop)
@@ -54,14 +55,14 @@ func TestADamagedReplica(t *testing.T) {
 	shell("printf garbage | dd of=global/pg_control conv=notrunc")
 	w.says("n2", agents.Start, agents.ErrGeneric, "wrong checksum", wayOut)
 	shell("rm global/pg_control")
-	_, command, _ := strings.Cut(w.says("n2", agents.Start, agents.OK, "lacks global/pg_control", wayOut), wayOut)
+	w.says("n2", agents.Start, agents.OK, "lacks global/pg_control", wayOut)
 	w.do("n2", agents.Stop)
-	shell(command)
+	w.set("n2", "db"+datagate.RebuildSuffix, "yes")
 	w.do("n2", agents.Start)
 	w.await("the replica is back", func(r Record) bool { return len(r.May) == 1 })
 
 	w.ask("n1", "ALTER ROLE replicator VALID UNTIL '2020-01-01'")
-	_, command, _ = strings.Cut(w.says("n1", agents.Monitor, agents.DegradedMaster, "has expired"), "on the primary: ")
+	_, command, _ := strings.Cut(w.says("n1", agents.Monitor, agents.DegradedMaster, "has expired"), "on the primary: ")
 	w.ask("n1", command)
 	w.code("n1", agents.RunningMaster)
 

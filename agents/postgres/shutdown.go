@@ -41,7 +41,7 @@ func (a *Agent) shutDown(ctx context.Context, op operation, grace time.Duration)
 	}
 	if waiting := unarchived(op.s.data); op.Action == agents.Demote && len(waiting) > 0 { // a replica does not archive
 		op.log.Warn("the archiver has not finished", "from", waiting[0].segment, "segments", len(waiting))
-		return replicated.Says(agents.OK, "the archiver has not finished, so the archive may lack the WAL from %s onward: correct archive_command, then take a new base backup", waiting[0].segment)
+		return replicated.Says(agents.OK, "the archiver has not finished, so the WAL from %s onward will be archived after the next promotion", waiting[0].segment)
 	}
 	return nil
 }
@@ -118,8 +118,10 @@ type readySegment struct {
 }
 
 // unarchived lists them, the oldest first.
-func unarchived(data string) (waiting []readySegment) {
-	entries, _ := os.ReadDir(filepath.Join(data, "pg_wal", "archive_status")) // what is not there does not wait
+func unarchived(data string) []readySegment { return unarchivedIn(filepath.Join(data, "pg_wal")) }
+
+func unarchivedIn(dir string) (waiting []readySegment) {
+	entries, _ := os.ReadDir(filepath.Join(dir, "archive_status")) // what is not there does not wait
 	for _, e := range entries {
 		if segment, ready := strings.CutSuffix(e.Name(), ".ready"); ready {
 			if info, err := e.Info(); err == nil {
@@ -142,5 +144,5 @@ func (a *Agent) archiveBehind(ctx context.Context, op operation, c session) stri
 	if row, err := c.row(ctx, 1, "SHOW archive_mode"); err != nil || row[0] == "off" {
 		return ""
 	}
-	return fmt.Sprintf("WAL archiving is more than a minute behind: pg_wal is growing, and a switchover would leave a gap in the archive; check archive_command and %s", a.serverLog(op).Path)
+	return fmt.Sprintf("WAL archiving is more than a minute behind: pg_wal is growing, and a restore would lack the latest commits; check archive_command and %s", a.serverLog(op).Path)
 }

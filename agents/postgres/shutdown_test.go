@@ -32,7 +32,7 @@ func TestADemotionWaitsOnlyForTheSuccessor(t *testing.T) {
 	if err := os.Chtimes(filepath.Join(s.data, "pg_wal", "archive_status", unarchived(s.data)[0].segment+".ready"), long, long); err != nil {
 		t.Fatal(err)
 	}
-	w.says("n1", agents.Monitor, agents.DegradedMaster, "a gap in the archive")
+	w.says("n1", agents.Monitor, agents.DegradedMaster, "more than a minute behind")
 	if work := w.agents["n1"].Unfinished(t.Context(), "db:0"); !strings.Contains(work, "WAL archiving is failing or slow") {
 		t.Errorf("unfinished: %q", work)
 	}

@@ -24,6 +24,12 @@ type Upstream struct {
 	Hosts   []string
 	Follows bool        // this cluster is the standby site
 	Managed func() bool // whether this node's server may be restarted now
+
+	// Discard identifies the last takeover by the other site, or the end of the last drill, or is "". Each permits one
+	// rewind of the data directories that have not streamed from the other site's primary since.
+	Discard string
+	// Drill is true while the primary of a drill may run. It archives nothing.
+	Drill bool
 }
 
 // FollowSites tells the agent how to look up a resource's upstream. Call it before the first operation.
@@ -42,6 +48,7 @@ type source struct {
 	Node
 	peer peer
 	err  error
+	fits bool // it has all of this node's WAL
 }
 
 // sourceCache keeps the last search, so that a watch never waits for the other site.
@@ -63,7 +70,7 @@ func (a *Agent) findSource(ctx context.Context, op operation, up Upstream) sourc
 	for _, host := range up.Hosts {
 		go func() {
 			p, err := op.s.ask(ctx, host, port)
-			answers <- source{Node{Name: host + " at site " + up.Site, Address: host}, p, err}
+			answers <- source{Node: Node{Name: host + " at site " + up.Site, Address: host}, peer: p, err: err}
 		}()
 	}
 	best := source{err: fmt.Errorf("no primary answers at site %s", up.Site)}
@@ -106,13 +113,19 @@ func (a *Agent) refreshSource(ctx context.Context, op operation) {
 
 // updateSource searches, and remembers the result.
 func (a *Agent) updateSource(ctx context.Context, op operation) source {
-	found := a.findSource(ctx, op, a.upstream(op.s.name))
+	found, err := a.findSource(ctx, op, a.upstream(op.s.name)), error(nil)
+	if found.Address != "" {
+		found.fits, err = a.vet(ctx, op, found.Node, found.peer)
+	}
 	if ctx.Err() != nil { // an incomplete search must not end a working stream
 		return found
 	}
 	switch old := op.hold.source.get(); {
-	case found.Address == "": // the present stream may still work, for example after a password has changed
-		found.Node = old.Node
+	case found.Address == "" || err != nil && found.Node == old.Node:
+		// The present stream may still work, for example after a password has changed. A broken one must not be
+		// resumed without a comparison, because the other site may return with older data.
+		p, _ := a.Progress(op.s.name)
+		found.Node, found.fits = old.Node, old.fits && p.Streaming
 	case found.err == nil && (old.err != nil || old.Node != found.Node):
 		op.hold.view.launched() // the silence so far says nothing about the data
 	}
@@ -120,22 +133,24 @@ func (a *Agent) updateSource(ctx context.Context, op operation) source {
 	return found
 }
 
-// feedStartup keeps a starting replica at a standby site connected to the current source. After a rewind it may need
+// feedStartup keeps a starting replica connected to the current source. After a rewind it may need
 // more WAL before it accepts connections, and until then no watch looks after it.
 func (a *Agent) feedStartup(ctx context.Context, op operation, r *running) {
-	if r == nil || !a.upstream(op.s.name).Follows {
+	if r == nil || op.Action == agents.Promote || !op.s.has("standby.signal") {
 		return
 	}
-	a.refreshSource(ctx, op)
-	if _, err := a.command(op.s, r, orders{follow: a.upstreamLeader(op), waits: nobody}); err != nil {
-		op.log.Debug("cannot point the starting server to the other site", "error", err)
+	if a.upstream(op.s.name).Follows {
+		a.refreshSource(ctx, op)
+	}
+	if _, err := a.command(op.s, r, orders{follow: a.leader(ctx, op, true), waits: nobody}); err != nil {
+		op.log.Debug("cannot point the starting server to its source", "error", err)
 	}
 }
 
 // upstreamLeader is the connection string of the server to follow at the other site, or "".
 func (a *Agent) upstreamLeader(op operation) string {
 	from := op.hold.source.get()
-	if from.Address == "" {
+	if !from.fits {
 		return ""
 	}
 	return op.s.following(remotePrefix+op.Node, from.Address, a.port(op.s))
@@ -145,9 +160,9 @@ func (a *Agent) upstreamLeader(op operation) string {
 // whether the other site has a primary.
 func (a *Agent) watchUpstream(ctx context.Context, op operation, timeline uint64, silence time.Duration) (found bool, err error) {
 	from := op.hold.source.get()
-	if from.err == nil && timeline == from.peer.timeline {
+	if from.err == nil && from.fits && timeline == from.peer.timeline {
 		markMember(op, from.peer.system)
-		return true, a.instance(op).NotDetached(ctx)
+		return true, errors.Join(a.markFollowed(op), a.instance(op).NotDetached(ctx))
 	}
 	a.refreshSource(ctx, op)
 	if silence < quietLimit {

@@ -26,13 +26,15 @@ type view struct {
 	unconfirmed replicated.Alone // of a primary
 	lags        replicated.Lags  // of its replicas
 
-	alone    replicated.Trouble // why a replica follows nobody at the moment
-	void     replicated.Trouble // why it may not become primary, although the record names it
-	usurper  replicated.Trouble // why it is not the primary, although it takes writes
-	conflict replicated.Trouble // which session holds up the replay
-	stale    replicated.Finding // why the rows are too old for readers
-	backlog  replicated.Backlog[position]
-	link     replicated.Link // used by the watch alone
+	alone     replicated.Trouble // why a replica follows nobody at the moment
+	void      replicated.Trouble // why it may not become primary, although the record names it
+	usurper   replicated.Trouble // why it is not the primary, although it takes writes
+	gap       replicated.Trouble // which file the archive lacks
+	unsettled replicated.Trouble // which writes the gate cannot judge yet
+	conflict  replicated.Trouble // which session holds up the replay
+	stale     replicated.Finding // why the rows are too old for readers
+	backlog   replicated.Backlog[position]
+	link      replicated.Link // used by the watch alone
 
 	replicated.Flaws
 }
@@ -58,14 +60,16 @@ func (v *view) heard(name, text string, now time.Time) time.Duration {
 }
 
 // waiting notes which standbys commits wait for. It returns the barrier: the WAL position at which every server process
-// had that setting, or 0.
-func (v *view) waiting(waits string, end position, now time.Time) position {
+// had that setting, or 0. A standby that was away may return with older data, so its absence renews the barrier.
+func (v *view) waiting(waits string, present bool, end position, now time.Time) position {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.waits != waits || v.since.IsZero() {
 		v.waits, v.since, v.barrier = waits, now, 0
 	}
-	if v.barrier == 0 && now.Sub(v.since) >= settled {
+	if !present {
+		v.barrier = 0
+	} else if v.barrier == 0 && now.Sub(v.since) >= settled {
 		v.barrier = end
 	}
 	return v.barrier

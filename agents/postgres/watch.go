@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -30,6 +31,9 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	first := op.s
 	op.hold.latest.CompareAndSwap(nil, &first) // the server was started by an earlier daemon
 	w := replicated.Watch{Resource: req.Resource, Server: &server{agent: a, op: op}, Jobs: &op.hold.jobs, Every: beatEvery, Emit: emit, Log: op.log}
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	beside.Go(func() { a.tendArchive(ctx, op) })
 	w.Run(ctx)
 	return nil
 }
@@ -66,7 +70,7 @@ func (v *server) LastWords() string {
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
-	return cmp.Or(v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.alone.Now(), v.agent.instance(v.op).Unreached(v.op.Node))
+	return cmp.Or(v.agent.held(v.op), v.op.hold.view.gap.Lasts(), v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.alone.Now(), v.agent.instance(v.op).Unreached(v.op.Node))
 }
 
 // HangUp ends the connection.
@@ -93,6 +97,9 @@ func (v *server) Look() (int, error) {
 // Maintain does the next thing for the server.
 func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
 	defer v.agent.instance(v.op).NoteHang(ctx)
+	if kept := v.op.hold.kept.Swap(nil); kept != nil {
+		tell("%s", kept)
+	}
 	if v.conn == nil {
 		if time.Now().Before(v.nextLogin) {
 			return v.refusal
@@ -194,7 +201,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		return true, err
 	}
 	a.mark(op, r, v)
-	return false, errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true), a.instance(op).NotDetached(ctx))
+	return false, errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.release(ctx, op), a.instance(op).Serves(ctx, true), a.instance(op).NotDetached(ctx))
 }
 
 // mark writes a checkpoint on a new timeline. Until the first one, the control file names the old timeline, and
@@ -235,7 +242,8 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		return scene{}, err
 	}
 	v := scene{me: op.Node, record: rec, mode: op.s.replication, maxLag: op.s.maxLag}
-	row, err := c.row(ctx, 5, "SELECT current_setting('synchronous_standby_names'), pg_current_wal_flush_lsn(), (SELECT system_identifier FROM pg_control_system()), pg_walfile_name(pg_current_wal_insert_lsn()), (SELECT timeline_id FROM pg_control_checkpoint())")
+	row, err := c.row(ctx, 7, "SELECT current_setting('synchronous_standby_names'), pg_current_wal_flush_lsn(), (SELECT system_identifier FROM pg_control_system()), pg_walfile_name(pg_current_wal_insert_lsn()), (SELECT timeline_id FROM pg_control_checkpoint()), "+
+		"current_setting('archive_mode'), pg_size_bytes(current_setting('wal_segment_size'))")
 	if err != nil {
 		return v, err
 	}
@@ -249,8 +257,12 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		return v, err
 	}
 	v.marked = row[4] == strconv.FormatUint(v.timeline, 10)
+	segment, _ := strconv.ParseUint(row[6], 10, 64)
+	if err := a.inherit(op, &v, row[5] != "off", position(segment)); err != nil {
+		return v, err
+	}
 	now := time.Now()
-	v.barrier = op.hold.view.waiting(v.waits, v.end, now)
+	v.age = now.Sub(time.Unix(0, op.hold.recorded.Load()))
 	rows, err := c.rows(ctx, "SELECT application_name, state, coalesce(flush_lsn, '0/0'), coalesce(reply_time::text, ''), coalesce(flush_lsn > pg_current_wal_flush_lsn(), false), "+lagColumns+" FROM pg_stat_replication")
 	if err != nil {
 		return v, err
@@ -285,7 +297,33 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 	op.hold.progress.note(progress)
 	passOverHindered(v.replicas)
 	passOverUnwanted(v.replicas)
+	v.barrier = op.hold.view.waiting(v.waits, v.healthy(v.waits), v.end, now)
 	return v, nil
+}
+
+// inherit fills in the parts of the record that one primary passes on to the next.
+func (a *Agent) inherit(op operation, v *scene, archives bool, segment position) error {
+	rec, current := v.record, v.end-v.end%segment
+	v.failovers = rec.Failovers
+	switch promoted := rec.Primary != v.me || rec.Timeline != v.timeline; {
+	case promoted || rec.unrecorded():
+		w, err := openWAL(&op.s)
+		if err != nil {
+			return err
+		}
+		w.close()
+		if w.lineage, err = parseLineage(op.s.history(v.timeline), v.timeline); err != nil {
+			return err
+		}
+		if v.failovers = rec.failoversAfter(v.me, w.lineage, op.hold.streamed.Load()); archives {
+			v.archive = a.archiveAfter(op, rec, w, v.system)
+		}
+	case archives && rec.Archive == nil:
+		v.archive = &archiveState{Complete: current, Own: current, Histories: v.timeline}
+	case archives:
+		v.archive = a.archiveNow(op, rec, current, segment)
+	}
+	return nil
 }
 
 // follow does the next thing that a replica has to do.
@@ -294,15 +332,18 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err != nil {
 		return err
 	}
-	if _, err := a.command(op.s, r, orders{follow: a.leader(op), waits: nobody}); err != nil {
+	if _, err := a.command(op.s, r, orders{follow: a.leader(ctx, op, true), waits: nobody}); err != nil {
 		return err
+	}
+	if why := op.hold.view.astray(); why != "" {
+		tell("%s", why)
 	}
 	score, err := a.merit(ctx, op, c, rec)
 	conflict := c.conflict(ctx)
 	op.hold.view.conflict.Is(conflict.String())
 	c.noteBacklog(ctx, op, conflict.pid != "")
 	op.hold.view.stale.Set(ctx, a.stale(ctx, op, c))
-	stale := op.hold.view.stale.String() != ""
+	stale := op.hold.view.stale.String() != "" || a.held(op) != ""
 	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != ""
 	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, hinderedFlag, hindered)); err != nil {
 		return err
@@ -325,6 +366,8 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	a.noteProgress(ctx, op, c, follows)
 	if !follows {
 		timeline = 0
+	} else {
+		op.hold.streamed.Store(timeline)
 	}
 	if rec.switching() {
 		a.refreshSource(ctx, op)
@@ -336,7 +379,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err := op.hold.view.link.Tell(ctx, a.instance(op), rec.Primary, follows, time.Now()); err != nil {
 		return err
 	}
-	if silence < quietLimit || op.hold.view.lost() {
+	if silence < quietLimit || op.hold.view.lost() || a.held(op) != "" {
 		return nil
 	}
 	if noRoom(op.s.data) != "" { // it can not even fetch a timeline's history, so its silence says nothing of the data
@@ -359,11 +402,17 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 
 // merit is the promotion score of a replica.
 func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) (string, error) {
+	if rec.Primary == "" || rec.allows(op.Node) { // no primary is waiting to overwrite this data
+		if err := a.release(ctx, op); err != nil {
+			return "", err
+		}
+	}
 	void, err := a.void(ctx, op, c, rec)
 	if err != nil {
 		return "", err
 	}
-	if rec.Primary == "" && op.s.first == "" {
+	first := a.instance(op).Chosen(op.s.first)
+	if rec.Primary == "" && first == "" {
 		void = a.instance(op).NotFirst()
 	}
 	op.hold.view.void.Is(void)
@@ -378,7 +427,7 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 		return "900", nil
 	case rec.allows(op.Node):
 		return "800", nil
-	case rec.Primary == "" && (op.s.first == "" || op.s.first == op.Node):
+	case rec.Primary == "" && (first == "" || first == op.Node):
 		return "10", nil
 	}
 	return "", nil
@@ -403,6 +452,12 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 	if row[0] != p.system {
 		return fmt.Sprintf("%s holds a different database from %s: to replace it with a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), false
 	}
+	if fits, err := a.vet(ctx, op, n, p); !fits { // vet has reported any divergence
+		if err != nil {
+			op.hold.view.alone.Is(fmt.Sprintf("its WAL cannot be compared with that of %s%s", n.Name, inBrackets(err)))
+		}
+		return "", false
+	}
 	conn, err := op.s.remote(ctx, n.Address, a.port(op.s))
 	if err != nil {
 		return "", false
@@ -412,16 +467,8 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 	if err != nil {
 		return "", false
 	}
-	if timeline < p.timeline {
-		if fork, err := conn.forked(ctx, p.timeline, timeline); err == nil && end > fork {
-			return fmt.Sprintf("the data has diverged from that of %s: the local WAL ends at %s, but the primary's timeline forked at %s", n.Name, end, fork), false
-		}
-	}
-	if rec.standby && timeline > p.timeline {
-		return fmt.Sprintf("the data has diverged from that of %s: the local timeline is %d, but the primary's is %d", n.Name, timeline, p.timeline), false
-	}
-	if rec.standby && conn.forkedElsewhere(ctx, p.timeline, op.s.history(timeline)) { // pg_rewind does nothing if the numbers are equal
-		return fmt.Sprintf("the data has diverged from that of %s: each site began its own timeline %d", n.Name, timeline), timeline == p.timeline
+	if theirs, err := conn.lineage(ctx, p.timeline); err == nil && end > theirs.endOf(timeline) { // the WAL ends in a torn record
+		return fmt.Sprintf("the data has diverged from that of %s: the local WAL ends at %s, but the primary's timeline forked at %s", n.Name, end, theirs.endOf(timeline)), false
 	}
 	if !rec.standby { // after a broken link, a standby site may still need WAL of an earlier timeline
 		timeline = p.timeline
