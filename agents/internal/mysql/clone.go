@@ -23,7 +23,7 @@ func (d Dialect) Copy(ctx context.Context, s engine.Settings, address string) er
 	}
 	for _, name := range []string{"innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories"} {
 		if dir := in.options[name]; filepath.IsAbs(dir) && filepath.Clean(dir) != s.Data {
-			return fmt.Errorf("%s is outside the data directory, so the agent cannot preserve the old data while cloning: run CLONE INSTANCE manually", name)
+			return fmt.Errorf("%s is outside the data directory, so the agent cannot preserve the old data while cloning: run CLONE INSTANCE manually, and delete the files holdfast.*", name)
 		}
 	}
 	if why := replicated.NoRoomForTwo(s.Data, logFiles); why != "" {

@@ -35,6 +35,7 @@ type conn struct {
 	pool    *sql.DB
 	session *sql.Conn
 	s       engine.Settings
+	marks   [2]logPosition // the end of the binary log at the last two calls of Enforce, the older first
 }
 
 // Dial uses the socket for the local server.
@@ -56,7 +57,7 @@ func (Dialect) Dial(ctx context.Context, s engine.Settings, address string) (eng
 	if err != nil {
 		return nil, errors.Join(err, pool.Close())
 	}
-	return &conn{pool, session, s}, nil
+	return &conn{pool: pool, session: session, s: s}, nil
 }
 
 func (c *conn) Close() { _, _ = c.session.Close(), c.pool.Close() }
@@ -97,5 +98,5 @@ func (c *conn) SetPassword(ctx context.Context, password string) error {
 // unlogged changes this server only, even if it is read-only.
 func (c *conn) unlogged(ctx context.Context, statements ...string) error {
 	err := c.exec(ctx, append([]string{"SET sql_log_bin=0", "SET GLOBAL super_read_only=OFF"}, statements...)...)
-	return errors.Join(err, c.exec(ctx, "SET GLOBAL super_read_only=@@GLOBAL.read_only"))
+	return errors.Join(err, c.exec(ctx, "SET GLOBAL super_read_only=@@GLOBAL.read_only", "SET sql_log_bin=1"))
 }

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Covers agrees with a comparison of the single transactions, also for tags and for sets that were joined by a comma.
+// Covers and Subtract agree with a comparison of the single transactions, also for tags and for sets that were joined by a comma.
 func TestCovers(t *testing.T) {
 	draw := func(t *rapid.T, most int) (string, map[string]bool) {
 		var parts []string
@@ -35,6 +35,13 @@ func TestCovers(t *testing.T) {
 		maps.DeleteFunc(missing, func(id string, _ bool) bool { return inA[id] })
 		if got := (Dialect{}).Covers(a, b); got != (len(missing) == 0) {
 			t.Fatalf("%q covers %q: %t", a, b, got)
+		}
+		rest, one := Dialect{}.Subtract(b, a), []string{}
+		for id := range missing {
+			one = append(one, id[:len(id)-1]+":"+id[len(id)-1:])
+		}
+		if want := (Dialect{}).Subtract(strings.Join(one, ","), ""); rest != want {
+			t.Fatalf("%q without %q is %q, want %q", b, a, rest, want)
 		}
 	})
 }

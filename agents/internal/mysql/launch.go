@@ -108,6 +108,7 @@ func (in installation) server(s engine.Settings) (engine.Command, error) {
 		"--datadir=" + s.Data, "--port=" + s.Port, "--socket=" + in.socket(), "--init-file=" + file, fmt.Sprint("--server-id=", mysqlconn.ServerID(s.Node)),
 		"--bind-address=" + cmp.Or(s.Params["listen"], in.options["bind-address"], "*"), "--relay-log=" + cmp.Or(in.options["relay-log"], "holdfast-relay"),
 		"--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--log-replica-updates=ON", "--skip-replica-start", "--replica-net-timeout=10",
+		"--replicate-same-server-id", // a former primary whose disk was restored must receive its own transactions again
 		"--super-read-only=ON", "--offline-mode=ON", "--plugin-load-add=semisync_source.so;semisync_replica.so;mysql_clone.so",
 	})}
 	return cmd, errors.Join(in.makeRunDirs(s), replicated.WriteNote(file, strings.Join(statements, ";\n")+";\n", s.Owner.Name))

@@ -31,7 +31,7 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 		semi[strings.TrimPrefix(row["Variable_name"], "Rpl_semi_sync_source_")] = row["Value"]
 	}
 	s := engine.State{
-		ID: "server_uuid " + v["id"] + ": delete auto.cnf in the replica's data directory, and restart that replica", Writable: v["ro"] == "0", Priority: 100, Status: r,
+		ID: "server_uuid " + v["id"] + ": delete auto.cnf in the replica's data directory, and restart that replica", Origin: v["id"], Writable: v["ro"] == "0", Priority: 100, Status: r,
 		Applied: strings.ReplaceAll(v["executed"], "\n", ""), Received: strings.Trim(strings.ReplaceAll(v["executed"]+","+cmp.Or(pending["gtids"], r["Retrieved_Gtid_Set"]), "\n", ""), ","), Purged: v["purged"],
 		Linked: r["Replica_IO_Running"] == "Yes" && r["Replica_SQL_Running"] == "Yes", LinkError: r["Last_IO_Error"], Fault: fault(r),
 		Waits: semi["status"] == "ON", Waiting: semi["wait_sessions"] != "0", Acks: semi["yes_tx"],
@@ -76,7 +76,7 @@ func (c *conn) Enforce(ctx context.Context, own engine.State) error {
 	if own.Writable {
 		return c.exec(ctx, durability)
 	}
-	return c.exec(ctx, durability, "SET GLOBAL super_read_only=ON, GLOBAL rpl_semi_sync_source_enabled=OFF")
+	return errors.Join(c.exec(ctx, durability, "SET GLOBAL super_read_only=ON, GLOBAL rpl_semi_sync_source_enabled=OFF"), c.mark(ctx))
 }
 
 // Follow changes the source while the applier runs. With both threads stopped, MySQL would delete the relay log.

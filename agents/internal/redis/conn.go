@@ -3,6 +3,7 @@ package redis
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -91,12 +92,18 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 	if err != nil {
 		return engine.State{}, err
 	}
+	progress, err := c.announced(ctx)
+	if err != nil {
+		return engine.State{}, err
+	}
 	f, err := c.info(ctx)
 	at := strings.Join([]string{f["master_replid"], f["master_repl_offset"], f["master_replid2"], f["second_repl_offset"]}, " ")
 	s := engine.State{
 		ID: "run_id " + f["run_id"], Writable: f["role"] == "master" && config["min-replicas-to-write"] != readOnly,
 		Received: at, Applied: at, Priority: number(config["replica-priority"]), Status: f,
-		Linked: f["master_link_status"] == "up" && number(f["master_last_io_seconds_ago"]) <= 3,
+		Linked:   f["master_link_status"] == "up" && number(f["master_last_io_seconds_ago"]) <= 3,
+		Progress: progress, Unlocked: f["role"] == "slave" && config["replica-read-only"] == "no",
+		Rewriting: f["aof_rewrite_in_progress"] != "0" || f["aof_rewrite_scheduled"] != "0",
 	}
 	if f["master_port"] != "0" {
 		s.Source, s.LinkError = f["master_host"], "the replication link is down; see the server's log"
@@ -141,16 +148,28 @@ func (c *conn) Prepare(ctx context.Context) error {
 	if err := c.run(ctx, "CONFIG SET appendonly yes"); err != nil {
 		return err
 	}
-	return engine.Await(ctx, c, func(s engine.State) bool {
-		return s.Status["aof_rewrite_in_progress"] == "0" && s.Status["aof_rewrite_scheduled"] == "0"
-	})
+	return engine.Await(ctx, c, func(s engine.State) bool { return !s.Rewriting })
 }
 
+// Follow replicates as a user that exists only in the memory of the source. A replica reconnects by itself, and would
+// otherwise copy whichever data the next process at that address has loaded.
 func (c *conn) Follow(ctx context.Context, address, password string) error {
+	s, user := c.s, "holdfast-replica-"+c.s.Node
+	s.Password = password
+	limited, cancel := context.WithTimeout(ctx, replicated.ReachWithin)
+	defer cancel()
+	source, err := Dialect{}.Dial(limited, s, address)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if _, err := source.(*conn).do(limited, "ACL SETUSER "+user+" resetpass on +ping +replconf +psync +sync", fmt.Sprintf("#%x", sha256.Sum256([]byte(password)))); err != nil {
+		return err
+	}
 	if _, err := c.do(ctx, "CONFIG SET masterauth", password); err != nil {
 		return err
 	}
-	return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly, "REPLICAOF "+address+" "+c.s.Port)
+	return c.run(ctx, "CONFIG SET masteruser "+user, "CONFIG SET min-replicas-to-write "+readOnly, "REPLICAOF "+address+" "+c.s.Port)
 }
 
 func (c *conn) Detach(ctx context.Context) error { return c.run(ctx, "REPLICAOF 127.0.0.1 0") }
@@ -183,7 +202,24 @@ func (c *conn) Lag(ctx context.Context, replica engine.State) (replicated.Lag, b
 }
 
 func (c *conn) SetPassword(ctx context.Context, password string) error {
-	_, err1 := c.do(ctx, "CONFIG SET masterauth", password)
-	_, err2 := c.do(ctx, "CONFIG SET requirepass", password)
-	return errors.Join(err1, err2)
+	_, err := c.do(ctx, "CONFIG SET requirepass", password)
+	return err
+}
+
+// progressUser cannot log in. Its key pattern carries the announced progress, because a key would be part of the data.
+const progressUser = "holdfast-progress"
+
+func (c *conn) Announce(ctx context.Context, progress string) error {
+	return c.run(ctx, "ACL SETUSER "+progressUser+" reset ~at:"+progress)
+}
+
+func (c *conn) announced(ctx context.Context) (progress string, err error) {
+	users, err := redigo.Strings(c.do(ctx, "ACL LIST"))
+	for _, user := range users {
+		if strings.HasPrefix(user, "user "+progressUser+" ") {
+			_, progress, _ = strings.Cut(user, " ~at:")
+			progress, _, _ = strings.Cut(progress, " ")
+		}
+	}
+	return progress, err
 }

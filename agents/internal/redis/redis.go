@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -17,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
-// Dialect implements [engine.Dialect].
+// Dialect implements [engine.Dialect] and [engine.Forgetful].
 type Dialect struct{}
 
 // Product describes Redis.
@@ -33,7 +34,10 @@ func (Dialect) Product() engine.Product {
 		},
 		Versions: replicated.Versions{Product: "Redis or Valkey", Oldest: "6.2", Newest: "9"},
 		Unit:     program.Unit{Names: []string{"redis-server.service", "redis.service", "valkey-server.service", "valkey.service"}, Packaged: "LimitNOFILE=65535 LimitNOFILESoft=65535 UMask=0007"},
-		Port:     "6379", Password: "password", Modes: []string{"async", replicated.Strict}, Volatile: true,
+		Port:     "6379", Password: "password", Modes: []string{"async", replicated.Strict},
+		HowToRead: func(dir, _ string) string {
+			return "to read it, start redis-server --appendonly yes on a copy of " + dir
+		},
 	}
 }
 
@@ -58,12 +62,42 @@ func (Dialect) HasData(dir string) bool {
 	return hasAOF(dir) || !isMember(dir) && find(dir, "*.rdb") != ""
 }
 
-// Identity is that of the append-only directory, followed by the number and size of its newest file.
+// Files returns the snapshots and the append-only files, without the temporary files of a running server.
+func (Dialect) Files(dir string) (paths []string) {
+	for _, pattern := range []string{"*.rdb", "*.aof", "*/*.rdb", "*/*.aof", manifest} {
+		found, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
+		for _, name := range found {
+			if !replicated.Named(name, "temp-*") {
+				paths = append(paths, filepath.Join(dir, name))
+			}
+		}
+	}
+	return paths
+}
+
+// DurableAfter allows for a slow disk, for which everysec postpones a write.
+func (Dialect) DurableAfter(s engine.Settings) time.Duration {
+	if s.Params["appendfsync"] == "everysec" {
+		return 5 * time.Second
+	}
+	return 0
+}
+
+// Identity is that of the append-only directory, followed by its progress.
 // Redis 6 has no such directory, and no file that it never replaces.
-func (Dialect) Identity(dir string) string {
+func (d Dialect) Identity(dir string) string {
 	path := find(dir, manifest)
 	if path == "" {
 		return replicated.Identity(filepath.Join(dir, replicated.MemberFile))
+	}
+	return replicated.Identity(filepath.Dir(path)) + " " + d.Progress(dir)
+}
+
+// Progress is the number and size of the newest append-only file.
+func (Dialect) Progress(dir string) string {
+	path := find(dir, manifest)
+	if path == "" {
+		return ""
 	}
 	text, _ := os.ReadFile(path) // without it the progress is zero
 	var name string
@@ -74,7 +108,7 @@ func (Dialect) Identity(dir string) string {
 	if info, err := os.Stat(filepath.Join(filepath.Dir(path), name)); err == nil {
 		size = info.Size()
 	}
-	return fmt.Sprintf("%s %019d-%019d", replicated.Identity(filepath.Dir(path)), number, size)
+	return fmt.Sprintf("%019d-%019d", number, size)
 }
 
 // Intact also accepts the files of Redis 6 after a later version has converted them.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
@@ -45,7 +46,10 @@ type memory struct {
 	interrupt atomic.Pointer[context.CancelFunc] // cancels the watch's queries to other nodes
 	hung      atomic.Bool                        // the last monitor got no answer
 	copyError atomic.Pointer[failedCopy]
-	trouble   replicated.Trouble // why the instance is degraded
+	kept      atomic.Pointer[datagate.Kept] // for the next event
+	witnessed atomic.Bool                   // this daemon has seen the server run, and has not sealed its files yet
+	amending  sync.Mutex                    // guards the lineage
+	trouble   replicated.Trouble            // why the instance is degraded
 	alone     replicated.Alone
 	backlog   replicated.Backlog[position]
 	lags      replicated.Lags
@@ -54,6 +58,9 @@ type memory struct {
 	link       replicated.Link
 	acks       string
 	progressed time.Time // when the primary's commits were last seen not to be stuck
+	copiedFrom string    // the primary's position before the last copy
+	importSeen time.Time
+	locked     string // the progress when the replica last refused writes
 }
 
 // New returns an agent.

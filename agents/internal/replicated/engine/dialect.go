@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -33,6 +34,44 @@ type Copier interface {
 	Copy(ctx context.Context, s Settings, address string) error
 }
 
+// Transactional is a [Copier] whose positions are sets of transactions. Its connections implement [Log].
+// A comma joins two sets. Every dialect is either Transactional or [Forgetful].
+type Transactional interface {
+	Copier
+	// Subtract returns the transactions of a that b lacks, in a canonical form.
+	Subtract(a, b string) string
+	// From returns the transactions of a set that have an origin.
+	From(set, origin string) string
+}
+
+// Log is the local server's log of transactions.
+type Log interface {
+	// Files returns the files that contain a set. It returns nil unless servers that the agent launched have logged it all.
+	Files(ctx context.Context, set string) ([]string, error)
+	// Harmless reports whether the log shows that a set changes no data.
+	Harmless(ctx context.Context, set string) (bool, error)
+	// CommitEmpty commits empty transactions with the IDs of a set.
+	CommitEmpty(ctx context.Context, set string) error
+	// Importing reports whether a client has turned the log off for its session.
+	Importing(context.Context) (bool, error)
+}
+
+// Forgetful is a [Dialect] whose servers forget their position when they restart, and whose replicas fetch a full copy
+// by themselves. Its connections implement [Announcer].
+type Forgetful interface {
+	// Files lists the data files in a directory.
+	Files(dir string) []string
+	// Progress describes those files by a text that sorts higher after each write. It is "" if the files do not tell.
+	Progress(dir string) string
+	// DurableAfter is how long a write may be in the files without being on the disk.
+	DurableAfter(Settings) time.Duration
+}
+
+// Announcer sets [State.Progress], which lasts until the server exits.
+type Announcer interface {
+	Announce(ctx context.Context, progress string) error
+}
+
 // Product holds the constants of a [Dialect].
 type Product struct {
 	// Metadata has the parameters beyond the common ones. Its name is also the default user.
@@ -42,8 +81,8 @@ type Product struct {
 	Port     string
 	Password string   // the name of that parameter
 	Modes    []string // the values of the parameter replication; the first is the default
-	// Volatile means that a server forgets its position when it restarts.
-	Volatile bool
+	// HowToRead tells an operator how to read the writes that were kept in a directory.
+	HowToRead func(dir, writes string) string
 }
 
 // Command launches a server.
@@ -64,6 +103,7 @@ type Conn interface {
 	// Empty reports whether the server holds no user data.
 	Empty(context.Context) (bool, error)
 	// Follow replicates from an address, and admits readers. Writes that were received earlier are kept.
+	// The replica must not overwrite its data with that of a later process at the address.
 	Follow(ctx context.Context, address, password string) error
 	// Detach stops receiving. The server keeps applying the writes that it has received.
 	Detach(context.Context) error
@@ -83,6 +123,7 @@ type Conn interface {
 // State is a server's report of itself.
 type State struct {
 	ID       string // must differ between servers
+	Origin   string // marks the server's own transactions in a position
 	Writable bool
 	// Positions; "" is none. The server cannot send the writes up to Purged.
 	// On a primary, Received includes the commits that wait for a replica.
@@ -98,6 +139,11 @@ type State struct {
 	Waits    bool   // the primary confirms no write that only it has
 	Waiting  bool   // a commit is waiting now
 	Acks     string // changes with every acknowledgement
+
+	// Only for a [Forgetful] dialect.
+	Progress  string // as the primary's agent has announced it
+	Unlocked  bool   // a replica accepts writes from clients
+	Rewriting bool   // the data files are being replaced
 
 	Status map[string]string // for the dialect
 }

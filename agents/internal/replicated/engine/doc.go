@@ -15,6 +15,8 @@
 //     that position.
 //   - A crashed primary is not restarted while a replica takes over, so no client or replica can read its
 //     unacknowledged writes.
-//   - A server's data is overwritten with a copy of the primary's only if it is empty or was replicated by
-//     this cluster. See [instance.admit].
+//   - A server's data is overwritten only if the primary has all of its writes, or if a failover left the others
+//     behind and they have been set aside. See [watch.reconcile].
+//   - Each data directory names the [generation] in which it was last compared, so a disk or a log that went back in
+//     time shows even where positions were forgotten or used again.
 package engine

@@ -24,13 +24,19 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
-// cluster is two nodes at loopback addresses.
-type cluster struct{ attributes sync.Map }
+// cluster is two or more nodes at loopback addresses.
+type cluster struct {
+	attributes sync.Map
+	size       int
+}
 
 func (*cluster) Changed() <-chan struct{} { return nil }
 
-func (*cluster) Nodes() []replicated.Node {
-	return []replicated.Node{{Name: "n1", Address: "127.0.0.1", Online: true}, {Name: "n2", Address: "127.0.0.2", Online: true}}
+func (c *cluster) Nodes() (nodes []replicated.Node) {
+	for n := range max(2, c.size) {
+		nodes = append(nodes, replicated.Node{Name: fmt.Sprint("n", n+1), Address: fmt.Sprint("127.0.0.", n+1), Online: true})
+	}
+	return nodes
 }
 
 func (c *cluster) Attribute(node, name string) string {
@@ -87,7 +93,7 @@ func (s *site) request(t *testing.T, node, config string) agents.Request {
 	s.count++
 	p, name, address := s.dialect.Product(), fmt.Sprint("db", s.count), "127.0.0."+node[1:]
 	data := filepath.Join(s.dir, name)
-	text := "bind " + address + "\n"
+	text := "bind " + address + "\nrdbcompression no\n"
 	if p.Name == "mysql" {
 		text = fmt.Sprintf("[mysqld]\nbind-address=%s\nsocket=%s.sock\nloose-mysqlx=OFF\ninnodb_redo_log_capacity=8M\ninnodb_flush_method=nosync\n", address, data)
 	}

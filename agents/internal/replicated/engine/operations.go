@@ -59,13 +59,22 @@ func (i *instance) start(ctx context.Context) error {
 		if err := replicated.PutBack(i.Data); err != nil {
 			return err
 		}
+		if err := i.ObeyChoice(ctx, j, i.s.user); err != nil {
+			return err
+		}
+		if err := i.RebuildIfAsked(ctx, j, func() bool { return i.primaryAnswers(ctx) }); err != nil {
+			return err
+		}
 		if err := i.awaitTakeover(ctx, j); err != nil {
 			return err
 		}
 		if err := i.validate(ctx); err != nil {
 			return err
 		}
-		return i.launch(ctx)
+		if err := i.launch(ctx); err != nil {
+			return err
+		}
+		return i.testifyAtStart(ctx)
 	})
 	select {
 	case <-j.Done():
@@ -76,6 +85,25 @@ func (i *instance) start(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("the server does not answer yet: see %s", i.logFile())
 	}
+}
+
+func (i *instance) primaryAnswers(ctx context.Context) bool {
+	rec, err := i.record()
+	return err == nil && i.Promoted(rec.Primary) && i.ask(ctx, rec.Primary, nil).Writable
+}
+
+// testifyAtStart does not leave the evidence to the watch, because the last primary may be promoted as soon as all
+// instances have started.
+func (i *instance) testifyAtStart(ctx context.Context) error {
+	rec, err := i.record()
+	if err != nil {
+		return nil // the watch reports it
+	}
+	if c, own, err := i.local(ctx); err == nil {
+		defer c.Close()
+		return i.testify(ctx, rec, own)
+	}
+	return nil // a monitor reports it
 }
 
 // awaitTakeover delays the launch of the last primary while a replica takes over, or while its data is missing.

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -17,6 +18,11 @@ func (i *instance) lead(ctx, remote context.Context, c Conn, rec record, own Sta
 	}
 	i.acks = own.Acks
 	i.alone.Note(i.s.Replication == replicated.Strict && own.Replicas == 0)
+	if changed, err := i.noteImport(ctx, remote, c, rec, own); changed {
+		return err
+	} else if err != nil {
+		i.Log.Warn("cannot find out whether an import is running", "error", err)
+	}
 	scene := replicated.Scene{
 		Me: i.Node, System: rec.System, Data: rec.Data, Record: rec, Runs: i.Runs(),
 		Waits: own.Waits, Stuck: time.Since(i.progressed), SyncTimeout: i.s.syncTimeout,
@@ -55,6 +61,8 @@ func (i *instance) demote(ctx context.Context) error {
 		defer c.Close()
 		if own.Writable {
 			err = c.Demote(limited, func() { remark = i.drain(limited, c) })
+			rec, _ := i.record() // without one, no data counts as a primary's
+			err = errors.Join(err, i.noteOwnWrites(rec, own, ""))
 		}
 	}
 	if err != nil {
@@ -73,6 +81,8 @@ func (i *instance) drain(ctx context.Context, c Conn) (remark string) {
 		return ""
 	}
 	own, err := c.State(ctx)
+	_, forgetful := i.dialect.(Forgetful)
+	final := forgetful && err == nil
 	limited, cancel := context.WithTimeout(ctx, drainTime)
 	defer cancel()
 	if i.dialect.Intact(i.Data, rec.Data) {
@@ -90,6 +100,9 @@ func (i *instance) drain(ctx context.Context, c Conn) (remark string) {
 	defer cancel()
 	if err := i.write(ctx, rec); err != nil { // without quorum this is a failover, for which the old record holds
 		i.Log.Warn("cannot record the primary's final replication position", "error", err)
+	} else if h := i.history(rec); final && h.last().Node == i.Node {
+		h[len(h)-1].Demoted = true
+		_ = i.storeHistory(ctx, rec, h) // without it, restarted replicas keep their data
 	}
 	ctx, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -109,7 +109,7 @@ func (i *instance) launch(ctx context.Context) error {
 	}
 	listener.Close()
 	cmd, err := i.dialect.Command(ctx, s)
-	if err != nil {
+	if err := cmp.Or(err, i.unseal()); err != nil {
 		return err
 	}
 	p := process{Port: s.Port, Socket: cmd.Socket, Password: s.Password, Log: replicated.LogFromNow(cmp.Or(cmd.Log, s.Output))}
@@ -130,6 +130,8 @@ func (i *instance) launch(ctx context.Context) error {
 // terminate stops the server and its children. It kills them after grace, or immediately if the server hangs.
 func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
 	p := i.process()
+	lived := p.Lives()
+	i.witnessed.CompareAndSwap(false, lived)
 	for until := time.Now().Add(grace); p.Lives() && !i.hung.Load() && ctx.Err() == nil && time.Now().Before(until); {
 		proc.Signal([]proc.Stat{p.Stat}, syscall.SIGTERM) // repeated, because Redis ignores it while it writes its first AOF
 		replicated.AwaitEnd(ctx, p.PID, time.Second)
@@ -137,13 +139,17 @@ func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
 	if p.Lives() {
 		i.Log.Warn("killing the server")
 	}
-	return i.family.Kill(ctx)
+	err := i.family.Kill(ctx)
+	if err == nil && lived { // after a crash the watch does this, without delaying the failover
+		i.seal()
+	}
+	return err
 }
 
 // dial logs in with the first password that works. Each server takes a changed secret at its own next monitor.
 func (i *instance) dial(ctx context.Context, address string) (c Conn, password string, err error) {
 	p, s := i.process(), i.s
-	s.Port, s.Socket = p.Port, p.Socket
+	s.Port, s.Socket = cmp.Or(p.Port, s.Port), p.Socket
 	for _, s.Password = range slices.Compact([]string{i.s.Password, p.Password, cmp.Or(p.Previous, p.Password)}) {
 		if c, err = i.dialect.Dial(ctx, s, address); !errors.Is(err, ErrPassword) {
 			break

@@ -40,7 +40,9 @@ func (i *instance) promote(ctx context.Context) error {
 		return err
 	}
 	rec = record{Primary: i.Node, System: cmp.Or(rec.System, rand.Text()), With: i.Runs(), End: own.Applied}
-	if err := errors.Join(i.note(replicated.MemberFile, rec), i.note(primaryFile, rec), i.register(ctx)); err != nil {
+	begun := make(chan error)
+	go func() { begun <- i.beginGeneration(ctx, rec, own, rand.Text()[:12]) }()
+	if err := errors.Join(i.note(replicated.MemberFile, rec), i.note(primaryFile, rec), i.register(ctx), <-begun); err != nil {
 		return err
 	}
 	rec.Data = i.dialect.Identity(i.Data)
@@ -70,13 +72,14 @@ func (i *instance) ineligible(ctx context.Context, c Conn, rec record, own State
 	return nil
 }
 
-// notFirst returns an error unless this server has all data of all nodes, or the parameter first names its node.
+// notFirst returns an error unless this server has all data of all nodes, or an operator has chosen its node.
 func (i *instance) notFirst(ctx context.Context, c Conn, own State) error {
-	if i.s.first != "" && i.s.first != i.Node {
-		return fmt.Errorf("the first primary will be %s", i.s.first)
+	first := i.Chosen(i.s.first)
+	if first != "" && first != i.Node {
+		return fmt.Errorf("the first primary will be %s", first)
 	}
 	empty, err := c.Empty(ctx)
-	if err != nil || i.s.first != "" && !empty {
+	if err != nil || first != "" && !empty {
 		return err
 	}
 	hint := fmt.Sprintf("to choose the first primary, run 'crm resource param %s set first NODE'", i.Name)
@@ -89,7 +92,7 @@ func (i *instance) notFirst(ctx context.Context, c Conn, own State) error {
 			return err
 		})
 		switch {
-		case p.err != nil && i.s.first != "":
+		case p.err != nil && first != "":
 		case p.err != nil:
 			return fmt.Errorf("%w; %s", p.err, hint)
 		case p.Writable:
@@ -159,7 +162,7 @@ func (i *instance) mostAdvanced(ctx context.Context, rec record, own peer) (peer
 	}
 	all = lists.Filter(append([]peer{own}, all...), func(p peer) bool { return i.reached(p.Received, rec.End) })
 	for _, p := range all {
-		if !slices.ContainsFunc(all, func(q peer) bool { return !i.reached(p.Received, q.Received) }) {
+		if !slices.ContainsFunc(all, func(q peer) bool { return !i.includes(p.State, q.State) }) {
 			return p, nil
 		}
 	}

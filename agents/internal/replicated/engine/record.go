@@ -18,7 +18,7 @@ type record = replicated.Record
 // Files in the data directory. Each holds the System of the record for which it applies.
 const (
 	primaryFile  = "holdfast.primary"  // the data may contain writes that no replica acknowledged
-	divergedFile = "holdfast.diverged" // the data has writes that the primary lacks
+	divergedFile = "holdfast.diverged" // from release 0.4: the data had writes that the primary lacked
 )
 
 func (i *instance) noted(file string, rec record) bool {
@@ -52,7 +52,8 @@ func (i *instance) register(ctx context.Context) error {
 
 // unregister announces that this server no longer acknowledges writes, serves readers or wants a promotion.
 func (i *instance) unregister(ctx context.Context) error {
-	return errors.Join(i.Score(ctx, ""), i.Serves(ctx, false), i.NotDetached(ctx), i.Flag(ctx, "stalled", false), i.Flag(ctx, "server", false))
+	return errors.Join(i.Score(ctx, ""), i.Serves(ctx, false), i.NotDetached(ctx), i.Flag(ctx, "stalled", false), i.Flag(ctx, "server", false),
+		replicated.Mention(ctx, i.cluster, i.Node, i.Name+errantSuffix, ""))
 }
 
 // covers reports whether position p is known to include position q.
@@ -70,12 +71,13 @@ func (p position) Covers(q position) bool { return p.agent.reached(p.text, q.tex
 
 // replaced returns an error if the last primary no longer has the data that the record describes.
 func (i *instance) replaced(rec record, own State) error {
-	if i.dialect.Intact(i.Data, rec.Data) && i.noted(primaryFile, rec) && (i.product.Volatile || i.reached(own.Applied, rec.End)) {
-		return nil
+	_, forgetful := i.dialect.(Forgetful)
+	if i.dialect.Intact(i.Data, rec.Data) && i.noted(primaryFile, rec) && (forgetful || i.reached(own.Applied, rec.End)) {
+		return i.outdated(rec, own)
 	}
 	return i.lostData()
 }
 
 func (i *instance) lostData() error {
-	return fmt.Errorf(`%s no longer contains the data from when %s was the primary: restore that data, or see "Choosing the primary manually" in the manual`, i.Data, i.Node)
+	return fmt.Errorf("%s no longer contains the data from when %s was the primary: restore that data, or %s", i.Data, i.Node, replicated.IfRestored(i.product.Name+"-"+i.Name))
 }

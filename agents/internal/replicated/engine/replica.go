@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -16,11 +15,19 @@ import (
 // follow connects a replica to the primary, and publishes whether it can serve and take over. The error says why not.
 func (w *watch) follow(ctx, remote context.Context, rec record, own State) error {
 	w.backlog.Note(position{w.Agent, own.Received}, position{w.Agent, own.Applied}, time.Now())
-	if err := w.unfit(rec, own); err != nil {
-		return w.withdraw(ctx, own, err)
-	}
 	node, _ := replicated.Find(w.cluster, rec.Primary)
 	source, primary := node.Address, w.Promoted(rec.Primary)
+	if !primary && (w.surveying || !w.Replaceable(rec)) {
+		_ = w.testify(remote, rec, own) // a later round repeats it
+	}
+	if err := w.unfit(rec, own); err != nil {
+		if own.Fault != "" && primary && w.surveying { // the cause may be data that only a copy can bring
+			if p := w.ask(remote, rec.Primary, nil); p.err == nil && p.Writable {
+				w.rejected = w.reconcile(ctx, rec, own, p)
+			}
+		}
+		return w.withdraw(ctx, own, cmp.Or(w.rejected, err))
+	}
 	recorded := slices.Contains(rec.With, w.RunOn(w.Node))
 	follows := recorded && own.Linked && own.Source == source
 	var trouble error
@@ -32,8 +39,10 @@ func (w *watch) follow(ctx, remote context.Context, rec record, own State) error
 		if trouble = p.err; trouble != nil || !p.Writable {
 			break
 		}
-		if w.rejected = w.admit(ctx, w.conn, rec, own, p); w.rejected == nil && recorded && !follows {
+		_, forgetful := w.dialect.(Forgetful)
+		if w.rejected = w.admit(ctx, rec, own, p); w.rejected == nil && recorded && (!follows || forgetful && !w.followed) {
 			trouble = w.conn.Follow(ctx, source, p.password)
+			w.followed = trouble == nil
 		}
 	}
 	if rec.Primary != "" && w.rejected != nil {
@@ -62,8 +71,8 @@ func (w *watch) unfit(rec record, own State) error {
 		return errors.New(full)
 	case own.Fault != "":
 		return fmt.Errorf("%s. Fix the problem, or replace the data with a copy from the primary; %s", own.Fault, w.HowToCopy())
-	case w.noted(divergedFile, rec):
-		return fmt.Errorf("this replica has writes that the primary lacks, so its data is kept. To replace it with a copy, %s", w.HowToCopy())
+	case own.Unlocked:
+		return errors.New("this replica accepts writes from clients")
 	}
 	return nil
 }
@@ -96,62 +105,6 @@ func (w *watch) score(rec record, own State, eligible bool) string {
 	return strconv.Itoa(900 - min(own.Priority, 500))
 }
 
-// admit compares this server's data with a later state of the primary, and registers the server if it may follow.
-func (i *instance) admit(ctx context.Context, c Conn, rec record, own State, primary peer) error {
-	if own.ID == primary.ID {
-		return i.duplicate(primary)
-	}
-	contained, member := i.covers(primary.Received, own.Received), i.noted(replicated.MemberFile, rec)
-	// Only a former primary has a good reason for additional writes: no client was told that they succeeded.
-	if !contained && !(member && (i.product.Volatile || i.noted(primaryFile, rec))) {
-		switch empty, err := c.Empty(ctx); {
-		case err != nil:
-			return err
-		case !empty && member: // a primary with old data would soon reuse these positions
-			return cmp.Or(i.note(divergedFile, rec), errors.New("this replica has writes that the primary lacks"))
-		case !empty:
-			return fmt.Errorf("%s may hold data that the primary on %s lacks, so it is kept. To replace it with a copy, %s", i.Data, rec.Primary, i.HowToCopy())
-		}
-	}
-	// A replica that is receiving needs no purged log, although it may have seemed to when its state was read.
-	if copier, ok := i.dialect.(Copier); ok && (!contained || !own.Linked && !i.reached(own.Received, primary.Purged)) {
-		return i.beginCopy(copier, own, primary)
-	}
-	if err := errors.Join(i.note(replicated.MemberFile, rec), replicated.RemoveIfThere(filepath.Join(i.Data, primaryFile))); err != nil {
-		return err
-	}
-	return i.register(ctx)
-}
-
 func (i *instance) duplicate(p peer) error {
 	return fmt.Errorf("the servers on %s and %s have the same %s", i.Node, p.node, p.ID)
-}
-
-type failedCopy struct {
-	error
-	at time.Time
-}
-
-// beginCopy replaces the data in the background. It returns why the server cannot follow yet.
-func (i instance) beginCopy(copier Copier, own State, primary peer) error {
-	if last := i.copyError.Load(); last != nil && time.Since(last.at) < time.Minute {
-		return fmt.Errorf("the copy from %s failed, and will be retried every minute: %w", primary.node, last.error)
-	}
-	if i.req.LeftAlone != nil && i.req.LeftAlone() {
-		return errors.New("this replica needs a copy of the primary's data; copying begins when maintenance mode is turned off")
-	}
-	i.Log.Warn("replacing the local data with a copy from the primary", "from", primary.node, "position", own.Received, "primary_position", primary.Applied)
-	i.jobs.Begin(i.Log, func(ctx context.Context, j *replicated.Job) error {
-		j.Now(true, "the data is being copied from %s", primary.node)
-		s, err := i.withOwner()
-		if err := cmp.Or(err, i.terminate(ctx, time.Minute), i.unregister(ctx)); err != nil {
-			return err
-		}
-		if err := copier.Copy(ctx, s, i.address(primary.node)); err != nil {
-			i.copyError.Store(&failedCopy{err, time.Now()})
-		}
-		i.trouble.Is("")
-		return i.launch(ctx)
-	})
-	return fmt.Errorf("the data is being copied from %s", primary.node)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -31,6 +32,13 @@ type watch struct {
 	rejected    error // the last result of admit
 	unreachable error // from the last survey
 	reported    string
+	followed    bool            // this watch has set up the replication, which release 0.4 did otherwise
+	job         *replicated.Job // the last one that a round has seen
+
+	examined         string // the last errant transactions
+	examinedHarmless bool
+	sample           string // a progress that is not yet known to be durable
+	sampled          time.Time
 }
 
 // Watch reports the exit of a server immediately, and maintains its replication.
@@ -50,6 +58,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 			case <-ctx.Done():
 			}
 		case p.Lives():
+			i.witnessed.Store(true)
 			(&watch{instance: a.instance(req, s), emit: emit, current: i.Flagged(i.Node, "serves")}).run(ctx, p)
 		case p.PID != reported:
 			reported = p.PID
@@ -57,6 +66,9 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 			limited, cancel := context.WithTimeout(ctx, time.Second)
 			_ = i.unregister(limited) // a stop repeats this, but none follows in maintenance
 			cancel()
+			if left, err := i.family.Members(); err == nil && len(left) == 0 {
+				i.seal()
+			}
 		default:
 			_ = replicated.Pause(ctx, 50*time.Millisecond)
 		}
@@ -86,6 +98,9 @@ func (w *watch) run(ctx context.Context, p process) {
 		case <-time.After(roundEvery):
 		}
 		w.round(ctx)
+		if kept := w.kept.Swap(nil); kept != nil {
+			w.emit(agents.NewEvent(w.Resource, "%s", kept))
+		}
 		if now := cmp.Or(w.alone.Lasts(), w.trouble.Lasts()); now != w.reported { // asks for a monitor
 			w.reported = now
 			w.emit(agents.NewEvent(w.Resource, "%s", cmp.Or(now, "replication works again")))
@@ -126,6 +141,8 @@ func (w *watch) round(ctx context.Context) {
 	if j := w.jobs.Current(); j != nil && !j.Ended() {
 		w.disconnect() // MySQL's shutdown waits for idle clients
 		return
+	} else if j != w.job {
+		w.job, w.surveyed = j, time.Time{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -158,6 +175,7 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 	if err != nil {
 		return err
 	}
+	before := w.progress(State{})
 	own, err := w.state(ctx)
 	if err != nil {
 		if w.trouble.Now() == "" && ctx.Err() == nil {
@@ -168,18 +186,23 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 		}
 		return err
 	}
-	switch {
+	switch err = w.noteOwnWrites(rec, own, before); {
+	case err != nil:
 	case !own.Writable:
 		err = w.follow(ctx, remote, rec, own)
 	case rec.Primary == w.Node:
 		w.current, w.rejected = true, nil
 		err = errors.Join(w.lead(ctx, remote, w.conn, rec, own), w.register(ctx), w.Score(ctx, replicated.PrimaryScore), w.Serves(ctx, true), w.NotDetached(ctx))
+		if w.generation(rec).Number == 0 { // release 0.4 has promoted this server
+			err = errors.Join(err, w.beginGeneration(ctx, rec, own, w.RunOn(w.Node)))
+		}
+		err = errors.Join(err, w.Gate(ctx, datagate.Comparison{}), w.announce(ctx, own), w.adoptErrant(remote, w.conn, own))
 	default: // the monitor reports the role, and the cluster demotes the server
 		err = errors.Join(errors.New("this server accepts writes, but the cluster has not designated it as the primary"), w.Score(ctx, ""))
 	}
 	if w.surveying {
 		w.survey(ctx, remote, own)
-		err = cmp.Or(err, w.conn.Enforce(ctx, own))
+		err = cmp.Or(err, w.conn.Enforce(ctx, own), w.ReportKept(remote, time.Now()))
 	}
 	return cmp.Or(err, w.unreachable)
 }

@@ -1,0 +1,143 @@
+package mysql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
+)
+
+// The binary log is read through the server, because its files may be encrypted.
+
+type logPosition struct{ file, offset string }
+
+func (c *conn) events(ctx context.Context, from logPosition, limit int) ([]map[string]string, error) {
+	return c.rows(ctx, fmt.Sprintf("SHOW BINLOG EVENTS IN %s FROM %s LIMIT %d", mysqlconn.Literal(from.file), from.offset, limit))
+}
+
+// firstEvent is the offset after a file's magic number.
+const firstEvent = "4"
+
+// logsWith returns the names of the files that contain a set, the oldest first, or nil if a GTID is in none.
+// manual means that one of them was written with another server_id than the agent sets.
+func (c *conn) logsWith(ctx context.Context, set string) (names []string, manual bool, err error) {
+	var d Dialect
+	logs, err1 := c.rows(ctx, "SHOW BINARY LOGS")
+	v, err2 := c.row(ctx, "SELECT GTID_SUBTRACT(@@GLOBAL.gtid_executed, @@GLOBAL.gtid_purged) AS logged")
+	if err := errors.Join(err1, err2); err != nil || !d.Covers(v["logged"], set) {
+		return nil, false, err
+	}
+	for _, log := range slices.Backward(logs) {
+		head, err := c.events(ctx, logPosition{log["Log_name"], firstEvent}, 2)
+		if err != nil {
+			return nil, false, err
+		}
+		if len(head) < 2 || head[1]["Event_type"] != "Previous_gtids" { // a crash may leave an empty file
+			continue
+		}
+		if here := d.Subtract(set, head[1]["Info"]); here != "" {
+			names = slices.Insert(names, 0, log["Log_name"])
+			manual = manual || head[0]["Server_id"] != fmt.Sprint(mysqlconn.ServerID(c.s.Node))
+			if set = d.Subtract(set, here); set == "" {
+				return names, manual, nil
+			}
+		}
+	}
+	return nil, false, nil
+}
+
+func (c *conn) Files(ctx context.Context, set string) (paths []string, err error) {
+	names, manual, err := c.logsWith(ctx, set)
+	if err != nil || manual {
+		return nil, err
+	}
+	v, err := c.row(ctx, "SELECT @@log_bin_basename AS base")
+	for _, name := range names {
+		paths = append(paths, filepath.Join(filepath.Dir(v["base"]), name))
+	}
+	return paths, err
+}
+
+// mark notes the end of the log, so that Harmless need not read a large file from its beginning.
+func (c *conn) mark(ctx context.Context) error {
+	logs, err := c.rows(ctx, "SHOW BINARY LOGS")
+	if n := len(logs) - 1; n >= 0 {
+		c.marks = [2]logPosition{c.marks[1], {logs[n]["Log_name"], logs[n]["File_size"]}}
+	}
+	return err
+}
+
+// maintenance matches the statements that a read-only server logs, and those of an empty transaction.
+var maintenance = regexp.MustCompile("(?is)^(use `[^`]*`; )?\\s*(/\\*[^!+].*?\\*/\\s*)?((flush|analyze|optimize)\\s|(begin|commit)$)")
+
+// searchTime limits Harmless, which delays the other work of the watch.
+const searchTime = 2 * time.Second
+
+func (c *conn) Harmless(ctx context.Context, set string) (bool, error) {
+	names, _, err := c.logsWith(ctx, set)
+	var starts []logPosition
+	for _, name := range slices.Backward(names) {
+		if name == c.marks[0].file {
+			starts = append(starts, c.marks[0])
+		}
+		starts = append(starts, logPosition{name, firstEvent})
+	}
+	var d Dialect
+	for until := time.Now().Add(searchTime); len(starts) > 0 && set != "" && err == nil; starts = starts[1:] {
+		wanted := false // the events belong to a transaction of the set
+		for at := starts[0]; set != "" || wanted; {
+			var events []map[string]string
+			if events, err = c.events(ctx, at, 2000); len(events) == 0 {
+				break
+			}
+			for _, e := range events {
+				switch kind := e["Event_type"]; {
+				case strings.HasPrefix(kind, "Gtid"):
+					_, id, _ := strings.Cut(strings.TrimSuffix(e["Info"], "'"), "'")
+					if wanted = d.Covers(set, id); wanted {
+						set = d.Subtract(set, id)
+					}
+				case wanted && kind != "Rotate" && kind != "Stop" && (kind != "Query" || !maintenance.MatchString(e["Info"])):
+					return false, nil
+				}
+				at.offset = e["End_log_pos"]
+			}
+			if time.Now().After(until) {
+				return false, nil
+			}
+		}
+	}
+	return set == "" && err == nil, err
+}
+
+// CommitEmpty uses a session of its own, because a commit may wait for a replica until ctx ends.
+func (c *conn) CommitEmpty(ctx context.Context, set string) error {
+	other, err := Dialect{}.Dial(ctx, c.s, "")
+	if err != nil {
+		return err
+	}
+	defer other.Close()
+	for source, intervals := range parseSet(set) {
+		for _, i := range intervals {
+			for n := i.first; n <= i.last; n++ {
+				if err := other.(*conn).exec(ctx, "SET gtid_next="+mysqlconn.Literal(fmt.Sprint(source, ":", n)), "BEGIN", "COMMIT"); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// Importing finds nothing if the administrator has turned the Performance Schema off.
+func (c *conn) Importing(ctx context.Context) (bool, error) {
+	row, err := c.row(ctx, `SELECT 1 FROM performance_schema.threads JOIN performance_schema.variables_by_thread USING (thread_id)
+		WHERE variable_name='sql_log_bin' AND variable_value='OFF' AND name='thread/sql/one_connection' AND processlist_id<>CONNECTION_ID() LIMIT 1`)
+	return row != nil, err
+}
