@@ -214,6 +214,11 @@ var routeTexts = map[string]routeText{
 		more: "The switchover is complete when `GET /v1/site` reports the new primary site as `serving`.",
 		try:  "POST /v1/site/switchover?dry-run=1 {}",
 	},
+	"POST /v1/site/drill": {
+		id: "drillSite", summary: "Start or end a drill at the standby site", body: apitypes.DrillRequest{}, answer: apitypes.DrillChange{}, errors: changeErrorsAnd(Unsafe),
+		more: "`GET /v1/site/report` shows the phase of the drill.",
+		try:  "POST /v1/site/drill?dry-run=1 {}",
+	},
 	"POST /v1/site/takeover": {
 		id: "takeOverSite", summary: "Make this site the primary site", body: apitypes.TakeoverRequest{}, answer: apitypes.SiteChange{}, errors: changeErrorsAnd(Unsafe),
 		more: "Make a dry run first, then verify that the other site is off, and send the dry run's `revision`.",

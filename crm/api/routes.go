@@ -48,6 +48,7 @@ func (s *Server) table() []route {
 		{"POST /v1/site/report", operate, s.answer(s.withSite(withBody(s.postSiteReport)))},
 		{"POST /v1/site/switchover", operate.withDryRun(), s.answer(s.withSite(withBody(s.postSwitchover)))},
 		{"POST /v1/site/takeover", all.withDryRun(), s.answer(s.withSite(withBody(s.postTakeover)))},
+		{"POST /v1/site/drill", all.withDryRun(), s.answer(s.withSite(withBody(s.postDrill)))},
 		{"GET /v1/ailments", look.orMember(), s.answer(s.getAilments)},
 		{"GET /v1/cluster", look, s.answer(s.getCluster)},
 		{"GET /v1/cluster/ailments", look, s.answer(bare(s, (*ops.Request).AllAilments))},

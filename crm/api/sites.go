@@ -42,6 +42,11 @@ func (c *Client) SiteTakeover(ctx context.Context, req apitypes.TakeoverRequest,
 	return call[apitypes.SiteChange](ctx, c, http.MethodPost, "site/takeover"+dryQuery(dry), req)
 }
 
+// SiteDrill starts or ends a drill at the node's site.
+func (c *Client) SiteDrill(ctx context.Context, req apitypes.DrillRequest, dry bool) (*apitypes.DrillChange, error) {
+	return call[apitypes.DrillChange](ctx, c, http.MethodPost, "site/drill"+dryQuery(dry), req)
+}
+
 func (s *Server) sites() backend.Sites { return backend.ServicesOf(s.backend).Sites }
 
 // withSite refuses a request unless there is a second site.
@@ -77,4 +82,8 @@ func (s *Server) postSwitchover(r *http.Request, req apitypes.SwitchoverRequest)
 
 func (s *Server) postTakeover(r *http.Request, req apitypes.TakeoverRequest) (any, error) {
 	return s.sites().Takeover(r.Context(), s.request(r).By, req, dryRun(r))
+}
+
+func (s *Server) postDrill(r *http.Request, req apitypes.DrillRequest) (any, error) {
+	return s.sites().Drill(r.Context(), s.request(r).By, req, dryRun(r))
 }

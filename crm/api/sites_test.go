@@ -48,6 +48,10 @@ func (fixedSites) Takeover(context.Context, string, apitypes.TakeoverRequest, bo
 	return &apitypes.SiteChange{To: "a", Silent: "b"}, nil
 }
 
+func (fixedSites) Drill(context.Context, string, apitypes.DrillRequest, bool) (*apitypes.DrillChange, error) {
+	return &apitypes.DrillChange{Site: "a"}, nil
+}
+
 func TestTheSiteTicketIsGrantedOnlyByACurrentStep(t *testing.T) {
 	f := newRecording(t, "n1", "n2")
 	o := newOracle(t, serve(t, f))
@@ -75,7 +79,7 @@ func TestStatusAndMetricsShowTheSites(t *testing.T) {
 	}
 }
 
-func TestASiteReturnsFromADrillOnlyWithoutTheTicket(t *testing.T) {
+func TestASiteRejoinsOnlyWithoutAManualGrant(t *testing.T) {
 	f := newRecording(t, "n1", "n2")
 	o := newOracle(t, serve(t, f))
 	o.try(200, "POST /v1/config", candidate(0, lab+siteBlock))

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"encoding/json"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
@@ -66,10 +67,22 @@ func (s *State) SiteDatabases() (names []string) {
 	return slices.Compact(names)
 }
 
+// DrillAttribute is the cluster attribute that holds a [protocol.Drill]. Because of its prefix, the restore of a
+// backup treats it like a database's record.
+const DrillAttribute = "postgres-site:drill"
+
+// SiteDrill returns the drill at this site, or the zero value.
+func (s *State) SiteDrill() (d protocol.Drill) {
+	if text := s.Attributes[DrillAttribute]; text == "" || s.SiteTicket() == "" || json.Unmarshal([]byte(text), &d) != nil {
+		return protocol.Drill{}
+	}
+	return d
+}
+
 // FollowsSite reports whether a database replicates from the other site.
 func (s *State) FollowsSite(resource string) bool {
 	r, _ := s.SiteRecord()
-	return (r.Role == protocol.Standby || r.Declined) && slices.Contains(s.SiteDatabases(), resource)
+	return (r.Role == protocol.Standby || r.Declined) && slices.Contains(s.SiteDatabases(), resource) && !s.SiteDrill().Detaches(resource)
 }
 
 func (t *transition) setSite(c *SetSite) *Refusal {

@@ -2,6 +2,8 @@ package apitypes
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
@@ -22,6 +24,7 @@ type SiteReport struct {
 	protocol.Site
 	Revision  uint64                  `json:"revision"`
 	Serving   bool                    `json:"serving,omitempty"`  // it is the primary site, and has finished its promotions and starts
+	Vacant    bool                    `json:"vacant,omitempty"`   // it is the primary site, but cannot promote a database; a takeover may ask it to yield
 	Active    []string                `json:"active,omitempty"`   // what may be running under the ticket
 	Obstacle  string                  `json:"obstacle,omitempty"` // why it cannot do its part of a switchover
 	Databases map[string]SiteDatabase `json:"databases,omitempty"`
@@ -35,13 +38,63 @@ type SiteReport struct {
 type SiteDatabase struct {
 	Servers []SiteServer `json:"servers,omitempty"` // those that run, the most advanced first
 	End     *WALPosition `json:"end,omitempty"`     // the shutdown checkpoint of a demoted primary
+	Fork    *WALPosition `json:"fork,omitempty"`    // in a drill: the end of the primary site's data
 }
+
+// Newest returns the end of the site's production data. known is false if no server runs.
+func (d SiteDatabase) Newest() (at WALPosition, known bool) {
+	if d.Fork != nil {
+		return *d.Fork, true
+	}
+	if len(d.Servers) == 0 {
+		return at, false
+	}
+	at = d.Servers[0].Replayed
+	at.Offset = max(at.Offset, d.Servers[0].Received)
+	return at, true
+}
+
+// incompleteRecord is the WAL that a replica may have received beyond the last complete record. A primary that has
+// crashed does not count such WAL as its own.
+const incompleteRecord = 1 << 20
+
+// exceeds reports whether d is known to have WAL beyond a position of the same database.
+func (d SiteDatabase) exceeds(other WALPosition) bool {
+	at, known := d.Newest()
+	if !known || at.System != other.System || at.Timeline != other.Timeline || d.Fork != nil {
+		return known && at.System == other.System && cmp.Or(cmp.Compare(at.Timeline, other.Timeline), cmp.Compare(at.Offset, other.Offset)) > 0
+	}
+	return at.Offset > other.Offset+incompleteRecord || slices.ContainsFunc(d.Servers, func(s SiteServer) bool {
+		return s.Replayed.Timeline == other.Timeline && s.Replayed.Offset > other.Offset
+	})
+}
+
+// NewerThan describes how this site's data of a database is ahead of all running servers at another site, or is "".
+func (r SiteReport) NewerThan(other SiteReport, resource string) string {
+	mine, have := r.Databases[resource].Newest()
+	db, replicated := other.Databases[resource]
+	switch theirs, known := db.Newest(); {
+	case !have || !replicated:
+	case !known:
+		return fmt.Sprintf("site %s has data of %s (%s), but no server runs at site %s", r.Name, resource, mine, other.Name)
+	case r.Databases[resource].exceeds(theirs):
+		return fmt.Sprintf("site %s has newer data of %s (%s) than site %s (%s)", r.Name, resource, mine, other.Name, theirs)
+	}
+	return ""
+}
+
+// Newer describes how the other site's data of a database is ahead of this site's, or is "".
+func (s *Sites) Newer(resource string) string { return s.Other.NewerThan(s.Local, resource) }
 
 // WALPosition is a place in the history of a PostgreSQL database.
 type WALPosition struct {
 	System   string `json:"system"`
 	Timeline uint64 `json:"timeline"`
 	Offset   uint64 `json:"offset"`
+}
+
+func (p WALPosition) String() string {
+	return fmt.Sprintf("%X/%X on timeline %d", p.Offset>>32, uint32(p.Offset), p.Timeline)
 }
 
 // SiteServer is the progress of one PostgreSQL server.
@@ -53,6 +106,7 @@ type SiteServer struct {
 	Primary    bool        `json:"primary,omitempty"`
 	Streaming  bool        `json:"streaming,omitempty"`
 	StandbyLag *Lag        `json:"standby-lag,omitempty"` // measured by a primary, if the standby site is connected
+	Rival      string      `json:"rival,omitempty"`       // found by a primary: a host at the other site that also accepts writes
 }
 
 // SiteServers are the servers on one node, by resource.
@@ -86,6 +140,7 @@ type SiteQuestion struct {
 	Acquiring bool `json:"acquiring,omitempty"` // the sender is about to acquire the ticket, so the question is written to the log
 	Precheck  bool `json:"precheck,omitempty"`  // the sender wants to know whether this site could accept a switchover
 	Switching bool `json:"switching,omitempty"` // the sender has begun a switchover, so this site should act immediately
+	Yield     bool `json:"yield,omitempty"`     // the sender takes over, so this site gives up the ticket if it is vacant
 }
 
 // SwitchoverRequest asks the sites to exchange their roles.
@@ -98,6 +153,19 @@ type SwitchoverRequest struct {
 type TakeoverRequest struct {
 	Revision   uint64 `json:"revision"`              // from the dry run
 	ConfirmOff string `json:"confirm-off,omitempty"` // the other site's name, to confirm that all its nodes are off
+	Force      bool   `json:"force,omitempty"`       // accept that newer data is discarded, or that the writes of a drill remain
+}
+
+// DrillRequest starts or ends a drill at the standby site.
+type DrillRequest struct {
+	End bool `json:"end,omitempty"`
+}
+
+// DrillChange is the plan or the acceptance of a [DrillRequest].
+type DrillChange struct {
+	Site    string   `json:"site"`
+	Changed bool     `json:"changed"` // false if the drill has already started or ended
+	Effects []string `json:"effects,omitempty"`
 }
 
 // SiteChange is the plan or the acceptance of a switchover or takeover.

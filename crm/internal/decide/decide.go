@@ -65,6 +65,7 @@ func Draft(s *state.State, now time.Time, dc string, quorum bool, needed ...stri
 
 func planAndGate(s *state.State, now time.Time, dc string, quorum bool, needed []string) (*Decision, error) {
 	in, unfit := s.Input(now.Truncate(time.Second), dc, quorum), UnfitNodes(s, now)
+	in.Config = duringDrill(s, in.Config)
 	d := &Decision{Index: s.Index, At: now, Input: in, Doubts: s.FenceDoubts, devices: evidenceOf(s), bans: map[string]policy.Reason{}}
 	if err := d.plan(&sparing{s: s, c: in.Config, dc: dc, quorum: quorum, needed: needed}); err != nil {
 		return nil, err

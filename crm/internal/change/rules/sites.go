@@ -26,13 +26,28 @@ var SiteTicket = guard.Rule{
 // SiteDetached finds a configuration that frees a database from the protocol between the sites.
 var SiteDetached = guard.Rule{
 	Code: "site-detached", Level: finding.NeedsForce, On: guard.Apply | guard.Restore,
-	Meaning: "The change removes the site block or a database's ticket constraint, or names another ticket. The database could then have a primary at both sites.",
-	Remedy:  "Use -F if the sites are to be separated permanently.",
+	Meaning: "The change removes the site block or a database's ticket constraint, or names another ticket. At a standby site the database then stays read-only; at the primary site it would ignore a takeover.",
+	Remedy:  "Use -F if the sites are to be separated permanently. A standby site that is to accept writes must take over first.",
 	Judge: func(c *guard.Case) {
 		for _, name := range c.From.SiteDatabases() {
 			tied := c.To.SiteTicket() == c.From.SiteTicket() && slices.Contains(c.To.SiteDatabases(), name)
 			if !tied && state.FindResource(c.To.Config.Policy, name) != nil {
-				c.Report(name, "", "%s would no longer be coordinated with site %s, and could get a primary at both sites", name, c.From.Config.Cluster.Site.Name)
+				c.Report(name, "", "%s would no longer be coordinated with site %s", name, c.From.Config.Cluster.Site.Name)
+			}
+		}
+	},
+}
+
+// SiteDrillDetached finds a configuration with which a drill could not end.
+var SiteDrillDetached = guard.Rule{
+	Code: "site-drill-detached", Level: finding.Refuse, On: guard.Apply | guard.Restore,
+	Meaning: "The change renames a database that is in a drill, or frees it from the site's ticket. Its test data would then be served to production clients.",
+	Remedy:  "Run 'crm site drill end' first.",
+	Judge: func(c *guard.Case) {
+		forks := c.From.SiteDrill().Forks
+		for _, name := range c.From.SiteDatabases() {
+			if _, included := forks[name]; included && (c.To.SiteTicket() != c.From.SiteTicket() || !slices.Contains(c.To.SiteDatabases(), name)) {
+				c.Report(name, "", "%s is in a drill, and must keep its name, site block and ticket constraint: first run 'crm site drill end'", name)
 			}
 		}
 	},
@@ -58,7 +73,7 @@ var SiteDemotes = guard.Rule{
 // SiteRejoins finds a site that was separated from the other one, and returns with a manually granted ticket.
 var SiteRejoins = guard.Rule{
 	Code: "site-rejoins-granted", Level: finding.NeedsForce, On: guard.Apply | guard.Restore, Refuses: guard.Apply | guard.Restore,
-	Meaning: "The ticket was granted manually while this cluster had no site block, as in a drill. Both sites could be primary sites, and the other one could be rewound to this site's data.",
+	Meaning: "The ticket was granted manually while this cluster had no site block. Both sites could be primary sites, and the other one could be rewound to this site's data.",
 	Remedy:  "Revoke the ticket first. Use -F only if this site has the current data.",
 	Judge: func(c *guard.Case) {
 		name, last := c.To.SiteTicket(), c.From.Site.Epoch

@@ -23,6 +23,7 @@ var All = []guard.Rule{
 	AddressTaken,
 	AddressCutsOff,
 	SiteConstraint,
+	SiteDrillDetached,
 
 	// What would cost a service.
 	MajorityNeeded,

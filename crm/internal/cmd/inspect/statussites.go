@@ -3,6 +3,7 @@ package inspect
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
@@ -14,7 +15,7 @@ func SiteLines(s *apitypes.Sites) []string {
 	if s == nil {
 		return nil
 	}
-	other, current := fmt.Sprintf("%s, epoch %d", s.Other.Role, s.Other.Epoch), []apitypes.SiteReport{s.Local}
+	other, current := siteRole(s.Other), []apitypes.SiteReport{s.Local}
 	switch {
 	case s.Error == "":
 		current = append(current, s.Other)
@@ -23,15 +24,31 @@ func SiteLines(s *apitypes.Sites) []string {
 	default:
 		other = fmt.Sprintf("unreachable; it was %s at %s", s.Other.Role, console.Stamp(s.Heard))
 	}
-	lines := []string{fmt.Sprintf("site %s (this site): %s, epoch %d", s.Local.Name, s.Local.Role, s.Local.Epoch), "site " + s.Other.Name + ": " + other}
+	lines := []string{"site " + s.Local.Name + " (this site): " + siteRole(s.Local), "site " + s.Other.Name + ": " + other}
 	for _, name := range mapkeys.Sorted(s.Local.Databases) {
-		text := "no known primary"
+		var primaries, positions []string
 		for _, site := range current {
-			if node := site.Databases[name].Primary().Node; node != "" {
-				text = fmt.Sprintf("primary on %s at site %s, standby lag %s", node, site.Name, cmp.Or(s.Lag(name).String(), "unknown (not streaming)"))
+			db := site.Databases[name]
+			if node := db.Primary().Node; node != "" && site.Drill != "" {
+				primaries = append(primaries, fmt.Sprintf("drill primary on %s at site %s", node, site.Name))
+			} else if node != "" {
+				primaries = append(primaries, fmt.Sprintf("primary on %s at site %s, standby lag %s", node, site.Name, cmp.Or(s.Lag(name).String(), "unknown (not streaming)")))
+			} else if at, known := db.Newest(); known {
+				positions = append(positions, fmt.Sprintf("site %s is at %s", site.Name, at))
 			}
 		}
-		lines = append(lines, name+": "+text)
+		if primaries == nil {
+			primaries = append([]string{"no known primary"}, positions...)
+		}
+		lines = append(lines, name+": "+strings.Join(primaries, "; "))
 	}
 	return lines
+}
+
+func siteRole(site apitypes.SiteReport) string {
+	text := fmt.Sprintf("%s, epoch %d", site.Role, site.Epoch)
+	if site.Drill != "" {
+		text += ", drill " + string(site.Drill)
+	}
+	return text
 }

@@ -67,6 +67,10 @@ func waitsFor(s *apitypes.Sites) string {
 		switch one, other := pair[0], pair[1]; {
 		case one.Role == protocol.Releasing && len(one.Active) > 0:
 			return fmt.Sprintf("waiting for site %s to release the ticket: %s", one.Name, one.Active[0])
+		case one.Role == protocol.Unconfirmed && other.Role == protocol.Standby && (one.Starting || other.Starting):
+			return "waiting for the servers at both sites to report their positions"
+		case one.Role == protocol.Unconfirmed && other.Role == protocol.Standby && one.Behind, one.Vacant && one.Behind:
+			return fmt.Sprintf("waiting for an operator, because site %s has newer data: see 'crm explain %s'", other.Name, protocol.NewerData)
 		case one.Role == protocol.Released && other.Role == protocol.Standby:
 			return fmt.Sprintf("waiting for site %s to replay the last WAL", other.Name)
 		case one.Role == protocol.Primary && !one.Serving && one.Obstacle != "":

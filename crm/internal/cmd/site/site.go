@@ -16,7 +16,7 @@ import (
 
 // Site returns the command and its subcommands.
 func Site(app *console.App) *cobra.Command {
-	return console.Noun("site", "Show or change which of two sites is the primary site", status(app), switchover(app), takeover(app))
+	return console.Noun("site", "Show or change which of two sites is the primary site", status(app), switchover(app), takeover(app), drill(app))
 }
 
 func status(app *console.App) *cobra.Command {
@@ -72,17 +72,18 @@ func takeover(app *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "takeover", Short: "Make this site the primary site after a disaster",
 		Long: "Promotes the databases at this site. Commits that have not arrived here are lost. The command is refused while the\n" +
-			"other site is seen to hold the ticket. If that site does not answer, you must confirm that it is off; -y is not enough.",
+			"other site holds the ticket and can promote its databases, and requires -F if that site has newer data. If that site\n" +
+			"does not answer, you must confirm that it is off; -y is not enough.",
 		Example: "  crm site takeover --dry-run\n  crm site takeover --confirm-off a", Args: console.NoArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			change, err := app.API().SiteTakeover(cmd.Context(), apitypes.TakeoverRequest{ConfirmOff: off}, true)
+			change, err := app.API().SiteTakeover(cmd.Context(), apitypes.TakeoverRequest{ConfirmOff: off, Force: app.Force}, true)
 			if err != nil {
 				return err
 			}
 			return carryOut(cmd.Context(), app, change, dry, ":", func() error {
 				confirmed, err := confirmOff(app, change.Silent, off)
 				if err == nil {
-					_, err = app.API().SiteTakeover(cmd.Context(), apitypes.TakeoverRequest{Revision: change.Revision, ConfirmOff: confirmed}, false)
+					_, err = app.API().SiteTakeover(cmd.Context(), apitypes.TakeoverRequest{Revision: change.Revision, ConfirmOff: confirmed, Force: app.Force}, false)
 				}
 				return err
 			})

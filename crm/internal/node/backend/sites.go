@@ -23,6 +23,8 @@ type Sites interface {
 	Switchover(ctx context.Context, by string, req apitypes.SwitchoverRequest, dry bool, judge StepJudge) (*apitypes.SiteChange, error)
 	// Takeover grants the ticket to this site.
 	Takeover(ctx context.Context, by string, req apitypes.TakeoverRequest, dry bool) (*apitypes.SiteChange, error)
+	// Drill starts a drill, or begins to end it.
+	Drill(ctx context.Context, by string, req apitypes.DrillRequest, dry bool) (*apitypes.DrillChange, error)
 }
 
 // StepJudge returns an error if a rule refuses a step of the protocol between the sites.

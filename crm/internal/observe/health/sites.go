@@ -1,7 +1,12 @@
 package health
 
 import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -15,32 +20,85 @@ func (b *builder) describeSites(node backend.Backend) {
 	if last := link.Last(); last != nil {
 		b.out.Sites = new(*last)
 		b.out.Sites.Local.Record, b.out.Sites.Local.Revision = b.state.SiteRecord()
+		b.out.Sites.Local.Drill = b.state.SiteDrill().Phase
 	}
 }
 
-// sites finds a broken link, a missing or second primary site and a standby site that falls behind.
+// sites finds a broken link, a missing or second primary site, a drill and a standby site that falls behind.
 func (b *builder) sites() {
+	b.detachedDatabases()
 	s := b.out.Sites
 	if s == nil {
 		return
 	}
-	switch me, other := s.Local, s.Other; {
-	case s.Error != "":
+	me, other, answers := s.Local, s.Other, s.Error == ""
+	if !answers {
 		b.warn(protocol.Unreachable, "cannot query site %s: %s", other.Name, s.Error)
+		other = apitypes.SiteReport{Site: protocol.Site{Name: other.Name}}
+	}
+	drill := b.drillAt(me) || b.drillAt(other)
+	switch {
+	case !drill && (hasRival(me) || hasRival(other)), (me.Writable() || me.Serving) && (other.Writable() || other.Serving):
+		b.critical(protocol.TwoPrimaries, "both site %s and site %s accept writes: stop the clients of one, and see 'crm explain %s'", me.Name, other.Name, protocol.TwoPrimaries)
+	case !answers:
 		if me.Role != protocol.Primary && me.Role != protocol.Standby {
 			b.critical(protocol.NoPrimary, "this site is %s, and promotes nothing until site %s answers: if that site is off, run 'crm site takeover'", me.Role, other.Name)
 		}
-	case (me.Promoted || me.Serving) && (other.Promoted || other.Serving):
-		b.critical(protocol.TwoPrimaries, "both site %s and site %s accept writes: stop the clients of one, and see 'crm explain %s'", me.Name, other.Name, protocol.TwoPrimaries)
+	case b.newerAt(me, other) || b.newerAt(other, me):
 	case me.Role != protocol.Primary && other.Role != protocol.Primary:
 		b.critical(protocol.NoPrimary, "site %s is %s and site %s is %s: if this persists, run 'crm site takeover' at the site with the current data", me.Name, me.Role, other.Name, other.Role)
-	default:
+	case !drill:
 		for _, name := range mapkeys.Sorted(me.Databases) {
 			if lag := s.Lag(name); lag == nil {
 				b.warn(protocol.NotReplicating, "the standby site is not streaming %s from a primary: see 'crm status' at both sites", name).about(name, "")
 			} else if lag.Seconds > 60 {
 				b.warn(protocol.NotReplicating, "%s lags by %s at the standby site", name, lag).about(name, "")
 			}
+		}
+	}
+}
+
+// drillAt reports a site's drill, if there is one.
+func (b *builder) drillAt(site apitypes.SiteReport) bool {
+	if site.Drill == protocol.DrillRunning {
+		b.warn(protocol.InDrill, "site %s is in a drill, and receives no commits; its writes will be discarded by 'crm site drill end' there", site.Name)
+	} else if site.Drill != "" {
+		b.warn(protocol.InDrill, "the drill at site %s is ending: its servers are %s", site.Name, site.Drill)
+	}
+	return site.Drill != ""
+}
+
+// hasRival reports whether a primary at a site has found a server at the other site that accepts writes.
+func hasRival(site apitypes.SiteReport) bool {
+	for _, d := range site.Databases {
+		if d.Primary().Rival != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// newerAt reports the databases of which a standby site has newer data than a site that is waiting for an operator.
+func (b *builder) newerAt(standby, other apitypes.SiteReport) (found bool) {
+	waits := other.Vacant || other.Role == protocol.Unconfirmed || other.Role == protocol.Standby
+	if standby.Role != protocol.Standby || !waits || other.Starting {
+		return false
+	}
+	for _, name := range mapkeys.Sorted(standby.Databases) {
+		stopped := other.Vacant && len(other.Databases[name].Servers) == 0 // perhaps on purpose
+		if newer := standby.NewerThan(other, name); newer != "" && !stopped {
+			found = true
+			b.critical(protocol.NewerData, "%s: to continue with that data, run 'crm site takeover' at site %s", newer, standby.Name).about(name, "")
+		}
+	}
+	return found
+}
+
+// detachedDatabases finds the databases that have followed a site, and are no longer coordinated with it.
+func (b *builder) detachedDatabases() {
+	for _, c := range db.WithRecords(b.config) {
+		if primary := db.ReadReplication(b.state, c).Primary; strings.HasPrefix(primary, "site ") && !slices.Contains(b.state.SiteDatabases(), c.ID) {
+			b.critical(protocol.Followed, "%s has followed %s, and stays read-only: restore the site block and its ticket constraint", c.ID, primary).about(c.ID, "")
 		}
 	}
 }

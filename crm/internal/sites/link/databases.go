@@ -1,6 +1,8 @@
 package link
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -14,11 +16,17 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// discardAttribute is the cluster attribute that holds [postgres.Upstream.Discard].
+const discardAttribute = "postgres-site:discard"
+
 // Upstream tells the PostgreSQL agent with which site a database is replicated.
 func (l *Link) Upstream(resource string) postgres.Upstream {
 	if st := l.Node.State(); slices.Contains(st.SiteDatabases(), resource) {
 		peer := st.Config.Cluster.Site
-		return postgres.Upstream{Site: peer.Name, Hosts: peer.Nodes, Follows: st.FollowsSite(resource), Managed: func() bool { return l.manages(resource) }}
+		return postgres.Upstream{
+			Site: peer.Name, Hosts: peer.Nodes, Follows: st.FollowsSite(resource), Managed: func() bool { return l.manages(resource) },
+			Discard: st.Attributes[discardAttribute], Drill: st.SiteDrill().Detaches(resource),
+		}
 	}
 	return postgres.Upstream{}
 }
@@ -47,22 +55,69 @@ func (v *view) stepTo(next protocol.Record) *state.SetSite {
 // next is the step that follows without an operator. overdue says that the sites have waited too long for each other.
 func (v *view) next(overdue bool) *state.SetSite {
 	step := v.stepTo(protocol.Next(v.Local.Site, v.Other.Site, v.work(overdue)))
+	was, is := v.Local.Role, step.Record.Role
+	step.Attributes[yieldAttribute] = ""
+	if is == protocol.Primary {
+		step.Attributes[discardAttribute] = ""
+	} else if is == protocol.Standby && v.Other.Forced && v.Local.Epoch > 0 { // an operator has chosen the other site's data
+		step.Attributes[discardAttribute] = fmt.Sprintf("takeover by site %s in epoch %d", v.Other.Name, v.Other.Epoch)
+	}
 	for name, db := range v.Local.Databases {
-		switch was, is := v.Local.Role, step.Record.Role; {
+		switch {
 		case was == protocol.Standby && is == protocol.Primary:
 			first := slices.IndexFunc(db.Servers, func(s apitypes.SiteServer) bool { return v.caughtUp(name, s) })
 			v.handOver(step, name, db.Servers[first].Replayed, 0)
-		case is == protocol.Standby && v.Other.Role != protocol.Standby: // the last primary here is out of date
-			step.Attributes[postgres.RecordAttribute(name)] = ""
+		case is == protocol.Standby && !v.state.SiteDrill().Detaches(name):
+			v.seal(step, name)
 		}
 	}
 	return step
+}
+
+// upkeep is a step that leaves this site's record as it is, or nil. It does not need the other site.
+func (v *view) upkeep() *state.SetSite {
+	step := v.stepTo(v.Local.Record)
+	v.advanceDrill(step)
+	for _, name := range mapkeys.Sorted(v.Local.Databases) {
+		streams := slices.ContainsFunc(v.Local.Databases[name].Servers, func(s apitypes.SiteServer) bool { return s.Streaming })
+		if (v.Local.Epoch > 0 || streams) && v.state.FollowsSite(name) { // it may have been added or renamed since the role changed
+			v.seal(step, name)
+		}
+	}
+	maps.DeleteFunc(step.Attributes, func(name, value string) bool { return v.state.Attributes[name] == value })
+	if len(step.Attributes) == 0 {
+		return nil
+	}
+	return step
+}
+
+// seal replaces a database's record by one that names the other site as the primary.
+//
+// Invariant: such a record allows no promotion, and only a handover replaces it. The agent finds it by the identifier of
+// the data, so it still applies if the site block or the constraint is removed, or the resource is renamed.
+func (v *view) seal(step *state.SetSite, resource string) {
+	old, _ := postgres.Demoted(v.state.Attributes, resource)
+	theirs, _ := v.Other.Databases[resource].Newest()
+	rec := postgres.Record{Primary: "site " + v.Other.Name, System: cmp.Or(theirs.System, old.System)}
+	if mine, known := v.Local.Databases[resource].Newest(); known && rec.System == "" {
+		rec.System = mine.System
+	}
+	maps.Copy(step.Attributes, rec.Attributes(resource))
+}
+
+// sealed reports whether a database's record is still that of a standby site.
+func (v *view) sealed(attributes map[string]string, resource string) bool {
+	rec, _ := postgres.Demoted(attributes, resource)
+	return rec.Handover == nil && rec.Primary == "site "+v.Other.Name
 }
 
 // work is the state of this site's part of a switchover.
 func (v *view) work(overdue bool) protocol.Outcome {
 	switch {
 	case v.Local.Role == protocol.Releasing && len(v.Local.Active) == 0:
+		if v.state.Attributes[yieldAttribute] != "" {
+			return protocol.Abandoned
+		}
 		for _, db := range v.Local.Databases {
 			if db.End == nil { // the primary crashed, so nothing can prove that the other site has all commits
 				return protocol.Failed
@@ -96,7 +151,12 @@ func (v *view) caughtUp(resource string, s apitypes.SiteServer) bool {
 
 // unpromotable says why this site, given the ticket, would not promote an eligible server of each database, or is "".
 func (v *view) unpromotable(eligible func(resource string, s apitypes.SiteServer) bool) string {
-	placed := lookup.ByResource(v.world.Placement(v.asPrimary(eligible)))
+	return v.unpromotableIn(v.asPrimary(eligible), eligible)
+}
+
+// unpromotableIn is unpromotable for a supposed state.
+func (v *view) unpromotableIn(st *state.State, eligible func(resource string, s apitypes.SiteServer) bool) string {
+	placed := lookup.ByResource(v.world.Placement(st))
 	for _, name := range mapkeys.Sorted(v.Local.Databases) {
 		if !slices.ContainsFunc(v.Local.Databases[name].Servers, func(s apitypes.SiteServer) bool { return eligible(name, s) }) {
 			return "no replica of " + name + " is ready"
@@ -110,7 +170,12 @@ func (v *view) unpromotable(eligible func(resource string, s apitypes.SiteServer
 
 // asPrimary is the state in which this site has the ticket, and the eligible servers have promotion scores.
 func (v *view) asPrimary(eligible func(resource string, s apitypes.SiteServer) bool) *state.State {
-	supposed := []state.Command{{SetSite: v.stepTo(protocol.Record{Role: protocol.Primary})}}
+	return v.after(v.stepTo(protocol.Record{Role: protocol.Primary}), eligible)
+}
+
+// after is the state after a step, in which the eligible servers have promotion scores.
+func (v *view) after(step *state.SetSite, eligible func(resource string, s apitypes.SiteServer) bool) *state.State {
+	supposed := []state.Command{{SetSite: step}}
 	for name, db := range v.Local.Databases {
 		for _, s := range db.Servers {
 			if eligible(name, s) {
@@ -141,5 +206,8 @@ func (v *view) stranded(resource string) bool {
 	}
 	rec, _ := postgres.Demoted(v.state.Attributes, resource)
 	servers := v.Local.Databases[resource].Servers
+	if v.sealed(v.state.Attributes, resource) { // the ticket was granted manually
+		return len(servers) > 0 && !v.state.FollowsSite(resource)
+	}
 	return len(servers) > 0 && !slices.ContainsFunc(servers, func(s apitypes.SiteServer) bool { return satisfies(s, rec) })
 }

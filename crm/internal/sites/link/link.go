@@ -40,6 +40,7 @@ type Link struct {
 	preferred atomic.Int64 // the index of the other site's node that answered last
 	last      atomic.Pointer[apitypes.Sites]
 	wake      chan struct{}
+	rivals    rivals
 
 	// Only Run uses these.
 	records [2]protocol.Record // of both sites
@@ -47,7 +48,9 @@ type Link struct {
 }
 
 // New returns a link that is idle until Run is called.
-func New(cfg Config) *Link { return &Link{Config: cfg, wake: make(chan struct{}, 1)} }
+func New(cfg Config) *Link {
+	return &Link{Config: cfg, wake: make(chan struct{}, 1), rivals: rivals{searches: map[string]*search{}}}
+}
 
 // Last implements [backend.Sites].
 func (l *Link) Last() *apitypes.Sites { return l.last.Load() }
@@ -106,8 +109,15 @@ func (l *Link) round(ctx context.Context, urgent bool) time.Duration {
 // step writes this site's next record, if there is one.
 func (l *Link) step(ctx context.Context) (stepped bool, err error) {
 	v, err := l.observe(ctx, apitypes.SiteQuestion{})
-	if err != nil || v.silence != nil {
+	if err != nil {
 		return false, err
+	}
+	if own := v.upkeep(); own != nil {
+		err = l.propose(ctx, l.Node.Self(), own)
+		return err == nil, err
+	}
+	if v.silence != nil {
+		return false, nil
 	}
 	if now := [2]protocol.Record{v.Local.Record, v.Other.Record}; now != l.records {
 		l.records, l.since = now, time.Now()

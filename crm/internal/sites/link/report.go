@@ -67,9 +67,19 @@ func (l *Link) ask(ctx context.Context, v *view, q apitypes.SiteQuestion) {
 		v.Other.Name, v.Error = peer.Name, err.Error()
 	} else {
 		v.Other, v.Heard = *report, time.Now().UTC()
+		v.compare()
 	}
 	if ctx.Err() == nil {
 		l.remember(&v.Sites)
+	}
+}
+
+// compare notes which site lacks data that the other one has.
+func (v *view) compare() {
+	v.Local.Behind, v.Other.Behind = false, false
+	for name := range v.Local.Databases {
+		v.Local.Behind = v.Local.Behind || v.Other.NewerThan(v.Local, name) != ""
+		v.Other.Behind = v.Other.Behind || v.Local.NewerThan(v.Other, name) != ""
 	}
 }
 
@@ -99,6 +109,10 @@ func (l *Link) Answer(ctx context.Context, by string, q apitypes.SiteQuestion) (
 	v, err := l.local(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if v.Local.Vacant && q.Yield {
+		defer l.hurry()
+		return &v.Local, l.propose(ctx, by, v.yield())
 	}
 	if v.Local.Role == protocol.Standby && q.Switching {
 		l.hurry()
@@ -133,6 +147,8 @@ func (l *Link) local(ctx context.Context) (*view, error) {
 	r := &v.Local
 	r.Name, r.Databases = v.world.Cluster.Name, map[string]apitypes.SiteDatabase{}
 	r.Record, r.Revision = st.SiteRecord()
+	drill := st.SiteDrill()
+	r.Drill, r.Agreed = drill.Phase, st.Site.Role == protocol.Primary && st.Site.Epoch == r.Epoch && st.Tickets[v.Ticket].Granted
 	r.Serving = st.Tickets[v.Ticket].Usable() && !starting(st, d)
 	for _, user := range decide.TicketUsers(st, d, v.Ticket) {
 		if r.Active = append(r.Active, user.Text); user.Stuck {
@@ -149,9 +165,48 @@ func (l *Link) local(ctx context.Context) (*view, error) {
 	for _, name := range st.SiteDatabases() {
 		promoted := len(lookup.PromotedNodes(placed[name])) > 0
 		r.Promoted, r.Serving = r.Promoted || promoted, r.Serving && promoted
-		r.Databases[name] = apitypes.SiteDatabase{Servers: l.serversOf(ctx, name, placed[name]), End: endOf(st, name)}
+		db := apitypes.SiteDatabase{Servers: l.serversOf(ctx, name, placed[name]), End: endOf(st, name)}
+		if fork, included := drill.Forks[name]; included {
+			db.Fork = new(apitypes.WALPosition(fork))
+		}
+		r.Databases[name] = db
+		r.Starting = r.Starting || awaitsServer(st, d, name, db.Servers)
+		r.Vacant = r.Vacant || !promoted && !awaitsPrimary(st, d, name)
 	}
+	r.Vacant = r.Vacant && r.Role == protocol.Primary && !r.Starting && r.Obstacle == ""
 	return v, nil
+}
+
+// awaitsServer reports whether a server of a database is being probed or started, or runs and is not among servers.
+func awaitsServer(st *state.State, d *decide.Decision, resource string, servers []apitypes.SiteServer) bool {
+	for name, n := range st.Nodes {
+		reported := slices.ContainsFunc(servers, func(s apitypes.SiteServer) bool { return s.Node == name })
+		if n.Phase == state.PhaseMember && n.Attributes[resource+"-serves"] != "" && !reported {
+			return true
+		}
+	}
+	return due(st, d, resource, func(a policy.Action) bool { return a.Task == policy.TaskStart || decide.IsProbe(a) })
+}
+
+// awaitsPrimary reports whether a database is being promoted, or may be when a lost node has been fenced.
+func awaitsPrimary(st *state.State, d *decide.Decision, resource string) bool {
+	for _, n := range st.Nodes {
+		if n.Phase == state.PhaseLost {
+			return true
+		}
+	}
+	return due(st, d, resource, func(a policy.Action) bool { return a.Task == policy.TaskPromote })
+}
+
+// due reports whether an action of some kind is planned or running for a resource.
+func due(st *state.State, d *decide.Decision, resource string, kind func(policy.Action) bool) bool {
+	matches := func(a policy.Action) bool { return state.BaseName(a.Resource) == resource && kind(a) }
+	for _, op := range st.Pending {
+		if matches(op.Action) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(d.Plan.Actions, matches)
 }
 
 // starting reports whether a start or promotion is running or due.
@@ -176,7 +231,9 @@ func (l *Link) serversOf(ctx context.Context, resource string, placed []policy.P
 			} else if found, err := askMember(ctx, l, p.Node, (*api.Client).SiteServers); err == nil {
 				servers[i] = (*found)[resource]
 			}
-			servers[i].Primary = servers[i].Primary && p.Role == policy.RolePromoted
+			if p.Role != policy.RolePromoted {
+				servers[i].Primary, servers[i].Rival = false, ""
+			}
 		})
 	}
 	all.Wait()
@@ -191,12 +248,13 @@ func (l *Link) Servers() apitypes.SiteServers {
 	servers := apitypes.SiteServers{}
 	for _, name := range l.Node.State().SiteDatabases() {
 		p, known := l.Postgres.Progress(name)
+		rival := l.rivalOf(name, known && p.Primary)
 		if !known {
 			continue
 		}
 		s := apitypes.SiteServer{
 			Node: l.Node.Self(), Replayed: apitypes.WALPosition{System: p.System, Timeline: p.Timeline, Offset: p.Replayed},
-			Received: p.Received, LastCommit: p.LastCommit, Primary: p.Primary, Streaming: p.Streaming,
+			Received: p.Received, LastCommit: p.LastCommit, Primary: p.Primary, Streaming: p.Streaming, Rival: rival,
 		}
 		if p.StandbyLag != nil {
 			s.StandbyLag = &apitypes.Lag{Bytes: p.StandbyLag.Bytes}

@@ -69,6 +69,8 @@ func (v *view) release(force bool) (protocol.Record, error) {
 	switch {
 	case !possible:
 		return next, refuse(protocol.NotReady, "site %s is %s in epoch %d, and site %s is %s in epoch %d: see 'crm site status'", me.Name, me.Role, me.Epoch, other.Name, other.Role, other.Epoch)
+	case other.Drill != "":
+		return next, refuse(protocol.InDrill, "site %s is in a drill: run 'crm site drill end' there", other.Name)
 	case !v.sameDatabases():
 		return next, refuse(protocol.NotReady, "different databases depend on ticket %s at the two sites: use the same resource names and ticket constraints", v.Ticket)
 	case me.Obstacle != "":

@@ -10,13 +10,18 @@ type model struct {
 	Site
 	off     bool
 	latest  bool // it has acquired the ticket more recently than the other site
+	yielded bool // it has given up the ticket for a takeover that the other site has not completed
 	pending Record
 }
 
 type world [2]model
 
 // write changes a site's revision, which voids its pending step.
-func (m *model) write(r Record) { m.Record, m.pending = r, Record{} }
+func (m *model) write(r Record) { m.Record, m.pending, m.Agreed = r, Record{}, r.Role == Primary }
+
+func (m *model) yields() bool {
+	return m.Role == Releasing && m.pending == Record{Role: Standby, Epoch: m.Epoch}
+}
 
 // moves calls visit with everything that can happen next at site i. Operators confirm only what is true.
 func (w world) moves(i int, questionIsWrite bool, visit func(string, world)) {
@@ -45,8 +50,9 @@ func (w world) moves(i int, questionIsWrite bool, visit func(string, world)) {
 	try("promotes or demotes", true, func(me, _ *model) { me.Promoted = me.Role == Primary })
 	try("writes", me.pending.Role != "", func(me, other *model) {
 		if Acquires(me.Record, me.pending) {
-			me.latest, other.latest = true, false
+			me.latest, other.latest, me.yielded, other.yielded = true, false, false, false
 		}
+		me.yielded = me.yielded || me.yields()
 		me.write(me.pending)
 	})
 	if other.off {
@@ -58,7 +64,7 @@ func (w world) moves(i int, questionIsWrite bool, visit func(string, world)) {
 	decide("takes over", r, possible && me.Role != Primary)
 	r, possible = Release(me.Site, other.Site)
 	decide("begins a switchover", r, possible)
-	for _, work := range []Outcome{Pending, Done, Failed} {
+	for _, work := range []Outcome{Pending, Done, Failed, Abandoned} {
 		decide("steps", Next(me.Site, other.Site, work), work == Pending || !me.Promoted)
 	}
 }
@@ -119,7 +125,7 @@ func TestEveryInterleaving(t *testing.T) {
 			s := w.settled()
 			_, a := Release(s[0].Site, s[1].Site)
 			_, b := Release(s[1].Site, s[0].Site)
-			return !a && !b && min(s[0].Epoch, s[1].Epoch) > 0 && !Undecided(s[0].Site, s[1].Site)
+			return !a && !b && !w[0].yielded && !w[1].yielded && min(s[0].Epoch, s[1].Epoch) > 0 && !Undecided(s[0].Site, s[1].Site)
 		},
 	} {
 		if path := shortest(paths, broken); path != "" {
@@ -144,8 +150,8 @@ func ExampleNext() {
 
 func TestAPrimarySiteDoesNotYieldToAManualGrant(t *testing.T) {
 	production := Site{Name: "a", Record: Record{Role: Primary, Epoch: 1}}
-	drill := Site{Name: "b", Record: Record{Role: Primary, Epoch: 2}}
-	if next := Next(production, drill, Pending); next != production.Record {
+	manual := Site{Name: "b", Record: Record{Role: Primary, Epoch: 2}}
+	if next := Next(production, manual, Pending); next != production.Record {
 		t.Errorf("the production site becomes %+v", next)
 	}
 }
@@ -153,9 +159,49 @@ func TestAPrimarySiteDoesNotYieldToAManualGrant(t *testing.T) {
 func TestAnUnconfirmedSiteDoesNotYieldToAManualGrant(t *testing.T) {
 	production := Site{Name: "a", Record: Record{Role: Unconfirmed, Epoch: 1}}
 	for _, role := range []Role{Primary, Unconfirmed, Standby} {
-		drill := Site{Name: "b", Record: Record{Role: role, Epoch: 2}}
-		if next := Next(production, drill, Pending); next != production.Record {
+		manual := Site{Name: "b", Record: Record{Role: role, Epoch: 2}}
+		if next := Next(production, manual, Pending); next != production.Record {
 			t.Errorf("beside a %s site, the production site becomes %+v", role, next)
 		}
+	}
+}
+
+func TestAnUnconfirmedSiteResumesOnlyWithAllData(t *testing.T) {
+	for name, c := range map[string]struct {
+		me, other        Site
+		role             Role
+		otherMayTakeOver bool
+	}{
+		"it has all data":            {Site{}, Site{}, Primary, false},
+		"it was restored":            {Site{Behind: true}, Site{}, Unconfirmed, true},
+		"its servers are starting":   {Site{Behind: true, Starting: true}, Site{}, Unconfirmed, false},
+		"the others are starting":    {Site{}, Site{Starting: true}, Unconfirmed, false},
+		"the other site has a drill": {Site{}, Site{Promoted: true, Drill: DrillRunning}, Primary, false},
+	} {
+		c.me.Record, c.other.Record = Record{Role: Unconfirmed, Epoch: 1}, Record{Role: Standby, Epoch: 1}
+		if _, possible := TakeOver(c.other, c.me); Next(c.me, c.other, Pending).Role != c.role || possible != c.otherMayTakeOver {
+			t.Errorf("%s: the site becomes %+v, and a takeover is possible: %t", name, Next(c.me, c.other, Pending), possible)
+		}
+	}
+}
+
+func TestARestoredFormerPrimarySiteBecomesTheStandbySite(t *testing.T) {
+	for _, roles := range [][2]Role{{Unconfirmed, Primary}, {Unconfirmed, Unconfirmed}, {Primary, Primary}} {
+		for _, forced := range []bool{false, true} {
+			w := world{
+				{Site: Site{Name: "a", Record: Record{Role: roles[0], Epoch: 2, Forced: forced}, Agreed: true}},
+				{Site: Site{Name: "b", Record: Record{Role: roles[1], Epoch: 3}, Agreed: true}},
+			}.settled()
+			if w[0].Record != (Record{Role: Standby, Epoch: 3}) || w[1].Record != (Record{Role: Primary, Epoch: 3}) {
+				t.Errorf("%v, forced %t: the sites become %+v and %+v", roles, forced, w[0].Record, w[1].Record)
+			}
+		}
+	}
+}
+
+func TestASiteInADrillDeclinesTheTicket(t *testing.T) {
+	me := Site{Record: Record{Role: Standby, Epoch: 1}, Drill: DrillRunning}
+	if next := Next(me, Site{Record: Record{Role: Released, Epoch: 1}}, Done); !next.Declined {
+		t.Errorf("the site becomes %+v", next)
 	}
 }

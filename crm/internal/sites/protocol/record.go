@@ -32,7 +32,18 @@ type Site struct {
 	Record
 	// Promoted reports whether a database still has a primary here, whatever the role.
 	Promoted bool `json:"promoted,omitempty"`
+	// Agreed means that the site got the ticket through this protocol, and not through a manual grant.
+	Agreed bool `json:"agreed,omitempty"`
+	// Starting means that a database server is about to report its position.
+	Starting bool `json:"starting,omitempty"`
+	// Behind means that the other site has data that no running server at this site has.
+	Behind bool `json:"behind,omitempty"`
+	// Drill is set while the standby site is in a drill.
+	Drill DrillPhase `json:"drill,omitempty"`
 }
+
+// Writable reports whether a database accepts production writes at the site.
+func (s Site) Writable() bool { return s.Promoted && s.Drill == "" }
 
 // Acquires reports whether a step allows a site to promote again.
 func Acquires(from, to Record) bool { return from.Role != Primary && to.Role == Primary }
