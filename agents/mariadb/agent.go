@@ -42,6 +42,13 @@ type hold struct {
 	surveying  sync.Mutex // held while the other servers are asked
 	surveyed   time.Time  // when they were
 
+	reconnect bool      // the cause of a replica's last error may be gone
+	counters  *counters // a primary's GTID state in the last round
+
+	comparing  sync.Mutex // held during a comparison in the background; guards the next two fields
+	comparedAt time.Time
+	harmful    string // the position at which errant transactions were found to change data
+
 	attached atomic.Pointer[string] // the password with which this replica follows, as far as this program knows
 
 	log     atomic.Pointer[replicated.ServerLog] // of the last launch

@@ -8,8 +8,6 @@ import (
 	"net"
 	"strings"
 
-	"github.com/go-sql-driver/mysql"
-
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
 
@@ -164,8 +162,7 @@ const marker = "mysql.holdfast"
 // system is the database's identifier, "" for one that never had a primary here.
 func (c session) system(ctx context.Context) (string, error) {
 	id, err := c.value(ctx, "SELECT id FROM "+marker)
-	var e *mysql.MySQLError
-	if errors.As(err, &e) && e.Number == 1146 { // ER_NO_SUCH_TABLE
+	if noSuchTable(err) {
 		return "", nil
 	}
 	return id, err
@@ -175,6 +172,7 @@ func (c session) system(ctx context.Context) (string, error) {
 type peer struct {
 	system  string
 	at      position
+	history lineage
 	replica bool
 	managed bool
 	status  map[string]string // SHOW SLAVE STATUS
@@ -199,6 +197,9 @@ func (s *settings) ask(ctx context.Context, n Node) (p peer, err error) {
 		return p, err
 	}
 	if p.managed, err = c.managed(ctx); err != nil {
+		return p, err
+	}
+	if p.history, err = c.lineage(ctx); err != nil {
 		return p, err
 	}
 	p.at, p.status, err = c.positionAndStatus(ctx)

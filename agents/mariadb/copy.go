@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// copyFrom replaces the data by a copy of the primary's: a new database, loaded with the
-// primary's accounts, tables and position.
+// copyFrom replaces the data by a copy of the primary's: a new database, loaded with the primary's accounts, tables and
+// position. If the gate is closed it changes nothing, and the server starts on its own data.
 func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) error {
 	j.Now(true, "the data is being copied from %s", n.Name)
 	if err := op.s.copyable(ctx, n); err != nil {
@@ -23,29 +23,85 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	if err != nil {
 		return err
 	}
-	if err := linkOwnLogs(op.s.data, op.hold.view.ownLog.String()); err != nil {
-		return err
+	old := "" // describes the data if it must be kept
+	if hasData(op.s.data) {
+		found, err := a.compareStopped(ctx, op, n)
+		if err != nil {
+			return notCopied(n, err)
+		}
+		if err := a.instance(op).Gate(ctx, found.Comparison); err != nil {
+			op.log.Warn("the data was not replaced with a copy", "reason", err)
+			return nil
+		}
+		// Unlogged writes cannot be ruled out, unless the replica has only fallen behind.
+		if _, expired := op.hold.view.fault(); found.Extra != "" {
+			old = "a former primary's data, with " + found.Extra
+		} else if !expired || found.tables.suspect != "" {
+			old = "the data that a new copy has replaced, at " + found.Position
+		}
 	}
 	moved, err := replicated.SetAside(ctx, op.s.data, sign, ownFile)
 	if err != nil {
 		return err
 	}
-	op.hold.view.ownLog.Set(ctx, "")
 	if moved != "" {
 		op.log.Warn(moved)
 		j.Now(true, "the data is being copied from %s; %s", n.Name, moved)
 	}
-	if err := replicated.Replace(op.s.data, sign, o, func() error { return a.build(ctx, op, o, n) }); err != nil {
+	if err := replicated.Replace(op.s.data, sign, o, func() error {
+		if err := a.build(ctx, op, o, n); err != nil || old == "" {
+			return err
+		}
+		kept, err := a.instance(op).KeepReplaced(ctx, old)
+		if err == nil {
+			op.hold.view.announce(kept.String())
+		}
+		return err
+	}); err != nil {
 		return err
 	}
 	op.hold.view.stray("", false)
+	op.hold.view.compared.Store(nil)
 	op.log.Info("the data was copied", "from", n.Name)
 	a.accept(ctx, op)
 	return replicated.RemoveIfThere(unloggedFile(op.s))
 }
 
-// loadsCopy is the last option of a server that is being filled.
+// compareStopped reads the data again, because it may have changed since the watch last saw it.
+func (a *Agent) compareStopped(ctx context.Context, op operation, n Node) (found standing, err error) {
+	err = a.privately(ctx, op, keepsCommits, func(inner operation) error {
+		c, err := a.local(ctx, inner.s)
+		if err != nil {
+			return err
+		}
+		defer c.close()
+		found, err = a.compare(ctx, inner, c, n, true)
+		return err
+	})
+	return found, err
+}
+
+// loadsCopy is the last option of a private server.
 const loadsCopy = "--skip-networking"
+
+// privately runs a server that no client can reach, for the duration of use.
+func (a *Agent) privately(ctx context.Context, op operation, options []string, use func(operation) error) error {
+	op.s.socket = op.s.besideSocket("copy")
+	ended, err := a.launch(op.s, op.Node, append(slices.Clone(options), loadsCopy)...)
+	if err != nil {
+		return err
+	}
+	if err = a.awaitReady(ctx, op, ended); err == nil {
+		err = use(op)
+	}
+	if err == nil {
+		err = a.end(ctx, op.s, time.Hour)
+	}
+	if err != nil {
+		return errors.Join(err, a.end(context.WithoutCancel(ctx), op.s, 0))
+	}
+	return nil
+}
 
 // build makes a new database in the data folder, and loads it through a server that nobody else reaches.
 func (a *Agent) build(ctx context.Context, op operation, o replicated.Owner, n Node) error {
@@ -59,23 +115,12 @@ func (a *Agent) build(ctx context.Context, op operation, o replicated.Owner, n N
 			return err
 		}
 	}
-	inner := op.s
-	inner.socket = op.s.besideSocket("copy") // nobody else connects
-	ended, err := a.launch(inner, op.Node, "--skip-log-bin", "--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0",
-		largePackets, "--secure-timestamp=NO", "--max-statement-time=0", "--autocommit=1", loadsCopy)
-	if err != nil {
-		return err
+	options := []string{
+		"--skip-log-bin", "--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0",
+		largePackets, "--secure-timestamp=NO", "--max-statement-time=0", "--autocommit=1",
 	}
-	quiet := op
-	quiet.s = inner
-	if err = a.awaitReady(ctx, quiet, ended); err == nil {
-		err = load(ctx, inner, n)
-	}
-	if err == nil {
-		err = a.end(ctx, inner, time.Hour)
-	}
-	if err != nil {
-		return errors.Join(notCopied(n, err), a.end(context.WithoutCancel(ctx), inner, 0))
+	if err := a.privately(ctx, op, options, func(inner operation) error { return load(ctx, inner.s, n) }); err != nil {
+		return notCopied(n, err)
 	}
 	return nil
 }

@@ -31,10 +31,15 @@
 // # Rejoining a former primary
 //
 // A crashed primary may have unacknowledged transactions in its binary log. It waits until another server has
-// taken over, and then starts with --init-rpl-role=SLAVE, which removes them. If its data has still diverged,
-// it is replaced by a copy, provided that the "return" parameter allows it. An empty data directory is filled
-// by a copy. The agent never modifies a data directory unless it is empty or has previously held this
-// database, as recognized by the database's identifier.
+// taken over, and then starts with --init-rpl-role=SLAVE, which removes them; see [saveLogs]. If its data has
+// still diverged, it is replaced by a copy, provided that the "return" parameter and [replicated.Instance.Gate]
+// allow it. An empty data directory is filled by a copy. The agent never modifies a data directory unless it is
+// empty or has previously held this database, as recognized by the database's identifier.
+//
+// # Comparing data
+//
+// The record can go back in time together with a disk, so the gate relies only on the servers' data: the GTIDs,
+// a table of promotions (see [lineage]) and the names of the tables. See [Agent.compare].
 //
 // # A full disk
 //

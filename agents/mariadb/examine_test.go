@@ -3,8 +3,6 @@ package mariadb
 import (
 	"errors"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -69,7 +67,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	configure(sound, "query_response_time_stats = ON")
 	sound.comesTo(t, sound.req, agents.OK, "")
 
-	// An administrator writes on the replica. The copy that follows leaves its binary log.
+	// An account that can write on a replica is named.
 	primary.sql(t, "CREATE USER admin@'%'", "GRANT ALL ON *.* TO admin@'%'")
 	primary.does(t, primary.req, agents.ValidateAll, agents.OK, "REVOKE READ_ONLY ADMIN ON *.* FROM 'admin'@'%'")
 	testenv.Await(t, "the replica has caught up", func() bool {
@@ -78,19 +76,4 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	if text, _ := os.ReadFile(general); !strings.Contains(string(text), "RESET SLAVE") || strings.Contains(string(text), "MASTER_PASSWORD='right'") {
 		t.Error("the general log is off, or has the password")
 	}
-	configure(sound, "")
-	sound.sql(t, "CREATE DATABASE astray", "FLUSH LOCAL BINARY LOGS")
-	primary.sql(t, "CREATE DATABASE app")
-	sound.comesTo(t, sound.req, agents.Degraded, "transactions were written on this server")
-	sound.unwatch()
-	sound.req.Params["return"] = Copy
-	sound.does(t, sound.req, agents.Stop, agents.OK, "")
-	sound.does(t, sound.req, agents.Start, agents.OK, "")
-	testenv.Await(t, "the binary log is kept", func() bool {
-		logs, _ := filepath.Glob(sound.req.Params["data"] + ".kept.*/written-here.*")
-		return slices.ContainsFunc(logs, func(path string) bool {
-			text, _ := os.ReadFile(path)
-			return strings.Contains(string(text), "CREATE DATABASE astray")
-		})
-	})
 }

@@ -47,7 +47,7 @@ func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other)
 		return
 	}
 	defer c.close()
-	if at, err := c.value(ctx, "SELECT @@GLOBAL.gtid_binlog_pos"); err != nil || endsWithOwn(at, to.Name) {
+	if l, err := c.lineage(ctx); err != nil || slices.ContainsFunc(l.last, func(g gtid) bool { return g.server == l.server }) {
 		return
 	}
 	rec.With = slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own })

@@ -186,10 +186,9 @@ func TestAPairInTrouble(t *testing.T) {
 	second.does(t, two, agents.Demote, agents.OK, "")
 	tell(first, one, "CREATE TABLE shop.later (id int)")
 	tell(second, two, "STOP SLAVE")
-	second.comesTo(t, two, agents.Degraded, "transactions were written on this server")
 	two.Params["return"] = Copy
 	second.does(t, two, agents.Reload, agents.OK, "")
-	second.does(t, two, agents.Monitor, agents.ErrGeneric, "") // the next start makes a copy
+	second.comesTo(t, two, agents.Degraded, "n2 has writes that n1 lacks (GTIDs up to 0-")
 }
 
 // What a replica says of an account that is refused names the way out, and a new password is tried.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // start makes a replica run. Where its data has to be copied first, or another node takes over,
@@ -73,7 +74,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		}
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.tellRestored(ctx, op, false), a.instance(op).TellUnreached(ctx, nil)); err != nil {
+		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.tellRestored(ctx, op, false), a.instance(op).Gate(ctx, datagate.Comparison{}), a.instance(op).TellUnreached(ctx, nil)); err != nil {
 			op.log.Info("cannot report to the cluster that the server has stopped", "error", err) // that makes them careful, and no more
 		}
 	}
@@ -140,7 +141,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return a.instance(op).Stalled(ctx, full+": clients cannot write")
 	}
 	flaw := a.examine(ctx, op, c, !replica)
-	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), cmp.Or(unlogged(op.s), c.notUpgraded(ctx, op.s))
+	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), cmp.Or(unlogged(op.s), op.hold.view.standing().surplus(), c.notUpgraded(ctx, op.s))
 	if !replica {
 		if err := a.instance(op).Stalled(ctx, a.stalled(ctx, op, c)); err != nil {
 			return err
@@ -168,7 +169,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		case restored(op.s):
 			return replicated.Says(agents.Degraded, "this server cannot replicate from the primary; %s", a.irreplaceable(op))
 		case op.s.returns == Manual: // another start would change nothing
-			return replicated.Says(agents.Degraded, "%s; set return = %q to replace the data with a new copy automatically", why, Copy)
+			return replicated.Says(agents.Degraded, "%s; %s, or set return = %q", why, a.instance(op).HowToCopy(), Copy)
+		case !op.hold.view.standing().mayCopy: // the next comparison decides
+			return replicated.Says(agents.Degraded, "%s", why)
 		}
 		return errors.New(why) // the next start makes a copy
 	}

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -22,11 +23,11 @@ func (a *Agent) begin(op operation) *job {
 
 // bringUp makes the data fit and starts the server as a replica.
 func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
-	pid, err := a.look(op.s)
-	switch {
+	_, err := a.look(op.s)
+	switch _, runs := a.runningAt(op.s); {
 	case err != nil:
 		return err
-	case pid != 0 && hasData(op.s.data):
+	case runs && hasData(op.s.data):
 		if err := a.awaitReady(ctx, op, nil); err != nil {
 			return err
 		}
@@ -44,6 +45,12 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err := replicated.PutBack(op.s.data); err != nil {
 		return err
 	}
+	if err := a.instance(op).ObeyChoice(ctx, j, op.s.user); err != nil {
+		return err
+	}
+	if err := a.instance(op).RebuildIfAsked(ctx, j, func() bool { _, err := a.primary(ctx, op); return err == nil }); err != nil {
+		return err
+	}
 	if !hasData(op.s.data) || op.hold.view.needsCopy() && op.s.returns == Copy && a.irreplaceable(op) == "" {
 		if err := a.fill(ctx, op, j); err != nil {
 			return err
@@ -56,10 +63,18 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	// A crashed primary has unconfirmed transactions. If another node took over, it lacks them, so they are dropped. If this
 	// node is still the last primary it must keep them, since some may have been confirmed. Before 10.6.19 and 10.11.9
 	// rpl_semi_sync_slave_enabled decides that, and init_rpl_role in later versions.
-	role := []string{"--init-rpl-role=MASTER", "--rpl-semi-sync-slave-enabled=OFF"}
+	role, found := keepsCommits, standing{}
 	if rec.Primary != "" && rec.Primary != op.Node {
-		role = []string{"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"}
+		last := op.hold.view.standing()
+		found = standing{tables: last.tables, lacksImport: last.lacksImport, grew: last.grew}
+		found.Source = rec.Primary
+		if err := cmp.Or(a.keepTruncated(ctx, op), saveLogs(op.s.data)); err == nil {
+			role = []string{"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"}
+		} else {
+			op.log.Warn("cannot save the binary log, so the server keeps any unconfirmed transactions", "error", errors.Join(err, a.keepTruncated(ctx, op)))
+		}
 	}
+	op.hold.view.compared.Store(&found)
 	if err := checkStopped(op.s, rec.Primary == op.Node && a.void(rec, op) == ""); err != nil {
 		return err
 	}
@@ -83,11 +98,17 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err := a.awaitReady(ctx, op, ended); err != nil {
 		return err
 	}
+	if err := a.keepTruncated(ctx, op); err != nil {
+		op.log.Warn("the copies of the truncated binary logs remain in the data directory", "files", savedPrefix+"*", "error", err)
+	}
 	a.upgrade(ctx, op, j)
 	op.hold.view.Deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
 	op.hold.view.Doomed.Set(ctx, "")
 	return nil
 }
+
+// keepsCommits are the options with which a crash recovery commits all transactions in the binary log.
+var keepsCommits = []string{"--init-rpl-role=MASTER", "--rpl-semi-sync-slave-enabled=OFF"}
 
 // awaitData waits until no other server uses the data, such as one that a unit started at boot. Its writes may be in no
 // binary log, so a replica's data is not trusted afterwards. An exiting process does not count: the agent's own server
@@ -241,6 +262,9 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 		full := replicated.NoRoom(op.s.data)
 		if full == "" && err == nil && hasData(op.s.data) {
 			full = replicated.NoRoomForTwo(op.s.data, "holdfast-*", "*-bin.*")
+			if _, expired := op.hold.view.fault(); full == "" && !expired {
+				full = inWords(a.instance(op).RoomToKeep())
+			}
 		}
 		switch occupied := replicated.Occupied(op.s.data, sign); {
 		case occupied != "":

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -65,14 +66,23 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 			return err
 		}
 	}
-	// From the first commit on each one waits for a replica.
-	if err := c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_timeout="+never, "SET GLOBAL rpl_semi_sync_master_enabled=ON"); err != nil {
-		return err
-	}
 	if err := a.write(ctx, op.s, fresh); err != nil {
 		return err
 	}
-	if err := c.exec(ctx, "SET GLOBAL read_only=OFF"); err != nil {
+	if rec.Primary == op.Node {
+		rec.Primary = ""
+	}
+	// An interrupted promotion may have left commits waiting for a replica. A filter would keep the term from the replicas.
+	if a.unloggedSchemas(ctx, op, c) == "" {
+		if err := cmp.Or(c.semiSyncOff(ctx, pid), c.beginTerm(ctx, promoted, rec.Primary)); err != nil {
+			return err
+		}
+	}
+	if op.hold.counters, err = c.counters(ctx); err != nil {
+		return err
+	}
+	// From a client's first commit on, each one waits for a replica.
+	if err := c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_timeout="+never, "SET GLOBAL rpl_semi_sync_master_enabled=ON", "SET GLOBAL read_only=OFF"); err != nil {
 		return err
 	}
 	if err := c.startEvents(ctx, op.s); err != nil {
@@ -85,7 +95,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	op.hold.view.backlog.Forget()
 	a.markMember(ctx, op, c)
 	a.accept(ctx, op)
-	return errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true))
+	return errors.Join(a.dropStanding(ctx, op), a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true))
 }
 
 // identify gives the database its identifier, if it has none.
@@ -146,8 +156,11 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 			return false, err
 		}
 	}
-	if rec.Primary == "" && err != nil && op.s.first == "" {
-		return false, fmt.Errorf("cannot choose the first primary, because only one node may have data: %w; if the data on %s is not needed, %s", err, op.Node, a.instance(op).HowToCopy())
+	if rec.Primary == "" && err != nil && a.instance(op).Chosen(op.s.first) == "" {
+		return false, fmt.Errorf("cannot choose the first primary, because only one node may have data: %w; choose one with 'crm db promote NODE --accept-loss'", err)
+	}
+	if all, err = c.sameLineage(ctx, all, must); err != nil {
+		return false, err
 	}
 	best := other{peer: peer{at: target}}
 	for _, o := range all {
@@ -169,6 +182,24 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	return slices.ContainsFunc(all, func(o other) bool { return slices.Contains(with, o.run) && o.at.Covers(best.at) }), nil
+}
+
+// sameLineage removes the servers whose positions cannot be compared with this one's; they meet the gate later. If must is
+// set, they may have confirmed commits, and only transactions that originate on them may be missing here.
+func (c session) sameLineage(ctx context.Context, all []other, must bool) ([]other, error) {
+	own, err := c.lineage(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !must {
+		return slices.DeleteFunc(all, func(o other) bool { return own.forks(o.history) }), nil
+	}
+	for _, o := range all {
+		if extra, _ := o.history.beyond(own); own.forks(o.history) && !extra.allBy(o.history.server) {
+			return nil, fmt.Errorf("this replica (at %s) and %s (at %s) each have transactions that the other lacks", own.last, o.Name, o.history.last)
+		}
+	}
+	return all, nil
 }
 
 // gtidWait is the statement with which a promotion waits on another replica. That replica recognizes it by this text.
@@ -206,7 +237,7 @@ func (a *Agent) stillPrimary(ctx context.Context, op operation, node string) boo
 // witnesses are the servers that hold the confirmed commits. must reports whether all of them have to answer; the last
 // primary needs none, since it has every commit.
 func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, err error) {
-	own := a.instance(op).RunOn(op.Node)
+	own, found := a.instance(op).RunOn(op.Node), op.hold.view.standing()
 	if why := a.void(rec, op); why != "" {
 		return nil, false, errors.New(why)
 	}
@@ -215,6 +246,8 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 		return nil, false, errors.New(a.notFirst(op))
 	case rec.Primary == "" || rec.Primary == op.Node:
 		return a.instance(op).Runs(), false, nil
+	case cmp.Or(found.why, found.lacks()) != "":
+		return nil, false, errors.New(op.hold.view.astray())
 	case !rec.Whole:
 		return nil, false, fmt.Errorf("this replica may lack transactions committed on %s: only that node may become primary", rec.Primary)
 	case !slices.Contains(rec.With, own):

@@ -116,3 +116,25 @@ func keptOutside(data string) string {
 	}
 	return ""
 }
+
+// unrestrained is the remark on accounts that can write on a replica from another machine, or "".
+func (a *Agent) unrestrained(ctx context.Context, op operation) string {
+	c, err := a.local(ctx, op.s)
+	if err != nil {
+		return ""
+	}
+	defer c.close()
+	rows, _ := c.rows(ctx, "SELECT GRANTEE FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'READ_ONLY ADMIN' ORDER BY 1")
+	var accounts []string
+	for _, row := range rows {
+		user, host, _ := strings.Cut(strings.ReplaceAll(row["GRANTEE"], "'", ""), "@")
+		if user != op.s.replUser && !slices.Contains([]string{"", "localhost", "127.0.0.1", "::1"}, host) {
+			accounts = append(accounts, row["GRANTEE"])
+		}
+	}
+	if accounts == nil {
+		return ""
+	}
+	list := strings.Join(accounts, ", ")
+	return fmt.Sprintf("%s can write on replicas, where such commits are lost; run on the primary: REVOKE READ_ONLY ADMIN ON *.* FROM %s", list, list)
+}

@@ -1,9 +1,10 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 )
@@ -12,41 +13,34 @@ import (
 // time as a replica. gtid_current_pos then stays at that old number, which no new copy has, until the
 // primary has passed it. So in a domain in which a primary has written last, its binary log counts.
 
-// written is the position of a primary, as a list of GTIDs. stale says that gtid_current_pos differs.
-func (c session) written(ctx context.Context) (gtids string, stale bool, err error) {
+// written is the position of a primary. stale says that gtid_current_pos differs, which also ignores transactions that
+// an operator has repeated here with another server_id.
+func (c session) written(ctx context.Context) (at gtids, stale bool, err error) {
 	row, err := c.row(ctx, "SELECT @@GLOBAL.gtid_current_pos AS current, @@GLOBAL.gtid_binlog_pos AS logged, @@GLOBAL.server_id AS id")
-	if err != nil {
-		return "", false, err
-	}
-	all := strings.Split(row["current"], ",")
-	for i, gtid := range all {
-		domain, _, _ := strings.Cut(gtid, "-")
-		for own := range strings.SplitSeq(row["logged"], ",") {
-			if strings.HasPrefix(own, domain+"-"+row["id"]+"-") {
-				all[i] = own
-			}
-		}
-	}
-	gtids = strings.Join(all, ",")
-	return gtids, gtids != row["current"], nil
+	current, err1 := parseGTIDs(row["current"])
+	logged, err2 := parseGTIDs(row["logged"])
+	at = slices.DeleteFunc(slices.Clone(current), func(g gtid) bool {
+		return slices.ContainsFunc(logged, func(l gtid) bool {
+			return l.domain == g.domain && (l.server == serverID(row["id"]) || l.number >= g.number)
+		})
+	})
+	at = at.merge(logged).latest()
+	return at, at.without(current) != nil || current.without(at) != nil, cmp.Or(err, err1, err2)
 }
 
 // primaryPosition is how far a primary is.
 func (c session) primaryPosition(ctx context.Context) (position, error) {
-	gtids, _, err := c.written(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return parsePosition(gtids)
+	at, _, err := c.written(ctx)
+	return at.position(), err
 }
 
 // dropStalePosition lets a demoted primary follow the next one from where it really is.
 func (c session) dropStalePosition(ctx context.Context) error {
-	gtids, stale, err := c.written(ctx)
+	at, stale, err := c.written(ctx)
 	if err != nil || !stale {
 		return err
 	}
-	return c.exec(ctx, "SET GLOBAL gtid_slave_pos="+mysqlconn.Literal(gtids))
+	return c.exec(ctx, "SET GLOBAL gtid_slave_pos="+mysqlconn.Literal(at.String()))
 }
 
 // anyAhead reports whether one of these replicas is ahead of its primary, as after RESET MASTER without a new copy. Such
@@ -54,4 +48,50 @@ func (c session) dropStalePosition(ctx context.Context) error {
 func (c session) anyAhead(ctx context.Context, replicas []other) bool {
 	now, err := c.primaryPosition(ctx)
 	return err != nil || slices.ContainsFunc(replicas, func(o other) bool { return !now.Covers(o.at) })
+}
+
+// counters is the part of a primary's GTID state that no commit changes, or moves backwards.
+type counters struct{ applied, logged gtids }
+
+func (c session) counters(ctx context.Context) (*counters, error) {
+	row, err := c.row(ctx, "SELECT @@GLOBAL.gtid_slave_pos AS applied, @@GLOBAL.gtid_binlog_state AS logged")
+	applied, err1 := parseGTIDs(row["applied"])
+	logged, err2 := parseGTIDs(row["logged"])
+	if err := cmp.Or(err, err1, err2); err != nil {
+		return nil, err
+	}
+	return &counters{applied, logged}, nil
+}
+
+// checkCounters begins a term if an administrator has changed a primary's GTID state since the last round.
+func (a *Agent) checkCounters(ctx context.Context, op operation, c session) error {
+	now, err := c.counters(ctx)
+	switch last := op.hold.counters; {
+	case err != nil || last == nil:
+	case len(last.logged.without(now.logged)) > 0:
+		op.log.Warn("the primary's binary log was reset; the replicas must be rebuilt")
+		err = c.beginTerm(ctx, wasReset, "")
+	case len(now.applied.without(now.logged.merge(last.applied))) > 0:
+		op.log.Warn("gtid_slave_pos was changed on the primary; the replicas may lack imported data", "position", now.applied)
+		if err = c.beginTerm(ctx, imported, ""); err == nil {
+			go a.anchorImport(op) // its commits wait for a replica
+		}
+	}
+	if err == nil {
+		op.hold.counters = now
+	}
+	return err
+}
+
+func (a *Agent) anchorImport(op operation) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	c, err := a.local(ctx, op.s)
+	if err == nil {
+		defer c.close()
+		err = c.anchorPosition(ctx)
+	}
+	if err != nil {
+		op.log.Info("cannot add the imported replication domains to the binary log", "error", err)
+	}
 }

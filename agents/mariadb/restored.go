@@ -75,7 +75,7 @@ func (a *Agent) rolledForward(op operation) string {
 	if !restored(op.s) || rec.Primary == "" || rec.Primary == op.Node {
 		return ""
 	}
-	return fmt.Sprintf(`%s holds a restored backup, and all later commits from %s are being applied to it: to revert to the backup, see "Restoring a backup" in the manual`, op.s.data, rec.Primary)
+	return fmt.Sprintf(`%s holds a restored backup, and all later commits from %s are being applied to it: to revert to a backup, use 'crm db restore'`, op.s.data, rec.Primary)
 }
 
 // notFirst is why this node may not be promoted while there is no record, or "".
@@ -99,5 +99,5 @@ func (a *Agent) besideBackup(op operation) string {
 	if !slices.Contains(others, op.Node) {
 		return fmt.Sprintf("promotion is blocked, as transactions from %s would be replayed on the restored backup on %s: see the warning for %[1]s", slices.Min(others), slices.Min(backups))
 	}
-	return fmt.Sprintf("this node's transactions would be replayed on the restored backup on %s: to keep that backup, %s", slices.Min(backups), a.instance(op).HowToCopy())
+	return fmt.Sprintf("this node's transactions would be replayed on the restored backup on %s: to keep that backup, run 'crm db restore %[1]s --resource %s'", slices.Min(backups), op.s.name)
 }

@@ -52,7 +52,7 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 	for _, in := range []*instance{primary, replica} {
 		in.does(t, in.req, agents.Promote, agents.ErrGeneric, "would be replayed on the restored backup on "+replica.req.Node)
 	}
-	primary.comesTo(t, primary.req, agents.Degraded, "to keep that backup, run on "+primary.req.Node)
+	primary.comesTo(t, primary.req, agents.Degraded, "to keep that backup, run 'crm db restore "+replica.req.Node)
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
 	replica.does(t, replica.req, agents.Promote, agents.OK, "")
 	replica.logIn(t, "")

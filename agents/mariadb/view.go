@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,8 @@ type view struct {
 	mu           sync.Mutex
 	why          string    // why the data can not follow the primary
 	other        bool      // because it is another database, which is never copied over
+	expired      bool      // because the primary lacks the binary log that it needs
+	news         []string  // events that the watch has yet to report
 	acks         string    // how many confirmations the primary had
 	unackedSince time.Time // since when commits wait in vain, or would
 
@@ -31,28 +34,61 @@ type view struct {
 	refusedBy atomic.Pointer[[]string] // the runs that did not let this node in at the last survey
 
 	replicated.Flaws
-	ownLog replicated.Finding // the first binary log with transactions that the primary lacks
+	compared atomic.Pointer[standing]
 }
 
 // astray is why a replica can not follow the primary, or "".
 func (v *view) astray() string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.why
+	s := v.standing()
+	return cmp.Or(s.why, s.lacks(), v.why)
+}
+
+// standing returns the result of the last comparison with the primary.
+func (v *view) standing() standing { return *cmp.Or(v.compared.Load(), &standing{}) }
+
+// fault reports whether replication has failed, and whether missing binary logs are the cause.
+func (v *view) fault() (broken, expired bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.why != "", v.expired
+}
+
+// strayBehind notes that the primary cannot send the binary log from this replica's position.
+func (v *view) strayBehind(why string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.why, v.other, v.expired = why, false, true
+}
+
+// announce queues an event for the watch.
+func (v *view) announce(text string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.news = append(v.news, text)
+}
+
+func (v *view) takeNews() (news []string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	news, v.news = v.news, nil
+	return news
 }
 
 // stray notes why the data can not follow the primary, "" if it can.
 func (v *view) stray(why string, otherDatabase bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.why, v.other = why, otherDatabase
+	v.why, v.other, v.expired = why, otherDatabase, false
 }
 
 // needsCopy says whether the data would follow the primary if it were copied anew.
 func (v *view) needsCopy() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.why != "" && !v.other
+	s := v.standing()
+	return cmp.Or(s.why, s.lacks(), v.why) != "" && !v.other && s.Opens()
 }
 
 // waited returns how long commits have gone unconfirmed: no replica is connected, or a commit waits and no confirmation

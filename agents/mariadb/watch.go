@@ -68,7 +68,7 @@ func (v *server) Trouble() string {
 		return "root cannot log in through the socket"
 	}
 	seen := &v.op.hold.view
-	return cmp.Or(v.agent.gutted(v.op.s), seen.alone.Lasts(), seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
+	return cmp.Or(v.agent.gutted(v.op.s), seen.alone.Lasts(), seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), seen.standing().surplus(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
 }
 
 // HangUp ends the connection.
@@ -136,6 +136,11 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	v.agent.survey(v.op)
 	v.agent.markMember(ctx, v.op, *v.conn)
 	if replica {
+		v.op.hold.counters = nil
+		v.agent.keepComparing(v.op)
+		for _, text := range v.op.hold.view.takeNews() {
+			v.emit(agents.NewEvent(v.op.Resource, "%s", text))
+		}
 		v.op.hold.view.alone.Note(false)
 		err := errors.Join(v.conn.stopEvents(ctx), v.inspect(ctx, tell), v.agent.follow(ctx, v.op, *v.conn, tell))
 		if err != nil {
@@ -148,6 +153,9 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	if rec, err := v.agent.record(v.op.s); err == nil && rec.Primary != "" && rec.Primary != v.op.Node {
 		tell("this server accepts writes, but %s is the primary", rec.Primary) // the cluster makes a replica of it
 		return v.agent.tell(ctx, v.op, false)
+	}
+	if err := v.agent.checkCounters(ctx, v.op, *v.conn); err != nil {
+		v.op.log.Info("cannot check the primary's GTID state", "error", err)
 	}
 	for {
 		more, err := v.agent.lead(ctx, v.op, *v.conn)
@@ -240,6 +248,9 @@ func (a *Agent) survey(op operation) {
 		defer op.hold.surveying.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
 		defer cancel()
+		if err := a.instance(op).ReportKept(ctx, time.Now()); err != nil {
+			op.log.Debug("cannot report the kept data to the cluster", "error", err)
+		}
 		why, by, statuses := "", []string{}, map[string]map[string]string{}
 		for _, r := range a.instance(op).Runs() {
 			n, known := replicated.Find(a.cfg.Cluster, replicated.NodeOf(r))
@@ -365,6 +376,12 @@ func (a *Agent) caught(ctx context.Context, op operation, c session, rec Record,
 
 // follow does the next thing that a replica has to do.
 func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(string, ...any)) error {
+	if rec, err := a.record(op.s); err == nil && (rec.Primary == "" || rec.Primary == op.Node) && op.hold.view.compared.Load() != nil {
+		op.hold.view.stray(a.partial(op), false) // an operator has given up the primary with which the data was compared
+		if err := a.dropStanding(ctx, op); err != nil {
+			return err
+		}
+	}
 	if out, err := a.withdraw(ctx, op, c); out {
 		return err
 	}
@@ -385,7 +402,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		if rec.Primary == "" {
 			why = a.besideBackup(op)
 		}
-		if rec.Primary == "" && op.s.first == "" {
+		if rec.Primary == "" && a.instance(op).Chosen(op.s.first) == "" {
 			why = a.notFirst(op)
 		}
 		op.hold.view.behind.Is(cmp.Or(why, a.outdone(rec, op)))
@@ -409,10 +426,12 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 			}
 		}
 		if status["Slave_IO_Running"] != "No" {
-			return errors.Join(c.apply(ctx, status), a.check(ctx, op, c, status, tell))
+			op.hold.check(status, tell)
+			return c.apply(ctx, status)
 		}
-		if status["Last_IO_Errno"] != "0" && status["Slave_SQL_Running"] == "Yes" {
-			return errors.Join(a.check(ctx, op, c, status, tell), c.receive(ctx, op.hold))
+		if status["Last_IO_Errno"] != "0" && status["Slave_SQL_Running"] == "Yes" && !op.hold.reconnect {
+			op.hold.check(status, tell)
+			return c.receive(ctx, op.hold)
 		}
 	}
 	if (status == nil || status["Master_Host"] == n.Address) && time.Since(op.hold.retried) < time.Second {
@@ -447,6 +466,14 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	if err := c.reach(ctx, at); err != nil {
 		return err
 	}
+	if err := a.admit(ctx, op, c, n); errors.Is(err, errNotWritable) {
+		op.hold.view.behind.Is(inWords(err))
+		return nil
+	} else if err != nil || op.hold.view.standing().Extra != "" {
+		op.hold.retried = time.Now()
+		return err
+	}
+	op.hold.reconnect = false
 	op.log.Info("this replica has switched to another primary", "node", n.Name)
 	if err := a.attach(ctx, op, c, n); err != nil {
 		op.hold.retried = time.Now()
@@ -463,7 +490,7 @@ func (a *Agent) tellLink(ctx context.Context, op operation, c session) error {
 		return err
 	}
 	follows, _ := a.observe(ctx, op, c)
-	return op.hold.link.Tell(ctx, a.instance(op), rec.Primary, follows, time.Now())
+	return op.hold.link.Tell(ctx, a.instance(op), rec.Primary, follows && op.hold.view.standing().lacks() == "", time.Now())
 }
 
 // unrecorded explains a replica that the record does not name.
@@ -476,7 +503,7 @@ func (a *Agent) unrecorded(op operation, rec Record) string {
 
 // receive lets a replica connect again that has given up, for a reason that may have passed.
 func (c session) receive(ctx context.Context, h *hold) error {
-	if h.view.astray() != "" || time.Since(h.retried) < time.Second {
+	if broken, _ := h.view.fault(); broken || h.view.standing().Extra != "" || time.Since(h.retried) < time.Second {
 		return nil
 	}
 	h.retried = time.Now()
@@ -503,33 +530,20 @@ func outdated(status map[string]string, told *string, now string) bool {
 }
 
 // check tells of a replica that can not follow by itself.
-func (a *Agent) check(ctx context.Context, op operation, c session, status map[string]string, tell func(string, ...any)) error {
-	why := ""
-	switch {
+func (h *hold) check(status map[string]string, tell func(string, ...any)) {
+	switch broken, _ := h.view.fault(); {
+	case broken:
+		return
 	case status["Last_SQL_Errno"] != "0" && status["Slave_SQL_Running"] == "No":
-		why = "replication has stopped: " + status["Last_SQL_Error"]
+		h.view.stray("replication has stopped: "+status["Last_SQL_Error"], false)
 	case strings.Contains(status["Last_IO_Error"], "Binary log is not open"):
-		// A server that was started by hand answers in the primary's place. That says nothing of this data.
+		return // a server that was started by hand answers in the primary's place, which says nothing of this data
 	case status["Last_IO_Errno"] == "1236": // ER_MASTER_FATAL_ERROR_READING_BINLOG: the primary lacks the binary log from this position on
-		why = "this server cannot replicate from the primary: " + status["Last_IO_Error"]
+		h.view.strayBehind("this server cannot replicate from the primary: " + status["Last_IO_Error"])
+	default:
+		return
 	}
-	if why == "" || op.hold.view.astray() != "" {
-		return nil
-	}
-	first := ""
-	if diverged(status) {
-		var err error
-		if first, err = c.firstOwnLog(ctx, op.Node); err != nil {
-			return err
-		}
-	}
-	if first != "" {
-		why = fmt.Sprintf("transactions were written on this server that the primary lacks; recopying discards them, but saves the binary log in %s.kept.*; %s", op.s.data, why)
-	}
-	op.hold.view.ownLog.Set(ctx, first)
-	op.hold.view.stray(why, false)
-	tell("%s", why)
-	return nil
+	tell("%s", h.view.astray())
 }
 
 // merit is the promotion score of a replica.

@@ -50,7 +50,7 @@ func (a *Agent) useless(ctx context.Context, op operation, c session) bool {
 	if op.hold.view.astray() == "" {
 		return false
 	}
-	if !op.hold.view.needsCopy() || a.partial(op) != "" {
+	if !op.hold.view.needsCopy() || a.partial(op) != "" || op.hold.view.standing().Extra != "" {
 		return true
 	}
 	status, err := c.row(ctx, "SHOW SLAVE STATUS")
