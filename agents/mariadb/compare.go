@@ -20,6 +20,7 @@ import (
 type standing struct {
 	datagate.Comparison
 	tables        tableDifference
+	reloads       reloads
 	lacksImport   bool
 	term          string // the source's current term
 	grew, mayCopy bool   // clients have added to the extra writes; the gate has opened for a copy that is needed
@@ -31,6 +32,8 @@ func (s standing) lacks() string {
 	switch {
 	case s.tables.missing != "":
 		return fmt.Sprintf("this replica cannot take over, because it lacks the table %s, which is on %s but not in its binary log", s.tables.missing, s.Source)
+	case s.reloads.table != "":
+		return fmt.Sprintf("this replica cannot take over, because the table %s was reloaded on %s without the binary log", s.reloads.table, s.Source)
 	case s.lacksImport:
 		return fmt.Sprintf("this replica cannot take over, because it may lack an import that changed gtid_slave_pos on %s", s.Source)
 	}
@@ -64,7 +67,7 @@ func (a *Agent) compare(ctx context.Context, op operation, c session, n Node, th
 	if err := cmp.Or(err1, err2); err != nil {
 		return last, err
 	}
-	now := standing{Comparison: own.compare(theirs, n.Name), tables: last.tables, lacksImport: own.missing(theirs, imported) != nil, term: theirs.current().id}
+	now := standing{Comparison: own.compare(theirs, n.Name), tables: last.tables, reloads: last.reloads, lacksImport: own.missing(theirs, imported) != nil, term: theirs.current().id}
 	now.grew = now.Extra != "" && (last.grew || last.Tail && last.Position != now.Position)
 	now.Tail = now.Tail && !now.grew
 	if !thorough {
@@ -73,6 +76,7 @@ func (a *Agent) compare(ctx context.Context, op operation, c session, n Node, th
 	if now.tables, err = compareTables(ctx, c, source, last.tables); err != nil {
 		return last, err
 	}
+	now.reloads = last.reloads.next(ctx, c, source, n.Name+now.term)
 	broken, expired := op.hold.view.fault()
 	if !now.Opens() || !now.Tail && !broken && now.lacks() == "" {
 		return now, nil
@@ -157,7 +161,7 @@ func (a *Agent) keepComparing(op operation) {
 }
 
 func (a *Agent) compareAgain(op operation) error {
-	limit := 5 * time.Second
+	limit := 10 * time.Second
 	if op.hold.view.standing().Extra != "" { // the replica is out of service, and its binary log may take long to read
 		limit = time.Minute
 	}
@@ -196,7 +200,7 @@ func (a *Agent) compareAgain(op operation) error {
 	}
 	if errant != "" {
 		if err = a.dropErrants(ctx, op, errant); err == nil {
-			now = standing{term: now.term}
+			now.Comparison, now.mayCopy = datagate.Comparison{Source: n.Name}, false
 		}
 	}
 	a.settle(ctx, op, now)

@@ -37,6 +37,7 @@ func TestTheOnlyCopyOfDataIsNeverDestroyed(t *testing.T) {
 		{"the agents take over from release 0.4", serversWithoutTerms, one, two},
 		{"logs are flushed on the replica", aFlushOnAReplica, one, two},
 		{"a row is written on the replica", aWriteOnAReplica, one, two},
+		{"a table is reloaded", anUnloggedReload, one, two},
 		{"a dump is imported", anUnloggedImport, one, two},
 		{"the primary crashes during a commit", aTruncatedCommit, one, two},
 		{"a failover leaves a tail beside an import", aTailAndAnImport, two, one},
@@ -138,6 +139,30 @@ func aWriteOnAReplica(t *testing.T, primary, replica *instance, all *members) {
 	// The operator repeats the transactions on the primary, with their GTIDs.
 	primary.sql(t, fmt.Sprint("SET SESSION server_id=", mysqlconn.ServerID(replica.req.Node)), "INSERT INTO app.t VALUES ('errant')", "FLUSH PRIVILEGES")
 	primary.logIn(t, "")
+}
+
+func anUnloggedReload(t *testing.T, primary, replica *instance, _ *members) {
+	sampled := func(statements ...string) {
+		t.Helper()
+		primary.sql(t, statements...)
+		ids, err := primary.admin.tableIDs(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		testenv.Await(t, "the replica has seen the new table", func() bool {
+			const name = "`app`.`loaded`"
+			seen := replica.holds.Of(replica.req.Resource).view.standing().reloads
+			own, err := replica.admin.tableIDs(t.Context())
+			return err == nil && seen.theirs[name] == ids[name] && own[name] != "" && seen.own[name] == own[name]
+		})
+	}
+	reload := []string{"DROP TABLE IF EXISTS app.loaded", "CREATE TABLE app.loaded SELECT 1 AS id"}
+	sampled(reload...)
+	sampled("OPTIMIZE LOCAL TABLE app.loaded")
+	replica.does(t, replica.req, agents.Monitor, agents.OK, "")
+	primary.sql(t, slices.Concat([]string{"SET sql_log_bin=0"}, reload, []string{"SET sql_log_bin=1"})...)
+	replica.comesTo(t, replica.req, agents.ErrGeneric, "`app`.`loaded` was reloaded on n1")
+	primary.sql(t, reload...)
 }
 
 func anUnloggedImport(t *testing.T, primary, replica *instance, all *members) {

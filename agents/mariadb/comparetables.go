@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -66,15 +67,23 @@ func differsUnlogged(ctx context.Context, c, source session, name string) bool {
 	if err != nil || !known {
 		return false
 	}
-	logged, err1 := source.value(ctx, "SELECT @@GLOBAL.gtid_binlog_pos")
-	at, err2 := parsePosition(logged)
-	if err1 != nil || err2 != nil || c.reach(ctx, at) != nil {
+	if c.catchUp(ctx, source) != nil {
 		return false
 	}
 	here, knownHere := c.hasTable(ctx, name)
 	still, known := source.hasTable(ctx, name)
 	after, err := source.rows(ctx, definitions)
 	return err == nil && known && knownHere && still == there && here != there && slices.EqualFunc(before, after, maps.Equal)
+}
+
+// catchUp waits until a replica has applied the source's present binary log.
+func (c session) catchUp(ctx context.Context, source session) error {
+	logged, err1 := source.value(ctx, "SELECT @@GLOBAL.gtid_binlog_pos")
+	at, err2 := parsePosition(logged)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	return c.reach(ctx, at)
 }
 
 // hasTable gets no answer while a statement creates or drops the table: its lock lasts until it is in the binary log.

@@ -66,7 +66,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	role, found := keepsCommits, standing{}
 	if rec.Primary != "" && rec.Primary != op.Node {
 		last := op.hold.view.standing()
-		found = standing{tables: last.tables, lacksImport: last.lacksImport, grew: last.grew}
+		found = standing{tables: last.tables, reloads: last.reloads, lacksImport: last.lacksImport, grew: last.grew}
 		found.Source = rec.Primary
 		if err := cmp.Or(a.keepTruncated(ctx, op), saveLogs(op.s.data)); err == nil {
 			role = []string{"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"}
