@@ -46,7 +46,7 @@ type hold struct {
 
 	vetting   vetting
 	kept      atomic.Pointer[datagate.Kept] // discarded writes that the watch has yet to announce
-	streamed  atomic.Uint64                 // the timeline on which this server last streamed since its launch
+	streamed  atomic.Uint64                 // the timeline on which this run of the server has followed a live primary
 	recorded  atomic.Int64                  // when the record was last written, in Unix nanoseconds
 	archiving sync.Mutex                    // held while the agent archives WAL
 	histories atomic.Uint64                 // the timeline for which the earlier history files were archived

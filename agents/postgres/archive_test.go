@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -26,11 +27,17 @@ func (w *town) archivesWith(command string) {
 func (w *town) failOverInAnOutage(old, next string) {
 	w.t.Helper()
 	w.await(next+" may take over", func(r Record) bool { return r.Primary == old && slices.Equal(r.May, []string{next}) })
+	w.crashInAnOutage(old, next)
+}
+
+func (w *town) crashInAnOutage(old, next string) {
+	w.t.Helper()
 	w.shell("touch outage")
 	for range 2 {
 		w.ask(old, "SET synchronous_commit = on; INSERT INTO t VALUES (1)")
 		w.ask(old, "SELECT pg_switch_wal()")
 	}
+	w.answers(next, "SELECT count(*) FROM t", w.ask(old, "SELECT count(*) FROM t"))
 	w.watches[old]()
 	w.kill(old)
 	w.do(old, agents.Stop)
@@ -65,6 +72,10 @@ func TestPgBackRestRestoresAllRowsAfterFailoversAndATakeover(t *testing.T) {
 	backrest := "pgbackrest --config=" + w.dir + "/pgbackrest.conf --stanza=db"
 	w.file(w.dir+"/pgbackrest.conf", fmt.Sprintf("[global]\nrepo1-path=%[1]s/archive\nlock-path=%[1]s/lock\nlog-level-file=off\ncompress-type=none\nstart-fast=y\n"+
 		"[db]\npg1-socket-path=%[1]s/n1\npg1-port=%[2]s\npg1-user=postgres\n", w.dir, w.port))
+	var follows atomic.Bool
+	w.agents["n1"].FollowSites(func(string) Upstream {
+		return Upstream{Site: "a", Hosts: []string{"127.0.0.2"}, Follows: follows.Load(), Managed: func() bool { return true }}
+	})
 	w.shell("touch outage")
 	w.archivesWith(backrest + " --pg1-path=$PWD archive-push %p")
 	w.shell(backrest + " --pg1-path=$PWD/n1/data stanza-create; rm outage")
@@ -72,25 +83,32 @@ func TestPgBackRestRestoresAllRowsAfterFailoversAndATakeover(t *testing.T) {
 	w.shell(backrest + " --pg1-path=$PWD/n1/data --type=full backup")
 
 	old, next := "n1", "n2"
-	for round := range 6 {
+	for round := range 5 {
 		w.failOverInAnOutage(old, next)
-		if round == 5 {
-			rec, _ := w.agents[next].record(settings{name: "db"})
-			w.until("the record is stored", func() bool {
-				return w.agents[next].holds.Of("db").latest.Load().storedRecord().Timeline == rec.Timeline
-			})
-			w.set("", "postgres-db", Record{Primary: "site a", System: rec.System, Timeline: rec.Timeline, Handover: &Handover{Skip: 32}}.Attributes("db")["postgres-db"])
-		}
 		w.do(next, agents.Promote)
-		if round < 5 {
-			w.do(old, agents.Start)
-		}
+		w.do(old, agents.Start)
 		if round%2 == 1 { // otherwise the outage lasts through two failovers
 			w.shell("rm outage")
 			w.awaitArchive(next)
 		}
 		old, next = next, old
 	}
+
+	// n1 becomes a standby site, and takes over before the outage has ended.
+	w.awaitStream("n2", "n1")
+	follows.Store(true)
+	w.awaitStream("n2", remotePrefix+"n1")
+	var rec Record
+	w.until("n1 has read the other site's record", func() bool {
+		rec = w.agents["n1"].holds.Of("db").latest.Load().storedRecord()
+		return rec.Primary == "site a"
+	})
+	w.crashInAnOutage("n2", "n1")
+	w.set("", "postgres-db", Record{Primary: "site a", System: rec.System, Timeline: rec.Timeline, Handover: &Handover{Skip: 32}}.Attributes("db")["postgres-db"])
+	follows.Store(false)
+	w.do("n1", agents.Promote)
+	w.shell("rm outage")
+	w.awaitArchive("n1")
 	w.shell(backrest + " --pg1-path=$PWD/n3/data restore")
 	w.recovers(12)
 }

@@ -126,6 +126,9 @@ func (a *Agent) vet(ctx context.Context, op operation, n Node, p peer) (fits boo
 	case err != nil:
 	case d.none():
 		_ = a.release(ctx, op) // repeated with the next comparison
+		if !d.source.replica {
+			op.hold.streamed.Store(d.source.timeline)
+		}
 	case !d.source.replica:
 		if held, err = a.gate(ctx, op, n, d); err == nil && held == nil {
 			op.hold.view.stray(d.describe(n), d.needsCopy())

@@ -118,7 +118,6 @@ func TestAStandbySiteIsRewoundOnlyForATail(t *testing.T) {
 			w.standbySite()
 			w.do("n3", agents.Start)
 			w.await("n3 may take over", func(r Record) bool { return slices.Equal(r.May, []string{"n3"}) })
-			w.until("the watch has seen n3 stream", func() bool { return w.agents["n3"].holds.Of("db").streamed.Load() != 0 })
 			w.watches["n1"]()
 			w.watches["n3"]()
 			w.ask("n3", "ALTER SYSTEM SET primary_conninfo = ''")

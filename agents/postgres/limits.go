@@ -115,7 +115,6 @@ func (a *Agent) connect(ctx context.Context, op operation) (session, *running, e
 func (a *Agent) launchAndAwait(ctx context.Context, op operation, args []string) error {
 	op.hold.started.Add(1)
 	op.hold.view.launched()
-	op.hold.streamed.Store(0)
 	if op.Action == agents.Promote && a.upstream(op.s.name).Drill { // the sites may share an archive
 		args = append(args, "-c", "archive_mode=off")
 	}

@@ -95,6 +95,7 @@ func (a *Agent) prepareToFollow(ctx context.Context, op operation, j *job) (foll
 		j.Now(false, "the server is starting")
 		lost := op.hold.view.lost()
 		op.hold.vetting.forget()
+		op.hold.streamed.Store(0)
 		if follow = a.leader(ctx, op, false); lost || !op.hold.view.lost() {
 			break
 		}
@@ -166,8 +167,8 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 	}
 }
 
-// leader is the connection string of the primary that this node should follow, or "". A server that is running keeps
-// its primary without another comparison.
+// leader is the connection string of the primary that this node should follow, or "". A running server keeps its
+// primary without another comparison, unless the stream has been broken for a while.
 func (a *Agent) leader(ctx context.Context, op operation, running bool) string {
 	rec, err := a.record(op.s)
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
@@ -185,7 +186,7 @@ func (a *Agent) leader(ctx context.Context, op operation, running bool) string {
 		return ""
 	}
 	follow := op.s.following(op.Node, n.Address, a.port(op.s))
-	if running && a.ordered(op.s, follow) && a.held(op) == "" {
+	if running && a.ordered(op.s, follow) && a.held(op) == "" && !op.hold.view.longSilent() {
 		return follow
 	}
 	if !n.Online {
@@ -224,7 +225,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 		empty := !hasData(op.s.data)
 		if !empty && isFile(rewindMark(op.s.data)) {
 			if op.s.returns != Copy {
-				return errHalfRewound(op.s.data)
+				return errHalfRewound(op.s.data, a.instance(op).HowToCopy())
 			}
 			empty = true // the copy empties it, once there is a primary
 		}

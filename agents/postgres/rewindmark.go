@@ -34,7 +34,7 @@ func rewindBegan(output string) bool {
 }
 
 // errHalfRewound is the failure of a start on a marked folder.
-func errHalfRewound(data string) error {
-	return fmt.Errorf("an interrupted pg_rewind left %s unusable. To recopy the data, move it away or set return = %q. If you have restored the data, remove %s",
-		data, Copy, rewindMark(data))
+func errHalfRewound(data, howToCopy string) error {
+	return fmt.Errorf("an interrupted pg_rewind left %s unusable. To recopy the data, set return = %q or %s. If you have restored the data, remove %s",
+		data, Copy, howToCopy, rewindMark(data))
 }

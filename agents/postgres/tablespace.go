@@ -19,8 +19,8 @@ func (a *Agent) checkTablespaces(ctx context.Context, op operation, primary Node
 			continue
 		}
 		if entries, _ := os.ReadDir(dir); len(entries) > 0 {
-			return fmt.Errorf("a new copy from %s is needed, but the tablespace %s is not empty: empty %s and every tablespace directory, then clean up the resource",
-				primary.Name, dir, op.s.data)
+			return fmt.Errorf("a new copy from %s is needed, but the tablespace %s is not empty: %s",
+				primary.Name, dir, a.instance(op).HowToCopy())
 		}
 	}
 	return nil

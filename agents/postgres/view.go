@@ -126,6 +126,12 @@ func (v *view) silent(receiver string, now time.Time) (silence time.Duration, fo
 	return now.Sub(v.quiet), false
 }
 
+func (v *view) longSilent() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return !v.quiet.IsZero() && time.Since(v.quiet) >= quietLimit
+}
+
 func (v *view) behind(lag uint64, now time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

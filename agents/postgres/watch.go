@@ -307,16 +307,12 @@ func (a *Agent) inherit(op operation, v *scene, archives bool, segment position)
 	v.failovers = rec.Failovers
 	switch promoted := rec.Primary != v.me || rec.Timeline != v.timeline; {
 	case promoted || rec.unrecorded():
-		w, err := openWAL(&op.s)
+		mine, err := parseLineage(op.s.history(v.timeline), v.timeline)
 		if err != nil {
 			return err
 		}
-		w.close()
-		if w.lineage, err = parseLineage(op.s.history(v.timeline), v.timeline); err != nil {
-			return err
-		}
-		if v.failovers = rec.failoversAfter(v.me, w.lineage, op.hold.streamed.Load()); archives {
-			v.archive = a.archiveAfter(op, rec, w, v.system)
+		if v.failovers = rec.failoversAfter(v.me, mine, op.hold.streamed.Load()); archives {
+			v.archive = a.archiveAfter(op, rec, &wal{lineage: mine, segment: segment}, v.system)
 		}
 	case archives && rec.Archive == nil:
 		v.archive = &archiveState{Complete: current, Own: current, Histories: v.timeline}
@@ -366,7 +362,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	a.noteProgress(ctx, op, c, follows)
 	if !follows {
 		timeline = 0
-	} else {
+	} else if a.instance(op).Promoted(rec.Primary) {
 		op.hold.streamed.Store(timeline)
 	}
 	if rec.switching() {
