@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // routeText is what the OpenAPI file says of a route beyond the table of routes and the Go types.
@@ -227,6 +228,17 @@ var routeTexts = map[string]routeText{
 	"GET /v1/databases/{rsc}/lags": {
 		id: "getLags", summary: "Get the lags of the replicas that follow a primary on this node", more: "The status of any node has them too.",
 		answer: apitypes.Lags{}, errors: []Kind{NoSuch},
+	},
+	"GET /v1/databases": {
+		id: "getDatabases", summary: "Describe the databases, with positions read from their servers", answer: []apitypes.Database{}, try: "GET /v1/databases",
+	},
+	"POST /v1/databases/{rsc}/{verb}": {
+		id: "changeDatabase", summary: "Rebuild a replica, choose the primary, or restore a backup", more: "The findings of a dry run say which writes the database would lose.",
+		body: apitypes.DatabaseRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe),
+		params: []param{{name: "verb", kind: "string", values: []string{"rebuild", "promote", "restore"}, text: "As in `crm db`."}},
+	},
+	"POST /v1/database-readings/{rsc}": {
+		id: "readDatabase", summary: "Read the position of a database on this node", body: apitypes.ReadingRequest{}, answer: datagate.Reading{}, errors: []Kind{NoSuch, NotApplicable},
 	},
 	"POST /v1/virtual-servers/{rsc}/{server}/{verb}": {
 		id: "changeServer", summary: "Drain a server or set its weight", body: ServerRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/database"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/files"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
@@ -50,6 +51,7 @@ func tasks() []task {
 			{"node", operate.Node},
 			{"maintenance", operate.Maintenance},
 			{"ticket", operate.Ticket},
+			{"db", database.DB},
 			{"site", site.Site},
 			{"job", job.Job},
 			{"lb", operate.LB},

@@ -10,6 +10,31 @@ type Database struct {
 	Resource  string     `json:"resource"` // the primitive
 	Kind      string     `json:"kind"`     // the agent's type, such as "postgres" or "redis"
 	Instances []Instance `json:"instances"`
+
+	Kept   []KeptData `json:"kept,omitempty"`
+	Chosen string     `json:"chosen,omitempty"` // the node that an operator has chosen as the primary, until it is promoted
+	// OtherSite describes the data at the second site. Only GET /v1/databases sets it.
+	OtherSite string `json:"other-site,omitempty"`
+}
+
+// KeptData is a directory with writes that were discarded on a node.
+type KeptData struct {
+	Node string `json:"node"`
+	Path string `json:"path"`
+	Text string `json:"text"` // which writes these are, when they expire, and how to read them
+}
+
+// DatabaseRequest is the body of a rebuild, promotion or restore.
+type DatabaseRequest struct {
+	Node       string `json:"node"`
+	AcceptLoss bool   `json:"accept-loss,omitempty"` // required for promote
+	From       string `json:"from,omitempty"`        // for restore: the directory on the node that holds the backup
+	Force      bool   `json:"force,omitempty"`
+}
+
+// ReadingRequest asks a node about its data of a database.
+type ReadingRequest struct {
+	Backup string `json:"backup,omitempty"` // a directory to examine instead of the server
 }
 
 // Instance is the server of a database on one node.
@@ -28,6 +53,12 @@ type Instance struct {
 	// Lag is nil for a primary, and wherever it is not known at the moment. It is not in the log,
 	// so it changes without a new index.
 	Lag *Lag `json:"lag,omitempty"`
+
+	// Differs says which writes the instance has and its source lacks, while its data is waiting for a decision.
+	Differs string `json:"differs,omitempty"`
+	// Position is in the database's own notation, and PositionError says why it is unknown. Only GET /v1/databases sets them.
+	Position      string `json:"position,omitempty"`
+	PositionError string `json:"position-error,omitempty"`
 }
 
 // InstanceRole is what an instance is to its database.

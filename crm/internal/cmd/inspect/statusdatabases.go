@@ -21,7 +21,11 @@ func replicationLines(st *api.Status) (out []string) {
 		if !slices.ContainsFunc(d.Instances, func(i apitypes.Instance) bool { return i.State != apitypes.InstanceStopped }) {
 			continue
 		}
-		out = append(out, headline(st, d)+instanceTable(d.Instances))
+		item := headline(st, d) + instanceTable(d.Instances)
+		for _, k := range d.Kept {
+			item += fmt.Sprintf("\n    discarded writes are kept on %s in %s", k.Node, k.Path)
+		}
+		out = append(out, item)
 	}
 	return out
 }

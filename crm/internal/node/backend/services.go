@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // Services are the features that a daemon offers in addition to [Extended].
@@ -25,6 +26,7 @@ type Services struct {
 	Metrics     Figures
 	Telemetry   Telemetry
 	Replication Replication
+	Databases   Databases
 	Sites       Sites
 	Members     Members
 	Addresses   *readdress.Service
@@ -78,6 +80,14 @@ type Telemetry interface {
 type Replication interface {
 	// Lags returns the latest measurement by the primary on a node. It never blocks.
 	Lags(resource, primary string) apitypes.Lags
+}
+
+// Databases reads the data of built-in databases.
+type Databases interface {
+	// ReadDatabase asks a member, which may be this node.
+	ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error)
+	// Covers reports whether reading a of a database includes every write of reading b.
+	Covers(resource string, a, b datagate.Reading) bool
 }
 
 // Members connects to the API of other members.

@@ -22,6 +22,7 @@ var checks = []func(*builder){
 	(*builder).fencingUnderWay,
 	(*builder).lostStorage,
 	(*builder).mirrors,
+	(*builder).differingData,
 	(*builder).failingPromotions,
 	(*builder).crashLoops,
 	(*builder).unservedAddresses,

@@ -16,11 +16,19 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// NoTakeover is the code of a database whose replicas may not be promoted.
-const NoTakeover finding.Code = "no-takeover"
+// The codes of databases.
+const (
+	NoTakeover    finding.Code = "no-takeover"
+	DataDiffers   finding.Code = "data-differs"
+	PrimaryChosen finding.Code = "primary-chosen"
+)
 
 var databaseCodes = []finding.Explanation{
-	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Fix the problem that the message reports for each replica. A replica that has just started needs a few seconds. If the last primary never comes back, see \"The only promotable node is gone for good\" in the manual."},
+	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Fix the problem that the message reports for each replica. A replica that has just started needs a few seconds. If a standby site has newer data, run 'crm site takeover' there. Otherwise, if the last primary never comes back, run 'crm db promote NODE --accept-loss'."},
+	{Code: DataDiffers, Meaning: "A node has writes that its primary lacks, and no failover of this cluster explains them. Its data was not overwritten, and it cannot take over.", Remedy: "Compare the nodes with 'crm db status'. To use the primary's data, run 'crm db rebuild NODE'. To use the node's data, run 'crm db promote NODE --accept-loss'."},
+	{Code: PrimaryChosen, Meaning: "An operator has chosen a database's primary with 'crm db promote' or 'crm db restore'. No other server starts until that node has been promoted.", Remedy: "Wait, or fix the problem that the status reports for that node. To choose another node, run 'crm db promote NODE --accept-loss'."},
+	{Code: db.WritesDiscarded, Meaning: "After a rebuild, a forced promotion or a restore, the database may lack writes that a node has now. The files that contain them are not deleted.", Remedy: "If you need those writes, promote the node that has them instead, or read them later from the kept data that 'crm db status' lists."},
+	{Code: db.OtherSiteNewer, Meaning: "The other site has newer data than every server at this site.", Remedy: "Run 'crm site takeover' at the other site."},
 }
 
 // listDatabases describes every instance of each replicated database. Only the primary of the record is
@@ -41,6 +49,20 @@ func (b *builder) listDatabases(node backend.Backend) {
 		}
 		b.out.Databases = append(b.out.Databases, d)
 	})
+}
+
+// differingData finds the nodes whose data is waiting for an operator's decision, and decisions that are not yet carried out.
+func (b *builder) differingData() {
+	for _, c := range db.WithRecords(b.config) {
+		for _, node := range mapkeys.Sorted(b.state.Nodes) {
+			if held, is := db.HeldOn(b.state, c.ID, node); is && !slices.Contains(lookup.PromotedNodes(b.placed[c.ID]), node) {
+				b.critical(DataDiffers, "%s: %s", c.ID, held.Describe(node)).about(c.ID, node).fix("crm db status " + c.ID)
+			}
+		}
+		if node := db.Chosen(b.state, c); node != "" {
+			b.warn(PrimaryChosen, "%s is waiting for the promotion of %s, which an operator has chosen", c.ID, node).about(c.ID, node)
+		}
+	}
 }
 
 // replication lists the databases that have a promoted instance, and finds those where no replica may take over.
@@ -72,7 +94,7 @@ func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string 
 		}
 	}
 	switch {
-	case r.Primary == "" || len(roles) == 0 || len(b.state.Nodes) < 2:
+	case r.Primary == "" || db.OfOtherSite(r) || db.Chosen(b.state, c) != "" || len(roles) == 0 || len(b.state.Nodes) < 2:
 		return ""
 	case roles[r.Primary] == "" && !scored:
 		return fmt.Sprintf("%s has no primary, because the running replicas may be missing commits from %s: %s",

@@ -39,7 +39,12 @@ func (s Scene) Describe(c *policy.Resource) apitypes.Database {
 			instances = append(instances, apitypes.Instance{Node: n.Name, State: apitypes.InstanceStopped})
 		}
 	}
-	return apitypes.Database{Resource: c.ID, Kind: c.Type, Instances: instances}
+	for n, i := range instances {
+		if held, is := HeldOn(s.State, c.ID, i.Node); is && i.Role != apitypes.Primary {
+			instances[n].Differs = held.Describe(i.Node)
+		}
+	}
+	return apitypes.Database{Resource: c.ID, Kind: c.Type, Instances: instances, Kept: keptData(s.State, c.ID), Chosen: Chosen(s.State, c)}
 }
 
 type describer struct {
@@ -138,6 +143,9 @@ func (d describer) unfit(i apitypes.Instance) string {
 		if why := MirrorUnfit(d.State, drbd.NameOf(d.c.Params), i.Node); why != "" {
 			return why
 		}
+	}
+	if held, is := HeldOn(d.State, d.c.ID, i.Node); is {
+		return i.Node + " has writes that " + held.Source + " lacks"
 	}
 	r, score := d.record, d.attribute(i.Node, "master-"+d.c.ID)
 	recorded := r.Primary == "" || r.Primary == i.Node || slices.Contains(r.Replicas, i.Node)

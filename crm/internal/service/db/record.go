@@ -43,6 +43,9 @@ var CatchUpAdvice = map[string]string{
 	"redis":    "if this persists, run INFO replication on the replica",
 }
 
+// RecordName returns the cluster attribute that names a database's last primary.
+func RecordName(c *policy.Resource) string { return c.Type + "-" + c.ID }
+
 // ReadReplication reads the record that the built-in agents keep in an attribute of the cluster.
 func ReadReplication(st *state.State, c *policy.Resource) apitypes.Replication {
 	var record struct {
@@ -51,13 +54,17 @@ func ReadReplication(st *state.State, c *policy.Resource) apitypes.Replication {
 		With    []string // the others: NODE/RUN
 		Whole   bool     // the others: those have all confirmed commits between them
 	}
-	if json.Unmarshal([]byte(st.Attributes[c.Type+"-"+c.ID]), &record) != nil {
+	if json.Unmarshal([]byte(st.Attributes[RecordName(c)]), &record) != nil {
 		return apitypes.Replication{}
 	}
 	r := apitypes.Replication{Resource: c.ID, Primary: record.Primary, Replicas: record.May}
 	if record.Whole {
 		r.Replicas = confirming(st, c.ID, record.With)
 	}
+	r.Replicas = slices.DeleteFunc(r.Replicas, func(node string) bool {
+		_, held := HeldOn(st, c.ID, node)
+		return held
+	})
 	r.Synchronous = len(r.Replicas) > 0 && !Replicates(c, "async") && !trait.Asynchronous.Of(c)
 	return r
 }
