@@ -64,7 +64,7 @@ func (i Instance) NotFirst() string {
 	}
 	switch {
 	case len(filled) > 0:
-		return fmt.Sprintf("cannot choose the first primary, because there is also a database on %s: only one node may have data. To use the data on %s, run 'crm db promote %[2]s --accept-loss --resource %s'", strings.Join(filled, ", "), i.Node, i.Name)
+		return fmt.Sprintf("there is also a database on %s, so no first primary is chosen: to use this node's data, run 'crm db promote %s --accept-loss --resource %s'", strings.Join(filled, ", "), i.Node, i.Name)
 	case len(unknown) > 0:
 		return fmt.Sprintf(`cannot choose the first primary until it is known whether there is a database on %s: wait, or set first = "NODE"`, strings.Join(unknown, ", "))
 	}
