@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -130,6 +131,9 @@ func (d *Daemon) Cluster() api.Cluster {
 	c.Unmended, c.Stalled = d.balancing.unmended(), v.Quorum && d.stall.lasts(time.Now())
 	c.ShutOut, c.StoreFaults = d.firewall.shutOut(v), d.coordination.faults()
 	c.Defects = d.machine.defects.faults()
+	if p := d.pendingOff.Load(); p != nil && time.Now().Before(p.until) {
+		c.Defects = append(c.Defects, fault.Fault{Code: fault.PendingOff, Object: p.target, Text: "its request to power off " + p.target + " may still take effect"})
+	}
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}

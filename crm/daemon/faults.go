@@ -69,9 +69,6 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 	}
 	if c.Format >= state.RepairFormat {
 		out = append(out, c.Defects...)
-		if p := d.pendingOff.Load(); p != nil && time.Now().Before(p.until) {
-			add(fault.PendingOff, "its request to power off "+p.target+" may still take effect: do not move services to "+p.target+" until this warning clears")
-		}
 	}
 	for _, member := range c.BrokenPaths(s, time.Now()) {
 		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})

@@ -46,7 +46,8 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	f := &fenceDriver{Daemon: d, stopped: ctx.Done(), events: make(chan fenceloop.Event, eventBuffer), running: map[fenceloop.ID]fenceRequest{}}
 	loop := fenceloop.New(d.name, rand.Float64)
 	var event fenceloop.Event = fenceloop.Started{Notes: readNotes(d.cfg.StateDir)}
-	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
+	var published time.Time // the end of the latest pending "off" that was reported
+	for ctx.Err() == nil {  // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
 		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom}
 		for _, effect := range loop.Step(in, event) {
@@ -58,6 +59,10 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 		d.fencesAnother.Store(loop.Fencing())
 		if target, until := loop.PendingOff(); target != "" {
 			d.pendingOff.Store(&pendingOff{target, until})
+			if in.View.Quorum && !until.Equal(published) {
+				published = until
+				f.work.Go(func() { d.publishFaults(ctx) })
+			}
 		}
 		if why := loop.TakeoverFailure(); why != "" {
 			d.takeoverFailure.Store(&failure{why, in.Now})

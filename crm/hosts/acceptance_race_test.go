@@ -67,6 +67,21 @@ func TestOneOfTwoSurvivesAStaleStatus(t *testing.T) {
 	c.survive(c.split([]string{"n1"}, []string{"n2"}), "n2")
 }
 
+// The contact returns after the device has accepted the request for n2.
+func TestNothingMovesToANodeThatMayLosePower(t *testing.T) {
+	alongside(t)
+	c := newPair(t, "n1", fenceTime(time.Minute), hostagent.Fault{Switching: hostagent.Span(50 * time.Second)})
+	c.split([]string{"n1"}, []string{"n2"})
+	testenv.Await(t, "the device has the request", func() bool { return c.faulty.Asked("n2") > 0 })
+	c.heal()
+	c.await("the status warns", 30*time.Second, func(s *api.Status) bool {
+		return s.Cluster.Quorum && strings.Contains(strings.Join(s.Reasons, "\n"), "request to power off n2")
+	})
+	if out, err := c.lab.Exec(t.Context(), "n1", "crm", "-y", "node", "standby", "n1"); err == nil || !strings.Contains(fmt.Sprint(out, err), "power-off-pending") {
+		t.Errorf("the standby was not refused: %v: %s", err, out)
+	}
+}
+
 // The delay protects n1, but n1 has lost its own network and could serve nobody.
 func TestADeviceDelayDoesNotReverseTheRace(t *testing.T) {
 	alongside(t)

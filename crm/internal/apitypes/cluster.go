@@ -49,7 +49,7 @@ type Cluster struct {
 	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
 
 	StoreFaults fault.List `json:"-"` // why applications get no answer here
-	Defects     fault.List `json:"-"` // the panics that this daemon has recently survived
+	Defects     fault.List `json:"-"` // the panics that this daemon has recently survived, and its abandoned fencing
 
 	FailureTimeout   time.Duration `json:"-"`                            // in force; 0: not known
 	FailureTimeoutMS int64         `json:"failure-timeout-ms,omitempty"` // the same

@@ -75,7 +75,7 @@ const StoreCertificate finding.Code = "store-certificate-unusable"
 // CredentialExpiring reports a certificate or token in use that expires soon. Object is its ID. The code needs log format 10.
 const CredentialExpiring finding.Code = "credential-expiring"
 
-// PendingOff reports an abandoned fencing that a device may still carry out. The code needs log format 11.
+// PendingOff reports an abandoned fencing that a device may still carry out. Object is its target. The code needs log format 11.
 const PendingOff finding.Code = "power-off-pending"
 
 // InternalError reports a panic that the daemon has survived. The code needs log format 11.
@@ -114,7 +114,7 @@ var (
 // Codes explains them.
 var Codes = []finding.Explanation{
 	{Code: CredentialExpiring, Meaning: "A client certificate, bearer token or HTTPS server certificate that is in use expires soon or has expired. Its clients lose access to the API and the store.", Remedy: "Give the client a new credential from 'crm access issue' or 'crm access token'. If the old one is no longer needed, run 'crm access revoke' or 'crm access sign-out'."},
-	{Code: PendingOff, Meaning: "A node began to fence its peer, and the contact returned before the device had answered. A device cannot recall a request, so the peer may still lose power.", Remedy: "Wait. The finding clears after one head start."},
+	{Code: PendingOff, Meaning: "A node began to fence its peer, and the contact returned before the device had answered. A device cannot recall a request, so the peer may still lose power.", Remedy: "Wait before you move services to the peer. The finding clears after one head start."},
 	{Code: InternalError, Meaning: "A part of a node's daemon has failed because of a bug. Resources keep running, and the daemon retries the failed task. The finding clears an hour after the last failure.", Remedy: "Undo the change that preceded the failure, or install a corrected version. Report the bug with 'crm report'; the daemon's log has the stack trace."},
 	{Code: SecretMissing, Meaning: "A node lacks a secret that a resource needs. The resource starts on another node if possible.", Remedy: "Run 'crm secret set NAME', or put its file into /var/lib/holdfast/secrets on that node."},
 	{Code: CannotStart, Meaning: "A node has detected that a resource would fail to start there, for example because its unit is masked, or a program, user, device or mount point is missing. The resource starts on another node if possible.", Remedy: "Fix the problem in the message. The node detects the fix within 15 seconds, and retries any start that failed because of the problem."},

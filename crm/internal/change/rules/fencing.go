@@ -8,10 +8,12 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -64,6 +66,23 @@ var UnprotectedStop = guard.Rule{
 			goesOn := len(m.To) > 0 && len(c.Before.Exposed([]string{m.To[0].Node}))+len(c.Before.NotYetProtected([]string{m.To[0].Node})) == 0
 			if why := c.Before.Unprotected(m.From[0].Node); why != "" && !goesOn {
 				c.Report(m.Resource, m.From[0].Node, "%s would stop, and could not start again on %s or any other node: %s", m.Resource, m.From[0].Node, why)
+			}
+		}
+	},
+}
+
+// TargetMayLosePower finds a service that would move to a node which an abandoned fencing may still power off.
+var TargetMayLosePower = guard.Rule{
+	Code: fault.PendingOff, Level: finding.NeedsForce,
+	Judge: func(c *guard.Case) {
+		for _, name := range mapkeys.Sorted(c.From.Nodes) {
+			for _, f := range c.From.Nodes[name].Faults().Of(fault.PendingOff) {
+				there := func(p policy.Placement) bool { return p.Node == f.Object }
+				for _, m := range c.Moves {
+					if len(m.From) > 0 && slices.ContainsFunc(m.To, there) && !slices.ContainsFunc(m.From, there) {
+						c.Report(m.Resource, f.Object, "%s would move to %s, but an earlier request of %s may still power that node off: wait until this warning clears in 'crm status'", m.Resource, f.Object, name)
+					}
+				}
 			}
 		}
 	},

@@ -47,6 +47,7 @@ var All = []guard.Rule{
 	TicketInterrupts,
 	UnprovenDevice,
 	UnprotectedStop,
+	TargetMayLosePower,
 	UnmountsUnmanaged,
 	StartHeldBack,
 	StartImpossible,

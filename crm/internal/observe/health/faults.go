@@ -26,7 +26,7 @@ func (b *builder) ownFaults() {
 	for _, f := range apitypes.Ailments(c) {
 		switch f.Code {
 		case fault.Stalled, fault.Stray, fault.AddressMissing: // these have checks of their own
-		case fault.TableDamaged, fault.PortClosed, fault.StoreBroken, fault.StoreUnserved, fault.NoSpace, fault.InternalError:
+		case fault.TableDamaged, fault.PortClosed, fault.StoreBroken, fault.StoreUnserved, fault.NoSpace, fault.InternalError, fault.PendingOff:
 			b.warnOn(c.Self, f.Code, f.Text)
 		default: // its text names the node or the link
 			b.found = append(b.found, f)
