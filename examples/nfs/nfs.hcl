@@ -18,6 +18,8 @@
 #   mkfs.xfs /dev/vg_nfs/export
 #   vgchange --activate n vg_nfs
 #
+# On the other nodes, if LVM uses a devices file (RHEL 9): lvmdevices --adddev /dev/disk/by-id/DISK
+#
 # Clients mount IP:/ and see the directory /srv/nfs/export.
 
 variable "ip" { default = "192.0.2.101/24" }    # where clients connect

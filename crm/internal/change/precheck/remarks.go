@@ -84,6 +84,9 @@ func drbdSays(etc string, pattern *regexp.Regexp) bool {
 // remarkOnDRBDHandler finds a stock handler without a PATH of its own. The kernel's PATH has only the system's directories,
 // so tool has to be a link to this program.
 func remarkOnDRBDHandler(etc, tool string) string {
+	if drbdSays(etc, regexp.MustCompile(`(?m)^[^#\n]*\bfence-peer\s[^#\n]*crm-fence-peer\.9\.sh`)) {
+		return "crm-fence-peer.9.sh does not work with this cluster, so writes would hang or old data could be promoted: use DRBD's quorum, or stonith_admin-fence-peer.sh"
+	}
 	if target, _ := filepath.EvalSymlinks(tool); filepath.Base(target) == "crm" || !drbdSays(etc, regexp.MustCompile(`(?m)^[^#\n]*\bfence-peer\s+"?/\S*/(crm|stonith_admin)-fence-peer`)) {
 		return ""
 	}

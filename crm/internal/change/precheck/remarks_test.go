@@ -92,6 +92,7 @@ func TestADRBDHandlerThatCannotReachTheCluster(t *testing.T) {
 	}{
 		{"/usr/lib/drbd/crm-fence-peer.sh", "cibadmin", true},
 		{"/usr/lib/drbd/crm-fence-peer.sh", "crm", false},
+		{"/usr/lib/drbd/crm-fence-peer.9.sh", "crm", true},
 		{"PATH=/run/holdfast/bin:$PATH /usr/lib/drbd/crm-fence-peer.sh", "cibadmin", false},
 	} {
 		etc := t.TempDir()

@@ -1,6 +1,9 @@
 package drbd
 
-import "strings"
+import (
+	"iter"
+	"strings"
+)
 
 // ReplicaPrefix, followed by the name of a volume, is the node attribute that holds that node's [Replica].
 const ReplicaPrefix = "holdfast-drbd-"
@@ -24,15 +27,32 @@ func ReplicaOf(attributes map[string]string, volume string) (r Replica) {
 	return r
 }
 
-// ParseEvents reads the state of a volume from the output of 'drbdsetup events2 --now all'.
-func ParseEvents(output, volume string) (r Replica) {
-	for line := range strings.Lines(output) {
-		fields := map[string]string{}
-		for word := range strings.FieldsSeq(line) {
-			key, value, _ := strings.Cut(word, ":")
-			fields[key] = value
+// records yields the fields of each line about a volume, from the output of 'drbdsetup events2 --now all'.
+func records(events, volume string) iter.Seq[map[string]string] {
+	return func(yield func(map[string]string) bool) {
+		for line := range strings.Lines(events) {
+			fields := map[string]string{}
+			for word := range strings.FieldsSeq(line) {
+				key, value, _ := strings.Cut(word, ":")
+				fields[key] = value
+			}
+			if fields["name"] == volume && !yield(fields) {
+				return
+			}
 		}
-		if fields["name"] != volume {
+	}
+}
+
+// ParseEvents reads the state of a volume. It ignores the nodes of DRBD 9 that are configured without a disk.
+func ParseEvents(output, volume string) (r Replica) {
+	clients := map[string]bool{}
+	for fields := range records(output, volume) {
+		if fields["peer-client"] == "yes" {
+			clients[fields["conn-name"]] = true
+		}
+	}
+	for fields := range records(output, volume) {
+		if fields["client"] == "yes" || clients[fields["conn-name"]] {
 			continue
 		}
 		if disk := fields["disk"]; disk != "" && (r.Disk == "" || r.Disk == UpToDate) {

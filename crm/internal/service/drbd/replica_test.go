@@ -11,9 +11,14 @@ exists connection name:two conn-name:peer connection:Connecting role:Unknown
 exists device name:two volume:0 minor:1 disk:Diskless
 exists device name:two volume:1 minor:2 disk:UpToDate
 exists device name:alone volume:0 minor:3 disk:Outdated
+exists connection name:nine peer-node-id:1 conn-name:n2 connection:Connected role:Secondary
+exists connection name:nine peer-node-id:2 conn-name:n3 connection:Connecting role:Unknown
+exists device name:nine volume:0 minor:4 disk:UpToDate client:no
+exists peer-device name:nine peer-node-id:2 conn-name:n3 volume:0 replication:Off peer-disk:DUnknown peer-client:yes
+exists device name:client volume:0 minor:5 disk:Diskless client:yes
 exists -
 `
-	for volume, want := range map[string]Replica{"good": {UpToDate, Connected}, "two": {"Diskless", "Connecting"}, "alone": {"Outdated", "StandAlone"}, "down": {}} {
+	for volume, want := range map[string]Replica{"good": {UpToDate, Connected}, "two": {"Diskless", "Connecting"}, "alone": {"Outdated", "StandAlone"}, "down": {}, "nine": {UpToDate, Connected}, "client": {}} {
 		got := ParseEvents(output, volume)
 		if stored := ReplicaOf(map[string]string{ReplicaPrefix + volume: got.String()}, volume); got != want || stored != want {
 			t.Errorf("%s: parsed %q, stored %q, want %q", volume, got, stored, want)
