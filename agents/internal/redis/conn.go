@@ -122,8 +122,10 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 }
 
 func (c *conn) Enforce(ctx context.Context, own engine.State) error {
-	if !own.Writable {
+	if own.Unlocked || !own.Writable && own.Status["role"] == "master" { // locking a replica that was unlocked after its state was read would hide that it took writes
 		return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly, "CONFIG SET replica-read-only yes")
+	} else if !own.Writable {
+		return c.run(ctx, "CONFIG SET min-replicas-to-write "+readOnly)
 	}
 	return c.run(ctx, "CONFIG SET appendonly yes", "CONFIG SET min-replicas-to-write "+c.minReplicas())
 }
