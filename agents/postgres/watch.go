@@ -477,10 +477,10 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 
 // timeline is the one on which a replica received last: it stands in the names of the log's files.
 // The data at rest may still name an earlier one. pg_rewind can keep a segment of a discarded, later timeline, but
-// not its history file.
+// not its history file. The files of [settings.fillHistory] do not count.
 func (c session) timeline(ctx context.Context) (uint64, error) {
 	row, err := c.row(ctx, 1, "SELECT substr(name, 1, 8) FROM pg_ls_waldir() GROUP BY 1 HAVING bool_or(name ~ '^[0-9A-F]{24}$') "+
-		"ORDER BY bool_or(name LIKE '%.history') DESC, 1 DESC LIMIT 1")
+		"ORDER BY bool_or(CASE WHEN name LIKE '%.history' THEN coalesce(pg_read_file('pg_wal/' || name, 0, 1, true) <> '#', false) ELSE false END) DESC, 1 DESC LIMIT 1")
 	if err != nil {
 		return 0, err
 	}
