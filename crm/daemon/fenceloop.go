@@ -57,6 +57,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 			d.jobs.endRuns(d.name + " had no quorum")
 		}
 		d.fencesAnother.Store(loop.Fencing())
+		d.drainWaits.Store(!loop.MayDrain())
 		if target, until := loop.PendingOff(); target != "" {
 			d.pendingOff.Store(&pendingOff{target, until})
 			if in.View.Quorum && !until.Equal(published) {

@@ -79,7 +79,9 @@ func (d *Daemon) drain() (idle bool) {
 		switch v := d.member.View(); {
 		case v.Quorum:
 			alone = time.Time{}
-			d.askToLeave(ctx)
+			if !d.drainWaits.Load() {
+				d.askToLeave(ctx)
+			}
 		case alone.IsZero():
 			alone = time.Now()
 		case time.Since(alone) >= fenceloop.IsolationLimit(v):

@@ -46,7 +46,7 @@ func (d *daemon) wantsIn() bool {
 
 // askToLeave says once that this node wants to go.
 func (d *daemon) askToLeave() {
-	if n := d.state.Nodes[d.h.name]; (d.h.leaving || d.h.stopping) && d.joined() && !n.Leaving && d.view.Quorum && !d.joining {
+	if n := d.state.Nodes[d.h.name]; (d.h.leaving || d.h.stopping) && d.joined() && !n.Leaving && d.view.Quorum && !d.joining && d.fenceLoop.MayDrain() {
 		d.h.endCommands()
 		d.joining = true
 		d.propose(state.Command{By: d.h.name, Leave: &state.Leave{Node: d.h.name, Reason: "the daemon is stopped"}}, 0,
