@@ -24,7 +24,7 @@ func TestStorageDRBD(t *testing.T) {
 			}
 			l.must("snapshot", reverted)
 			l.shell(writer, "cd /srv/mirror; f="+role+"; head -c 2M /dev/urandom >$f; md5sum $f >$f.md5; sync")
-			l.must("revert", reverted)
+			l.revert(reverted)
 			l.awaitStatus(other, reverted+" was restored from an earlier copy")
 			l.settle()
 			l.shell(other, "crm -y --no-wait node standby "+other)

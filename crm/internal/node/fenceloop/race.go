@@ -62,7 +62,9 @@ func (l *Loop) PendingOff() (target string, until time.Time) {
 
 // MayDrain is false while an abandoned request may still power off another node. If this node left, its services would
 // move there, and nobody would switch that node on again.
-func (l *Loop) MayDrain() bool { return l.abandoned.target == "" || !l.in.Now.Before(l.abandoned.until) }
+func (l *Loop) MayDrain() bool {
+	return l.abandoned.target == "" || !l.in.Now.Before(l.abandoned.until)
+}
 
 // raceTurns returns this node's turns in the race against the side of target, and whether they include the very first one.
 func (l *Loop) raceTurns(target core.MemberView) (turns fencing.Turns, first bool) {
