@@ -25,7 +25,6 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	fenceexec "github.com/holdfast-ha/holdfast/fencing/executor"
-	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -113,9 +112,6 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 			return err
 		}
 		cfg.Logger.Warn("this node is discarding its copy of the cluster log and will resynchronize from the other nodes", "reason", s.Why)
-		if err := durable.WriteFile(cfg.restoredFile(), nil, 0o600); err != nil {
-			return err
-		}
 	}
 }
 

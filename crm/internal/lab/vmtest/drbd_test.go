@@ -15,23 +15,6 @@ func TestStorageDRBD(t *testing.T) {
 		drbdadm primary --force mirror; mkfs.ext4 /dev/drbd0; crm -y maintenance off`)
 	l.survivesFaults(nil)
 
-	for _, role := range []string{"secondary", "primary"} {
-		l.step("the "+role+" is reverted to a snapshot", func(l storageLab) {
-			other, reverted := l.settle()
-			writer := other
-			if role == "primary" {
-				other, reverted = reverted, other
-			}
-			l.must("snapshot", reverted)
-			l.shell(writer, "cd /srv/mirror; f="+role+"; head -c 2M /dev/urandom >$f; md5sum $f >$f.md5; sync")
-			l.revert(reverted)
-			l.awaitStatus(other, reverted+" was restored from an earlier copy")
-			l.settle()
-			l.shell(other, "crm -y --no-wait node standby "+other)
-			l.awaitWrites(reverted)
-			l.shell(reverted, "cd /srv/mirror; md5sum -c *.md5; fsfreeze -f .; e2fsck -fn /dev/drbd0 || failed=1; fsfreeze -u .; [ -z \"$failed\" ]")
-		})
-	}
 	l.step("the replication link is cut, then the primary dies", func(l storageLab) {
 		primary, stale := l.settle()
 		l.shell(primary, `nft 'table ip cut { chain in { type filter hook input priority 0; tcp sport 7789 drop; tcp dport 7789 drop; }; }'`)

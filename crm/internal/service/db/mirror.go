@@ -19,8 +19,6 @@ func MirrorUnfit(st *state.State, volume, node string) string {
 	switch r, fence := ReplicaOn(st, volume, node), drbd.FenceOf(st.Attributes, volume); {
 	case r.Disk == "":
 		return "the state of DRBD on " + node + " is unknown"
-	case st.Attributes[drbd.Restored(volume, node)] != "":
-		return node + " was restored from an earlier copy, and needs all data from a primary"
 	case r.Disk != drbd.UpToDate:
 		return "the disk on " + node + " is " + r.Disk
 	case fence != nil && fence.Owner() != node:

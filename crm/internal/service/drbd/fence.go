@@ -4,14 +4,13 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // FencePrefix, followed by the name of a volume, is the cluster attribute that holds its [Fence].
 const FencePrefix = "holdfast-drbd-fence-"
 
-// IsFence reports whether a cluster attribute holds a [Fence], or marks a [Restored] copy.
+// IsFence reports whether a cluster attribute holds a [Fence].
 func IsFence(attribute string) bool { return strings.HasPrefix(attribute, FencePrefix) }
 
 // Fence allows the promotion of a volume only on nodes whose attribute has a value.
@@ -59,11 +58,6 @@ func Constraints(c *policy.Config, attributes map[string]string) (out []policy.C
 	for _, v := range Volumes(c) {
 		if f := FenceOf(attributes, v.Name); f != nil {
 			out = append(out, policy.Constraint{Location: f.Location(v.Clone)})
-		}
-		for _, name := range mapkeys.Sorted(attributes) {
-			if ban := restoredBan(v, name); ban != nil {
-				out = append(out, policy.Constraint{Location: ban})
-			}
 		}
 	}
 	return out
