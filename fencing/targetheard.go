@@ -43,6 +43,7 @@ func (o *Operation) rebooted(now time.Time, boot uint64) {
 
 // endWithReboot confirms the fencing by a later boot. The device of an unfinished attempt is asked for "on" afterwards.
 func (o *Operation) endWithReboot(now time.Time, boot uint64) {
+	o.laterBoot = 0
 	if o.stage == acting && o.attempt != "" {
 		o.offs = append(o.offs, o.current())
 	}

@@ -52,6 +52,7 @@ var past = []Options{
 	{Seed: 6001734},                                         // a late "off" hit a node that had just been switched on
 	{Seed: 3, Nodes: 3},                                     // a fenced machine stayed off, for its executor had died
 	{Seed: 78000556, Nodes: 2, Duration: 10 * time.Second},  // a node left while its abandoned "off" was on its way
+	{Seed: 79003565, Nodes: 2, Duration: 10 * time.Second},  // each answer to "on" confirmed the fencing again
 	{Seed: 7, Nodes: 4},
 	{Seed: 46, Nodes: 3, Duration: 30 * time.Second}, // after an outage of the whole network a healthy node was fenced
 	{Seed: 5001, Nodes: 5},                           // nobody looked after what an earlier daemon had started
