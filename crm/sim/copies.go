@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/node/machineid"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -23,6 +24,14 @@ func revert(w *world, f Fault, h, _ *host) {
 		// No design keeps data of which the last copy is destroyed, or is out of reach for good.
 		if h.id != id || !w.isRedundant() || alone && w.faultsAhead(f) {
 			return
+		}
+		// The revert destroys the only record that a peer has to be switched on again, so that is left to the operator.
+		for _, target := range mapkeys.Sorted(h.notes) {
+			w.after(w.power.longest+time.Second, func() {
+				if peer := w.host(target); !peer.broken {
+					peer.start()
+				}
+			})
 		}
 		h.stop("its disk is reverted")
 		h.disk.stored, h.boot, h.starts, h.notes, h.seed, h.reverted = stored, boot, starts, notes, seed, true
