@@ -11,6 +11,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -25,6 +26,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/storetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // fetch sends a request as any HTTP client would. Headers are names and values in turn.
@@ -151,12 +153,38 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	f.quorum = false
 	o.try(503, "POST /v1/nodes/n1/standby", "")
 	o.try(200, "POST /v1/cluster/recover?dry-run=1", `{"off":["n2","n3","n4"]}`)
+	database, _, _ := withDatabase(t)
+	second := newOracle(t, serve(t, withReadings{withPostgres{database}}))
+	second.script(databaseRequests)
+	maps.Copy(o.succeeded, second.succeeded)
 	for _, r := range Routes() {
 		if !o.succeeded[r.Pattern] {
 			t.Errorf("no request to %s has succeeded", r.Pattern)
 		}
 	}
 }
+
+// withReadings has database servers that are all at one position.
+type withReadings struct{ withPostgres }
+
+func (w withReadings) Services() backend.Services {
+	s := backend.ServicesOf(w.withPostgres)
+	s.Databases = w
+	return s
+}
+
+func (withReadings) ReadDatabase(context.Context, string, string, apitypes.ReadingRequest) (*datagate.Reading, error) {
+	return &datagate.Reading{Position: "0/5000"}, nil
+}
+
+func (withReadings) Covers(_ string, a, b datagate.Reading) bool { return a == b }
+
+const databaseRequests = `
+200 GET /v1/databases
+200 POST /v1/database-readings/db {}
+200 POST /v1/databases/db/rebuild?dry-run=1 {"node":"n3"}
+404 POST /v1/databases/web/rebuild {"node":"n3"}
+`
 
 // Each line is the expected status, the method, the path and the body.
 const changeRequests = `
