@@ -39,6 +39,7 @@ type Agent struct {
 	traces *traces
 	hidden hiddenWriters
 	disks  storageChecks
+	writes storageChecks // on XFS, where a hang is only reported
 	tools  recentTools
 
 	mu     sync.Mutex

@@ -54,6 +54,8 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 			r = outcome.Of(agents.Degraded, "%s", why)
 		} else if s.kind == block && !readOnly(top) && isFull(top.Mountpoint) {
 			r = outcome.Of(agents.Degraded, "%s is full", c.directory)
+		} else if top.FSType == "xfs" && a.writes.check(ctx, c, func() (error, error) { _ = beginWrite(top); return nil, nil }).Code != agents.OK {
+			r = outcome.Of(agents.Degraded, "writes to %s hang; the file system may be frozen", c.directory)
 		}
 	}
 	check := a.checks(req, c, s, top)
@@ -105,7 +107,7 @@ func (c config) judge(t table, s source) (agents.Result, *mountinfo.Info) {
 	default:
 		return outcome.Of(agents.NotRunning, "%s has %s mounted on it, not %s", dir, top.Source, c.device), nil
 	}
-	if readOnly(top) && !c.options.readOnly {
+	if (readOnly(top) || strings.Contains(top.VFSOptions, "emergency_ro")) && !c.options.readOnly { // since Linux 6.15, ext4 does not show "ro"
 		return outcome.Of(agents.ErrGeneric, "%s on %s is read-only, possibly after a disk error; see the kernel log", c.device, dir), nil
 	}
 	return outcome.OK(), top

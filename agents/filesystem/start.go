@@ -18,6 +18,7 @@ import (
 func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Result {
 	a.hidden.forget(c.directory)
 	a.disks.forget(c.directory)
+	a.writes.forget(c.directory)
 	unlock, err := a.lock(ctx, c.directory)
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)

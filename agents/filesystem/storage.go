@@ -109,11 +109,16 @@ func shutDown(m *mountinfo.Info) error {
 	case m.FSType == "xfs":
 		err = unix.Stat(m.Mountpoint, new(unix.Stat_t))
 	case (m.FSType == "ext4" || m.FSType == "ext3") && !readOnly(m):
-		// ext4 starts a journal transaction before it finds that the attribute does not exist.
-		err = unix.Removexattr(m.Mountpoint, "trusted.holdfast-never-set")
+		err = beginWrite(m)
 	}
 	if errors.Is(err, unix.EIO) || errors.Is(err, unix.EROFS) {
 		return fmt.Errorf("%s: %w", m.FSType, err)
 	}
 	return nil
+}
+
+// beginWrite changes nothing, but waits while the file system is frozen. ext4 also starts a journal transaction
+// before it finds that the attribute does not exist.
+func beginWrite(m *mountinfo.Info) error {
+	return unix.Removexattr(m.Mountpoint, "trusted.holdfast-never-set")
 }

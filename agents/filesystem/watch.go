@@ -3,7 +3,6 @@ package filesystem
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -68,9 +67,7 @@ func (a *Agent) see(c config) (sight, error) {
 	r, top := c.judge(t, s)
 	now := sight{trouble: r.Reason}
 	if top != nil {
-		if now.id = top.ID; strings.Contains(top.VFSOptions, "emergency_ro") { // since Linux 6.15, ext4 does not show "ro"
-			now.trouble = c.directory + " is read-only after a disk error"
-		}
+		now.id = top.ID
 	} else if r.Code == agents.NotRunning && now.trouble == "" {
 		now.trouble = fmt.Sprintf("%s is not mounted on %s", c.device, c.directory)
 	}

@@ -81,7 +81,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		return remark
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, hinderedFlag, false), a.instance(op).Flag(ctx, wantedFlag, false),
+		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, replicated.Hindered, false), a.instance(op).Flag(ctx, wantedFlag, false),
 			a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
 			op.log.Debug("cannot clear the promotion score", "error", err) // a node that is stopped is not promoted either way
 		}
@@ -235,7 +235,7 @@ func (a *Agent) stalled(ctx context.Context, op operation, c session) (why strin
 	return cmp.Or(a.instance(op).NotServing(row[0], "*", listenEverywhere), row[3]), nil
 }
 
-// refusesClients is the reason why an ordinary client could not write, or ”. A trial write would not show all of
+// refusesClients is the reason why an ordinary client could not write, or "". A trial write would not show all of
 // these, because the agent is a superuser. The server stops assigning transaction IDs three million before a wraparound.
 const refusesClients = `CASE
 	WHEN (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()) >= (SELECT

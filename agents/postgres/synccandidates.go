@@ -6,17 +6,14 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// A replica is hindered if it could not take writes after a promotion: its replay is paused or held up, its
-// disk is full, its configuration has an error, or it has a flaw ([Agent.examine]). It may still receive and confirm
-// commits, so the primary learns of it only by an attribute of the node.
-const hinderedFlag = replicated.Hindered
-
-// hindered also covers a replica that the cluster's policy would not promote.
+// hindered reports whether a replica could not take writes after a promotion: its replay is paused or held up, its
+// disk is full, its configuration has an error, it has a flaw ([Agent.examine]), or the policy would not promote it.
+// Such a replica may still confirm commits, so the primary learns of it only by an attribute of the node.
 func (a *Agent) hindered(op operation, node string) bool {
 	policy, known := a.cfg.Cluster.(interface {
 		Barred(resource, node string) bool
 	})
-	return a.instance(op).Flagged(node, hinderedFlag) || known && policy.Barred(op.s.name, node)
+	return a.instance(op).Flagged(node, replicated.Hindered) || known && policy.Barred(op.s.name, node)
 }
 
 // wantedFlag is set on a node to which an operator is about to move the primary.

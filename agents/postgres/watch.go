@@ -348,7 +348,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	op.hold.view.stale.Set(ctx, a.stale(ctx, op, c))
 	stale := op.hold.view.stale.String() != "" || a.held(op) != ""
 	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != ""
-	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, hinderedFlag, hindered)); err != nil {
+	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, replicated.Hindered, hindered)); err != nil {
 		return err
 	}
 	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")

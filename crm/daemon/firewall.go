@@ -30,6 +30,7 @@ type firewallWatch struct {
 	mu         sync.Mutex // guards the fields down to rests
 	known      uint64     // the configuration and nodes that sites and peers are made of
 	sites      []balance.Site
+	addresses  []balance.Site // without a virtual server
 	peers      []balance.Peer
 	generation uint32
 	forwarding [2]bool
@@ -38,13 +39,16 @@ type firewallWatch struct {
 	settles    time.Time
 	rests      time.Time // until then, after a look that took long
 
-	wanted     chan struct{} // is nudged while the cluster has a virtual server
+	wanted     chan struct{} // is nudged while there is something to judge
 	objections atomic.Pointer[[]balance.Objection]
 }
 
 func (w *firewallWatch) follow(st *state.State, node string, addresses map[string][]string) {
 	sites := precheck.Sites(st, time.Now(), addresses)
 	w.sites, w.peers, w.due, w.rests = sites[node], nil, time.Time{}, time.Time{}
+	w.addresses = slices.DeleteFunc(precheck.CheckedAddresses(st, node, time.Now()), func(a balance.Site) bool {
+		return slices.ContainsFunc(w.sites, func(s balance.Site) bool { return s.Params["address"] == a.Params["address"] })
+	})
 	if sites == nil { // the cluster balances nothing; a node without quorum has no sites either, and may be shut out
 		return
 	}
@@ -142,7 +146,7 @@ func (w *firewallWatch) rest() time.Duration {
 }
 
 func (w *firewallWatch) look() {
-	if len(w.sites)+len(w.peers) == 0 {
+	if len(w.sites)+len(w.addresses)+len(w.peers) == 0 {
 		w.objections.Store(nil)
 		return
 	}
@@ -151,6 +155,9 @@ func (w *firewallWatch) look() {
 	if now.After(w.rests) && (generation != w.generation || forwarding != w.forwarding || now.After(w.due)) {
 		w.generation, w.forwarding = generation, forwarding
 		found := append(balance.Firewall(w.sites, w.peers...), balance.Unforwarded(w.sites)...)
+		for _, o := range balance.Firewall(w.addresses) { // these are only reported, and move nothing
+			found = append(found, balance.Objection{Text: o.Text, Resources: o.Stops, Certain: o.Certain && len(o.Stops) > 0})
+		}
 		w.take(slices.DeleteFunc(found, func(o balance.Objection) bool { return !o.Certain }), now)
 		w.rests = now.Add(min(20*time.Since(now), firewallEvery)) // a large block list may change all the time
 	}

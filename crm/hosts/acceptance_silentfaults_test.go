@@ -19,6 +19,7 @@ import (
 type served struct {
 	file, address, vip string
 	nodes, port        int
+	bridged            bool // the server is a guest on the second link
 	process            string // the server
 	data, shared       string // its directory, and the shared disk if it is not on a disk of each node
 	prepare            func(c *cluster, node string) string
@@ -134,6 +135,11 @@ func servedTemplates(t *testing.T) []served {
 			file: "container/container.hcl", address: "192.0.2.120", vip: "app_ip", port: 80, process: "busybox", files: podmanFiles,
 			prepare: script(importImage), edits: []string{"docker.io/library/nginx:stable", "localhost/web", `"split"`, `"disabled"`}, helper: "pkill -9 -x conmon",
 		},
+		{
+			file: "vm/vm.hcl", address: "192.0.2.130", vip: "guest", port: 7, bridged: true, process: "qemu-system-x86", files: hypervisorFiles(t),
+			prepare: script(""), edits: []string{"192.0.2.130", "10.77.1.100", "default = 22", "default = 7"}, connect: connectGuest, unlimited: true,
+			helper: "pkill -9 -x libvirtd", lock: [2]string{"blockdev --setro /dev/shared", "blockdev --setrw /dev/shared; virsh resume guest"},
+		},
 	}
 }
 
@@ -144,8 +150,13 @@ func TestNoTemplateFailsSilently(t *testing.T) {
 			t.Parallel()
 			c := s.apply(t)
 			const files = "for p in $(pgrep -x %s); do setpriv --reuid=$(ps -o uid= $p | xargs) --regid=$(ps -o gid= $p | xargs) --clear-groups prlimit -p $p --nofile=%s: || [ ! -d /proc/$p ]; done"
+			filter := fmt.Sprintf("nft 'table inet filter { chain in { type filter hook prerouting priority -300; iif != lo ip daddr 10.77.0.100 tcp dport %d drop; }; }'", s.port)
+			unfilter := "nft delete table inet filter"
+			if s.bridged {
+				filter, unfilter = "ip link set eth1 nomaster", "ip link set eth1 master br0"
+			}
 			for _, f := range []struct{ name, needs, do, undo string }{
-				{"port filtered", "-", fmt.Sprintf("nft 'table inet filter { chain in { type filter hook prerouting priority -300; iif != lo ip daddr 10.77.0.100 tcp dport %d drop; }; }'", s.port), "nft delete table inet filter"},
+				{"port filtered", "-", filter, unfilter},
 				{"connections exhausted", s.process, fmt.Sprintf(files, s.process, "3"), fmt.Sprintf(files, s.process, "1024")},
 				{"credentials changed", s.password[0], s.password[0], s.password[1]},
 				{"writes locked", s.lock[0], s.lock[0], s.lock[1]},
@@ -176,8 +187,32 @@ func TestNoTemplateFailsSilently(t *testing.T) {
 	}
 }
 
+func TestAFirewallOnAPassiveNodeIsReported(t *testing.T) {
+	t.Parallel()
+	s := served{
+		file: "nginx/nginx.hcl", address: "192.0.2.112", vip: "nginx_ip",
+		prepare: script("systemd-run -u backend crm demo-web 0.0.0.0:8080"), edits: []string{"192.0.2.21", "10.77.0.11", "192.0.2.22", "10.77.0.12"},
+	}
+	c := s.apply(t)
+	active := s.awaitOK(c)
+	passive := c.another(active)
+	mustExec(t, c.lab, passive, "nft", "table inet filter { chain in { type filter hook input priority 0; iif != lo tcp dport 80 drop; }; }")
+	c.await("the status warns", time.Minute, func(status *api.Status) bool {
+		text := strings.Join(status.Warnings, "\n")
+		return strings.Contains(text, passive+": the rule") && strings.Contains(text, "drops the connections of nginx_ip to 10.77.0.100:80")
+	})
+	mustExec(t, c.lab, passive, "nft", "insert rule inet filter in ip daddr 10.77.0.100 tcp dport 80 accept")
+	if now := s.awaitOK(c); now != active {
+		t.Errorf("the address has moved to %s", now)
+	}
+}
+
 func (s served) apply(t *testing.T) *cluster {
-	c := newClusterOn(t, hosts.Config{Count: cmp.Or(s.nodes, 3), Links: 1, WithClient: true, Files: s.files})
+	cfg := hosts.Config{Count: cmp.Or(s.nodes, 3), Links: 1, WithClient: true, Files: s.files}
+	if s.bridged {
+		cfg.Links = 2
+	}
+	c := newClusterOver(t, cfg, 1)
 	c.seen.Stop()
 	c.asked.Stop()
 	disk := func(name string) {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -39,7 +40,7 @@ Before=holdfast.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -ec "ip address flush eth1; ip link add br0 up type bridge; ip link set eth1 master br0"
+ExecStart=/bin/sh -ec "ip address flush eth1; ip link add br0 up type bridge; ip link set eth1 master br0; n=%H; ip address add 10.77.1.1$${n#n}/24 dev br0"
 `
 
 // qemuInContainer turns off the confinement of QEMU, which a host that is a container cannot provide.
@@ -95,7 +96,7 @@ func TestVirtualMachine(t *testing.T) {
 	g.seen.Stop() // both look for the web service
 	g.asked.Stop()
 	t.Cleanup(g.showLogs)
-	g.configure("", mustExec(t, g.lab, "n1", "crm", "new", "vm"))
+	g.configure("", mustExec(t, g.lab, "n1", "crm", "new", "vm", "--var=ip=10.77.1.100", "--var=port=7"))
 	g.connect()
 	for range repetitions(1) {
 		source, began := g.onlyHost(), time.Now()
@@ -236,3 +237,23 @@ func (g *guestCluster) showLogs() {
 		g.t.Logf("%s:\n%s", name, out)
 	}
 }
+
+// guestDisk is a client's connection to the guest, which stores one row.
+type guestDisk struct{ net.Conn }
+
+func connectGuest(ctx context.Context, dial dialer) (rows, error) {
+	conn, err := dial(ctx, "tcp", "10.77.1.100:7")
+	return guestDisk{conn}, err
+}
+
+func (g guestDisk) add(ctx context.Context, id int) error {
+	deadline, _ := ctx.Deadline()
+	_ = g.SetDeadline(deadline) // the read fails on a closed connection
+	fmt.Fprintf(g, "%08d\n", id%1e8)
+	_, err := bufio.NewReader(g).ReadString('\n')
+	return err
+}
+
+func (g guestDisk) all(context.Context) ([]string, error) { return nil, errors.ErrUnsupported }
+
+func (g guestDisk) close(context.Context) { g.Close() }

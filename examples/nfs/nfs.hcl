@@ -91,7 +91,7 @@ group "nfs" {
       on-fail = "fence"
     }
     op "monitor" {
-      interval = "10s"
+      interval = "5s"
       timeout  = "40s"
     }
   }

@@ -6,13 +6,15 @@
 # Prepare every node:
 #
 #   1. install libvirt, QEMU and resource-agents
-#   2. provide the guest's disks and its bridge under the same names
+#   2. provide the guest's disks and its bridge under the same names; give the disks error_policy='stop'
 #   3. copy the domain's XML file, and remove libvirt's own definition: virsh undefine NAME
 #   4. let root reach the other nodes without a prompt: virsh -c qemu+ssh://NODE/system list
 #   5. allow TCP ports 49152 to 49215 between the nodes
 
 variable "config" { default = "/etc/guests/guest.xml" } # the domain's XML file, outside /etc/libvirt
 variable "transport" { default = "ssh" }                # how libvirt reaches other nodes: ssh or tls
+variable "ip" { default = "192.0.2.130" }               # the guest's address
+variable "port" { default = 22 }                        # a port on which the guest serves
 
 # Running resources stay on their nodes. A default of your own takes precedence.
 defaults "resource" {
@@ -33,5 +35,12 @@ resource "ocf:heartbeat:VirtualDomain" "guest" {
   op "monitor" {
     interval = "10s"
     timeout  = "30s"
+  }
+  # A paused or frozen guest counts as running. A failure is reported, and moves nothing.
+  check "tcp" {
+    address   = var.ip
+    port      = var.port
+    interval  = "4s"
+    from-peer = true
   }
 }

@@ -97,7 +97,7 @@ group "mirrored" {
       on-fail = "fence"
     }
     op "monitor" {
-      interval = "10s"
+      interval = "5s"
       timeout  = "180s" # DRBD suspends I/O until a lost peer is fenced
     }
   }

@@ -51,7 +51,7 @@ group "data" {
       on-fail = "fence"
     }
     op "monitor" {
-      interval = "10s"
+      interval = "5s"
       timeout  = "40s"
     }
   }

@@ -13,7 +13,7 @@
   <devices>
     <emulator>/usr/bin/qemu-system-x86_64</emulator>
     <disk type="block" device="disk">
-      <driver name="qemu" type="raw" cache="none"/>
+      <driver name="qemu" type="raw" cache="none" error_policy="stop"/>
       <source dev="/dev/shared"/>
       <target dev="vda" bus="virtio"/>
     </disk>

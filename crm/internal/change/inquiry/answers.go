@@ -21,6 +21,7 @@ import (
 
 // How long a node has for a question.
 const (
+	FileLimit  = 32 * time.Second // to check files; without an answer the change is refused
 	LongLimit  = 12 * time.Second // to try checks, scripts or a whole configuration
 	ShortLimit = 5 * time.Second  // to say what it has or counts; the command may be urgent
 )
@@ -120,10 +121,14 @@ func (a *Answers) Put(round *precheck.Round, limit time.Duration) (silent map[st
 func (a *Answers) askApart(node string, all []precheck.Question, limit time.Duration) Answer {
 	isFile := func(q precheck.Question) bool { return q.Kind() == precheck.AskFile }
 	files, others := lists.Filter(all, isFile), slices.DeleteFunc(slices.Clone(all), isFile)
-	if len(files) == 0 || len(others) == 0 {
+	if len(files) == 0 {
 		return a.Ask(Question{Node: node, Checks: all, Limit: limit})
 	}
-	first, rest := a.Ask(Question{Node: node, Checks: files, Limit: limit}), a.Ask(Question{Node: node, Checks: others, Limit: limit})
+	first := a.Ask(Question{Node: node, Checks: files, Limit: FileLimit})
+	if len(others) == 0 {
+		return first
+	}
+	rest := a.Ask(Question{Node: node, Checks: others, Limit: limit})
 	merged, unread := Answer{Err: first.Err}, map[bool][]precheck.Answer{true: first.Checks, false: rest.Checks}
 	for _, q := range all {
 		next := precheck.Answer{Status: agents.Cancelled}

@@ -17,6 +17,7 @@ import (
 // Trial has one node run health checks once. The results change nothing in the cluster.
 type Trial struct {
 	resource, node, checks string
+	checked                string   // the node of the checked instance, which a peer may check
 	servers                []string // one for each target
 	targets                []check.Target
 	stored                 string // in place of checks: the result of a tracked script that may take too long to wait for
@@ -48,12 +49,7 @@ func TrialsOn(st *state.State, scripts map[string]map[string]precheck.Script, re
 			trials = append(trials, ResourceTrials(st, state.FindResource(st.Config.Policy, name), scripts[name], "")...)
 		}
 	}
-	return slices.DeleteFunc(trials, func(t Trial) bool {
-		if on := mapkeys.Sorted(st.Instances(t.resource)); len(on) == 1 { // a peer may run the check
-			return !slices.Contains(nodes, on[0])
-		}
-		return !slices.Contains(nodes, t.node)
-	})
+	return slices.DeleteFunc(trials, func(t Trial) bool { return !slices.Contains(nodes, t.checked) })
 }
 
 // ResourceTrials are the checks of a primitive on each node that runs it, or on self if none does. A tracked
@@ -69,7 +65,7 @@ func ResourceTrials(st *state.State, r *policy.Resource, scripts map[string]prec
 	}
 	var trials []Trial
 	add := func(node, checks, stored string) {
-		trials = append(trials, Trial{resource: r.ID, node: node, checks: checks, stored: stored, servers: []string{""}, targets: []check.Target{{}}})
+		trials = append(trials, Trial{resource: r.ID, node: node, checked: node, checks: checks, stored: stored, servers: []string{""}, targets: []check.Target{{}}})
 	}
 	running := st.Instances(r.ID)
 	for _, node := range mapkeys.Sorted(scripts) {
@@ -83,6 +79,7 @@ func ResourceTrials(st *state.State, r *policy.Resource, scripts map[string]prec
 		for _, op := range on[node] {
 			if !scripts[node].ReportedBy(op.Check()) {
 				add(node, op.Check(), "")
+				trials[len(trials)-1].node = precheck.Runner(st, op, node)
 			}
 		}
 	}

@@ -54,7 +54,7 @@ func (s *Service) ask(ctx context.Context, q inquiry.Question) (a inquiry.Answer
 	if q.Directs != "" {
 		a.Directed, a.Err = s.backend.Directed(ctx, q.Node, q.Directs, s.backend.State().Index)
 	} else {
-		a.Checks, a.Err = s.backend.Check(ctx, q.Node, q.Checks, inquiry.LongLimit-checkSpare)
+		a.Checks, a.Err = s.backend.Check(ctx, q.Node, q.Checks, max(q.Limit, inquiry.LongLimit)-checkSpare)
 	}
 	if a.Err == nil && ctx.Err() != nil { // what has failed for lack of time is no objection
 		return inquiry.Answer{Err: apitypes.Errorf(apitypes.Timeout, "%v", ctx.Err())}
@@ -76,7 +76,7 @@ func atOnce[T, R any](items []T, f func(T) R) []R {
 // Check answers another member's questions, or those of a person at this node.
 func (r *Request) Check(req apitypes.CheckRequest) ([]precheck.Answer, error) {
 	limit := time.Duration(req.LimitMS) * time.Millisecond
-	if limit <= 0 || limit > inquiry.LongLimit {
+	if limit <= 0 || limit > inquiry.FileLimit {
 		limit = inquiry.LongLimit
 	}
 	return r.backend.Check(r.Ctx, r.backend.Self(), req.Questions, limit)

@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -127,6 +129,29 @@ func Sites(st *state.State, now time.Time, addresses map[string][]string) map[st
 		return nil
 	}
 	return v.Sites(Possible(st.Allowed(now)))
+}
+
+// CheckedAddresses are the floating addresses that a node may get, with the ports that checks from a peer test. Each
+// is described as a virtual server of the method "direct", whose packets also pass the input chain unchanged.
+func CheckedAddresses(st *state.State, node string, now time.Time) (sites []balance.Site) {
+	state.EachResource(st.Config.Policy, func(r *policy.Resource) {
+		for _, op := range lists.Filter(r.Operations.List, FromPeer) {
+			checks, _ := check.Parse(op.Check())
+			at := checks[0].Resolve(check.Target{})
+			if protocol := "tcp"; checks[0].AsksPort() && slices.Contains(lb.AddressesOf(r), at.Host) {
+				if checks[0].Kind == check.UDP || checks[0].Kind == check.DNS {
+					protocol = "udp"
+				}
+				params := map[string]string{"address": at.Host, "listen": fmt.Sprint(protocol, ":", at.Port), "method": "direct", "servers": r.ID}
+				sites = append(sites, balance.Site{Resource: r.ID, Params: params})
+			}
+		}
+	})
+	if len(sites) == 0 {
+		return nil
+	}
+	ruledOut := policy.RuledOut(st.Allowed(now))
+	return slices.DeleteFunc(sites, func(s balance.Site) bool { return ruledOut(s.Resource, node) })
 }
 
 // AskFirewalls asks about the firewall for the virtual servers of the round. The round of a configuration also

@@ -52,8 +52,7 @@ func (m Machine) runChecks(ctx context.Context, q Question) Answer {
 	return Answer{Checks: answers}
 }
 
-// ChecksOn returns, by the node that runs them, the checks of a primitive that apply where it runs now, in the role
-// that it has there.
+// ChecksOn returns, by node, the checks of a primitive that apply where it runs now, in the role that it has there.
 func ChecksOn(st *state.State, r *policy.Resource) map[string][]policy.Op {
 	out := map[string][]policy.Op{}
 	if !slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" }) {
@@ -61,17 +60,20 @@ func ChecksOn(st *state.State, r *policy.Resource) map[string][]policy.Op {
 	}
 	for node, promoted := range st.Instances(r.ID) {
 		for _, op := range r.Operations.List {
-			if op.Check() == "" || promoted != (op.Role() == string(policy.RolePromoted)) {
-				continue
+			if op.Check() != "" && promoted == (op.Role() == string(policy.RolePromoted)) {
+				out[node] = append(out[node], op)
 			}
-			from := node
-			if FromPeer(op) {
-				from = append(st.OthersAtWork(node), node)[0]
-			}
-			out[from] = append(out[from], op)
 		}
 	}
 	return out
+}
+
+// Runner returns the node that runs a check of the instance on a node.
+func Runner(st *state.State, op policy.Op, node string) string {
+	if FromPeer(op) {
+		return append(st.OthersAtWork(node), node)[0]
+	}
+	return node
 }
 
 // FromPeer reports whether an operation is a check that another node runs.
@@ -95,7 +97,7 @@ func (r *Round) tryNewChecks(before, after *policy.Config) {
 		for _, node := range slices.Sorted(maps.Keys(on)) {
 			for _, op := range on[node] {
 				if !known[[3]string{res.ID, op.Role(), op.Check()}] {
-					r.tryCheck(res.ID, node, op)
+					r.tryCheck(res.ID, Runner(r.state, op, node), op)
 				}
 			}
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// How long the commands of a file block may take. A commit waits for the checks, and gives each node ten seconds.
+// How long the commands of a file block may take. A commit waits for the checks.
 const (
-	CheckLimit = 8 * time.Second
+	CheckLimit = 25 * time.Second
 	ThenLimit  = 5 * time.Minute
 )
 

@@ -54,6 +54,7 @@ func TestStorageDRBD(t *testing.T) {
 		l.expect(0, "rollout on n", "apply -y", l.file("mirror.hcl", strings.Replace(text, "c-min-rate 10M", "c-min-rate 20M", 1)))
 		l.onBoth("drbdsetup show mirror | grep 'c-min-rate.*20480k'")
 	})
+	l.failsNotSilently("drbd", "/srv/mirror")
 	l.step("suspended writes are reported", func(l storageLab) {
 		primary, secondary := l.settle()
 		l.shell(primary, "drbdadm suspend-io mirror")

@@ -26,6 +26,7 @@ func TestStorageLVM(t *testing.T) {
 	if out, _ := l.try("exec n1 crm doctor"); strings.Contains(out, "validation-failed") {
 		t.Errorf("the passive node is expected to lack the device:\n%s", out)
 	}
+	l.failsNotSilently("lvm", "/srv/data")
 	l.step("XFS shuts down", func(l storageLab) { l.recoversDeadFileSystem("/srv/data") })
 	l.survivesFaults(nil)
 	l.step("the storage is gone on both nodes", func(l storageLab) {

@@ -30,29 +30,17 @@ func TestStorageNFS(t *testing.T) {
 			l.Errorf("the client has noticed more than a pause: %+v", writers)
 		}
 	})
-	l.step("rpc.mountd dies", func(l storageLab) {
-		active, _ := l.settle()
-		l.shell(active, "pkill -KILL -x rpc.mountd; exportfs -f")
-		l.awaitStatus(active, "nfs_server")
-		l.settle()
-		l.shell(active, "crm -y --no-wait resource cleanup")
-	})
-	l.step("the port is filtered", func(l storageLab) {
-		active, _ := l.settle()
-		l.shell(active, `nft 'table ip cut { chain in { type filter hook input priority 0; iif != lo tcp dport 2049 drop; }; }'`)
-		l.awaitStatus(active, "10.77.0.101:2049 from n")
-		l.shell(active, "nft delete table ip cut")
-	})
 	l.step("a move with a full export keeps the lock", func(l storageLab) {
 		active, passive := l.settle()
 		l.shell(active, `cd /srv/nfs; fallocate -n -l 1M export/records; fallocate -l $(($(df --output=avail . | tail -1) - 4096))K large
 			dd if=/dev/zero of=rest bs=4k || sync`)
 		l.awaitStatus(active, "/srv/nfs is full")
 		l.shell(active, "crm -y node standby "+active)
-		l.shell(passive, "rm /srv/nfs/large")
+		l.shell(passive, "rm /srv/nfs/large /srv/nfs/rest")
 		l.awaitWrites(passive)
 		l.shell(passive, `grep "WRITE.*:$(stat -c %i /srv/nfs/export/records) " /proc/locks`)
 	})
+	l.failsNotSilently("nfs", "/srv/nfs")
 	// A new writer reads all records from the server.
 	l.shell(client, "systemctl stop writer; umount /srv/nfs; mount -t nfs4 10.77.0.101:/ /srv/nfs; systemctl start lab-writer@nfs")
 	l.awaitWriter(1)

@@ -170,7 +170,11 @@ func failedOf(vs apitypes.VirtualServer) []balance.ServerStatus {
 // objections is critical for a director that stops clients now. A cause that also keeps the virtual server from starting
 // is left to reportedFaults.
 func (b *builder) objections() {
-	for _, o := range ObjectionsIn(b.state) {
+	all := ObjectionsIn(b.state)
+	for _, o := range all {
+		if len(o.Resources) > 0 && !slices.ContainsFunc(o.Resources, func(name string) bool { return !b.judgedByPeer(all, name) }) {
+			continue
+		}
 		code := fault.Balancing
 		if len(o.Ends) > 0 {
 			code = fault.ServesNobody
@@ -184,6 +188,15 @@ func (b *builder) objections() {
 			b.warn(code, "%s", o).about(only(o.Resources), o.Node)
 		}
 	}
+}
+
+// judgedByPeer reports whether a resource is an address whose present node objects too. The check from a peer then
+// shows whether clients get through, as they do if their port is forwarded to a container.
+func (b *builder) judgedByPeer(all []Objection, resource string) bool {
+	return !slices.ContainsFunc(b.out.VirtualServers, func(vs apitypes.VirtualServer) bool { return vs.Resource == resource }) &&
+		slices.ContainsFunc(all, func(o Objection) bool {
+			return slices.Contains(o.Resources, resource) && lookup.RunsOn(b.state, resource, o.Node)
+		})
 }
 
 // failedServers also finds the changes of a virtual server that wait for the end of its maintenance.
