@@ -130,6 +130,19 @@ func TestRedisRollsOutSettings(t *testing.T) {
 	}
 }
 
+// The limit lacks its unit. Replicas ignore it, so only a promoted server refuses writes.
+func TestRedisRollsBackAMemoryLimit(t *testing.T) {
+	alongside(t)
+	c, _ := redisCluster(t, 3, "")
+	c.await("a primary with replicas", time.Minute, c.streams)
+	mustExec(t, c.lab, "n1", "sh", "-ec", `crm configure show | sed 's/^ *repl-timeout 5/&\n    maxmemory 512/' >/test.hcl; grep -q 'maxmemory 512' /test.hcl
+		crm -y apply /test.hcl 2>&1 | tee /dev/stderr | grep 'previous version restored'`)
+	testenv.Await(t, "clients can write", func() bool {
+		out, _ := c.lab.Exec(t.Context(), hosts.Client, "redis-cli", "-h", "10.77.0.100", "-a", "secret", "--no-auth-warning", "set", "key", "value")
+		return strings.TrimSpace(out) == "OK"
+	})
+}
+
 // The validator accepts the rule, but the server could not start with it.
 func TestPostgresRollsBackABadRule(t *testing.T) {
 	alongside(t)
