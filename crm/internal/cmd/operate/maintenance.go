@@ -62,7 +62,6 @@ func maintenanceOn(ctx context.Context, a *console.App) error {
 	if err != nil {
 		return err
 	}
-	submit.TellNotes(a, change)
 	return submit.Follow(ctx, a, change)
 }
 

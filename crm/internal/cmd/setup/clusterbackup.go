@@ -125,6 +125,7 @@ Secrets in the backup require its passphrase, and are restored together with the
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)
 			}
+			app.Told = append(app.Told, dry.Notes...)
 			if c := saved.Config.Cluster.Coordination; file.keys == nil && c != nil && c.Etcd != nil {
 				app.Note("Warning: the etcd ports will open, but no etcd users are restored; on a new cluster, authentication is off until you enable it")
 			}

@@ -24,6 +24,7 @@ func Follow(ctx context.Context, a *console.App, c *api.Change) error {
 // FollowTolerating is changed; with tolerant it is no failure that something can not
 // happen now.
 func FollowTolerating(ctx context.Context, a *console.App, c *api.Change, tolerant bool) error {
+	TellNotes(a, c)
 	held := len(c.Held) > 0 && !c.Partly
 	if tolerant = tolerant || c.Partly; c.Partly {
 		defer a.Note("note: only PART of this change takes effect now: %s", strings.Join(c.Held, "; "))
