@@ -19,7 +19,7 @@ import (
 type served struct {
 	file, address, vip string
 	nodes, port        int
-	bridged            bool // the server is a guest on the second link
+	bridged            bool   // the server is a guest on the second link
 	process            string // the server
 	data, shared       string // its directory, and the shared disk if it is not on a disk of each node
 	prepare            func(c *cluster, node string) string

@@ -136,10 +136,16 @@ func TestRedisRollsBackAMemoryLimit(t *testing.T) {
 	c, _ := redisCluster(t, 3, "")
 	c.await("a primary with replicas", time.Minute, c.streams)
 	mustExec(t, c.lab, "n1", "sh", "-ec", `crm configure show | sed 's/^ *repl-timeout 5/&\n    maxmemory 512/' >/test.hcl; grep -q 'maxmemory 512' /test.hcl
-		crm -y apply /test.hcl 2>&1 | tee /dev/stderr | grep 'previous version restored'`)
-	testenv.Await(t, "clients can write", func() bool {
-		out, _ := c.lab.Exec(t.Context(), hosts.Client, "redis-cli", "-h", "10.77.0.100", "-a", "secret", "--no-auth-warning", "set", "key", "value")
-		return strings.TrimSpace(out) == "OK"
+		crm -y --no-wait apply /test.hcl`)
+	answers := func(host, command, want string) bool {
+		out, _ := c.lab.Exec(t.Context(), host, "sh", "-c", "REDISCLI_AUTH=secret redis-cli "+command) // the server may be restarting
+		return strings.HasPrefix(out, want)
+	}
+	const write = "-h 10.77.0.100 set key value"
+	c.await("the primary refuses writes", 2*time.Minute, func(*api.Status) bool { return answers(hosts.Client, write, "OOM") })
+	c.await("the rollback follows the rollout's limit of 2 minutes", 5*time.Minute, func(s *api.Status) bool {
+		return c.streams(s) && answers(hosts.Client, write, "OK") &&
+			!slices.ContainsFunc(c.nodes, func(node string) bool { return !answers(node, "config get maxmemory", "maxmemory\n0") })
 	})
 }
 
