@@ -64,22 +64,21 @@ func ResourceTrials(st *state.State, r *policy.Resource, scripts map[string]prec
 		}
 	}
 	var trials []Trial
-	add := func(node, checks, stored string) {
-		trials = append(trials, Trial{resource: r.ID, node: node, checked: node, checks: checks, stored: stored, servers: []string{""}, targets: []check.Target{{}}})
+	add := func(node, runner, checks, stored string) {
+		trials = append(trials, Trial{resource: r.ID, node: runner, checked: node, checks: checks, stored: stored, servers: []string{""}, targets: []check.Target{{}}})
 	}
 	running := st.Instances(r.ID)
 	for _, node := range mapkeys.Sorted(scripts) {
 		if _, runs := running[node]; runs {
-			add(node, scripts[node].Trial(), cmp.Or(st.Nodes[node].Attributes[r.ID], "none"))
+			add(node, node, scripts[node].Trial(), cmp.Or(st.Nodes[node].Attributes[r.ID], "none"))
 		} else if len(running) == 0 && node == self {
-			add(node, scripts[node].Trial(), "none")
+			add(node, node, scripts[node].Trial(), "none")
 		}
 	}
 	for _, node := range mapkeys.Sorted(on) {
 		for _, op := range on[node] {
 			if !scripts[node].ReportedBy(op.Check()) {
-				add(node, op.Check(), "")
-				trials[len(trials)-1].node = precheck.Runner(st, op, node)
+				add(node, precheck.Runner(st, op, node), op.Check(), "")
 			}
 		}
 	}

@@ -76,10 +76,10 @@ func atOnce[T, R any](items []T, f func(T) R) []R {
 // Check answers another member's questions, or those of a person at this node.
 func (r *Request) Check(req apitypes.CheckRequest) ([]precheck.Answer, error) {
 	limit := time.Duration(req.LimitMS) * time.Millisecond
-	if limit <= 0 || limit > inquiry.FileLimit {
+	if limit <= 0 {
 		limit = inquiry.LongLimit
 	}
-	return r.backend.Check(r.Ctx, r.backend.Self(), req.Questions, limit)
+	return r.backend.Check(r.Ctx, r.backend.Self(), req.Questions, min(limit, inquiry.FileLimit))
 }
 
 // RunChecks runs the health checks of a resource and its parts once, where each runs. The results count for nothing.

@@ -33,6 +33,5 @@ func Ticket(ctx context.Context, a *console.App, name, verb string, onlyPlan boo
 	if err != nil {
 		return err
 	}
-	TellNotes(a, c)
 	return Follow(ctx, a, c)
 }
