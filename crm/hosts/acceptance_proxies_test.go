@@ -111,6 +111,11 @@ func (p proxies) reloads(changes []typed) {
 	const wrongPort = `sed 's/listen 80;/listen 81;/; s/bind :::80 /bind :::81 /' proxy.hcl >bad/proxy.hcl; cd bad; ! crm -y apply proxy.hcl`
 	mustExec(p.t, p.lab, "n1", "sh", "-c", wrongPort)
 	p.answer(0)
+	if p.name == "nginx" { // a restart first sends the address to an updated node
+		mustExec(p.t, p.lab, "n1", "sh", "-ec", `crm -y apply proxy.hcl; cd bad; sed -i 's/^  on  *= /  restart = /' proxy.hcl
+			crm -y apply proxy.hcl 2>&1 | tee /dev/stderr | grep 'previous version restored'`)
+		p.answer(0)
+	}
 	mustExec(p.t, p.lab, "n1", "sh", "-c", "sed -i 's/n3:8080/n1:8080,n2:8080,n3:8080/' proxy.hcl; crm -y apply proxy.hcl")
 }
 

@@ -143,11 +143,11 @@ func TestRedisRollsBackAMemoryLimit(t *testing.T) {
 	}
 	const write = "-h 10.77.0.100 set key value"
 	c.await("the primary refuses writes", 2*time.Minute, func(*api.Status) bool { return answers(hosts.Client, write, "OOM") })
-	c.await("the rollout fails", 5*time.Minute, func(s *api.Status) bool {
-		return strings.Contains(strings.Join(s.Warnings, "\n"), "a rollout stopped")
+	c.await("the primary returns to the restored node", 100*time.Second, func(s *api.Status) bool {
+		return strings.Contains(strings.Join(s.Warnings, "\n"), "a rollout stopped") && answers(hosts.Client, write, "OK")
 	})
 	mustExec(t, c.lab, "n1", "crm", "-y", "--no-wait", "rollback")
-	c.await("clients can write again", 3*time.Minute, func(s *api.Status) bool {
+	c.await("no node has the limit", 3*time.Minute, func(s *api.Status) bool {
 		return c.streams(s) && answers(hosts.Client, write, "OK") &&
 			!slices.ContainsFunc(c.nodes, func(node string) bool { return !answers(node, "config get maxmemory", "maxmemory\n0") })
 	})

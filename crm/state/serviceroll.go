@@ -63,7 +63,7 @@ const diversionLimit = time.Hour
 func (t *transition) setDiversions(turn *roll.Turn, on bool) {
 	limit := (diversionLimit + t.roll().DrainLimit).Milliseconds()
 	for _, name := range turn.Work.Bans {
-		if id := "roll-" + name + "-" + turn.Node; on {
+		if id := turn.BanID(name); on {
 			_ = t.addRule(&ManualRule{ID: id, Resource: name, Node: turn.Node, Score: "-INFINITY", Expires: (t.c.clusterTime() + limit) / 1000})
 		} else {
 			_ = t.clearRules(&ClearRules{Resource: name, ID: id})

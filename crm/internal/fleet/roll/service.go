@@ -57,3 +57,6 @@ func (r *Roll) Working() bool { return r.Open() && r.Stopped == "" && len(r.In(O
 
 // Author is the name under which the roll changes settings.
 func (r *Roll) Author() string { return fmt.Sprint("roll ", r.ID) }
+
+// BanID names the rule that keeps a resource away from the node of a turn.
+func (t Turn) BanID(resource string) string { return "roll-" + resource + "-" + t.Node }

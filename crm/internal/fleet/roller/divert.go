@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
@@ -17,20 +18,40 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// handOver moves the promoted role of a clone away from a node, as 'crm resource move' does.
+// handOver moves the promoted role of a clone away from a node.
 func (l *look) handOver(clone, node string) state.StepRoll {
 	target, err := l.Elsewhere(l.st, clone, []string{node})
 	if err != nil {
 		return l.waitUpTo(l.r.Timeout, err.Error())
 	}
-	why := "the promoted role of " + clone + " has not moved to " + target
-	if next, needed := db.SuccessorOf(l.st, clone, target); needed {
+	return l.move(clone, target)
+}
+
+// takeBack closes a failed roll. A service that fails on an updated node first moves to the restored node.
+func (l *look) takeBack(t *roll.Turn) state.StepRoll {
+	name, why := l.failsClients(t)
+	if why == "" || l.superseded(t) {
+		l.endSuccession(t.Work.Watch)
+		return fail(t.Failed)
+	}
+	top := decide.TopsOf(l.st.Config.Policy).Of(name).ID
+	if ban := t.BanID(top); slices.ContainsFunc(l.st.Settings.Rules, func(r state.ManualRule) bool { return r.ID == ban }) {
+		l.command = &state.Command{ClearRules: &state.ClearRules{Resource: top, ID: ban}}
+		return state.StepRoll{}
+	}
+	return l.move(top, t.Node)
+}
+
+// move moves a resource, or the promoted role of a clone, as 'crm resource move' does.
+func (l *look) move(resource, target string) state.StepRoll {
+	why := resource + " has not moved to " + target
+	if next, needed := db.SuccessorOf(l.st, resource, target); needed {
 		if name := db.WantedAttribute(next.Database.ID); l.st.Nodes[target].Attributes[name] == "" {
 			l.command = &state.Command{SetAttribute: &state.SetAttribute{Node: target, Name: name, Value: "yes"}}
 		}
-	} else if l.st.Settings.Moves[clone].Node != target {
-		move := state.Command{StartMove: &state.Move{Resource: clone, Node: target, Until: l.Now.Add(l.Cluster.ClockOffset + Limit).Unix()}}
-		if _, refusal := l.review(guard.Intent{Verb: guard.Move, Resource: clone, Nodes: []string{target}}, move); refusal != "" {
+	} else if l.st.Settings.Moves[resource].Node != target {
+		move := state.Command{StartMove: &state.Move{Resource: resource, Node: target, Until: l.Now.Add(l.Cluster.ClockOffset + Limit).Unix()}}
+		if _, refusal := l.review(guard.Intent{Verb: guard.Move, Resource: resource, Nodes: []string{target}}, move); refusal != "" {
 			why = refusal
 		} else {
 			l.command = &move
@@ -43,7 +64,7 @@ func (l *look) handOver(clone, node string) state.StepRoll {
 	return step
 }
 
-// endSuccession removes an attribute that handOver has set.
+// endSuccession removes an attribute that move has set.
 func (l *look) endSuccession(primitives []string) {
 	for _, node := range mapkeys.Sorted(l.st.Nodes) {
 		for _, name := range primitives {

@@ -34,6 +34,7 @@ type Roller struct {
 	well  time.Time // since when the wave is well
 	tell  time.Time // from when on a wait is told
 
+	failing   time.Time // since when a turn waits only for a service that fails on an updated node
 	runsUntil time.Time // when the next turn of a service roll stops waiting for job runs
 }
 

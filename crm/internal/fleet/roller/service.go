@@ -225,8 +225,13 @@ func (l *look) verify(t *roll.Turn) state.StepRoll {
 	if why == "" && !l.well.IsZero() && l.Now.Sub(l.well) < l.settleTime(t) {
 		return state.StepRoll{}
 	}
-	if why = cmp.Or(why, l.whyUnhealthy(t.Node, t.Work.Watch...), l.whyServerFails(t), l.whyClientsFail(t)); why != "" {
-		if l.well = (time.Time{}); l.givesUpEarly(t) {
+	own := cmp.Or(why, l.whyUnhealthy(t.Node, t.Work.Watch...), l.whyServerFails(t))
+	_, elsewhere := l.failsClients(t)
+	if own != "" || elsewhere == "" || l.failing.IsZero() {
+		l.failing = l.Now
+	}
+	if why = cmp.Or(own, elsewhere); why != "" {
+		if l.well = (time.Time{}); l.givesUpEarly(t) || l.Now.Sub(l.failing) > l.r.Timeout/4 {
 			return fail(why)
 		}
 	} else if l.well.IsZero() && len(t.Work.Watch) > 0 && l.r.Settle > 0 {
@@ -257,22 +262,24 @@ func (j *judge) checkedByPeer(name string) bool {
 	return r != nil && slices.ContainsFunc(r.Operations.List, precheck.FromPeer)
 }
 
-// whyClientsFail checks the addresses and promoted roles that have moved to nodes with the new version.
-func (l *look) whyClientsFail(t *roll.Turn) (why string) {
+// failsClients finds an address or a promoted role that has moved to a node with the new version, and fails there.
+func (l *look) failsClients(t *roll.Turn) (resource, why string) {
 	for _, at := range l.decision.Plan.Current {
 		name := state.BaseName(at.Resource)
 		if l.r.Rollout && slices.Contains(t.Work.Watch, name) && slices.Contains(l.r.In(roll.Done), at.Node) && (l.checkedByPeer(name) || db.TakesNoWrites(l.st, name, at.Node)) {
-			why = cmp.Or(why, l.whyUnhealthy(at.Node, name))
+			if why := l.whyUnhealthy(at.Node, name); why != "" {
+				return name, why
+			}
 		}
 	}
-	return why
+	return "", ""
 }
 
 // reloadLimit is how long an instance may fail its checks after a reload. It needs no time to start, and still has clients.
 const reloadLimit = 5 * time.Second
 
 // givesUpEarly reports whether an unhealthy turn fails before its timeout: if a reload has broken an instance or an address,
-// or if a newer version of its files is waiting. A database replica gets the full time to catch up.
+// or if a newer version is waiting. A database replica gets the full time to catch up.
 func (l *look) givesUpEarly(t *roll.Turn) bool {
 	if l.Now.Sub(l.since) < reloadLimit || l.whyAway(t.Node) != "" {
 		return false
@@ -284,9 +291,15 @@ func (l *look) givesUpEarly(t *roll.Turn) bool {
 		}
 		return quick && l.whyUnhealthy(t.Node, name) != ""
 	}
-	superseded := func(f state.File) bool { return f.Changed > t.Token && slices.Contains(t.Work.Files, f.Path) }
-	return len(t.Work.Restart)+len(t.Work.Parameters) == 0 && slices.ContainsFunc(t.Work.Watch, broken) ||
-		slices.ContainsFunc(l.st.Deliveries.Files, superseded)
+	return len(t.Work.Restart)+len(t.Work.Parameters) == 0 && slices.ContainsFunc(t.Work.Watch, broken) || l.superseded(t)
+}
+
+// superseded reports whether the files or parameters of a turn have changed again since it began.
+func (l *look) superseded(t *roll.Turn) bool {
+	return slices.ContainsFunc(l.st.Deliveries.Files, func(f state.File) bool { return f.Changed > t.Token && slices.Contains(t.Work.Files, f.Path) }) ||
+		slices.ContainsFunc(l.st.OldParameters, func(p state.OldParameters) bool {
+			return p.Changed > t.Token && slices.Contains(t.Work.Parameters, p.Resource)
+		})
 }
 
 // whyHeldBack names a planned operation of a turn that still waits, as for a fencing or a job.
@@ -349,7 +362,7 @@ func (l *look) restore(t *roll.Turn) state.StepRoll {
 	case t.Step != roll.Recovering && !l.st.TurnReadsFiles(t):
 		return advance(roll.Restoring, t.Node)
 	case t.Step == roll.Recovering && why == "":
-		return fail(t.Failed)
+		return l.takeBack(t)
 	}
 	return l.waitUpTo(Limit, why)
 }
