@@ -93,6 +93,9 @@ func (m Machine) validate(ctx context.Context, q Question) Answer {
 		Resource: q.Resource, Agent: q.Agent, Action: agents.ValidateAll, Timeout: q.Timeout, Params: params, Meta: q.Meta, Node: m.Node,
 		Elsewhere: q.Meta[runsElsewhere] == "true", Routine: m.Routine,
 	})
+	if q.Meta[mayStartAtBoot] == "true" {
+		r.Reason, r.AtBoot = withoutRemark(r.Reason, r.AtBoot), ""
+	}
 	a := Answer{Status: r.Status, Code: r.Code, Reason: fenceagent.Hide(hidden, r.Reason), Lasting: r.Lasting, Aside: r.Aside != ""}
 	if r.AtBoot != "" && r.Code == agents.OK {
 		a.Finding = fault.StartsAtBoot

@@ -118,10 +118,15 @@ func standingRemarks(q Question, params map[string]string, said, atBoot string) 
 		add(fault.StartsAtBoot, "", atBoot)
 	}
 	add(fault.StartsAtBoot, "", remarkOnBoot("/etc", q.Agent, params))
-	add(AgentRemark, name+": ", strings.TrimSuffix(strings.TrimSuffix(said, atBoot), ". Also: "))
+	add(AgentRemark, name+": ", withoutRemark(said, atBoot))
 	add(AgentRemark, name+": ", remarkOn(q, params))
 	add(AgentRemark, name+": ", remarkOnNotify(q.Agent, params))
 	return out
+}
+
+// withoutRemark removes the last remark from an agent's reason.
+func withoutRemark(reason, last string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(reason, last), ". Also: ")
 }
 
 func checksPost(resource string, checks []check.Check) Post {

@@ -32,6 +32,9 @@ const runsElsewhere = "runs-elsewhere"
 // resource already, so that another node may hold it.
 const hasAddress = "has-address"
 
+// mayStartAtBoot is set ("true") in the Meta of a question about a clone instance that needs neither quorum nor fencing.
+const mayStartAtBoot = "may-start-at-boot"
+
 // ReplacesDevice is what the Meta of a question says ("true") when a fence device is to move, or to take the place
 // of one in force. It then has to answer, which its agent's validation does not try.
 const ReplacesDevice = "replaces-device"

@@ -1,0 +1,40 @@
+# A service on every node, and an address that moves to a healthy instance, without fencing.
+#
+# Use this for a service that holds no data, such as a proxy or a DNS resolver. Two nodes are
+# enough. During a network fault, two nodes may briefly have the address.
+#
+# Install and configure the service on every node. It must listen on all addresses, and may
+# already be enabled and running. To detect a hung service too, add a check block to it.
+
+variable "address" { default = "192.0.2.113/24" } # where clients connect
+variable "unit" { default = "nginx.service" }     # the systemd unit that serves them
+
+# Running resources are not moved to balance the nodes. Your own default takes precedence.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
+resource "systemd" "service" {
+  unit = var.unit
+  meta { requires = "nothing" }
+
+  clone {}
+  op "start" { timeout = "100s" }
+  op "stop" { timeout = "100s" }
+  op "monitor" { interval = "10s" }
+}
+
+resource "vip" "service_ip" {
+  ip   = var.address
+  with = [service]
+  meta { requires = "nothing" } # may briefly run twice
+  op "monitor" { interval = "10s" }
+}
+
+# If both start or stop together, the address comes last and leaves first. This restarts nothing.
+order "service_before_ip" {
+  first = service
+  then  = service_ip
+  kind  = "Optional"
+}
