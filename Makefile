@@ -24,6 +24,9 @@ TOOL     = $(GO) tool -modfile=tools.mod
 # nfpm has a module file of its own, so that only 'make dist' downloads it. It runs here, whatever GOARCH is.
 NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
 DIST     = dist
+ARCHES  ?= $(or $(GOARCH),amd64 arm64)
+# The architecture of bin/crm. Tests need only its packages.
+NATIVE   = $(shell GOARCH=$(GOARCH) $(GO) env GOARCH)
 # Flags for 'go test', such as TESTFLAGS='-run TestCrash'.
 TESTFLAGS ?= -shuffle=on
 # Areas of a tier, such as AREA='databases balancer'. internal/testrun/tiers.txt lists them.
@@ -45,16 +48,20 @@ static: ## build the static, stripped release binary
 	@echo "static binary: $$(($$(stat -c %s bin/crm) / 1024 / 1024)) MiB"
 	@if command -v ldd >/dev/null && ldd bin/crm >/dev/null 2>&1; then echo "bin/crm is not static" >&2; exit 1; fi
 
-dist: static ## build the deb and rpm packages in dist/; set GOARCH=arm64 to cross-build
+dist: static ## build the deb and rpm packages in dist/; ARCHES=amd64 builds only that architecture
 	rm -rf $(DIST)
-	GOARCH= $(GO) run ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to $(DIST)/stage
-	for name in holdfast holdfast-tools; do for format in deb rpm; do \
-		$(NFPM) package --config $(DIST)/stage/$$name.yaml --packager $$format --target $(DIST) || exit; \
-	done; done
-	rm -r $(DIST)/stage
+	set -e; for arch in $(ARCHES); do \
+		GOARCH= $(GO) run ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$arch -to $(DIST)/stage; \
+		cp bin/crm $(DIST)/stage/crm; \
+		[ $$arch = $(NATIVE) ] || GOARCH=$$arch $(GO) build -ldflags '$(LDFLAGS)' -o $(DIST)/stage/crm ./crm; \
+		for name in holdfast holdfast-tools; do for format in deb rpm; do \
+			$(NFPM) package --config $(DIST)/stage/$$name.yaml --packager $$format --target $(DIST); \
+		done; done; \
+		rm -r $(DIST)/stage; \
+	done
 
 # The heaps of the compiler and of simulations are small, and collecting them less often saves much CPU time.
-unit test integration e2e vm race lint: export GOGC ?= 400
+demo unit test integration e2e vm race lint: export GOGC ?= 400
 
 # except lists the packages of some patterns, without those of others.
 except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
@@ -78,7 +85,7 @@ integration: ## test the CLI, daemons, agents, protocol servers and the core fai
 e2e: ## run the database, load balancer, upgrade, browser and other end-to-end tests; as root it installs packages
 	@$(INSTALL) integration e2e
 	@$(if $(filter upgrades,$(or $(AREA),upgrades)),./packaging/build-releases)
-	@$(if $(filter ansible,$(or $(AREA),ansible)),$(MAKE) dist)
+	@$(if $(filter ansible setup,$(or $(AREA),setup)),$(MAKE) dist ARCHES=$(NATIVE))
 	@$(call run,e2e,$(call except,./...,$(HOSTS))) -p 3
 	@$(call run,e2e,$(HOSTS)) -p 1
 
@@ -99,6 +106,7 @@ ONLINE = ./crm/internal/migrate/importer
 soak: export HOLDFAST_ACCEPTANCE = full
 soak: export HOLDFAST_EXPLAIN = all
 soak: export RAPID_SEED = 0
+soak: ARCHES = $(NATIVE)
 soak: RUNFLAGS = -stall 3h
 soak: packages dist seeds fuzz ## run every tier with all rounds, strict time limits and new seeds; takes hours on an idle machine
 	./packaging/build-releases

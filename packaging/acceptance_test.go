@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -38,14 +39,14 @@ func fresh(t *testing.T, files ...hosts.File) machines {
 	if !testenv.Soak() {
 		t.Skip("left out: needs HOLDFAST_ACCEPTANCE=full and 'make dist'")
 	}
-	for _, name := range []string{"holdfast", "holdfast-tools"} {
-		found, _ := filepath.Glob("../dist/" + name + "_*.deb")
+	for name, arch := range map[string]string{"holdfast": runtime.GOARCH, "holdfast-tools": "all"} {
+		found, _ := filepath.Glob("../dist/" + name + "_*_" + arch + ".deb")
 		if len(found) != 1 {
 			testenv.Missing(t, "needs 'make dist'")
 		}
 		files = append(files, hosts.File{Path: "/srv/" + name + ".deb", From: found[0]})
 	}
-	manual, err := os.ReadFile("../docs/install.md")
+	manual, err := os.ReadFile("../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

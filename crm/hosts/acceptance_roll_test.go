@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -80,7 +81,7 @@ func (c *cluster) keepsProgram(change func()) {
 
 func TestRollInstallsThePackage(t *testing.T) {
 	onlyInAFullRun(t)
-	found, _ := filepath.Glob("../../dist/holdfast_*.deb")
+	found, _ := filepath.Glob("../../dist/holdfast_*_" + runtime.GOARCH + ".deb")
 	if len(found) != 1 {
 		testenv.Missing(t, "needs 'make dist'")
 	}

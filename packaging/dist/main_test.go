@@ -69,7 +69,7 @@ func TestThePackagesNameFilesThatExist(t *testing.T) {
 			t.Errorf("%s has the program of the package crm114, and no conflict with it", name)
 		}
 		for _, m := range sources {
-			if info, err := os.Stat(string(m[1])); m[2] == nil && string(m[1]) != "bin/crm" && (err != nil || info.Size() == 0) {
+			if info, err := os.Stat(string(m[1])); m[2] == nil && string(m[1]) != r.Stage+"/crm" && (err != nil || info.Size() == 0) {
 				t.Errorf("%s: %s is missing or empty", name, m[1])
 			}
 		}

@@ -12,7 +12,7 @@ conflicts: [crm114]
 # crmsh owns /usr/sbin/crm, crm.8 and the completion named "crm". These paths differ, so that
 # both can be installed while a cluster is adopted.
 contents:
-  - {src: bin/crm, dst: /usr/bin/crm, file_info: {mode: 0o755}}
+  - {src: {{.Stage}}/crm, dst: /usr/bin/crm, file_info: {mode: 0o755}}
   - {src: packaging/hooks, dst: /usr/lib/holdfast/hooks, file_info: {mode: 0o755}}
   - {src: {{.Stage}}/holdfast.service, dst: /usr/lib/systemd/system/holdfast.service}
   - {src: {{.Stage}}/holdfast-witness.service, dst: /usr/lib/systemd/system/holdfast-witness.service}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -28,7 +29,7 @@ func TestSELinux(t *testing.T) {
 	l := newLab(t)
 	packages := []string{"apt", "firewalld", "nginx-light", "selinux-policy-default"} // 'make soak' builds this image
 	options := " --package " + strings.Join(packages, " --package ")
-	debs, _ := filepath.Glob(repository + "dist/holdfast_*.deb")
+	debs, _ := filepath.Glob(repository + "dist/holdfast_*_" + runtime.GOARCH + ".deb")
 	if i, err := image.Find(packages); err != nil || !i.Cached || len(debs) != 1 {
 		testenv.Missing(t, "needs 'make dist' and 'crm lab image%s'", options)
 	}
