@@ -4,13 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
-	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // The password is "hidden-" and a suffix. A join token begins with its version and the cluster's name.
@@ -76,15 +73,7 @@ func (m machines) checkLog(name, log string, patterns ...string) {
 
 // ansibleLab boots four hosts with sshd and without Holdfast. The client is Ansible's control node.
 func ansibleLab(t *testing.T) machines {
-	for _, program := range []string{"ansible-playbook", "ansible-lint", "sshd", "systemd-nspawn"} {
-		if _, err := exec.LookPath(program); err != nil {
-			testenv.Missing(t, "needs %s", program)
-		}
-	}
-	debs, _ := filepath.Glob("../dist/holdfast_*.deb")
-	if len(debs) != 1 || os.Geteuid() != 0 {
-		testenv.Missing(t, "needs root and 'make dist'")
-	}
+	deb := nativePackage(t, "ansible-playbook", "ansible-lint")
 	lab, err := hosts.New(t.Context(), hosts.Config{Count: 4, WithSystemd: true, WithClient: true, Files: []hosts.File{
 		{Path: "/usr/local/sbin/fence_hosts", Link: "/usr/bin/crm"},
 	}})
@@ -96,13 +85,11 @@ func ansibleLab(t *testing.T) machines {
 		lab.ServeFencing(hosts.FenceSocket, lab.Power()),
 		os.CopyFS(lab.Path("client", "/srv/ansible"), os.DirFS("ansible")),
 		os.CopyFS(lab.Path("client", "/srv/ansible"), os.DirFS("testdata/ansible")),
-		lab.Install("client", hosts.File{Path: "/srv/holdfast.deb", From: debs[0]}),
+		lab.Install("client", hosts.File{Path: "/srv/holdfast.deb", From: deb}),
 	); err != nil {
 		t.Fatal(err)
 	}
 	m := machines{lab, t}
-	key := m.sh("client", "ssh-keygen -q -t ed25519 -N '' -f /srv/key; cat /srv/key.pub")
-	m.everywhere(`mkdir -p /run/sshd; echo '` + key + `' >/srv/authorized; ssh-keygen -q -t ed25519 -N '' -f /srv/key
-/usr/sbin/sshd -f /dev/null -h /srv/key -o AuthorizedKeysFile=/srv/authorized -o StrictModes=no -o UsePAM=yes -o 'Subsystem=sftp internal-sftp'`)
+	m.serveSSH("client")
 	return m
 }

@@ -58,7 +58,7 @@ func refuseOtherCIB(cmd *cobra.Command) error {
 // localCommands act on the machine that they run on, or on its node. Remotely that would be the
 // laptop, or whichever node answers.
 var localCommands = []string{
-	"agent", "cluster adopt", "cluster init", "cluster join", "cluster leave", "cluster recover", "cluster rekey",
+	"agent", "cluster add", "cluster adopt", "cluster init", "cluster join", "cluster leave", "cluster recover", "cluster rekey",
 	"demo", "lab", "resource debug", "sbd", "witness",
 }
 

@@ -18,10 +18,10 @@ import (
 // Cluster is "crm cluster".
 func Cluster(app *console.App) *cobra.Command {
 	cmd := console.Noun("cluster", "Create, join, inspect and leave a cluster",
-		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
+		newClusterInit(app), newClusterAdd(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
 		newClusterAddress(app), newClusterRenumber(app), newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app), newClusterStop(app),
 		remote.ClusterRun(app), remote.ClusterCopy(app), remote.ClusterDiff(app))
-	cmd.Example = "  crm cluster init prod\n  echo 1-prod-8f3k… | crm cluster join -"
+	cmd.Example = "  crm cluster init prod --nodes n2,n3\n  crm cluster add n4"
 	return cmd
 }
 

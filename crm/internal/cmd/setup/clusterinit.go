@@ -50,6 +50,16 @@ func (m *member) complete(force bool) error {
 	if m.stateDir, err = filepath.Abs(m.stateDir); err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}
+	if err := m.completeName(); err != nil {
+		return err
+	}
+	if m.addresses, err = addresses(m.addresses, m.links, m.port); err != nil || force {
+		return err
+	}
+	return haveAddresses(m.addresses)
+}
+
+func (m *member) completeName() error {
 	if m.name == "" {
 		host, err := os.Hostname()
 		if err != nil {
@@ -60,10 +70,7 @@ func (m *member) complete(force bool) error {
 	if err := identity.CheckName("node name", m.name); err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}
-	if m.addresses, err = addresses(m.addresses, m.links, m.port); err != nil || force {
-		return err
-	}
-	return haveAddresses(m.addresses)
+	return nil
 }
 
 // vacant refuses a machine that belongs to a cluster.
@@ -117,48 +124,75 @@ type Founded struct {
 }
 
 func newClusterInit(app *console.App) *cobra.Command {
-	m := &member{version: app.Version}
+	m, e := &member{version: app.Version}, &enrollment{app: app}
+	var nodes []string
 	cmd := &cobra.Command{
 		Use:   "init [NAME]",
 		Short: "Create a cluster with this machine as its first node",
 		Long: `Create a cluster with this machine as its first node, start the daemon if systemd
-is running, and print the command that other machines use to join.`,
-		Example: "  crm cluster init prod\n  crm cluster init prod --link eth0,eth1\n  crm cluster init lab --name n1 --address 127.0.0.1:7501 --state-dir /tmp/n1",
+is running, and print the command that other machines use to join.
+
+With --nodes, also install Holdfast on those machines and join them, as 'crm cluster add'
+does. The cluster then uses the network over which ssh reaches the first of them, unless
+you specify --address or --link. If the command fails or is interrupted, repeat it.`,
+		Example: "  crm cluster init prod --nodes n2,n3\n  crm cluster init prod --link eth0,eth1\n  crm cluster init lab --name n1 --address 127.0.0.1:7501 --state-dir /tmp/n1",
 		Args:    console.Takes(0, 1, "at most one argument, the cluster name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := "holdfast"
 			if len(args) > 0 {
 				name = args[0]
 			}
+			if err := identity.CheckName("cluster name", name); err != nil {
+				return exit.Errorf(exit.Usage, "%w", err)
+			}
+			switch given := cmd.Flags().Changed; {
+			case given("nodes"):
+				return initWithNodes(cmd.Context(), e, name, m, nodes)
+			case given("ssh") || given("package") || e.dryRun:
+				return exit.Errorf(exit.Usage, "--ssh, --package and --dry-run require --nodes")
+			}
 			return clusterInit(cmd.Context(), app, name, m)
 		},
 	}
 	m.flags(cmd)
+	e.flags(cmd)
+	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "other machines to set up through ssh, each as [USER@]HOST")
+	_ = cmd.RegisterFlagCompletionFunc("nodes", cobra.NoFileCompletions) // the flag exists
 	return cmd
 }
 
-func clusterInit(ctx context.Context, a *console.App, name string, m *member) error {
-	if err := identity.CheckName("cluster name", name); err != nil {
-		return exit.Errorf(exit.Usage, "%w", err)
-	}
-	if err := m.complete(a.Force); err != nil {
-		return err
-	}
+// mayCreate refuses a machine that is a node, or has left a running cluster of that name.
+func (m *member) mayCreate(ctx context.Context, name string, force bool) error {
 	if err := m.vacant(); err != nil {
 		return err
 	}
-	if node, at := daemon.StillThere(ctx, m.stateDir, name); node != "" && !a.Force {
+	if node, at := daemon.StillThere(ctx, m.stateDir, name); node != "" && !force {
 		return exit.Refuse(exit.Unsafe, clicodes.ClusterExists, "this machine has left cluster %s, whose node %s still answers at %s: to rejoin, run 'crm cluster token' on that node; -F creates a new cluster", name, node, at)
 	}
+	return nil
+}
+
+// create creates the cluster, and starts the daemon if it can.
+func (m *member) create(ctx context.Context, a *console.App, name string) (started bool, err error) {
 	if err := m.writable(); err != nil {
-		return err
+		return false, err
 	}
 	if err := daemon.InitCluster(m.place(), name, time.Now()); err != nil {
-		return &exit.Error{Code: placeCode(err), Err: err}
+		return false, &exit.Error{Code: placeCode(err), Err: err}
+	}
+	return startDaemon(ctx, a, m)
+}
+
+func clusterInit(ctx context.Context, a *console.App, name string, m *member) error {
+	if err := m.complete(a.Force); err != nil {
+		return err
+	}
+	if err := m.mayCreate(ctx, name, a.Force); err != nil {
+		return err
 	}
 	var err error
 	out := &Founded{Cluster: name, Node: m.name, Addresses: m.addresses}
-	if out.Started, err = startDaemon(ctx, a, m); err != nil {
+	if out.Started, err = m.create(ctx, a, name); err != nil {
 		return err
 	}
 	if out.Started {
@@ -172,7 +206,7 @@ func clusterInit(ctx context.Context, a *console.App, name string, m *member) er
 func foundedText(f *Founded, m *member) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Links      %s\n", strings.Join(f.Addresses, "   "))
-	b.WriteString("Fencing    none yet: resources will not start until a working fence device is configured (see 'crm configure')\n")
+	b.WriteString("Fencing    none yet: services with data need a fence device; a floating address does not (see 'crm new')\n")
 	if !f.Started {
 		fmt.Fprintf(&b, "Cluster %q was created, with node %s. Start its daemon:\n  %s\nThen, for each other machine: crm cluster token\n", f.Cluster, f.Node, agentCommand(m))
 		return b.String()

@@ -108,7 +108,7 @@ func requireIdle(ctx context.Context, a *console.App) error {
 // systemd does not run or the machine has other folders than the usual ones, the
 // person is told how to start it.
 func startDaemon(ctx context.Context, a *console.App, m *member) (bool, error) {
-	if m.noStart || m.stateDir != daemon.DefaultConfig().StateDir || !startsUnits() {
+	if !m.starts() {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*socketWait)
@@ -117,6 +117,11 @@ func startDaemon(ctx context.Context, a *console.App, m *member) (bool, error) {
 		return false, err
 	}
 	return true, awaitQuorum(ctx, a)
+}
+
+// starts reports whether startDaemon would start the unit.
+func (m *member) starts() bool {
+	return !m.noStart && m.stateDir == daemon.DefaultConfig().StateDir && startsUnits()
 }
 
 // startsUnits says whether this process can have systemd start something.

@@ -19,7 +19,6 @@ func Words() map[string]string {
 		"crm cib cibstatus":               "to simulate a node failure: crm plan --if node-fail=NODE",
 		"crm cib import":                  "begin with crm cib new NAME, then load the file into it: crm -c NAME configure load replace FILE",
 		"crm cibstatus":                   "to simulate a node failure: crm plan --if node-fail=NODE",
-		"crm cluster add":                 "run crm cluster token here, then crm cluster join on the new node",
 		"crm cluster crash_test":          "use crm fence test NODE, or simulate failures in a lab: crm lab",
 		"crm cluster disable":             "on each node: systemctl disable holdfast",
 		"crm cluster enable":              "on each node: systemctl enable holdfast",
