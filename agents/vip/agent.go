@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/rivals"
 	"github.com/holdfast-ha/holdfast/internal/tcpreset"
 )
 
@@ -132,6 +133,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		agents.Stop:        (*Agent).stop,
 		agents.Monitor:     (*Agent).monitor,
 		agents.ValidateAll: (*Agent).validate,
+		rivals.Probe:       (*Agent).findRival,
 	}[req.Action]
 	if r, refused := outcome.Refusal(ctx, req, "an address", ok); refused {
 		return r
@@ -145,6 +147,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	cfg.resource, cfg.letGo, cfg.released, cfg.returns = req.Resource, req.LetGo, req.Released, req.Returns
 	if req.Action == agents.Start {
+		cfg.checkDuplicate = cfg.checkDuplicate && req.Meta[rivals.Yield] == ""
 		op = func(in *Agent, ctx context.Context, c *claim, cfg config) agents.Result {
 			defer a.tickle(cfg.namespace, c)
 			return in.start(ctx, c, cfg)

@@ -14,6 +14,7 @@ type holdfast struct {
 	settings  string // of the cluster block
 	fenceTime string // "" leaves it undeclared
 	unfenced  bool
+	plain     bool // no device, and an address that requires nothing
 }
 
 const holdfastConfig = `
@@ -55,6 +56,9 @@ func (h holdfast) start(ctx context.Context, lab *hosts.Lab, withIPv6 bool) (err
 	fencing := fmt.Sprintf(fenceDevice, strings.Join(lab.Hosts(), ", "), meta)
 	if h.unfenced {
 		fencing = "options { fencing-enabled = false }"
+	}
+	if h.plain {
+		fencing = `defaults "resource" { requires = "nothing" }`
 	}
 	if withIPv6 {
 		fencing += fmt.Sprintf("\nresource \"vip\" \"address6\" {\nip = \"%s/64\"\nwith = [address]\n}", service6)

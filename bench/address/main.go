@@ -23,6 +23,7 @@ var setups = []setup{
 	{"holdfast-slow", "defaults, device takes 5 s", 3, slowDevice, holdfast{}},
 	{"keepalived-pair", "advert_int 1 (default)", 2, 0, keepalived{"1"}},
 	{"holdfast-pair", "defaults", 2, 0, holdfast{}},
+	{"holdfast-pair-plain", "defaults, no device", 2, 0, holdfast{plain: true}},
 	{"holdfast-pair-declared", "fence-time 250 ms", 2, 0, holdfast{fenceTime: "250ms"}},
 	{"holdfast-pair-slow", "fence-time 5 s, device takes 5 s", 2, slowDevice, holdfast{fenceTime: slowDevice.String()}},
 	{"keepalived-fast", "advert_int 0.1", 3, 0, keepalived{"0.1"}},
@@ -31,7 +32,7 @@ var setups = []setup{
 }
 
 // usualSetups are those with the default detection times.
-const usualSetups = "keepalived,holdfast,holdfast-slow,keepalived-pair,holdfast-pair,holdfast-pair-declared,holdfast-pair-slow"
+const usualSetups = "keepalived,holdfast,holdfast-slow,keepalived-pair,holdfast-pair,holdfast-pair-plain,holdfast-pair-declared,holdfast-pair-slow"
 
 const slowDevice = 5 * time.Second
 

@@ -156,9 +156,9 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 			return s, at, arg, err
 		}
 		inBody := kind == "params" && at.block.Type != "group" && at.block.Type != "alert" && !slices.Contains(reservedInResource, rest)
-		unit := kind == "params" && rest == "unit"      // it names the agent, and is described as a parameter
-		reaches := kind == "meta" && rest == reach.Meta // it may be an argument
-		if (inBody || unit || reaches) && at.block.Body.Attributes[rest] != nil {
+		unit := kind == "params" && rest == "unit"                            // it names the agent, and is described as a parameter
+		short := kind == "meta" && (rest == reach.Meta || rest == "requires") // it may be an argument
+		if (inBody || unit || short) && at.block.Body.Attributes[rest] != nil {
 			return s, at, rest, nil
 		}
 		if inner := plainInner(at.block, kind, rest); inner != nil || !create {

@@ -144,6 +144,11 @@ func inherit(set Set, group place, member string) (Set, error) {
 			}
 		}
 	}
+	if a := group.block.Body.Attributes["requires"]; a != nil {
+		if err := give("meta.requires", a.Name, a); err != nil {
+			return set, err
+		}
+	}
 	for _, b := range innerOfType(group.block, "meta") {
 		for _, a := range inOrder(b.Body.Attributes) {
 			if err := give("meta."+a.Name, a.Name, a); err != nil {

@@ -134,7 +134,7 @@ func (w *writer) primitive(r policy.Resource, fence bool) {
 		r.Meta = w.reaches(r.Meta)
 	}
 	params := r.Params
-	if len(params) > 0 && w.plainSet(params[0]) {
+	if _, clash := static.Value(params, "requires"); len(params) > 0 && w.plainSet(params[0]) && !(clash && takesRequires(r)) {
 		for _, p := range params[0].Pairs {
 			if p.Name == "pcmk_host_list" && fence && w.hostTargets(p.Value) {
 				continue

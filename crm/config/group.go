@@ -19,7 +19,7 @@ func (d *decoder) group(b *block, suffix string) (policy.Resource, bool) {
 	d.sugar(b, name)
 	r.Description = b.text("description")
 	r.Params = d.nvsets(b, "params", name+"-params", setParams.of(name))
-	r.Meta = d.withReaches(b, name, d.nvsets(b, "meta", name+"-meta", setMeta))
+	r.Meta = d.withReaches(b, name, d.withRequires(b, name, d.nvsets(b, "meta", name+"-meta", setMeta)))
 	for _, c := range b.blocks("resource") {
 		d.innerOnly(c)
 		if child, ok := d.resource(c, suffix); ok {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
@@ -31,15 +33,20 @@ func (d *decoder) withReaches(b *block, id string, meta []policy.NVSet) []policy
 	if err != nil {
 		d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong address", "reaches: %v", err)
 	}
-	if _, twice := static.Value(meta, reach.Meta); twice {
-		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate argument", "'reaches' is also set in a meta block of %q; remove one of the two settings", id)
+	return d.withMeta(a, id, meta, strings.Join(addresses, " "))
+}
+
+// withMeta adds the meta-attribute for which an argument is short.
+func (d *decoder) withMeta(a *hclsyntax.Attribute, id string, meta []policy.NVSet, value string) []policy.NVSet {
+	if _, twice := static.Value(meta, a.Name); twice {
+		d.errorf(a.NameRange, syntax.WrittenTwice, "Duplicate argument", "'%s' is also set in a meta block of %q; remove one of the two settings", a.Name, id)
 	}
 	if len(meta) == 0 {
 		meta = []policy.NVSet{{ID: id + "-meta", Pos: posOf(a.SrcRange)}}
 	} else if !unconditional(meta[0]) {
-		meta = slices.Insert(meta, 0, policy.NVSet{ID: id + "-reaches", Pos: posOf(a.SrcRange)})
+		meta = slices.Insert(meta, 0, policy.NVSet{ID: id + "-" + a.Name, Pos: posOf(a.SrcRange)})
 	}
-	pair := policy.Pair{ID: meta[0].ID + "-reaches", Name: reach.Meta, Value: strings.Join(addresses, " "), Pos: posOf(a.SrcRange)}
+	pair := policy.Pair{ID: meta[0].ID + "-" + a.Name, Name: a.Name, Value: value, Pos: posOf(a.SrcRange)}
 	meta[0].Pairs = slices.Insert(meta[0].Pairs, 0, pair)
 	return meta
 }

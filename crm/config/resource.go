@@ -73,6 +73,9 @@ func (d *decoder) resource(b *block, suffix string) (policy.Resource, bool) {
 func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	r.Description = b.text("description")
 	r.Meta = d.nvsets(b, "meta", r.ID+"-meta", setMeta)
+	if takesRequires(*r) {
+		r.Meta = d.withRequires(b, r.ID, r.Meta)
+	}
 	if r.Class != static.FenceClass {
 		r.Meta = d.withReaches(b, r.ID, r.Meta)
 	}

@@ -354,6 +354,8 @@ type turn struct {
 	now     time.Time
 	next    time.Time
 	effects []Effect
+
+	standalone map[string]bool // see startsStandalone
 }
 
 func (t *turn) wake(at time.Time) {

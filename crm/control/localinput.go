@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -27,21 +28,11 @@ func aloneInput(s *state.State, now time.Time, self string, all bool) policy.Inp
 		}
 	}
 	in := own.Input(now.Truncate(time.Second), self, false)
-	overrideOption(in.Config, "fencing-enabled", "false")
+	in.Config.Options = static.Override(in.Config.Options, "fencing-enabled", "false")
 	if all {
-		overrideOption(in.Config, "stop-all-resources", "true")
+		in.Config.Options = static.Override(in.Config.Options, "stop-all-resources", "true")
 	}
 	return in
-}
-
-// overrideOption gives a cluster option one value, whatever sets, scores and rules it had.
-func overrideOption(c *policy.Config, name, value string) {
-	c.Options = slices.Clone(c.Options)
-	for i := range c.Options {
-		set := &c.Options[i]
-		set.Pairs = slices.DeleteFunc(slices.Clone(set.Pairs), func(p policy.Pair) bool { return p.Name == name })
-	}
-	c.Options = append(c.Options, policy.NVSet{ID: "alone-" + name, Pairs: []policy.Pair{{Name: name, Value: value}}})
 }
 
 // tellOfOthers adds the instances on other nodes to the notification variables of the plan.

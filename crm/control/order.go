@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/rivals"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -56,7 +58,7 @@ func (t *turn) waits(d *decide.Decision) func(policy.Action) bool {
 		return n == nil || n.Phase != state.PhaseMember || demoted(n, a) || awaitsReprobe(n, a) || t.pausing(d, a) || t.repeating(a) ||
 			decide.Begins(a.Task) && unsettled(a.Resource) ||
 			(a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[primitiveTask{a.Task, a.Resource}] ||
-			awaitsServers(s, d, a) || t.awaitsRuns(a) || a.Task == policy.TaskStop && early[a.Resource]
+			awaitsServers(s, d, a) || t.awaitsRuns(a) || t.awaitsHandBack(a) || a.Task == policy.TaskStop && early[a.Resource]
 	}
 }
 
@@ -107,6 +109,11 @@ func (t *turn) operation(a policy.Action) state.Operation {
 	class, provider, typ := a.Class, a.Provider, a.Type
 	tellLetGo(t.c.state, &a, t.now.Add(t.c.clockOffset))
 	t.c.releases.tell(t.c.state, &a, t.now)
+	if t.startsStandalone(a) {
+		meta := map[string]string{rivals.Yield: "true"}
+		maps.Copy(meta, a.Meta)
+		a.Meta = meta
+	}
 	a.After = nil // predecessors are done; the log need not carry their names
 	return state.Operation{
 		Key: a.ID, Node: a.Node, Action: a, Class: class, Provider: provider, Type: typ, Remember: true,

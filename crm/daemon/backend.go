@@ -143,7 +143,8 @@ func (d *Daemon) Cluster() api.Cluster {
 	}
 	if !v.Quorum {
 		c.Starting = time.Since(d.started) < firstContact && !d.joined()
-		c.MayRun, c.Demoted = d.exec.MayRun(), d.exec.DemotedAlone()
+		c.MayRun, c.Demoted, c.Standalone = d.exec.MayRun(), d.exec.DemotedAlone(), d.standalone.active()
+		c.Unserved = d.standalone.latest.Load().Unserved
 	}
 	for _, m := range v.Members {
 		am := api.Member{

@@ -62,6 +62,7 @@ type Daemon struct {
 
 	agents         *agentSet
 	exec           *executor.Executor
+	standalone     *standaloneDriver
 	fenceExec      *fenceexec.Executor
 	unmanagedCache unmanagedCache
 	publishing     sync.Mutex                              // held while this node's faults are written to the log
@@ -209,13 +210,14 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	d.agents.mariadb.Join(databaseCluster{d})
 	d.agents.mysql.Join(databaseCluster{d})
 	d.agents.redis.Join(databaseCluster{d})
-	d.agents.track.Join(databaseCluster{d})
+	d.agents.track.Join(trackCluster{databaseCluster{d}})
 	d.logWaits.barrier = d.member.Barrier
-	d.exec = executor.New(executor.Config{
+	execution := executor.Config{
 		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.executorAgent, Report: d.results.report, Sensitive: d.sensitive,
 		Regained: d.regained, FoundAside: d.scans.foundAside, Names: cfg.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.local().ruledOut,
 		Log: &d.logWaits, Secret: d.secret, CheckFromPeer: d.checkFromPeer, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
-	})
+	}
+	d.exec, d.standalone = executor.New(execution), d.newStandaloneDriver(execution)
 	return nil
 }
 
@@ -351,7 +353,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.excuseDeparted, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.run, d.balancing.join, d.addresses.announceAfterSplits,
 		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.runScheduler, d.jobs.runRunner, d.rolls.run, d.files.run,
-		d.shareClients, d.replication.run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
+		d.standalone.run, d.shareClients, d.replication.run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
 	)
 }
 
@@ -369,7 +371,8 @@ func (d *Daemon) close() error {
 func (d *Daemon) runExecutor(ctx context.Context) {
 	for {
 		changed := d.machine.changes.wait()
-		d.exec.Sync(d.machine.State())
+		borrowed := d.standalone.latest.Load().Borrowed // before the state, which is then at least as new
+		d.exec.Sync(borrowed.Hide(d.machine.State()))
 		select {
 		case <-changed:
 		case <-ctx.Done():

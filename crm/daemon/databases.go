@@ -51,11 +51,6 @@ func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value str
 	return c.proposeOnce(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 }
 
-// RenameAttribute renames an attribute of all nodes through the log.
-func (c databaseCluster) RenameAttribute(ctx context.Context, from, to string) error {
-	return c.proposeOnce(ctx, state.Command{RenameAttribute: &state.RenameAttribute{From: from, To: to}})
-}
-
 // Barred reports whether the policy would not let a replica replace its primary. It never waits.
 func (c databaseCluster) Barred(resource, node string) bool {
 	return c.outlook.Latest().Barred[lookup.Arrival{Resource: resource, Node: node}] != ""

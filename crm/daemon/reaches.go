@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
@@ -22,6 +23,18 @@ const (
 type pingService struct {
 	localNode
 	setAttribute func(ctx context.Context, node, name, value string) error
+	latest       atomic.Value // the results of the last round
+}
+
+// unreached returns the addresses that did not answer in the last round.
+func (s *pingService) unreached() (addresses []string) {
+	rounds, _ := s.latest.Load().(map[string]reach.Result)
+	for address, result := range rounds {
+		if result == reach.No {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
 }
 
 // run pings the addresses that resources must reach, and keeps this node's results in its attributes.
@@ -79,6 +92,7 @@ func pingAll(ctx context.Context, addresses []string) map[string]reach.Result {
 
 // reportReaches counts a round, and reports whether the log has this node's results now.
 func (s *pingService) reportReaches(ctx context.Context, rounds map[string]reach.Result, tallies map[string]reach.Tally) bool {
+	s.latest.Store(rounds)
 	me := s.machine.State().Nodes[s.name]
 	if !s.view().Quorum || me == nil || me.Phase != state.PhaseMember {
 		return false

@@ -99,7 +99,7 @@ func (d *Daemon) newServices() {
 	}
 	d.scans = &scanService{
 		localNode: node, checker: checker, secret: d.secret, mounts: d.agents.mounts, balance: d.agents.balance,
-		firewall: d.firewall, leftAlone: d.leftAlone, proposeOnce: d.proposeOnce, publishFaults: d.publishFaults,
+		firewall: d.firewall, borrowed: d.borrowed, leftAlone: d.leftAlone, proposeOnce: d.proposeOnce, publishFaults: d.publishFaults,
 	}
 	guard := commandGuard{localNode: node, scans: d.scans, exec: func() *executor.Executor { return d.exec }, decision: d.Decision}
 	d.rolls.guard, d.files.disk.Guard = guard.begin, guard.begin

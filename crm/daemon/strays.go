@@ -96,6 +96,7 @@ type scanService struct {
 	mounts        *filesystem.Agent
 	balance       *balance.Agent
 	firewall      *firewallService
+	borrowed      func(resource string) bool // by the private cluster of a node without quorum
 	leftAlone     func(resource string) bool
 	proposeOnce   proposeFunc
 	publishFaults func(context.Context)
@@ -201,7 +202,7 @@ func clonedIn(c *policy.Config) map[string]bool {
 
 // lookForStray asks whether a resource runs here that the cluster takes to be stopped here.
 func (s *scanService) lookForStray(ctx context.Context, a *policy.Action, allowed bool) {
-	if !countsAsStopped(s.machine.State(), a.Resource, s.name) {
+	if s.borrowed(a.Resource) || !countsAsStopped(s.machine.State(), a.Resource, s.name) {
 		s.strays.note(a.Resource, "")
 		return
 	}

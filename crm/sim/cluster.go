@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -179,6 +180,9 @@ func (w *world) missing() string {
 		case runs && !wanted:
 			return rsc + " is still running although it was deleted"
 		}
+	}
+	if holders := lists.Filter(w.nodes(), (*host).holdsAddress); w.opts.addresses && (len(holders) != 1 || !s.Nodes[holders[0].name].MayRun(freeAddress)) {
+		return freeAddress + " does not have exactly one holder, known to the log"
 	}
 	if w.awaitsTicket() {
 		return ticketService + " runs nowhere, or lacks its ticket"

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/standalone"
 	datalane "github.com/holdfast-ha/holdfast/crm/internal/store/lane"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -42,6 +43,7 @@ type daemon struct {
 	jobDriver
 	rollDriver
 	fileDriver
+	standaloneDriver
 }
 
 // reply is what became of a proposal or a read.
@@ -95,6 +97,9 @@ func (h *host) startDaemon() {
 	}
 	d.after(250*time.Millisecond, d.joinLoop)
 	d.startFenceLoop()
+	if h.w.opts.addresses {
+		d.after(standalone.Period, d.standaloneLoop)
+	}
 	if h.w.opts.Files {
 		d.after(0, d.fileLoop)
 	}

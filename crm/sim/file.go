@@ -39,6 +39,9 @@ func (w *world) text() *policy.Config {
 	if w.opts.Tickets {
 		w.addTicketUsers(c)
 	}
+	if w.opts.addresses {
+		addFreeAddress(c)
+	}
 	if w.file.parts != "" {
 		find(c, "web").Params = params("web", "parts", w.file.parts)
 	}

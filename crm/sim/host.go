@@ -41,6 +41,8 @@ type host struct {
 	marked     bool          // the run directory has the mark of the recorded boot
 	stalled    time.Duration // it alone has had no streams; see watchStalls
 	duplicated time.Duration // it has kept a second copy; see watchDuplicates
+	misheld    time.Duration // see watchAddress
+	borrowedIn uint64        // the boot whose standalone resources are yet to be handed back
 	starts     uint64        // of the daemon, in all boots
 	disk       disk
 	notes      map[string]state.Fencing // fencing notes on the disk, by target

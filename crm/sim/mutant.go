@@ -2,6 +2,7 @@ package sim
 
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/standalone"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -13,6 +14,10 @@ type mutant struct {
 	entry func(s *state.State, c *state.Command) *state.State
 	// fileOrder changes the order for a pass over the managed files.
 	fileOrder func(*file.Order)
+	// standaloneInput changes what a node knows when it decides without quorum.
+	standaloneInput func(*standalone.Input)
+	// hearsNoRival leaves the probes for an address unanswered.
+	hearsNoRival bool
 	// early says that a write is on disk before it is.
 	early bool
 	// dropsHardState leaves the hard state out of writes: term, vote, commit index.

@@ -49,9 +49,10 @@ type Options struct {
 	// Trace gets one line for all that happens.
 	Trace io.Writer
 
-	observer bool // the last node never votes
-	site     bool // a site block names the ticket
-	mutant   mutant
+	observer  bool // the last node never votes
+	addresses bool // see addresses.go
+	site      bool // a site block names the ticket
+	mutant    mutant
 }
 
 // Settle is how long after the last fault everything must run again.
@@ -193,6 +194,9 @@ func (w *world) play(ctx context.Context) (Result, error) {
 	w.after(0, w.watchServices)
 	if o.Generate {
 		w.operator.rehearsals, w.gather = rand.New(rand.NewPCG(o.Seed, 23)), time.Duration(count(o.Seed%4 == 1))*20*time.Millisecond
+	}
+	if o.addresses {
+		w.after(0, w.watchAddress)
 	}
 	if o.Clients {
 		w.after(0, w.superviseApplications)

@@ -73,7 +73,8 @@ func (w *world) watchStalls() {
 // aloneIsBlocked says whether a host has no streams with any other, while all else works and the others are a majority.
 func (w *world) aloneIsBlocked(h *host) bool {
 	return w.net.loss == 0 && w.net.slowest == usual && !slices.ContainsFunc(w.hosts, func(a *host) bool {
-		if a.daemon == nil || a.daemon.view.Voters() < 3 || later(a.frozen, a.disk.hang).After(w.now) || a.disk.slow > 0 {
+		if a.daemon == nil || a.daemon.view.Voters() < 3 || later(a.frozen, a.disk.hang).After(w.now) || a.disk.slow > 0 ||
+			a.reverted && a.daemon.view.Waiting { // it has no vote until a majority of the others readmits it
 			return true
 		}
 		return slices.ContainsFunc(w.hosts, func(b *host) bool {

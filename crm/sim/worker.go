@@ -63,13 +63,14 @@ func (l *lane) next() {
 
 // work takes on what the state orders.
 func (d *daemon) work() {
+	s := d.borrowed.Hide(d.state)
 	var adopted []string
-	if !d.adopted && d.ledger.Member(d.state) {
+	if !d.adopted && d.ledger.Member(s) {
 		d.adopted = true
-		d.h.runs.Adopt(d.state.Nodes[d.h.name])
-		adopted = d.monitored.Adopt(d.state.Nodes[d.h.name], d.inc)
+		d.h.runs.Adopt(s.Nodes[d.h.name])
+		adopted = d.monitored.Adopt(s.Nodes[d.h.name], d.inc)
 	}
-	for _, op := range d.ledger.Take(d.state) {
+	for _, op := range d.ledger.Take(s) {
 		d.h.w.truth.ordered(d, op)
 		d.interrupt(op)
 		enqueue(d.lanes, op.Action.HistoryID, func(done func()) { d.carryOut(op, done) })
@@ -77,12 +78,12 @@ func (d *daemon) work() {
 	for _, name := range adopted {
 		d.lookOnce(name, d.monitored[name])
 	}
-	if !d.ledger.Member(d.state) {
+	if !d.ledger.Member(s) {
 		return
 	}
-	me := d.state.Nodes[d.h.name]
+	me := s.Nodes[d.h.name]
 	d.monitored.DropUnknown(me, func(name string) bool {
-		return !busy(d.lanes, name) && !busy(d.reports, name) && d.state.Index >= d.told[name]
+		return !busy(d.lanes, name) && !busy(d.reports, name) && s.Index >= d.told[name]
 	})
 }
 

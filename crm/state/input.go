@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
@@ -30,6 +31,9 @@ func (s *State) InputWithoutHistories(now time.Time) policy.Input {
 // It shares what it does not change.
 func (s *State) Effective(now time.Time) *policy.Config {
 	c := *s.InForce()
+	if static.FencingUnneeded(&c) {
+		c.Options = static.Override(c.Options, "fencing-enabled", "false")
+	}
 	c.Options = slices.Concat([]policy.NVSet{planToFence}, s.Settings.Cluster.over(c.Options))
 	c.Nodes = s.effectiveNodes()
 	c.Resources = provideUnfencing(c.Resources)

@@ -12,7 +12,7 @@ var layers = []struct{ name, packages string }{
 	{"libraries", "internal agents fencing membership policy examples"},
 	{"vocabulary", "crm/internal/sites/protocol crm/internal/fleet/settings crm/internal/fleet/roll crm/internal/fleet/nodeset crm/internal/fleet/file crm/internal/jobs/jobstate crm/internal/jobs/schedule crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track crm/internal/service/reach crm/internal/service/drbd crm/internal/store/settings crm/internal/store/share crm/internal/store/auth crm/internal/store/kv crm/internal/store/zkwire crm/internal/store/znode"},
 	{"state and language", "crm/state crm/config crm/cib crm/render crm/advice"},
-	{"acting", "crm/internal/fleet crm/internal/jobs crm/internal/store crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/fencerace crm/internal/node/fenceloop crm/alert crm/internal/service/lb crm/internal/change/precheck"},
+	{"acting", "crm/internal/fleet crm/internal/jobs crm/internal/store crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/fencerace crm/internal/node/fenceloop crm/internal/node/standalone crm/alert crm/internal/service/lb crm/internal/change/precheck"},
 	{"observing", "crm/internal/fleet/groups crm/internal/fleet/rollview crm/internal/jobs/jobview crm/internal/lookup crm/internal/apitypes crm/internal/node/backend crm/internal/observe crm/internal/service crm/internal/access/grant"},
 	{"changing", "crm/sim crm/internal/fleet/roller crm/internal/change crm/internal/store/lock crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
 	{"API", "crm/api crm/internal/codes crm/internal/cmd/clicodes"},

@@ -58,6 +58,9 @@ type Cluster struct {
 
 	MayRun  map[string]bool `json:"-"` // the instances that this node may run, as it knows itself; nil: it does not
 	Demoted map[string]bool `json:"-"` // the instances that this node has demoted without quorum
+
+	Standalone map[string]bool `json:"-"` // whether each resource that this node manages without quorum runs here
+	Unserved   []string        `json:"-"` // the addresses among them for which no node answers
 }
 
 // NeededNodes are those without which there would be no majority.

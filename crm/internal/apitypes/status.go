@@ -105,10 +105,11 @@ type ConfigInfo struct {
 
 // Switches are the cluster options that a display must not hide.
 type Switches struct {
-	Fencing     bool `json:"fencing"`
-	Maintenance bool `json:"maintenance,omitempty"`
-	StopAll     bool `json:"stop-all,omitempty"`
-	NoMajority  bool `json:"majority-ignored,omitempty"` // no-quorum-policy=ignore
+	Fencing         bool `json:"fencing"`
+	FencingUnneeded bool `json:"fencing-unneeded,omitempty"` // there is no fence device, and no resource needs one
+	Maintenance     bool `json:"maintenance,omitempty"`
+	StopAll         bool `json:"stop-all,omitempty"`
+	NoMajority      bool `json:"majority-ignored,omitempty"` // no-quorum-policy=ignore
 }
 
 // Node is one node.

@@ -78,6 +78,7 @@ func planAndGate(s *state.State, now time.Time, dc string, quorum bool, needed [
 	if err := d.avoidUnfenceable(s); err != nil {
 		return nil, err
 	}
+	d.stopStaleCopies(s)
 	d.noteFlapping(s, unfit)
 	return d, nil
 }

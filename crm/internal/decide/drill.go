@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -59,7 +60,7 @@ func frontsOf(c *policy.Config, databases []string) (fronts []string) {
 				return attribute == "master-"+name || strings.HasPrefix(attribute, name+"-")
 			}
 			if l := k.Location; l != nil && slices.ContainsFunc(policy.TestedAttributes(l.Rules...), reported) {
-				for _, placed := range append(setNames(l.Sets), l.Resource) {
+				for _, placed := range append(static.SetNames(l.Sets), l.Resource) {
 					d.Mark(dependents, placed)
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -129,6 +130,9 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 	nodes := strings.Join(e.Nodes, ", ")
 	if len(e.Devices) == 0 && e.named {
 		return fmt.Sprintf("no fence device can fence %s, because the devices or levels are misconfigured: see 'crm fence levels %s'", nodes, e.Nodes[0])
+	}
+	if len(e.Devices) == 0 && !static.HasFenceDevice(c) {
+		return fmt.Sprintf("no fence device can fence %s: %s", nodes, static.FencingChoices)
 	}
 	if len(e.Devices) == 0 {
 		return fmt.Sprintf("no fence device can fence %s: add a fence block with targets = [%s]", nodes, nodes)

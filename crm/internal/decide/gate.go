@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -102,7 +103,7 @@ func home(a *policy.Action) string {
 }
 
 // FencingEnabled says whether the configuration asks for fencing; it does unless
-// it is switched off by name.
+// it is switched off by name, or no resource needs it.
 func FencingEnabled(c *policy.Config) bool {
 	for _, name := range []string{"fencing-enabled", "stonith-enabled"} {
 		switch strings.ToLower(state.Option(c, name)) {
@@ -113,12 +114,14 @@ func FencingEnabled(c *policy.Config) bool {
 		}
 		return true
 	}
-	return true
+	return !static.FencingUnneeded(c)
 }
 
 // FencingSuspended says why the cluster fences nobody by itself now, or "".
 func FencingSuspended(s *state.State) string {
 	switch {
+	case static.FencingUnneeded(s.Config.Policy):
+		return "there is no fence device"
 	case !FencingEnabled(s.Config.Policy):
 		return "fencing is switched off (fencing-enabled=false)"
 	case s.InMaintenance():

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -20,7 +21,7 @@ type Relations struct {
 
 	config   *policy.Config // that was set last
 	removed  *state.Remains // the first of those that it was built with
-	parent   map[string]string
+	sets     static.Sets
 	directed *dependence // made when it is first needed
 }
 
@@ -32,83 +33,12 @@ func (r *Relations) Of(s *state.State, instance string) string {
 	}
 	if r.config != s.Config.Policy || r.removed != removed {
 		r.config, r.removed = s.Config.Policy, removed
-		r.build(s.InForce())
-	}
-	return r.find(state.BaseName(instance))
-}
-
-func (r *Relations) build(c *policy.Config) {
-	r.parent, r.directed = map[string]string{}, nil
-	tags := map[string][]string{} // a constraint on a template applies to its resources, as with a tag
-	var walk func(list []policy.Resource, top string)
-	walk = func(list []policy.Resource, top string) {
-		for i := range list {
-			name := top
-			if name == "" {
-				name = list[i].ID
-			}
-			r.join(name, list[i].ID)
-			if template := list[i].Template; template != "" {
-				tags[template] = append(tags[template], list[i].ID)
-			}
-			walk(list[i].Children, name)
+		c := s.InForce()
+		if r.sets, r.directed = static.Related(c, r.Positive), nil; r.Capacity {
+			r.sets.Join(measured(c.Resources))
 		}
 	}
-	walk(c.Resources, "")
-	if r.Capacity {
-		r.joinAll(measured(c.Resources), nil)
-	}
-	for _, tag := range c.Tags {
-		tags[tag.ID] = tag.Members
-	}
-	for _, k := range c.Constraints {
-		var names []string
-		switch {
-		case k.Colocation != nil && r.Positive && strings.HasPrefix(k.Colocation.Score, "-"):
-		case k.Colocation != nil:
-			names = append(setNames(k.Colocation.Sets), k.Colocation.Resource, k.Colocation.With)
-		case k.Order != nil:
-			names = append(setNames(k.Order.Sets), k.Order.First, k.Order.Then)
-		}
-		r.joinAll(names, tags)
-	}
-}
-
-func setNames(sets []policy.ResourceSet) []string {
-	var names []string
-	for _, s := range sets {
-		names = append(names, s.Resources...)
-	}
-	return names
-}
-
-func (r *Relations) joinAll(names []string, tags map[string][]string) {
-	first := ""
-	for _, name := range names {
-		if name == "" {
-			continue
-		}
-		if first == "" {
-			first = name
-		}
-		r.join(first, name)
-		for _, member := range tags[name] {
-			r.join(first, member)
-		}
-	}
-}
-
-func (r *Relations) find(name string) string {
-	for r.parent[name] != "" && r.parent[name] != name {
-		name = r.parent[name]
-	}
-	return name
-}
-
-func (r *Relations) join(a, b string) {
-	if a, b = r.find(a), r.find(b); a != b {
-		r.parent[b] = a
-	}
+	return r.sets.Find(state.BaseName(instance))
 }
 
 // measured are the resources with a utilization.
@@ -126,16 +56,7 @@ func measured(list []policy.Resource) []string {
 // Related returns the primitives and collectives that a group, clone or constraint ties to a
 // resource, directly or not, and the resource itself.
 func Related(s *state.State, resource string) map[string]bool {
-	var r Relations
-	set := r.Of(s, resource)
-	out := map[string]bool{state.BaseName(resource): true}
-	for name := range r.parent {
-		if r.find(name) == set {
-			out[name] = true
-		}
-	}
-	out[set] = true
-	return out
+	return static.Related(s.InForce(), false).Members(state.BaseName(resource))
 }
 
 // dependence says which way related resources depend on each other. A group or clone counts as one. Only a
@@ -167,9 +88,9 @@ func dependenceOf(c *policy.Config) *dependence {
 		case o != nil && len(o.Sets) == 0 && o.Kind != "Serialize" && forward(o.FirstAction) && forward(o.ThenAction):
 			follows(o.Then, o.First)
 		case with != nil:
-			names = append(setNames(with.Sets), with.Resource, with.With)
+			names = append(static.SetNames(with.Sets), with.Resource, with.With)
 		case o != nil:
-			names = append(setNames(o.Sets), o.First, o.Then)
+			names = append(static.SetNames(o.Sets), o.First, o.Then)
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
 		for _, name := range names {

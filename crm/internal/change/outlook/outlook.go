@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
@@ -49,7 +50,7 @@ func Of(w preview.World, st *state.State, now *decide.Decision) (backend.Outlook
 // without previews the loss of a node. The result is nil if other findings already say that nothing would be recovered.
 func (s *survey) without(st *state.State, node string) (*preview.Preview, error) {
 	lost, err := preview.Suppose(st, s.Cluster, []string{"node-fail=" + node}, s.Now)
-	if err != nil || !lost.Quorum || decide.FencingSuspended(st) != "" || len(s.now.Exposed([]string{node})) > 0 {
+	if err != nil || !lost.Quorum || decide.FencingSuspended(st) != "" && (st.InMaintenance() || !static.FencingUnneeded(st.Config.Policy)) || len(s.now.Exposed([]string{node})) > 0 {
 		return nil, err
 	}
 	return s.Compare(st, s.now, lost.State)

@@ -15,7 +15,10 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -101,9 +104,12 @@ func (r *Round) unitTies() finding.List {
 // askForActiveUnits asks about the units of new resources that are no part of a clone.
 func (r *Round) askForActiveUnits(after *policy.Config) {
 	const warning = " is active on all of these nodes, and would be stopped everywhere first; to keep %s running, stop the unit on the nodes that should not run it"
-	active := remarks{}
-	r.judges = append(r.judges, func() finding.List { // one node alone is no fault
-		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool { return f.Node != "" })
+	active, requires := remarks{}, static.InheritedMeta(after, "requires")
+	deviceless := decide.FencingEnabled(after) && !static.HasFenceDevice(after)
+	r.judges = append(r.judges, func() finding.List { // a unit on one node is adopted, unless it waits for a resource that cannot start
+		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool {
+			return f.Node != "" && (f.Level == finding.Warn || r.cases[f.Resource].Alone)
+		})
 	})
 	for i := range after.Resources {
 		if top := &after.Resources[i]; top.Kind == policy.Primitive || top.Kind == policy.Group {
@@ -114,6 +120,11 @@ func (r *Round) askForActiveUnits(after *policy.Config) {
 				}
 				for node := range c.Answers {
 					r.ask(node, AskActiveUnit.about(name, "unit", c.Agent.Type), func(a Answer) {
+						if a.Reason != "" && deviceless && !slices.Contains([]string{"nothing", "quorum"}, requires[name]) {
+							f := finding.New(lint.NoFencing, finding.NeedsForce, "%s would stop, and cannot start without fencing: %s", a.Reason, static.FencingChoices).About(name, "")
+							active[f] = append(active[f], node)
+							return
+						}
 						if a.Reason != "" {
 							a.Reason += fmt.Sprintf(warning, name)
 						}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -125,6 +126,9 @@ func (p *Preview) plan() *apitypes.Plan {
 	already := p.Before.ExposedAfter(nodes)
 	exposed := slices.Compact(slices.Sorted(slices.Values(append(p.After.ExposedAfter(nodes), health.LeftUnarmed(p.From, p.To, p.Now)...))))
 	plan.Exposed = slices.DeleteFunc(exposed, func(n string) bool { return slices.Contains(already, n) })
+	if static.FencingUnneeded(p.To.Config.Policy) {
+		plan.Exposed = nil
+	}
 	return plan
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -214,6 +215,8 @@ func (p *Supposition) countVotes() {
 	}
 	switch {
 	case !p.Quorum || left == up || 2*left > voters:
+	case static.AllStandalone(p.State.Config.Policy):
+		p.note("%d of %d voters are left, which is not a quorum: the resources fail over nevertheless, because they have requires = \"nothing\"", left, voters)
 	case 2*left == voters && up == voters:
 		p.note("only half of the voting nodes remain: they can continue only after the other half has been fenced")
 	default:

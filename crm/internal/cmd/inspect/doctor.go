@@ -75,7 +75,9 @@ intentional, is reported as a note and does not change the exit code.`,
 }
 
 func doctorText(wrong, notes finding.List) (text string) {
-	if len(wrong) == 0 {
+	if len(wrong) == 0 && notes.Has(lint.NoFencing) {
+		text = "Every node meets the requirements of its resources.\n"
+	} else if len(wrong) == 0 {
 		text = "Every node can be fenced by every other node, and meets the requirements of its resources.\n"
 	}
 	for _, f := range wrong {
@@ -116,8 +118,11 @@ func examine(ctx context.Context, a *console.App, c *api.Cluster, timed func(*ap
 		return nil, err
 	}
 	found := append(unsafeIn(st), timeoutNotes(c)...)
+	if st.Options.FencingUnneeded {
+		found = append(found, finding.New(lint.NoFencing, finding.Note, "there is no fence device, and no resource requires one"))
+	}
 	for _, n := range st.Nodes {
-		if !st.Options.Fencing || n.Remote || n.Phase == "" {
+		if !st.Options.Fencing || st.Options.FencingUnneeded || n.Remote || n.Phase == "" {
 			continue
 		}
 		if test, err := a.API().TestFencing(ctx, n.Name); err != nil {

@@ -85,7 +85,7 @@ func noWayBack(c *config) (out finding.List) {
 
 // serverQuorums finds a virtual server that outages of its servers would ban from all nodes for good.
 func serverQuorums(c *config) (out finding.List) {
-	thresholds, timeouts := c.inheritedMeta("migration-threshold"), c.inheritedMeta("failure-timeout")
+	thresholds, timeouts := static.InheritedMeta(c.Config, "migration-threshold"), static.InheritedMeta(c.Config, "failure-timeout")
 	for _, p := range c.primitives {
 		threshold := static.Score(thresholds[p.ID])
 		if p.is(trait.Balancer) && cmp.Or(p.params["quorum"], "0") != "0" && threshold > 0 && threshold < static.Score(static.Infinity) && timeouts[p.ID] == "" {

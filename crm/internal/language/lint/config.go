@@ -145,28 +145,6 @@ func (c *config) orders() (out []*policy.Order) {
 	return out
 }
 
-// inheritedMeta is a meta attribute of each resource: its own, or that of its template, of what it is in, or the default.
-func (c *config) inheritedMeta(name string) map[string]string {
-	values, templates := map[string]string{}, map[string][]policy.NVSet{}
-	for _, t := range c.Config.Templates {
-		templates[t.ID] = t.Meta
-	}
-	var walk func(list []policy.Resource, outer string)
-	walk = func(list []policy.Resource, outer string) {
-		for _, r := range list {
-			v, own := static.Value(slices.Concat(templates[r.Template], r.Meta), name)
-			if !own {
-				v = outer
-			}
-			values[r.ID] = v
-			walk(r.Children, v)
-		}
-	}
-	common, _ := static.Value(c.Config.ResourceDefaults, name)
-	walk(c.Config.Resources, common)
-	return values
-}
-
 // all makes one lint of several.
 func all(lints ...func(*config) finding.List) func(*config) finding.List {
 	return func(c *config) (out finding.List) {

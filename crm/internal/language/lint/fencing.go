@@ -58,15 +58,15 @@ func fencingDisabled(c *config) (out finding.List) {
 }
 
 func noFencing(c *config) finding.List {
-	if FencingOff(c.Config) || len(c.Config.Resources) == 0 || len(c.fences()) > 0 {
+	if FencingOff(c.Config) || len(c.Config.Resources) == 0 || len(c.fences()) > 0 || static.FencingUnneeded(c.Config) {
 		return nil
 	}
-	return finding.List{warnOf(&c.Config.Resources[0], "there is no fence device: when a node is lost, its resources cannot start elsewhere until an operator confirms that the node is off")}
+	return finding.List{warnOf(&c.Config.Resources[0], "resources that require fencing cannot start: %s", static.FencingChoices)}
 }
 
 func twoNodesUnfenced(c *config) finding.List {
 	voters := lists.Filter(c.Members, func(m Member) bool { return !c.Config.IsRemoteNode(m.Name) })
-	if len(voters) != 2 || len(c.fences()) > 0 {
+	if len(voters) != 2 || len(c.fences()) > 0 || static.AllStandalone(c.Config) {
 		return nil
 	}
 	last := voters[1]
@@ -126,10 +126,10 @@ func mayRunTwice(c *config) (out finding.List) {
 	if !c.fenced() { // other lints report that
 		return nil
 	}
-	early, told := c.earlyStarts(), map[*policy.Resource]bool{}
+	early, told := c.earlyStarts(), c.standalone() // those are meant to
 	for _, p := range c.primitives {
-		if early[p] != "" && !told[p.top] {
-			if told[p.top] = true; !p.writesAlone() {
+		if early[p] != "" && !told[p.top.ID] {
+			if told[p.top.ID] = true; !p.writesAlone() {
 				out = append(out, p.warn("%s, and may then run twice", early[p]))
 			}
 		}
@@ -137,9 +137,30 @@ func mayRunTwice(c *config) (out finding.List) {
 	return out
 }
 
+// standalone is the set of top-level resources that run without quorum.
+func (c *config) standalone() map[string]bool {
+	out := map[string]bool{}
+	for _, r := range static.Standalone(c.Config) {
+		out[r.ID] = true
+	}
+	return out
+}
+
+// stillNeedsQuorum finds the resources on which requires = "nothing" does not have its full effect, one for each group.
+func stillNeedsQuorum(c *config) (out finding.List) {
+	requires, told := static.InheritedMeta(c.Config, "requires"), c.standalone()
+	for _, p := range c.primitives {
+		if strings.EqualFold(requires[p.ID], "nothing") && !told[p.top.ID] && p.Class != static.FenceClass {
+			told[p.top.ID] = true
+			out = append(out, p.warn("%q does not start without quorum, despite requires = \"nothing\": it holds data, is tied to a resource that needs quorum, or has no vip", p.ID))
+		}
+	}
+	return out
+}
+
 // earlyStarts says of each resource that does not wait for fencing why it does not.
 func (c *config) earlyStarts() map[*primitive]string {
-	out, requires := map[*primitive]string{}, c.inheritedMeta("requires")
+	out, requires := map[*primitive]string{}, static.InheritedMeta(c.Config, "requires")
 	for _, p := range c.primitives {
 		if v := strings.ToLower(requires[p.ID]); (v == "quorum" || v == "nothing") && !p.cloned {
 			out[p] = fmt.Sprintf("with requires = %q, %q starts elsewhere before its lost node is confirmed to be powered off", v, p.ID)

@@ -40,6 +40,7 @@ const (
 	UntiedAddress          finding.Code = "address-without-service"
 	NoWriteAddress         finding.Code = "no-address-for-primary"
 	LateMount              finding.Code = "service-before-mount"
+	NeedsQuorum            finding.Code = "still-needs-quorum"
 	MayRunTwice            finding.Code = "may-run-twice"
 	NotOnePrimary          finding.Code = "not-one-primary"
 	OCFRedis               finding.Code = "ocf-redis-replication"
@@ -160,8 +161,8 @@ var table = []lint{
 	},
 	{
 		code: NoFencing, title: "No fencing", flags: advice, find: noFencing,
-		meaning: "There is no fence device. A lost node's resources start elsewhere only after 'crm node confirm-off'.",
-		remedy:  "Add a fence block.",
+		meaning: "There is no fence device, so resources that require fencing do not start. By default, all resources require fencing.",
+		remedy:  NoFencingRemedy,
 	},
 	{
 		code: FencePlan, title: "Fencing", flags: advice, find: fencePlans,
@@ -246,6 +247,11 @@ var table = []lint{
 		remedy:  "Write the file system first in the group, or add after = [THE_FILE_SYSTEM].",
 	},
 	{
+		code: NeedsQuorum, title: "Needs quorum", flags: advice, find: stillNeedsQuorum,
+		meaning: `A resource starts without quorum only if it and every resource tied to it have requires = "nothing", hold no data and need no ticket. It must also be tied to a vip, or be a clone without clone-max.`,
+		remedy:  "Give the setting to the related resources too, including tracked scripts, if all of them can safely run twice. Otherwise remove it.",
+	},
+	{
 		code: MayRunTwice, title: "May run twice", flags: advice | objection | stands, find: mayRunTwice,
 		meaning: `With requires = "quorum" or "nothing", a resource starts elsewhere before its lost node is confirmed to be powered off.`,
 		remedy:  "Remove the 'requires' setting, unless the resource can safely run on two nodes.",
@@ -313,3 +319,6 @@ var Codes = func() (out []finding.Explanation) {
 	}
 	return out
 }()
+
+// NoFencingRemedy explains the choices of a cluster without a fence device.
+const NoFencingRemedy = `Choose one: (1) Add a device that can power a node off, such as fence "ipmi". (2) With three nodes, or two and a witness, add fence "watchdog" with software = true. (3) If the service holds no data and can safely run twice, set requires = "nothing", as 'crm new address' does.`

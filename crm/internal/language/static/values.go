@@ -172,3 +172,34 @@ func parseISODuration(s string) (time.Duration, error) {
 	}
 	return total, nil
 }
+
+// InheritedMeta is a meta attribute of each resource: its own, or that of its template, of what it is in, or the default.
+func InheritedMeta(c *policy.Config, name string) map[string]string {
+	values, templates := map[string]string{}, map[string][]policy.NVSet{}
+	for _, t := range c.Templates {
+		templates[t.ID] = t.Meta
+	}
+	var walk func(list []policy.Resource, outer string)
+	walk = func(list []policy.Resource, outer string) {
+		for _, r := range list {
+			v, own := Value(slices.Concat(templates[r.Template], r.Meta), name)
+			if !own {
+				v = outer
+			}
+			values[r.ID] = v
+			walk(r.Children, v)
+		}
+	}
+	common, _ := Value(c.ResourceDefaults, name)
+	walk(c.Resources, common)
+	return values
+}
+
+// Override returns sets in which a name has one value, whatever scores and rules it had.
+func Override(sets []policy.NVSet, name, value string) []policy.NVSet {
+	sets = slices.Clone(sets)
+	for i := range sets {
+		sets[i].Pairs = slices.DeleteFunc(slices.Clone(sets[i].Pairs), func(p policy.Pair) bool { return p.Name == name })
+	}
+	return append(sets, policy.NVSet{ID: "override-" + name, Pairs: []policy.Pair{{Name: name, Value: value}}})
+}

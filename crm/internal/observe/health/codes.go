@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 )
 
 // The codes of the cluster and its quorum.
@@ -90,11 +91,11 @@ const (
 
 // Codes explains the codes of the health.
 var Codes = slices.Concat(databaseCodes, lossCodes, storageCodes, balancerCodes, storeCodes, jobCodes, ticketCodes, rollCodes, repairCodes, []finding.Explanation{
-	{Code: NoQuorum, Meaning: "This node has no contact with a leader that has quorum. It does not start, move or recover resources.", Remedy: "Start the nodes that are off, or repair the network between them. If most nodes are permanently lost, read 'crm cluster recover --help'."},
+	{Code: NoQuorum, Meaning: "This node has no contact with a leader that has quorum. It does not start, move or recover resources, except those with requires = \"nothing\".", Remedy: "Start the nodes that are off, or repair the network between them. If most nodes are permanently lost, read 'crm cluster recover --help'."},
 	{Code: VotersMissing, Meaning: "This node has no quorum until more voting nodes are reachable. A node that was fenced or has just joined gets its vote only after a delay.", Remedy: "Start the nodes that the message names, or repair the network."},
 	{Code: StatusStale, Meaning: "Without quorum, this node shows the last known status of other nodes and their resources.", Remedy: "Check the status on a node that has quorum."},
 	{Code: CannotGoOnAlone, Meaning: "This node of a two-node cluster cannot continue alone yet: the other node is not known to be off, or may have a newer log.", Remedy: "Wait until the other node is back or fenced. Run 'crm node confirm-off' only if you are sure that the other node is powered off."},
-	{Code: TakeoverByHand, Meaning: "Fencing is disabled, so this node of a two-node cluster does not take over automatically.", Remedy: "Enable fencing. Until then, switch a lost node off manually and run 'crm node confirm-off'."},
+	{Code: TakeoverByHand, Meaning: "Fencing is disabled or has no device, so this node of a two-node cluster does not take over automatically.", Remedy: "Enable fencing. Until then, switch a lost node off manually and run 'crm node confirm-off'."},
 	{Code: NodeRefused, Meaning: "The other nodes respond, but do not recognize this node as a member. It was probably removed while it was offline.", Remedy: "Run 'crm cluster leave -F' on the node, then join it again."},
 	{Code: NoSpareVote, Meaning: "So many voting nodes are offline that the cluster will lose quorum and stop all services if one more node fails.", Remedy: "Start the missing nodes before you stop another one."},
 	{Code: NoDecision, Meaning: "The policy engine failed to compute resource placement, so no resource is started, stopped or recovered.", Remedy: "Correct the configuration as the message says, or go back with 'crm rollback'."},
@@ -120,7 +121,7 @@ var Codes = slices.Concat(databaseCodes, lossCodes, storageCodes, balancerCodes,
 	{Code: FencingSlowed, Meaning: "More than a third of a cluster of 16 or more nodes fell silent together, which suggests a network fault. The nodes are fenced in batches, and a node that returns before its turn is not fenced.", Remedy: "Repair the network. 'crm node fence NODE' fences a node immediately, and the option mass-fencing-interval = 0 disables the limit."},
 	{Code: AwaitsFencing, Meaning: "Resources that may be running on a lost node start elsewhere only after that node is confirmed off.", Remedy: "Wait until the node has been fenced. If no device can fence the node, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
 	{Code: DeviceWrong, Meaning: "A fence device reported a running node as powered off, or controls the wrong machine. The cluster no longer relies on the device to fence that node.", Remedy: "Correct the device's plug or address, then test it as the message says."},
-	{Code: Unfenceable, Meaning: "A node has no working fence device. If the node is lost, its resources cannot fail over.", Remedy: "Add or fix a fence device, then run 'crm fence test NODE'."},
+	{Code: Unfenceable, Meaning: "A node has no working fence device. If the node is lost, its resources cannot fail over.", Remedy: "Fix the device, then run 'crm fence test NODE'. Without any device: " + lint.NoFencingRemedy},
 	{Code: DeviceStarting, Meaning: "A node's fence device is being started and has not answered yet.", Remedy: "Wait."},
 	{Code: WatchdogNotArmed, Meaning: "A node can be fenced only by its own watchdog, and the watchdog is not armed.", Remedy: "Make the watchdog work on that node, or add another fence device."},
 	{Code: TimeoutTight, Meaning: "A node sent no heartbeats for more than half of failure-timeout, and then recovered. A longer pause could get the node fenced.", Remedy: "If you cannot find and fix the cause of the pause, raise failure-timeout in the cluster block."},

@@ -21,9 +21,12 @@ func (b *builder) riskyOptions() {
 	if !b.out.Options.Fencing {
 		b.warn(lint.FencingDisabled, "fencing is switched off (fencing-enabled=false): after the loss of a node, two nodes may write to the same data").
 			fix("crm configure property fencing-enabled=true")
-		if b.cluster.Alone == apitypes.AloneReady && b.cluster.Quorum {
-			b.warn(TakeoverByHand, "%s", b.cluster.Takeover())
-		}
+	}
+	if !b.fences() && b.cluster.Alone == apitypes.AloneReady && b.cluster.Quorum && b.needsQuorum() {
+		b.warn(TakeoverByHand, "%s", b.cluster.Takeover())
+	}
+	if b.out.Options.FencingUnneeded && len(b.out.Jobs) > 0 {
+		b.warn(Unfenceable, "there is no fence device: a job that runs on a lost node waits for 'crm node confirm-off'")
 	}
 	if b.out.Options.NoMajority {
 		b.warn(lint.MajorityIgnored, "quorum is ignored (no-quorum-policy=ignore): an isolated node keeps its resources running, and only fencing prevents them from running twice").

@@ -187,7 +187,7 @@ func (b *builder) fenceTrials() {
 	for i := range b.out.Nodes {
 		n := &b.out.Nodes[i]
 		st := b.state.Nodes[n.Name]
-		if st == nil || len(b.state.Nodes) < 2 || n.Remote || !b.out.Options.Fencing || n.Unprotected != "" {
+		if st == nil || len(b.state.Nodes) < 2 || n.Remote || !b.fences() || n.Unprotected != "" {
 			continue
 		}
 		if last := LastTrial(b.state, n.Name); last.Fault != "" && last.At > st.Proven.At && b.state.Fencing[n.Name] == nil {
@@ -266,3 +266,6 @@ func (b *builder) untested(node string) string {
 	}
 	return "was never tested"
 }
+
+// fences reports whether the cluster fences a lost node.
+func (b *builder) fences() bool { return b.out.Options.Fencing && !b.out.Options.FencingUnneeded }

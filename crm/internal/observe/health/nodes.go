@@ -59,7 +59,7 @@ func (b *builder) listNodes() {
 			}
 		}
 		slices.Sort(n.Resources)
-		if b.out.Options.Fencing && !n.Remote {
+		if b.fences() && !n.Remote {
 			n.Unprotected = b.decision.Unprotected(name)
 		}
 		b.out.Nodes = append(b.out.Nodes, n)

@@ -73,7 +73,7 @@ func (b *builder) slowOperations() {
 			continue
 		}
 		risk := ""
-		if b.out.Options.Fencing && op.Action.Task == policy.TaskStop {
+		if b.fences() && op.Action.Task == policy.TaskStop {
 			risk = ", which can get " + op.Node + " fenced"
 		}
 		b.warn(OperationSlow, "the %s of %s on %s has been running since %s, and times out at %s%s: see 'journalctl -u holdfast' on that node",

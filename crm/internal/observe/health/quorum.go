@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -35,6 +36,32 @@ func (b *builder) placeWithoutQuorum() {
 	}
 }
 
+// placeStandalone shows the resources that this node has started or stopped by itself. Their instances on silent nodes
+// count as stopped.
+func (b *builder) placeStandalone() {
+	own, self := b.cluster.Standalone, b.cluster.Self
+	if own == nil {
+		return
+	}
+	places := slices.Clone(b.out.Placement)
+	for i, p := range places {
+		runs, managed := own[state.BaseName(p.Resource)]
+		heard := slices.ContainsFunc(b.cluster.Members, func(m apitypes.Member) bool { return m.Name == p.Node && m.State == "up" })
+		if single := p.Resource == state.BaseName(p.Resource); managed && (p.Node == self || single && runs || !heard && (!single || slices.Contains(b.cluster.Unserved, p.Resource))) {
+			places[i] = policy.Placement{Resource: p.Resource, Role: policy.RoleStopped, Disabled: p.Disabled, Unmanaged: p.Unmanaged}
+		}
+	}
+	for name, runs := range own {
+		if i := slices.IndexFunc(places, func(p policy.Placement) bool { return state.BaseName(p.Resource) == name && p.Node == "" }); runs && i >= 0 {
+			places[i].Node, places[i].Role = self, policy.RoleStarted
+		}
+	}
+	b.out.Placement = places
+}
+
+// needsQuorum reports whether a loss of quorum stops any resource or job.
+func (b *builder) needsQuorum() bool { return !static.AllStandalone(b.config) || len(b.out.Jobs) > 0 }
+
 // unheard reports whether this node has no quorum, and does not hear a node that its state has as a member.
 func (b *builder) unheard(v policy.NodeView, membership string) bool {
 	n := b.state.Nodes[v.Name]
@@ -46,7 +73,7 @@ func (b *builder) markUnheard(v *policy.NodeView, m apitypes.Member) {
 		v.Online, v.Pending, v.Reason = false, true, "no heartbeat received yet"
 		return
 	}
-	v.Online, v.Pending, v.Unclean, v.Reason = false, false, true, "no heartbeat received"
+	v.Online, v.Pending, v.Unclean, v.Reason = false, false, !b.out.Options.FencingUnneeded, "no heartbeat received"
 	if !m.LastHeard.IsZero() {
 		v.Reason = "its last heartbeat was at " + m.LastHeard.UTC().Format("15:04:05 MST")
 	}
@@ -63,10 +90,17 @@ func (b *builder) quorum() {
 	if b.stalledMembers(); c.Stalled && !b.found.Has(fault.Stalled) {
 		b.critical(fault.Stalled, "%s", c.Stall()).on(c.Self)
 	}
-	if !c.Quorum {
+	for _, p := range b.out.Placement {
+		if slices.Contains(c.Unserved, p.Resource) && !p.Disabled {
+			b.critical(NoQuorum, "no node answers for %s, and this node cannot start it: see 'journalctl -u holdfast'", p.Resource).about(p.Resource, "")
+		}
+	}
+	if c.Standalone != nil {
+		b.add(NoQuorum, criticalIf(b.needsQuorum()), "no quorum: this node manages only resources with requires = \"nothing\"; changes and the key-value store are unavailable")
+	} else if !c.Quorum {
 		b.critical(NoQuorum, "no quorum: this node does not start, move or recover resources")
 	}
-	if c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting && !c.Unaddressed() || c.Alone == apitypes.AloneNotYet {
+	if (c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting && !c.Unaddressed() || c.Alone == apitypes.AloneNotYet) && b.needsQuorum() {
 		b.add(CannotGoOnAlone, criticalIf(c.Alone != apitypes.AloneNotYet), "%s", c.Takeover())
 	}
 }
@@ -122,6 +156,9 @@ func (b *builder) missingVoters() {
 		}
 		b.warn(VotersMissing, "%s: start the missing nodes or their daemons, or repair the network", text)
 	}
+	if c.Standalone != nil && !b.needsQuorum() && c.Alone == "" {
+		return // nothing waits for quorum
+	}
 	if hint := c.Isolation(); hint != "" && c.Alone == apitypes.AloneWaiting {
 		b.warn(VotersMissing, "%s", hint)
 	}
@@ -141,7 +178,7 @@ func (b *builder) noSpareVote() {
 			away = append(away, m.Name)
 		}
 	}
-	if b.cluster.Quorum && b.cluster.Voters > 2 && len(needed) > 0 && len(away) > 0 {
+	if b.cluster.Quorum && b.cluster.Voters > 2 && len(needed) > 0 && len(away) > 0 && b.needsQuorum() {
 		b.warn(NoSpareVote, "without %s, quorum requires all of %s: if one more node stops, all services stop; start %[1]s first", strings.Join(away, ", "), strings.Join(needed, ", "))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/render"
@@ -34,11 +35,12 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 		b.decision = &decide.Decision{Plan: &policy.Plan{}}
 	}
 	c, plan := &b.state.Config, b.decision.Plan
+	unneeded := static.FencingUnneeded(b.state.InForce())
 	b.out = &apitypes.Status{
 		Index: b.state.Index, Time: now.UTC(), Node: node.Self(), Version: node.Version(), Cluster: b.cluster,
 		Config: apitypes.ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: lookup.Time(c.At)},
 		Options: apitypes.Switches{
-			Fencing:     decide.FencingEnabled(b.config),
+			Fencing: decide.FencingEnabled(b.config) || unneeded, FencingUnneeded: unneeded,
 			Maintenance: policy.IsTrue(state.Option(b.config, "maintenance-mode")),
 			StopAll:     policy.IsTrue(state.Option(b.config, "stop-all-resources")),
 			NoMajority:  strings.EqualFold(state.Option(b.config, "no-quorum-policy"), "ignore"),
@@ -70,6 +72,7 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 func (b *builder) describe() {
 	b.placeLeftRunning()
 	b.placeWithoutQuorum()
+	b.placeStandalone()
 	b.listRemoved()
 	b.listOperations()
 	b.listNodes()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/standalone"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
@@ -116,8 +117,10 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 func whyCleaned(before *state.State, cmd *state.Command) string {
 	c := cmd.Cleanup
 	switch {
-	case cmd.Term == 0 && cmd.By == c.Node && c.Operation != "" && before.Nodes[cmd.By] != nil:
+	case cmd.Term == 0 && cmd.By == c.Node && !c.Forget && c.Operation != "" && before.Nodes[cmd.By] != nil:
 		return "automatic: a missing prerequisite is available again"
+	case cmd.Term == 0 && cmd.By == c.Node && c.Forget && c.Operation == standalone.HandedBack:
+		return "automatic: the node has managed the resource without quorum, so it is probed again"
 	case cmd.Term == 0 && cmd.By == c.Node && c.Forget && before.Nodes[cmd.By] != nil:
 		return "automatic: a network link or secret that the resource needs is missing on the node"
 	case cmd.Term == 0:

@@ -1,0 +1,119 @@
+package static
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/trait"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// IsVIP reports whether a primitive uses the built-in agent for addresses.
+func IsVIP(r policy.Resource) bool { return r.Class == "holdfast" && r.Type == "vip" }
+
+// HoldsData reports whether a resource contains a file system, a volume, a database or a promoted role.
+func HoldsData(r policy.Resource) bool {
+	return (trait.Mount | trait.Volume | trait.Database | trait.ForeignDatabase).Of(&r) ||
+		r.Kind == policy.Clone && True(r.Meta, "promotable") || slices.ContainsFunc(r.Children, HoldsData)
+}
+
+// requiresOnly reports whether a resource holds no data, and each of its primitives has one of the given values of
+// the meta-attribute requires. outer is the inherited value. A value under a rule never qualifies.
+func requiresOnly(c *policy.Config, r policy.Resource, outer string, values ...string) bool {
+	if i := slices.IndexFunc(c.Templates, func(t policy.Resource) bool { return t.ID == r.Template }); i >= 0 {
+		t := c.Templates[i]
+		r.Class, r.Type, r.Meta = t.Class, t.Type, slices.Concat(t.Meta, r.Meta)
+	}
+	value := requires(r.Meta, outer)
+	if r.Kind == policy.Primitive && !slices.Contains(values, value) || r.Class == FenceClass || r.Kind == policy.Bundle {
+		return false
+	}
+	return !slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return !requiresOnly(c, child, value, values...) }) && !HoldsData(r)
+}
+
+func requires(sets []policy.NVSet, outer string) string {
+	for _, s := range sets {
+		if s.IDRef != "" || len(s.Rules) > 0 && slices.ContainsFunc(s.Pairs, func(p policy.Pair) bool { return p.Name == "requires" }) {
+			return ""
+		}
+	}
+	if value, own := Value(sets, "requires"); own {
+		return strings.ToLower(value)
+	}
+	return outer
+}
+
+// FencingUnneeded reports whether a configuration has resources, none of which waits for fencing, and has neither a
+// fence device nor the option fencing-enabled. Such a cluster does not try to fence a lost node.
+func FencingUnneeded(c *policy.Config) bool {
+	common := requires(c.ResourceDefaults, "")
+	if len(c.Resources) == 0 || slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return !requiresOnly(c, r, common, "nothing", "quorum") }) {
+		return false
+	}
+	options := Flat(c.Options)
+	return options["fencing-enabled"]+options["stonith-enabled"] == ""
+}
+
+// Standalone returns the top-level resources that a node runs by itself while it has no quorum.
+//
+// Invariant: such a resource, and everything tied to it, has requires = "nothing", holds no data and needs no ticket.
+// It either runs on every node, or is tied to an address, for which the network can choose one node.
+func Standalone(c *policy.Config) []policy.Resource {
+	common := requires(c.ResourceDefaults, "")
+	declared := func(r policy.Resource) bool { return requiresOnly(c, r, common, "nothing") }
+	if !slices.ContainsFunc(c.Resources, declared) {
+		return nil
+	}
+	sets := Related(c, false)
+	sets.joinIndirect(c)
+	excluded, addressed := map[string]bool{sets.Find(anyTicket): true}, map[string]bool{}
+	for _, r := range c.Resources {
+		if r.Kind != policy.Clone && slices.ContainsFunc(Primitives(r), IsVIP) {
+			addressed[sets.Find(r.ID)] = true
+		}
+	}
+	for _, r := range c.Resources {
+		_, limited := Value(r.Meta, "clone-max")
+		if set := sets.Find(r.ID); !declared(r) || limited || True(r.Meta, "globally-unique") || r.Kind != policy.Clone && !addressed[set] {
+			excluded[set] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(c.Resources), func(r policy.Resource) bool { return excluded[sets.Find(r.ID)] })
+}
+
+// AllStandalone reports whether a configuration has resources, and all of them fail over without quorum.
+func AllStandalone(c *policy.Config) bool {
+	return len(c.Resources) > 0 && len(Standalone(c)) == len(c.Resources)
+}
+
+// anyTicket stands for all tickets in [Sets]. No resource can have this name.
+const anyTicket = "#ticket"
+
+// joinIndirect ties resources to their tickets, and to the resources that set the attributes in their location rules.
+func (s Sets) joinIndirect(c *policy.Config) {
+	setters := map[string]string{} // by attribute, or by the part of it before the last hyphen
+	for _, top := range c.Resources {
+		for _, p := range Primitives(top) {
+			setters[p.ID], setters["master-"+p.ID] = top.ID, top.ID
+		}
+	}
+	for _, k := range c.Constraints {
+		if t := k.Ticket; t != nil {
+			s.Join(append(SetNames(t.Sets), t.Resource, anyTicket))
+		}
+		if l := k.Location; l != nil {
+			for _, name := range policy.TestedAttributes(l.Rules...) {
+				s.Join(append(SetNames(l.Sets), l.Resource, setters[name], setters[name[:max(strings.LastIndex(name, "-"), 0)]]))
+			}
+		}
+	}
+}
+
+// HasFenceDevice reports whether a configuration defines a fence device.
+func HasFenceDevice(c *policy.Config) bool {
+	all := Primitives(policy.Resource{Kind: policy.Group, Children: slices.Concat(c.Resources, c.Templates)})
+	return slices.ContainsFunc(all, func(r policy.Resource) bool { return r.Class == FenceClass })
+}
+
+// FencingChoices ends the messages about a missing fence device.
+const FencingChoices = `add a fence device, or fence "watchdog", or requires = "nothing" if the service may run twice`

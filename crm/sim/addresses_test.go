@@ -1,0 +1,60 @@
+package sim
+
+import (
+	"flag"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/node/standalone"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+var (
+	addressSeeds = flag.Uint64("address-seeds", 24, "number of seeds for TestAddressesWithoutQuorum; a single one is traced")
+	addressStart = flag.Uint64("address-start", 1, "the first of those seeds")
+)
+
+func TestAddressesWithoutQuorum(t *testing.T) {
+	for seed := *addressStart; seed < *addressStart+*addressSeeds; seed++ {
+		o := Options{Seed: seed, Nodes: 2 + int(seed/4%3), Duration: 25 * time.Second, addresses: true}
+		if *addressSeeds == 1 {
+			o.Trace = os.Stdout
+		}
+		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+			t.Errorf("seed %d: %v %v", seed, r.Violation, err)
+		}
+	}
+}
+
+func TestAddressMutants(t *testing.T) {
+	allStandalone := func(in *standalone.Input) {
+		s, c := *in.State, *in.State.Config.Policy
+		c.ResourceDefaults = params("all", "requires", "nothing")
+		c.Constraints = append(slices.Clip(c.Constraints), policy.Constraint{Colocation: &policy.Colocation{ID: "tie", Resource: "quiet", With: freeAddress, Score: "1"}})
+		s.Config.Policy, in.State = &c, &s
+	}
+	for _, c := range []struct {
+		rule, promise string
+		seed          uint64 // chooses the service network
+		mutant        mutant
+	}{
+		{"a node without quorum takes a free address", "I60", 2, mutant{standaloneInput: func(in *standalone.Input) { in.View.Quorum = true }}},
+		{"the network decides between holders", "I60", 4, mutant{hearsNoRival: true}},
+		{"protected resources do not start without quorum", "I1", 2, mutant{standaloneInput: allStandalone}},
+	} {
+		t.Run(c.rule, func(t *testing.T) {
+			o := Options{Seed: c.seed, Nodes: 3, Duration: 30 * time.Second, addresses: true, Faults: []Fault{
+				{For: 25 * time.Second, Kind: "cut", Node: 1, With: 2}, {For: 25 * time.Second, Kind: "cut", Node: 2, With: 3},
+			}}
+			if r, _ := Run(t.Context(), o); r.Violation != nil {
+				t.Fatalf("with the rule: %v", r.Violation)
+			}
+			o.mutant = c.mutant
+			if r, _ := Run(t.Context(), o); r.Violation == nil || r.Violation.Promise != c.promise {
+				t.Errorf("without the rule: %v, want %s", r.Violation, c.promise)
+			}
+		})
+	}
+}
