@@ -81,7 +81,7 @@ echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops`)
 	m.expect(create+" -y", 69, "n2: installing", "n2: joining cluster prod: 10.77.0.11:7413", "Repeat the command")
 	undo()
 	m.sh("n1", "systemctl stop holdfast")
-	m.expect(create+" -y", 0, "n2 +join as n2", "has 3 members")
+	m.expect(create+" -y && crm status", 0, "n2 +join as n2", "has 3 members", "Online: . n1 n2 n3")
 	m.expect(create, 0, "(?s)nothing to do.*nothing to do")
 	m.expect("crm cluster init other --nodes n2 -y", 108, "already-member")
 

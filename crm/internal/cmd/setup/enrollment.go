@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup/enroll"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/ownaddress"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -213,7 +214,7 @@ func (e *enrollment) apply(ctx context.Context, m machine, step enroll.Step) (er
 	if err := enroll.CheckPorts(ctx, step.Addresses, true); err != nil {
 		return err
 	}
-	return e.awaitLinks(ctx, step)
+	return e.awaitOnline(ctx, step)
 }
 
 func (e *enrollment) join(ctx context.Context, m machine, step enroll.Step) error {
@@ -230,8 +231,8 @@ func (e *enrollment) join(ctx context.Context, m machine, step enroll.Step) erro
 	return err
 }
 
-// awaitLinks waits until heartbeats pass on all links to a node.
-func (e *enrollment) awaitLinks(ctx context.Context, step enroll.Step) error {
+// awaitOnline waits until a node is online on all links, so that the next command can use it.
+func (e *enrollment) awaitOnline(ctx context.Context, step enroll.Step) error {
 	limit, cancel := context.WithTimeout(ctx, socketWait)
 	defer cancel()
 	for {
@@ -239,12 +240,21 @@ func (e *enrollment) awaitLinks(ctx context.Context, step enroll.Step) error {
 		if err != nil {
 			return err
 		}
-		links := memberNamed(c, step.Node).Links
-		if step.Node == c.Self || len(links) > 0 && !slices.ContainsFunc(links, func(l api.Link) bool { return !l.Up }) {
+		status, err := e.app.API().Status(ctx)
+		if err != nil {
+			return err
+		}
+		var problem string
+		switch {
+		case slices.ContainsFunc(memberNamed(c, step.Node).Links, func(l api.Link) bool { return !l.Up }):
+			problem = "heartbeats do not pass: open the cluster port for UDP on all nodes, and see 'crm cluster links'"
+		case !slices.ContainsFunc(status.Nodes, func(n api.Node) bool { return n.Name == step.Node && n.Phase == string(state.PhaseMember) }):
+			problem = "is not online: see 'crm status'"
+		default:
 			return nil
 		}
-		if !console.Sleep(limit, 50*time.Millisecond) {
-			return cmp.Or(ctx.Err(), exit.Errorf(exit.Timeout, "it has joined, but heartbeats do not pass: open the cluster port for UDP on all nodes, and see 'crm cluster links'"))
+		if !console.Sleep(limit, 100*time.Millisecond) {
+			return cmp.Or(ctx.Err(), exit.Errorf(exit.Timeout, "it has joined, but %s", problem))
 		}
 	}
 }
