@@ -87,6 +87,7 @@ func (t *translator) group(g *group, tracks trackable) {
 	head := sources[len(sources)-1]
 	g.name = t.name(head.word(1), head)
 	g.block = newBlock("group", g.name)
+	g.requireNothing()
 	for _, instance := range g.instances {
 		instance.used = true
 		t.addresses(g, instance)

@@ -55,6 +55,9 @@ func (b *block) setText(name, text string, from ...*statement) {
 	}
 }
 
+// requireNothing lets a group or resource run without fencing and quorum, as it did under keepalived.
+func (b *block) requireNothing() { b.setText("requires", "nothing") }
+
 // withEmpty adds an empty text for each of the arguments that a block lacks.
 func (b *block) withEmpty(names ...string) {
 	for _, name := range names {

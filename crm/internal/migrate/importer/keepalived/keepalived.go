@@ -116,19 +116,12 @@ func (t *translator) remark(s *statement, write, format string, args ...any) {
 	t.remarks = append(t.remarks, model.Remark{Pos: s.pos, Text: fmt.Sprintf(format, args...), Write: write})
 }
 
-// aboutTheCluster begins the remarks with what keepalived does without, and a cluster needs.
+// aboutTheCluster begins the remarks with those that concern all groups.
 func (t *translator) aboutTheCluster() {
-	nodes := "NODE1, NODE2"
-	if len(t.nodes) > 1 {
-		nodes = strings.Join(t.nodes, ", ")
-	}
 	none, others := &statement{}, t.remarks
 	t.remarks = nil
-	t.remark(none, fmt.Sprintf(`fence "AGENT" "power" { targets = [%s] }`, nodes),
-		"fencing: unlike keepalived, Holdfast takes over from a lost node only after that node is powered off. Add a fence device ('crm ra list stonith'):")
-	t.remark(none, "options { fencing-enabled = false }",
-		"fencing: alternatively, disable fencing. You then need three nodes, or two nodes and a witness, and a hung node may cause a duplicate address:")
 	if slices.ContainsFunc(t.top, func(s *statement) bool { return s.is("vrrp_instance") }) {
+		t.remark(none, "", "fencing: as with keepalived, two nodes may hold an address during a network fault. If the service has data, remove 'requires' and add a fence device")
 		t.remark(none, `reaches = ["ROUTER"]`, "networks: a node that is cut off from the network keeps its virtual addresses as long as its link is up. To move them in that case, add to each group:")
 	}
 	seen := map[model.Remark]bool{} // a line may have been translated several times

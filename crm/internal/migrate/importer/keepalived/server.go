@@ -138,6 +138,7 @@ func (t *translator) virtualServer(s service, protocol string) {
 	servers := t.realServers(s, t.scheduling(b, s))
 	t.whenServersFail(b, s, servers)
 	checks := t.serverChecks(s, servers)
+	b.requireNothing()
 	if g != nil {
 		b.set("with", "["+t.holders[s.listen.Addr().String()].vip+"]") // with the group, it would need every member
 		meta := newBlock("meta")

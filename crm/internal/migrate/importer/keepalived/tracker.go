@@ -41,6 +41,7 @@ func (t *translator) tracker(definition *statement, translate func(*statement) p
 	if reverse {
 		b.set("report", false)
 	}
+	b.requireNothing()
 	longest := p.timeout
 	for _, w := range t.twins[definition] { // a script often names its own node's address
 		if w.differs(definition, probeKeywords...) {
