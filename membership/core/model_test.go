@@ -35,6 +35,10 @@ func TestModel(t *testing.T) {
 	for _, rule := range []string{"R0", "R1", "R2", "R3", "R4", "R5", "RECEIPT_BOOT", "CHANGE_ENDS", "R6 -DREVERT=1", "EXCUSE_BOOT -DREVERT=1", "OLD_COPY -DREVERT=1"} {
 		search("alone", "-DWITHOUT="+rule, violates(""))
 	}
+	search("lease", "", correct)
+	for _, rule := range []string{"NEW_LEASE", "ARM_FIRST", "ARM_ONCE", "ORDER_AGAIN", "HOLD", "STOP_FIRST", "SUSPEND", "FROM_ASKING", "LATE_FEED", "CLOCK_RUNS"} {
+		search("lease", "-DWITHOUT="+rule, violates(""))
+	}
 	search("race", "", correct)
 	for _, rule := range []string{"HEAD_START", "TURNS"} {
 		search("race", "-DWITHOUT="+rule, violates(" (side[0].power||side[1].power)")) // both sides are off
