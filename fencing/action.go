@@ -31,6 +31,9 @@ const (
 	// running, so its heartbeats contradict nothing, and it keeps its right to
 	// vote.
 	Fabric Class = "fabric"
+	// Lease means that the target's watchdog lease has expired: it has either stopped
+	// everything that requires fencing, or was reset. It may still send heartbeats.
+	Lease Class = "lease"
 	// Manual is an operator's confirmation that the target is off.
 	Manual Class = "manual"
 	// Rebooted means that the target itself showed a newer boot.
@@ -44,6 +47,9 @@ const (
 // boot is over: nothing of its memory, its rights or its pending writes is
 // left. Vote by proxy needs this; recovery of resources does not.
 func (c Class) Dead() bool { return c == Power || c == Manual || c == Rebooted }
+
+// mayRunOn reports whether a target that was fenced in this way may still be up.
+func (c Class) mayRunOn() bool { return c == Fabric || c == Lease }
 
 // Outcome is how one run of a device ended.
 type Outcome string

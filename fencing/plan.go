@@ -254,14 +254,14 @@ func priority(d Device) int {
 
 // PowerLevels filters levels for a caller that needs the target powered off, not merely cut
 // off. Fabric devices are dropped: if the node came back after all, it would have lost its
-// disks without a record in the log.
+// disks without a record in the log. So are leases, which only a majority can end.
 func PowerLevels(levels []Level) []Level {
 	var out []Level
 	for _, l := range levels {
 		kept := Level{Index: l.Index}
 		kills := false
 		for _, s := range l.Steps {
-			if s.Class != Fabric {
+			if !s.Class.mayRunOn() {
 				kept.Steps = append(kept.Steps, s)
 				kills = kills || s.Class != Guard
 			}

@@ -31,7 +31,7 @@ func (r Receipt) Covers(boot uint64) bool {
 // covered boot and was sent after the receipt was made. The caller checks each heartbeat
 // for as long as the receipt matters, and raises an alarm.
 func (r Receipt) ContradictedBy(b TargetBeat, t Timing) bool {
-	return r.Covers(b.Boot) && r.Class != Fabric && b.At.After(r.At.Add(t.Grace))
+	return r.Covers(b.Boot) && !r.Class.mayRunOn() && b.At.After(r.At.Add(t.Grace))
 }
 
 // String is one line: target, boot, how, proof, operation and time.

@@ -262,12 +262,16 @@ func (o *Operation) watch(now time.Time) {
 // levelClass is what the success of the current level means: power is gone as
 // soon as one power device took part.
 func (o *Operation) levelClass() Class {
+	class := Fabric
 	for _, s := range o.spec.Levels[o.level].Steps {
 		if s.Class == Power {
 			return Power
 		}
+		if s.Class == Lease {
+			class = Lease
+		}
 	}
-	return Fabric
+	return class
 }
 
 func (o *Operation) makeReceipt(now time.Time) Receipt {

@@ -95,10 +95,10 @@ func (o *Operation) keepsOff() bool {
 }
 
 // contradicts says whether a heartbeat received at that time was sent after the target was
-// said to be off. A fabric device leaves the target running, so heartbeats never contradict
+// said to be off. A fabric device or a lease leaves the target running, so heartbeats never contradict
 // it.
 func (o *Operation) contradicts(at time.Time, class Class, said time.Time) bool {
-	return class != Fabric && at.After(said.Add(o.spec.Timing.Grace))
+	return !class.mayRunOn() && at.After(said.Add(o.spec.Timing.Grace))
 }
 
 // failContradicted fails the level when its devices reported "off" but the target still

@@ -80,7 +80,6 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 		}
 	}
 	d.finishNames()
-	d.twoWatchdogs()
 	d.checkACLs()
 	d.assignJobLocations()
 	d.checkJobs()

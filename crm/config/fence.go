@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
-	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -36,18 +35,6 @@ func (d *decoder) fence(b instance) {
 	d.checkAgent(b.block, &r)
 	d.out.Policy.Resources = append(d.out.Policy.Resources, r)
 	d.out.Fences = append(d.out.Fences, fenceOf(r, targets))
-}
-
-// twoWatchdogs refuses to rely on watchdogs alone where that ends both nodes. The
-// daemons refuse it as well: they know who has joined.
-func (d *decoder) twoWatchdogs() {
-	voters := lists.Filter(d.out.Cluster.Members, func(m Member) bool { return !d.out.Policy.IsRemoteNode(m.Name) })
-	for _, f := range d.out.Fences {
-		if f.Agent == "watchdog" && len(voters) == 2 {
-			d.errorf(d.ranges[f.Name], syntax.TwoWatchdogs, "Two nodes", "when one of two nodes is lost, the other loses quorum and is reset by its watchdog; "+
-				"add a node, disks (fence \"sbd\"), or a power fence device")
-		}
-	}
 }
 
 // hostList writes targets as the parameter that agents know it by.

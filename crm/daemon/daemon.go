@@ -54,6 +54,7 @@ type Daemon struct {
 	member  *membership.Member
 	store   *replica.Service
 	locks   *lock.Keeper
+	lease   *watchdogLease
 	https   *signin.Server // nil if its keys could not be made
 
 	pendingOff      atomic.Pointer[pendingOff]
@@ -83,6 +84,7 @@ type Daemon struct {
 	otherKeys        chan struct{} // one value: restart with the other key pair
 	keysSettled      chan struct{} // one value: there is one key pair, and Rekey may begin
 	keySwitches      int           // restarts with the other pair since then; used only by runKeys while it runs
+	rejoin           chan struct{} // one value: restart as the next incarnation
 	dissolved        chan struct{} // one value: the cluster's last member left
 	work             sync.WaitGroup
 	retire           chan bool // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
@@ -105,6 +107,9 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 		noteStart(ctx, cfg, nil) // a second daemon may have failed beside this one
 		if ctx.Err() == nil && errors.Is(err, errOtherKeys) {
 			newKeys, switches = !d.newKeys, d.keySwitches+1
+			continue
+		}
+		if ctx.Err() == nil && errors.Is(err, errRejoin) {
 			continue
 		}
 		// This node's log has diverged from the cluster's and was set aside. The next daemon adopts
@@ -135,7 +140,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("secrets directory: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), secret: cfg.secret, dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(cfg.Logger), secret: cfg.secret, rejoin: make(chan struct{}, 1), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
 		d.log.Debug("cannot watch the state directory", "error", err)
 	}
@@ -215,7 +220,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	execution := executor.Config{
 		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.executorAgent, Report: d.results.report, Sensitive: d.sensitive,
 		Regained: d.regained, FoundAside: d.scans.foundAside, Names: cfg.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.local().ruledOut,
-		Log: &d.logWaits, Secret: d.secret, CheckFromPeer: d.checkFromPeer, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
+		Admit: d.lease.admit, Log: &d.logWaits, Secret: d.secret, CheckFromPeer: d.checkFromPeer, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
 	}
 	d.exec, d.standalone = executor.New(execution), d.newStandaloneDriver(execution)
 	return nil
@@ -283,6 +288,8 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	d.store = replica.NewService(d.machine.store, d.member, d.machine.State)
 	d.store.ObserveRequest = d.telemetry.ObserveStoreRequest
 	d.locks = lock.NewKeeper(d.store, d.machine.State, d.name, d.member.View().Boot, d.departs, d.log.Named("locks"))
+	d.lease = d.newLease()
+	d.locks.Admit = d.lease.hold
 	d.net.HandleJoins(d.admit)
 	return nil
 }
@@ -309,6 +316,8 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		idle = d.leave()
 	case <-d.otherKeys:
 		err = errOtherKeys
+	case <-d.rejoin:
+		err = errRejoin
 	case <-d.dissolved:
 		err = core.ErrRemoved
 	case <-d.member.Done():
@@ -353,7 +362,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.excuseDeparted, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.run, d.balancing.join, d.addresses.announceAfterSplits,
 		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.runScheduler, d.jobs.runRunner, d.rolls.run, d.files.run,
-		d.standalone.run, d.shareClients, d.replication.run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
+		d.standalone.run, d.followWitness, d.shareClients, d.replication.run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
 	)
 }
 

@@ -37,7 +37,7 @@ func (d *Daemon) departureFile() string { return filepath.Join(d.cfg.StateDir, "
 
 // departureOf says where a node's mark belongs. Disks is empty without SBD.
 func (d *Daemon) departureOf(node string) departure {
-	w := selfFencingOf(d.machine.State(), node)
+	w := selfFencingOf(d.machine.State(), node, d.hasWitness())
 	return departure{w.slot, strings.Fields(w.disks)}
 }
 

@@ -49,7 +49,8 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	var published time.Time // the end of the latest pending "off" that was reported
 	for ctx.Err() == nil {  // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
-		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom}
+		d.resetIfOverrun()
+		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom, Unleased: d.lease.unleased}
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
 		}
@@ -148,6 +149,13 @@ func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request
 		done.Err = f.awaitOldAgents(ctx)
 	case fenceloop.StopResource:
 		done.Err = f.stopResource(ctx, r)
+	case fenceloop.StopUnleased:
+		done.Err = f.stopUnleased(ctx, r.Action)
+	case fenceloop.Restart:
+		select {
+		case f.rejoin <- struct{}{}:
+		case <-ctx.Done():
+		}
 	case fenceloop.StopAll:
 		f.exec.Find(ctx, r.Probes)
 		f.stopFencedBoot(ctx)
@@ -168,6 +176,9 @@ func (f *fenceDriver) stopResource(ctx context.Context, r fenceloop.StopResource
 
 func (f *fenceDriver) stopFencedBoot(ctx context.Context) {
 	results := f.exec.EndAll(ctx)
+	if n := f.machine.State().Nodes[f.name]; n != nil && n.Watchdog.Expired {
+		return // it rejoins without a reboot
+	}
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		f.log.Error("this node was fenced but is still running: its resources were stopped; reboot this machine", "resource", name, "result", results[name].String())
 	}

@@ -32,6 +32,7 @@ const (
 // jobService schedules jobs on the leader and runs this node's attempts.
 type jobService struct {
 	localNode
+	lease            *watchdogLease
 	stateDir         string
 	runDir           string
 	secret           secretReader
@@ -135,13 +136,29 @@ func (s *jobService) runRunner(ctx context.Context) {
 	}
 	for boot := s.view().Boot; ctx.Err() == nil; {
 		changed := s.machine.entries.wait()
-		st := s.machine.State()
-		s.runs.Sync(st.Jobs, boot, st.UnusableTickets()...)
+		if !s.syncRuns(ctx, boot) {
+			continue
+		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
 		}
 	}
+}
+
+// syncRuns returns false if this node has attempts, and has waited in vain for a watchdog lease.
+func (s *jobService) syncRuns(ctx context.Context, boot uint64) bool {
+	st := s.machine.State()
+	if len(st.Jobs.On(s.name)) > 0 {
+		release, ok := s.lease.hold(ctx)
+		if !ok {
+			return false
+		}
+		defer release()
+		st = s.machine.State()
+	}
+	s.runs.Sync(st.Jobs, boot, st.UnusableTickets()...)
+	return true
 }
 
 // reportRun returns when the log no longer has an attempt as running, or ctx ends.

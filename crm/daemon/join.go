@@ -55,6 +55,9 @@ func (d *Daemon) wantsIn() bool {
 		return false
 	}
 	n := d.machine.State().Nodes[d.name]
+	if n != nil && n.Watchdog.Expired && n.Incarnation == d.member.View().Incarnation && n.Boot == d.member.View().Boot {
+		return false // the fencing loop restarts this daemon first
+	}
 	return !d.leaving.Load() || n != nil && n.Phase != state.PhaseDown
 }
 

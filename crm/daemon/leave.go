@@ -246,7 +246,7 @@ func (d *Daemon) stopAll(ctx context.Context) bool {
 		return false
 	}
 	s := stops.State()
-	idle := control.Idle(s, time.Now(), d.name, selfFencingOf(s, d.name).promised)
+	idle := control.Idle(s, time.Now(), d.name, selfFencingOf(s, d.name, d.hasWitness()).promised)
 	if names, _ := LeftRunning(d.cfg.RunDir); !idle && len(names) > 0 {
 		d.log.Error("these resources failed to stop, or the cluster was not allowed to stop them: " + strings.Join(names, ", "))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/softdog"
 )
 
 // selfFencing is this node's self-fencing configuration. The zero value means none.
@@ -29,7 +30,7 @@ type selfFencing struct {
 // selfFencingOf prefers the node's first SBD device, then its first watchdog-only device. Without
 // either it uses the cluster's watchdog block, which resets a node whose daemon hangs and does
 // not count as fencing.
-func selfFencingOf(s *state.State, node string) selfFencing {
+func selfFencingOf(s *state.State, node string, witness bool) selfFencing {
 	var alone selfFencing
 	if c := s.Config.Cluster; c.WatchdogMS > 0 {
 		alone = selfFencing{slot: node, timeout: time.Duration(c.WatchdogMS) * time.Millisecond, watchdog: c.Watchdog, virtual: true}
@@ -45,7 +46,7 @@ func selfFencingOf(s *state.State, node string) selfFencing {
 			return selfFencing{slot: slot, disks: strings.Join(slots.Disks(v.Text("devices")), " "), watchdog: v.Text("watchdog"), virtual: v.Flag("allow_virtual")}
 		case watchdogonly.Name:
 			v := watchdogonly.Device{}.Metadata().Values(dev.Params)
-			if !alone.promised && len(s.Nodes) >= minWatchdogNodes {
+			if !alone.promised && enoughForWatchdogs(s, witness) {
 				alone = selfFencing{slot: slot, timeout: v.Time("timeout"), promised: true, watchdog: v.Text("watchdog"), virtual: v.Flag("allow_virtual")}
 			}
 		}
@@ -75,6 +76,37 @@ func (d *Daemon) canArm(device string, virtual bool) error {
 	return nil
 }
 
+// loadSoftdog provides a missing watchdog, if a fence device of this node allows the software watchdog.
+func (d *Daemon) loadSoftdog(ctx context.Context, device string) error {
+	if _, own := d.cfg.Machine.(watcher.ThisMachine); !own {
+		return nil
+	}
+	for _, dev := range fencejob.DevicesOn(d.machine.State(), d.name, time.Now()) {
+		_, _, targets := dev.Plug(d.name)
+		if targets && !dev.Disabled && dev.Agent == watchdogonly.Name && (watchdogonly.Device{}).Metadata().Values(dev.Params).Flag("software") {
+			return softdog.Load(ctx, device)
+		}
+	}
+	return nil
+}
+
+// followWitness wakes self-fencing when a witness joins or leaves, which the state does not show.
+func (d *Daemon) followWitness(ctx context.Context) {
+	views, cancel := d.member.Watch()
+	defer cancel()
+	for had, open := false, true; open; {
+		if has := d.hasWitness(); has != had {
+			had = has
+			d.machine.changes.notify()
+		}
+		select {
+		case _, open = <-views:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // selfFencingRetry is the pause after self-fencing failed to start.
 const selfFencingRetry = 10 * time.Second
 
@@ -100,7 +132,7 @@ func (d *Daemon) notWatched() string {
 	if f == nil {
 		return ""
 	}
-	return f.text(selfFencingOf(d.machine.State(), d.name), time.Now())
+	return f.text(selfFencingOf(d.machine.State(), d.name, d.hasWitness()), time.Now())
 }
 
 // runSelfFencing keeps self-fencing in line with the configuration until [Daemon.endSelfFencing] is called.
@@ -116,7 +148,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 		if !d.member.Replayed() {
 			return record.duringReplay(d.machine.State(), d.name, d.member.View().Boot)
 		}
-		want := selfFencingOf(d.machine.State(), d.name)
+		want := selfFencingOf(d.machine.State(), d.name, d.hasWitness())
 		if recorded == nil || *recorded != want {
 			recorded = &want
 			if err := record.write(want); err != nil {
@@ -178,9 +210,12 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 	case w.disks != "":
 		cfg.Vouch, takeBack = d.confirmMembership, func() { leave <- false }
 	case w.promised:
+		if err := d.loadSoftdog(ctx, w.watchdog); err != nil {
+			return ctx.Err() != nil, err
+		}
 		var end func()
 		cfg.Machine, takeBack, end = d.startPromise(ctx, leave)
-		cfg.Vouch = d.rebootIfFenced
+		cfg.Vouch = d.renewLease
 		defer end()
 	default:
 		cfg.Vouch, takeBack = d.answers, func() { leave <- true }

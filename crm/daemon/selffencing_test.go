@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -22,11 +23,16 @@ import (
 
 // process is a machine that is nothing but this process.
 type process struct {
-	timeout time.Duration
-	timer   *time.Timer
+	mu        sync.Mutex // orders feeding and suspending
+	timeout   time.Duration
+	timer     *time.Timer
+	suspended atomic.Bool
 }
 
 func (p *process) Arm(_ string, _ bool, timeout time.Duration) (watcher.Watchdog, error) {
+	if p.suspended.Store(false); p.timer != nil {
+		p.timer.Stop()
+	}
 	p.timeout, p.timer = timeout, time.AfterFunc(timeout, func() { _ = p.End(sbd.Reset) })
 	return p, nil
 }
@@ -38,9 +44,33 @@ func (p *process) End(kind sbd.Kind) error {
 }
 
 func (p *process) Timeout() time.Duration { return p.timeout }
-func (p *process) Feed() error            { p.timer.Reset(p.timeout); return nil }
 func (p *process) Disarm() error          { p.timer.Stop(); return nil }
 func (p *process) Abandon() error         { return nil }
+
+func (p *process) Feed() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.suspended.Load() {
+		p.timer.Reset(p.timeout)
+	}
+	return nil
+}
+
+const watchdogSuspended = "the machine's watchdog is suspended"
+
+func (p *process) Suspend() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.suspended.Store(true)
+	p.timer.Stop()
+	fmt.Fprintln(os.Stderr, watchdogSuspended)
+	return nil
+}
+
+func (p *process) Resume() error {
+	p.suspended.Store(false)
+	return p.Feed()
+}
 
 func (p *process) Shorten(time.Duration) time.Duration {
 	p.timer.Reset(time.Second)
@@ -103,8 +133,8 @@ func TestANodeIsFencedByItsSlot(t *testing.T) {
 	nodes[0].until("watched again", func(*api.Status) bool { return beat(t, d, "n1") != before })
 }
 
-// TestANodeIsFencedByItsWatchdogAlone: one that dies counts as off in time, and one
-// that is left without a majority is.
+// TestANodeIsFencedByItsWatchdogAlone: an idle node that freezes counts as fenced in time, and rejoins without a
+// reset. One that is left without a majority is reset if it cannot stop its resource.
 func TestANodeIsFencedByItsWatchdogAlone(t *testing.T) {
 	t.Parallel()
 	nodes := form(t)
@@ -116,11 +146,37 @@ func TestANodeIsFencedByItsWatchdogAlone(t *testing.T) {
 		s, err := nodes[0].client.State(t.Context())
 		return err == nil && !slices.ContainsFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return s.Nodes[n].Watchdog.TimeoutMS != 2000 })
 	})
-	nodes[0].kill()
+	nodes[0].awaitLog(watchdogSuspended, 1)
+	if err := nodes[0].cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
 	st := nodes[1].until("fenced", func(s *api.Status) bool { return len(s.FenceLog) > 0 })
 	if f := st.FenceLog[0]; !f.OK || f.Target != "n1" || !strings.Contains(f.Receipt.Proof, "the node had no quorum for 7s") {
 		t.Errorf("the history says %+v", f)
 	}
+	if err := nodes[0].cmd.Process.Signal(syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+	nodes[0].awaitLog("this node is a member", 2)
+	st = nodes[2].until("n1 votes again", allUp)
+	text += fmt.Sprintf(`resource "process" "stubborn" {
+  command = "env --ignore-signal=TERM tail -f /dev/null --pid %d"
+}
+location "only_n3" {
+  resource = stubborn
+  rule {
+    when  = node.name != "n3"
+    score = "-INFINITY"
+  }
+}`, nodes[2].cmd.Process.Pid)
+	if _, err := nodes[2].client.Commit(t.Context(), api.Candidate{Base: st.Config.Version, Documents: []state.Document{{Name: "test.hcl", Text: text}}}); err != nil {
+		t.Fatal(err)
+	}
+	nodes[2].until("the resource runs", func(*api.Status) bool {
+		s, err := nodes[2].client.State(t.Context())
+		return err == nil && len(s.Instances("stubborn")) > 0
+	})
+	nodes[0].kill()
 	nodes[1].kill()
 	if log := nodes[2].exit(); !strings.Contains(log, "the machine ends: reset") {
 		t.Errorf("n3 ended otherwise:\n%s", log)

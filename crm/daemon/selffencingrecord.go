@@ -31,7 +31,7 @@ func (r selfFencingRecord) duringReplay(s *state.State, node string, boot uint64
 		return w
 	}
 	if n := s.Nodes[node]; n != nil && n.Boot == boot { // the previous daemon was a version that writes no record
-		return selfFencingOf(s, node)
+		return selfFencingOf(s, node, false)
 	}
 	return selfFencing{}
 }

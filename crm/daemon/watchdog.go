@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/node/lease"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -18,12 +20,20 @@ import (
 // majority confirms its membership. With watchdog-only fencing, the others consider it off on
 // that promise alone.
 //
-// Invariant: the promise stands only while the watchdog is armed. It is made after arming.
+// Invariant: the promise stands only while the watchdog is armed, or package lease has suspended it. It is made after arming.
 // Before disarming, the node withdraws it and confirms that no fencing of it has begun.
 
-// minWatchdogNodes is the smallest cluster that can use watchdog-only fencing. Of two nodes, the survivor
-// has no majority and would reset itself too.
+// minWatchdogNodes is the smallest cluster that can use watchdog-only fencing, including a witness. Of two
+// nodes, the survivor has no majority and loses its lease too.
 const minWatchdogNodes = 3
+
+func enoughForWatchdogs(s *state.State, witness bool) bool {
+	return len(s.Nodes) >= minWatchdogNodes || witness && len(s.Nodes)+1 == minWatchdogNodes
+}
+
+func (d *Daemon) hasWitness() bool {
+	return slices.ContainsFunc(d.member.View().Members, func(m core.MemberView) bool { return m.Witness })
+}
 
 // promiseOf returns a node's watchdog promise from the log.
 func (d *Daemon) promiseOf(node string) (boot uint64, timeout time.Duration, err error) {
@@ -32,8 +42,8 @@ func (d *Daemon) promiseOf(node string) (boot uint64, timeout time.Duration, err
 	switch {
 	case n == nil:
 		return 0, 0, fmt.Errorf("%s is not in the cluster", node)
-	case len(s.Nodes) < minWatchdogNodes:
-		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone, because the survivor also resets itself: add a node, disks (sbd), or a power fence device", len(s.Nodes))
+	case !enoughForWatchdogs(s, d.hasWitness()):
+		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone, because the survivor has no quorum: add a node, a witness, disks (sbd), or a power fence device", len(s.Nodes))
 	case n.Watchdog.TimeoutMS == 0:
 		return 0, 0, fmt.Errorf("the watchdog of %s is not armed: see the log of its daemon", node)
 	}
@@ -86,6 +96,7 @@ func (d *Daemon) grantsLease(ctx context.Context, peer core.Peer) bool {
 func (d *Daemon) startPromise(ctx context.Context, leave chan<- bool) (machine watcher.Machine, takeBack, end func()) {
 	ctx, stop := context.WithCancel(ctx)
 	armed, over, done := make(chan time.Duration, 1), make(chan struct{}), make(chan struct{})
+	d.work.Go(func() { d.runLease(ctx) })
 	go func() {
 		defer close(done)
 		d.renewPromise(ctx, armed, over)
@@ -100,7 +111,7 @@ func (d *Daemon) startPromise(ctx context.Context, leave chan<- bool) (machine w
 			}
 		}
 	}()
-	return armReporter{d.cfg.Machine, armed}, func() { close(over) }, func() { stop(); <-done }
+	return armReporter{d.cfg.Machine, armed, d.lease}, func() { close(over) }, func() { stop(); <-done }
 }
 
 // renewPromise renews the promise whenever the log lacks it, as after this node was lost and has
@@ -109,7 +120,7 @@ func (d *Daemon) renewPromise(ctx context.Context, armed <-chan time.Duration, o
 	var timeout time.Duration
 	for {
 		changed := d.machine.changes.wait()
-		if n := d.machine.State().Nodes[d.name]; timeout > 0 && d.joined() && n.Watchdog.TimeoutMS != timeout.Milliseconds() {
+		if timeout > 0 && d.joined() && lease.LacksPromise(d.machine.State().Nodes[d.name], timeout, d.member.View().Format) {
 			d.proposePromise(ctx, timeout)
 		}
 		select {
@@ -128,7 +139,7 @@ func (d *Daemon) renewPromise(ctx context.Context, armed <-chan time.Duration, o
 func (d *Daemon) proposePromise(ctx context.Context, timeout time.Duration) {
 	v := d.member.View()
 	d.promises++
-	word := &state.Watched{Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Count: d.promises, TimeoutMS: timeout.Milliseconds()}
+	word := &state.Watched{Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Count: d.promises, TimeoutMS: timeout.Milliseconds(), Lease: timeout > 0}
 	if err := d.proposeWithRetry(ctx, state.Command{By: d.name, Watched: word}); err != nil && ctx.Err() == nil {
 		d.log.Warn("cannot report this node's watchdog state to the cluster", "error", err)
 	}
@@ -138,12 +149,14 @@ func (d *Daemon) proposePromise(ctx context.Context, timeout time.Duration) {
 type armReporter struct {
 	watcher.Machine
 	armed chan<- time.Duration
+	lease *watchdogLease
 }
 
 // Arm starts the watchdog.
 func (t armReporter) Arm(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error) {
 	watchdog, err := t.Machine.Arm(device, virtual, timeout)
 	if err == nil {
+		watchdog = t.lease.attach(watchdog)
 		t.armed <- watchdog.Timeout()
 	}
 	return watchdog, err

@@ -41,6 +41,8 @@ type Config struct {
 	RuledOut func(resource string) bool
 	// CheckFromPeer has another node run a check, and reports whether one has. turn selects the node. May be nil.
 	CheckFromPeer func(ctx context.Context, resource string, c check.Check, turn int) (check.Answer, bool)
+	// Admit is called before each order, which is void unless ok. release is called once [Runs] reflects the result. May be nil.
+	Admit func(context.Context, *state.Operation) (release func(), ok bool)
 	// Secret returns the value behind a secret reference.
 	Secret func(name string) (string, error)
 	// Sensitive lists the values in these parameters that the configuration marks as sensitive.
@@ -198,6 +200,15 @@ func (e *Executor) carryOut(op *state.Operation) {
 	if !e.owed(op.ID) {
 		log.Info("operation skipped: it became obsolete while queued")
 		return
+	}
+	if e.cfg.Admit != nil {
+		release, ok := e.cfg.Admit(e.ctx, op)
+		if !ok {
+			log.Info("operation skipped: it is obsolete, or this node has no watchdog lease")
+			e.void(op)
+			return
+		}
+		defer release()
 	}
 	if e.outdated(op) {
 		log.Info("skipping an outdated operation: the cluster scheduled it before learning that this node had stopped resources after losing quorum")

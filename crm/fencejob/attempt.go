@@ -22,7 +22,7 @@ func Mine(f *state.Fencing, self string, incarnation uint64) bool {
 // WantsReboot reports whether a fencing, which may be nil, orders a reboot of this boot of its
 // target.
 func WantsReboot(f *state.Fencing, boot uint64) bool {
-	return f != nil && f.Boot == boot && fencing.Action(f.Action) == fencing.Reboot
+	return f != nil && f.Boot == boot && !f.MayStayUp && fencing.Action(f.Action) == fencing.Reboot
 }
 
 // MineToPowerOn reports whether a power-on is assigned to this incarnation of the daemon. Attempt
@@ -96,10 +96,10 @@ func PowerOnReport(target string, boot uint64, attempt int, stillOff string, now
 
 // NeedsPowerOn reports whether the target is to be switched on after the receipt, and the log's format
 // can record that. It includes a target that was heard in a later boot, which a late "off" may
-// have hit.
+// have hit, and one whose lease expired after a power device had failed to answer.
 func NeedsPowerOn(r fencing.Receipt, format uint64) bool {
 	c := state.Command{FenceEnd: &state.FenceEnd{Wakes: true}}
-	return r.Action == fencing.Reboot && (r.Class == fencing.Power || r.Class == fencing.Rebooted) && c.TooNew(format) == nil
+	return r.Action == fencing.Reboot && (r.Class == fencing.Power || r.Class == fencing.Rebooted || r.Class == fencing.Lease) && c.TooNew(format) == nil
 }
 
 // Over reports whether the state no longer waits for the attempt f, and whether the attempt

@@ -88,7 +88,7 @@ func (h *host) startDaemon() {
 		worker:  newWorker(executor.Ledger{Node: h.name, Incarnation: h.starts}), fenceDriver: newFenceDriver(h),
 		jobDriver: jobDriver{reported: map[uint64]bool{}},
 	}
-	h.daemon = d
+	h.daemon, d.lease = d, d.newLease()
 	h.w.log(h.name, "the daemon starts (%d)", d.inc)
 	d.startStore()
 	d.beat()

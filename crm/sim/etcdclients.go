@@ -117,6 +117,13 @@ func holdLease(p *process) {
 // holdGuardedLock is "crm lock". It checks I23.
 func holdGuardedLock(p *process) {
 	w, a := p.w, &p.w.apps
+	if d := p.h.daemon; w.opts.Watchdogs {
+		if d == nil || !d.lease.Hold(d.state) {
+			p.killed = true
+			return
+		}
+		defer d.lease.Release()
+	}
 	c := &command{process: *p, client: p, session: a.newNumber()}
 	a.commands = append(a.commands, c)
 	p.keep(kv.Session{ID: c.session, TTL: 3, Guard: &kv.Guard{Lock: guardedLock, Node: p.h.name, Boot: p.boot, Holder: p.name}}, func() {

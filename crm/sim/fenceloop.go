@@ -44,7 +44,7 @@ func (d *daemon) stepFencing(events ...fenceloop.Event) {
 		return
 	}
 	for ; len(d.fenceEvents) > 0 && d.h.daemon == d; d.fenceEvents = d.fenceEvents[1:] {
-		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), MayRun: d.h.runs.Names, CutOff: d.h.lacksCarrier}
+		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), MayRun: d.h.runs.Names, CutOff: d.h.lacksCarrier, Unleased: d.unleased}
 		for _, effect := range d.fenceLoop.Step(in, d.fenceEvents[0]) {
 			d.applyFenceEffect(effect)
 		}
@@ -106,6 +106,10 @@ func (d *daemon) startFenceRequest(id fenceloop.ID, request fenceloop.Request) {
 		d.awaitOldAgents(done)
 	case fenceloop.StopResource:
 		d.stopWhile(r.Action, func() bool { return fenceloop.StillIsolated(d.state, d.view, r.Index) }, done)
+	case fenceloop.StopUnleased:
+		d.stopWhile(r.Action, func() bool { return len(d.unleased()) > 0 }, done)
+	case fenceloop.Restart:
+		d.after(0, d.rejoin)
 	case fenceloop.StopAll:
 		d.find(r.Probes, func() { d.stopInOrder(d.allStops(), done) })
 	default:

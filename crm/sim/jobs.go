@@ -106,6 +106,12 @@ func (d *daemon) runJobs() {
 		return
 	}
 	duties := slices.DeleteFunc(d.state.Jobs.On(h.name), func(duty jobstate.Duty) bool { return duty.Boot != h.boot })
+	if len(duties) > 0 {
+		if !d.lease.Hold(d.state) {
+			return // tickLease tries again
+		}
+		defer d.lease.Release()
+	}
 	for _, duty := range duties {
 		if h.processes[duty.Token] == nil {
 			h.launch(duty)

@@ -26,6 +26,10 @@ type mutant struct {
 	trustsDevice bool
 	// alwaysFeeds feeds a watchdog although no majority confirms the node's membership.
 	alwaysFeeds bool
+	// suspendsWhileBusy suspends the watchdog of a node without quorum, although protected resources run.
+	suspendsWhileBusy bool
+	// startsUnleased carries out orders without a lease, and without arming the watchdog first.
+	startsUnleased bool
 	// feedsWithoutDisks takes an SBD disk that cannot be read for one without a message.
 	feedsWithoutDisks   bool
 	overwritesNewerSlot bool // a reverted node erases the SBD slot of its later boot

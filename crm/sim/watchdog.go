@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	nodelease "github.com/holdfast-ha/holdfast/crm/internal/node/lease"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
@@ -42,6 +43,9 @@ type selfFencing struct {
 	watch    *selffence.Watch // nil: the watchdog was not started by this daemon
 	asking   bool
 	promises uint64
+
+	lease     nodelease.Keeper
+	suspended bool // the watchdog ignores feeding
 }
 
 // monotonic is a clock that nobody sets.
@@ -57,16 +61,20 @@ func (d *daemon) serviceWatchdog() {
 		return
 	}
 	d.stepSelfFencing(selffence.Tick{})
-	if n := d.state.Nodes[d.h.name]; d.h.w.opts.Watchdogs && d.joined() && n.Watchdog.TimeoutMS != watchdogTimeout.Milliseconds() {
+	d.tickLease()
+	if n := d.state.Nodes[d.h.name]; d.h.w.opts.Watchdogs && d.joined() && nodelease.LacksPromise(n, watchdogTimeout, d.view.Format) {
 		d.promises++
 		d.propose(state.Command{By: d.h.name, Watched: &state.Watched{
-			Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Count: d.promises, TimeoutMS: watchdogTimeout.Milliseconds(),
+			Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Count: d.promises, TimeoutMS: watchdogTimeout.Milliseconds(), Lease: true,
 		}}, 0, func(reply) {})
 	}
 }
 
 // confirmMembership asks a majority whether this node is a member and is not being fenced.
 func (d *daemon) confirmMembership() {
+	if d.h.w.opts.mutant.alwaysFeeds {
+		d.feed()
+	}
 	if d.asking {
 		return
 	}
@@ -81,6 +89,7 @@ func (d *daemon) confirmMembership() {
 		if !d.h.w.opts.mutant.alwaysFeeds && (err != nil || !d.state.MayFeedWatchdog(d.h.name)) {
 			return
 		}
+		d.lease.Renew(asked)
 		d.armWatchdog()
 		d.stepSelfFencing(selffence.Vouched{Asked: asked})
 	})
@@ -89,6 +98,9 @@ func (d *daemon) confirmMembership() {
 func (d *daemon) armWatchdog() {
 	if d.watch == nil {
 		d.h.feed()
+		if d.h.w.opts.Watchdogs {
+			d.lease.Attach(leasedWatchdog{d})
+		}
 		d.watch = selffence.New(selffence.Config{Disks: len(d.h.sbd), Fresh: sbd.Fresh(watchdogTimeout), Watchdog: watchdogTimeout})
 	}
 }
@@ -99,7 +111,7 @@ func (d *daemon) stepSelfFencing(e selffence.Event) {
 	for _, effect := range d.watch.Step(d.h.monotonic(), e) {
 		switch effect.(type) {
 		case selffence.Feed:
-			d.after(d.h.w.between(0, time.Millisecond), d.h.feed)
+			d.after(d.h.w.between(0, time.Millisecond), d.feed)
 		case selffence.End:
 			d.h.writeSlots(sbd.Ending)
 			d.h.reset("it received a fencing request through the SBD disks")

@@ -73,7 +73,7 @@ func (d *daemon) work() {
 	for _, op := range d.ledger.Take(s) {
 		d.h.w.truth.ordered(d, op)
 		d.interrupt(op)
-		enqueue(d.lanes, op.Action.HistoryID, func(done func()) { d.carryOut(op, done) })
+		enqueue(d.lanes, op.Action.HistoryID, func(done func()) { d.admit(op, d.h.monotonic().Add(leaseWait), done) })
 	}
 	for _, name := range adopted {
 		d.lookOnce(name, d.monitored[name])

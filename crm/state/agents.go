@@ -42,6 +42,7 @@ type agent struct {
 var agents = []agent{
 	{class: "lsb", format: 8},
 	{class: "service", format: 8},
+	{class: "stonith", name: "watchdog", format: 11, params: []string{"software"}},
 	{class: "ocf", name: "redis", traits: awaitsPrimary},
 	{class: "holdfast", name: "postgres", format: 8, traits: recordsPrimary},
 	{class: "holdfast", name: "mariadb", format: 8, traits: recordsPrimary},

@@ -125,7 +125,7 @@ var commands = []kind{
 	}},
 	row[Leave]{apply: (*transition).leave},
 	row[Left]{apply: (*transition).left, added: []addition[Left]{field(8, func(l *Left) *bool { return &l.Recalls })}},
-	row[Watched]{since: 2, apply: (*transition).watched},
+	row[Watched]{since: 2, apply: (*transition).watched, added: []addition[Watched]{field(11, func(w *Watched) *bool { return &w.Lease })}},
 	row[Forget]{apply: (*transition).forget, added: []addition[Forget]{
 		field(8, func(f *Forget) *bool { return &f.Idle }), // the proposer has checked it
 	}},

@@ -41,6 +41,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 	}
 	running := t.s.Fencing[f.Target]
 	op := Fencing{ID: fmt.Sprintf("f%d", t.s.Index), Begun: t.c.clusterTime(), Requested: f.Requested, Manual: f.Manual}
+	op.MayStayUp = n.Watchdog.Lease && n.Phase == PhaseLost && f.Requested == ""
 	if running != nil {
 		if f.Attempt != running.Attempt+1 {
 			return refuse(Stale, "fencing attempt %d on node %s is out of sequence", f.Attempt, f.Target)
@@ -109,7 +110,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	}
 	if crossed != "" {
 		t.doubtCrossed(e, crossed)
-	} else if c := e.Receipt.Class; (c == fencing.Power || c == fencing.Fabric) && !t.duringManualFencing() {
+	} else if c := e.Receipt.Class; (c == fencing.Power || c == fencing.Fabric || c == fencing.Lease) && !t.duringManualFencing() {
 		t.node(f.Target).Proven = FenceProof{At: t.c.clusterTime(), By: e.Executor, Fenced: true}
 	}
 	return nil
@@ -142,6 +143,7 @@ func (t *transition) fenced(rec FenceRecord, manual bool) {
 	t.jobs().EndBoot(n.Name, n.Name+" was lost and confirmed off")
 	t.forgetBoot(n)
 	n.Phase, n.Since, n.Leaving, n.Fenced = PhaseDown, t.c.clusterTime(), false, true
+	n.Watchdog.Expired = rec.Receipt != nil && rec.Receipt.Class == fencing.Lease
 	t.cutOff(rec.Target)
 	delete(t.fencings(), rec.Target)
 	t.s.FenceLog = bounded(t.s.FenceLog, keepFencings, rec)
@@ -248,6 +250,9 @@ type Fencing struct {
 	DelayMS     int64  `json:"delay-ms,omitempty"`
 	LastError   string `json:"last-error,omitempty"`
 	Fell        []Fell `json:"fell,omitempty"` // earlier executors that were lost during their attempts
+
+	// MayStayUp means that the target has a watchdog lease and was merely lost, so it need not reset itself.
+	MayStayUp bool `json:"may-stay-up,omitempty"`
 }
 
 // Fell is a node that was to fence another one, and was lost before it had an answer. It may

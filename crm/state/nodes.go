@@ -29,6 +29,7 @@ type Regained struct {
 //     incarnation of the same boot, is stale.
 //   - A lost node may come back in the same boot as long as nobody has begun to
 //     fence it: nothing that it ran was recovered elsewhere.
+//   - A fenced boot may come back only if it was fenced by its lease, and only with a new daemon.
 func (t *transition) join(j *Join) *Refusal {
 	if j.Node == "" || j.Boot == 0 || j.Incarnation == 0 {
 		return refuse(Invalid, "a join request needs the fields node, boot and incarnation")
@@ -41,7 +42,7 @@ func (t *transition) join(j *Join) *Refusal {
 			return refuse(Stale, "outdated join request: node %s has already joined with boot %d, daemon instance %d; the request has boot %d, instance %d",
 				j.Node, n.Boot, n.Incarnation, j.Boot, j.Incarnation)
 		}
-		if n.Phase == PhaseDown && j.Boot == n.Boot && n.Fenced {
+		if n.Phase == PhaseDown && j.Boot == n.Boot && n.Fenced && (!n.Watchdog.Expired || j.Incarnation == n.Incarnation) {
 			return refuse(Conflict, "node %[2]s was confirmed off (boot number %[1]d): it must boot again before it may join", j.Boot, j.Node)
 		}
 		if n.Phase == PhaseMember && j.Boot == n.Boot && j.Incarnation == n.Incarnation {
@@ -62,6 +63,9 @@ func (t *transition) join(j *Join) *Refusal {
 	}
 	n := t.addNode(j.Node)
 	n.ColdStart = 0
+	if n.Watchdog.Expired {
+		n.Fenced = false
+	}
 	t.endPowerOn(j.Node)
 	t.forgetUncertain(n)
 	t.dropPending(j.Node)
@@ -211,7 +215,7 @@ func (t *transition) watched(w *Watched) *Refusal {
 	case n.Phase != PhaseMember || n.Boot != w.Boot || n.Incarnation != w.Incarnation || w.Count <= n.Watchdog.Count:
 		return refuse(Stale, "outdated watchdog report from node %s (boot %d, daemon instance %d): the sender has sent a newer report, or is not a member", w.Node, n.Boot, n.Incarnation)
 	}
-	t.node(w.Node).Watchdog = Watchdog{TimeoutMS: w.TimeoutMS, Count: w.Count}
+	t.node(w.Node).Watchdog = Watchdog{TimeoutMS: w.TimeoutMS, Count: w.Count, Lease: w.Lease}
 	return nil
 }
 
@@ -373,6 +377,9 @@ type Watched struct {
 	Incarnation uint64 `json:"incarnation"`
 	Count       uint64 `json:"count"` // grows with each promise of this daemon, since they may arrive out of order
 	TimeoutMS   int64  `json:"timeout-ms"`
+
+	// Lease limits the promise: the node stays up if nothing that requires fencing runs there.
+	Lease bool `json:"lease,omitempty"`
 }
 
 // Left says that a leaving node runs nothing any more and may go, or nothing but

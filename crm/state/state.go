@@ -270,6 +270,9 @@ type Node struct {
 type Watchdog struct {
 	TimeoutMS int64  `json:"timeout-ms,omitempty"` // 0: nothing that anyone may rely on
 	Count     uint64 `json:"count"`                // of the last [Watched] of this daemon
+
+	Lease   bool `json:"lease,omitempty"`   // see [Watched]
+	Expired bool `json:"expired,omitempty"` // the node was fenced by its lease, so its next daemon may join in the same boot
 }
 
 // Kept is a resource that still ran, unmanaged, when its node left. Until the node

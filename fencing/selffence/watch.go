@@ -174,7 +174,7 @@ func (w *Watch) judge(now time.Time, e Event) {
 		w.emit(Feed{})
 	case !fresh && !w.starved:
 		w.starved = true
-		w.emit(Report{fmt.Sprintf("%sthis node cannot confirm that it has quorum: the watchdog will reset this machine within %v", w.diskless(), w.cfg.Watchdog)})
+		w.emit(Report{w.starvation()})
 	}
 }
 
@@ -184,11 +184,12 @@ func (w *Watch) judge(now time.Time, e Event) {
 // are lost.
 func (w *Watch) released() bool { return !w.told.IsZero() && w.vouched.After(w.told) }
 
-func (w *Watch) diskless() string {
+func (w *Watch) starvation() string {
+	text := fmt.Sprintf("this node cannot confirm that it has quorum: the watchdog will reset this machine within %v", w.cfg.Watchdog)
 	if w.cfg.Disks == 0 {
-		return ""
+		return text + " if it stays armed"
 	}
-	return "too few disks can be read, and "
+	return "too few disks can be read, and " + text
 }
 
 // since is the moment after which enough disks were looked at; zero: never.

@@ -85,6 +85,17 @@ func (d *Device) Feed() error {
 	return nil
 }
 
+// Suspend stops the countdown and keeps the device open. Feeding has no effect until [Device.Resume].
+// It fails if the driver was loaded with nowayout.
+func (d *Device) Suspend() error {
+	return unix.IoctlSetPointerInt(int(d.file.Fd()), unix.WDIOC_SETOPTIONS, unix.WDIOS_DISABLECARD)
+}
+
+// Resume starts a new countdown after [Device.Suspend].
+func (d *Device) Resume() error {
+	return unix.IoctlSetPointerInt(int(d.file.Fd()), unix.WDIOC_SETOPTIONS, unix.WDIOS_ENABLECARD)
+}
+
 // Shorten begins the last count, of the given length if the driver can do that, and returns
 // how long it is. The caller must not feed again.
 func (d *Device) Shorten(timeout time.Duration) time.Duration {

@@ -39,10 +39,13 @@ func (ThisMachine) Arm(device string, virtual bool, timeout time.Duration) (Watc
 
 // CanArm returns why Arm would fail, as far as that shows without opening the device, which would start it.
 func (ThisMachine) CanArm(device string, virtual bool) error {
+	if err := refuseVirtual(virtual); err != nil {
+		return err
+	}
 	if _, err := os.Stat(device); err != nil {
 		return fmt.Errorf("no watchdog: %w", err)
 	}
-	return refuseVirtual(virtual)
+	return nil
 }
 
 func refuseVirtual(allowed bool) error {

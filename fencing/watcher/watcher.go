@@ -132,7 +132,7 @@ func (r *run) watch(ctx context.Context, wd Watchdog, found []selffence.Event, l
 		}
 		if event == nil {
 			if !errors.Is(context.Cause(ctx), ErrHandover) {
-				r.cfg.Log.Warn("the watchdog is still armed: it will reset this machine unless the daemon is started again", "within", wd.Timeout())
+				r.cfg.Log.Warn("if the watchdog is still armed, it will reset this machine unless the daemon is started again", "within", wd.Timeout())
 			}
 			return errors.Join(ctx.Err(), wd.Abandon())
 		}

@@ -43,7 +43,7 @@ func FenceRateOf(s *state.State) FenceRate {
 // unless there is a mass loss: more than a third of the nodes fell silent together. silent reports the members
 // that the failure detector misses, because their losses reach the log one at a time.
 //
-// A node with a watchdog promise is never queued. It resets itself once it is lost, so waiting cannot save it.
+// A node with a watchdog promise is never queued. It stops its resources or resets itself once it is lost, so waiting saves nothing.
 func FenceQueue(s *state.State, plan *policy.Plan, silent func(node string) bool) []string {
 	if FenceRateOf(s).Interval <= 0 {
 		return nil

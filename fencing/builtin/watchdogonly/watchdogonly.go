@@ -1,6 +1,6 @@
-// Package watchdogonly is a fence device that waits for the target's hardware watchdog to expire. A node
-// stops feeding its watchdog when a majority no longer confirms its membership, so it is known to be off
-// after [ResetTime].
+// Package watchdogonly is a fence device that waits for the target's watchdog to expire. A node
+// stops feeding its watchdog when a majority no longer confirms its membership, so after [ResetTime]
+// it has either stopped the resources that require fencing, or was reset.
 //
 // The caller must guarantee that:
 //   - the fencing request is in the replicated log before the device is called;
@@ -12,11 +12,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/softdog"
 )
 
 // Name is how a configuration names this agent.
@@ -39,12 +41,13 @@ type Device struct {
 func (Device) Metadata() agent.Metadata {
 	return agent.Metadata{
 		Name: Name, ShortDesc: "Self-fencing using only a watchdog on every node",
-		LongDesc: "A node that has lost quorum resets itself. The others wait until that is certain: twice the timeout, plus 20%, plus one\n" +
-			"second. Requires three or more nodes: with two, the survivor also loses quorum. A device \"sbd\" is faster and needs disks;\n" +
-			"if one is configured, this device does nothing.",
+		LongDesc: "A node that has lost quorum stops the resources that require fencing, and is reset if that takes too long. The others wait until\n" +
+			"that is certain: twice the timeout, plus 20%, plus one second. Requires three nodes, or two and a witness. A device \"sbd\" is faster\n" +
+			"and needs disks; if one is configured, this device does nothing.",
 		Params: []agent.Param{
 			{Name: "timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "The watchdog timeout; with 10 seconds, a lost node is considered fenced after 23 seconds"},
 			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog device on each target node"},
+			{Name: "software", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Load the kernel module softdog on a node that has no watchdog device"},
 			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Allow use on virtual machines. This is risky: a paused virtual machine is considered fenced, but continues running when it is resumed"},
 			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The name of the target node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
@@ -57,7 +60,13 @@ func (Device) Metadata() agent.Metadata {
 func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	v := d.Metadata().Values(req.Params)
 	if req.Action == fencing.ValidateAll && d.CanArm != nil {
-		if err := d.CanArm(v.Text("watchdog"), v.Flag("allow_virtual")); err != nil {
+		err := d.CanArm(v.Text("watchdog"), v.Flag("allow_virtual"))
+		if errors.Is(err, os.ErrNotExist) && v.Flag("software") {
+			err = softdog.Available(ctx)
+		} else if errors.Is(err, os.ErrNotExist) {
+			err = fmt.Errorf("%w; load its driver, or set software = true", err)
+		}
+		if err != nil {
 			return agent.Result{Outcome: fencing.Failure, Reason: err.Error()}
 		}
 	}
@@ -75,7 +84,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-		return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("the node had no quorum for %v, so its watchdog has reset it", wait)}
+		return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("the node had no quorum for %v, so it has stopped its resources or its watchdog has reset it", wait)}
 	case <-ctx.Done():
 		return agent.Result{Outcome: fencing.Failure, Reason: ctx.Err().Error()}
 	}

@@ -45,6 +45,8 @@ var All = []guard.Rule{
 	SiteDemotes,
 	SiteRejoins,
 	TicketInterrupts,
+	TwoWatchdogs,
+	WatchdogSharedDisk,
 	UnprovenDevice,
 	UnprotectedStop,
 	TargetMayLosePower,

@@ -48,8 +48,8 @@ Nothing outside of this process is touched.`,
 				return exit.Errorf(exit.Usage, "--trace shows one run: select it with --seed N")
 			case o.Nodes != 0 && (o.Nodes < 2 || o.Nodes > 7):
 				return exit.Errorf(exit.Usage, "--nodes %d: a simulated cluster has 2 to 7 nodes", o.Nodes)
-			case o.Watchdogs && o.Nodes == 2:
-				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: in a two-node cluster, the surviving node would also lose quorum")
+			case o.Watchdogs && o.Nodes == 2 && !o.Witness:
+				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes, or --witness: in a two-node cluster, the surviving node would also lose quorum")
 			case o.Watchdogs && o.Disks:
 				return exit.Errorf(exit.Usage, "specify either --watchdogs or --disks")
 			case o.SBD && (o.Watchdogs || o.Disks):

@@ -115,6 +115,20 @@ func (r *Runner) adopt() {
 	}
 }
 
+// Busy reports whether a command may be running. That is so until the attempts of an earlier daemon are adopted.
+func (r *Runner) Busy() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range r.attempts {
+		select {
+		case <-a.over:
+		default:
+			return true
+		}
+	}
+	return !r.looked
+}
+
 // EndAll ends all commands, and says whether they have ended before ctx. They are reported as interrupted.
 func (r *Runner) EndAll(ctx context.Context, why string) bool {
 	r.mu.Lock()

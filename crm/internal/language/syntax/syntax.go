@@ -29,7 +29,6 @@ const (
 	WrongPermission  finding.Code = "wrong-permission"
 	WithoutEffect    finding.Code = "without-effect"
 	NotInThisVersion finding.Code = "not-in-this-version"
-	TwoWatchdogs     finding.Code = "two-watchdogs"
 	TooLarge         finding.Code = "configuration-too-large"
 	MoreFindings     finding.Code = "more-findings"
 
@@ -64,7 +63,6 @@ var Codes = []finding.Explanation{
 	{Code: WrongPermission, Meaning: "A permission or a role cannot be enforced as it is written.", Remedy: "Rewrite the permission as the message suggests, or use a built-in role."},
 	{Code: WithoutEffect, Meaning: "An option, a parameter, a permission or a constraint is accepted but has no effect.", Remedy: "Remove the setting, or use the alternative that the message suggests."},
 	{Code: NotInThisVersion, Meaning: "Pacemaker has this feature and Holdfast does not. If the active configuration already uses it, other changes are still accepted.", Remedy: "Remove the feature, and use the alternative that the message suggests."},
-	{Code: TwoWatchdogs, Meaning: "A two-node cluster uses only watchdog fencing. When one node is lost, the other node loses quorum and is also reset by its watchdog.", Remedy: "Add a third node, SBD disks, or a power fence device."},
 	{Code: TooLarge, Meaning: "A document, a value or a list exceeds a limit.", Remedy: "Make the document, value or list smaller or simpler."},
 	{Code: MoreFindings, Meaning: "There are more errors or warnings than are shown.", Remedy: "Fix the problems that are shown, and check again."},
 	{Code: Impossible, Meaning: "The policy engine cannot process the configuration.", Remedy: "Correct the object named in the error message."},

@@ -35,6 +35,8 @@ func (s *story) describe(request Request) string {
 		return s.describeCommand(r.Command)
 	case WriteNote:
 		return r.Fencing.Target
+	case StopUnleased:
+		return r.Action.Resource
 	case RemoveNote:
 		return r.Target
 	case StopResource:

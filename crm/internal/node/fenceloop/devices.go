@@ -22,6 +22,7 @@ type Devices struct {
 // failover waits while it does.
 func (d Devices) Levels(s *state.State, target string, action fencing.Action) ([]fencing.Level, []fencing.Problem) {
 	levels, found := fencing.Plan(target, d.List, fencejob.Topologies(s.Config.Policy), fencejob.Attributes(s, target), action)
+	d.markLeases(s, levels)
 	problems := slices.Clone(d.Problems)
 	for _, p := range found {
 		if !slices.Contains(problems, p) {

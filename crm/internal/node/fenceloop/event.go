@@ -19,6 +19,9 @@ type Input struct {
 
 	// MayRun returns the resources that this boot has started, and not stopped since.
 	MayRun func() map[string]bool
+
+	// Unleased returns the resources that must stop because this node has lost its watchdog lease. It may be nil.
+	Unleased func() map[string]bool
 }
 
 // Event is the reason for a step.

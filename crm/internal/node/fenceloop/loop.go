@@ -28,6 +28,7 @@ type Loop struct {
 	unfenceAttempt int               // the latest one that has a job
 	startFailure   string            // why a former voter could not be fenced
 	isolation      isolation
+	leaseLoss      leaseLoss
 	power          powerWatch
 	abandoned      abandonedRace
 	silences       map[string]silence // by peer

@@ -20,6 +20,10 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"a cancelled job asks no agent", "devices.go", "if j.cancelled", "@ && !BROKEN"},
 	{"a job cancelled while it asks agents ends", "devices.go", "case j.cancelled", "@ && !BROKEN"},
 
+	{"a lost lease stops only protected resources", "lease.go", "protected[decide.HistoryName(a)]", always},
+	{"a daemon without a vote restarts", "lease.go", "v.Named(l.self).Rests", never},
+	{"a lease allows no takeover", "lease.go", "level.Steps[i].Class = fencing.Lease", skip},
+
 	{"one attempt at a time for a target", "attempt.go", "l.lock(l.targets,", "if BROKEN { clear(l.targets) }; @"},
 	{"a takeover uses only power devices", "attempt.go", "a.takeover && err == nil", never},
 	{"no takeover by a device while fencing is suspended", "takeover.go", `why != ""`, never},

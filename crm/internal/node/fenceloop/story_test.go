@@ -162,6 +162,18 @@ func (s *story) change(command string, a args) {
 		next.Index++
 	case "self-fenced":
 		me.Phase, me.Fenced, me.Boot = state.PhaseDown, true, uint64(a.number("boot"))
+	case "lease-lost": // RESOURCES that must stop
+		protected := map[string]bool{}
+		for _, name := range strings.FieldsFunc(a[""], func(r rune) bool { return r == ',' }) {
+			protected[name] = true
+		}
+		s.in.Unleased = func() map[string]bool { return protected }
+	case "lease-expired":
+		me.Watchdog = state.Watchdog{Lease: true, Expired: true}
+	case "watchdog-lease":
+		me.Watchdog.Lease, s.devices.List[0].Agent = true, "watchdog"
+	case "vote-suspended":
+		v.Members[0].Rests = true
 	case "no-members":
 		for name, n := range next.Nodes {
 			next.Nodes[name] = &state.Node{Name: name, Phase: state.PhaseLost, Boot: n.Boot, Incarnation: n.Incarnation}

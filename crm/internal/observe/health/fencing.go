@@ -60,7 +60,7 @@ const lateHeartbeat = 3 * time.Second
 func (b *builder) fencedAndRunning() {
 	for _, m := range b.cluster.Members {
 		n := b.state.Nodes[m.Name]
-		if n != nil && n.Phase == state.PhaseDown && n.Fenced && m.State == "up" && m.Boot == n.Boot && (m.Name == b.cluster.Self || m.LastHeard.Sub(lookup.Time(n.Since)) > lateHeartbeat) {
+		if n != nil && n.Phase == state.PhaseDown && n.Fenced && !n.Watchdog.Expired && m.State == "up" && m.Boot == n.Boot && (m.Name == b.cluster.Self || m.LastHeard.Sub(lookup.Time(n.Since)) > lateHeartbeat) {
 			b.warn(FencedStillRuns, "node %s was fenced and still runs: it can join again only after a reboot", m.Name).on(m.Name)
 		}
 	}
@@ -231,7 +231,7 @@ func LastTrial(s *state.State, node string) (last fenceTrial) {
 		case f.Target != node:
 		case !f.OK:
 			last = fenceTrial{"attempt", f.Ended, cmp.Or(f.Error, "no device succeeded")}
-		case f.Receipt != nil && (f.Receipt.Class == fencing.Power || f.Receipt.Class == fencing.Fabric):
+		case f.Receipt != nil && (f.Receipt.Class == fencing.Power || f.Receipt.Class == fencing.Fabric || f.Receipt.Class == fencing.Lease):
 			last = fenceTrial{"attempt", f.Ended, ""}
 		}
 	}

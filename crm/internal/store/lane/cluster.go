@@ -42,9 +42,10 @@ func (c Cluster) Member(node string, boot uint64) bool {
 	return n != nil && n.Phase == state.PhaseMember && n.Boot == boot
 }
 
-// Off implements [kv.Cluster].
+// Off implements [kv.Cluster]. The commands of a node do not outlive its watchdog lease.
 func (c Cluster) Off(node string, boot uint64) bool {
-	return c.State.Nodes[node] == nil || c.Dead(node, boot)
+	n := c.State.Nodes[node]
+	return n == nil || n.Watchdog.Expired && n.Boot == boot || c.Dead(node, boot)
 }
 
 // Dead implements [kv.Cluster]. A node that is only cut off from its disks runs on, and so does one that has left.
@@ -65,7 +66,7 @@ func (c Cluster) Concerns(recoveries int) bool {
 func (c Cluster) Matches(s *state.State) bool {
 	other := Cluster{State: s}
 	return reflect.DeepEqual(c.Settings(), other.Settings()) && maps.EqualFunc(c.State.Nodes, s.Nodes, func(a, b *state.Node) bool {
-		return a.Boot == b.Boot && c.Member(a.Name, a.Boot) == other.Member(a.Name, a.Boot) && c.Dead(a.Name, a.Boot) == other.Dead(a.Name, a.Boot)
+		return a.Boot == b.Boot && a.Watchdog.Expired == b.Watchdog.Expired && c.Member(a.Name, a.Boot) == other.Member(a.Name, a.Boot) && c.Dead(a.Name, a.Boot) == other.Dead(a.Name, a.Boot)
 	})
 }
 

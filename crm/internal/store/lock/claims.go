@@ -39,6 +39,13 @@ func (k *Keeper) Join(ctx context.Context, peer accounts.IDs, r apitypes.LockReq
 	case k.leaving():
 		return apitypes.LockClaim{}, apitypes.Errorf(apitypes.Unavailable, "%v", errLeaving)
 	}
+	if k.Admit != nil {
+		release, ok := k.Admit(ctx)
+		if !ok {
+			return apitypes.LockClaim{}, apitypes.Errorf(apitypes.Unavailable, "this node has no watchdog lease, because no majority confirms its membership")
+		}
+		defer release()
+	}
 	granted := k.store.Do(ctx, kv.Op{Grant: &kv.Session{ID: 1 + rand.Int64N(math.MaxInt64), TTL: r.TTL, Node: k.node, Guard: &kv.Guard{
 		Lock: r.Lock, Node: k.node, Boot: k.boot, Holder: fmt.Sprintf("%.64s[%d]@%s", plain.OneLine(r.Command), peer.PID, k.node),
 		Client: kv.Client{PID: peer.PID, Born: client.Born, Asked: proc.Now(), User: int(peer.UID), Within: proc.Tag(peer.PID)},

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,6 +23,9 @@ const (
 
 // Keeper has a guard for each guarded session of this node.
 type Keeper struct {
+	// Admit is called before a claim, which is refused unless ok. release is called once [Keeper.Busy] reflects the claim. May be nil.
+	Admit func(context.Context) (release func(), ok bool)
+
 	store   *replica.Service
 	state   func() *state.State
 	node    string
@@ -35,6 +39,7 @@ type Keeper struct {
 	joining sync.RWMutex // shared while a grant is under way
 	mu      sync.Mutex
 	guards  map[int64]*guard
+	adopted atomic.Bool // the sessions of an earlier daemon have guards
 }
 
 // NewKeeper makes the keeper of a node's boot. While leaving says so, it lets no command start.
@@ -82,6 +87,38 @@ func (k *Keeper) guardOf(s *kv.Session) *guard {
 		}()
 	}
 	return k.guards[s.ID]
+}
+
+// Busy reports whether a command may be running under a lock. The log must have been replayed.
+func (k *Keeper) Busy() bool {
+	if !k.adopted.Load() {
+		ctx, cancel := context.WithTimeout(k.life, scanPause)
+		defer cancel()
+		if k.store.CatchUp(ctx) != nil {
+			return true
+		}
+		k.guardAll()
+		k.adopted.Store(true)
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, g := range k.guards {
+		select {
+		case <-g.empty:
+		default:
+			return true
+		}
+	}
+	return false
+}
+
+// Interrupt ends all commands without waiting for them.
+func (k *Keeper) Interrupt(why error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, g := range k.guards {
+		g.end(why)
+	}
 }
 
 // EndAll ends the commands of a node that is leaving, and with a majority frees their locks. It

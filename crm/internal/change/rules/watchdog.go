@@ -1,0 +1,72 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// TwoWatchdogs finds a watchdog device that is added to two nodes without a witness.
+var TwoWatchdogs = guard.Rule{
+	Code: "two-watchdogs", Level: finding.NeedsForce, On: guard.Apply,
+	Meaning: "A watchdog device needs a majority to fence a node. When one of two nodes is lost, the other has none, so the device is not used.",
+	Remedy:  "Add a witness or a third node first, or use disks (fence \"sbd\") or a power fence device.",
+	Judge: func(c *guard.Case) {
+		if added := watchdogDevices(c.To); len(c.Cluster.Members) == 2 && len(added) > 0 && len(watchdogDevices(c.From)) == 0 {
+			c.Report(added[0].Name, "", "%s cannot fence one of two nodes, because the other loses quorum: add a witness or a third node", added[0].Name)
+		}
+	},
+}
+
+// WatchdogSharedDisk finds shared storage that comes to depend on a watchdog which can stand still.
+var WatchdogSharedDisk = guard.Rule{
+	Code: "watchdog-shared-disk", Level: finding.NeedsForce, On: guard.Apply,
+	Meaning: "A software or virtual watchdog stands still while its machine is paused. The machine then counts as fenced, but writes again when it resumes, which can destroy a shared file system.",
+	Remedy:  "Fence through the hypervisor or with SCSI reservations instead, or accept the risk with -F.",
+	Judge: func(c *guard.Case) {
+		known := disksAtRisk(c.From)
+		for _, disk := range disksAtRisk(c.To) {
+			if !slices.Contains(known, disk) {
+				c.Report(disk, "", "a paused machine can corrupt the shared storage of %s when it resumes, because a software or virtual watchdog pauses with it", disk)
+			}
+		}
+	},
+}
+
+func watchdogDevices(s *state.State) []fencing.Device {
+	return lists.Filter(fencejob.Devices(s.Config.Policy), func(d fencing.Device) bool { return d.Agent == watchdogonly.Name })
+}
+
+// disksAtRisk lists the file systems and volumes of a cluster with such a watchdog. With DRBD, each node has a disk of its own.
+func disksAtRisk(s *state.State) (disks []string) {
+	if !slices.ContainsFunc(watchdogDevices(s), func(d fencing.Device) bool {
+		v := watchdogonly.Device{}.Metadata().Values(d.Params)
+		return v.Flag("software") || v.Flag("allow_virtual")
+	}) {
+		return nil
+	}
+	values := policy.NewEvaluator(s.Config.Policy)
+	state.EachResource(s.Config.Policy, func(r *policy.Resource) {
+		agent := r.Type
+		for _, t := range s.Config.Policy.Templates {
+			if t.ID == r.Template {
+				agent = t.Type
+			}
+		}
+		if !slices.Contains([]string{"filesystem", "Filesystem", "LVM", "LVM-activate", "Raid1", "mdraid", "ZFS"}, agent) {
+			return
+		}
+		if params, _ := values.Primitive(r); !strings.HasPrefix(params["device"], "/dev/drbd") {
+			disks = append(disks, r.ID)
+		}
+	})
+	return disks
+}
