@@ -125,7 +125,7 @@ func TestWithoutAFenceDeviceNothingProtectedStarts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(d.Gated) == 0 || !strings.Contains(d.Gated[0].Reasons[0].Text, "add a fence block with targets = [n") {
+	if len(d.Gated) == 0 || !strings.Contains(d.Gated[0].Reasons[0].Text, `add a fence device, or fence "watchdog", or requires = "nothing"`) {
 		t.Fatalf("the decision does not say why: %+v", d.Gated)
 	}
 	c.Options = []policy.NVSet{{ID: "options", Pairs: []policy.Pair{{Name: "fencing-enabled", Value: "false"}}}}

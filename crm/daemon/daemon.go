@@ -326,6 +326,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	removed := errors.Is(err, core.ErrRemoved)
 	if removed {
 		err = nil
+		d.standalone.leave()
 		d.locks.EndAll() // the others have freed them
 		d.jobs.endRuns(d.name + " was removed from the cluster")
 	}

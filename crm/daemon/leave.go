@@ -62,7 +62,7 @@ func (d *Daemon) runLimit() time.Duration { return max(d.cfg.DrainLimit-2*runner
 func (d *Daemon) drain() (idle bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), d.cfg.DrainLimit)
 	defer cancel()
-	d.standalone.awaitStop(ctx)
+	d.standalone.leave()
 	n := d.machine.State().Nodes[d.name]
 	if n == nil || n.Phase != state.PhaseMember {
 		return d.idle()

@@ -143,9 +143,10 @@ func (s *standaloneDriver) apply(ctx context.Context, c state.Command) (uint64, 
 	return <-index, nil
 }
 
-// awaitStop waits until a leaving node has stopped the private cluster's resources, or can leave them to the leader.
-func (s *standaloneDriver) awaitStop(ctx context.Context) {
-	for ctx.Err() == nil && !s.latest.Load().Stopped {
+// leave stops the private cluster's resources, unless they can be left to the leader.
+func (s *standaloneDriver) leave() {
+	for end := time.Now().Add(s.cfg.DrainLimit); time.Now().Before(end) && !s.latest.Load().Stopped; {
+		s.leaving.Store(true)
 		time.Sleep(standalone.Period)
 	}
 }

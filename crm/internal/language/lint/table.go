@@ -162,7 +162,7 @@ var table = []lint{
 	{
 		code: NoFencing, title: "No fencing", flags: advice, find: noFencing,
 		meaning: "There is no fence device, so resources that require fencing do not start. By default, all resources require fencing.",
-		remedy:  NoFencingRemedy,
+		remedy:  `Choose one: (1) Add a device that can power a node off, such as fence "ipmi". (2) With three nodes, or two and a witness, add fence "watchdog" with software = true. (3) If the service holds no data and can safely run twice, set requires = "nothing", as 'crm new address' does.`,
 	},
 	{
 		code: FencePlan, title: "Fencing", flags: advice, find: fencePlans,
@@ -319,6 +319,3 @@ var Codes = func() (out []finding.Explanation) {
 	}
 	return out
 }()
-
-// NoFencingRemedy explains the choices of a cluster without a fence device.
-const NoFencingRemedy = `Choose one: (1) Add a device that can power a node off, such as fence "ipmi". (2) With three nodes, or two and a witness, add fence "watchdog" with software = true. (3) If the service holds no data and can safely run twice, set requires = "nothing", as 'crm new address' does.`

@@ -58,7 +58,7 @@ func (m *Machine) listContests(now time.Time) {
 	for a := range policy.ValidationsOn(alone.state.Allowed(now), alone.self) {
 		probes[a.Resource] = a
 	}
-	scores, sets, reaches := policy.LocationScores(m.in.State.Allowed(now)), static.Related(m.config, true), map[string][]string{}
+	scores, sets, reaches := policy.LocationScores(m.in.State.InputWithoutHistories(now)), static.Related(m.config, true), map[string][]string{}
 	for _, need := range reach.Needs(m.config) {
 		reaches[need.Top.ID] = need.Addresses
 	}
@@ -72,7 +72,7 @@ func (m *Machine) listContests(now time.Time) {
 		case probes[members[i].ID].Resource != "": // otherwise the configuration has this node in standby
 			c := cmp.Or(old[members[i].ID], &contest{})
 			c.top, c.probe, c.reaches, c.nodes = top, probes[members[i].ID], reaches[top.ID], mapkeys.Sorted(m.in.State.Nodes)
-			slices.SortStableFunc(c.nodes, func(a, b string) int { return sum(scores(top.ID, b)) - sum(scores(top.ID, a)) })
+			slices.SortStableFunc(c.nodes, func(a, b string) int { return m.preference(b, scores(top.ID, b)) - m.preference(a, scores(top.ID, a)) })
 			m.contests = append(m.contests, c)
 		}
 	}
@@ -81,7 +81,11 @@ func (m *Machine) listContests(now time.Time) {
 	}
 }
 
-func sum(scores map[string]int) (total int) {
+// preference sums a node's location scores. A node that an operator has taken out of service comes last.
+func (m *Machine) preference(node string, scores map[string]int) (total int) {
+	if set := m.in.State.Settings.Nodes[node]; set.Standby || set.StandbyReboot || set.Maintenance {
+		return static.Score("-INFINITY")
+	}
 	for _, score := range scores {
 		total += score
 	}

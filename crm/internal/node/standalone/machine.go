@@ -129,7 +129,7 @@ func (m *Machine) isolated() bool {
 	heard := 0
 	for _, member := range v.Members {
 		last := slices.MaxFunc([]time.Time{member.LastHeard, member.LastAnswer, m.started, v.Resumed}, time.Time.Compare)
-		if member.Voter && (member.ID == v.Self || now.Sub(last) < v.FailureTimeout*3/4) {
+		if member.Voter && (member.ID == v.Self || !member.Stalled && now.Sub(last) < v.FailureTimeout*3/4) {
 			heard++
 		}
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 )
 
 // The codes of the cluster and its quorum.
@@ -121,7 +120,7 @@ var Codes = slices.Concat(databaseCodes, lossCodes, storageCodes, balancerCodes,
 	{Code: FencingSlowed, Meaning: "More than a third of a cluster of 16 or more nodes fell silent together, which suggests a network fault. The nodes are fenced in batches, and a node that returns before its turn is not fenced.", Remedy: "Repair the network. 'crm node fence NODE' fences a node immediately, and the option mass-fencing-interval = 0 disables the limit."},
 	{Code: AwaitsFencing, Meaning: "Resources that may be running on a lost node start elsewhere only after that node is confirmed off.", Remedy: "Wait until the node has been fenced. If no device can fence the node, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
 	{Code: DeviceWrong, Meaning: "A fence device reported a running node as powered off, or controls the wrong machine. The cluster no longer relies on the device to fence that node.", Remedy: "Correct the device's plug or address, then test it as the message says."},
-	{Code: Unfenceable, Meaning: "A node has no working fence device. If the node is lost, its resources cannot fail over.", Remedy: "Fix the device, then run 'crm fence test NODE'. Without any device: " + lint.NoFencingRemedy},
+	{Code: Unfenceable, Meaning: "A node has no working fence device. If the node is lost, its resources cannot fail over.", Remedy: "Fix the device, then run 'crm fence test NODE'. Without any device, the choices are a device, a watchdog, or requires = \"nothing\": see 'crm explain no-fence-device'."},
 	{Code: DeviceStarting, Meaning: "A node's fence device is being started and has not answered yet.", Remedy: "Wait."},
 	{Code: WatchdogNotArmed, Meaning: "A node can be fenced only by its own watchdog, and the watchdog is not armed.", Remedy: "Make the watchdog work on that node, or add another fence device."},
 	{Code: TimeoutTight, Meaning: "A node sent no heartbeats for more than half of failure-timeout, and then recovered. A longer pause could get the node fenced.", Remedy: "If you cannot find and fix the cause of the pause, raise failure-timeout in the cluster block."},
