@@ -78,6 +78,9 @@ const pickedUp = 3 * time.Second
 
 // pickUp has a removed machine renewed, once, however many operators have waited for its removal.
 func (w *world) pickUp(h *host) {
+	if errors.Is(h.gone, errTaken) { // its replacement is waiting to be admitted
+		return
+	}
 	edition := h.edition
 	w.after(pickedUp, func() {
 		if h.edition == edition {
