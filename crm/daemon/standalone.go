@@ -32,6 +32,7 @@ type standaloneStep struct {
 func (d *Daemon) newStandaloneDriver(cfg executor.Config) *standaloneDriver {
 	s := &standaloneDriver{Daemon: d, events: make(chan func(*standalone.Machine))}
 	cfg.RunDir, cfg.Log, cfg.CheckFromPeer, cfg.Logger = "", nil, nil, d.log.Named("standalone")
+	cfg.Admit = nil // these resources need no watchdog lease, and their orders are not in the log
 	cfg.Report = func(ctx context.Context, r state.Result) (uint64, error) {
 		return s.apply(ctx, state.Command{Result: &r})
 	}
