@@ -47,7 +47,8 @@ func (l *Loop) checkIsolation() {
 	l.abandonStops()
 	unableToLearn := s.Fencing[l.self] != nil && v.DiskAge >= core.DaemonTimeout // how its fencing has ended
 	switch {
-	case l.checkLease(), l.isolation.stopping:
+	case l.checkLease():
+	case l.isolation.stopping:
 	case n != nil && n.Fenced && n.Phase == state.PhaseDown && n.Boot == v.Boot, n != nil && unableToLearn:
 		l.isolation.stopping = true
 		var stop StopAll
