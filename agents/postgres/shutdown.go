@@ -52,7 +52,8 @@ func (a *Agent) shutDown(ctx context.Context, op operation, grace time.Duration)
 	return nil
 }
 
-// dispensable are the processes that stream to anybody but a replica that may take over.
+// dispensable are the processes that stream to anybody but a replica that may take over. An isolated node waits for
+// no replica: it cannot reach them, and would be reset meanwhile.
 func (a *Agent) dispensable(ctx context.Context, op operation) (pids []int) {
 	r, err := look(op.s.data)
 	if err != nil || r == nil || a.cfg.Cluster == nil {
@@ -70,8 +71,10 @@ func (a *Agent) dispensable(ctx context.Context, op operation) (pids []int) {
 	}
 	defer c.close()
 	rows, _ := c.rows(ctx, "SELECT pid, application_name FROM pg_stat_replication") // without an answer all are waited for
+	node, known := a.cfg.Cluster.(interface{ RisksReset() bool })
+	isolated := known && node.RisksReset()
 	for _, row := range rows {
-		if pid, err := strconv.Atoi(row[0]); err == nil && !rec.allows(row[1]) {
+		if pid, err := strconv.Atoi(row[0]); err == nil && (isolated || !rec.allows(row[1])) {
 			pids = append(pids, pid)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -48,6 +49,9 @@ func (c databaseCluster) Attribute(node, name string) string {
 
 // SetAttribute writes an attribute through the log.
 func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value string) error {
+	if c.RisksReset() && c.lease.lapsed() { // a stop would wait for a leader once for each attribute
+		return c.logWaits.begin()(core.ErrNoQuorum)
+	}
 	return c.proposeOnce(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 }
 

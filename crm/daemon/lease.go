@@ -80,6 +80,17 @@ func (l *watchdogLease) unleased() (resources map[string]bool) {
 	return resources
 }
 
+func (l *watchdogLease) lapsed() (lapsed bool) {
+	l.with(func(k *lease.Keeper) { lapsed = k.Lapsed() })
+	return lapsed
+}
+
+// RisksReset reports whether this node has no quorum, and is reset unless its databases stop soon.
+func (c databaseCluster) RisksReset() bool {
+	n := c.machine.State().Nodes[c.name]
+	return n != nil && n.Watchdog.Lease && !c.member.View().Quorum
+}
+
 func (d *Daemon) renewLease(ctx context.Context) error {
 	asked := watcher.Now()
 	err := d.rebootIfFenced(ctx)

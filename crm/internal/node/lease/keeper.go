@@ -41,6 +41,9 @@ func (k *Keeper) Renew(asked time.Time) { k.renewed = asked }
 
 func (k *Keeper) valid() bool { return k.Now().Sub(k.renewed) <= sbd.Fresh(k.watchdog.Timeout()) }
 
+// Lapsed reports whether the lease is too old to feed the watchdog.
+func (k *Keeper) Lapsed() bool { return k.watchdog != nil && !k.valid() }
+
 // promised reports whether the other nodes rely on a lease of this boot, rather than on its reset.
 func (k *Keeper) promised(s *state.State) bool {
 	n := s.Nodes[k.Node]
