@@ -123,7 +123,7 @@ func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *s
 	return res
 }
 
-// awaitDelivery delays an action that needs a secret which the cluster has yet to install on this node. The change that
+// awaitDelivery delays an action that needs a secret or unit which the cluster has yet to install on this node. The change that
 // sets a secret may also order probes. The node reports its delivery within seconds, even if that fails.
 func (e *Executor) awaitDelivery(ctx context.Context, a *policy.Action) {
 	for limit := time.After(time.Duration(a.TimeoutMS) * time.Millisecond); ; {
@@ -133,7 +133,7 @@ func (e *Executor) awaitDelivery(ctx context.Context, a *policy.Action) {
 		if !due {
 			return
 		}
-		if _, missing := e.present(a); missing == nil {
+		if _, missing := e.present(a); missing == nil && !e.probesManagedUnit(a) {
 			return
 		}
 		select {
