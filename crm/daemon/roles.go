@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -18,7 +19,7 @@ func (r roleSource) Names() (all, promotable []string) {
 	walk = func(list []policy.Resource, promoted bool) {
 		for i := range list {
 			res := &list[i]
-			if res.Kind == policy.Primitive {
+			if res.Kind == policy.Primitive || res.Kind == policy.Group && !promoted {
 				all = append(all, res.ID)
 				if promoted {
 					promotable = append(promotable, res.ID)
@@ -44,10 +45,21 @@ func isPromotable(r *policy.Resource) bool {
 
 // Role is what the agent said last. No monitor runs in maintenance, but the agents of replicated
 // databases go on saying in an attribute whether clients can use their server.
+// A group runs where all its members run.
 func (r roleSource) Role(resource string) agents.Code {
 	st := r.machine.State()
-	if n := st.Nodes[r.name]; n != nil && trait.Database.Of(state.FindResource(st.Config.Policy, resource)) && n.Attributes[resource+"-serves"] != "yes" {
+	res := state.FindResource(st.Config.Policy, resource)
+	if res != nil && res.Kind == policy.Group {
+		if len(res.Children) == 0 || slices.ContainsFunc(res.Children, func(m policy.Resource) bool { return r.Role(m.ID) != agents.OK }) {
+			return agents.NotRunning
+		}
+		return agents.OK
+	}
+	if n := st.Nodes[r.name]; n != nil && trait.Database.Of(res) && n.Attributes[resource+"-serves"] != "yes" {
 		return agents.NotRunning
+	}
+	if step := r.standalone.latest.Load(); step.exec != nil && state.FindResource(step.Private.Config.Policy, resource) != nil {
+		return step.exec.Role(resource) // it runs without quorum, under an executor of its own
 	}
 	return r.exec.Role(resource)
 }
@@ -57,5 +69,16 @@ func (r roleSource) Behind(resource string) (uint64, bool) {
 	return r.agents.databases.Behind(resource)
 }
 
-// Connected says whether this node belongs to a majority.
-func (r roleSource) Connected() bool { return r.member.View().Quorum }
+// Connected says whether this node belongs to a majority, or runs a resource that needs none.
+func (r roleSource) Connected(resource string) bool {
+	if r.member.View().Quorum {
+		return true
+	}
+	parts := state.Descendants(state.FindResource(r.machine.State().Config.Policy, resource))
+	for name, runs := range r.standalone.active() {
+		if runs && parts[state.BaseName(name)] {
+			return true
+		}
+	}
+	return false
+}

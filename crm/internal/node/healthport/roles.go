@@ -31,8 +31,8 @@ type Node interface {
 	Role(resource string) agents.Code
 	// Behind is how many bytes a replica lacks, as far as its agent can tell.
 	Behind(resource string) (lack uint64, known bool)
-	// Connected says whether this node belongs to a majority.
-	Connected() bool
+	// Connected says whether this node belongs to a majority, or runs a resource that needs none.
+	Connected(resource string) bool
 }
 
 // Answer is the body of each answer.
@@ -86,7 +86,7 @@ func answer(n Node, r *http.Request) (int, Answer) {
 	a := Answer{Resource: name}
 	role := n.Role(name)
 	switch {
-	case !n.Connected():
+	case !n.Connected(name):
 		a.Error = "this node has no quorum"
 	case role == agents.RunningMaster:
 		a.Role = "primary"

@@ -26,7 +26,7 @@ func (n node) Names() (all, promotable []string) {
 }
 func (n node) Role(name string) agents.Code { return n.roles[name] }
 func (n node) Behind(string) (uint64, bool) { return n.lag, !n.unknown }
-func (n node) Connected() bool              { return !n.alone }
+func (n node) Connected(string) bool        { return !n.alone }
 
 func TestAnswers(t *testing.T) {
 	primary := node{roles: map[string]agents.Code{"db": agents.RunningMaster, "web": agents.OK}, promotable: []string{"db"}}
