@@ -35,7 +35,7 @@ func (a *Agent) findHolder(ctx context.Context, _ *claim, c config) agents.Resul
 	if !errors.As(seekHolder(ctx, s.iface, c.ip, ownMACs(table)), &other) {
 		return outcome.OK()
 	}
-	r := outcome.Of(agents.ErrInstalled, "parameter ip: another machine on %s has %s, MAC %s: a duplicate address would make both machines unreachable; use a free address", other.iface, c.ip, other.mac)
+	r := outcome.Of(agents.ErrInstalled, "parameter ip: another machine on %s has %s, MAC %s; use a free address", other.iface, c.ip, other.mac)
 	r.Lasting = true
 	return r
 }

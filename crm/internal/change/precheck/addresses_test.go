@@ -48,7 +48,9 @@ func TestAddressesOfOthers(t *testing.T) {
 	}
 	got := m.Answer(t.Context(), questions)
 	no := Answer{Finding: AddressInUse, Status: agents.Done, Code: agents.ErrInstalled, Inner: true, Lasting: true, Reason: "parameter ip: a gateway has it"}
-	if diff := cmp.Diff([]Answer{no, no, {Status: agents.Done}, {Status: agents.Done}}, got); diff != "" {
+	own := no
+	own.Reason += ", or check-duplicate = false if the network answers for reserved ones"
+	if diff := cmp.Diff([]Answer{own, no, {Status: agents.Done}, {Status: agents.Done}}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	c := Case{Resource: "b", Agent: theirs, Answers: map[string]Answer{"n1": no, "n2": no}}

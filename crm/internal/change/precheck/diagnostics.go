@@ -49,7 +49,11 @@ func Diagnostics(set config.Set, dec *config.Decoded, found finding.List, strict
 		if at := slices.IndexFunc(dec.Alerts, func(a config.Alert) bool { return a.Name == f.Object }); at >= 0 && f.Code == AlertUndeliverable {
 			f.At = dec.Alerts[at].Pos
 		}
-		out = append(out, config.Diagnose(cmp.Or(titles[f.Code], levelTitles[found[i].Level]), f))
+		d := config.Diagnose(cmp.Or(titles[f.Code], levelTitles[found[i].Level]), f)
+		if f.Code == AddressInUse && primitives[f.Resource].Type == vip.Type {
+			d.Text = f.Text // do not suggest -F: the start makes the same test, and would fail
+		}
+		out = append(out, d)
 	}
 	return config.Locate(set, out)
 }
@@ -107,7 +111,7 @@ var Codes = []finding.Explanation{
 	{Code: ParameterRejected, Meaning: "The agent reports that a parameter is invalid, regardless of the node.", Remedy: "Correct the parameter. This error cannot be overridden with -F."},
 	{Code: ValidationFailed, Meaning: "The agent reports that a node lacks a prerequisite of a resource, such as a program, user, interface or device. This is only a warning if another node can run the resource, or if a resource that starts earlier may provide the prerequisite.", Remedy: "Fix the node or the parameter. Use -F if the prerequisite will exist when the resource starts."},
 	{Code: AgentRemark, Meaning: "A node can run the resource, but its setup risks data loss or an outage, for example because the unit also starts at boot.", Remedy: "Follow the instructions in the message on each node that it lists."},
-	{Code: AddressInUse, Meaning: "Another machine already uses the address that a resource would configure.", Remedy: "Choose a free address. If keepalived holds the address, run 'systemctl disable --now keepalived' on every node."},
+	{Code: AddressInUse, Meaning: "Another machine already uses the address that a resource would configure.", Remedy: "Choose a free address. If keepalived holds the address, run 'systemctl disable --now keepalived' on every node. Some software-defined networks answer ARP for reserved addresses themselves; there, set check-duplicate = false in the vip resource."},
 	{Code: DiskAlias, Meaning: "Two resources refer to the same device by different names. If two machines mount it, its file system is destroyed.", Remedy: "Use the device in only one resource, or put both resources into one group. To transfer the device to another resource, keep the same device name, or stop the old resource first."},
 	{Code: UnitAlias, Meaning: "Two resources refer to the same systemd unit by different names, so stopping one also stops the other.", Remedy: "Remove one of the two resources, so that only one resource manages the unit."},
 	{Code: UnitStartsOther, Meaning: "The systemd unit of one resource also starts the unit or mount of a second resource (through Requires=, Wants=, BindsTo= or RequiresMountsFor=). If the cluster runs the second resource on another node, it becomes active on both nodes.", Remedy: "Put both resources into one group, or link them with order and colocation constraints."},

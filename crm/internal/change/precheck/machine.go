@@ -121,6 +121,8 @@ func (m Machine) validate(ctx context.Context, q Question) Answer {
 			taken.Finding = AddressInUse
 			if ip, _ := addressIn(params["ip"]); m.keepalived.addresses[ip] {
 				taken.Reason = "parameter ip: another machine has " + ip + ", which is in the configuration of keepalived; before you apply, run on every node: systemctl disable --now keepalived"
+			} else if q.Agent == vip {
+				taken.Reason += ", or check-duplicate = false if the network answers for reserved ones"
 			}
 			return taken
 		}
