@@ -61,7 +61,12 @@ func (c *Client) FenceLevels(ctx context.Context, node string) (*FenceLevels, er
 
 // Check asks the node behind the client whether it could run resources. It has that long.
 func (c *Client) Check(ctx context.Context, questions []precheck.Question, limit time.Duration) ([]precheck.Answer, error) {
-	return list[precheck.Answer](ctx, c, http.MethodPost, "check", CheckRequest{Questions: questions, LimitMS: limit.Milliseconds()})
+	return c.CheckOn(ctx, "", questions, limit)
+}
+
+// CheckOn is [Client.Check] on another member, to which the node behind the client forwards the questions.
+func (c *Client) CheckOn(ctx context.Context, node string, questions []precheck.Question, limit time.Duration) ([]precheck.Answer, error) {
+	return list[precheck.Answer](ctx, c, http.MethodPost, "check", CheckRequest{Questions: questions, LimitMS: limit.Milliseconds(), Node: node})
 }
 
 // Directed asks the node behind the client about a virtual server that it runs.

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/database"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/drill"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/files"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
@@ -56,6 +57,7 @@ func tasks() []task {
 			{"job", job.Job},
 			{"lb", operate.LB},
 			{"fence", operate.Fence},
+			{"drill", drill.Drill},
 		}},
 		{"Work on several nodes", []command{
 			{"run", remote.Run},

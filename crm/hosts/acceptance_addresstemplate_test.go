@@ -45,11 +45,13 @@ func TestTheAddressTemplateAdoptsARunningService(t *testing.T) {
 	before := invocations()
 	mustExec(t, c.lab, "n1", "crm", "new", "address", "/web.hcl", "--var", "address=10.77.0.100/24", "--var", "unit=nginx.service")
 	out := mustExec(t, c.lab, "n1", "sh", "-c", "crm -y apply /web.hcl 2>&1")
-	if t.Log(out); strings.Contains(out, "starts-at-boot") {
-		t.Error("the apply warns about the enabled unit")
+	if t.Log(out); strings.Contains(out, "Warning") {
+		t.Error("the apply warns")
 	}
 	active := c.awaitServer(c.asked, "")
 	c.await("all vote", time.Minute, func(s *api.Status) bool { return c.whole(s) && holder(s, "service_ip") == active })
+	c.drill("crm -y drill", "^move service_ip to n3 +passed", "exit 0")
+	c.drill("crm -y drill --fence", "no fence device can fence n2", "exit 1$")
 	if after := invocations(); after != before {
 		t.Errorf("nginx was restarted or stopped:\n%s\n%s", before, after)
 	}

@@ -9,6 +9,9 @@ import (
 type CheckRequest struct {
 	Questions []precheck.Question `json:"questions"`
 	LimitMS   int64               `json:"limit-ms"` // for all of them
+
+	// Node is the member that answers. The default is the one that receives the request.
+	Node string `json:"node,omitempty"`
 }
 
 // CheckOptions are how strictly a candidate is checked. They stand in the address, as

@@ -79,7 +79,7 @@ func (r *Request) Check(req apitypes.CheckRequest) ([]precheck.Answer, error) {
 	if limit <= 0 {
 		limit = inquiry.LongLimit
 	}
-	return r.backend.Check(r.Ctx, r.backend.Self(), req.Questions, min(limit, inquiry.FileLimit))
+	return r.backend.Check(r.Ctx, cmp.Or(req.Node, r.backend.Self()), req.Questions, min(limit, inquiry.FileLimit))
 }
 
 // RunChecks runs the health checks of a resource and its parts once, where each runs. The results count for nothing.
