@@ -16,8 +16,8 @@ defaults "resource" {
 }
 
 resource "systemd" "service" {
-  unit = var.unit
-  meta { requires = "nothing" }
+  unit     = var.unit
+  requires = "nothing"
 
   clone {}
   op "start" { timeout = "100s" }
@@ -26,9 +26,9 @@ resource "systemd" "service" {
 }
 
 resource "vip" "service_ip" {
-  ip   = var.address
-  with = [service]
-  meta { requires = "nothing" } # may briefly run twice
+  ip       = var.address
+  requires = "nothing" # may briefly run twice
+  with     = [service]
   op "monitor" { interval = "10s" }
 }
 

@@ -64,9 +64,6 @@ func TestExamplesWithoutWarnings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dec, found := config.Decode(set, config.Options{Agents: &agentsHere{Catalog: api.NewCatalog(local)}, ToRun: true})
 			for _, d := range append(found, config.Problems(set, policy.Check(dec.Policy))...) {
-				if name == "address" && d.Code == "may-run-twice" { // that is its purpose
-					continue
-				}
 				if name != "demo" || d.Title != "No fencing" { // its nodes are processes of one machine
 					t.Error(d)
 				}

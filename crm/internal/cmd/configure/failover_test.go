@@ -17,6 +17,7 @@ import (
 // failoverTests names, for each template, a test that fails it over under a real client. The files are below crm.
 var failoverTests = map[string]struct{ file, test string }{
 	"address":               {"hosts/acceptance_addresstemplate_test.go", "TestTheAddressTemplateAdoptsARunningService"},
+	"bgp":                   {"hosts/acceptance_bgp_test.go", "TestRoutedAddress"},
 	"cluster":               {"internal/lab/templates_test.go", "TestTemplatesFailOver"},
 	"container":             {"hosts/acceptance_container_test.go", "TestContainer"},
 	"demo":                  {"internal/lab/templates_test.go", "TestTemplatesFailOver"},
