@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
-	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -90,7 +90,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		if name := state.BaseName(a.Resource); slices.ContainsFunc(runsOn[cmp.Or(former[name], name)], func(node string) bool { return node != a.Node }) {
 			a.Meta = with(a.Meta, runsElsewhere)
 		}
-		if res := dependent.primitives[state.BaseName(a.Resource)]; res != nil && res.ID != a.Resource && lookup.Meta(res, "requires") == "nothing" {
+		if res := dependent.primitives[state.BaseName(a.Resource)]; res != nil && res.ID != a.Resource && static.Flat(res.Meta)["requires"] == "nothing" {
 			a.Meta = with(a.Meta, mayStartAtBoot)
 		}
 		if takesOver(a.Params, addresses) {
