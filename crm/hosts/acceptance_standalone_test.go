@@ -28,7 +28,7 @@ func plainCluster(t *testing.T, count int, text string) (c *cluster, active stri
 	alongside(t)
 	c = newCluster(t, count, hosts.File{Path: "/own.hcl", Data: []byte(text)})
 	c.enableNginx()
-	mustExec(t, c.lab, "n1", "sh", "-ec", `[ -s /own.hcl ] || { rm /own.hcl; crm new address /own.hcl --var address=10.77.0.100/24; }; crm -y apply /own.hcl`)
+	mustExec(t, c.lab, "n1", "sh", "-ec", `[ -s /own.hcl ] || { rm /own.hcl; crm new address /own.hcl --var address=10.77.0.100/24; }; sed -i s/NAME/$0/ /own.hcl; crm -y apply /own.hcl`, c.name)
 	c.awaitServer(c.asked, "")
 	return c, holder(c.await("all vote", time.Minute, c.whole), "service_ip")
 }
@@ -149,11 +149,10 @@ func TestAPausedNodeLosesOnlyItsOwnCopy(t *testing.T) {
 			c.must(c.lab.Cut(paused))
 			active := c.awaitServer(c.asked, paused)
 			c.awaitHealth(active, "WARNING")
-			invocation := func() string { return mustExec(t, c.lab, active, "systemctl", "show", "-p", "InvocationID", "nginx") }
-			since, before := time.Now(), invocation()
+			since, before := time.Now(), c.nginxInvocation(active)
 			c.must(c.lab.Heal(paused))
 			mustExec(t, c.lab, paused, "systemctl", "kill", "--kill-who=main", "-s", "CONT", "holdfast")
-			if c.awaitAdoption(active, since); invocation() != before {
+			if c.awaitAdoption(active, since); c.nginxInvocation(active) != before {
 				t.Errorf("nginx was restarted on %s", active)
 			}
 		})
@@ -173,4 +172,55 @@ func TestAFirstApplyWithoutADeviceStopsNothing(t *testing.T) {
 		}
 		mustExec(t, c.lab, node, "systemctl", "is-active", "nginx")
 	}
+}
+
+func TestAStopTimeoutDoesNotBlockAnUnfencedAddress(t *testing.T) {
+	hangs := "\nunit = \"nginx.service\"\ncheck \"http\" { interval = \"1s\" }\nop \"stop\" { timeout = \"2s\" }\n"
+	c, active := plainCluster(t, 2, strings.Replace(plainGroup(`requires = "nothing"`), `unit = "nginx.service"`, hangs, 1))
+	mustExec(t, c.lab, active, "systemctl", "kill", "-s", "STOP", "nginx")
+	c.awaitServer(c.asked, "")
+}
+
+func TestATrackedAddressSurvivesTheReturnOfQuorum(t *testing.T) {
+	c, _ := plainCluster(t, 2, `
+group "web" {
+  requires = "nothing"
+  meta { resource-stickiness = 100 }
+  resource "vip" "service_ip" { ip = "10.77.0.100" }
+}
+cluster "NAME" { health-port = 8008 }
+resource "track" "well" {
+  command  = "/usr/bin/test ! -e /run/ill"
+  requires = "nothing"
+  clone {}
+}
+location "if_well" {
+  resource = web
+  rule {
+    when  = !defined(node.attr.well) || node.attr.well != "passes"
+    score = -INFINITY
+  }
+}`)
+	c.kill("n1")
+	c.kill("n2")
+	c.boot("n2")
+	c.awaitHolders(1)
+	mustExec(t, c.lab, "n2", "touch", "/run/ill")
+	c.awaitHolders(0)
+	mustExec(t, c.lab, "n2", "rm", "/run/ill")
+	c.awaitServer(c.asked, "")
+	testenv.Await(t, "the health port answers without quorum", func() bool {
+		_, err := c.lab.Exec(t.Context(), "n2", "curl", "--noproxy", "*", "-sf", "http://"+c.lab.Address("n2", 0).String()+":8008/web/health")
+		return err == nil
+	})
+	since := time.Now()
+	c.boot("n1")
+	c.awaitAdoption("n2", since)
+	if history := mustExec(t, c.lab, "n2", "crm", "history"); strings.Contains(history, "stopped service_ip") {
+		t.Errorf("the leader has stopped the address:\n%s", history)
+	}
+}
+
+func (c *cluster) nginxInvocation(node string) string {
+	return mustExec(c.t, c.lab, node, "systemctl", "show", "-p", "InvocationID", "nginx")
 }

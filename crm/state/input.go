@@ -32,7 +32,7 @@ func (s *State) InputWithoutHistories(now time.Time) policy.Input {
 func (s *State) Effective(now time.Time) *policy.Config {
 	c := *s.InForce()
 	if static.FencingUnneeded(&c) {
-		c.Options = static.Override(c.Options, "fencing-enabled", "false")
+		static.WithoutFencing(&c)
 	}
 	c.Options = slices.Concat([]policy.NVSet{planToFence}, s.Settings.Cluster.over(c.Options))
 	c.Nodes = s.effectiveNodes()

@@ -86,6 +86,15 @@ func AllStandalone(c *policy.Config) bool {
 	return len(c.Resources) > 0 && len(Standalone(c)) == len(c.Resources)
 }
 
+// WithoutFencing switches fencing off in a configuration whose slices it may replace. If all resources may run twice, a
+// failed stop is ignored by default: nothing could fence the node, so the address would stay with the broken service.
+func WithoutFencing(c *policy.Config) {
+	if c.Options = Override(c.Options, "fencing-enabled", "false"); AllStandalone(c) {
+		stops := policy.Rule{ID: "unfenced-stops-rule", Conditions: []policy.Condition{{Op: &policy.OpTest{ID: "unfenced-stops-op", Name: policy.TaskStop}}}}
+		c.OpDefaults = append(slices.Clip(c.OpDefaults), policy.NVSet{ID: "unfenced-stops", Score: "-INFINITY", Rules: []policy.Rule{stops}, Pairs: []policy.Pair{{Name: "on-fail", Value: "ignore"}}})
+	}
+}
+
 // anyTicket stands for all tickets in [Sets]. No resource can have this name.
 const anyTicket = "#ticket"
 

@@ -162,6 +162,6 @@ func (t *takeover) failed(a *attempt, err error) {
 	if !t.loop.hasLost(t.request.Name) {
 		backoff += t.turns.Wait(t.loop.in.Now.Add(backoff))
 	}
-	a.log(Error, "fencing failed: this node will not take over, and resources that are already running stay up", "error", err, "next", backoff)
+	a.log(Error, "fencing failed: this node stays without quorum, and resources that are already running stay up", "error", err, "next", backoff)
 	t.attemptAfter(backoff)
 }

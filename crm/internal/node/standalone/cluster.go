@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -23,7 +24,7 @@ func (m *Machine) configure() {
 	if len(static.Standalone(s.InForce())) > 0 {
 		m.config = s.Effective(now)
 		m.config.Resources, m.config.FencingLevels = static.Standalone(m.config), nil
-		m.config.Options = static.Override(m.config.Options, "fencing-enabled", "false")
+		static.WithoutFencing(m.config)
 	}
 	m.listContests(now)
 }
@@ -37,6 +38,8 @@ type cluster struct {
 	bans       []string
 	decided    *state.State
 	wake       time.Time
+	retried    time.Time
+	inherited  map[string]string // the node's attributes at the beginning
 }
 
 const term = 1
@@ -46,6 +49,7 @@ func newCluster(in Input) *cluster {
 	c := &cluster{self: v.SelfName, state: state.New(), controller: control.New(control.DefaultConfig(v.SelfName))}
 	c.apply(in.Now, v, state.Command{Join: &state.Join{Node: c.self, Boot: v.Boot, Incarnation: v.Incarnation}})
 	if n := in.State.Nodes[c.self]; n != nil && n.Boot == v.Boot {
+		c.inherited = n.Attributes
 		maps.Copy(c.state.Nodes[c.self].Attributes, n.Attributes)
 	}
 	c.controller.Step(in.Now, control.Members{Format: core.Format})
@@ -98,6 +102,27 @@ func (c *cluster) decide(in Input) (notes []string) {
 		}
 	}
 	return notes
+}
+
+// retryEvery is the pause between automatic cleanups while an address is down. An operator cannot clean up without quorum.
+const retryEvery = 10 * time.Second
+
+func (c *cluster) retry(in Input) {
+	if c.settled() && len(c.state.Nodes[c.self].Failures) > 0 && in.Now.Sub(c.retried) >= retryEvery {
+		c.retried = in.Now
+		c.apply(in.Now, in.View, state.Command{Cleanup: &state.Cleanup{Look: true}})
+	}
+}
+
+// newAttributes returns the commands that enter the results of tracked scripts in the log.
+func (c *cluster) newAttributes() (commands []state.Command) {
+	own := c.state.Nodes[c.self].Attributes
+	for _, name := range mapkeys.Sorted(own) {
+		if own[name] != c.inherited[name] {
+			commands = append(commands, state.Command{By: c.self, SetAttribute: &state.SetAttribute{Node: c.self, Name: name, Value: own[name]}})
+		}
+	}
+	return commands
 }
 
 func (c *cluster) settled() bool { return len(c.state.Pending) == 0 }

@@ -92,12 +92,14 @@ func (m *Machine) Step(in Input) Output {
 
 func (m *Machine) runPrivately() {
 	m.borrowed = m.borrowed.with(m.config)
-	m.private.configure(m.config, m.bans())
+	if m.private.configure(m.config, m.bans()); len(m.out.Unserved) > 0 && !m.mustStop() {
+		m.private.retry(m.in)
+	}
 	m.out.Notes = append(m.out.Notes, m.private.decide(m.in)...)
 	v := m.in.View
-	if m.follows() && v.Applied >= v.Named(v.LeaderName).Applied && m.private.settled() && !slices.ContainsFunc(m.contests, m.undecided) {
+	if m.follows() && !m.proposing && v.Applied >= v.Named(v.LeaderName).Applied && m.private.settled() && !slices.ContainsFunc(m.contests, m.undecided) {
 		m.note("quorum is back: handing the resources back to the cluster")
-		m.private = nil
+		m.out.Propose, m.private = m.private.newAttributes(), nil
 	}
 }
 
