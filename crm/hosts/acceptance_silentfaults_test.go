@@ -87,7 +87,12 @@ func servedTemplates(t *testing.T) []served {
 		{
 			file: "site/site.hcl", address: "10.77.0.100", vip: "site_ip", port: 80, process: "haproxy",
 			prepare: script("set -- " + testenv.Conda(t, testenv.MySQL) + "\n" + testenv.InstallMySQL), edits: []string{"/usr/sbin", testenv.Conda(t, testenv.MySQL) + "/bin"},
-			setUp:  `until crm -y run --on @db_ip "mysql -S /run/mysqld/site.sock </etc/site/schema.sql"; do sleep 2; done`,
+			setUp: `until crm -y run --on @db_ip "mysql -S /run/mysqld/site.sock <<END
+CREATE DATABASE site;
+CREATE TABLE site.guests (name VARCHAR(64) PRIMARY KEY);
+CREATE USER site IDENTIFIED BY '\$(cat /var/lib/holdfast/secrets/site)';
+GRANT SELECT, INSERT ON site.* TO site;
+END"; do sleep 2; done`,
 			helper: "pkill -9 -f 'site/app.p[y]'", password: [2]string{fmt.Sprintf(account, "LOCK"), fmt.Sprintf(account, "UNLOCK")},
 		},
 		{

@@ -1,6 +1,7 @@
 # A complete web site: HAProxy, web servers, MySQL and Redis on every node.
 #
-# The addresses are those of 'crm lab up'. The manual's page "A complete web site" builds it there.
+# The addresses are those of 'crm lab up'. The manual's page "A complete web site" builds it there,
+# and creates the application's table and MySQL account.
 # Each node needs MySQL, and the packages haproxy, redis-server, python3-pymysql and python3-redis.
 
 variable "address" { default = "10.77.0.100" } # where visitors connect
@@ -22,17 +23,6 @@ file "/etc/site/my.cnf" {
   restart = [db]
   check   = "${var.mysql_bin}/mysqld --defaults-file=${path} --validate-config"
   content = "[mysqld]\nsocket = /run/mysqld/site.sock\n"
-}
-
-file "/etc/site/schema.sql" {
-  on      = [db]
-  mode    = "0600"
-  content = <<-EOT
-    CREATE DATABASE site;
-    CREATE TABLE site.guests (name VARCHAR(64) PRIMARY KEY);
-    CREATE USER site IDENTIFIED BY '${secret("site")}';
-    GRANT SELECT, INSERT ON site.* TO site;
-  EOT
 }
 
 resource "mysql" "db" {

@@ -20,7 +20,7 @@ import (
 
 // TestExamplesWithoutWarnings: what a new user copies, from the README or the folder
 // examples, draws no warning, also by what the agents advise, and nothing moves when a
-// service is added.
+// service is added. Every file has a validator.
 func TestExamplesWithoutWarnings(t *testing.T) {
 	local, err := daemon.Agents(daemon.DefaultConfig())
 	if err != nil {
@@ -66,6 +66,11 @@ func TestExamplesWithoutWarnings(t *testing.T) {
 			for _, d := range append(found, config.Problems(set, policy.Check(dec.Policy))...) {
 				if name != "demo" || d.Title != "No fencing" { // its nodes are processes of one machine
 					t.Error(d)
+				}
+			}
+			for _, f := range dec.Files {
+				if f.Check == "" {
+					t.Errorf("the file %s has no check", f.Name)
 				}
 			}
 			if !slices.ContainsFunc(dec.Policy.ResourceDefaults, func(s policy.NVSet) bool {
