@@ -143,14 +143,14 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if role := op.Meta["role"]; replica && op.Interval > 0 && (role == "Promoted" || role == "Master") {
 		return replicated.Says(agents.OK, "the primary was made read-only, for example by SET GLOBAL read_only, so it is treated as a replica")
 	}
-	full := replicated.NoRoom(op.s.data)
+	full, trial := replicated.NoRoom(op.s.data), func() string { return a.tryCommit(ctx, op, c) }
 	if full != "" && !replica { // further questions may wait behind a commit that waits for room
-		return a.instance(op).Commits(ctx, "", nil)
+		return a.instance(op).Commits(ctx, "", nil, trial)
 	}
 	flaw := a.examine(ctx, op, c, !replica)
 	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), cmp.Or(unlogged(op.s), op.hold.view.standing().surplus(), c.notUpgraded(ctx, op.s))
 	if !replica {
-		if err := a.instance(op).Commits(ctx, a.stalled(ctx, op, c), nil); err != nil {
+		if err := a.instance(op).Commits(ctx, a.stalled(ctx, op, c), nil, trial); err != nil {
 			return err
 		}
 		switch behind := op.hold.view.behind.Lasts(); {
@@ -163,8 +163,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		case byHand != "":
 			return replicated.Says(agents.DegradedMaster, "%s", byHand)
 		}
-		if idle := c.idleEvents(ctx, op.s); idle != "" {
-			return replicated.Says(agents.DegradedMaster, "%s", idle)
+		if why := cmp.Or(c.idleEvents(ctx, op.s), op.hold.view.trial.Late.String()); why != "" {
+			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		return replicated.Says(agents.RunningMaster, "")
 	}

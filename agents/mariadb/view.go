@@ -19,6 +19,8 @@ type view struct {
 	acks         string    // how many confirmations the primary had
 	unackedSince time.Time // since when commits wait in vain, or would
 
+	trial replicated.Trial[position]
+
 	behind replicated.Trouble // why this server does not do its part at the moment
 	halted replicated.Trouble // why a replica does not replicate, by its server's own word
 	others replicated.Trouble // why another server does not answer this one

@@ -156,7 +156,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return errors.New(usurper)
 	case row[0] == "f":
 		why, local := a.stalled(ctx, op, c)
-		if err := a.instance(op).Commits(ctx, why, local); err != nil {
+		if err := a.instance(op).Commits(ctx, why, local, func() string { return a.tryCommit(ctx, op, c, r) }); err != nil {
 			return replicated.CannotRestart(c.configError(ctx) != "", err)
 		}
 		if why := a.misconfigured(ctx, op, c); why != "" {
@@ -171,7 +171,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
 		}
-		if why := cmp.Or(op.hold.view.gap.Lasts(), a.archiveBehind(ctx, op, c), c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
+		if why := cmp.Or(op.hold.view.gap.Lasts(), a.archiveBehind(ctx, op, c), c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data), op.hold.view.trial.Late.String()); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		return replicated.Says(agents.RunningMaster, "")

@@ -25,6 +25,7 @@ type view struct {
 
 	unconfirmed replicated.Alone // of a primary
 	lags        replicated.Lags  // of its replicas
+	trial       replicated.Trial[position]
 
 	alone     replicated.Trouble // why a replica follows nobody at the moment
 	void      replicated.Trouble // why it may not become primary, although the record names it

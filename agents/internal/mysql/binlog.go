@@ -118,13 +118,17 @@ func (c *conn) CommitEmpty(ctx context.Context, set string) error {
 	for source, intervals := range parseSet(set) {
 		for _, i := range intervals {
 			for n := i.first; n <= i.last; n++ {
-				if err := other.exec(ctx, "SET gtid_next="+mysqlconn.Literal(fmt.Sprint(source, ":", n)), "BEGIN", "COMMIT"); err != nil {
+				if err := other.commitEmpty(ctx, source, n); err != nil {
 					return err
 				}
 			}
 		}
 	}
 	return nil
+}
+
+func (c *conn) commitEmpty(ctx context.Context, source string, n uint64) error {
+	return c.exec(ctx, "SET gtid_next="+mysqlconn.Literal(fmt.Sprint(source, ":", n)), "BEGIN", "COMMIT", "SET gtid_next=AUTOMATIC")
 }
 
 // Importing finds nothing if the administrator has turned the Performance Schema off.

@@ -7,7 +7,7 @@ import (
 )
 
 // TryWrite returns the reason why a primary does not accept a client's write, or nil. Its statement waits for the
-// same locks as a write. A logged write would add to the positions that decide whether data may be overwritten.
+// same locks as a write. It logs nothing, so it also suits a primary without replicas.
 func TryWrite(ctx context.Context, c Querier) error {
 	// The server admits one more connection for an administrator.
 	crowded, err := Rows(c.QueryContext(ctx, "SELECT COUNT(*) AS n FROM information_schema.processlist WHERE user NOT IN ('system user', 'event_scheduler') HAVING n > @@max_connections"))

@@ -144,11 +144,12 @@ func calls(s engine.State, command string) (n int) {
 	return n
 }
 
-// OnlyReplicated allows for the commands of the stream that are not stored: PING, and the requests of WAIT.
+// OnlyReplicated allows for the commands of the stream that are not stored: PING, the requests of WAIT, and trial commits.
 func (Dialect) OnlyReplicated(before, after engine.State) bool {
-	const ping, getAck = 14, 37 // bytes; every write is longer than a PING
+	const ping, getAck, trial = 14, 37, 44 // bytes; every write is longer than a PING
 	unstored := func(s engine.State) int {
-		return number(s.Status["slave_repl_offset"]) - getAck*calls(s, "replconf") - number(s.Status["aof_current_size"]) - number(s.Status["aof_buffer_length"])
+		return number(s.Status["slave_repl_offset"]) - getAck*calls(s, "replconf") - trial*calls(s, "publish") -
+			number(s.Status["aof_current_size"]) - number(s.Status["aof_buffer_length"])
 	}
 	more := unstored(after) - unstored(before)
 	return before.ID == after.ID && more >= 0 && more%ping == 0
@@ -187,6 +188,15 @@ func (c *conn) TryWrite(ctx context.Context) (local bool, refusal error) {
 		return false, nil
 	}
 	return code == "MISCONF", err // it cannot save its data
+}
+
+// Commit publishes a message, which is replicated but not stored. A key would change the files that the gate compares.
+func (c *conn) Commit(ctx context.Context, _ engine.State) error {
+	_, err := c.do(ctx, "PUBLISH holdfast:trial", "")
+	if _, refused := errors.AsType[redigo.Error](err); refused { // an administrator may have disabled the command
+		return nil
+	}
+	return err
 }
 
 // KillScript also ends a function, which Redis 7 has added.

@@ -23,11 +23,15 @@ var ErrFull = errors.New("clients cannot write")
 
 // Commits is [Instance.Stalled] for a primary, after a trial write to its disk. why is a cause that a failover would not
 // remove, and local is one that it would. For a local cause the monitor fails, provided that a replica can take over.
-func (i Instance) Commits(ctx context.Context, why string, local error) error {
+// If there is no cause, trial runs the [Trial].
+func (i Instance) Commits(ctx context.Context, why string, local error, trial func() string) error {
 	if full := NoRoom(i.Data); full != "" && local == nil {
 		why, local = "", fmt.Errorf("%s: %w", full, ErrFull)
 	} else if why == "" && local == nil {
 		why, local = tryDisk(ctx, i.Data)
+	}
+	if why == "" && local == nil {
+		why = trial()
 	}
 	if why != "" || local == nil {
 		return i.Stalled(ctx, why)

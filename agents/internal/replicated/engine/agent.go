@@ -52,6 +52,7 @@ type memory struct {
 	trouble   replicated.Trouble            // why the instance is degraded
 	alone     replicated.Alone
 	backlog   replicated.Backlog[position]
+	trial     replicated.Trial[position]
 	lags      replicated.Lags
 
 	mu         sync.Mutex // serializes changes to the server, and guards the fields below

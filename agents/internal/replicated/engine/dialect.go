@@ -45,6 +45,8 @@ type Transactional interface {
 	Subtract(a, b string) string
 	// From returns the transactions of a set that have an origin.
 	From(set, origin string) string
+	// WithoutTrials removes the transactions of [Conn.Commit] from a set in canonical form.
+	WithoutTrials(set string) string
 }
 
 // Log is the local server's log of transactions.
@@ -128,6 +130,8 @@ type Conn interface {
 	Demote(ctx context.Context, drain func()) error
 	// TryWrite sends a write that changes nothing. local means that another server would not refuse it.
 	TryWrite(context.Context) (local bool, refusal error)
+	// Commit sends a write that changes no data through the replication.
+	Commit(ctx context.Context, own State) error
 	// Wait sets whether commits wait for a replica.
 	Wait(ctx context.Context, yes bool) error
 	// Lag measures, on a primary, how far a replica is behind.

@@ -185,9 +185,10 @@ func (i *instance) monitor(ctx context.Context) error {
 	healthy, degraded := agents.OK, agents.Degraded
 	if own.Writable {
 		why, local := refusesWrites(ctx, c, err)
-		if err := i.Commits(ctx, cmp.Or(i.alone.Lasts(), why), local); err != nil {
+		if err := i.Commits(ctx, cmp.Or(i.alone.Lasts(), why), local, func() string { return i.tryCommit(ctx) }); err != nil {
 			return err
 		}
+		trouble = cmp.Or(trouble, i.trial.Late.String())
 		healthy, degraded = agents.RunningMaster, agents.DegradedMaster
 	}
 	if trouble != "" {

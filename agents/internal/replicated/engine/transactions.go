@@ -35,6 +35,8 @@ func (w *watch) compareTransactions(ctx context.Context, sets Transactional, d *
 	case w.noted(divergedFile, rec) && sets.From(own.Received, own.Origin) == "":
 		d.Extra = "transactions whose IDs the primary has used again"
 	case extra == "":
+	case member && sets.WithoutTrials(extra) == "": // the primary would use these numbers again, and this replica would not acknowledge them
+		d.copy = true
 	case member && extra == sets.From(extra, own.Origin) && w.harmless(ctx, log, extra):
 		errant = extra
 	default:
@@ -43,8 +45,8 @@ func (w *watch) compareTransactions(ctx context.Context, sets Transactional, d *
 			d.Tail, err = log.Logged(ctx, extra)
 		}
 	}
-	late := sets.Subtract(primary.Purged, w.copiedFrom) // an import that began during the copy may be incomplete in it
-	d.copy = d.Extra != "" || log.Differs().Lacks || !w.canReceive(ctx, own, primary.Purged) || w.copiedFrom != "" && late != sets.From(late, primary.Origin)
+	late := sets.WithoutTrials(sets.Subtract(primary.Purged, w.copiedFrom)) // an import that began during the copy may be incomplete in it
+	d.copy = d.copy || d.Extra != "" || log.Differs().Lacks || !w.canReceive(ctx, own, primary.Purged) || w.copiedFrom != "" && late != sets.From(late, primary.Origin)
 	return errors.Join(err, replicated.Mention(ctx, w.cluster, w.Node, w.Name+errantSuffix, errant))
 }
 
