@@ -508,6 +508,7 @@ func TestPromotedByHand(t *testing.T) {
 	}
 	w.do("n1", agents.Promote)
 	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
+	w.awaitStream("n1", "n2")
 	w.ask("n2", "SELECT pg_promote()")
 	w.noticed("n2: this server was promoted manually, but n1 is the primary")
 	w.code("n2", agents.ErrGeneric)
