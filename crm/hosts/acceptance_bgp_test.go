@@ -75,6 +75,7 @@ func TestRoutedAddress(t *testing.T) {
 // awaitSessions waits until all sessions are up, and returns the node that serves the routed address.
 func (c routedCluster) awaitSessions() string {
 	c.await("all sessions are up", time.Minute, func(s *api.Status) bool {
+		c.endQuarantine(s)
 		for _, n := range s.Nodes {
 			if n.Attributes["bgp_all_sessions"] != "passes" || n.Attributes["bgp_any_session"] != "passes" {
 				return false
