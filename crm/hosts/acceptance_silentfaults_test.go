@@ -58,7 +58,7 @@ func servedTemplates(t *testing.T) []served {
 	installMySQL := func(_ *cluster, node string) string {
 		return "set -- " + testenv.Conda(t, testenv.MySQL) + "\n" + testenv.InstallMySQL + map[string]string{"n1": "\n" + createMySQL}[node]
 	}
-	readLock := [2]string{"systemd-run -u lock mysql -e 'FLUSH TABLES WITH READ LOCK; system sleep 600'", "systemctl stop lock"}
+	readLock := [2]string{"systemd-run -u lock mysql -e 'FLUSH TABLES WITH READ LOCK; DO SLEEP(600)'", "systemctl stop lock"}
 	const readOnly = `cd /; runuser -u postgres -- psql -h /run/postgresql -c 'ALTER SYSTEM SET default_transaction_read_only = %s' -c 'SELECT pg_reload_conf()'`
 	const account = `crm -y run --on @db_ip "mysql -S /run/mysqld/site.sock -e 'ALTER USER site ACCOUNT %s'"`
 	mysqlAccount := [2]string{`mysql -e "SET sql_log_bin=0; ALTER USER holdfast_replication ACCOUNT LOCK"`, `mysql -e "SET sql_log_bin=0; ALTER USER holdfast_replication ACCOUNT UNLOCK"`}
