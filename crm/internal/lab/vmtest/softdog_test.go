@@ -48,14 +48,15 @@ var trio = []string{"n1", "n2", "n3"}
 // softdogLab has three guests without a hardware watchdog or power switch, and a client that writes to PostgreSQL.
 type softdogLab struct {
 	testLab
-	db database
+	db    database
+	whole *testing.T // for failures after which the next step can still run
 }
 
 // TestSoftdog runs each fault against the primary, as often as HOLDFAST_ROUNDS says.
 func TestSoftdog(t *testing.T) {
-	l := softdogLab{newLab(t), databaseLabs["PostgreSQL and MariaDB"][0]}
+	l := softdogLab{newLab(t), databaseLabs["PostgreSQL and MariaDB"][0], t}
 	l.setUp()
-	step := func(name string, f func(softdogLab)) { l.step(name, func(sub testLab) { f(softdogLab{sub, l.db}) }) }
+	step := func(name string, f func(softdogLab)) { l.step(name, func(sub testLab) { f(softdogLab{sub, l.db, t}) }) }
 	rounds, _ := strconv.Atoi(os.Getenv("HOLDFAST_ROUNDS"))
 	for range max(rounds, 1) {
 		step("network cut", func(l softdogLab) { l.failOver(0, "cut NODE", "heal") })
@@ -91,12 +92,20 @@ func (l softdogLab) setUp() {
 	l.awaitCommit()
 }
 
-// awaitCluster waits until all nodes vote, and both replicas can take over.
+// awaitCluster waits until all nodes vote, both replicas stream, and one can take over.
 func (l softdogLab) awaitCluster() {
 	l.await("the cluster is complete", func() bool {
 		s := l.status("n1")
 		voters := lists.Filter(s.Cluster.Members, func(m api.Member) bool { return m.Voter && m.State == "up" })
-		return len(voters) == 3 && len(s.Replication) == 1 && len(s.Replication[0].Replicas) == 2 && len(s.Pending)+len(s.Fencing) == 0
+		streaming := 0
+		for _, db := range s.Databases {
+			for _, instance := range db.Instances {
+				if instance.State == "streaming" {
+					streaming++
+				}
+			}
+		}
+		return len(voters) == 3 && streaming == 2 && len(s.Replication) == 1 && len(s.Replication[0].Replicas) > 0 && len(s.Pending)+len(s.Fencing) == 0
 	})
 }
 
@@ -123,7 +132,7 @@ func (l softdogLab) expectResets(victim string, resets int) (check func()) {
 	want[slices.Index(trio, victim)] += resets
 	return func() {
 		if got := boots(); !slices.Equal(got, want) {
-			l.Errorf("the nodes have booted %v times, want %v", got, want)
+			l.whole.Errorf("%s: the nodes have booted %v times, want %v", l.Name(), got, want)
 		}
 	}
 }
