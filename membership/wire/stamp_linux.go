@@ -13,6 +13,9 @@ func stampArrivals(fd int) { _ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO
 
 // arrivalStamp is the wall-clock time at which a packet arrived, or zero.
 func arrivalStamp(control []byte) time.Time {
+	if len(control) < unix.SizeofCmsghdr { // the parser does not check this; emulators deliver no stamps
+		return time.Time{}
+	}
 	h, data, _, err := unix.ParseOneSocketControlMessage(control)
 	if err != nil || h.Level != unix.SOL_SOCKET || h.Type != unix.SCM_TIMESTAMPNS {
 		return time.Time{}
