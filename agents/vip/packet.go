@@ -104,7 +104,7 @@ func (r *rival) Error() string {
 	if r.probing {
 		return fmt.Sprintf("%s is being claimed by another machine on %s at this moment, MAC %s", r.ip, r.iface, r.mac)
 	}
-	return fmt.Sprintf("%s is held by another machine on %s, MAC %s; the address was not added", r.ip, r.iface, r.mac)
+	return fmt.Sprintf("%s is held by another machine on %s, MAC %s; if the network answers for reserved addresses, set check-duplicate = false", r.ip, r.iface, r.mac)
 }
 
 // seekHolder sends one probe as seekRival does, but ignores hosts that are only probing

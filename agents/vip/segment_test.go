@@ -126,7 +126,7 @@ func TestRivalIsRefused(t *testing.T) {
 		})
 		req := request(map[string]string{"ip": c.ip})
 		r := run(a, req, agents.Start)
-		want := fmt.Sprintf("error: %s is held by another machine on lan0, MAC %s; the address was not added", c.ip, mac)
+		want := fmt.Sprintf("error: %s is held by another machine on lan0, MAC %s; if the network answers for reserved addresses, set check-duplicate = false", c.ip, mac)
 		if r.String() != want {
 			t.Errorf("got %s, want %s", r, want)
 		}

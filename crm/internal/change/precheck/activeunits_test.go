@@ -19,6 +19,7 @@ func TestANewResourceWhoseUnitRunsOnSeveralNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	web := policy.Resource{ID: "web", Kind: policy.Primitive, Class: "systemd", Type: "nginx"}
+	device := policy.Resource{ID: "power", Kind: policy.Primitive, Class: "stonith", Type: "ipmi"}
 	for _, c := range []struct {
 		resource policy.Resource
 		on       []string
@@ -32,7 +33,7 @@ func TestANewResourceWhoseUnitRunsOnSeveralNodes(t *testing.T) {
 		for _, node := range []string{"n1", "n2"} {
 			st.Nodes[node] = &state.Node{Name: node, Phase: state.PhaseMember}
 		}
-		r := Changes(st, time.Now(), &policy.Config{}, &policy.Config{Resources: []policy.Resource{c.resource}})
+		r := Changes(st, time.Now(), &policy.Config{}, &policy.Config{Resources: []policy.Resource{c.resource, device}})
 		for node, questions := range r.Questions {
 			answers := make([]Answer, len(questions))
 			for i, q := range questions {
