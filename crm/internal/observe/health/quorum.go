@@ -156,8 +156,11 @@ func (b *builder) missingVoters() {
 		}
 		b.warn(VotersMissing, "%s: start the missing nodes or their daemons, or repair the network", text)
 	}
-	if c.Standalone != nil && !b.needsQuorum() && c.Alone == "" {
-		return // nothing waits for quorum
+	if c.Standalone != nil && !b.needsQuorum() && len(away) > 0 && !c.Alone.Refused() && c.WrongAddress() == "" { // only changes wait for quorum
+		if c.Alone != "" {
+			b.add(VotersMissing, finding.Note, "to make changes while %s is switched off, run 'crm node confirm-off %[1]s'", away[0])
+		}
+		return
 	}
 	if hint := c.Isolation(); hint != "" && c.Alone == apitypes.AloneWaiting {
 		b.warn(VotersMissing, "%s", hint)
