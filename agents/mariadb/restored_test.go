@@ -23,7 +23,8 @@ func aBackupIsRestored(t *testing.T, primary, replica *instance, all *members) {
 		shell("rm -r DATA/*; cp -a DATA.backup/. DATA")
 	}
 	replica.catchesUp(t, primary) // the previous story may have left a commit under way
-	rows := replica.answers(t, "SELECT count(*) FROM app.t")
+	// A replica logs a commit before its rows are visible.
+	rows := primary.answers(t, "SELECT count(*) FROM app.t")
 	replica.req.Params["return"] = Copy
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
 	shell("cp -a DATA DATA.backup")

@@ -53,7 +53,8 @@ func (d *Daemon) newServices() {
 		localNode: node, disk: d.cfg.delivery(d.name), secret: d.secret, cluster: d.Cluster, peer: d.peer,
 		proposeOnce: d.proposeOnce, looks: make(chan look),
 	}
-	d.jobs = &jobService{lease: d.lease,
+	d.jobs = &jobService{
+		lease:     d.lease,
 		localNode: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
 		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
 	}
