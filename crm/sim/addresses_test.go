@@ -58,3 +58,10 @@ func TestAddressMutants(t *testing.T) {
 		})
 	}
 }
+
+func TestAnAddressFailsOverUnderALeaderThatCannotCommit(t *testing.T) {
+	// In this run the leader's outgoing TCP connections are blocked, and then the holder is cut off.
+	if r, _ := Run(t.Context(), Options{Seed: 502314, Nodes: 3, Duration: 25 * time.Second, addresses: true}); r.Violation != nil {
+		t.Error(r.Violation)
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -59,6 +60,7 @@ func New(now time.Time, resumed bool, random func() float64) *Machine {
 
 // Step decides what to do now.
 func (m *Machine) Step(in Input) Output {
+	in.View.Quorum = in.View.Quorum && !stalled(in.View)
 	m.in = in
 	m.configure()
 	if m.resumed {
@@ -113,6 +115,12 @@ func (m *Machine) Apply(now time.Time, c state.Command) uint64 {
 
 func (m *Machine) follows() bool {
 	return m.in.View.Quorum && fenceloop.Joined(m.in.State.Nodes[m.in.View.SelfName], m.in.View)
+}
+
+// stalled reports whether the leader cannot commit, although its heartbeats pass.
+func stalled(v core.View) bool {
+	working := lists.Filter(v.Members, func(m core.MemberView) bool { return m.Voter && !m.Stalled && m.State != core.StateLost })
+	return v.Leading && 2*len(working) <= v.Voters() || v.Named(v.LeaderName).Stalled
 }
 
 // mustStop reports whether this node may run nothing: its daemon is ending without quorum, or this boot was fenced.
