@@ -61,7 +61,7 @@ func TestTwoWithoutAWorkingDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustExec(t, c.lab, passive, "timeout", "40", "sh", "-c",
-		"until [ $(journalctl -u holdfast | grep -c 'this node will not take over') -ge 2 ]; do sleep 0.1; done")
+		"until [ $(journalctl -u holdfast | grep -c 'this node stays without quorum') -ge 2 ]; do sleep 0.1; done")
 	t.Logf("%s killed, and its fence device refuses: two attempts have failed after %s", active, ms(time.Since(killed)))
 	for _, span := range c.seen.Spans() {
 		if span.Host == passive {
