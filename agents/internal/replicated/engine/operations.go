@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/params"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
@@ -35,7 +36,8 @@ func (i *instance) validate(ctx context.Context) (err error) {
 		return replicated.Says(agents.ErrInstalled, "the resource %s uses port %s: set the parameter port to another one", other, s.Port)
 	}
 	p := i.process()
-	s.Sockets, s.Login, s.Rolling = sockets, p.Login, p.Lives() && !i.req.Routine
+	rolls := params.Reader{Values: i.req.Meta}
+	s.Sockets, s.Login, s.Rolling = sockets, p.Login, p.Lives() && !i.req.Routine && rolls.Bool("rolling-update", false)
 	version, err := i.dialect.Inspect(ctx, s)
 	switch why := i.product.Versions.Refuses(version, s.untested); {
 	case ctx.Err() != nil:
