@@ -64,6 +64,8 @@ func TestRareRunsWithAddresses(t *testing.T) {
 		502314: "the leader cannot commit, and then the holder is cut off",
 		600918: "a follower's disk hangs, and then the holder loses power",
 		601479: "two nodes are ordered to fence each other",
+		500946: "the leader restarts while a follower's streams are blocked",
+		501883: "a partner's failure is cleaned up while a start is ordered",
 		1054:   "two nodes power each other off, and the third has no majority",
 		1683:   "a daemon restarts during a race, and its opponent then loses power",
 	} {

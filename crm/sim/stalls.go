@@ -74,6 +74,7 @@ func (w *world) watchStalls() {
 func (w *world) aloneIsBlocked(h *host) bool {
 	return w.net.loss == 0 && w.net.slowest == usual && !slices.ContainsFunc(w.hosts, func(a *host) bool {
 		if a.daemon == nil || a.daemon.view.Voters() < 3 || later(a.frozen, a.disk.hang).After(w.now) || a.disk.slow > 0 ||
+			w.now.Sub(a.daemon.began) < time.Second || // it was down between two checks
 			a.reverted && a.daemon.view.Waiting { // it has no vote until a majority of the others readmits it
 			return true
 		}

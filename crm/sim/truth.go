@@ -146,7 +146,7 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])
 		t.interrupts(w, next.Pending[id])
-		t.avoidsUnfit(w, next, next.Pending[id])
+		t.avoidsUnfit(w, next, next.Pending[id], out.Command.Begin)
 	}
 }
 

@@ -65,7 +65,7 @@ func (d *daemon) reportFaults() {
 
 // avoidsUnfit checks I16: no start is ordered on a node that has reported that it would fail, while a fit node could
 // take the resource. It does not apply if a partner runs there, an operator moves it there, or a node cannot be fenced.
-func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation) {
+func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation, order *state.Begin) {
 	rsc := op.Action.HistoryID
 	if op.Action.Task != policy.TaskStart || len(s.Nodes[op.Node].Faults().About(rsc)) == 0 {
 		return
@@ -73,6 +73,9 @@ func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation) {
 	named := lists.Map(partners(rsc), func(part string) string { return nameIn(s.Config.Policy, part) })
 	if slices.ContainsFunc(named, s.Nodes[op.Node].MayRun) || s.Settings.Moves[rsc].Node == op.Node || w.opts.Generate && len(s.Settings.Rules)+len(s.Settings.Moves) > 0 || len(s.FenceDoubts) > 0 {
 		return
+	}
+	if slices.ContainsFunc(named, func(part string) bool { return part != rsc && s.Changed["rsc:"+part] > order.Seen }) {
+		return // a partner's history has changed between the decision and its entry
 	}
 	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n, set := s.Nodes[name], s.Settings.Nodes[name]
