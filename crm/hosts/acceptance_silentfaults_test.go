@@ -110,11 +110,11 @@ END"; do sleep 2; done`,
 			prepare: func(c *cluster, node string) string {
 				return strings.NewReplacer("$0", node[1:], "$1", c.lab.Address(c.another(node), 0).String()).Replace(prepareTwoPrimaries)
 			},
-			connect: connectMariaDB, password: mariadbPassword("mariadb", "replicator"),
+			lock: readLock, connect: connectMariaDB, password: mariadbPassword("mariadb", "replicator"),
 		},
 		{
 			file: "galera/galera.hcl", address: "192.0.2.102", vip: "db_ip", port: 3306, process: "mariadbd", data: "/var/lib/mysql",
-			prepare: script(prepareGalera + "\n[ $(hostname) = n1 ] || exit 0\n" + beginGalera), connect: connectMariaDB, helper: "pkill -9 -f 'wsrep_local_stat[e]'",
+			prepare: script(prepareGalera + "\n[ $(hostname) = n1 ] || exit 0\n" + beginGalera), lock: readLock, connect: connectMariaDB, helper: "pkill -9 -f 'wsrep_local_stat[e]'",
 		},
 		{
 			file: "redis/redis.hcl", address: "192.0.2.104", vip: "redis_ip", port: 6379, process: "redis-server", data: "/var/lib/redis",

@@ -69,13 +69,16 @@ resource "vip" "db_ip" {
     interval  = "4s"
     from-peer = true
   }
-  # A login does not show that clients can write.
+  # A login does not show that clients can write. The trial transaction leaves no row behind.
   check "exec" {
     command  = <<-END
       sh -c '
         data=$(mariadb -NBe "SELECT @@datadir FROM information_schema.processlist HAVING COUNT(*) <= @@max_connections") || exit
         [ "$data" ] || { echo all connections are in use; exit 1; }
-        [ $(df -m --output=avail "$data" | tail -n 1) -gt 24 ] || { echo the disk is full; exit 1; }'
+        [ $(df -m --output=avail "$data" | tail -n 1) -gt 24 ] || { echo the disk is full; exit 1; }
+        mariadb mysql -e "SET lock_wait_timeout = 1; BEGIN;
+          INSERT INTO innodb_table_stats VALUES (\"mysql\", \"holdfast_trial\", NOW(), 0, 0, 0);
+          DELETE FROM innodb_table_stats WHERE table_name = \"holdfast_trial\"; COMMIT"'
     END
     interval = "4s"
     on-fail  = "ignore"
