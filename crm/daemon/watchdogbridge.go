@@ -22,6 +22,7 @@ func bridgeWatchdog(ctx context.Context, d *Daemon, member membership.Config) (s
 		return func() {}
 	}
 	cfg, _ := w.watcherConfig(d, member.Life.Boot)
+	cfg.Log = cfg.Log.With("until", "the Raft log is open")
 	cfg.Vouch = func(ctx context.Context) error { return d.leaseFrom(ctx, member.Voice.Contacts()) }
 	if w.disks == "" && !w.promised { // no other node relies on this watchdog
 		cfg.Vouch = context.Context.Err

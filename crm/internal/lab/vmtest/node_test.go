@@ -41,7 +41,8 @@ func TestNode(t *testing.T) {
 		l.shell("n1", "systemctl restart holdfast")
 		const journal = "journalctl -o cat _PID=$(systemctl show -p MainPID --value holdfast)"
 		l.await("the new daemon has joined", func() bool { return strings.Contains(l.shell("n1", journal), "this node is a member") })
-		if log := l.shell("n1", journal); strings.Count(log, "watchdog protection is active on this node") != 1 {
+		// A daemon that starts slowly also logs that it feeds the watchdog until its log is open.
+		if log := l.shell("n1", journal); strings.Count(log, "protection is active on this node: disks") != 1 || strings.Contains(log, "no longer active") {
 			l.Errorf("the watchdog should be taken over once, and never released:\n%s", log)
 		}
 	})
