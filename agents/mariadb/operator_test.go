@@ -135,6 +135,7 @@ func TestWhatAnOperatorSetsUp(t *testing.T) {
 	}{
 		{"a waiting copy takes a corrected password", correctedPassword},
 		{"commits stop waiting, again and again", semiSyncIsTurnedOffAndOn},
+		{"a refused stream is stuck in the primary", aRefusedStreamIsStuck},
 		{"events run on the primary only", eventsFollowThePrimary},
 		{"the binary log is reset", resetMaster},
 		{"a replica's replication is stopped", replicationIsStopped},

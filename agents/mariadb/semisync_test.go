@@ -2,10 +2,15 @@ package mariadb
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // Without the wait in semiSyncOff, a busy machine sees a hang within some hundred rounds.
@@ -23,6 +28,49 @@ func semiSyncIsTurnedOffAndOn(t *testing.T, primary, _ *instance, _ *members) {
 	if err := primary.admin.wait(ctx, pid); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func aRefusedStreamIsStuck(t *testing.T, primary, replica *instance, _ *members) {
+	primary.unwatch()
+	replica.unwatch()
+	// The server's threads share one processor, and one that is woken does not interrupt another.
+	var usual, single unix.CPUSet
+	if err := unix.SchedGetaffinity(0, &usual); err != nil {
+		t.Fatal(err)
+	}
+	for cpu := 0; single.Count() == 0; cpu++ {
+		if usual.IsSet(cpu) {
+			single.Set(cpu)
+		}
+	}
+	schedule := func(cpus *unix.CPUSet, policy uint32) {
+		for _, thread := range threadsOf(primary.pid(t)) {
+			id, _ := strconv.Atoi(thread)
+			_, _ = unix.SchedSetaffinity(id, cpus), unix.SchedSetAttr(id, &unix.SchedAttr{Policy: policy}, 0) // it may have ended
+		}
+	}
+	schedule(&single, unix.SCHED_BATCH)
+	refused := func() bool {
+		status, err := replica.admin.row(t.Context(), "SHOW SLAVE STATUS")
+		return err == nil && status["Last_IO_Errno"] == "1236"
+	}
+	file := primary.answers(t, "SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'BINLOG_SNAPSHOT_FILE'")
+	testenv.Await(t, "a stream is stuck", func() bool {
+		replica.sql(t, "STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID=no, MASTER_LOG_FILE='"+file+"', MASTER_LOG_POS=5", "START SLAVE IO_THREAD")
+		return !testenv.PollFor(time.Second, refused) && primary.admin.hasStuckStream(t.Context())
+	})
+	schedule(&usual, unix.SCHED_NORMAL)
+	op := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load())
+	testenv.Await(t, "the stream has left, and the replica has the refusal", func() bool {
+		primary.survey(op)
+		return !primary.admin.hasStuckStream(t.Context()) && refused()
+	})
+	if got := primary.answers(t, "SELECT @@rpl_semi_sync_master_enabled AND @@rpl_semi_sync_master_timeout = "+never); got != "1" {
+		t.Error("commits no longer wait for a replica")
+	}
+	replica.sql(t, "STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID=slave_pos", "START SLAVE")
+	primary.watch()
+	replica.watch()
 }
 
 func demotionHangs(t *testing.T, _, primary *instance, _ *members) {

@@ -270,7 +270,7 @@ func (a *Agent) survey(op operation) {
 		if !op.hold.justRefused() { // the watch's connection outlives root's login, and a promotion needs a new one
 			if c, err := a.local(ctx, op.s); err == nil {
 				a.measureLags(ctx, op, c, statuses)
-				_ = c.recordManualRun(ctx, op.s) // the next survey repeats it
+				_ = errors.Join(c.recordManualRun(ctx, op.s), c.freeStuckStream(ctx, op)) // the next survey repeats both
 				c.close()
 			}
 		}
