@@ -66,6 +66,7 @@ func TestRareRunsWithAddresses(t *testing.T) {
 		601479: "two nodes are ordered to fence each other",
 		500946: "the leader restarts while a follower's streams are blocked",
 		501883: "a partner's failure is cleaned up while a start is ordered",
+		700924: "a device is quick once, and slow in the next race",
 		1054:   "two nodes power each other off, and the third has no majority",
 		1683:   "a daemon restarts during a race, and its opponent then loses power",
 	} {

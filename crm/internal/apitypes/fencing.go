@@ -48,7 +48,7 @@ func (t *FenceTime) String() string {
 		text += fmt.Sprintf(", including a head start of %v", span(t.HeadStartMS))
 	}
 	if t.Source == string(fencerace.Assumed) {
-		text += ".\nSet the device's meta-attribute fence-time, or measure the time with 'crm fence test " + t.Target + " --shoot'"
+		text += ".\nSet the device's meta-attribute fence-time. To measure the time, run 'crm fence test " + t.Target + " --shoot'"
 	}
 	return text + ".\n"
 }

@@ -92,7 +92,8 @@ func DeviceTime(s *state.State, targets ...string) (longest Time) {
 	return longest
 }
 
-// timeOf adds up the devices of a level. The longest measurement replaces an assumption, and a declaration that was too short.
+// timeOf adds up the devices of a level. The longest measurement replaces a declaration that was too short.
+// One quick fencing says little about the slowest, so each measurement only halves an assumption.
 func (ds devices) timeOf(level fencing.Level) Time {
 	var declared, assumed, measured time.Duration
 	for _, step := range level.Steps {
@@ -105,14 +106,14 @@ func (ds devices) timeOf(level fencing.Level) Time {
 	}
 	names := lists.Map(level.Steps, func(s fencing.Step) string { return s.Device })
 	for _, f := range ds.state.FenceLog {
-		if f.Receipt != nil && slices.Equal(f.Receipt.Devices, names) {
-			measured = max(measured, time.Duration(f.Receipt.TookMS)*time.Millisecond)
+		if f.Receipt != nil && f.Receipt.TookMS > 0 && slices.Equal(f.Receipt.Devices, names) {
+			measured, assumed = max(measured, time.Duration(f.Receipt.TookMS)*time.Millisecond), assumed/2
 		}
 	}
 	switch {
-	case measured > declared:
+	case measured > declared+assumed:
 		return Time{measured, Measured}
-	case assumed > 0 && measured == 0:
+	case assumed > 0:
 		return Time{declared + assumed, Assumed}
 	}
 	return Time{declared, Declared}

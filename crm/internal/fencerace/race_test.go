@@ -51,21 +51,26 @@ func TestDeviceTime(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		devices  []policy.Resource
-		measured int64
+		measured []int64
 		want     Time
 	}{
-		{"unknown", bmc(""), 0, Time{12 * time.Second, Assumed}},
-		{"a cloud", []policy.Resource{device("a", "fence_aws", "")}, 0, Time{90 * time.Second, Assumed}},
-		{"measured", bmc(""), 3000, Time{3 * time.Second, Measured}},
-		{"declared", bmc("5s"), 3000, Time{5 * time.Second, Declared}},
-		{"slower than declared", bmc("5s"), 7000, Time{7 * time.Second, Measured}},
-		{"the agent's own delay", bmc("5s", "delay", "15"), 0, Time{20 * time.Second, Declared}},
-		{"a slower fallback", append(bmc("5s"), device("b", "fence_apc", "8s")), 0, Time{8 * time.Second, Declared}},
-		{"the device of another node", bmc("5s", "pcmk_host_list", "n2"), 0, Time{}},
-		{"storage fencing", []policy.Resource{device("a", "scsi", "")}, 0, Time{}},
+		{"unknown", bmc(""), nil, Time{12 * time.Second, Assumed}},
+		{"a cloud", []policy.Resource{device("a", "fence_aws", "")}, nil, Time{90 * time.Second, Assumed}},
+		{"a fencing without a measurement", bmc(""), []int64{0}, Time{12 * time.Second, Assumed}},
+		{"quick once", bmc(""), []int64{3000}, Time{6 * time.Second, Assumed}},
+		{"slow once", bmc(""), []int64{7000}, Time{7 * time.Second, Measured}},
+		{"quick three times", bmc(""), []int64{1000, 3000, 2000}, Time{3 * time.Second, Measured}},
+		{"declared", bmc("5s"), []int64{3000}, Time{5 * time.Second, Declared}},
+		{"slower than declared", bmc("5s"), []int64{7000}, Time{7 * time.Second, Measured}},
+		{"the agent's own delay", bmc("5s", "delay", "15"), nil, Time{20 * time.Second, Declared}},
+		{"a slower fallback", append(bmc("5s"), device("b", "fence_apc", "8s")), nil, Time{8 * time.Second, Declared}},
+		{"the device of another node", bmc("5s", "pcmk_host_list", "n2"), nil, Time{}},
+		{"storage fencing", []policy.Resource{device("a", "scsi", "")}, nil, Time{}},
 	} {
 		s := cluster(nil, c.devices...)
-		s.FenceLog = []state.FenceRecord{{Receipt: &fencing.Receipt{Devices: []string{"a"}, TookMS: c.measured}}}
+		for _, took := range c.measured {
+			s.FenceLog = append(s.FenceLog, state.FenceRecord{Receipt: &fencing.Receipt{Devices: []string{"a"}, TookMS: took}})
+		}
 		if got := DeviceTime(s, "n1"); got != c.want {
 			t.Errorf("%s: %v (%s), want %v (%s)", c.name, got, got.Source, c.want, c.want.Source)
 		}
