@@ -21,7 +21,7 @@ func (s server) cli(args string) string {
 // refuses validates some changed parameters as a rollout would.
 func (s server) refuses(want string, changes map[string]string) {
 	s.Helper()
-	s.req.Params, s.req.Meta = maps.Clone(s.req.Params), map[string]string{"rolling-update": "true"}
+	s.req.Params = maps.Clone(s.req.Params)
 	maps.Copy(s.req.Params, changes)
 	if result := s.try(agents.ValidateAll); (result.Code == agents.OK) != (want == "") || !strings.Contains(result.Reason, want) {
 		s.Errorf("%v: %v, want %q", changes, result, want)

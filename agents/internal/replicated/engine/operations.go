@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/params"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
@@ -36,8 +35,7 @@ func (i *instance) validate(ctx context.Context) (err error) {
 		return replicated.Says(agents.ErrInstalled, "the resource %s uses port %s: set the parameter port to another one", other, s.Port)
 	}
 	p := i.process()
-	rolls := params.Reader{Values: i.req.Meta}
-	s.Sockets, s.Login, s.Rolling = sockets, p.Login, p.Lives() && !i.req.Routine && rolls.Bool("rolling-update", false)
+	s.Sockets, s.Login, s.Rolling = sockets, p.Login, p.Lives() && !i.req.Routine
 	version, err := i.dialect.Inspect(ctx, s)
 	switch why := i.product.Versions.Refuses(version, s.untested); {
 	case ctx.Err() != nil:

@@ -26,7 +26,7 @@ type Settings struct {
 	Output            string            // the file for a server's output; is set with Owner
 	Socket            string            // of the running server
 	Login             map[string]string // what else the dialect needs to reach that server, and its peers
-	Rolling           bool              // for Inspect: that server will keep running while others get these settings
+	Rolling           bool              // for Inspect: that server may keep running while others get these settings
 	Sockets           map[string]string // for Inspect: the sockets of other servers on this node, with their resources
 
 	user, first                  string
