@@ -144,7 +144,7 @@ func (d *drill) request(ctx context.Context, s *step, dry bool) (*api.Change, er
 func (d *drill) submit(ctx context.Context, s *step) (*api.Change, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestLimit)
 	defer cancel()
-	if s.Action == move {
+	if s.Action == move && !slices.Contains(d.moved, s) {
 		d.moved = append(d.moved, s)
 	}
 	return d.request(ctx, s, false)
@@ -155,7 +155,14 @@ func (d *drill) change(ctx context.Context, s *step, before *api.Status) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if _, err := d.submit(ctx, s); err != nil {
+	// A replica may have become degraded for a moment since the step was prepared.
+	if err := d.await(ctx, func(*api.Status) (string, error) {
+		_, err := d.submit(ctx, s)
+		if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Kind == api.Unsafe {
+			return withoutForce(err), nil
+		}
+		return "", err
+	}); err != nil {
 		return errors.New(withoutForce(err))
 	}
 	return d.watch(ctx, s, before, func(now *api.Status) string {
