@@ -174,6 +174,10 @@ func TestANewDaemonRemovesAnAddressThatWasChangedMeanwhile(t *testing.T) {
 
 func TestTheHealthPortAnswersWhileQuorumIsLostAndRegained(t *testing.T) {
 	c, active := plainCluster(t, 2, plainGroup(`requires = "nothing"`)+`cluster "NAME" { health-port = 8008 }`)
+	for _, node := range c.nodes { // only a clone's unit may be enabled
+		mustExec(t, c.lab, node, "systemctl", "disable", "nginx")
+	}
+	c.awaitHealth(active, "OK")
 	health := "curl --noproxy '*' -sf http://" + c.lab.Address(active, 0).String() + ":8008/web/health"
 	mustExec(t, c.lab, active, "systemd-run", "-u", "balancer", "sh", "-c", "until "+health+"; do :; done; while "+health+" >/dev/null; do :; done")
 	other := c.another(active)
