@@ -30,6 +30,9 @@ func (c databaseCluster) reportDRBD(ctx context.Context) {
 				if last[v.Name] = now; now.Connection == "StandAlone" && before.Connection != now.Connection {
 					now.Connection = "Unconnected" // each start passes through StandAlone, which is critical if it lasts
 				}
+				if now == (drbd.Replica{Disk: drbd.UpToDate, Connection: drbd.Connected}) && c.agents.restored.Record().Copies[v.Name].Unverified {
+					now.Disk = drbd.Unverified
+				}
 				if now != drbd.ReplicaOf(me.Attributes, v.Name) {
 					_ = c.SetAttribute(ctx, c.name, drbd.ReplicaPrefix+v.Name, now.String()) // the next round repeats it
 				}
@@ -50,6 +53,6 @@ func drbdEvents(ctx context.Context) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*drbdInterval)
 	defer cancel()
-	out, _ := program.Ordinary().Output(exec.CommandContext(ctx, "drbdsetup", "events2", "--now", "all"))
+	out, _ := program.Ordinary().Output(exec.CommandContext(ctx, "drbdsetup", "events2", "--now", "--statistics", "all"))
 	return string(out)
 }

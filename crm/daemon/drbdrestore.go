@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -40,7 +41,7 @@ func (d *Daemon) executorAgent(spec agents.Spec) (agents.Agent, error) {
 func (d *Daemon) watchDRBDRestores(ctx context.Context) {
 	var counters []byte
 	var failing bool
-	var lastChange, lastRound time.Time
+	var lastChange, lastRound, lastComparison time.Time
 	for ctx.Err() == nil {
 		var next <-chan time.Time
 		changed := d.machine.changes.wait()
@@ -55,6 +56,9 @@ func (d *Daemon) watchDRBDRestores(ctx context.Context) {
 				unsettled, err := d.agents.restored.Round(ctx, written) // the next round repeats a failed step
 				if len(unsettled) > 0 {
 					lastChange = time.Now()
+				}
+				if time.Since(lastComparison) > restore.CompareInterval {
+					err, lastComparison = errors.Join(err, d.agents.restored.Compare(ctx)), time.Now()
 				}
 				if err != nil && !failing {
 					d.log.Warn("cannot check whether a DRBD volume was restored", "error", err)
@@ -99,12 +103,16 @@ func (drbdHost) Running(ctx context.Context, volume string) bool {
 	return drbd.ParseEvents(drbdEvents(ctx), volume).Disk != ""
 }
 
+func (drbdHost) Sync(ctx context.Context, volume string) drbd.Sync {
+	return drbd.ParseSync(drbdEvents(ctx), volume)
+}
+
 func (h drbdHost) Drbdadm(ctx context.Context, command, volume string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	args := []string{command, volume}
+	args := append(strings.Fields(command), volume)
 	if file, _ := static.Value(h.resource(volume).Params, "drbdconf"); file != "" {
-		args = []string{"-c", file, command, volume}
+		args = append([]string{"-c", file}, args...)
 	}
 	out, err := program.Ordinary().Output(exec.CommandContext(ctx, "drbdadm", args...))
 	if err != nil {

@@ -29,7 +29,7 @@ resource ${var.volume} {
   device /dev/drbd${var.minor};
   disk ${var.disk};
   meta-disk internal;
-  net { protocol C; ping-timeout 30; }
+  net { protocol C; ping-timeout 30; verify-alg crc32c; }
   disk { fencing resource-and-stonith; on-io-error detach; c-min-rate 10M; c-fill-target 1M; }
   handlers {
     fence-peer "PATH=/run/holdfast/bin:$PATH /usr/lib/drbd/crm-fence-peer.sh";

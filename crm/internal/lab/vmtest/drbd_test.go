@@ -37,6 +37,13 @@ var drbdRestores = []struct {
 		l.shell(secondary, "crm -y node standby "+secondary+"; dd if=/run/copy of=/dev/local bs=1M oflag=direct; rm /run/copy")
 		return secondary
 	}},
+	{"only the disk of a crashed secondary is restored", func(l storageLab, primary, secondary string, write func()) string {
+		l.shell(secondary, "dd if=/dev/local of=/run/copy bs=1M count=31 iflag=direct") // the metadata at the end is in use
+		write()
+		l.shell(secondary, "dd if=/run/copy of=/dev/local bs=1M oflag=direct")
+		l.crash("kill", secondary, primary)
+		return secondary
+	}},
 }
 
 func TestStorageDRBD(t *testing.T) {

@@ -17,6 +17,9 @@ const (
 // Suspended replaces the state of the connection while the kernel holds back all writes to the volume.
 const Suspended = "Suspended"
 
+// Unverified replaces the state UpToDate from a node's crash until its disk has been compared with the peer's.
+const Unverified = "Unverified"
+
 // Replica is the state of a volume on one node. Of several disks or connections, an unhealthy one counts.
 // The zero value means that the state is unknown.
 type Replica struct{ Disk, Connection string }
@@ -74,4 +77,24 @@ func ParseEvents(output, volume string) (r Replica) {
 		r.Connection = "StandAlone"
 	}
 	return r
+}
+
+// Sync is what a comparison of two disks needs to know about a volume.
+type Sync struct {
+	Idle    bool // all disks are connected and up to date, and DRBD is neither copying nor comparing them
+	Differs bool // some blocks are marked as out of sync
+	Primary bool
+}
+
+// ParseSync reads the output of 'drbdsetup events2 --now --statistics all'.
+func ParseSync(output, volume string) (s Sync) {
+	s.Idle = ParseEvents(output, volume) == Replica{UpToDate, Connected}
+	for fields := range records(output, volume) {
+		s.Primary = s.Primary || fields["role"] == "Primary" && fields["conn-name"] == ""
+		if replication := fields["replication"]; replication != "" && fields["peer-client"] != "yes" {
+			s.Idle = s.Idle && replication == "Established" && fields["peer-disk"] == UpToDate
+			s.Differs = s.Differs || fields["out-of-sync"] != "0"
+		}
+	}
+	return s
 }

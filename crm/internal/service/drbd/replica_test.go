@@ -1,6 +1,27 @@
 package drbd
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
+
+func TestParseSync(t *testing.T) {
+	const format = `exists resource name:v role:%s suspended:no
+exists connection name:v conn-name:peer connection:Connected role:%s congested:no
+exists device name:v volume:0 minor:0 disk:UpToDate size:32728
+exists peer-device name:v conn-name:peer volume:0 replication:%s peer-disk:%s out-of-sync:%s pending:0
+`
+	for want, fields := range map[Sync][]any{
+		{Idle: true, Primary: true}: {"Primary", "Secondary", "Established", UpToDate, "0"},
+		{Idle: true, Differs: true}: {"Secondary", "Primary", "Established", UpToDate, "8"},
+		{Differs: true}:             {"Secondary", "Primary", "VerifyS", UpToDate, "8"},
+		{}:                          {"Secondary", "Secondary", "Established", "Diskless", "0"},
+	} {
+		if got := ParseSync(fmt.Sprintf(format, fields...), "v"); got != want {
+			t.Errorf("%v: got %+v, want %+v", fields, got, want)
+		}
+	}
+}
 
 func TestParseEvents(t *testing.T) {
 	const output = `exists resource name:good role:Primary suspended:no

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
@@ -32,6 +33,7 @@ type Host interface {
 	LeftAlone(volume string) bool
 	// Running reports whether DRBD has the volume's disk attached.
 	Running(ctx context.Context, volume string) bool
+	Sync(ctx context.Context, volume string) drbd.Sync
 	Drbdadm(ctx context.Context, command, volume string) (string, error)
 	// Peers returns the records of the other members that run a volume or are listed in seen.
 	Peers(ctx context.Context, seen map[string]uint64) (map[string]Record, error)
@@ -42,15 +44,16 @@ type Host interface {
 
 // Guard keeps the record of one node.
 type Guard struct {
-	node, path string
-	host       Host
-	mu         sync.Mutex             // is held while the record changes
-	saved      atomic.Pointer[Record] // peers see only durable values
+	node, path  string
+	host        Host
+	mu          sync.Mutex             // is held while the record changes
+	saved       atomic.Pointer[Record] // peers see only durable values
+	comparisons map[string]comparison  // by volume; mu protects it
 }
 
 // New reads the record. A missing or damaged file counts as the earliest record, which the peer then corrects.
 func New(node, path string, host Host) *Guard {
-	g, r := &Guard{node: node, path: path, host: host}, Record{}
+	g, r := &Guard{node: node, path: path, host: host, comparisons: map[string]comparison{}}, Record{}
 	if text, _ := os.ReadFile(path); json.Unmarshal(text, &r) != nil {
 		r = Record{}
 	}
@@ -92,6 +95,9 @@ func (g *Guard) Round(ctx context.Context, written bool) (unsettled map[string]e
 			}
 			held := ""
 			for peer, theirs := range peers {
+				if r.Copies[v].Unverified && g.comparisons[v].differs {
+					held = peer
+				}
 				other := theirs.Copies[v]
 				if other.Restored = other.Restored || theirs.Count < r.Seen[peer]; !other.Restored && !r.Copies[v].Restored {
 					continue
@@ -130,10 +136,8 @@ func (g *Guard) repair(ctx context.Context, r *Record, volume, peer string, thei
 	if g.host.Running(ctx, volume) {
 		commands = []string{"disconnect", "invalidate", "connect"} // DRBD refuses while it connects or synchronizes
 	}
-	for _, command := range commands {
-		if _, err := g.host.Drbdadm(ctx, command, volume); err != nil {
-			return false, err
-		}
+	if err := g.drbdadm(ctx, volume, commands...); err != nil {
+		return false, err
 	}
 	restored := g.node
 	if theirs.Restored {
@@ -144,9 +148,19 @@ func (g *Guard) repair(ctx context.Context, r *Record, volume, peer string, thei
 	return false, errors.New("the disk has just been invalidated")
 }
 
+// drbdadm runs commands until one fails.
+func (g *Guard) drbdadm(ctx context.Context, volume string, commands ...string) error {
+	for _, command := range commands {
+		if _, err := g.host.Drbdadm(ctx, command, volume); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Held describes a restored disk that is waiting for an operator's decision.
 func Held(node, peer string) string {
-	return fmt.Sprintf("the disk on %s was restored from an earlier copy, and may have writes that %s lacks", node, peer)
+	return fmt.Sprintf("the disk on %s was restored from an earlier copy or differs after a crash, and may have writes that %s lacks", node, peer)
 }
 
 // fingerprint covers DRBD's metadata and the start of each backing disk, where a file system records its last use. It is
@@ -176,7 +190,7 @@ func (g *Guard) fingerprint(ctx context.Context, volume string) string {
 func (g *Guard) inspect(ctx context.Context, r *Record, volume string) {
 	if c := r.Copies[volume]; c.Fingerprint != "" {
 		now := g.fingerprint(ctx, volume)
-		r.Copies[volume] = Copy{Restored: c.Restored || now != "" && now != c.Fingerprint && !g.host.Running(ctx, volume)}
+		r.Copies[volume] = Copy{Unverified: c.Unverified, Restored: c.Restored || now != "" && now != c.Fingerprint && !g.host.Running(ctx, volume)}
 	}
 }
 
@@ -204,6 +218,9 @@ func (g guarded) Run(ctx context.Context, req agents.Request) agents.Result {
 }
 
 func (g *Guard) awaitSettled(ctx context.Context, volume string, limit time.Duration) error {
+	if err := g.update(func(r *Record) error { g.noteStart(ctx, r, volume); return nil }); err != nil {
+		return err
+	}
 	for deadline := time.Now().Add(limit); ; {
 		err := g.update(func(r *Record) error { g.inspect(ctx, r, volume); return nil })
 		unsettled, failed := g.Round(ctx, false)

@@ -18,6 +18,8 @@ type machine struct {
 	peer                          *machine
 	guard                         *Guard
 	off, inconsistent, leftAlone  bool
+	config, generation            string
+	verifying, differs            bool
 }
 
 func pair(t *testing.T) (primary, secondary *machine) {
@@ -48,9 +50,14 @@ func (m *machine) Peers(context.Context, map[string]uint64) (map[string]Record, 
 
 func (m *machine) Drbdadm(_ context.Context, command, _ string) (string, error) {
 	m.inconsistent = m.inconsistent || command == "invalidate"
+	m.verifying = m.verifying || command == "verify --start=0"
+	if command == "connect" && m.differs && m.peer.role == "Primary" {
+		m.put("disk", m.peer.get("disk"))
+		m.differs = false
+	}
 	return map[string]string{
-		"get-gi": fmt.Sprintf("A1:%s:B0:C0:%d:1:0:0:0:0:0\n", m.bitmap, map[bool]int{false: 1}[m.inconsistent]),
-		"role":   m.role, "sh-ll-dev": filepath.Join(m.dir, "disk"),
+		"get-gi": fmt.Sprintf("A1%s:%s:B0:C0:%d:1:0:0:0:0:0\n", m.generation, m.bitmap, map[bool]int{false: 1}[m.inconsistent]),
+		"role":   m.role, "dump": m.config, "sh-ll-dev": filepath.Join(m.dir, "disk"),
 	}[command], nil
 }
 
@@ -63,6 +70,11 @@ func (m *machine) put(name, text string) {
 	if err := os.WriteFile(filepath.Join(m.dir, name), []byte(text), 0o600); err != nil {
 		m.Fatal(err)
 	}
+}
+
+func (m *machine) get(name string) string {
+	text, _ := os.ReadFile(filepath.Join(m.dir, name))
+	return string(text)
 }
 
 func (m *machine) boot() {
@@ -86,8 +98,8 @@ func (m *machine) write(text string) {
 }
 
 func (m *machine) snapshot() (revert func()) {
-	record, _ := os.ReadFile(filepath.Join(m.dir, "record"))
-	return func() { m.put("record", string(record)); m.boot() }
+	record := m.get("record")
+	return func() { m.put("record", record); m.boot() }
 }
 
 func (m *machine) try(action agents.Action) bool {

@@ -1,11 +1,12 @@
 // Package restore keeps a DRBD disk that went back in time from being trusted.
 //
 // DRBD's generation identifiers change only when a connection ends. It therefore takes an earlier snapshot of the same
-// generation for the current disk, and copies only the blocks that were written since the disconnection. Two pieces of
+// generation for the current disk, and copies only the blocks that were written since the disconnection. Three pieces of
 // evidence reveal such a snapshot:
 //
 //   - While DRBD writes, each node raises a counter on its system disk, and its peer remembers the highest value.
 //   - When a volume stops, its node takes a fingerprint of the backing disk, which must match at the next start.
+//   - After a crash there is no fingerprint, and the counter misses the last writes. DRBD then compares all data.
 //
 // Whether the restored disk may be overwritten is then read from DRBD's metadata on that disk.
 package restore
@@ -31,6 +32,7 @@ type Copy struct {
 	Fingerprint string `json:"fingerprint,omitempty"` // of a stopped volume, until it is compared with the disk
 	Restored    bool   `json:"restored,omitempty"`    // the disk went back in time
 	Discarded   bool   `json:"discarded,omitempty"`   // the disk was invalidated, so the peer's restored disk counts
+	Unverified  bool   `json:"unverified,omitempty"`  // the node has crashed, and the disk has not been compared since
 }
 
 func (r Record) clone() Record {

@@ -1,0 +1,93 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// CompareInterval is the time between two calls of [Guard.Compare].
+const CompareInterval = time.Second
+
+// comparison is the progress of DRBD's online verification of one volume. A new daemon starts the verification again.
+type comparison struct {
+	identifiers string // at the start; they change if a disconnection has ended the verification early
+	reconnected bool   // DRBD has been asked to copy the blocks that differ
+	differs     bool   // an operator must choose between the disks
+}
+
+// canCompare reports whether the volume's resource file allows an online verification.
+func (g *Guard) canCompare(ctx context.Context, volume string) bool {
+	config, err := g.host.Drbdadm(ctx, "dump", volume)
+	return err == nil && strings.Contains(config, "verify-alg")
+}
+
+// noteStart marks the disk as unverified if the volume has run before and was not stopped cleanly.
+func (g *Guard) noteStart(ctx context.Context, r *Record, volume string) {
+	if c := r.Copies[volume]; c.Fingerprint == "" && r.Count > 0 && !g.host.Running(ctx, volume) && g.canCompare(ctx, volume) {
+		c.Unverified = true
+		r.Copies[volume] = c
+	}
+	delete(g.comparisons, volume)
+}
+
+// Compare advances the comparison of each unverified disk with its peer.
+func (g *Guard) Compare(ctx context.Context) (failed error) {
+	for _, v := range g.host.Volumes() {
+		if c := g.Record().Copies[v]; c.Unverified && !c.Restored && !g.host.LeftAlone(v) {
+			failed = errors.Join(failed, g.update(func(r *Record) error { return g.compare(ctx, r, v) }))
+		}
+	}
+	return failed
+}
+
+func (g *Guard) compare(ctx context.Context, r *Record, volume string) error {
+	state := g.host.Sync(ctx, volume)
+	if !state.Idle {
+		return nil
+	}
+	identifiers, err := g.host.Drbdadm(ctx, "get-gi", volume)
+	if err != nil {
+		return err
+	}
+	c, started := g.comparisons[volume]
+	complete := started && (c.identifiers == identifiers || c.reconnected)
+	switch {
+	case complete && !state.Differs, !complete && !g.canCompare(ctx, volume):
+		delete(g.comparisons, volume)
+		mine := r.Copies[volume]
+		mine.Unverified = false
+		r.Copies[volume] = mine
+		return nil
+	case !complete:
+		return g.startComparison(ctx, r, volume, identifiers, state.Primary)
+	case state.Primary || c.reconnected:
+		c.differs = true
+	default:
+		g.host.Log(volume, fmt.Sprintf("the disk on %s differs from its peer's after a crash: DRBD copies the differing blocks from the primary", g.node))
+		err = g.drbdadm(ctx, volume, "disconnect", "connect")
+		c.reconnected = true
+	}
+	g.comparisons[volume] = c
+	return err
+}
+
+// startComparison lets the primary go first if both nodes have crashed, because an unverified disk must not overwrite its peer.
+func (g *Guard) startComparison(ctx context.Context, r *Record, volume, identifiers string, primary bool) error {
+	peers, err := g.host.Peers(ctx, r.Seen)
+	if err != nil || len(peers) == 0 {
+		return err
+	}
+	for _, theirs := range peers {
+		if theirs.Copies[volume].Unverified && !primary {
+			return nil
+		}
+	}
+	if err := g.drbdadm(ctx, volume, "verify --start=0"); err != nil {
+		return err
+	}
+	g.comparisons[volume] = comparison{identifiers: identifiers}
+	return nil
+}
