@@ -67,6 +67,10 @@ func TestRareRunsWithAddresses(t *testing.T) {
 		500946: "the leader restarts while a follower's streams are blocked",
 		501883: "a partner's failure is cleaned up while a start is ordered",
 		700924: "a device is quick once, and slow in the next race",
+		901383: "an operator fences a node whose abandoned request is still on its way",
+		902700: "the holder's stop of another resource fails, and so does its fencing",
+		905505: "a late request powers off a node that has just booted",
+		908460: "a late request powers off the other node during maintenance",
 		1054:   "two nodes power each other off, and the third has no majority",
 		1683:   "a daemon restarts during a race, and its opponent then loses power",
 	} {

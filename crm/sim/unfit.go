@@ -36,7 +36,7 @@ func failOverAmongUnfit(w *world, f Fault, h *host) func() {
 	}
 }
 
-// reportFaults tells the log which secrets this node lacks. Every other run does so as before log format 9.
+// reportFaults tells the log about missing secrets, a full disk and an abandoned fencing. Every other run reports secrets as before log format 9.
 func (d *daemon) reportFaults() {
 	if d.reporting || !d.joined() || !d.view.Quorum {
 		return
@@ -55,6 +55,11 @@ func (d *daemon) reportFaults() {
 	if d.h.w.disksFull.After(d.h.w.now) {
 		faults, format = append(faults, fault.Fault{Code: fault.NoSpace}), d.view.Format
 	} else if d.state.Nodes[d.h.name].DiskIsFull() {
+		format = d.view.Format
+	}
+	if target, until := d.fenceLoop.PendingOff(); target != "" && d.clock().Before(until) {
+		faults, format = append(faults, fault.Fault{Code: fault.PendingOff, Object: target}), d.view.Format
+	} else if len(d.state.Nodes[d.h.name].Faults().Of(fault.PendingOff)) > 0 {
 		format = d.view.Format
 	}
 	if due := d.state.ReportFaults(d.h.name, faults, format); len(due) > 0 {

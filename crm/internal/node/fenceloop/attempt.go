@@ -147,6 +147,9 @@ func (a *attempt) proceed(err error) { a.loop.emit(Proceed{a.id, err}) }
 func (a *attempt) ended(d Done) {
 	l, f := a.loop, a.fencing
 	delete(l.attempts, a.id)
+	if n := l.notes[f.Target]; n != nil && a.job.cancelled && a.receipt == nil {
+		n.until = l.in.Now.Add(fencerace.DeviceTime(a.state, f.Target).Turn())
+	}
 	if d.Err != nil || a.receipt == nil {
 		a.fail(cmp.Or(d.Err, errors.New("the fencing operation finished without a confirmation")))
 		return

@@ -1,6 +1,10 @@
 package fenceloop
 
-import "github.com/holdfast-ha/holdfast/crm/state"
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
 
 // note records on this node's disk that a target may be off without the log knowing it.
 // That happens when the daemon ends between "off" and the receipt's entry, or gives an
@@ -10,13 +14,17 @@ import "github.com/holdfast-ha/holdfast/crm/state"
 // which they were decided.
 type note struct {
 	state.Fencing
-	forNext bool // it is kept only for the next daemon
+	forNext bool      // it is kept only for the next daemon
+	until   time.Time // until then, the "off" of a cancelled attempt may still take effect
 }
 
 // writeNote calls then when the write has ended. A failed write does not prevent the
 // fencing, and the note still counts for as long as this daemon runs.
 func (l *Loop) writeNote(f state.Fencing, then func()) {
 	n := &note{Fencing: f}
+	if old := l.notes[f.Target]; old != nil {
+		n.until = old.until
+	}
 	l.notes[f.Target] = n
 	l.lock(l.files, f.Target, func() {
 		l.request(WriteNote{f}, func(d Done) {

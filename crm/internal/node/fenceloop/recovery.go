@@ -40,7 +40,7 @@ func (l *Loop) checkNote(n *note, round int, then func()) {
 	switch {
 	case !l.isCurrent(n):
 	case l.shouldBeOff(n.Target):
-	case l.MayDrain() && fencejob.NoteObsolete(l.in.State, l.in.View, n.Target, round):
+	case !l.in.Now.Before(n.until) && fencejob.NoteObsolete(l.in.State, l.in.View, n.Target, round):
 		l.retireNote(n)
 	default:
 		l.powerOnBlindly(n.Fencing, round, then)
@@ -126,7 +126,8 @@ func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
 
 // shouldBeOff reports whether a takeover or a majority wants the node fenced.
 func (l *Loop) shouldBeOff(node string) bool {
-	return l.in.View.Fence.Name == node || fencejob.BeingFenced(l.in.State, node, l.in.View.Quorum)
+	takesOver := l.in.View.Fence.Name == node && takeoverSuspended(l.in.State, node, l.in.View.Fence.Boot) == ""
+	return takesOver || fencejob.BeingFenced(l.in.State, node, l.in.View.Quorum)
 }
 
 func (l *Loop) isUp(node string) bool { return l.in.View.Named(node).State == core.Up }

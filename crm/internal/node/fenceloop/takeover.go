@@ -124,8 +124,7 @@ func takeoverLevels(s *state.State, self, target string, boot uint64, all []fenc
 	if s.Nodes[self] == nil {
 		return nil, errors.New("this node is being removed from the cluster, or has not joined it yet")
 	}
-	ordered := s.Fencing[target] != nil && s.Fencing[target].Boot == boot
-	if why := control.FencingSuspended(s); why != "" && !ordered {
+	if why := takeoverSuspended(s, target, boot); why != "" {
 		return nil, errors.New(why)
 	}
 	levels := fencing.PowerLevels(all)
@@ -133,6 +132,14 @@ func takeoverLevels(s *state.State, self, target string, boot uint64, all []fenc
 		return nil, fmt.Errorf("no device can power off %s, and storage fencing alone is not enough to take over", target)
 	}
 	return levels, nil
+}
+
+// takeoverSuspended says why a takeover may use no device against the target, or is "".
+func takeoverSuspended(s *state.State, target string, boot uint64) string {
+	if f := s.Fencing[target]; f != nil && f.Boot == boot {
+		return ""
+	}
+	return control.FencingSuspended(s)
 }
 
 // record takes over. The target is switched on even if that fails, because there is then

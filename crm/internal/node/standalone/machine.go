@@ -69,7 +69,7 @@ func (m *Machine) Step(in Input) Output {
 		m.detached = in.Now
 	}
 	if m.private == nil && m.config != nil && (m.resumed || !m.mustStop() && !m.proposing && m.isolated()) {
-		m.note("no quorum: this node now manages the resources with requires = \"nothing\" by itself")
+		m.note("this node has no quorum or is to be fenced: it now manages the resources with requires = \"nothing\" by itself")
 		m.private, m.handback = newCluster(in), handback{}
 		for _, c := range m.contests {
 			c.tally = tally{}
@@ -113,8 +113,11 @@ func (m *Machine) Apply(now time.Time, c state.Command) uint64 {
 	return m.private.apply(now, m.in.View, c).Index
 }
 
+// follows reports whether this node takes orders from the log. A node that is to be fenced receives none, although its
+// addresses start elsewhere.
 func (m *Machine) follows() bool {
-	return m.in.View.Quorum && fenceloop.Joined(m.in.State.Nodes[m.in.View.SelfName], m.in.View)
+	s, v := m.in.State, m.in.View
+	return v.Quorum && fenceloop.Joined(s.Nodes[v.SelfName], v) && s.Fencing[v.SelfName] == nil
 }
 
 // stalled reports whether the leader cannot commit, although its heartbeats pass.
@@ -138,6 +141,9 @@ func (m *Machine) isolated() bool {
 	if m.follows() {
 		return false
 	}
+	if m.in.State.Fencing[v.SelfName] != nil && slices.ContainsFunc(m.contests, m.startedElsewhere) {
+		return true
+	}
 	heard := 0
 	for _, member := range v.Members {
 		last := slices.MaxFunc([]time.Time{member.LastHeard, member.LastAnswer, m.started, v.Resumed}, time.Time.Compare)
@@ -146,6 +152,14 @@ func (m *Machine) isolated() bool {
 		}
 	}
 	return !v.Quorum && 2*heard <= v.Voters() || now.Sub(m.detached) >= max(v.FailureTimeout, core.DaemonTimeout)
+}
+
+// startedElsewhere reports whether the log has an address of this node on another member too.
+func (m *Machine) startedElsewhere(c *contest) bool {
+	return m.holds(c) && slices.ContainsFunc(c.nodes, func(name string) bool {
+		n := m.in.State.Nodes[name]
+		return name != m.in.View.SelfName && n != nil && n.Phase == state.PhaseMember && n.MayRun(c.probe.Resource)
+	})
 }
 
 func (m *Machine) note(text string) { m.out.Notes = append(m.out.Notes, text) }
