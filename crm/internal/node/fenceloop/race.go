@@ -53,7 +53,11 @@ func (l *Loop) noteAbandoned(t *takeover) {
 	}
 }
 
-func (l *Loop) isTargeted() bool { return l.abandoned.targeted && l.in.Now.Before(l.abandoned.until) }
+// isTargeted reports whether an abandoned race may still cost this node its power. After a restart of the daemon, only the log knows.
+func (l *Loop) isTargeted(by string) bool {
+	n := l.in.State.Nodes[by]
+	return l.abandoned.targeted && l.in.Now.Before(l.abandoned.until) || n != nil && len(n.Faults().Of(fault.PendingOff)) > 0
+}
 
 // silence is the latest time in which an even number of voters had no majority, and this node had no contact with one of them.
 type silence struct {
@@ -68,8 +72,11 @@ func (l *Loop) followSilences() {
 		switch s := l.silences[m.Name]; {
 		case !m.Voter || m.Name == l.self:
 		case m.State != core.Up && (v.Voters() == 2 || !v.Quorum && v.Voters()%2 == 0): // with a hung disk, Quorum is out of date
-			if n, me := l.in.State.Nodes[m.Name], l.in.State.Nodes[l.self]; m.Contact.IsZero() && n != nil && me != nil && me.Boot == v.Boot && me.Phase == state.PhaseMember {
-				m.Boot, m.Contact = n.Boot, cmp.Or(s.peer.Contact, l.in.Now) // this daemon has restarted, perhaps during a race
+			if n, me := l.in.State.Nodes[m.Name], l.in.State.Nodes[l.self]; m.Boot == 0 && n != nil && me != nil && me.Boot == v.Boot && me.Phase == state.PhaseMember {
+				m.Boot = n.Boot // this daemon has restarted, perhaps during a race
+			}
+			if s.peer.State == core.Unknown && s.peer.Boot == m.Boot {
+				m.Contact = cmp.Or(s.peer.Contact, m.Contact) // the first heartbeats arrive before the peer counts as up
 			}
 			l.silences[m.Name] = silence{peer: m, ended: s.ended}
 		case m.State == core.Up && !s.peer.Contact.IsZero():
@@ -90,12 +97,12 @@ func (l *Loop) mayHaveRaced(peer string) bool {
 // mayHitUs reports whether a running node may have an "off" on its way to this node. If it were fenced now,
 // both could lose power, and neither could switch the other on.
 func (l *Loop) mayHitUs(node string) bool {
-	n, ours, theirs := l.in.State.Nodes[node], l.in.State.Fencing[node], l.in.State.Fencing[l.self]
+	ours, theirs := l.in.State.Fencing[node], l.in.State.Fencing[l.self]
 	if ours != nil && theirs != nil && theirs.Running && theirs.Executor == node && cmp.Or(cmp.Compare(theirs.Since, ours.Since), cmp.Compare(l.self, node)) < 0 {
 		return true // each was ordered to fence the other, and the earlier order goes first
 	}
 	racing := l.in.View.Fence.Name == node && l.in.View.Quorum // the contact is returning
-	return racing || l.isUp(node) && (l.isTargeted() || l.mayHaveRaced(node) || n != nil && len(n.Faults().Of(fault.PendingOff)) > 0)
+	return racing || l.isUp(node) && (l.isTargeted(node) || l.mayHaveRaced(node))
 }
 
 // hasLost reports whether a member has lost power, and has left no request behind that could still hit this node.
@@ -103,7 +110,7 @@ func (l *Loop) hasLost(member string) bool {
 	m, t := l.in.View.Named(member), l.takeover
 	w := l.power.of(m)
 	hadTurn := t.turns.Every > 0 && !t.first && w != nil && w.askedAt.UnixMilli() > t.begun // it may still have had power when the race had begun
-	return m.Off && !hadTurn && !l.isTargeted() && !l.mayHaveRaced(member) && l.in.State.Fencing[l.self] == nil
+	return m.Off && !hadTurn && !l.isTargeted(member) && !l.mayHaveRaced(member) && l.in.State.Fencing[l.self] == nil
 }
 
 // PendingOff names a node that may still lose power by an abandoned request of this node, and says until when.
@@ -121,7 +128,7 @@ func (l *Loop) MayDrain() bool {
 func (l *Loop) raceTurns(target core.MemberView) (turns fencing.Turns, first bool) {
 	v := l.in.View
 	r := fencerace.Race{State: l.in.State, Shared: l.states[0], Begun: l.in.Now, Ours: []string{l.self}, CutOff: l.cutOffFrom(target.Name)}
-	r.Targeted = l.isTargeted()
+	r.Targeted = l.isTargeted(target.Name)
 	// A daemon that was paused, or that waited for a kernel which still answers, notices the loss later than its opponent.
 	if lost := target.Contact.Add(v.FailureTimeout); !target.Contact.IsZero() && lost.Before(r.Begun) {
 		r.Begun = lost

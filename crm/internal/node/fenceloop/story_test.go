@@ -202,6 +202,8 @@ func (s *story) change(command string, a args) {
 		v.Members[2].State = core.StateLost
 	case "n2-heard":
 		v.Members[1].State, v.Members[1].Boot = core.Up, uint64(a.number("boot"))
+	case "n2-unconfirmed": // boot=N, or 0 if this daemon has heard nothing yet
+		v.Members[1].State, v.Members[1].Boot, v.Members[1].Contact = core.Unknown, uint64(a.number("boot")), s.in.Now
 	case "request-takeover": // [nth=N]: the Nth node of the other half
 		v.Quorum, v.Fence = false, core.TakeoverRequest{ID: 2, Name: target, Boot: 1, After: a.number("nth") - 1}
 	case "only-voter": // [boot=N] [deadtime=DURATION]
