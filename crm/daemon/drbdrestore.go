@@ -41,6 +41,7 @@ func (d *Daemon) executorAgent(spec agents.Spec) (agents.Agent, error) {
 func (d *Daemon) watchDRBDRestores(ctx context.Context) {
 	var counters []byte
 	var failing bool
+	var compareErr error
 	var lastChange, lastRound, lastComparison time.Time
 	for ctx.Err() == nil {
 		var next <-chan time.Time
@@ -58,9 +59,9 @@ func (d *Daemon) watchDRBDRestores(ctx context.Context) {
 					lastChange = time.Now()
 				}
 				if time.Since(lastComparison) > restore.CompareInterval {
-					err, lastComparison = errors.Join(err, d.agents.restored.Compare(ctx)), time.Now()
+					compareErr, lastComparison = d.agents.restored.Compare(ctx), time.Now()
 				}
-				if err != nil && !failing {
+				if err = errors.Join(err, compareErr); err != nil && !failing {
 					d.log.Warn("cannot check whether a DRBD volume was restored", "error", err)
 				}
 				failing = err != nil

@@ -85,7 +85,7 @@ func (g *Guard) startComparison(ctx context.Context, r *Record, volume, identifi
 			return nil
 		}
 	}
-	if err := g.drbdadm(ctx, volume, "verify --start=0"); err != nil {
+	if err := g.drbdadm(ctx, volume, "-- --start=0 verify"); err != nil {
 		return err
 	}
 	g.comparisons[volume] = comparison{identifiers: identifiers}

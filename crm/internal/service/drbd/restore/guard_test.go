@@ -50,7 +50,7 @@ func (m *machine) Peers(context.Context, map[string]uint64) (map[string]Record, 
 
 func (m *machine) Drbdadm(_ context.Context, command, _ string) (string, error) {
 	m.inconsistent = m.inconsistent || command == "invalidate"
-	m.verifying = m.verifying || command == "verify --start=0"
+	m.verifying = m.verifying || command == "-- --start=0 verify"
 	if command == "connect" && m.differs && m.peer.role == "Primary" {
 		m.put("disk", m.peer.get("disk"))
 		m.differs = false
