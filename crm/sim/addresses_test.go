@@ -71,6 +71,7 @@ func TestRareRunsWithAddresses(t *testing.T) {
 		902700: "the holder's stop of another resource fails, and so does its fencing",
 		905505: "a late request powers off a node that has just booted",
 		908460: "a late request powers off the other node during maintenance",
+		911508: "the streams are blocked, and a hung disk makes one side begin the race late",
 		1054:   "two nodes power each other off, and the third has no majority",
 		1683:   "a daemon restarts during a race, and its opponent then loses power",
 	} {

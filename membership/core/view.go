@@ -92,7 +92,7 @@ type MemberView struct {
 	// Applied is the index of the last applied log entry in its latest heartbeat.
 	Applied uint64
 	// Contact is the last proof that heartbeats passed both ways, or when this member began to watch its present
-	// incarnation. Pauses of this member do not move it.
+	// incarnation. For a stalled member, it is the start of the stall at the latest. Pauses of this member do not move it.
 	Contact time.Time
 }
 
@@ -135,6 +135,9 @@ func (n *Node) View() View {
 			if p := n.det.find(m.ID); p != nil {
 				mv.Answers, mv.Longest, mv.LastAnswer = n.det.answers(n.now, p), p.longest, p.proved
 				mv.Silent, mv.Off, mv.Applied, mv.Contact = p.silent, !p.reported.IsZero(), p.applied, n.det.rawContact(p)
+				if p.stalled() && p.stall.since.Before(mv.Contact) {
+					mv.Contact = p.stall.since
+				}
 				mv.Unprobed = n.cfg.quick() && p.state == Up && !p.probesPass() && n.now.Sub(p.upSince) >= 2*time.Second
 			}
 		}
