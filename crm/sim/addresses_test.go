@@ -72,6 +72,7 @@ func TestRareRunsWithAddresses(t *testing.T) {
 		905505: "a late request powers off a node that has just booted",
 		908460: "a late request powers off the other node during maintenance",
 		911508: "the streams are blocked, and a hung disk makes one side begin the race late",
+		920530: "all streams are cut, and three voters count the fourth as their partner",
 		1054:   "two nodes power each other off, and the third has no majority",
 		1683:   "a daemon restarts during a race, and its opponent then loses power",
 	} {

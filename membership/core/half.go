@@ -38,6 +38,8 @@ func (n *Node) requestOfHalf() TakeoverRequest {
 		}
 		_, hearing, unsettled := n.det.survey(n.now, p)
 		switch {
+		case !p.off && n.det.mayBeOurFault(n.now, p):
+			return TakeoverRequest{} // without working streams, these members are no half, and several might claim the same partner
 		case p.off || n.det.silence(n.now, p) >= n.cfg.FailureTimeout && hearing+unsettled == 0:
 			lost = append(lost, l)
 		case n.det.suspects(n.now, p) || p.hasRight && l.ID < n.self.ID:
