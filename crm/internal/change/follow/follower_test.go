@@ -122,3 +122,22 @@ func TestAWaitOutlastsAnOlderNotification(t *testing.T) {
 		t.Errorf("%+v", final)
 	}
 }
+
+func TestARemovedResourceStopsAfterItsDependants(t *testing.T) {
+	s, index := state.New(), uint64(0)
+	apply := applier(t, &s, &index)
+	apply(state.Command{Join: &state.Join{Node: "a", Boot: 1, Incarnation: 1}})
+	f := New(index, "", &Baseline{leaving: []apitypes.Ended{{Task: policy.TaskStop, Resource: "db", Node: "a", OK: true}}})
+	for _, a := range []policy.Action{{Task: policy.TaskStop, Resource: "web"}, {Task: policy.TaskStart, Resource: "cache"}} {
+		a.ID, a.Kind, a.HistoryID, a.Node = a.Resource, policy.ResourceAction, a.Resource, "a"
+		out := apply(state.Command{Begin: &state.Begin{Seen: index, Ops: []state.Operation{{Key: a.ID, Node: "a", Action: a, Class: "ocf", Type: "Dummy"}}}})
+		apply(state.Command{Result: &state.Result{Op: out.Ops[0], Node: "a", Incarnation: 1, Resource: a.Resource}})
+	}
+	var got []string
+	for _, e := range f.ended(s) {
+		got = append(got, e.Ended.Task+" "+e.Ended.Resource)
+	}
+	if diff := cmp.Diff([]string{"stop web", "stop db", "start cache"}, got); diff != "" {
+		t.Error(diff)
+	}
+}

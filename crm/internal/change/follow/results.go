@@ -55,10 +55,16 @@ func (f *Follower) ended(s *state.State) []apitypes.Event {
 			}
 		}
 	}
-	out = append(out, f.gone(s)...)
 	// What waits for another one is ordered after its end. What has left no record came first.
 	slices.SortStableFunc(out, func(a, b apitypes.Event) int { return cmp.Compare(order[a.Ended], order[b.Ended]) })
-	return out
+	// A removed resource leaves no record. It stops after its dependants, and before they start again.
+	starts := func(e apitypes.Event) bool {
+		return e.Ended.Task == policy.TaskStart || e.Ended.Task == policy.TaskPromote
+	}
+	if i := slices.IndexFunc(out, starts); i >= 0 {
+		return slices.Insert(out, i, f.gone(s)...)
+	}
+	return append(out, f.gone(s)...)
 }
 
 // failedNotifications reports an instance's new notification failures, and adds them to order.
