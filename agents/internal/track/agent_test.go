@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/contract"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // attributes is a cluster that tells of each change on a channel.
@@ -235,8 +236,9 @@ func TestNoProcessIsLeft(t *testing.T) {
 	a, req := joined(t, dir, c), request("chk", "command", "true", "interval", "1h")
 	left := func(attr *syscall.SysProcAttr) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), "sleep", "300")
-		cmd.Env, cmd.SysProcAttr = []string{a.recordOf(req).mark().String()}, attr
-		if err := cmd.Start(); err != nil {
+		cmd.SysProcAttr = attr
+		// As for a real run, the tag identifies the process while exec hides its environment.
+		if err := (program.Settings{Mark: a.recordOf(req).mark()}).Start(cmd); err != nil {
 			t.Fatal(err)
 		}
 		return cmd

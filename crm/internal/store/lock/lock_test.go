@@ -21,11 +21,14 @@ import (
 func sleeper(t *testing.T, attr syscall.SysProcAttr, env ...string) proc.Stat {
 	t.Helper()
 	cmd := exec.Command("sleep", "600")
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", env, &attr
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", append(env, "READY=1"), &attr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	if !testenv.PollFor(testenv.Hang, func() bool { _, ok := proc.Variable(cmd.Process.Pid, "READY"); return ok }) {
+		t.Fatal("the process has not finished its exec, so its environment cannot be read")
+	}
 	s, err := proc.Read(cmd.Process.Pid)
 	if err != nil {
 		t.Fatal(err)
