@@ -18,10 +18,10 @@ type comparison struct {
 	differs     bool   // an operator must choose between the disks
 }
 
-// canCompare reports whether the volume's resource file allows an online verification.
+// canCompare is false only if the volume's resource file is known to allow no online verification.
 func (g *Guard) canCompare(ctx context.Context, volume string) bool {
 	config, err := g.host.Drbdadm(ctx, "dump", volume)
-	return err == nil && strings.Contains(config, "verify-alg")
+	return err != nil || strings.Contains(config, "verify-alg")
 }
 
 // noteStart marks the disk as unverified if the volume has run before and was not stopped cleanly.

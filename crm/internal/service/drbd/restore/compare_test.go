@@ -53,6 +53,12 @@ func TestComparisonAfterACrash(t *testing.T) {
 			s.crash("first")
 			s.has("first", false, false)
 		},
+		"a resource file that cannot be read excuses no disk": func(_, s *machine) {
+			s.dumpErr = context.DeadlineExceeded
+			s.crash("old")
+			s.compares(3)
+			s.has("first", false, false)
+		},
 		"an old secondary is repaired, although it stops in between": func(_, s *machine) {
 			s.crash("old")
 			s.try(agents.Stop)

@@ -20,6 +20,7 @@ type machine struct {
 	off, inconsistent, leftAlone  bool
 	config, generation            string
 	verifying, differs            bool
+	dumpErr                       error
 }
 
 func pair(t *testing.T) (primary, secondary *machine) {
@@ -49,6 +50,9 @@ func (m *machine) Peers(context.Context, map[string]uint64) (map[string]Record, 
 }
 
 func (m *machine) Drbdadm(_ context.Context, command, _ string) (string, error) {
+	if command == "dump" && m.dumpErr != nil {
+		return "", m.dumpErr
+	}
 	m.inconsistent = m.inconsistent || command == "invalidate"
 	m.verifying = m.verifying || command == "-- --start=0 verify"
 	if command == "connect" && m.differs && m.peer.role == "Primary" {
