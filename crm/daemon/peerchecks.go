@@ -10,6 +10,10 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
+// peerCheckMargin is how much longer than the check's timeout a busy or distant peer may take to answer. A blocked port
+// uses the whole timeout, and the local check that replaces a late answer does not notice the block.
+const peerCheckMargin = 10 * time.Second
+
 // checkFromPeer has another node run a check. turn selects that node. ran is false if no other node has answered.
 func (d *Daemon) checkFromPeer(ctx context.Context, resource string, c check.Check, turn int) (a check.Answer, ran bool) {
 	view := d.member.View()
@@ -17,7 +21,7 @@ func (d *Daemon) checkFromPeer(ctx context.Context, resource string, c check.Che
 	if len(peers) == 0 {
 		return a, false
 	}
-	node, limit := peers[turn%len(peers)], c.Timeout+time.Second
+	node, limit := peers[turn%len(peers)], c.Timeout+peerCheckMargin
 	client, err := d.peer(node)
 	if err != nil {
 		return a, false
