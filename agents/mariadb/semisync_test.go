@@ -60,6 +60,10 @@ func aRefusedStreamIsStuck(t *testing.T, primary, replica *instance, _ *members)
 		return !testenv.PollFor(time.Second, refused) && primary.admin.hasStuckStream(t.Context())
 	})
 	schedule(&usual, unix.SCHED_NORMAL)
+	replica.sql(t, "STOP SLAVE", "START SLAVE IO_THREAD")
+	testenv.Await(t, "the replica has reconnected, and the event's commits hold the binary log", func() bool {
+		return primary.answers(t, "SELECT SUM(command = 'Killed') AND SUM(state = 'Commit') FROM information_schema.PROCESSLIST") == "1"
+	})
 	op := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load())
 	testenv.Await(t, "the stream has left, and the replica has the refusal", func() bool {
 		primary.survey(op)

@@ -24,7 +24,7 @@ const dumpRequest = "\x0b\x00\x00\x00" + "\x12" + "\x04\x00\x00\x00" + "\x00\x00
 func (c session) hasStuckStream(ctx context.Context) bool {
 	all, _ := c.rows(ctx, "SHOW PROCESSLIST") // the next survey asks again
 	return slices.ContainsFunc(all, func(thread map[string]string) bool {
-		return thread["Command"] == "Binlog Dump" && thread["State"] == "Waiting to finalize termination"
+		return thread["State"] == "Waiting to finalize termination" // the command is "Killed" once the replica has reconnected
 	})
 }
 

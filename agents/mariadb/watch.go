@@ -269,8 +269,10 @@ func (a *Agent) survey(op operation) {
 		op.hold.view.others.Is(why)
 		if !op.hold.justRefused() { // the watch's connection outlives root's login, and a promotion needs a new one
 			if c, err := a.local(ctx, op.s); err == nil {
+				// The next survey repeats a failed step. The stream comes first, because commits that wait for it block the others.
+				_ = c.freeStuckStream(ctx, op)
 				a.measureLags(ctx, op, c, statuses)
-				_ = errors.Join(c.recordManualRun(ctx, op.s), c.freeStuckStream(ctx, op)) // the next survey repeats both
+				_ = c.recordManualRun(ctx, op.s)
 				c.close()
 			}
 		}
