@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // The kernel goes through its whole table of connections for any question about them, which takes milliseconds even
@@ -64,7 +65,7 @@ func (a *Agent) lookForAnswers() {
 		}
 		tries.Wait()
 		var err error
-		cost := threadTime(func() { err = a.nft.Survey(surveys, noRoute) })
+		cost := thread.Time(func() { err = a.nft.Survey(surveys, noRoute) })
 		if rest = max(unansweredEvery, restPerCost*cost); err != nil { // 'crm lb' tells of that
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/tcpreset"
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // A TCP connection cannot follow its address, and a client that only waits would never notice that. A stop therefore
@@ -81,10 +82,11 @@ func (a *Agent) ReportClients(ctx context.Context, tell func(tcpreset.Report)) {
 	report := tcpreset.Report{}
 	for {
 		var next <-chan time.Time
-		began := time.Now()
+		var took time.Duration // not the elapsed time, which on a busy machine would delay the next report by seconds
 		holds := false
-		a.inEachNamespace(func(name string, in *Agent) { holds = in.addClients(report, name) || holds })
-		took := time.Since(began)
+		a.inEachNamespace(func(name string, in *Agent) {
+			took += thread.Time(func() { holds = in.addClients(report, name) || holds })
+		})
 		if tell(maps.Clone(report)); holds {
 			next = time.After(max(listEvery, 50*took))
 		}

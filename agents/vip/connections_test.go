@@ -108,3 +108,23 @@ func TestTheNextHolderEndsTheConnectionsOfALostNode(t *testing.T) {
 		expectRun(t, next, req, agents.Stop, "ok")
 	}
 }
+
+func TestASlowListingDoesNotDelayTheNextReport(t *testing.T) {
+	newSegment(t)
+	a := newAgent(t)
+	expectRun(t, a, request(map[string]string{"ip": "10.77.0.79"}), agents.Start, "ok")
+	<-a.clients.changed
+	a.listing.Lock() // the first listing waits, as for the processor of a busy machine
+	time.AfterFunc(time.Second, a.listing.Unlock)
+	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Second)
+	defer cancel()
+	reports := 0
+	a.ReportClients(ctx, func(tcpreset.Report) {
+		if reports++; reports == 2 {
+			cancel()
+		}
+	})
+	if reports < 2 {
+		t.Error("the second report has not come")
+	}
+}
