@@ -81,7 +81,7 @@ func (t *transition) mayBegin(b *Begin, op *Operation, flying inFlight) *Refusal
 	case n.Unfencing.Index > b.Seen:
 		return refuse(Stale, "%s is outdated: it was scheduled at log index %d, but unfencing of node %s was requested at index %d", op.Key, b.Seen, op.Node, n.Unfencing.Index)
 	}
-	for _, topic := range []string{"config", "nodes", "rsc:" + name} {
+	for _, topic := range []string{"config", "nodes", "rsc:" + name, "alone:" + op.Node} {
 		if t.s.Changed[topic] > b.Seen {
 			return refuse(Stale, "%s is outdated: it was scheduled at log index %d, but %s changed at index %d", op.Key, b.Seen, topic, t.s.Changed[topic])
 		}

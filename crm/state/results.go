@@ -25,6 +25,9 @@ func (t *transition) endedAlone(node, name string, rec policy.OpRecord) bool {
 	op.Action.HistoryID, op.Action.Task, op.Action.IntervalMS, op.Action.ExpectedRC = name, task, 0, 0
 	rec.RC = 0
 	t.record(t.node(node), op, rec)
+	if t.c.Log >= 11 { // an order that is on its way may rely on the resource, as a service does on its disk
+		t.touch("alone:" + node)
+	}
 	return true
 }
 

@@ -104,7 +104,7 @@ type State struct {
 	Repairs Repairs `json:"repairs,omitzero"`
 
 	// Changed holds, per topic, the index of the last change that can make an
-	// earlier decision wrong: "config", "nodes", "rsc:NAME".
+	// earlier decision wrong: "config", "nodes", "rsc:NAME", and "alone:NODE" for a stop without quorum.
 	Changed map[string]uint64 `json:"changed,omitempty"`
 }
 
