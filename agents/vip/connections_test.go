@@ -114,7 +114,7 @@ func TestASlowListingDoesNotDelayTheNextReport(t *testing.T) {
 	a := newAgent(t)
 	expectRun(t, a, request(map[string]string{"ip": "10.77.0.79"}), agents.Start, "ok")
 	<-a.clients.changed
-	a.listing.Lock() // the first listing waits, as for the processor of a busy machine
+	a.listing.Lock() // the first listing waits, as for the CPU of a busy machine
 	time.AfterFunc(time.Second, a.listing.Unlock)
 	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Second)
 	defer cancel()

@@ -1,5 +1,5 @@
 // Package thread runs a function on a disposable OS thread, so that it can permanently change the thread's
-// namespaces, root directory or credentials. It also measures the processor time of a function.
+// namespaces, root directory or credentials. It also measures the CPU time of a function.
 package thread
 
 import (

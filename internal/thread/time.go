@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Time returns the processor time that work uses on the calling thread, however busy the machine is.
+// Time returns the CPU time that work uses on the calling thread, however busy the machine is.
 func Time(work func()) time.Duration {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
