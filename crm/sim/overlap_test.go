@@ -76,7 +76,7 @@ func TestMachineMutants(t *testing.T) {
 			return []Fault{fault("disks-full", n, 0, 40), fault("blackout", n, 0, 1)}
 		}},
 		{"a stop without quorum delays only related starts", "I38", 3, mutant{awaitsAllStops: true}, func(n int) []Fault {
-			return []Fault{fault("long-stop", n, 0, 40), fault("outage", n, 1, 6)}
+			return []Fault{fault("long-stop", n, 0, 40), fault("outage", n, 1, 6), fault("crash", n, 3, 30)}
 		}},
 		{"a fence device protects while it moves", "I38", 2, mutant{entry: forgetsDevice}, func(n int) []Fault {
 			return []Fault{fault("slow-device", n, 0, 40), fault("crash", n, 1, 30)}
