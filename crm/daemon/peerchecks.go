@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// peerCheckMargin is how much longer than the check's timeout a busy or distant peer may take to answer. A blocked port
-// uses the whole timeout, and the local check that replaces a late answer does not notice the block.
+// peerCheckMargin is how much longer than the check's timeout a busy or distant peer may take to answer.
+// A blocked port uses the whole timeout.
 const peerCheckMargin = 10 * time.Second
 
 // checkFromPeer has another node run a check. turn selects that node. ran is false if no other node has answered.
@@ -22,6 +22,7 @@ func (d *Daemon) checkFromPeer(ctx context.Context, resource string, c check.Che
 		return a, false
 	}
 	node, limit := peers[turn%len(peers)], c.Timeout+peerCheckMargin
+	a = check.Answer{Unable: true, Asked: string(c.Kind) + " check from " + node, Text: "that node did not answer"}
 	client, err := d.peer(node)
 	if err != nil {
 		return a, false

@@ -42,17 +42,26 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 
 // runCheck runs a check once. After a failure a different peer is next, so that one peer's broken network fails no check.
 // Without an answer from a peer, this node runs the check itself.
+//
+// Invariant: while a peer is up, a local pass neither ends a failure nor replaces two answers in a row, because a local
+// check does not notice a blocked port.
 func (e *Executor) runCheck(ctx context.Context, name string, s *checkedService) check.Answer {
-	if s.check.FromPeer && e.cfg.CheckFromPeer != nil {
-		a, ran := e.cfg.CheckFromPeer(ctx, name, s.check, s.turn)
-		if !a.OK {
-			s.turn++
-		}
-		if ran {
-			return a
-		}
+	if !s.check.FromPeer || e.cfg.CheckFromPeer == nil {
+		return s.check.Run(ctx, check.Target{})
 	}
-	return s.check.Run(ctx, check.Target{})
+	remote, ran := e.cfg.CheckFromPeer(ctx, name, s.check, s.turn)
+	suspect := s.peerFailed
+	if s.peerFailed = !remote.OK && (ran || remote.Unable); s.peerFailed {
+		s.turn++
+	}
+	if ran {
+		return remote
+	}
+	local := s.check.Run(ctx, check.Target{})
+	if local.OK && remote.Unable && suspect {
+		return remote
+	}
+	return local
 }
 
 // judgeCheck takes an answer and reports a change.
@@ -70,12 +79,13 @@ func (e *Executor) judgeCheck(ctx context.Context, name string, r *Recurring, s 
 
 // checkedService is what the answers of one health check have shown so far. It is pure.
 type checkedService struct {
-	check    check.Check
-	health   check.Health
-	began    time.Time
-	answered bool // the service has passed once, which ends its grace
-	doubted  bool // a bad answer within the grace was reported
-	turn     int  // selects the peer that runs the check
+	check      check.Check
+	health     check.Health
+	began      time.Time
+	answered   bool // the service has passed once, which ends its grace
+	doubted    bool // a bad answer within the grace was reported
+	turn       int  // selects the peer that runs the check
+	peerFailed bool // the last peer that was asked failed the check, or did not answer
 }
 
 // firstPause is how long a service has for its first good answer before it is shown as degraded,

@@ -76,13 +76,23 @@ func TestACheckFromAPeerChangesThePeerAfterAFailure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &Executor{cfg: Config{CheckFromPeer: func(_ context.Context, _ string, _ check.Check, turn int) (check.Answer, bool) {
-		return check.Answer{OK: turn == 2, Asked: fmt.Sprint("peer ", turn)}, turn != 1 // the second peer does not answer
-	}}}
 	s := &checkedService{check: checks[0]}
-	for _, want := range []string{"peer 0", "exec true", "peer 2", "peer 2"} {
-		if got := e.runCheck(t.Context(), "address", s).Asked; got != want {
-			t.Errorf("asked %q, want %q", got, want)
+	for i, step := range []struct{ peer, want string }{
+		{"silent", "exec true"},
+		{"silent", "peer 1"},
+		{"fails", "peer 2"},
+		{"silent", "peer 3"},
+		{"none", "exec true"},
+		{"silent", "exec true"},
+		{"passes", "peer 5"},
+		{"passes", "peer 5"},
+	} {
+		e := &Executor{cfg: Config{CheckFromPeer: func(_ context.Context, _ string, _ check.Check, turn int) (check.Answer, bool) {
+			a := check.Answer{OK: step.peer == "passes", Unable: step.peer == "silent", Asked: fmt.Sprint("peer ", turn)}
+			return a, a.OK || step.peer == "fails"
+		}}}
+		if got := e.runCheck(t.Context(), "address", s).Asked; got != step.want {
+			t.Errorf("step %d: the answer is from %q, want %q", i, got, step.want)
 		}
 	}
 }

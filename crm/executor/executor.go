@@ -39,7 +39,8 @@ type Config struct {
 	LeftAlone func(resource string) bool
 	// RuledOut reports whether the configuration keeps a resource off this node. May be nil.
 	RuledOut func(resource string) bool
-	// CheckFromPeer has another node run a check, and reports whether one has. turn selects the node. May be nil.
+	// CheckFromPeer has another node run a check, and reports whether one has. turn selects the node.
+	// If a node is up but has not answered, the answer is Unable. May be nil.
 	CheckFromPeer func(ctx context.Context, resource string, c check.Check, turn int) (check.Answer, bool)
 	// Admit is called before each order, which is void unless ok. release is called once [Runs] reflects the result. May be nil.
 	Admit func(context.Context, *state.Operation) (release func(), ok bool)
