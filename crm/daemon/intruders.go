@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/thread"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -20,21 +21,23 @@ type intruders struct {
 }
 
 // lookForWriters finds processes for which a file system could not fail over to this node. That may read
-// the open files of all processes, so it gets a hundredth of the time at most.
+// the open files of all processes, so it gets a hundredth of a CPU at most.
 func (in *intruders) lookForWriters(resources []policy.Action) {
 	began := time.Now()
 	if began.Before(in.rests) {
 		return
 	}
 	var found fault.List
-	for _, a := range resources {
-		if dir := a.Params["directory"]; trait.Mount.Has(a.Class, a.Type) && filepath.IsAbs(dir) {
-			if err := filesystem.WriterBelow(dir); err != nil {
-				found = append(found, fault.Fault{Code: fault.CannotStart, Resource: a.Resource, Text: plain.OneLine(err.Error())})
+	used := thread.Time(func() {
+		for _, a := range resources {
+			if dir := a.Params["directory"]; trait.Mount.Has(a.Class, a.Type) && filepath.IsAbs(dir) {
+				if err := filesystem.WriterBelow(dir); err != nil {
+					found = append(found, fault.Fault{Code: fault.CannotStart, Resource: a.Resource, Text: plain.OneLine(err.Error())})
+				}
 			}
 		}
-	}
-	in.rests = began.Add(100 * time.Since(began))
+	})
+	in.rests = began.Add(100 * used)
 	in.writers.Store(&found)
 }
 
