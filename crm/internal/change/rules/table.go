@@ -47,6 +47,7 @@ var All = []guard.Rule{
 	TicketInterrupts,
 	TwoWatchdogs,
 	WatchdogSharedDisk,
+	WatchdogTooShort,
 	UnprovenDevice,
 	UnprotectedStop,
 	TargetMayLosePower,

@@ -1,9 +1,12 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -39,6 +42,31 @@ var WatchdogSharedDisk = guard.Rule{
 			}
 		}
 	},
+}
+
+// WatchdogTooShort finds a change after which a lease can lapse while the cluster elects a leader.
+var WatchdogTooShort = guard.Rule{
+	Code: "watchdog-too-short", Level: finding.Ask, On: guard.Apply,
+	Meaning: "A node stops its protected resources after half of the watchdog's timeout without a leader, and replacing a lost leader takes failure-timeout.",
+	Remedy:  "Set the device's timeout to at least twice failure-timeout.",
+	Judge: func(c *guard.Case) {
+		known := shortWatchdogs(c.From)
+		for _, name := range shortWatchdogs(c.To) {
+			if !slices.Contains(known, name) {
+				c.Report(name, "", "the timeout of %s is less than twice failure-timeout, so losing one node can stop services on the others", name)
+			}
+		}
+	},
+}
+
+func shortWatchdogs(s *state.State) (names []string) {
+	detection := cmp.Or(time.Duration(s.Config.Cluster.FailureTimeoutMS)*time.Millisecond, config.NewFailureTimeout)
+	for _, d := range watchdogDevices(s) {
+		if (watchdogonly.Device{}).Metadata().Values(d.Params).Time("timeout") < 2*detection {
+			names = append(names, d.Name)
+		}
+	}
+	return names
 }
 
 func watchdogDevices(s *state.State) []fencing.Device {

@@ -22,6 +22,11 @@ func TestWatchdogRules(t *testing.T) {
 		return s
 	}
 	hardware, software := configured("false", "/dev/sdb"), configured("true", "/dev/sdb")
+	detectsIn := func(ms int64) *state.State { // the device has its default timeout of 10 s
+		s := configured("false", "/dev/sdb")
+		s.Config.Cluster.FailureTimeoutMS = ms
+		return s
+	}
 	for name, c := range map[string]struct {
 		members  int
 		from, to *state.State
@@ -31,15 +36,18 @@ func TestWatchdogRules(t *testing.T) {
 		"three members":    {3, state.New(), hardware, ""},
 		"shared disk":      {3, hardware, software, WatchdogSharedDisk.Code},
 		"accepted earlier": {3, software, software, ""},
+		"half the timeout": {3, hardware, detectsIn(5000), ""},
+		"slow detection":   {3, hardware, detectsIn(6000), WatchdogTooShort.Code},
+		"slow already":     {3, detectsIn(6000), detectsIn(6000), ""},
 		"DRBD":             {3, hardware, configured("true", "/dev/drbd0"), ""},
 	} {
 		p := &preview.Preview{From: c.from, To: c.to}
 		p.Cluster.Members = make([]apitypes.Member, c.members)
-		h := guard.Open([]guard.Rule{TwoWatchdogs, WatchdogSharedDisk}, &guard.Case{Intent: guard.Intent{Verb: guard.Apply}, Preview: p})
+		h := guard.Open([]guard.Rule{TwoWatchdogs, WatchdogSharedDisk, WatchdogTooShort}, &guard.Case{Intent: guard.Intent{Verb: guard.Apply}, Preview: p})
 		h.Round(&inquiry.Answers{})
 		var got finding.Code
 		for _, ruling := range h.Verdict() {
-			for _, f := range ruling.Findings.Refusals() {
+			for _, f := range ruling.Findings {
 				got += f.Code
 			}
 		}
