@@ -13,7 +13,8 @@ import (
 // Invariants:
 //
 //   - An order rests on what its decision saw: if configuration, membership or the
-//     resource's own history changed after that, it is refused and decided again.
+//     resource's own history changed after that, or its node reported a stop without
+//     quorum, it is refused and decided again.
 //     So no start slips in between the loss of a node and its fencing.
 //   - Each order of a batch stands for itself: one that is refused holds back no
 //     other. The whole is refused only if nothing of it begins.
