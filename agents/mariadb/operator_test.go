@@ -136,6 +136,7 @@ func TestWhatAnOperatorSetsUp(t *testing.T) {
 		{"a waiting copy takes a corrected password", correctedPassword},
 		{"commits stop waiting, again and again", semiSyncIsTurnedOffAndOn},
 		{"a refused stream is stuck in the primary", aRefusedStreamIsStuck},
+		{"surveys run while commits wait", surveysLeaveOneConnection},
 		{"events run on the primary only", eventsFollowThePrimary},
 		{"the binary log is reset", resetMaster},
 		{"a replica's replication is stopped", replicationIsStopped},

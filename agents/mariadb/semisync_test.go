@@ -77,6 +77,29 @@ func aRefusedStreamIsStuck(t *testing.T, primary, replica *instance, _ *members)
 	replica.watch()
 }
 
+// A replica could not return if the blocked statements of surveys had taken all connections.
+func surveysLeaveOneConnection(t *testing.T, primary, replica *instance, _ *members) {
+	primary.unwatch()
+	replica.unwatch()
+	replica.sql(t, "STOP SLAVE")
+	testenv.Await(t, "the event's commits hold the binary log", func() bool {
+		return primary.answers(t, "SELECT SUM(state = 'Commit') > 0 FROM information_schema.PROCESSLIST") == "1"
+	})
+	op := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load())
+	for range 3 {
+		primary.survey(op)
+		op.hold.surveying.Lock() // the survey has ended
+		op.hold.surveyed = time.Time{}
+		op.hold.surveying.Unlock()
+	}
+	if got := primary.answers(t, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE info = 'SHOW BINARY LOGS'"); got != "1" {
+		t.Errorf("%s statements wait for the binary log, want 1", got)
+	}
+	replica.sql(t, "START SLAVE")
+	primary.watch()
+	replica.watch()
+}
+
 func demotionHangs(t *testing.T, _, primary *instance, _ *members) {
 	primary.unwatch()
 	op, pid := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load()), primary.pid(t)

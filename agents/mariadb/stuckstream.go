@@ -22,10 +22,12 @@ const dumpRequest = "\x0b\x00\x00\x00" + "\x12" + "\x04\x00\x00\x00" + "\x00\x00
 
 // hasStuckStream reports whether a stream to a replica has ended, but has not left the server.
 func (c session) hasStuckStream(ctx context.Context) bool {
+	return c.hasThread(ctx, "State", "Waiting to finalize termination") // the command is "Killed" once the replica has reconnected
+}
+
+func (c session) hasThread(ctx context.Context, column, value string) bool {
 	all, _ := c.rows(ctx, "SHOW PROCESSLIST") // the next survey asks again
-	return slices.ContainsFunc(all, func(thread map[string]string) bool {
-		return thread["State"] == "Waiting to finalize termination" // the command is "Killed" once the replica has reconnected
-	})
+	return slices.ContainsFunc(all, func(thread map[string]string) bool { return thread[column] == value })
 }
 
 // freeStuckStream connects as a replica that confirms nothing, until a stuck stream has left.

@@ -271,8 +271,10 @@ func (a *Agent) survey(op operation) {
 			if c, err := a.local(ctx, op.s); err == nil {
 				// The next survey repeats a failed step. The stream comes first, because commits that wait for it block the others.
 				_ = c.freeStuckStream(ctx, op)
-				a.measureLags(ctx, op, c, statuses)
-				_ = c.recordManualRun(ctx, op.s)
+				if !c.hasThread(ctx, "Info", "SHOW BINARY LOGS") { // a blocked statement keeps its connection after the agent has hung up
+					a.measureLags(ctx, op, c, statuses)
+					_ = c.recordManualRun(ctx, op.s)
+				}
 				c.close()
 			}
 		}
