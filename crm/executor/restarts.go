@@ -22,6 +22,8 @@ const (
 	restartLimit = time.Minute
 	// restartPoll is the pause before a monitor with a deferred failure is repeated.
 	restartPoll = time.Second
+	// stoppedByCommand is the reason of a failure for which the agent gives none.
+	stoppedByCommand = "the resource stopped while a command from 'crm roll' or from a managed file's 'then' setting was running"
 )
 
 // commands tracks the commands that may restart services. The executor's mutex guards it.
@@ -58,16 +60,17 @@ func (e *Executor) finishCommand(ctx context.Context) {
 	defer e.mu.Unlock()
 	now := time.Now()
 	for name, c := range e.monitors {
-		if e.commands.mayHaveRestarted(c.resource.Basis, now) && (len(c.deferred) > 0 || e.busyLane(name)) {
+		if e.commands.mayHaveRestarted(c.resource.Basis, now) {
 			confirmed.Go(func() { e.confirmDeferred(ctx, name, c) })
 		}
 	}
 	e.commands = commands{running: e.commands.running - 1, finished: now}
 }
 
-// confirmDeferred repeats the monitors of a resource whose failures were deferred, and waits for their reports.
+// confirmDeferred monitors a resource, repeats the monitors whose failures were deferred, and waits for their reports.
 func (e *Executor) confirmDeferred(ctx context.Context, name string, c *monitorSet) {
-	e.awaitLane(ctx, e.lanes, name) // a monitor may be about to fail
+	e.look(c, name, stoppedByCommand) // the event of a stop may arrive later
+	e.awaitLane(ctx, e.lanes, name)
 	e.mu.Lock()
 	for r, failure := range c.deferred {
 		failure.since = time.Time{} // another running command must not defer it again
@@ -129,12 +132,11 @@ func (e *Executor) deferFailure(name string, r *Recurring, res agents.Result) bo
 
 // repeatMonitor queues another run of a monitor. A health check repeats by itself. e.mu is held.
 func (e *Executor) repeatMonitor(name string, c *monitorSet, r *Recurring) {
-	const why = "the resource stopped while a command from 'crm roll' or from a managed file's 'then' setting was running"
 	if r == nil {
-		e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, why) })
+		e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, stoppedByCommand) })
 	} else if b := c.recurring[r]; b != nil && !r.isCheck() {
 		e.enqueue(e.lanes, name, func() {
-			e.check(b.ctx, name, func(ctx context.Context) { e.reportChange(ctx, name, r, e.run(ctx, r.Op), why) })
+			e.check(b.ctx, name, func(ctx context.Context) { e.reportChange(ctx, name, r, e.run(ctx, r.Op), stoppedByCommand) })
 		})
 	}
 }

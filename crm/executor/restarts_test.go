@@ -59,6 +59,16 @@ func TestAFailureIsReportedBeforeTheCommandFinishes(t *testing.T) {
 	})
 }
 
+func TestAFailureIsReportedAlthoughItsEventIsLate(t *testing.T) {
+	downDuringCommand(t, "systemd", func(n *node, finish func(context.Context)) {
+		n.agent.Set("a", fake.Started)
+		time.Sleep(2 * restartPoll)
+		n.agent.Set("a", fake.Stopped) // sends no event
+		finish(n.t.Context())
+		n.want("noticed a rc 7")
+	})
+}
+
 func TestAFailureIsDeferredForALimitedTime(t *testing.T) {
 	downDuringCommand(t, "systemd", func(n *node, _ func(context.Context)) {
 		time.Sleep(restartLimit - restartPoll)
