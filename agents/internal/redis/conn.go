@@ -259,6 +259,7 @@ func (c *conn) Prepare(ctx context.Context) error {
 
 // Follow replicates as a user that exists only in the memory of the source. A replica reconnects by itself, and would
 // otherwise copy whichever data the next process at that address has loaded.
+// The user may not send SYNC: a replica falls back to it after an error such as BUSY, and then has no position and confirms nothing.
 func (c *conn) Follow(ctx context.Context, address, password string) error {
 	s, user := c.s, replicaUser+c.s.Node
 	s.Password = password
@@ -269,7 +270,7 @@ func (c *conn) Follow(ctx context.Context, address, password string) error {
 		return err
 	}
 	defer source.Close()
-	if _, err := source.(*conn).do(limited, "ACL SETUSER "+user+" resetpass on +ping +replconf +psync +sync", hashOf(password)); err != nil {
+	if _, err := source.(*conn).do(limited, "ACL SETUSER "+user+" resetpass on +ping +replconf +psync", hashOf(password)); err != nil {
 		return err
 	}
 	if _, err := c.do(ctx, "CONFIG SET masterauth", password); err != nil {

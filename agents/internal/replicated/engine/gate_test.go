@@ -3,6 +3,7 @@ package engine_test
 import (
 	"database/sql"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -118,6 +119,25 @@ func TestRedisDoesNotResynchronizeByItself(t *testing.T) {
 	if !n2.has("first") {
 		t.Error("the replica has copied an empty server")
 	}
+}
+
+// A busy script can make the primary refuse PSYNC, and then accept the SYNC that the replica sends next.
+func TestRedisNeverReplicatesWithoutPositions(t *testing.T) {
+	eachRedis(t, func(t *testing.T, n1, n2 *machine) {
+		n2.unwatch()
+		reports := func(command, pattern string) bool {
+			reply, _ := n1.query(command)
+			return regexp.MustCompile(pattern).MatchString(strings.Join(reply, ""))
+		}
+		must(t, n1.run("ACL SETUSER holdfast-replica-n2 -psync"))
+		must(t, n1.run("CLIENT KILL TYPE replica"))
+		n2.await("it has reconnected, or was refused repeatedly", func() bool {
+			return reports("INFO replication", "state=online") || reports("INFO errorstats", `NOPERM:count=([4-9]|\d\d)`)
+		})
+		must(t, n1.run("ACL SETUSER holdfast-replica-n2 +psync"))
+		must(t, n1.run("PUBLISH test test"))
+		n1.await("the replica confirms its position", func() bool { return reports("INFO replication", "state=online,offset=[1-9]") })
+	})
 }
 
 func TestMySQLImportedDump(t *testing.T) {
