@@ -30,7 +30,18 @@ var shells = []string{"sh", "ash", "bash", "dash", "ksh", "zsh"}
 // A program that touches a hung disk may survive SIGKILL, and hang before its exec, too. The
 // answer does not wait for it.
 func (c Check) askProgram(ctx context.Context, t Target) (string, error) {
-	return detached(ctx, func() (string, error) { return c.runProgram(ctx, t) })
+	ended := make(chan struct{})
+	text, err := detached(ctx, func() (string, error) {
+		defer close(ended)
+		return c.runProgram(ctx, t)
+	})
+	if c.mark != (program.Mark{}) && errors.Is(ctx.Err(), context.Canceled) {
+		select { // the stop of a resource looks for marked processes next, and would miss one that is still being launched
+		case <-ended:
+		case <-time.After(time.Second):
+		}
+	}
+	return text, err
 }
 
 func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
