@@ -163,13 +163,17 @@ func (w MonitoredResources) repeat(op *state.Operation, first policy.OpRecord) {
 // history and a report that named an earlier one would be void.
 func (w MonitoredResources) probed(op *state.Operation, code agents.Code) {
 	name := op.Action.HistoryID
-	switch code = code.Healthy(); code {
+	switch code.Healthy() {
 	case agents.OK, agents.RunningMaster:
 		basis := *op
 		if old := w[name]; old != nil {
 			basis.Action.Params = old.Basis.Action.Params // as it was started
 		}
-		w.keep(name, &basis, code)
+		c := w.keep(name, &basis, code.Healthy())
+		c.found = int64(code) // the log now shows the probe's result, so a different one must be reported
+		if r := c.Nearest(); r != nil && runs(r.last.RC) {
+			r.last.RC = int64(code)
+		}
 	case agents.NotRunning:
 		delete(w, name)
 	}
