@@ -137,6 +137,19 @@ func TestTheLastNodeServes(t *testing.T) {
 	c.awaitServer(c.asked, "")
 }
 
+func TestAMuteNodeDoesNotAttractTheTrafficOfAVirtualMAC(t *testing.T) {
+	text := plainGroup("requires = \"nothing\"\nreaches = [\"10.77.0.200\"]")
+	c, mute := plainCluster(t, 2, strings.Replace(text, `ip = "10.77.0.100"`, "\nip = \"10.77.0.100\"\ninterface = \"eth0\"\nmac = \"00:00:5e:00:01:33\"\n", 1))
+	c.must(c.lab.AddCuts(hosts.Cut{From: mute, Link: hosts.AllLinks}))
+	other := c.another(mute)
+	c.awaitHealth(other, "WARNING")
+	testenv.Await(t, "only the other node has the address", func() bool { return c.awaitHolders(1)[0] == other })
+	c.awaitServer(c.asked, mute)
+	since := time.Now()
+	c.must(c.lab.Heal(mute))
+	c.awaitAdoption(other, since)
+}
+
 func TestAPausedNodeLosesOnlyItsOwnCopy(t *testing.T) {
 	for name, text := range map[string]string{
 		"disabled": "options { fencing-enabled = false }\n" + plainGroup(""),

@@ -28,7 +28,7 @@ var shells = []string{"sh", "ash", "bash", "dash", "ksh", "zsh"}
 // askProgram runs the command in a process group of its own, and kills the group at the end.
 //
 // A program that touches a hung disk may survive SIGKILL, and hang before its exec, too. The
-// answer does not wait for it.
+// answer waits for it only after a marked program was cancelled, and for at most a second.
 func (c Check) askProgram(ctx context.Context, t Target) (string, error) {
 	ended := make(chan struct{})
 	text, err := detached(ctx, func() (string, error) {

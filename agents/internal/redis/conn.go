@@ -270,7 +270,7 @@ func (c *conn) Follow(ctx context.Context, address, password string) error {
 		return err
 	}
 	defer source.Close()
-	if _, err := source.(*conn).do(limited, "ACL SETUSER "+user+" resetpass on +ping +replconf +psync", hashOf(password)); err != nil {
+	if _, err := source.(*conn).do(limited, "ACL SETUSER "+user+" resetpass on +ping +replconf +psync -sync", hashOf(password)); err != nil {
 		return err
 	}
 	if _, err := c.do(ctx, "CONFIG SET masterauth", password); err != nil {

@@ -34,6 +34,17 @@ func ownReaches(c *config) (out finding.List) {
 	return out
 }
 
+// virtualMACs finds the addresses that a node which cannot send would take, together with their MAC address.
+func virtualMACs(c *config) (out finding.List) {
+	standalone := c.standalone()
+	for _, p := range c.primitives {
+		if p.is(trait.Address) && p.params["mac"] != "" && standalone[p.top.ID] && !c.mustReach(p.top) {
+			out = append(out, p.warn("a node whose outgoing frames are filtered can take the virtual MAC of %q, and attract its traffic; add reaches = [ROUTER]", p.ID))
+		}
+	}
+	return out
+}
+
 // mustReach reports whether one of some top-level resources has the argument reaches.
 func (c *config) mustReach(tops ...*policy.Resource) bool {
 	return slices.ContainsFunc(reach.Needs(c.Config), func(n reach.Need) bool { return slices.Contains(tops, n.Top) })

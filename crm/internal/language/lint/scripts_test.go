@@ -61,6 +61,15 @@ resource "vip" "side" {
 	}
 }
 
+func TestAnUnfencedVirtualMACNeedsReaches(t *testing.T) {
+	for lines, warns := range map[string]bool{"": false, `requires = "nothing"`: true, "requires = \"nothing\"\nreaches = [\"10.0.0.1\"]": false} {
+		_, found := decodeText("resource \"vip\" \"ip\" {\nip = \"10.0.0.100/24\"\ninterface = \"eth0\"\nmac = \"00:00:5e:00:01:33\"\n"+lines+"\n}\n", config.Options{})
+		if found.HasErrors() || strings.Contains(fmt.Sprint(found), "can take the virtual MAC") != warns {
+			t.Errorf("%s: %v", lines, found)
+		}
+	}
+}
+
 func TestAServiceThatComesUnderATrackedScript(t *testing.T) {
 	const text = `resource "process" "chk" {
   command     = "/bin/loop"

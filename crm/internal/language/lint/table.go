@@ -217,8 +217,8 @@ var table = []lint{
 		remedy:  "Raise the score of the location constraint that uses the script's result, or lower the resource's node preference or stickiness.",
 	},
 	{
-		code: ClientNetwork, title: "Clients' network not tested", flags: advice, find: all(clientNetwork, ownReaches),
-		meaning: "Cluster heartbeats and client traffic use different networks. If the node that runs the virtual server loses connectivity to the clients while its link stays up, the virtual server does not fail over.",
+		code: ClientNetwork, title: "Clients' network not tested", flags: advice, find: all(clientNetwork, ownReaches, virtualMACs),
+		meaning: "A node can lose contact with the clients while its link stays up. A virtual server then does not fail over if heartbeats use another network, and an unfenced address with a virtual MAC still attracts the clients' traffic.",
 		remedy:  `Add reaches = ["10.0.0.1"] to the group, using the address of the clients' router. If the backend servers are on a separate network, also list a host on that network.`,
 	},
 	{

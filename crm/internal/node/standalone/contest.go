@@ -188,8 +188,9 @@ func (m *Machine) bans() (bans []string) {
 // claims reports whether this node keeps or takes an address.
 func (m *Machine) claims(c *contest) bool {
 	better, worse := m.standing(c)
-	if !m.holds(c) {
-		cutOff := slices.ContainsFunc(c.reaches, func(address string) bool { return slices.Contains(m.in.Unreached, address) })
+	cutOff := slices.ContainsFunc(c.reaches, func(address string) bool { return slices.Contains(m.in.Unreached, address) })
+	// A switch may learn a virtual MAC address from frames that it then drops, and send the clients' traffic here.
+	if !m.holds(c) || cutOff && c.probe.Params["mac"] != "" && m.mute() {
 		c.claimed = !cutOff && c.silent >= turn*(1+better)+c.backoff
 		return c.claimed
 	}
@@ -200,6 +201,19 @@ func (m *Machine) claims(c *contest) bool {
 	}
 	c.claimed = keeps
 	return keeps
+}
+
+// mute reports whether this node receives heartbeats, while no member receives its own.
+func (m *Machine) mute() (mute bool) {
+	limit := m.in.View.FailureTimeout / 2
+	for _, member := range m.in.View.Members {
+		if m.in.Now.Sub(member.LastHeard) < limit {
+			if mute = member.LastHeard.Sub(member.Contact) > limit; !mute {
+				break
+			}
+		}
+	}
+	return mute
 }
 
 // undecided reports whether the leader must not see an address yet. Of two holders, the leader might stop one while the
