@@ -177,6 +177,9 @@ func (d *Daemon) Cluster() api.Cluster {
 	}
 	if len(c.Awaited) > 0 {
 		c.ByHand = fenceloop.SparesFormerVoter(d.machine.State(), c.Awaited[0])
+		if d.net.Refused(v.Named(c.Awaited[0]).ID) {
+			c.ByHand = "it refuses this node's certificate, as it would if this node had been removed"
+		}
 	}
 	if c.Alone == api.AloneFencing || len(c.Awaited) > 0 {
 		c.FenceError = d.takeoverFailed(d.machine.past.CutOff())

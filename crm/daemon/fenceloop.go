@@ -50,7 +50,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	for ctx.Err() == nil {  // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
 		d.resetIfOverrun()
-		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom, Unleased: d.lease.unleased}
+		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom, Refuses: d.net.Refused, Unleased: d.lease.unleased}
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
 		}

@@ -137,6 +137,45 @@ func TestTheLastNodeServes(t *testing.T) {
 	c.awaitServer(c.asked, "")
 }
 
+func TestANodeThatCrashedRepeatedlyStillTakesOver(t *testing.T) {
+	c, active := plainCluster(t, 2, "")
+	flapping := c.another(active)
+	awaitOutput := func(node, command, text string, times int) {
+		testenv.Await(t, command+" prints "+text, func() bool {
+			return strings.Count(mustExec(t, c.lab, node, "sh", "-c", command+"; true"), text) >= times
+		})
+	}
+	for round := range 3 {
+		c.await("both nodes vote", time.Minute, c.mayFail)
+		c.kill(flapping)
+		awaitOutput(active, "journalctl -u holdfast", "fencing the other node", round+1)
+		c.boot(flapping)
+	}
+	awaitOutput(flapping, "crm status", "3 times", 1)
+	c.kill(active)
+	c.awaitServer(c.asked, active)
+}
+
+func TestARemovedOnlyVoterDoesNotContinueItsCluster(t *testing.T) {
+	c, _ := plainCluster(t, 2, "")
+	mustExec(t, c.lab, "n2", "systemctl", "stop", "holdfast")
+	c.kill("n1")
+	mustExec(t, c.lab, "n2", "systemctl", "start", "holdfast")
+	c.awaitHolders(1)
+	mustExec(t, c.lab, "n2", "sh", "-ec", "crm -y cluster recover --from-minority --off n1; crm -y cluster remove n1")
+	c.boot("n1")
+	c.awaitHealth("n1", "WARNING")
+	testenv.Await(t, "n1 runs its service without quorum", func() bool {
+		return strings.Contains(mustExec(t, c.lab, "n1", "journalctl", "-b", "-u", "holdfast"), "by itself")
+	})
+	if out := mustExec(t, c.lab, "n1", "sh", "-c", "crm cluster status; true"); !strings.Contains(out, "removed") {
+		t.Errorf("n1 does not name the cause:\n%s", out)
+	}
+	if held := c.awaitHolders(1); held[0] != "n2" {
+		t.Errorf("%s has the address", held[0])
+	}
+}
+
 func TestAMuteNodeDoesNotAttractTheTrafficOfAVirtualMAC(t *testing.T) {
 	text := plainGroup("requires = \"nothing\"\nreaches = [\"10.77.0.200\"]")
 	c, mute := plainCluster(t, 2, strings.Replace(text, `ip = "10.77.0.100"`, "\nip = \"10.77.0.100\"\ninterface = \"eth0\"\nmac = \"00:00:5e:00:01:33\"\n", 1))

@@ -63,7 +63,7 @@ func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 	if n := r.backend.State().Nodes[req.Node]; n != nil {
 		known = true
 		if n.Phase != state.PhaseDown {
-			return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not down (%s): run 'crm cluster leave' on it or 'crm node fence %s'; if it is already off, run 'crm node confirm-off %[1]s'", req.Node, n.Phase, req.Node)
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s may be running (%s): run 'crm cluster leave' on it or 'crm node fence %s'; if it is already off, run 'crm node confirm-off %[1]s'", req.Node, n.Phase, req.Node)
 		}
 	}
 	if !known {

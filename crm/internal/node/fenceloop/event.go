@@ -17,6 +17,9 @@ type Input struct {
 	// CutOff reports whether a fault of this node's own network has cut it off from a member. It may be nil.
 	CutOff func(core.MemberView) bool
 
+	// Refuses reports whether a member has refused this node's certificate, as after this node's removal. It may be nil.
+	Refuses func(core.ID) bool
+
 	// MayRun returns the resources that this boot has started, and not stopped since.
 	MayRun func() map[string]bool
 

@@ -46,7 +46,7 @@ func (l *Loop) followFormerVoters() {
 			continue
 		}
 		l.accepted[key] = true
-		if !mustBeOff(l.in.State, l.self, l.in.View.Boot, m.Name) {
+		if n := l.in.State.Nodes[l.self]; n == nil || n.Boot == l.in.View.Boot { // this boot has joined before, so its disk is no old copy
 			l.request(StartWithout{Member: m.Name}, func(Done) {})
 			continue
 		}
@@ -60,13 +60,6 @@ func (l *Loop) followFormerVoters() {
 		})
 		l.sleep(listenFirst, v.attempt)
 	}
-}
-
-// mustBeOff is false if this boot has joined before, so that its disk is no copy from an earlier boot, and
-// in a cluster that does not fence.
-func mustBeOff(s *state.State, self string, boot uint64, member string) bool {
-	n := s.Nodes[self]
-	return n != nil && n.Boot != boot && s.Nodes[member] != nil && control.FencingEnabled(s.Config.Policy) && s.HasDeviceFor(member)
 }
 
 // SparesFormerVoter says why a former voter that is on is awaited indefinitely instead of fenced, or is "".
@@ -96,13 +89,22 @@ func (v *formerVoter) attempt() {
 	if v.over {
 		return
 	}
+	refuses := l.in.Refuses != nil && l.in.Refuses(l.in.View.Named(v.name).ID) // so its daemon runs, and has removed this node
+	if s.Nodes[v.name] == nil || !control.FencingEnabled(s.Config.Policy) || !s.HasDeviceFor(v.name) {
+		if refuses {
+			l.sleep(listenFirst, v.attempt)
+		} else {
+			l.request(StartWithout{Member: v.name}, func(Done) {})
+		}
+		return
+	}
 	v.attempts, v.off = v.attempts+1, false
 	a := &attempt{loop: l, job: &v.job, state: s, takeover: true, record: v.record, failed: v.failed, fencing: state.Fencing{
 		ID: fencejob.TakeOverID(v.begun), Attempt: v.attempts, Target: v.name, Boot: max(s.Nodes[v.name].Boot, l.in.View.Named(v.name).Boot),
 		Action: string(fencejob.Action(s.Config.Policy)), Reason: "it is unreachable, and may have kept running the cluster without " + l.self, Begun: l.in.Now.UnixMilli(),
 	}}
 	// Invariant: a member that is heard is not fenced, and a node whose own network has failed fences nobody.
-	a.statusOnly = v.attempts == 1 || l.in.Now.Sub(v.begun) < control.ColdStartWait(s) || SparesFormerVoter(s, v.name) != "" || l.isUp(v.name) || l.cutOffFrom(v.name)
+	a.statusOnly = v.attempts == 1 || l.in.Now.Sub(v.begun) < control.ColdStartWait(s) || SparesFormerVoter(s, v.name) != "" || l.isUp(v.name) || refuses || l.cutOffFrom(v.name)
 	if a.statusOnly {
 		a.fencing.Action = string(fencing.Off)
 	}

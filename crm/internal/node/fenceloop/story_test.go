@@ -222,6 +222,8 @@ func (s *story) change(command string, a args) {
 		next.Nodes[target].Phase, next.Config.Policy.Resources[0].Type = state.PhaseDown, a["device"]
 	case "n2-answers":
 		v.Members[1].Awaited = false
+	case "refused":
+		s.in.Refuses = func(core.ID) bool { return true }
 	case "no-carrier":
 		s.in.CutOff = func(core.MemberView) bool { return true }
 	case "leads": // and the device "power" has answered its monitor

@@ -22,11 +22,22 @@ func (m *Machine) configure() {
 	}
 	m.configured, m.config = version, nil
 	if len(static.Standalone(s.InForce())) > 0 {
-		m.config = s.Effective(now)
+		m.config = withoutQuarantine(s, m.in.View.SelfName).Effective(now)
 		m.config.Resources, m.config.FencingLevels = static.Standalone(m.config), nil
 		static.WithoutFencing(m.config)
 	}
 	m.listContests(now)
+}
+
+// withoutQuarantine ends the standby that the cluster has imposed on a node, because no leader can end it when the node
+// is needed. The node remains the last choice.
+func withoutQuarantine(s *state.State, node string) *state.State {
+	set, next := s.Settings.Nodes[node], *s
+	if set.Quarantine != "" {
+		set.Standby, next.Settings.Nodes = false, maps.Clone(s.Settings.Nodes)
+		next.Settings.Nodes[node] = set
+	}
+	return &next
 }
 
 // cluster is a cluster of this node alone, whose log is applied immediately and not stored.
