@@ -76,6 +76,7 @@ func TestRoutedAddress(t *testing.T) {
 			c.routed = c.lab.ProbeHTTP(netip.MustParseAddrPort("10.99.0.1:80"))
 			t.Cleanup(c.routed.Stop)
 			c.changeBirdConf()
+			c.deleteRoute()
 			c.cutPower()
 			c.loseSessions()
 			c.keepStaleRoute()
@@ -104,6 +105,12 @@ func (c routedCluster) changeBirdConf() {
 		c.t.Fatalf("an invalid bird.conf was not refused:\n%s", out)
 	}
 	mustExec(c.t, c.lab, "n1", "sh", "-c", edit, "(1 + 2)")
+}
+
+func (c routedCluster) deleteRoute() {
+	active := c.awaitSessions()
+	mustExec(c.t, c.lab, active, "ip", "route", "flush", "table", "7413")
+	testenv.Await(c.t, "the route is restored", func() bool { return mustExec(c.t, c.lab, active, "ip", "route", "show", "table", "7413") != "" })
 }
 
 func (c routedCluster) cutPower() {
@@ -148,7 +155,7 @@ func (c routedCluster) keepStaleRoute() {
 		mustExec(c.t, c.lab, "n1", "crm", "-y", "resource", "move", "routed", "n1")
 	}
 	mustExec(c.t, c.lab, "n1", "sh", "-ec", `cd /etc/systemd/system; mkdir bgp-announce.service.d
-printf '[Service]\nExecStop=\nExecStop=sleep 1\n' >bgp-announce.service.d/stale.conf; systemctl daemon-reload
+printf '[Service]\nExecStopPost=\nExecStop=sleep 1\n' >bgp-announce.service.d/stale.conf; systemctl daemon-reload
 crm -y resource move routed n3`)
 	c.awaitServer(c.routed, "n1")
 	mustExec(c.t, c.lab, "n1", "sh", "-c", "birdc show route export router1 | grep 10.99.0.1")

@@ -67,15 +67,14 @@ EOT
 
 # Routers prefer the lowest metric (MED). It falls with the time of the start, so the newest
 # holder wins even while a router still has the route of the previous one.
+# The loop restores the route if a network manager deletes it.
 file "/etc/systemd/system/bgp-announce.service" {
   restart = [routed_announce]
   check   = "! systemd-analyze verify ${path}:new.service 2>&1 | grep 'new.service:[0-9]'"
   content = <<EOT
 [Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=sh -c 'ip route add blackhole ${split("/", var.address)[0]}/32 table 7413 metric $$((4000000000 - $$(date +%%s)))'
-ExecStop=ip route flush table 7413
+ExecStart=sh -c 'med=$$((4000000000 - $$(date +%%s))); while ip route replace blackhole ${split("/", var.address)[0]}/32 table 7413 metric $$med; do sleep 1; done'
+ExecStopPost=ip route flush table 7413
 EOT
 }
 
