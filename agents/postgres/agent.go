@@ -128,6 +128,7 @@ func (a *Agent) ownConfig(s settings) string { return filepath.Join(a.cfg.RunDir
 type orders struct {
 	follow string // connection string of the server that it follows
 	waits  string // the replica for which commits wait
+	slot   string // its physical slot on that server
 }
 
 // firstOrder begins the part of the file that depends on the roles.
@@ -138,11 +139,11 @@ const firstOrder = "primary_conninfo = "
 func (s *settings) preamble() string {
 	var b strings.Builder
 	b.WriteString("# Written by Holdfast at each change of roles.\n")
-	b.WriteString("wal_keep_size = '1GB'\n")
+	b.WriteString(keepWAL)
 	for _, setting := range s.packageDefaults() {
 		fmt.Fprintf(&b, "%s = %s\n", setting[0], literal(setting[1]))
 	}
-	fmt.Fprintf(&b, "include %s\n", literal(s.configFile()))
+	b.WriteString(s.include())
 	if s.port != "" {
 		fmt.Fprintf(&b, "port = %s\n", s.port)
 	}
@@ -156,13 +157,17 @@ func (s *settings) preamble() string {
 	return b.String()
 }
 
+const keepWAL = "wal_keep_size = '1GB'\n"
+
+func (s *settings) include() string { return "include " + literal(s.configFile()) + "\n" }
+
 // text is the file.
 func (o orders) text(s settings) string {
 	waits := ""
 	if o.waits != "" {
 		waits = `"` + strings.ReplaceAll(o.waits, `"`, `""`) + `"`
 	}
-	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(waits) + "\n"
+	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(waits) + "\n" + o.slotSettings(s)
 }
 
 // ordered reports whether the running server has been told to follow a connection string.
@@ -181,7 +186,7 @@ func (a *Agent) order(s settings, o orders) (bool, error) {
 	if err := a.writePassword(s); err != nil {
 		return false, err
 	}
-	return a.writeRunFile(s, a.ownConfig(s), o.text(s))
+	return a.writeConfig(s, o.text(s))
 }
 
 // writeRunFile replaces a file that only the server's user may read, and says whether that changed it.
@@ -210,6 +215,7 @@ func (a *Agent) writeRunFile(s settings, path, text string) (bool, error) {
 // use another name, because it also confirms what it has received.
 func (s *settings) following(me, address, port string) string {
 	text := "host=" + quoted(address) + " port=" + port + " user=" + quoted(s.replUser) + " application_name=" + quoted(me) + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000"
+	text += s.verification()
 	if s.replPass != "" {
 		text += " passfile=" + quoted(s.passFile)
 	}

@@ -59,6 +59,9 @@ func findSetting(path, name string, depth int) (value, place string) {
 		case name:
 			value, place = given, fmt.Sprintf("%s:%d", path, i+1)
 		case "include", "include_if_exists", "include_dir":
+			if strings.HasSuffix(given, ".conf"+adoptedSuffix) { // the agent's settings are not the server's own
+				continue
+			}
 			if !filepath.IsAbs(given) {
 				given = filepath.Join(filepath.Dir(path), given)
 			}

@@ -64,8 +64,16 @@ const isolation = "read committed"
 
 // base is a connection's settings without what this program's environment and the files of
 // its user say.
-func base(host, port, user string) (*pgconn.Config, error) {
-	return pgconn.ParseConfig("sslmode=prefer passfile=/dev/null database=postgres host=" + quoted(host) + " port=" + quoted(port) + " user=" + quoted(user))
+func base(host, port, user, more string) (*pgconn.Config, error) {
+	return pgconn.ParseConfig("sslmode=prefer passfile=/dev/null database=postgres host=" + quoted(host) + " port=" + quoted(port) + " user=" + quoted(user) + more)
+}
+
+// verification is the part of a connection string that checks another node's certificate.
+func (s *settings) verification() string {
+	if s.replCA == "" {
+		return ""
+	}
+	return " sslmode=verify-full sslrootcert=" + quoted(s.replCA)
 }
 
 // quoted is a value in a connection string.
@@ -76,6 +84,10 @@ func quoted(text string) string {
 // local connects to this node's server as its superuser, through its socket, where the
 // server takes the system's user for the role ("peer").
 func (s *settings) local(ctx context.Context, r *running) (session, error) {
+	return s.localTo(ctx, r, "postgres")
+}
+
+func (s *settings) localTo(ctx context.Context, r *running, database string) (session, error) {
 	if r.port == "" || r.socket == "" {
 		return session{}, errors.New("the server has no socket yet")
 	}
@@ -83,7 +95,7 @@ func (s *settings) local(ctx context.Context, r *running) (session, error) {
 	if err != nil {
 		return session{}, err
 	}
-	cfg, err := base(r.socket, r.port, s.user)
+	cfg, err := base(r.socket, r.port, s.user, " database="+quoted(database))
 	if err != nil {
 		return session{}, err
 	}
@@ -176,7 +188,7 @@ type peer struct {
 
 // remote connects to another node's server as a replica does.
 func (s *settings) remote(ctx context.Context, address, port string) (session, error) {
-	cfg, err := base(address, port, s.replUser)
+	cfg, err := base(address, port, s.replUser, s.verification())
 	if err != nil {
 		return session{}, err
 	}

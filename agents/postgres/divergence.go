@@ -154,7 +154,7 @@ const undefinedFile = "58P01"
 
 // visit connects to another node's server as the user for replication.
 func (a *Agent) visit(ctx context.Context, op operation, n Node) (session, error) {
-	cfg, err := base(n.Address, a.port(op.s), op.s.replUser)
+	cfg, err := base(n.Address, a.port(op.s), op.s.replUser, op.s.verification())
 	if err != nil {
 		return session{}, err
 	}

@@ -60,7 +60,7 @@ func (a *Agent) isPrimary(ctx context.Context, op operation, r *running) (bool, 
 	if err != nil {
 		return false, err
 	}
-	if !slices.Contains(args, "config_file="+a.ownConfig(op.s)) {
+	if !slices.Contains(args, "config_file="+a.ownConfig(op.s)) && !isFile(a.adoptedConfig(op.s)) {
 		return false, fmt.Errorf("server %d was started outside the cluster, so it lacks the cluster's settings", r.pid)
 	}
 	c, err := op.s.control(ctx)

@@ -81,6 +81,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	if replicated.Refused(remark) {
 		return remark
 	}
+	_ = os.Remove(a.adoptedConfig(op.s)) // a start removes it too
 	if a.cfg.Cluster != nil {
 		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, replicated.Hindered, false), a.instance(op).Flag(ctx, wantedFlag, false),
 			a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
@@ -142,7 +143,12 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return fmt.Errorf("server %d accepts no connections: %w", r.pid, err)
 	}
 	defer c.close()
-	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
+	if yes, primary := a.adoptable(ctx, op, c); yes {
+		if err := a.adopt(ctx, op, c, r, primary); replicated.Refused(err) {
+			return fmt.Errorf("server %d was started outside the cluster, and cannot be adopted: %w", r.pid, err)
+		}
+	}
+	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), "+governingConfig)
 	void, usurper := op.hold.view.void.Now(), op.hold.view.usurper.Now()
 	flaw := ""
 	if err == nil && row[1] == a.ownConfig(op.s) {
@@ -201,6 +207,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if why := a.shutOut(ctx, op); why != "" {
 		return replicated.Says(agents.Degraded, "this replica would be unable to reconnect, for example after a failover: %s", why)
+	}
+	if why := op.hold.view.slotless.Now(); why != "" {
+		return a.loadSlots(ctx, op, c, why)
 	}
 	if why := cmp.Or(c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
@@ -361,6 +370,9 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if r != nil {
 		if why = cmp.Or(why, a.badFilesNow(ctx, op, r)); why != "" {
 			return replicated.Unstartable(why)
+		}
+		if err := a.checkAdoption(ctx, op, r); err != nil {
+			return replicated.Says(agents.ErrConfigured, "the running server cannot be adopted: %v", err)
 		}
 	}
 	if why != "" {

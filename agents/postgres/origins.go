@@ -67,7 +67,7 @@ func (s *settings) storeOrigins(startedManually bool) error {
 // startedManually reports whether the last server on the data was a primary without the cluster's settings.
 func (a *Agent) startedManually(s settings) bool {
 	options, err := os.ReadFile(filepath.Join(s.data, "postmaster.opts"))
-	return err == nil && !strings.Contains(string(options), a.ownConfig(s)) && !s.has("standby.signal") && replicated.MemberOf(s.data) != ""
+	return err == nil && !strings.Contains(string(options), a.ownConfig(s)) && !isFile(a.adoptedConfig(s)) && !s.has("standby.signal") && replicated.MemberOf(s.data) != ""
 }
 
 // reused reports whether another node's timeline has only its number in common with the local one.

@@ -41,6 +41,7 @@ type settings struct {
 	replUser    string
 	makesUser   bool
 	replPass    string
+	replCA      string // "" if the other servers' certificates are not verified
 	passFile    string // holds replPass for the server and its programs
 	replication string
 	returns     string
@@ -65,7 +66,7 @@ func read(values map[string]string) (settings, []agents.Problem) {
 		user: cmp.Or(values["user"], "postgres"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
 		makesUser: r.Bool("make-replication-user", false),
 		data:      replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
-		first: values["first"], maxLag: defaultLag,
+		first: values["first"], maxLag: defaultLag, replCA: r.Path("replication-ca", ""),
 		neverSync: nodeList(values["never-synchronous"]), delayed: nodeList(values["delayed"]),
 	}
 	if values["data"] == "" {

@@ -47,6 +47,9 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 				return err
 			}
 		}
+		if err := replicated.RemoveIfThere(a.adoptedConfig(op.s)); err != nil {
+			return err
+		}
 		follow, err := a.prepareToFollow(ctx, op, j)
 		if err != nil {
 			return err
@@ -59,12 +62,24 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		if err := a.markRestored(ctx, op); err != nil {
 			return err
 		}
-		if _, err := a.order(op.s, orders{follow: follow, waits: nobody}); err != nil {
+		if _, err := a.order(op.s, op.replicaOrders(follow)); err != nil {
 			return err
 		}
 		return a.launchReplica(ctx, op)
 	}
 	return a.awaitReady(ctx, op, nil)
+}
+
+// restart restarts a replica in the background.
+func (a *Agent) restart(op operation, why string) {
+	op.log.Info("restarting the replica", "reason", why)
+	op.hold.jobs.Begin(op.log, func(ctx context.Context, j *job) error {
+		if err := a.shutDown(ctx, op, op.Timeout); replicated.Refused(err) {
+			return err
+		}
+		op.hold.progress.Store(nil)
+		return a.bringUp(ctx, op, j)
+	}).Detach()
 }
 
 // obeyOperator carries out 'crm db promote', 'crm db restore' and 'crm db rebuild', which may replace the data.
@@ -193,8 +208,12 @@ func (a *Agent) leader(ctx context.Context, op operation, running bool) string {
 		return ""
 	}
 	follow := op.s.following(op.Node, n.Address, a.port(op.s))
-	if running && a.ordered(op.s, follow) && a.held(op) == "" && !op.hold.view.longSilent() {
-		return follow
+	if running && a.held(op) == "" && !op.hold.view.longSilent() {
+		if a.ordered(op.s, follow) {
+			return follow + a.makeSlot(ctx, op, n)
+		} else if a.ordered(op.s, follow+slotDatabase) {
+			return follow + slotDatabase
+		}
 	}
 	if !n.Online {
 		return ""
@@ -208,7 +227,7 @@ func (a *Agent) leader(ctx context.Context, op operation, running bool) string {
 	if fits, _ := a.vet(ctx, op, n, p); !fits { // the watch reports a lasting error
 		return ""
 	}
-	return follow
+	return follow + a.makeSlot(ctx, op, n)
 }
 
 // port is where the servers listen.

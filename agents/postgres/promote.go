@@ -66,7 +66,7 @@ const notInRecovery = "55000"
 
 // promoteBy does what is left of a promotion.
 func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *running) error {
-	row, err := c.row(ctx, 3, "SELECT pg_is_in_recovery(), (SELECT system_identifier FROM pg_control_system()), current_setting('config_file')")
+	row, err := c.row(ctx, 3, "SELECT pg_is_in_recovery(), (SELECT system_identifier FROM pg_control_system()), "+governingConfig)
 	if err != nil {
 		return err
 	}
@@ -90,6 +90,10 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 				op.log.Info("restarting the primary to apply a lowered setting, such as max_connections", "limit", pending)
 				c.close()
 				return a.restartAsPrimary(ctx, op)
+			}
+		} else if err == nil && rec.End == "" {
+			if err := c.outrunConsumers(ctx, op.s); err != nil {
+				return err
 			}
 		}
 	}

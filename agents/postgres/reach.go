@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -83,6 +84,9 @@ func (a *Agent) tryServer(ctx context.Context, op operation, n Node) string {
 	}
 	if err == nil {
 		c.close()
+	}
+	if invalid := new(tls.CertificateVerificationError); errors.As(err, &invalid) {
+		return invalid.Error()
 	}
 	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28000" { // a wrong password is this node's fault
 		return refusal.Message + ": correct pg_hba.conf on that node, and run SELECT pg_reload_conf()"

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,7 +23,7 @@ import (
 
 // town is a cluster of servers on the loopback addresses of this machine.
 type town struct {
-	delayed, neverSync string // the parameters
+	delayed, neverSync, authority string // the parameters
 
 	t       *testing.T
 	port    string
@@ -118,12 +119,12 @@ func newTown(t *testing.T) *town {
 	if len(found) == 0 && !isFile(s.program("postgres")) {
 		testenv.Missing(t, "PostgreSQL is not installed")
 	}
-	w := &town{t: t, user: "postgres", agents: map[string]*Agent{}, values: map[string]string{}, offline: map[string]bool{}, watches: map[string]context.CancelFunc{}}
+	return newTownWith(t, filepath.Dir(append([]string{s.program("postgres")}, found...)[len(found)]))
+}
+
+func newTownWith(t *testing.T, bin string) *town {
+	w := &town{t: t, user: "postgres", bin: bin, agents: map[string]*Agent{}, values: map[string]string{}, offline: map[string]bool{}, watches: map[string]context.CancelFunc{}}
 	w.cond = sync.NewCond(&w.mu)
-	w.bin = filepath.Dir(s.program("postgres"))
-	if len(found) > 0 {
-		w.bin = filepath.Dir(found[len(found)-1])
-	}
 	if os.Getuid() != 0 {
 		testenv.Missing(t, "servers run as their own user: this needs root")
 	}
@@ -136,35 +137,38 @@ func newTown(t *testing.T) *town {
 	}
 	t.Cleanup(func() { os.RemoveAll(w.dir) })
 	w.port = testenv.Port(t)
-	o, _ := ownerOf(w.user)
-	own := func(path string) string {
-		if err := os.MkdirAll(path, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Chown(path, int(o.UID), int(o.GID)); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-	own(w.dir)
-	log := hclog.NewNullLogger()
-	if testing.Verbose() {
-		log = hclog.New(&hclog.LoggerOptions{Level: hclog.Debug})
-	}
+	w.own(w.dir)
 	for i, n := range names {
-		home := own(filepath.Join(w.dir, n))
-		own(filepath.Join(home, "data"))
-		conf := fmt.Sprintf("listen_addresses = '127.0.0.%d'\nport = %s\nunix_socket_directories = '%s'\nhba_file = '%s/hba'\nfsync = off\nshared_buffers = 1MB\n", i+1, w.port, home, home)
-		w.file(filepath.Join(home, "postgresql.conf"), conf)
-		w.file(filepath.Join(home, "hba"), "local all all peer\nhost all replicator 127.0.0.0/8 scram-sha-256\nhost replication replicator 127.0.0.0/8 scram-sha-256\n")
-		w.agents[n] = New(Config{RunDir: filepath.Join(home, "run"), Cluster: member{w}, Logger: log.Named(n)})
-		t.Cleanup(func() { w.run(n, agents.Stop) })
+		w.addHome(n, i+1)
 	}
 	w.initialise("n1")
 	for _, n := range names { // the cluster probes before it starts anything
 		w.code(n, agents.NotRunning)
 	}
 	return w
+}
+
+func (w *town) own(path string) string {
+	o, _ := ownerOf(w.user)
+	if err := errors.Join(os.MkdirAll(path, 0o755), o.Own(path)); err != nil {
+		w.t.Fatal(err)
+	}
+	return path
+}
+
+// addHome creates the files and the agent of a server that listens on 127.0.0.host.
+func (w *town) addHome(node string, host int) {
+	log := hclog.NewNullLogger()
+	if testing.Verbose() {
+		log = hclog.New(&hclog.LoggerOptions{Level: hclog.Debug})
+	}
+	home := w.own(filepath.Join(w.dir, node))
+	w.own(filepath.Join(home, "data"))
+	conf := fmt.Sprintf("listen_addresses = '127.0.0.%d'\nport = %s\nunix_socket_directories = '%s'\nhba_file = '%s/hba'\nfsync = off\nshared_buffers = 1MB\n", host, w.port, home, home)
+	w.file(filepath.Join(home, "postgresql.conf"), conf)
+	w.file(filepath.Join(home, "hba"), "local all all peer\nhost all replicator 127.0.0.0/8 scram-sha-256\nhost replication replicator 127.0.0.0/8 scram-sha-256\n")
+	w.agents[node] = New(Config{RunDir: filepath.Join(home, "run"), Cluster: member{w}, Logger: log.Named(node)})
+	w.t.Cleanup(func() { w.run(node, agents.Stop) })
 }
 
 func (w *town) file(path, text string) {
@@ -194,7 +198,7 @@ func (w *town) request(node string, action agents.Action) agents.Request {
 		Resource: "db", Agent: agents.Spec{Class: "holdfast", Type: "postgres"}, Action: action, Node: node, Timeout: time.Minute,
 		Params: map[string]string{
 			"data": filepath.Join(home, "data"), "bin": w.bin, "config": filepath.Join(home, "postgresql.conf"), "log": filepath.Join(home, "log"),
-			"replication-password": "it's", "return": Copy, "delayed": w.delayed, "never-synchronous": w.neverSync,
+			"replication-password": "it's", "return": Copy, "delayed": w.delayed, "never-synchronous": w.neverSync, "replication-ca": w.authority,
 		},
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The agent makes no replication slots, and those of others do not move with the primary. One that stays
+// Users' physical slots do not move with the primary. One that stays
 // on a former primary keeps all WAL there, unless max_slot_wal_keep_size limits that.
 
 // slots is the remark on replication slots that can fill this node's disk, or "".
@@ -25,14 +25,16 @@ func (s *settings) slots(ctx context.Context) string {
 	if idle := c.idleSlot(ctx, 0); idle != "" {
 		return idle
 	}
-	row, err := c.row(ctx, 1, "SELECT string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots WHERE NOT temporary AND NOT pg_is_in_recovery() AND "+unlimited)
+	row, err := c.row(ctx, 1, "SELECT string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots WHERE NOT temporary AND NOT pg_is_in_recovery() AND slot_type = 'physical' AND "+unlimited)
 	if err != nil || row[0] == "" {
 		return ""
 	}
 	return fmt.Sprintf("replication slots (%s) remain on this node after a failover, and retain WAL until the disk is full: set max_slot_wal_keep_size on every node", row[0])
 }
 
-const unlimited = "current_setting('max_slot_wal_keep_size') = '-1'"
+// unlimited selects the slots that nothing bounds. The agent bounds its own, and a copy follows the primary's slot.
+const unlimited = "current_setting('max_slot_wal_keep_size') = '-1' AND NOT starts_with(slot_name, '" + slotPrefix + "') AND " +
+	"to_jsonb(pg_replication_slots)->>'synced' IS DISTINCT FROM 'true' AND pg_stat_file('pg_replslot/' || slot_name || '/" + copyMark + "', true) IS NULL"
 
 // muchWAL is how much an unused slot may keep before its server counts as degraded.
 const muchWAL = 1 << 30

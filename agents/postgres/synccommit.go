@@ -31,7 +31,7 @@ func (a *Agent) enforceCommitLevel(ctx context.Context, op operation, c session,
 		return err
 	}
 	if _, rest, ok := strings.Cut(string(old), "\n"+firstOrder); ok {
-		changed, err := a.writeRunFile(op.s, a.ownConfig(op.s), op.s.preamble()+firstOrder+rest)
+		changed, err := a.writeConfig(op.s, op.s.preamble()+firstOrder+rest)
 		if err == nil && changed {
 			err = syscall.Kill(r.pid, syscall.SIGHUP)
 		}

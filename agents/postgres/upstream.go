@@ -18,7 +18,7 @@ import (
 //
 // Invariant: a replica at a standby site has no promotion score and refuses a promotion, whatever record is stored.
 
-// Upstream is the other site of a database. The zero value means that there is none.
+// Upstream is the other site of a database. Site is "" if there is none.
 type Upstream struct {
 	Site    string
 	Hosts   []string
@@ -146,7 +146,7 @@ func (a *Agent) feedStartup(ctx context.Context, op operation, r *running) {
 	if a.upstream(op.s.name).Follows {
 		a.refreshSource(ctx, op)
 	}
-	if _, err := a.command(op.s, r, orders{follow: a.leader(ctx, op, true), waits: nobody}); err != nil {
+	if _, err := a.command(op.s, r, op.replicaOrders(a.leader(ctx, op, true))); err != nil {
 		op.log.Debug("cannot point the starting server to its source", "error", err)
 	}
 }
@@ -188,13 +188,6 @@ func (a *Agent) diverged(op operation, why string) error {
 	if up := a.upstream(op.s.name); !up.Follows || op.s.returns == Manual || !up.Managed() {
 		return errors.New(why)
 	}
-	op.log.Info("restarting the replica so that it can follow the other site", "reason", why)
-	op.hold.jobs.Begin(op.log, func(ctx context.Context, j *job) error {
-		if err := a.shutDown(ctx, op, op.Timeout); replicated.Refused(err) {
-			return err
-		}
-		op.hold.progress.Store(nil)
-		return a.bringUp(ctx, op, j)
-	}).Detach()
+	a.restart(op, why)
 	return replicated.Says(agents.Degraded, "%s", why)
 }

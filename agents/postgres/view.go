@@ -33,6 +33,7 @@ type view struct {
 	gap       replicated.Trouble // which file the archive lacks
 	unsettled replicated.Trouble // which writes the gate cannot judge yet
 	conflict  replicated.Trouble // which session holds up the replay
+	slotless  replicated.Trouble // which logical slot a replica lacks
 	stale     replicated.Finding // why the rows are too old for readers
 	backlog   replicated.Backlog[position]
 	link      replicated.Link // used by the watch alone

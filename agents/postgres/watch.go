@@ -34,6 +34,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	beside.Go(func() { a.tendArchive(ctx, op) })
+	beside.Go(func() { a.tendSlots(ctx, op) })
 	w.Run(ctx)
 	return nil
 }
@@ -71,7 +72,7 @@ func (v *server) LastWords() string {
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
-	return cmp.Or(v.agent.held(v.op), v.op.hold.view.gap.Lasts(), v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.alone.Now(), v.agent.instance(v.op).Unreached(v.op.Node))
+	return cmp.Or(v.agent.held(v.op), v.op.hold.view.gap.Lasts(), v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.alone.Now(), v.op.hold.view.slotless.Now(), v.agent.instance(v.op).Unreached(v.op.Node))
 }
 
 // HangUp ends the connection.
@@ -122,7 +123,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	v.op.hold.mu.Lock()
 	defer v.op.hold.mu.Unlock()
 	silent.Reset(replicated.ReachWithin)
-	row, err := v.conn.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
+	row, err := v.conn.row(ctx, 2, "SELECT pg_is_in_recovery(), "+governingConfig)
 	silent.Stop()
 	if err != nil {
 		return err
@@ -335,7 +336,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err != nil {
 		return err
 	}
-	if _, err := a.command(op.s, r, orders{follow: a.leader(ctx, op, true), waits: nobody}); err != nil {
+	if _, err := a.command(op.s, r, op.replicaOrders(a.leader(ctx, op, true))); err != nil {
 		return err
 	}
 	if why := op.hold.view.astray(); why != "" {
@@ -347,7 +348,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	c.noteBacklog(ctx, op, conflict.pid != "")
 	op.hold.view.stale.Set(ctx, a.stale(ctx, op, c))
 	stale := op.hold.view.stale.String() != "" || a.held(op) != "" || op.isDelayed()
-	hindered := stale || op.s.excludes(op.Node) || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != ""
+	hindered := stale || op.s.excludes(op.Node) || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != "" || op.hold.view.slotless.Now() != ""
 	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, replicated.Hindered, hindered)); err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ var agents = []agent{
 	{class: "holdfast", name: "ping", format: 9},
 	{class: "holdfast", name: "mysql", format: 10, traits: recordsPrimary},
 	{class: "holdfast", name: "redis", format: 10, traits: recordsPrimary},
-	{class: "holdfast", name: "postgres", format: 11, params: []string{"never-synchronous", "delayed"}},
+	{class: "holdfast", name: "postgres", format: 11, params: []string{"never-synchronous", "delayed", "replication-ca"}},
 	{class: "holdfast", name: "mysql", format: 11, params: []string{"socket"}},
 	{class: "holdfast", name: "redis", format: 11, params: []string{"acl-user", "old-password", "sentinel-name", "sentinel-port", "sentinel-password", "sentinel-auth"}},
 }

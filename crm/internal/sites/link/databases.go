@@ -21,14 +21,15 @@ const discardAttribute = "postgres-site:discard"
 
 // Upstream tells the PostgreSQL agent with which site a database is replicated.
 func (l *Link) Upstream(resource string) postgres.Upstream {
+	managed := func() bool { return l.manages(resource) }
 	if st := l.Node.State(); slices.Contains(st.SiteDatabases(), resource) {
 		peer, drill := st.Config.Cluster.Site, st.SiteDrill().Detaches(resource)
 		return postgres.Upstream{
-			Site: peer.Name, Hosts: peer.Nodes, Follows: st.FollowsSite(resource), Managed: func() bool { return l.manages(resource) },
+			Site: peer.Name, Hosts: peer.Nodes, Follows: st.FollowsSite(resource), Managed: managed,
 			Discard: st.Attributes[discardAttribute], Drill: drill, Entitled: drill || agreed(st) && st.Tickets[peer.Ticket].Usable(),
 		}
 	}
-	return postgres.Upstream{}
+	return postgres.Upstream{Managed: managed}
 }
 
 // agreed is [protocol.Site.Agreed].

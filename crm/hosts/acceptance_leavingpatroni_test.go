@@ -1,0 +1,98 @@
+package hosts_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
+)
+
+// TestPostgresIsAdoptedFromPatroni follows docs/patroni.md under a writer: there, through a failover, and back.
+func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
+	alongside(t)
+	version := postgresVersion(t)
+	conf := strings.NewReplacer(
+		"/var/lib/postgresql/patroni\n", "/var/lib/postgresql/%[3]s/main\n  config_dir: /etc/postgresql/%[3]s/main\n  use_unix_socket: true\n",
+		"{username: replicator}", "{username: replicator, password: secret}", "samenet trust", "samenet scram-sha-256", "/tmp", "/run/postgresql",
+	).Replace(patroniConf)
+	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, WithClient: true})
+	c.seen.Stop()
+	c.asked.Stop()
+	c.configure("", patroniStores[0].block)
+	sh := func(node, script string) string { return mustExec(t, c.lab, node, "sh", "-ec", script) }
+	each := func(script string) (out string) {
+		for _, node := range c.nodes {
+			out += sh(node, script)
+		}
+		return out
+	}
+	for _, node := range c.nodes {
+		c.must(c.lab.Install(node, hosts.File{Path: "/etc/patroni/config.yml", Data: fmt.Appendf(nil, conf, node, patroniStores[0].section, version)}))
+	}
+	each("rm -r /var/lib/postgresql/*/main/*; systemctl enable --now patroni")
+	const patronictl, psql = "patronictl -c /etc/patroni/config.yml ", "runuser -u postgres -- psql -h /run/postgresql -Atc "
+	settled := func() {
+		c.await("Patroni has a synchronous replica", 2*time.Minute, func(*api.Status) bool {
+			list := sh("n1", patronictl+"list -f tsv; true")
+			return strings.Contains(list, "Sync Standby") && strings.Contains(list, "Leader") && strings.Count(list, "running")+strings.Count(list, "streaming") == 3
+		})
+	}
+	settled()
+	leader := strings.TrimSpace(each("cd /; " + psql + `"SELECT '$(hostname)' WHERE NOT pg_is_in_recovery()"`))
+	sh(leader, psql+"'CREATE TABLE written (id int); GRANT ALL ON written TO replicator'")
+	w := writeRows(c.lab, func(ctx context.Context, dial dialer) (rows, error) {
+		conn, err := connectPostgresAt(ctx, "10.77.0.11,10.77.0.12,10.77.0.13", dial, "target_session_attrs=read-write connect_timeout=1")
+		if err != nil {
+			return nil, err
+		}
+		return conn, nil
+	})
+	defer w.stop()
+	writes := func(*api.Status) bool { return w.outage(time.Now().Add(-200*time.Millisecond)) < 150*time.Millisecond }
+	c.await("the client writes", time.Minute, writes)
+	servers := func() string { return each("head -1 /var/lib/postgresql/*/main/postmaster.pid") }
+	before, since := servers(), time.Now()
+
+	sh("n1", "crm new postgres-replica /db.hcl --var address=10.77.0.100/24 --var read_address=10.77.0.101/24 --var data=/var/lib/postgresql/"+version+"/main")
+	refused := func(reason string) {
+		if out := sh("n1", "! crm -y apply /db.hcl 2>&1"); !strings.Contains(out, reason) {
+			t.Fatalf("the refusal lacks %q:\n%s", reason, out)
+		}
+	}
+	refused("patroni is running")
+	sh("n1", patronictl+"pause --wait")
+	each("systemctl disable --now patroni")
+	refused("ALTER ROLE replicator SUPERUSER")
+	sh(leader, psql+"'ALTER ROLE replicator SUPERUSER'")
+	refused("crm secret set")
+	t.Log(sh("n1", "printf secret | crm secret set replicator; crm -y apply /db.hcl 2>&1"))
+	ready := func(s *api.Status) bool {
+		return !c.endQuarantine(s) && writes(s) && saying(s, "db-serves", "yes") == 3 && c.replicated() && saying(s, "master-db", "") > 1 && c.mayFail(s)
+	}
+	c.await("a replica may take over", time.Minute, ready)
+	if now := servers(); now != before || c.promoted("db") != leader {
+		t.Fatalf("the servers were %q with the primary on %s, and are now %q with it on %s", before, leader, now, c.promoted("db"))
+	}
+	t.Logf("the adoption paused writes for %s", ms(w.outage(since)))
+	testenv.Within(t, "the adoption's pause", w.outage(since), time.Second)
+
+	c.kill(leader)
+	since = time.Now()
+	c.await("another primary", 2*time.Minute, func(s *api.Status) bool { return noticedBy(s, hostKilled, since) && ready(s) })
+
+	since = time.Now()
+	sh("n1", "crm -y resource stop db-clone; echo >/db.hcl; crm -y -F apply /db.hcl")
+	each("systemctl enable --now patroni")
+	sh("n1", "until "+patronictl+"resume --wait; do sleep 0.5; done")
+	settled()
+	c.await("the client writes", time.Minute, writes)
+	t.Logf("the way back paused writes for %s", ms(w.outage(since)))
+	if w.lost(t) > 0 {
+		t.Error("confirmed rows are lost")
+	}
+}
