@@ -148,7 +148,8 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"a majority ends the stops", "isolation.go", "return !hasMajority(v)", "if BROKEN { v.Quorum = false }; @"},
 	{"a failed stop is not a stop", "isolation.go", "d.Err == nil", always},
 
-	{"a new boot waits for former voters", "formervoters.go", "n.Boot != boot", never},
+	{"a new boot waits for former voters", "formervoters.go", "n.Boot == l.in.View.Boot", always},
+	{"a removed node neither starts nor fences", "formervoters.go", "l.in.Refuses(l.in.View.Named(v.name).ID)", never},
 	{"a former voter gets time to boot", "formervoters.go", "l.in.Now.Sub(v.begun) < control.ColdStartWait(s)", never},
 	{"no former voter is fenced in maintenance", "formervoters.go", "s.InMaintenance()", never},
 	{"nor by SBD after a clean departure", "formervoters.go", "hasOnlySBD(s, member)", never},
