@@ -19,6 +19,10 @@ func (t *transition) setAttribute(c *SetAttribute) *Refusal {
 		return t.claim(c)
 	}
 	if c.Node == "" {
+		// Invariant: a paused primary that resumes after its fencing cannot replace its successor's record.
+		if by := t.s.Nodes[t.c.By]; t.c.Log >= 11 && by != nil && by.Fenced {
+			return refuse(Conflict, "%s was fenced, so it cannot change %s", by.Name, c.Name)
+		}
 		t.s.Attributes = withAttribute(t.s.Attributes, c)
 		return nil
 	}

@@ -183,7 +183,7 @@ func (l softdogLab) sparesIdleNode() {
 func (l softdogLab) pause() {
 	victim := l.primary(l.db)
 	boots := l.machine(victim).Boots
-	l.interrupt(victim, "pause NODE")
+	successor := l.interrupt(victim, "pause NODE")
 	l.must("resume", victim)
 	l.await("the guest has reset itself or stopped its services", func() bool {
 		m := l.machine(victim)
@@ -193,8 +193,13 @@ func (l softdogLab) pause() {
 		state, _ := l.try("exec " + victim + " " + watchdogFile + "state")
 		return state == "inactive"
 	})
+	l.shell(successor, "crm -y --no-wait node online "+victim)
+	l.awaitCluster()
 	l.awaitCommit()
 	l.checkCommits()
+	if now := l.primary(l.db); now != successor {
+		l.Errorf("the primary has moved from %s to %s", successor, now)
+	}
 	report, _ := l.try("records")
 	l.Logf("%s was reset %d times\n%s", victim, l.machine(victim).Boots-boots, report)
 }
