@@ -49,9 +49,11 @@ func (c databaseCluster) Attribute(node, name string) string {
 
 // SetAttribute writes an attribute through the log.
 func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value string) error {
-	if c.RisksReset() && c.lease.lapsed() { // a stop would wait for a leader once for each attribute
+	if c.mustNotWait() { // a stop would wait for a leader once for each attribute
 		return c.logWaits.begin()(core.ErrNoQuorum)
 	}
+	ctx, cancel := c.whileLeased(ctx)
+	defer cancel()
 	return c.proposeOnce(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 }
 

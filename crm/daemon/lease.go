@@ -80,15 +80,35 @@ func (l *watchdogLease) unleased() (resources map[string]bool) {
 	return resources
 }
 
-func (l *watchdogLease) lapsed() (lapsed bool) {
-	l.with(func(k *lease.Keeper) { lapsed = k.Lapsed() })
-	return lapsed
+// RisksReset reports whether this node cannot renew its lease, and is reset unless its databases stop soon.
+// That can also happen with quorum, while the nodes wait for a frozen leader.
+func (c databaseCluster) RisksReset() (lost bool) {
+	s := c.machine.State()
+	c.lease.with(func(k *lease.Keeper) { _, lost = k.Lost(s) })
+	n := s.Nodes[c.name]
+	return lost || n != nil && n.Watchdog.Lease && !c.member.View().Quorum
 }
 
-// RisksReset reports whether this node has no quorum, and is reset unless its databases stop soon.
-func (c databaseCluster) RisksReset() bool {
-	n := c.machine.State().Nodes[c.name]
-	return n != nil && n.Watchdog.Lease && !c.member.View().Quorum
+// mustNotWait reports whether waiting for the log could delay a stop until the reset.
+func (c databaseCluster) mustNotWait() (lapsed bool) {
+	c.lease.with(func(k *lease.Keeper) { lapsed = k.Lapsed() })
+	return lapsed && c.RisksReset()
+}
+
+// whileLeased returns a context that ends as soon as [databaseCluster.mustNotWait].
+func (c databaseCluster) whileLeased(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		defer cancel()
+		for !c.mustNotWait() {
+			select {
+			case <-time.After(leaseTick):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
 }
 
 func (d *Daemon) renewLease(ctx context.Context) error {

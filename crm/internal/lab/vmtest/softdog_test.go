@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
@@ -65,6 +66,7 @@ func TestSoftdog(t *testing.T) {
 		step("power cut", func(l softdogLab) { l.failOver(1, "kill NODE", "boot NODE") })
 		step("panic", func(l softdogLab) { l.failOver(1, "panic NODE", "kill NODE", "boot NODE") })
 	}
+	step("late election", softdogLab.outlastsElection)
 	step("idle node", softdogLab.sparesIdleNode)
 	step("pause", softdogLab.pause) // last, because it may corrupt the shared disk
 }
@@ -161,6 +163,25 @@ func (l softdogLab) failOver(resets int, fault string, repairs ...string) {
 	l.awaitCluster()
 	l.checkCommits()
 	l.must("records")
+}
+
+// outlastsElection freezes the leader's daemon. The others keep their quorum, but wait for that leader for longer than
+// their watchdogs would, so they must stop their services without it.
+func (l softdogLab) outlastsElection() {
+	leader := l.status("n1").Cluster.Leader
+	defer l.expectResets(leader, 1)()
+	setTimeout := func(from, to string) {
+		l.shell("n1", "sed -i 's/"+from+"/"+to+"/' lab-cluster.hcl; crm -y -F apply lab-cluster.hcl")
+	}
+	setTimeout(lab.EmulatedTimeout, "30s")
+	boots := l.machine(leader).Boots
+	l.shell(leader, signalDaemon+"STOP")
+	l.await("the leader is reset", func() bool { return l.machine(leader).Boots > boots })
+	l.awaitCluster()
+	l.awaitCommit()
+	l.checkCommits()
+	l.must("records")
+	setTimeout("30s", lab.EmulatedTimeout)
 }
 
 // sparesIdleNode kills the daemon of a node in standby, and starts it again after its fencing.
