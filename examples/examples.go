@@ -4,7 +4,7 @@ package examples
 
 import "embed"
 
-// Files are the examples.
+// Files are the examples. "crm new" appends a file NAME.option to the template beside it if the variable NAME is set.
 //
-//go:embed */*.hcl
+//go:embed */*.hcl */*.option
 var Files embed.FS

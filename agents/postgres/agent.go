@@ -127,7 +127,7 @@ func (a *Agent) ownConfig(s settings) string { return filepath.Join(a.cfg.RunDir
 // orders are what the server is told beyond its own configuration.
 type orders struct {
 	follow string // connection string of the server that it follows
-	waits  string // the replica for which commits wait
+	waits  string // the replicas for which commits wait, with commas
 	slot   string // its physical slot on that server
 }
 
@@ -163,11 +163,7 @@ func (s *settings) include() string { return "include " + literal(s.configFile()
 
 // text is the file.
 func (o orders) text(s settings) string {
-	waits := ""
-	if o.waits != "" {
-		waits = `"` + strings.ReplaceAll(o.waits, `"`, `""`) + `"`
-	}
-	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(waits) + "\n" + o.slotSettings(s)
+	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(standbyNames(o.waits)) + "\n" + o.slotSettings(s)
 }
 
 // ordered reports whether the running server has been told to follow a connection string.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // With wal_level = logical, each replica holds a copy of the primary's logical slots. From version 17, the server
@@ -62,12 +63,13 @@ func (o orders) slotSettings(s settings) (text string) {
 	if o.slot != "" {
 		text = "primary_slot_name = " + literal(o.slot) + "\nhot_standby_feedback = on\n"
 	}
+	slots := lists.Filter(lists.Map(nodeList(o.waits), slotOf), func(slot string) bool { return s.has("pg_replslot/" + slot + "/state") })
 	switch {
 	case !s.synchronizesSlots():
 	case o.slot != "":
 		text += "sync_replication_slots = on\n"
-	case o.waits != "" && o.waits != nobody && s.decodes() && s.has("pg_replslot/"+slotOf(o.waits)+"/state"): // no consumer gets ahead of the next primary
-		text += "synchronized_standby_slots = " + literal(slotOf(o.waits)) + "\n"
+	case len(slots) > 0 && s.decodes(): // no consumer gets ahead of the next primary
+		text += "synchronized_standby_slots = " + literal(strings.Join(slots, ",")) + "\n"
 	}
 	return text
 }

@@ -2,7 +2,9 @@ package postgres
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -18,11 +20,12 @@ type scene struct {
 	record    Record
 	mode      string
 	maxLag    uint64
-	waits     string   // the standbys that commits wait for; "" for none at all
+	count     int      // how many replicas commits should wait for
+	waits     string   // the sorted standbys that commits wait for, with commas; "" for none at all
 	barrier   position // the WAL position at which every server process had that setting; 0 until then
 	end       position // how far the log is
 	replicas  []replica
-	connected bool // the one that commits wait for streams
+	connected bool // a replica that commits wait for is streaming
 	marked    bool // the last checkpoint is on the current timeline
 	data      string
 
@@ -44,7 +47,7 @@ type replica struct {
 // step is the next thing to do. The zero value means that nothing is needed.
 type step struct {
 	write *Record // bring this to the log
-	wait  *string // let commits wait for this replica
+	wait  *string // let commits wait for these replicas
 }
 
 // settled is how long after a change of synchronous_standby_names some process of the
@@ -81,7 +84,7 @@ func (v scene) reached(replicas []string) string {
 	return at.String()
 }
 
-// nextRoles decides for which replica commits wait, and which may take over.
+// nextRoles decides for which replicas commits wait, and which may take over.
 func (v scene) nextRoles() step {
 	truth := Record{Primary: v.me, System: v.system, Timeline: v.timeline, Data: v.data}
 	if v.record.Primary != v.me || v.record.System != v.system || v.record.Timeline != v.timeline || v.record.End != "" || v.record.Data != v.data {
@@ -90,34 +93,25 @@ func (v scene) nextRoles() step {
 	if v.mode == Async {
 		return v.nextAsync(truth)
 	}
-	best := v.best()
-	if !v.healthy(v.waits) {
-		switch {
-		case len(v.record.May) > 0: // before commits stop waiting for it
-			return step{write: &truth}
-		case best != "":
-			return step{wait: &best}
-		case v.mode == Sync && v.waits != "":
-			return step{wait: new(string)}
-		case v.mode == Strict && v.waits == "": // the mode was changed while the primary was alone
-			absent := nobody
-			return step{wait: &absent}
-		}
-		return step{}
-	}
-	with := truth
-	with.admit(v.find(v.waits))
 	// A replica that has less than the record says may have returned with an older copy of its data.
 	reached, _ := parsePosition(v.record.Reached) // 0 if there is none
-	whole := v.flushed(v.waits) >= reached
-	if v.record.admitsAs(with) && whole {
-		return step{}
+	chosen := v.choose()
+	wait := strings.Join(chosen, ",")
+	for _, name := range chosen {
+		r := v.find(name)
+		stays := slices.Contains(v.record.May, name) && v.record.Folders[name] == r.folder
+		joins := !slices.Contains(v.record.May, name) && wait == v.waits && v.barrier != 0 && r.flushed >= v.barrier
+		if r.flushed >= reached && (stays || joins) {
+			truth.admit(r)
+		}
 	}
-	if len(v.record.May) > 0 {
+	switch {
+	case !v.record.admitsAs(truth): // before commits stop waiting for a replica
 		return step{write: &truth}
-	}
-	if whole && v.barrier != 0 && v.flushed(v.waits) >= v.barrier {
-		return step{write: &with}
+	case wait != v.waits && (wait != "" || v.mode == Sync):
+		return step{wait: &wait}
+	case v.mode == Strict && v.waits == "": // the mode was changed while the primary was alone
+		return step{wait: new(nobody)}
 	}
 	return step{}
 }
@@ -153,16 +147,51 @@ func (v scene) find(name string) replica {
 	return replica{}
 }
 
-func (v scene) healthy(name string) bool     { return name != "" && v.find(name).healthy }
 func (v scene) flushed(name string) position { return v.find(name).flushed }
 
-// best is the healthy replica that is furthest ahead.
-func (v scene) best() string {
-	all := slices.DeleteFunc(slices.Clone(v.replicas), func(r replica) bool { return !r.healthy })
-	if len(all) == 0 {
-		return ""
+// healthy reports whether a list names replicas, and all of them are healthy.
+func (v scene) healthy(names string) bool {
+	return names != "" && !slices.ContainsFunc(nodeList(names), func(name string) bool { return !v.find(name).healthy })
+}
+
+// choose returns the healthy replicas for which commits should wait. It prefers the present ones, and then those that
+// are furthest ahead.
+func (v scene) choose() (names []string) {
+	all := slices.DeleteFunc(slices.Clone(v.replicas), func(r replica) bool { return !v.healthy(r.name) })
+	rank := func(r replica) position {
+		if slices.Contains(nodeList(v.waits), r.name) {
+			return endless
+		}
+		return r.flushed
 	}
-	return slices.MaxFunc(all, func(a, b replica) int {
-		return cmp.Or(cmp.Compare(a.flushed, b.flushed), cmp.Compare(b.name, a.name))
-	}).name
+	slices.SortFunc(all, func(a, b replica) int { return cmp.Or(cmp.Compare(rank(b), rank(a)), cmp.Compare(a.name, b.name)) })
+	for _, r := range all {
+		if len(names) < v.count && !slices.Contains(names, r.name) { // a replica that has reconnected can be listed twice
+			names = append(names, r.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// standbyNames turns a list of replicas into the setting with which commits wait for all of them.
+func standbyNames(waits string) string {
+	names := nodeList(waits)
+	switch quoted := `"` + strings.Join(names, `","`) + `"`; len(names) {
+	case 0:
+		return ""
+	case 1:
+		return quoted
+	default:
+		return fmt.Sprintf("%d (%s)", len(names), quoted)
+	}
+}
+
+// parseStandbyNames is the inverse of [standbyNames]. Another value results in a list that is replaced.
+func parseStandbyNames(setting string) string {
+	_, list, _ := strings.Cut(setting, `"`)
+	if waits := strings.ReplaceAll(strings.TrimSuffix(list, ")"), `"`, ""); standbyNames(waits) == setting {
+		return waits
+	}
+	return nobody
 }

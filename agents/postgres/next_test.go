@@ -14,6 +14,7 @@ type model struct {
 	now      time.Duration
 	record   Record
 	mode     string
+	extra    int           // synchronous replicas beyond the first
 	waits    string        // in the configuration
 	old      string        // what some process may still go by
 	changed  time.Duration // when
@@ -31,7 +32,11 @@ func (m *model) confirmed() position {
 		if waits == "" {
 			return m.end
 		}
-		return m.replicas[waits].flushed // 0 for nobody
+		at := m.end
+		for _, name := range nodeList(parseStandbyNames(standbyNames(waits))) {
+			at = min(at, m.replicas[name].flushed) // 0 for nobody
+		}
+		return at
 	}
 	if m.now-m.changed < settled {
 		return max(by(m.waits), by(m.old))
@@ -40,8 +45,8 @@ func (m *model) confirmed() position {
 }
 
 func (m *model) step() step {
-	v := scene{me: "n1", system: "s", timeline: 1, record: m.record, mode: m.mode, waits: m.waits, end: m.end, maxLag: 4}
-	for _, name := range []string{"n2", "n3"} {
+	v := scene{me: "n1", system: "s", timeline: 1, record: m.record, mode: m.mode, count: 1 + m.extra, waits: m.waits, end: m.end, maxLag: 4}
+	for _, name := range []string{"n2", "n3", "n4"} {
 		r := m.replicas[name]
 		r.name = name
 		v.replicas = append(v.replicas, r)
@@ -64,10 +69,11 @@ func TestEveryCandidateHasAllCommits(t *testing.T) {
 			now: time.Hour, mode: rapid.SampledFrom([]string{Sync, Strict}).Draw(t, "mode"),
 			waits: nobody, record: Record{Primary: "n1", System: "s", Timeline: 1}, replicas: map[string]replica{},
 		}
-		name := rapid.SampledFrom([]string{"n2", "n3"})
+		name := rapid.SampledFrom([]string{"n2", "n3", "n4"})
 		act := map[string]func(*rapid.T){
 			"commit":  func(*rapid.T) { m.end++ },
 			"time":    func(t *rapid.T) { m.now += time.Duration(rapid.IntRange(1, 400).Draw(t, "ms")) * time.Millisecond },
+			"count":   func(t *rapid.T) { m.extra = rapid.IntRange(0, 2).Draw(t, "extra") },
 			"primary": func(*rapid.T) { m.step() },
 			"receive": func(t *rapid.T) {
 				n := name.Draw(t, "replica")
@@ -116,6 +122,12 @@ func TestItSettles(t *testing.T) {
 		if !slices.Equal(m.record.May, []string{"n3"}) || m.waits != "n3" {
 			t.Errorf("%s: with n3, %v may, and commits wait for %q", mode, m.record.May, m.waits)
 		}
+		m.extra, m.replicas["n2"], m.replicas["n4"] = 1, m.replicas["n3"], m.replicas["n3"]
+		if settle(); !slices.Equal(m.record.May, []string{"n2", "n3"}) || m.waits != "n2,n3" {
+			t.Errorf("%s: with two synchronous replicas, %v may, and commits wait for %q", mode, m.record.May, m.waits)
+		}
+		m.replicas["n2"], m.replicas["n4"] = replica{}, replica{}
+		settle()
 		m.replicas["n3"] = replica{flushed: 9}
 		settle()
 		alone := map[string]string{Sync: "", Strict: "n3"}[mode]

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
+	"github.com/holdfast-ha/holdfast/internal/pgbackrest"
 )
 
 // The replication modes.
@@ -46,6 +48,8 @@ type settings struct {
 	replication string
 	returns     string
 	first       string
+	stanza      string // of pgBackRest, or ""
+	syncCount   int
 	maxLag      uint64
 	syncTimeout time.Duration // how long a replica may be silent before commits stop waiting for it
 
@@ -67,12 +71,16 @@ func read(values map[string]string) (settings, []agents.Problem) {
 		makesUser: r.Bool("make-replication-user", false),
 		data:      replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
 		first: values["first"], maxLag: defaultLag, replCA: r.Path("replication-ca", ""),
-		neverSync: nodeList(values["never-synchronous"]), delayed: nodeList(values["delayed"]),
+		neverSync: nodeList(values["never-synchronous"]), delayed: nodeList(values["delayed"]), stanza: values[pgbackrest.Parameter],
 	}
 	if values["data"] == "" {
 		r.Missing("data", `the data directory, as in data = "/var/lib/postgresql/15/main"`)
 	}
 	s.replication = r.Word("replication", Sync, Async, Strict)
+	if s.syncCount, _ = strconv.Atoi(cmp.Or(values["synchronous-replicas"], "1")); s.syncCount < 1 {
+		r.Wrong("synchronous-replicas", "%q is not a number above 0", values["synchronous-replicas"])
+		s.syncCount = 1
+	}
 	s.returns = r.Word("return", Rewind, Copy, Manual)
 	s.syncTimeout = r.Duration("patience", defaultSyncTimeout)
 	s.allowUntested = r.Bool(replicated.AllowUntested, false)

@@ -323,8 +323,10 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 		j.Now(true, "%v", a.wayOut(ctx, op, errors.New(why)))
 		return false, nil
 	}
-	n, _, err := a.primary(ctx, op, rec)
-	if err == nil {
+	n, p, err := a.primary(ctx, op, rec)
+	if err == nil && a.copyFromRepository(ctx, op, j, p) {
+		return true, nil
+	} else if err == nil {
 		return true, a.copyFrom(ctx, op, j, n)
 	}
 	if rec.Primary == "" {
@@ -496,7 +498,10 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 			return err
 		}
 		err := replicated.Replace(op.s.data, sign, o, func() error {
-			if err := baseBackup(ctx, op.s, o, source); err != nil {
+			if err := intoEmpty(op.s.data, func(dir string) error {
+				_, err := o.Tell(ctx, op.s.program("pg_basebackup"), "--pgdata="+dir, "--dbname="+source, "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
+				return err
+			}); err != nil {
 				return err
 			}
 			return restore()
@@ -528,18 +533,16 @@ func makeRoom(data string, o replicated.Owner) error {
 	return nil
 }
 
-// baseBackup copies the primary. pg_basebackup needs an empty folder, so it gets one of its own
-// while the old data is in the data folder.
-func baseBackup(ctx context.Context, s settings, o replicated.Owner, source string) error {
-	into := s.data
-	if entries, _ := os.ReadDir(s.data); len(entries) > 0 {
-		into = filepath.Join(s.data, ".holdfast-new")
+// intoEmpty runs a copy that needs an empty directory. The copy gets its own while the old data is in the data directory.
+func intoEmpty(data string, write func(dir string) error) error {
+	into := data
+	if entries, _ := os.ReadDir(data); len(entries) > 0 {
+		into = filepath.Join(data, ".holdfast-new")
 	}
-	_, err := o.Tell(ctx, s.program("pg_basebackup"), "--pgdata="+into, "--dbname="+source, "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
-	if err != nil || into == s.data {
+	if err := write(into); err != nil || into == data {
 		return err
 	}
-	if err := replicated.MoveEntries(into, s.data); err != nil {
+	if err := replicated.MoveEntries(into, data); err != nil {
 		return err
 	}
 	return os.Remove(into)

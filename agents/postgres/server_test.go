@@ -23,7 +23,7 @@ import (
 
 // town is a cluster of servers on the loopback addresses of this machine.
 type town struct {
-	delayed, neverSync, authority string // the parameters
+	delayed, neverSync, syncCount, authority string // the parameters
 
 	t       *testing.T
 	port    string
@@ -198,7 +198,7 @@ func (w *town) request(node string, action agents.Action) agents.Request {
 		Resource: "db", Agent: agents.Spec{Class: "holdfast", Type: "postgres"}, Action: action, Node: node, Timeout: time.Minute,
 		Params: map[string]string{
 			"data": filepath.Join(home, "data"), "bin": w.bin, "config": filepath.Join(home, "postgresql.conf"), "log": filepath.Join(home, "log"),
-			"replication-password": "it's", "return": Copy, "delayed": w.delayed, "never-synchronous": w.neverSync, "replication-ca": w.authority,
+			"replication-password": "it's", "return": Copy, "delayed": w.delayed, "never-synchronous": w.neverSync, "replication-ca": w.authority, "synchronous-replicas": w.syncCount,
 		},
 	}
 }

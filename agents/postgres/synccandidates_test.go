@@ -101,3 +101,26 @@ func TestDeclaredReplicasAreHealthyButNeverTakeOver(t *testing.T) {
 	w.do("n1", agents.Reload)
 	w.await("n3 may take over", func(r Record) bool { return slices.Equal(r.May, []string{"n3"}) })
 }
+
+func TestACommitSurvivesTheLossOfThePrimaryAndOneOfTwoSynchronousReplicas(t *testing.T) {
+	w := newTown(t)
+	w.syncCount = "2"
+	for _, node := range names {
+		w.do(node, agents.Start)
+	}
+	w.do("n1", agents.Promote)
+	w.await("both replicas may take over", func(r Record) bool { return len(r.May) == 2 })
+	if states := w.ask("n1", "SELECT sync_state FROM pg_stat_replication"); states != "[[sync] [sync]]" {
+		t.Errorf("the replicas are %s", states)
+	}
+	w.ask("n1", "INSERT INTO t VALUES (1)")
+	for _, node := range []string{"n1", "n2"} {
+		w.watches[node]()
+		w.kill(node)
+		w.away(node, true)
+	}
+	w.do("n3", agents.Promote)
+	if rows := w.ask("n3", "SELECT count(*) FROM t"); rows != "[[1]]" {
+		t.Errorf("the next primary has %s rows", rows)
+	}
+}

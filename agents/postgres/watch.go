@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -249,14 +250,14 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 	if err != nil {
 		return scene{}, err
 	}
-	v := scene{me: op.Node, record: rec, mode: op.s.replication, maxLag: op.s.maxLag}
+	v := scene{me: op.Node, record: rec, mode: op.s.replication, count: op.s.syncCount, maxLag: op.s.maxLag}
 	row, err := c.row(ctx, 7, "SELECT current_setting('synchronous_standby_names'), pg_current_wal_flush_lsn(), (SELECT system_identifier FROM pg_control_system()), pg_walfile_name(pg_current_wal_insert_lsn()), (SELECT timeline_id FROM pg_control_checkpoint()), "+
 		"current_setting('archive_mode'), pg_size_bytes(current_setting('wal_segment_size'))")
 	if err != nil {
 		return v, err
 	}
 	v.data = identity(op.s.data)
-	v.waits = strings.ReplaceAll(strings.Trim(row[0], `"`), `""`, `"`)
+	v.waits = parseStandbyNames(row[0])
 	v.system = row[2]
 	if v.end, err = parsePosition(row[1]); err != nil {
 		return v, err
@@ -292,7 +293,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		if known {
 			lags[row[0]] = lag
 		}
-		v.connected = v.connected || row[0] == v.waits && row[1] == "streaming"
+		v.connected = v.connected || slices.Contains(nodeList(v.waits), row[0]) && row[1] == "streaming"
 		silence := op.hold.view.heard(row[0], row[3], now)
 		v.replicas = append(v.replicas, replica{
 			name: row[0], flushed: flushed, hindered: a.hindered(op, row[0]),
@@ -483,7 +484,9 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 	if !rec.standby { // after a broken link, a standby site may still need WAL of an earlier timeline
 		timeline = p.timeline
 	}
-	if text := conn.refuses(ctx, end, timeline); text != "" {
+	if op.s.stanza != "" && op.hold.view.heard(copier, row[1], time.Now()) < archivePause {
+		op.hold.view.alone.Is("this replica is catching up from the archive")
+	} else if text := conn.refuses(ctx, end, timeline); text != "" {
 		return fmt.Sprintf("%s no longer has the WAL that this replica lacks (%s)", n.Name, text), true
 	}
 	return "", false

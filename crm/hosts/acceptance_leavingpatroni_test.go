@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
-// TestPostgresIsAdoptedFromPatroni follows docs/patroni.md under a writer: there, through a failover, and back.
+// TestPostgresIsAdoptedFromPatroni follows docs/patroni.md under a writer: there, through switchovers behind
+// PgBouncer and a failover, and back.
 func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	alongside(t)
 	version := postgresVersion(t)
@@ -24,13 +25,7 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	c.seen.Stop()
 	c.asked.Stop()
 	c.configure("", patroniStores[0].block)
-	sh := func(node, script string) string { return mustExec(t, c.lab, node, "sh", "-ec", script) }
-	each := func(script string) (out string) {
-		for _, node := range c.nodes {
-			out += sh(node, script)
-		}
-		return out
-	}
+	sh, each := c.script, c.scriptOnAll
 	for _, node := range c.nodes {
 		c.must(c.lab.Install(node, hosts.File{Path: "/etc/patroni/config.yml", Data: fmt.Appendf(nil, conf, node, patroniStores[0].section, version)}))
 	}
@@ -43,7 +38,8 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 		})
 	}
 	settled()
-	leader := strings.TrimSpace(each("cd /; " + psql + `"SELECT '$(hostname)' WHERE NOT pg_is_in_recovery()"`))
+	primary := func() string { return each("cd /; " + psql + `"SELECT '$(hostname)' WHERE NOT pg_is_in_recovery()"`) }
+	leader := primary()
 	sh(leader, psql+"'CREATE TABLE written (id int); GRANT ALL ON written TO replicator'")
 	w := writeRows(c.lab, func(ctx context.Context, dial dialer) (rows, error) {
 		conn, err := connectPostgresAt(ctx, "10.77.0.11,10.77.0.12,10.77.0.13", dial, "target_session_attrs=read-write connect_timeout=1")
@@ -55,10 +51,18 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	defer w.stop()
 	writes := func(*api.Status) bool { return w.outage(time.Now().Add(-200*time.Millisecond)) < 150*time.Millisecond }
 	c.await("the client writes", time.Minute, writes)
+	var patroniPauses []time.Duration
+	for range 3 {
+		since := time.Now()
+		sh("n1", patronictl+"switchover --force --leader "+leader)
+		settled()
+		c.await("the client writes", time.Minute, writes)
+		patroniPauses, leader = append(patroniPauses, w.outage(since)), primary()
+	}
 	servers := func() string { return each("head -1 /var/lib/postgresql/*/main/postmaster.pid") }
 	before, since := servers(), time.Now()
 
-	sh("n1", "crm new postgres-replica /db.hcl --var address=10.77.0.100/24 --var read_address=10.77.0.101/24 --var data=/var/lib/postgresql/"+version+"/main")
+	sh("n1", "crm new postgres-replica /db.hcl --var address=10.77.0.100/24 --var read_address=10.77.0.101/24 --var pool_address=10.77.0.102/24 --var data=/var/lib/postgresql/"+version+"/main")
 	refused := func(reason string) {
 		if out := sh("n1", "! crm -y apply /db.hcl 2>&1"); !strings.Contains(out, reason) {
 			t.Fatalf("the refusal lacks %q:\n%s", reason, out)
@@ -81,9 +85,17 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	t.Logf("the adoption paused writes for %s", ms(w.outage(since)))
 	testenv.Within(t, "the adoption's pause", w.outage(since), time.Second)
 
-	c.kill(leader)
+	pause := c.switchesBehindPool(version, ready)
+	t.Logf("Patroni's switchovers paused writes for %v", patroniPauses)
+	testenv.Within(t, "the longest pause behind PgBouncer", pause, median(patroniPauses)/2)
+
+	c.kill(c.promoted("db"))
 	since = time.Now()
 	c.await("another primary", 2*time.Minute, func(s *api.Status) bool { return noticedBy(s, hostKilled, since) && ready(s) })
+	testenv.Await(t, "the pool is open again", func() bool {
+		_, err := c.lab.Exec(t.Context(), hosts.Client, "timeout", "5", "psql", poolURL, "-Xc", "INSERT INTO written VALUES (-1)")
+		return err == nil
+	})
 
 	since = time.Now()
 	sh("n1", "crm -y resource stop db-clone; echo >/db.hcl; crm -y -F apply /db.hcl")
@@ -95,4 +107,37 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	if w.lost(t) > 0 {
 		t.Error("confirmed rows are lost")
 	}
+}
+
+const poolURL = "postgres://replicator:secret@10.77.0.102:6432/postgres"
+
+// switchesBehindPool moves the primary ten times under pgbench, and returns the longest transaction.
+func (c *cluster) switchesBehindPool(version string, ready func(*api.Status) bool) time.Duration {
+	c.script(hosts.Client, `cd /tmp; printf 'BEGIN;\nINSERT INTO written VALUES (-1);\nSELECT pg_sleep(0.02);\nEND;\n' >work.sql
+		(/usr/lib/postgresql/`+version+`/bin/pgbench -n -c 4 -T 3600 -f work.sql --log `+poolURL+` && echo passed || echo failed) >report 2>&1 &
+		until [ "$(psql `+poolURL+` -XAtc 'SELECT count(*) > 0 FROM written WHERE id < 0')" = t ]; do sleep 0.1; done`)
+	for range 10 {
+		c.script("n1", "crm -y resource move db-clone")
+		c.await("a replica may take over", time.Minute, ready)
+	}
+	report := c.script(hosts.Client, "cd /tmp; pkill -ALRM -x pgbench || true; until grep -Eqx 'passed|failed' report; do sleep 0.1; done; cat report")
+	if c.t.Log(report); !strings.HasSuffix(report, "passed") || !strings.Contains(report, "failed transactions: 0 ") {
+		c.t.Error("pgbench has failed transactions")
+	}
+	longest, err := time.ParseDuration(c.script(hosts.Client, "cut -d ' ' -f 3 /tmp/pgbench_log.* | sort -n | tail -1") + "us")
+	c.must(err)
+	return longest
+}
+
+func (c *cluster) script(host, text string) string {
+	c.t.Helper()
+	return mustExec(c.t, c.lab, host, "sh", "-ec", text)
+}
+
+func (c *cluster) scriptOnAll(text string) (out string) {
+	c.t.Helper()
+	for _, node := range c.nodes {
+		out += c.script(node, text)
+	}
+	return out
 }

@@ -5,7 +5,7 @@
 # survivor stops unless an arbitrator (garbd) runs on a third machine.
 #
 # Apply this file together with one that describes the nodes and their fencing.
-# For a second database in one cluster, use 'crm new … --name NAME'.
+# For a second database in one cluster, use 'crm new … --name NAME', with its own port, socket and configuration.
 #
 # Install the same version of MariaDB and Galera on every node, and then:
 #
@@ -29,6 +29,12 @@ variable "members" { default = "n1,n2,n3" }       # the nodes that have the data
 variable "address" { default = "192.0.2.102/24" } # where clients read and write
 variable "copying" { default = "2h" }             # the maximum time for a full copy of the data
 
+# These must match the server's configuration.
+variable "port" { default = "3306" }
+variable "socket" { default = "/run/mysqld/mysqld.sock" }
+variable "config" { default = "/etc/mysql/my.cnf" }
+variable "data" { default = "/var/lib/mysql" }
+
 # Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
@@ -37,6 +43,10 @@ defaults "resource" {
 
 resource "ocf:heartbeat:galera" "db" {
   wsrep_cluster_address = "gcomm://${var.members}"
+  config                = var.config
+  datadir               = var.data
+  socket                = var.socket
+  pid                   = "${var.socket}.pid"
 
   promotable {
     promoted-max = 3
@@ -65,7 +75,7 @@ resource "process" "db_watch" {
       tell() { /run/holdfast/bin/attrd_updater -n db-serves -U $1 && told=$1; }
       trap "tell no; exit" TERM
       while :; do
-        case $(timeout 10 mariadb -NBe "SHOW STATUS LIKE \"wsrep_local_state\"" 2>/dev/null | cut -f 2) in
+        case $(timeout 10 mariadb -S ${var.socket} -NBe "SHOW STATUS LIKE \"wsrep_local_state\"" 2>/dev/null | cut -f 2) in
           2 | 4) serves=yes ;;
           *) serves=no ;;
         esac
@@ -103,6 +113,7 @@ resource "vip" "db_ip" {
   # Another node connects as a client would. A failure is reported, and moves nothing.
   check "mysql" {
     address   = split("/", var.address)[0]
+    port      = var.port
     interval  = "4s"
     from-peer = true
   }
@@ -110,10 +121,10 @@ resource "vip" "db_ip" {
   check "exec" {
     command  = <<-END
       sh -c '
-        data=$(mariadb -NBe "SELECT @@datadir FROM information_schema.processlist HAVING COUNT(*) <= @@max_connections") || exit
+        data=$(mariadb -S ${var.socket} -NBe "SELECT @@datadir FROM information_schema.processlist HAVING COUNT(*) <= @@max_connections") || exit
         [ "$data" ] || { echo all connections are in use; exit 1; }
         [ $(df -m --output=avail "$data" | tail -n 1) -gt 24 ] || { echo the disk is full; exit 1; }
-        mariadb mysql -e "SET lock_wait_timeout = 1; BEGIN;
+        mariadb -S ${var.socket} mysql -e "SET lock_wait_timeout = 1; BEGIN;
           INSERT INTO innodb_table_stats VALUES (\"mysql\", \"holdfast_trial\", NOW(), 0, 0, 0);
           DELETE FROM innodb_table_stats WHERE table_name = \"holdfast_trial\"; COMMIT"'
     END

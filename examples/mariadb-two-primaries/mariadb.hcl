@@ -4,7 +4,7 @@
 # One primary with replicas (mariadb-replica) gives stronger guarantees and needs less maintenance.
 #
 # Apply this file together with one that describes the nodes and their fencing.
-# For a second database in one cluster, use 'crm new … --name NAME'.
+# For a second database in one cluster, use 'crm new … --name NAME', with its own port, socket and unit.
 #
 # Prepare both nodes, starting from identical data:
 #
@@ -33,6 +33,11 @@ variable "first" { default = "n1" }
 variable "second" { default = "n2" }
 variable "address" { default = "192.0.2.106/24" }
 
+# These must match the server's configuration.
+variable "port" { default = "3306" }
+variable "socket" { default = "/run/mysqld/mysqld.sock" }
+variable "unit" { default = "mariadb.service" }
+
 # Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
   score               = -1
@@ -40,7 +45,7 @@ defaults "resource" {
 }
 
 resource "systemd" "db" {
-  unit = "mariadb.service"
+  unit = var.unit
   clone {
     interleave = true
   }
@@ -66,6 +71,7 @@ resource "vip" "db_ip" {
   # Another node connects as a client would. A failure is reported, and moves nothing.
   check "mysql" {
     address   = split("/", var.address)[0]
+    port      = var.port
     interval  = "4s"
     from-peer = true
   }
@@ -73,10 +79,10 @@ resource "vip" "db_ip" {
   check "exec" {
     command  = <<-END
       sh -c '
-        data=$(mariadb -NBe "SELECT @@datadir FROM information_schema.processlist HAVING COUNT(*) <= @@max_connections") || exit
+        data=$(mariadb -S ${var.socket} -NBe "SELECT @@datadir FROM information_schema.processlist HAVING COUNT(*) <= @@max_connections") || exit
         [ "$data" ] || { echo all connections are in use; exit 1; }
         [ $(df -m --output=avail "$data" | tail -n 1) -gt 24 ] || { echo the disk is full; exit 1; }
-        mariadb mysql -e "SET lock_wait_timeout = 1; BEGIN;
+        mariadb -S ${var.socket} mysql -e "SET lock_wait_timeout = 1; BEGIN;
           INSERT INTO innodb_table_stats VALUES (\"mysql\", \"holdfast_trial\", NOW(), 0, 0, 0);
           DELETE FROM innodb_table_stats WHERE table_name = \"holdfast_trial\"; COMMIT"'
     END

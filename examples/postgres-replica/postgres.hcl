@@ -19,6 +19,7 @@ variable "data" { default = "/var/lib/postgresql/15/main" } # the data directory
 variable "port" { default = "" }                            # if it is not 5432
 variable "address" { default = "192.0.2.102/24" }           # where clients write
 variable "read_address" { default = "192.0.2.103/24" }      # where clients read
+variable "repository" { default = "" }                      # a directory on all nodes for pgBackRest's backups
 
 # Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
@@ -30,16 +31,29 @@ defaults "resource" {
 secret "replicator" {}
 
 # Debian's location for the server configuration. If yours is in the data directory, as on Red Hat, delete the
-# two file blocks and edit the configuration on the first primary. Replicas copy it.
+# file blocks and edit the configuration on the first primary. Replicas copy it.
 locals {
   db_settings = "/etc/postgresql/${trimprefix(var.data, "/var/lib/postgresql/")}"
+  db_check    = "ls ${local.db_settings}/postgresql.conf && /usr/lib/postgresql/${split("/", local.db_settings)[3]}/bin/postgres -C port -D / -c config_file="
+  db_reload   = "pkill -HUP -u postgres -f 'postgres .*-D ${var.data}( |$)' || true"
 }
 
 file "db_listen" {
   path    = "${local.db_settings}/conf.d/holdfast.conf"
   restart = [db]
-  check   = "ls ${local.db_settings}/postgresql.conf && /usr/lib/postgresql/${split("/", local.db_settings)[3]}/bin/postgres -C port -D / -c config_file=${path}"
+  check   = "${local.db_check}${path}"
   content = "listen_addresses = '*'\n"
+}
+
+# Your settings, the same on all nodes. If one needs a restart, run 'crm resource restart db --rolling' afterwards.
+file "db_tuning" {
+  path    = "${local.db_settings}/conf.d/settings.conf"
+  on      = [db]
+  check   = "${local.db_check}${path}"
+  then    = local.db_reload
+  content = <<-EOT
+    # work_mem = 16MB
+  EOT
 }
 
 file "db_hba" {
@@ -48,7 +62,7 @@ file "db_hba" {
   check   = "! grep -Ev '^\\s*(#|$|include|(local|host[a-z]*)\\s.*\\s(trust|reject|scram-sha-256|md5|password|gss|ident|peer|pam|ldap|radius|cert)(\\s|$))' ${path}"
   mode    = "0640"
   owner   = "postgres"
-  then    = "pkill -HUP -u postgres -f 'postgres .*-D ${var.data}( |$)' || true"
+  then    = local.db_reload
   content = <<-EOT
     # The cluster keeps this file. The first rule is for its own login.
     local all         postgres                peer
@@ -70,6 +84,7 @@ resource "postgres" "db" {
   replication-password  = secret("replicator")
   make-replication-user = true
   return                = "copy" # a former primary is rewound, or replaced by a copy
+  pgbackrest-stanza     = var.repository == "" ? null : "db"
 
   promotable {}
   op "start" { timeout = "300s" } # includes crash recovery

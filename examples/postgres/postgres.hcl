@@ -5,8 +5,14 @@
 # Apply it with a cluster.hcl such as the one in ../web: nodes n1, n2 and n3 with
 # fencing. It needs the package resource-agents on every node, the same version
 # of PostgreSQL everywhere, and no PostgreSQL unit enabled at boot.
+# A second database needs 'crm new … --name NAME', and its own instance, device, directory and port.
 
 variable "version" { default = "15" }
+variable "instance" { default = "main" } # the name that pg_createcluster was given
+variable "device" { default = "/dev/vg_pg/data" }
+variable "directory" { default = "/var/lib/postgresql" } # where the device is mounted
+variable "port" { default = "5432" }
+variable "address" { default = "192.0.2.102/24" }
 
 # Running resources are not moved to balance the nodes. Your own default takes precedence.
 defaults "resource" {
@@ -18,8 +24,8 @@ group "postgres" {
   prefers = { n1 = 100, n2 = 50 }
 
   resource "filesystem" "pg_disk" {
-    device    = "/dev/vg_pg/data"
-    directory = "/var/lib/postgresql"
+    device    = var.device
+    directory = var.directory
     fstype    = "xfs"
     op "start" { timeout = "60s" }
     op "stop" {
@@ -35,8 +41,9 @@ group "postgres" {
   resource "ocf:heartbeat:pgsql" "pg" {
     pgctl     = "/usr/lib/postgresql/${var.version}/bin/pg_ctl"
     psql      = "/usr/bin/psql"
-    pgdata    = "/var/lib/postgresql/${var.version}/main"
-    config    = "/etc/postgresql/${var.version}/main/postgresql.conf"
+    pgdata    = "${var.directory}/${var.version}/${var.instance}"
+    pgport    = var.port
+    config    = "/etc/postgresql/${var.version}/${var.instance}/postgresql.conf"
     socketdir = "/var/run/postgresql" # required if the server's configuration sets it, as Debian's does
     # This timeout must cover crash recovery. Measure how long that takes.
     op "start" { timeout = "300s" }
@@ -62,19 +69,19 @@ group "postgres" {
   # }
 
   resource "vip" "pg_ip" {
-    ip     = "192.0.2.102"
-    prefix = 24
+    ip = var.address
     op "monitor" { interval = "10s" }
     # Another node connects as a client would. A failure is reported, and moves nothing.
     check "postgres" {
-      address   = "192.0.2.102"
+      address   = split("/", var.address)[0]
+      port      = var.port
       interval  = "4s"
       from-peer = true
     }
     # The server keeps some connections for superusers, so the checks above pass when no client can log in.
     check "exec" {
       command  = <<-END
-        psql -Xqc "DO 'BEGIN ASSERT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = ''client backend'')
+        psql -p ${var.port} -Xqc "DO 'BEGIN ASSERT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = ''client backend'')
           <= current_setting(''max_connections'')::int - current_setting(''superuser_reserved_connections'')::int,
           ''all connections are in use''; END'"
       END

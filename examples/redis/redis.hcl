@@ -8,6 +8,7 @@
 #   crm run --on @all -- apt-get install -y redis-server
 #   crm run --on @all -- systemctl disable --now redis-server
 #
+# To keep servers that already replicate, follow "Moving from Sentinel" in the manual instead.
 # If one node has data, that node becomes the first primary.
 # A second service needs 'crm new … --name NAME', and its own data and port.
 
@@ -38,6 +39,10 @@ resource "redis" "redis" {
     bind * -::*
     repl-backlog-size 64mb
     repl-timeout 5
+  EOT
+  # A change of these lines restarts nothing.
+  runtime-settings = <<-EOT
+    # maxmemory 1gb
   EOT
 
   sentinel-name = var.sentinel_name == "" ? null : var.sentinel_name

@@ -72,6 +72,15 @@ func (u Unit) Settings() Settings {
 	return Ordinary().with(u.Packaged)
 }
 
+// Restarts reports whether systemd starts a unit again after an exit or a reboot.
+func Restarts(unit string) bool {
+	if !strings.HasSuffix(unit, ".service") {
+		return false
+	}
+	properties := strings.Fields(showProperties([]string{"Restart", "UnitFileState"}, unit))
+	return !slices.Contains(properties, "Restart=no") || slices.Contains(properties, "UnitFileState=enabled")
+}
+
 // showLimit is how long a start waits for systemd's answer.
 const showLimit = 2 * time.Second
 

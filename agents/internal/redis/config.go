@@ -80,7 +80,7 @@ func quote(text string) string {
 func checkConfig(ctx context.Context, s engine.Settings, server string) error {
 	const last = "port end-of-configuration"
 	cmd := s.Owner.Command(ctx, server, "-")
-	cmd.Stdin = strings.NewReader(ownConfig(s) + "\n" + last + "\n")
+	cmd.Stdin = strings.NewReader(ownConfig(s) + "\n" + s.Params[engine.RuntimeSettings] + "\n" + last + "\n")
 	if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte(last)) {
 		return errors.New("the configuration is invalid: " + plain.LastLines(strings.TrimSpace(string(out)), 2))
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
-// Dialect implements [engine.Dialect], [engine.Forgetful] and [engine.Discoverable].
+// Dialect implements [engine.Dialect], [engine.Forgetful], [engine.Adopter] and [engine.Discoverable].
 type Dialect struct{}
 
 // Product describes Redis.
@@ -32,6 +32,7 @@ func (Dialect) Product() engine.Product {
 			Long: "Runs Redis or Valkey on each node of a promotable clone. A write that WAIT 1 has confirmed survives the loss of any one node. Clients log in with the parameter password.",
 			Parameters: []agents.Parameter{
 				{Name: "settings", Type: "string", Short: "additional Redis configuration lines, which override the configuration file"},
+				{Name: engine.RuntimeSettings, Type: "string", Reloadable: true, Short: "configuration lines that the agent applies with CONFIG SET, without a restart"},
 				{Name: loginUser, Type: "string", Default: "default", Short: "the ACL user as which the agent logs in with the parameter password"},
 				{Name: engine.OldPassword, Type: "string", Secret: true, Reloadable: true, Short: "a second password that clients may use while you change the first"},
 				{Name: "sentinel-name", Type: "string", Reloadable: true, Short: "the name by which clients of Redis Sentinel ask for this database; each instance then answers them"},
@@ -200,7 +201,7 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 	case !listens(c["bind"], s.Address):
 		err = fmt.Errorf("the server would not listen on %s: add 'bind * -::*' to the parameter settings", s.Address)
 	default:
-		err = cmp.Or(checkConfig(ctx, s, path), own.checkAccess(ctx, s))
+		err = cmp.Or(checkTuning(ctx, s), checkConfig(ctx, s, path), own.checkAccess(ctx, s))
 	}
 	return version, err
 }
@@ -208,6 +209,14 @@ func (d Dialect) Inspect(ctx context.Context, s engine.Settings) (string, error)
 func listens(bind, address string) bool {
 	bind = strings.NewReplacer("-", "", "::*", "::").Replace(bind)
 	return bind == "" || replicated.Everywhere(bind) || slices.Contains(strings.Fields(bind), address)
+}
+
+// replicationSettings are the directives that every server needs in every role.
+func replicationSettings(s engine.Settings) []string {
+	return []string{
+		"appendfsync " + cmp.Or(s.Params["appendfsync"], "always"), "no-appendfsync-on-rewrite no", "aof-use-rdb-preamble yes", "replica-read-only yes",
+		"replica-serve-stale-data yes", "min-replicas-max-lag 3", "repl-ping-replica-period 1", "repl-diskless-sync-delay 0",
+	}
 }
 
 // Command writes the agent's settings into a file, because a command line would show the password.
@@ -219,9 +228,8 @@ func (Dialect) Command(_ context.Context, s engine.Settings) (engine.Command, er
 	}
 	lines := []string{"# Holdfast rewrites this file at every start.", ownConfig(s)}
 	lines = append(lines, "daemonize no", "supervised no", `pidfile ""`, "dir "+quote(s.Data),
-		"masterauth "+quote(s.Password), "appendfsync "+cmp.Or(s.Params["appendfsync"], "always"),
-		"no-appendfsync-on-rewrite no", "aof-use-rdb-preamble yes", "replicaof 127.0.0.1 0", "replica-read-only yes", "replica-serve-stale-data yes",
-		"min-replicas-to-write "+readOnly, "min-replicas-max-lag 3", "repl-ping-replica-period 1", "repl-diskless-sync-delay 0")
+		"masterauth "+quote(s.Password), "replicaof 127.0.0.1 0", "min-replicas-to-write "+readOnly)
+	lines = append(lines, replicationSettings(s)...)
 	if own.values["port"] != "0" {
 		lines = append(lines, "port "+s.Port)
 	}

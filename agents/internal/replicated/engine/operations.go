@@ -49,6 +49,14 @@ func (i *instance) validate(ctx context.Context) (err error) {
 	case s.Password == "":
 		return replicated.Says(agents.ErrInstalled, `parameter %[1]s is missing: write %[1]s = secret("NAME")`, i.product.Password)
 	}
+	switch f, err := i.findForeign(ctx); {
+	case f != nil:
+		f.Close()
+	case err != nil && i.req.Action == agents.ValidateAll && !i.req.Routine: // no node may adopt its server unless all can
+		return replicated.Says(agents.ErrConfigured, "%v", err)
+	case err != nil:
+		return replicated.Unstartable(err.Error())
+	}
 	return nil
 }
 
@@ -164,6 +172,9 @@ func (i *instance) monitor(ctx context.Context) error {
 		return replicated.Says(agents.Degraded, "%s", j.Doing())
 	} else if j != nil && j.Err() != nil {
 		return j.Err()
+	}
+	if err := i.adopt(ctx); err != nil {
+		return fmt.Errorf("cannot adopt the running server: %w", err)
 	}
 	if !i.process().Lives() {
 		return replicated.NoServer(i.req, i.family)

@@ -32,6 +32,10 @@ type process struct {
 	Previous     string // the password before that
 	Log          replicated.ServerLog
 	Reconfigured *int // the last result of [Forgetful.Reconfigured]
+
+	Adopted  bool              // the server was started outside the cluster, and lacks the family's mark
+	Tuned    string            // the value of [RuntimeSettings] that the server has
+	Original map[string]string // see [Tunable]
 }
 
 func (i *instance) runFile() string { return filepath.Join(i.cfg.RunDir, i.Name+".json") }
@@ -140,11 +144,14 @@ func (i *instance) launch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.Close()
+	defer c.Close()
 	members, err := i.family.Members()
 	for _, p.Stat = range members {
 		if p.Parent == os.Getpid() {
-			return i.save(p)
+			if err = i.save(p); err == nil {
+				_ = i.tune(ctx, c) // the watch repeats it, and reports an error
+			}
+			return err
 		}
 	}
 	return cmp.Or(err, errors.New("the server has exited: "+lastWords(p.Log)))
@@ -162,7 +169,11 @@ func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
 	if p.Lives() {
 		i.Log.Warn("killing the server")
 	}
-	err := i.family.Kill(ctx)
+	family := i.family
+	if p.Adopted && lived {
+		family.Also = func(s proc.Stat) bool { return s.PID == p.PID && p.Lives() }
+	}
+	err := family.Kill(ctx)
 	if err == nil && lived { // after a crash the watch does this, without delaying the failover
 		i.seal()
 	}
@@ -172,7 +183,9 @@ func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
 // dial logs in with the first password that works. Each server takes a changed secret at its own next monitor.
 func (i *instance) dial(ctx context.Context, address string) (c Conn, password string, err error) {
 	p, s := i.process(), i.s
-	s.Port, s.Socket, s.Login = cmp.Or(p.Port, s.Port), p.Socket, p.Login
+	if s.Port, s.Socket = cmp.Or(p.Port, s.Port), p.Socket; p.PID != 0 {
+		s.Login = p.Login
+	}
 	for _, s.Password = range slices.Compact([]string{i.s.Password, p.Password, cmp.Or(p.Previous, p.Password)}) {
 		if c, err = i.dialect.Dial(ctx, s, address); !errors.Is(err, ErrPassword) {
 			break

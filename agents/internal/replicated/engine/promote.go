@@ -39,14 +39,7 @@ func (i *instance) promote(ctx context.Context) error {
 		i.Resign(ctx)
 		return err
 	}
-	rec = record{Primary: i.Node, System: cmp.Or(rec.System, rand.Text()), With: i.Runs(), End: own.Applied}
-	begun := make(chan error)
-	go func() { begun <- i.beginGeneration(ctx, rec, own, rand.Text()[:12]) }()
-	if err := errors.Join(i.note(replicated.MemberFile, rec), i.note(primaryFile, rec), i.register(ctx), <-begun); err != nil {
-		return err
-	}
-	rec.Data = i.dialect.Identity(i.Data)
-	if err := i.write(ctx, rec); err != nil {
+	if err := i.becomePrimary(ctx, rec, own); err != nil {
 		return err
 	}
 	if err := c.Promote(ctx); err != nil {
@@ -57,6 +50,18 @@ func (i *instance) promote(ctx context.Context) error {
 	i.alone.Note(false)
 	i.backlog.Forget()
 	return errors.Join(i.Score(ctx, replicated.PrimaryScore), i.Serves(ctx, true))
+}
+
+// becomePrimary replaces a record by one that names this server.
+func (i *instance) becomePrimary(ctx context.Context, rec record, own State) error {
+	rec = record{Primary: i.Node, System: cmp.Or(rec.System, rand.Text()), With: i.Runs(), End: own.Applied}
+	begun := make(chan error)
+	go func() { begun <- i.beginGeneration(ctx, rec, own, rand.Text()[:12]) }()
+	if err := errors.Join(i.note(replicated.MemberFile, rec), i.note(primaryFile, rec), i.register(ctx), <-begun); err != nil {
+		return err
+	}
+	rec.Data = i.dialect.Identity(i.Data)
+	return i.write(ctx, rec)
 }
 
 // ineligible returns why this server must not be promoted, or nil.

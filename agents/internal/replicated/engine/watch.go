@@ -204,7 +204,7 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 	}
 	if w.surveying {
 		w.survey(ctx, remote, own)
-		err = cmp.Or(err, w.conn.Enforce(ctx, own), w.ReportKept(remote, time.Now()))
+		err = cmp.Or(err, w.conn.Enforce(ctx, own), w.tune(ctx, w.conn), w.ReportKept(remote, time.Now()))
 		w.idleEvents = w.runEvents(remote, rec, own)
 	}
 	return cmp.Or(err, w.unreachable, w.idleEvents)

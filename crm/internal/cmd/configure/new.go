@@ -3,6 +3,7 @@ package configure
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -23,7 +24,14 @@ type template struct {
 	About     string     `json:"about"`
 	Variables []variable `json:"variables,omitempty"`
 
-	text []byte
+	text    []byte
+	options []option
+}
+
+// option is a part of a template that is left out unless its variable is set.
+type option struct {
+	variable string
+	text     []byte
 }
 
 // variable is a value that a template leaves open.
@@ -70,7 +78,7 @@ with the file name (db_address in db.hcl), and a second database needs --name.`,
 		},
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "set a template variable: NAME=VALUE")
-	cmd.Flags().StringVar(&name, "name", "", "for a database template: the resource name to use instead of db or redis")
+	cmd.Flags().StringVar(&name, "name", "", "for a database template: the resource name to use instead of db, pg or redis")
 	_ = cmd.RegisterFlagCompletionFunc("name", cobra.NoFileCompletions) // the flag exists
 	return cmd
 }
@@ -120,6 +128,9 @@ func (t template) renamed(text, name string) (string, error) {
 		}
 		return strings.NewReplacer(pairs...).Replace(text), nil
 	}
+	if t.Name == "postgres" {
+		return strings.NewReplacer(`group "postgres"`, `group "`+name+`_group"`, `"pg"`, `"`+name+`"`, `"pg_disk"`, `"`+name+`_disk"`, `"pg_ip"`, `"`+name+`_ip"`).Replace(text), nil
+	}
 	if !strings.Contains(string(t.text), `" "db" {`) {
 		return "", fmt.Errorf("--name renames the resource db, but the template %s has no such resource: edit the names in the generated file instead", t.Name)
 	}
@@ -167,14 +178,19 @@ func templates() []template {
 	}
 	var all []template
 	for _, dir := range paths {
-		files, _ := examples.Files.ReadDir(dir.Name())
-		for _, f := range files {
-			text, _ := examples.Files.ReadFile(path.Join(dir.Name(), f.Name()))
+		files, _ := fs.Glob(examples.Files, dir.Name()+"/*.hcl")
+		options, _ := fs.Glob(examples.Files, dir.Name()+"/*.option")
+		for _, file := range files {
+			text, _ := examples.Files.ReadFile(file)
 			t := template{Name: dir.Name(), text: text}
-			if own := strings.TrimSuffix(f.Name(), ".hcl"); len(files) > 1 && own != dir.Name() {
+			if own := strings.TrimSuffix(path.Base(file), ".hcl"); len(files) > 1 && own != dir.Name() {
 				t.Name = own
 			}
 			t.About = firstSentence(string(text))
+			for _, file := range options {
+				part, _ := examples.Files.ReadFile(file)
+				t.options, text = append(t.options, option{strings.TrimSuffix(path.Base(file), ".option"), part}), slices.Concat(text, part)
+			}
 			for _, m := range leftOpen().FindAllStringSubmatch(string(text), -1) {
 				t.Variables = append(t.Variables, variable{Name: m[1], Default: strings.Trim(m[2], `"`), About: m[3]})
 			}
@@ -205,6 +221,11 @@ func firstSentence(text string) string {
 
 // with is the template's text with some values in place of its own.
 func (t template) with(vars map[string]string) (string, error) {
+	for _, o := range t.options {
+		if vars[o.variable] != "" {
+			t.text = slices.Concat(t.text, []byte("\n"), o.text)
+		}
+	}
 	set, err := config.FixVariables(config.Set{Documents: []config.Document{{Name: t.Name + ".hcl", Text: t.text}}}, vars)
 	if err != nil {
 		return "", err

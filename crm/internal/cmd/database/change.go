@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -39,10 +40,13 @@ func restore(app *console.App) *cobra.Command {
 	c := &change{app: app, verb: "restore"}
 	cmd := c.command("Return the whole database to a backup",
 		"Restarts all instances, promotes NODE with a physical backup, and rebuilds the other nodes. The old data of all nodes\n"+
-			"is kept for 14 days. Without --from, the database must be stopped and the backup must be in NODE's data directory.",
-		"  crm db restore n1 --from /srv/backup")
+			"is kept for 14 days. Without --from or --time, the database must be stopped and the backup must be in NODE's data directory.",
+		"  crm db restore n1 --from /srv/backup\n  crm db restore n1 --time '2027-03-01 14:30:00'")
+	cmd.Flags().StringVar(&c.time, "time", "", "recover PostgreSQL's pgBackRest repository up to this `time`; run the command on NODE")
+	_ = cmd.RegisterFlagCompletionFunc("time", cobra.NoFileCompletions) // the flag exists
 	cmd.Flags().StringVar(&c.req.From, "from", "", "the `directory` on the node that holds the backup")
 	_ = cmd.MarkFlagDirname("from") // the flag exists
+	cmd.MarkFlagsMutuallyExclusive("from", "time")
 	return cmd
 }
 
@@ -50,6 +54,7 @@ func restore(app *console.App) *cobra.Command {
 type change struct {
 	app            *console.App
 	verb, resource string
+	time           string
 	dry            bool
 	req            apitypes.DatabaseRequest
 }
@@ -74,6 +79,20 @@ func (c *change) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if c.time == "" {
+		return c.submit(ctx, name)
+	}
+	if c.req.From, err = c.recoverBackup(ctx, name); err != nil {
+		return err
+	}
+	if err := c.submit(ctx, name); err != nil || c.dry || c.app.NoWait { // the agent may still be reading the directory
+		c.app.Note("the recovered data remains in %s: pass it to --from, or delete it when no restore is running", c.req.From)
+		return err
+	}
+	return os.RemoveAll(c.req.From)
+}
+
+func (c *change) submit(ctx context.Context, name string) error {
 	plan, err := c.app.API().ChangeDatabase(ctx, name, c.verb, c.req, true)
 	if err != nil {
 		return err
