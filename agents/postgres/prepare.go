@@ -249,6 +249,9 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 		}
 		a.instance(op).TellData(ctx)
 		empty := !hasData(op.s.data)
+		if empty { // the copy may be of another database, as after a major upgrade
+			op.hold.system.Store(nil)
+		}
 		if !empty && isFile(rewindMark(op.s.data)) {
 			if op.s.returns != Copy {
 				return errHalfRewound(op.s.data, a.instance(op).HowToCopy())
