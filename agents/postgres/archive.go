@@ -51,6 +51,9 @@ func (a *Agent) archiveAfter(op operation, rec Record, w *wal, system string) *a
 	if rec.Handover != nil { // the skipped timelines need history files, or a recovery stops before them
 		state.Histories = min(state.Histories, rec.Timeline)
 	}
+	if rec.Primary == "" && op.s.setting("restore_command") != "" { // a recovery outside the cluster has not archived its timeline, and the next one would reuse it
+		state.Histories = 0
+	}
 	state.Complete = state.Own
 	if rec.Primary == "" || rec.Handover != nil {
 		rec = op.s.storedRecord()

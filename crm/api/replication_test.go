@@ -21,6 +21,7 @@ func TestStatusNamesTheSynchronousReplica(t *testing.T) {
 		{"sync", `{"primary":"n1","may":["n2"]}`, "synchronous replica on n2"},
 		{"sync", `{"primary":"n1"}`, "no replica may take over"},
 		{"async", `{"primary":"n1","may":["n2"]}`, "asynchronous; may take over: n2"},
+		{"sync", `{"primary":"n1","may":["n2","n3"]}`, "synchronous replicas on n2, n3 (a commit waits for all of them)"},
 		{"sync", `{"primary":"n1","with":["n2/a","n3/c"],"whole":true}`, "synchronous replicas on n2, n3 (a commit waits for one of them)"},
 		{"sync", `{"primary":"n1","with":["n2/a","n4/d"],"whole":true}`, "synchronous replica on n2"}, // n4 follows nobody
 		{"strict", `{"primary":"n1","with":["n3/ended"],"whole":true}`, "no replica may take over"},

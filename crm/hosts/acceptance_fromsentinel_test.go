@@ -97,6 +97,9 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	c.script("n1", "printf secret | crm secret set redis")
 	refused("CONFIG SET appendonly yes")
 	c.scriptOnAll(cli + "config set appendonly yes; " + cli + "config rewrite; until " + cli + "info | grep -q aof_rewrite_in_progress:0; do sleep 0.1; done")
+	c.script("n1", "cp /etc/redis/sentinel.conf /; sed -i /^requirepass/d /etc/redis/sentinel.conf")
+	refused("sentinel-auth = false")
+	c.script("n1", "cp /sentinel.conf /etc/redis/")
 	refused("systemctl mask redis-server.service")
 	c.scriptOnAll("systemctl disable redis-server; systemctl mask redis-server")
 	refused("a Sentinel is monitoring it")
@@ -115,6 +118,13 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	refused("belongs in the parameter settings")
 	c.script("n1", "sed -i 's/databases 20/hz 10/' /redis.hcl; crm -y apply /redis.hcl")
 	has("0")
+	c.script("n1", "sed -i '/^  password/a old-password = \"secret\"' /redis.hcl; crm -y apply /redis.hcl; printf other | crm secret set redis")
+	testenv.Await(t, "the rule that CONFIG REWRITE has saved is reported", func() bool {
+		return strings.Contains(c.script("n1", "crm status"), "does not have the new password")
+	})
+	c.scriptOnAll("sed -i '/^user default /d' /etc/redis/redis.conf")
+	testenv.Await(t, "the servers have the new password", func() bool { return c.scriptOnAll(cli+"auth other") == "OKOKOK" })
+	c.script("n1", "printf secret | crm secret set redis")
 	if now := servers(); now != before || c.promoted("redis") != "n2" {
 		t.Fatalf("the servers were %q, and are now %q with the primary on %s", before, now, c.promoted("redis"))
 	}

@@ -104,6 +104,39 @@ func galeraFails(t *testing.T, count int, text string) {
 	c.primaryFails(db)
 }
 
+// secondGalera configures another server, with its own directory and ports.
+const secondGalera = `sed 's/= shop/= other/; s/n1,n2/n1:4577,n2:4577/' /etc/mysql/mariadb.conf.d/70-galera.cnf >/etc/mysql/other.cnf
+printf '%s\n' port=3307 datadir=/var/lib/other socket=/run/mysqld/other.sock "wsrep_node_address=$(hostname):4577" \
+	"wsrep_sst_receive_address=$(hostname):4454" >>/etc/mysql/other.cnf
+for data in mysql other; do
+	rm -rf /var/lib/$data; mariadb-install-db --no-defaults --user=mysql --datadir=/var/lib/$data >/dev/null
+done`
+
+func TestTwoGalerasCoexist(t *testing.T) {
+	alongside(t)
+	needFiles(t, map[string]string{"/usr/bin/mariadb-backup": "mariadb-backup", "/usr/lib/ocf/resource.d/heartbeat/galera": "resource-agents"})
+	c := newClusterOn(t, hosts.Config{Count: 2, Links: 1})
+	c.seen.Stop()
+	c.asked.Stop()
+	c.configure("")
+	for _, name := range c.nodes {
+		mustExec(t, c.lab, name, "bash", "-ec", strings.ReplaceAll(prepareGalera, "n1,n2,n3", "n1,n2")+"\n"+secondGalera)
+	}
+	defer c.showGaleraLogs()
+	c.script("n1", `crm new galera /db.hcl --var members=n1,n2 --var address=10.77.0.100/24
+		crm new galera /other.hcl --name other --var members=n1,n2 --var address=10.77.0.101/24 --var port=3307 \
+			--var socket=/run/mysqld/other.sock --var config=/etc/mysql/other.cnf --var data=/var/lib/other
+		sed -i 's/promoted-max = 3/promoted-max = 2/' /db.hcl /other.hcl; crm -y --no-wait apply /db.hcl /other.hcl`)
+	c.await("both databases serve", 5*time.Minute, func(s *api.Status) bool {
+		return saying(s, "db-serves", "yes") == 2 && saying(s, "other-serves", "yes") == 2 && c.settled(s)
+	})
+	// The agent of the second database must not depend on the first one's server.
+	c.script("n1", "crm -y resource stop db-clone; crm -y resource refresh other-clone")
+	if got := c.scriptOnAll("mariadb -S /run/mysqld/other.sock -NBe 'SELECT @@wsrep_cluster_name'"); got != "otherother" || c.promoted("other") == "" {
+		t.Errorf("the servers of the second database answer %q", got)
+	}
+}
+
 // showGaleraLogs prints the end of the servers' logs if the test has failed. The agent does not say why a server did not join.
 func (c *cluster) showGaleraLogs() {
 	if !c.t.Failed() {

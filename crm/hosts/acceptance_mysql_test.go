@@ -58,6 +58,22 @@ func TestMySQL(t *testing.T) {
 	})
 }
 
+func TestMySQLKeepsWhatItsPackageHasSetUp(t *testing.T) {
+	alongside(t)
+	c, _ := mysqlHosts(t, 2, testenv.MySQL)
+	c.scriptOnAll(`rm -f /etc/systemd/system/mysql.service /etc/mysql/debian.cnf
+		printf '[Service]\nEnvironment=TZ=JST-9\nExecStart=/bin/false\n' >/etc/systemd/system/mysql.service; systemctl daemon-reload
+		printf '[client]\nuser = debian-sys-maint\npassword = %s\n' $(hostname) >/etc/mysql/debian.cnf
+		echo "CREATE USER 'percona.telemetry'@localhost, 'debian-sys-maint'@localhost IDENTIFIED BY '$(hostname)';" >/tmp/init.sql
+		[ $(hostname) = n1 ] || echo "` + shopSchema + `" >>/tmp/init.sql
+		mysqld --initialize-insecure --init-file=/tmp/init.sql`)
+	c.configureFrom("../../examples/mysql-replica/mysql.hcl")
+	c.await("n1 counts as empty, and is cloned", 2*time.Minute, c.streams)
+	if zones := c.scriptOnAll("mysql --defaults-extra-file=/etc/mysql/debian.cnf -NBe 'SELECT @@system_time_zone'"); zones != "JSTJST" {
+		t.Errorf("the time zones are %q", zones)
+	}
+}
+
 // startPrimary starts server number $0 as one of two primaries, with the plugin names of MySQL 5.7.
 const startPrimary = `mysqld --initialize-insecure
 printf '%s\n' server-id=$0 gtid-mode=ON enforce-gtid-consistency=ON bind-address=0.0.0.0 >>/etc/mysql/my.cnf

@@ -86,6 +86,9 @@ func TestPostgresIsRestoredToATime(t *testing.T) {
 	has("{1,2}")
 	t.Log(restore(fourth)) // and this one after a backup that does not lead there
 	has("{1,4}")
+	t.Log(restore(first)) // a repeated recovery must get a timeline of its own, or archiving stops
+	has("{1}")
+	c.script("n1", "crm job run db_backup --wait")
 	if left := c.scriptOnAll("find /var/lib/postgresql -name '*.recovered-*'"); left != "" {
 		t.Errorf("the restores have left %s", left)
 	}

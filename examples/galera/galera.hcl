@@ -46,6 +46,8 @@ resource "ocf:heartbeat:galera" "db" {
   config                = var.config
   datadir               = var.data
   socket                = var.socket
+  client_binary         = "mariadb -S ${var.socket}" # the agent would ask the server at the default socket
+  log                   = "/var/log/mysql/db.log"
   pid                   = "${var.socket}.pid"
 
   promotable {

@@ -54,6 +54,7 @@ func (r Repository) Recover(ctx context.Context, job Recovery) error {
 	if err := r.replay(ctx, job); err != nil {
 		return err
 	}
+	job.Progress("the backup now has all commits up to %s", job.Until.Format(time.DateTime+" MST"))
 	return r.dropRecoverySettings(ctx, job.Dir)
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -42,12 +43,24 @@ func (c *conn) Obstacle(ctx context.Context, own engine.State) error {
 		return errors.New("it would not accept clients at the service address: run CONFIG SET bind '* -::*'")
 	case own.Status["aof_enabled"] != "1" || own.Rewriting:
 		return errors.New("it has no complete append-only file: run CONFIG SET appendonly yes and CONFIG REWRITE, and wait for the file")
+	case locksOutSentinelClients(c.s):
+		return errors.New("clients of the Sentinel in sentinel.conf do not send the database's password: set sentinel-auth = false, or sentinel-password")
 	case program.Restarts(unit):
 		return fmt.Errorf("systemd would restart it outside the cluster: run 'systemctl mask %s', which does not stop it", unit)
 	case sentinels["__sentinel__:hello"] > 0:
 		return errors.New("a Sentinel is monitoring it: stop and disable every Sentinel")
 	}
 	return nil
+}
+
+// locksOutSentinelClients reports whether the Sentinel that is configured beside the server has another password than
+// the agent's would have by default.
+func locksOutSentinelClients(s engine.Settings) bool {
+	if s.Params["sentinel-name"] == "" || s.Params["sentinel-auth"]+s.Params["sentinel-password"] != "" {
+		return false
+	}
+	former := readConfig(engine.Settings{Config: filepath.Join(filepath.Dir(s.Config), "sentinel.conf")}).values
+	return former["sentinel"] != "" && former["requirepass"] != s.Password
 }
 
 func (c *conn) Adopt(ctx context.Context) error {

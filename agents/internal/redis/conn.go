@@ -308,10 +308,14 @@ func (c *conn) Lag(ctx context.Context, replica engine.State) (replicated.Lag, b
 	return replicated.Lag{Bytes: uint64(max(0, behind))}, err == nil
 }
 
-// SetPassword leaves a user alone that the administrator's rules define.
+// SetPassword only tests the password of a user that the administrator's rules define.
 func (c *conn) SetPassword(ctx context.Context, password string) (err error) {
 	switch old := c.s.Params[engine.OldPassword]; {
-	case c.s.Login[ownRules] != "":
+	case readConfig(c.s).login(c.s)[ownRules] != "":
+		user := cmp.Or(c.s.Login[loginUser], "default")
+		if _, err = c.do(ctx, "AUTH", user, password); err == engine.ErrPassword {
+			err = fmt.Errorf("the server does not have the new password, because your ACL rules define the user %s: add the password to those rules and load them, or delete them", user)
+		}
 	case old != "":
 		_, err = c.do(ctx, "ACL SETUSER default resetpass", hashOf(password), hashOf(old))
 	default: // CONFIG SET does nothing if the value is unchanged

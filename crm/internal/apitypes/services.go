@@ -14,6 +14,8 @@ type Replication struct {
 	// Synchronous says that a commit waits for one of Replicas.
 	Synchronous bool     `json:"synchronous"`
 	Replicas    []string `json:"replicas,omitempty"` // those that may take over
+	// All says that a commit waits for each of several Replicas.
+	All bool `json:"all,omitempty"`
 }
 
 // String is the line of the status.
@@ -26,6 +28,8 @@ func (r Replication) String() string {
 		return fmt.Sprintf("%s, asynchronous; may take over: %s", text, replicas)
 	case len(r.Replicas) == 1:
 		return fmt.Sprintf("%s, synchronous replica on %s", text, replicas)
+	case r.All:
+		return fmt.Sprintf("%s, synchronous replicas on %s (a commit waits for all of them)", text, replicas)
 	}
 	return fmt.Sprintf("%s, synchronous replicas on %s (a commit waits for one of them)", text, replicas)
 }

@@ -33,6 +33,7 @@ type watch struct {
 	rejected    error // the last result of admit
 	unreachable error // from the last survey
 	idleEvents  error // likewise
+	oldPassword error // likewise
 	reported    string
 	followed    bool            // this watch has set up the replication, which release 0.4 did otherwise
 	job         *replicated.Job // the last one that a round has seen
@@ -188,6 +189,9 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 		}
 		return err
 	}
+	if w.surveying { // a new password begins a survey
+		w.oldPassword = w.keepPassword(ctx)
+	}
 	switch err = w.noteOwnWrites(rec, own, before); {
 	case err != nil:
 	case !own.Writable:
@@ -207,7 +211,7 @@ func (w *watch) maintain(ctx, remote context.Context) error {
 		err = cmp.Or(err, w.conn.Enforce(ctx, own), w.tune(ctx, w.conn), w.ReportKept(remote, time.Now()))
 		w.idleEvents = w.runEvents(remote, rec, own)
 	}
-	return cmp.Or(err, w.unreachable, w.idleEvents)
+	return cmp.Or(w.oldPassword, err, w.unreachable, w.idleEvents)
 }
 
 // runEvents passes the statuses of scheduled events from one primary to the next.
@@ -224,7 +228,7 @@ func (w *watch) runEvents(ctx context.Context, rec record, own State) error {
 	return cmp.Or(err, replicated.Mention(ctx, w.cluster, "", name, statuses))
 }
 
-// state queries the server, and applies a changed password.
+// state queries the server.
 func (w *watch) state(ctx context.Context) (own State, err error) {
 	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin)
 	defer cancel()
@@ -234,18 +238,24 @@ func (w *watch) state(ctx context.Context) (own State, err error) {
 		}
 		w.disconnect() // a demotion disconnects all clients
 	}
-	if w.conn, own, err = w.local(ctx); err != nil {
-		return own, err
-	}
-	if p, old := w.process(), w.s.Params[OldPassword]; (p.Password != w.s.Password || p.OldPassword != old) && w.s.Password != "" {
-		if p.Password != w.s.Password {
-			p.Previous = p.Password
-		}
-		if p.Password, p.OldPassword, err = w.s.Password, old, w.conn.SetPassword(ctx, w.s.Password); err == nil {
-			err = w.save(p)
-		}
-	}
+	w.conn, own, err = w.local(ctx)
 	return own, err
+}
+
+// keepPassword applies a changed password.
+func (w *watch) keepPassword(ctx context.Context) error {
+	p, old := w.process(), w.s.Params[OldPassword]
+	if p.Password == w.s.Password && p.OldPassword == old || w.s.Password == "" {
+		return nil
+	}
+	if err := w.conn.SetPassword(ctx, w.s.Password); err != nil {
+		return err
+	}
+	if p.Password != w.s.Password {
+		p.Previous = p.Password
+	}
+	p.Password, p.OldPassword = w.s.Password, old
+	return w.save(p)
 }
 
 // survey checks that the other servers would answer in a failover. A primary also measures their lag.

@@ -66,6 +66,7 @@ func ReadReplication(st *state.State, c *policy.Resource) apitypes.Replication {
 		return held
 	})
 	r.Synchronous = len(r.Replicas) > 0 && !Replicates(c, "async") && !trait.Asynchronous.Of(c)
+	r.All = r.Synchronous && len(record.May) > 1
 	return r
 }
 
