@@ -99,7 +99,7 @@ func (v scene) nextRoles() step {
 	wait := strings.Join(chosen, ",")
 	for _, name := range chosen {
 		r := v.find(name)
-		stays := slices.Contains(v.record.May, name) && v.record.Folders[name] == r.folder
+		stays := slices.Contains(v.record.May, name) && slices.Contains(nodeList(v.waits), name) && v.record.Folders[name] == r.folder
 		joins := !slices.Contains(v.record.May, name) && wait == v.waits && v.barrier != 0 && r.flushed >= v.barrier
 		if r.flushed >= reached && (stays || joins) {
 			truth.admit(r)

@@ -155,3 +155,14 @@ func TestLag(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAsynchronousReplicaIsNoCandidateAfterAChangeToSync(t *testing.T) {
+	m := &model{now: time.Hour, mode: Async, record: Record{Primary: "n1", System: "s", Timeline: 1}, end: 100, replicas: map[string]replica{"n2": {flushed: 99, healthy: true}}}
+	m.step()
+	m.record.Reached, m.mode = "", Sync
+	for range 3 {
+		if m.step(); len(m.record.May) > 0 {
+			t.Fatalf("%v may take over without the last commit", m.record.May)
+		}
+	}
+}
