@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,8 @@ const adoptedSuffix = ".adopted"
 
 func (a *Agent) adoptedConfig(s settings) string { return a.ownConfig(s) + adoptedSuffix }
 
-// adoptable reports whether a server was started outside the cluster, replicates, and contradicts no record.
+// adoptable reports whether a server was started outside the cluster, and replicates. A primary also requires that the
+// cluster has had none, or has shut its last one down.
 func (a *Agent) adoptable(ctx context.Context, op operation, c session) (yes, primary bool) {
 	row, err := c.row(ctx, 3, "SELECT "+governingConfig+", pg_is_in_recovery(), EXISTS (SELECT FROM pg_stat_wal_receiver) OR "+
 		"EXISTS (SELECT FROM pg_stat_replication WHERE pid NOT IN (SELECT coalesce(active_pid, 0) FROM pg_replication_slots WHERE slot_type = 'logical'))")
@@ -34,16 +36,15 @@ func (a *Agent) adoptable(ctx context.Context, op operation, c session) (yes, pr
 		return false, false
 	}
 	rec, err := a.record(op.s)
-	if primary = row[1] == "f"; primary {
-		return err == nil && rec.Primary == "", true
-	}
-	return err == nil && !rec.standby && (rec.Primary == "" || replicated.MemberOf(op.s.data) == ""), false
+	primary = row[1] == "f"
+	return err == nil && !rec.standby && (!primary || rec.Primary == "" || rec.End != ""), primary
 }
 
 // obstacle is the reason why an adoptable server would have to be restarted, or nil.
 func (a *Agent) obstacle(ctx context.Context, op operation, c session, primary bool) error {
 	row, err := c.row(ctx, 2, "SELECT current_setting('config_file'), (SELECT rolsuper FROM pg_roles WHERE rolname = E"+literal(op.s.replUser)+")")
-	first := a.instance(op).Chosen(op.s.first)
+	rec, _ := a.record(op.s) // adoptable has read it
+	first := cmp.Or(rec.Primary, a.instance(op).Chosen(op.s.first))
 	switch manager := otherManager(); {
 	case err != nil:
 		return err
@@ -54,7 +55,7 @@ func (a *Agent) obstacle(ctx context.Context, op operation, c session, primary b
 	case !primary:
 		return nil
 	case first != "" && first != op.Node:
-		return fmt.Errorf("this server is the primary, but the parameter first names %s", first)
+		return fmt.Errorf("this server is the primary, but the cluster's last or first primary is %s: switch the servers over to that node", first)
 	case row[1] == "f":
 		return fmt.Errorf("the agent needs a superuser: run ALTER ROLE %s SUPERUSER", op.s.replUser)
 	case row[1] == "" && !op.s.makesUser:

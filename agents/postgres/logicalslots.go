@@ -29,7 +29,7 @@ const (
 	slotDatabase = " dbname=postgres" // ends the connection string of a replica that has a physical slot
 	copyMark     = "holdfast.copy"    // in the directory of a slot that the primary has too
 	slotsEvery   = time.Second
-	yieldLimit   = 15 * time.Second // how long an eligible replica waits to be replaced before it restarts
+	restartGap   = 8 * time.Second // between the restarts of two replicas
 )
 
 var errNotLoaded = errors.New("the replica is about to restart in order to load it")
@@ -277,18 +277,28 @@ func (s *settings) copySlot(ctx context.Context, slot logicalSlot) error {
 	return errNotLoaded
 }
 
-// loadSlots is the monitor's result for a replica that lacks a slot. It restarts the server if that loads a copy. The
-// replica that may take over restarts last, after another one has replaced it.
+// loadSlots is the monitor's result for a replica that lacks a slot. It restarts the server if that loads a copy.
 func (a *Agent) loadSlots(ctx context.Context, op operation, c session, why string) error {
 	rows, err := c.rows(ctx, "SELECT name FROM pg_ls_dir('pg_replslot') AS name WHERE name NOT LIKE '%.tmp' AND name NOT IN (SELECT slot_name FROM pg_replication_slots)")
 	rec, unknown := a.record(op.s)
 	if managed := a.upstream(op.s.name).Managed; err == nil && unknown == nil && len(rows) > 0 && managed != nil && managed() {
 		copied, err := os.Stat(filepath.Join(op.s.data, "pg_replslot", rows[0][0], copyMark))
-		if err == nil && a.instance(op).Promoted(rec.Primary) && (!rec.allows(op.Node) || time.Since(copied.ModTime()) > yieldLimit) {
+		if err == nil && a.instance(op).Promoted(rec.Primary) && time.Since(copied.ModTime()) >= a.restartDelay(op, rec) {
 			a.restart(op, why)
 		}
 	}
 	return replicated.Says(agents.Degraded, "%s", why)
+}
+
+// restartDelay lets the replicas restart one after another. One that may take over is last, and is replaced meanwhile.
+func (a *Agent) restartDelay(op operation, rec Record) (delay time.Duration) {
+	for _, n := range a.cfg.Cluster.Nodes() {
+		peer := n.Name != op.Node && n.Name != rec.Primary && a.instance(op).Flagged(n.Name, "serves")
+		if mine, theirs := rec.allows(op.Node), rec.allows(n.Name); peer && (mine && !theirs || mine == theirs && n.Name < op.Node) {
+			delay += restartGap
+		}
+	}
+	return delay
 }
 
 // outrunConsumers is for a server that has just taken over from a lost primary. Before version 17, or with asynchronous

@@ -84,6 +84,7 @@ func (a *Agent) restart(op operation, why string) {
 
 // obeyOperator carries out 'crm db promote', 'crm db restore' and 'crm db rebuild', which may replace the data.
 func (a *Agent) obeyOperator(ctx context.Context, op operation, j *job) error {
+	a.linkLeftovers(ctx, op)
 	links, _ := filepath.Glob(filepath.Join(op.s.data, "pg_tblspc", "*"))
 	links = slices.DeleteFunc(links, func(path string) bool { _, err := os.Readlink(path); return err != nil })
 	answers := func() bool {
@@ -327,7 +328,7 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 		return false, nil
 	}
 	n, p, err := a.primary(ctx, op, rec)
-	if err == nil && a.copyFromRepository(ctx, op, j, p) {
+	if err == nil && a.copyFromRepository(ctx, op, j, n, p) {
 		return true, nil
 	} else if err == nil {
 		return true, a.copyFrom(ctx, op, j, n)

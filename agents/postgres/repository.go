@@ -14,9 +14,9 @@ const archivePause = 30 * time.Second
 
 // copyFromRepository fills an empty data directory without reading the primary's, and reports whether that worked.
 // Data that cannot catch up afterwards is replaced from the primary, like that of any other replica.
-func (a *Agent) copyFromRepository(ctx context.Context, op operation, j *job, p peer) bool {
+func (a *Agent) copyFromRepository(ctx context.Context, op operation, j *job, n Node, p peer) bool {
 	o, err := op.s.writer()
-	if op.s.stanza == "" || err != nil || hasData(op.s.data) {
+	if op.s.stanza == "" || err != nil || hasData(op.s.data) || a.checkTablespaces(ctx, op, n) != nil {
 		return false
 	}
 	j.Now(true, "the data is being restored from the repository")

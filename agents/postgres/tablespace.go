@@ -2,11 +2,15 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
 // pg_basebackup puts each tablespace at the path that it has on the primary, and fails unless that folder
@@ -24,6 +28,25 @@ func (a *Agent) checkTablespaces(ctx context.Context, op operation, primary Node
 		}
 	}
 	return nil
+}
+
+// linkLeftovers prepares a requested rebuild after an interrupted copy. The copy may have written into the tablespaces
+// before it has linked them, and a rebuild sets aside only linked ones.
+func (a *Agent) linkLeftovers(ctx context.Context, op operation) {
+	if !isFile(op.s.data+".holdfast-copy") || a.cfg.Cluster.Attribute(op.Node, op.s.name+datagate.RebuildSuffix) == "" {
+		return
+	}
+	rec, _ := a.record(op.s) // without a record there is no primary
+	n, _, err := a.primary(ctx, op, rec)
+	links := filepath.Join(op.s.data, "pg_tblspc")
+	if err != nil || errors.Join(os.RemoveAll(links), os.MkdirAll(links, 0o700)) != nil {
+		return
+	}
+	for i, dir := range a.tablespaces(ctx, op, n) {
+		if entries, _ := os.ReadDir(dir); len(entries) > 0 && filepath.IsAbs(dir) && !strings.HasPrefix(dir, op.s.data+"/") {
+			_ = os.Symlink(dir, filepath.Join(links, strconv.Itoa(i))) // otherwise the copy names the tablespace again
+		}
+	}
 }
 
 // tablespaces are the folders of the primary's tablespaces or, if it does not tell, those of this node's data.

@@ -15,6 +15,7 @@ import (
 )
 
 const underSentinel = `printf 'bind * -::*\nrequirepass secret\nmasterauth secret\n' >>/etc/redis/redis.conf
+[ $(hostname) != n1 ] || echo replica-announced no >>/etc/redis/redis.conf
 [ $(hostname) = n2 ] || echo replicaof 10.77.0.12 6379 >>/etc/redis/redis.conf
 printf 'daemonize no\nrequirepass secret\nsentinel monitor shop 10.77.0.12 6379 2\nsentinel auth-pass shop secret\n' >/etc/redis/sentinel.conf
 systemctl enable --now redis-server redis-sentinel`
@@ -54,7 +55,7 @@ func (c sentinelRows) all(ctx context.Context) ([]string, error) {
 func (sentinelRows) close(context.Context) {}
 
 // TestRedisIsAdoptedFromSentinel follows docs/sentinel.md under two clients of Sentinel: there, through a switchover
-// and a power cut, and back.
+// and a power cut, back, and there again.
 func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	alongside(t)
 	needFiles(t, map[string]string{"/usr/bin/redis-sentinel": "redis-sentinel"})
@@ -97,6 +98,10 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	c.script("n1", "printf secret | crm secret set redis")
 	refused("CONFIG SET appendonly yes")
 	c.scriptOnAll(cli + "config set appendonly yes; " + cli + "config rewrite; until " + cli + "info | grep -q aof_rewrite_in_progress:0; do sleep 0.1; done")
+	c.scriptOnAll("cp /etc/redis/redis.conf /etc/redis/redis.conf.sentinel")
+	c.script("n3", cli+"config set min-replicas-to-write 1")
+	refused(`replication = "strict"`)
+	c.script("n3", cli+"config set min-replicas-to-write 0")
 	c.script("n1", "cp /etc/redis/sentinel.conf /; sed -i /^requirepass/d /etc/redis/sentinel.conf")
 	refused("sentinel-auth = false")
 	c.script("n1", "cp /sentinel.conf /etc/redis/")
@@ -108,6 +113,9 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	t.Logf("the adoption paused writes for %s", ms(w.outage(since)))
 	testenv.Within(t, "the adoption's pause", w.outage(since), time.Second)
 
+	testenv.Await(t, "only the announced replica is listed", func() bool {
+		return c.script("n2", cli+"-p 26379 sentinel replicas shop | grep -x '10.77.0.1[13]' || true") == "10.77.0.13"
+	})
 	has := func(value string) {
 		t.Helper()
 		testenv.Await(t, "all servers have maxmemory "+value, func() bool { return c.scriptOnAll(cli+"config get maxmemory | tail -1") == strings.Repeat(value, 3) })
@@ -129,6 +137,7 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 		t.Fatalf("the servers were %q, and are now %q with the primary on %s", before, now, c.promoted("redis"))
 	}
 
+	c.scriptOnAll(cli + "config rewrite; sed -i '/^user default /d' /etc/redis/redis.conf")
 	c.script("n1", "crm -y resource move redis-clone n3")
 	bothWrite(c.streams)
 	c.kill("n3")
@@ -139,10 +148,18 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	if c.promoted("redis") != "n2" {
 		c.script("n1", "crm -y resource move redis-clone n2")
 	}
-	c.script("n1", `crm -y resource stop redis-clone; echo >/redis.hcl; crm -y -F apply /redis.hcl
+	c.script("n1", `crm -y resource stop redis-clone; cp /redis.hcl /again; echo >/redis.hcl; crm -y -F apply /redis.hcl
+		crm run --on @all -- cp /etc/redis/redis.conf.sentinel /etc/redis/redis.conf
 		crm run --on @all 'systemctl unmask redis-server && systemctl enable --now redis-server redis-sentinel'`)
 	bothWrite(linked)
 	t.Logf("the way back paused writes for %s", ms(w.outage(since)))
+
+	before = servers()
+	c.scriptOnAll("systemctl disable redis-server; systemctl mask redis-server; systemctl disable --now redis-sentinel")
+	c.script("n1", "cp /again /redis.hcl; crm -y apply /redis.hcl")
+	if bothWrite(c.streams); servers() != before {
+		t.Error("the second adoption has restarted or copied a server")
+	}
 	lost := c.script(hosts.Client, "pkill -x node; cd /tmp; "+cli+"-h 10.77.0.12 smembers ioredis | sort >stored; sort confirmed | comm -23 - stored")
 	if w.lost(t) > 0 || lost != "" {
 		t.Errorf("confirmed rows are lost; those of ioredis: %q", lost)

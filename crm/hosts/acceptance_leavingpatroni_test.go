@@ -13,7 +13,7 @@ import (
 )
 
 // TestPostgresIsAdoptedFromPatroni follows docs/patroni.md under a writer: there, through switchovers behind
-// PgBouncer and a failover, and back.
+// PgBouncer and a failover, back, and there again.
 func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	alongside(t)
 	version := postgresVersion(t)
@@ -97,13 +97,25 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 		return err == nil
 	})
 
-	since = time.Now()
-	sh("n1", "crm -y resource stop db-clone; echo >/db.hcl; crm -y -F apply /db.hcl")
+	since, leader = time.Now(), c.promoted("db")
+	sh("n1", "crm -y resource stop db-clone; cp /db.hcl /again; echo >/db.hcl; crm -y -F apply /db.hcl")
 	each("systemctl enable --now patroni")
 	sh("n1", "until "+patronictl+"resume --wait; do sleep 0.5; done")
 	settled()
 	c.await("the client writes", time.Minute, writes)
 	t.Logf("the way back paused writes for %s", ms(w.outage(since)))
+
+	if now := primary(); now != leader {
+		sh("n1", patronictl+"switchover --force --leader "+now+" --candidate "+leader)
+		settled()
+	}
+	before = servers()
+	sh("n1", patronictl+"pause --wait")
+	each("systemctl disable --now patroni")
+	sh("n1", "cp /again /db.hcl; crm -y apply /db.hcl")
+	if c.await("a replica may take over", time.Minute, ready); servers() != before {
+		t.Error("the second adoption has restarted a server")
+	}
 	if w.lost(t) > 0 {
 		t.Error("confirmed rows are lost")
 	}

@@ -89,6 +89,13 @@ func TestPostgresIsRestoredToATime(t *testing.T) {
 	t.Log(restore(first)) // a repeated recovery must get a timeline of its own, or archiving stops
 	has("{1}")
 	c.script("n1", "crm job run db_backup --wait")
+
+	// A copy is interrupted after it has written into a tablespace.
+	c.scriptOnAll("install -d -o postgres /srv/space")
+	c.sql("CREATE TABLESPACE space LOCATION '/srv/space'")
+	c.script("n3", `until [ -d /srv/space/PG_* ]; do sleep 0.1; done; crm -y -F node standby n3
+		cd /var/lib/postgresql/*/; rm -r main/*; touch main.holdfast-copy; crm -y --no-wait node online n3; crm -y db rebuild n3`)
+	has("{1}")
 	if left := c.scriptOnAll("find /var/lib/postgresql -name '*.recovered-*'"); left != "" {
 		t.Errorf("the restores have left %s", left)
 	}

@@ -12,6 +12,7 @@ import (
 
 	redigo "github.com/gomodule/redigo/redis"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
@@ -34,6 +35,7 @@ func (c *conn) Obstacle(ctx context.Context, own engine.State) error {
 	users, aclErr := redigo.Strings(c.do(ctx, "ACL LIST"))
 	login := "user " + cmp.Or(c.s.Login[loginUser], "default") + " "
 	bind, _ := c.setting(ctx, "bind") // the connection shows that it includes the node's address
+	needed, _ := c.setting(ctx, "min-replicas-to-write")
 	switch unit := proc.Unit(number(own.Status["process_id"])); {
 	case err != nil || aclErr != nil:
 		return errors.Join(err, aclErr)
@@ -43,6 +45,8 @@ func (c *conn) Obstacle(ctx context.Context, own engine.State) error {
 		return errors.New("it would not accept clients at the service address: run CONFIG SET bind '* -::*'")
 	case own.Status["aof_enabled"] != "1" || own.Rewriting:
 		return errors.New("it has no complete append-only file: run CONFIG SET appendonly yes and CONFIG REWRITE, and wait for the file")
+	case needed != "0" && needed != readOnly && c.s.Replication != replicated.Strict:
+		return errors.New(`it has min-replicas-to-write, which the agent manages: set replication = "strict" to require one replica, or run CONFIG SET min-replicas-to-write 0`)
 	case locksOutSentinelClients(c.s):
 		return errors.New("clients of the Sentinel in sentinel.conf do not send the database's password: set sentinel-auth = false, or sentinel-password")
 	case program.Restarts(unit):

@@ -147,7 +147,7 @@ func (c *conn) State(ctx context.Context) (engine.State, error) {
 		ID: "run_id " + f["run_id"], Writable: f["role"] == "master" && config["min-replicas-to-write"] != readOnly,
 		Received: at, Applied: at, Priority: number(config["replica-priority"]), Status: f,
 		Linked:   f["master_link_status"] == "up" && number(f["master_last_io_seconds_ago"]) <= 3,
-		Progress: announced(rules), Unlocked: f["slave_read_only"] == "0",
+		Progress: announced(rules), Unlocked: f["slave_read_only"] == "0", Hidden: f["replica_announced"] == "0",
 		Rewriting: f["aof_rewrite_in_progress"] != "0" || f["aof_rewrite_scheduled"] != "0",
 	}
 	s.Users, _ = userNames(rules)

@@ -48,7 +48,7 @@ func (d Dialect) Serve(ctx context.Context, listener net.Listener, look func() (
 		for _, m := range members {
 			if server := (sentinel.Node{Address: m.Address, Up: m.Serves}); m.Primary {
 				v.Primary = server
-			} else {
+			} else if !m.Hidden {
 				v.Replicas = append(v.Replicas, server)
 			}
 			if self := (sentinel.Node{Address: m.Address, Up: m.Online}); m.Name == s.Node {

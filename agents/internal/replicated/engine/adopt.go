@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -39,11 +40,11 @@ type foreign struct {
 	process
 }
 
-// findForeign returns nil unless such a server runs here, and contradicts no record. The caller closes the connection.
+// findForeign returns nil unless such a server runs here. The caller closes the connection.
 // The error says why the server cannot be adopted.
 func (i *instance) findForeign(ctx context.Context) (*foreign, error) {
 	adopter, can := i.dialect.(Adopter)
-	if !can || i.cluster == nil || i.process().Lives() || replicated.MemberOf(i.Data) != "" {
+	if !can || i.cluster == nil || i.process().Lives() {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*replicated.ReachWithin)
@@ -60,7 +61,7 @@ func (i *instance) findForeign(ctx context.Context) (*foreign, error) {
 	if f.State, err = c.State(ctx); err == nil {
 		f.Stat, err = proc.Read(c.(Adoptee).Process(ctx, f.State))
 	}
-	if rec, unreadable := i.record(); err != nil || unreadable != nil || f.Source == "" && (f.Replicas == 0 || rec.Primary != "") {
+	if err != nil || f.Source == "" && f.Replicas == 0 {
 		c.Close()
 		return nil, nil
 	}
@@ -71,21 +72,23 @@ func (i *instance) findForeign(ctx context.Context) (*foreign, error) {
 	return f, nil
 }
 
-// onePrimary returns an error unless exactly one node has a writable server.
+// onePrimary returns an error unless exactly one node has a writable server, and no record names another node.
 func (i *instance) onePrimary(ctx context.Context, s Settings, here bool) error {
-	if first := i.Chosen(s.first); here && first != "" && first != i.Node {
-		return fmt.Errorf("it is the primary, but the parameter first names %s", first)
-	}
 	asker := *i
 	asker.s.Login = s.Login
 	peers, _ := asker.askAll(ctx, i.otherNodes(), nil) // a node need not have a server
-	switch others := lists.Filter(peers, func(p peer) bool { return p.Writable }); {
-	case here && len(others) > 0:
-		return fmt.Errorf("the server on %s is also a primary", others[0].node)
-	case !here && len(others) == 0:
+	all := append(peers, peer{node: i.Node, State: State{Writable: here}})
+	primaries := lists.Map(lists.Filter(all, func(p peer) bool { return p.Writable }), func(p peer) string { return p.node })
+	rec, err := i.record()
+	switch wanted := cmp.Or(rec.Primary, i.Chosen(s.first)); {
+	case len(primaries) == 0:
 		return errors.New("no node of the cluster has its primary")
+	case len(primaries) > 1:
+		return fmt.Errorf("there are primaries on %s", strings.Join(primaries, " and "))
+	case wanted != "" && wanted != primaries[0]:
+		return fmt.Errorf("the primary is on %s, but the cluster's last or first primary is %s: switch the servers over to that node", primaries[0], wanted)
 	}
-	return nil
+	return err
 }
 
 // adopt takes over a foreign server in its present role, if there is one. A replica keeps its connection, because it

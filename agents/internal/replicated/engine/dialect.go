@@ -155,6 +155,7 @@ type State struct {
 	LinkError string
 	Fault     string // why the replica would not apply all writes
 	Priority  int    // lower values are promoted first, and 0 never
+	Hidden    bool   // clients must not discover the replica
 	PausedFor string // the source of a replica that an administrator has stopped
 
 	Users []string // the accounts, if they are not replicated

@@ -22,7 +22,10 @@ type Member struct {
 	replicated.Node
 	Primary bool // the record names it
 	Serves  bool // clients can use the server in that role
+	Hidden  bool // see [State.Hidden]
 }
+
+const hiddenFlag = "hidden"
 
 // discovery outlasts the watches, which end with each operation, so that subscribers learn of a promotion.
 type discovery struct {
@@ -67,6 +70,7 @@ func (i *instance) members() (all []Member) {
 		m := Member{Node: n, Primary: n.Name == rec.Primary}
 		promoted := i.cluster.Attribute(n.Name, "master-"+i.Resource) == replicated.PrimaryScore
 		m.Serves = n.Online && promoted == m.Primary && i.Flagged(n.Name, "serves") && !i.Flagged(n.Name, "detached")
+		m.Hidden = i.Flagged(n.Name, hiddenFlag)
 		if m.Primary || n.Name == i.Node || i.RunOn(n.Name) != "" {
 			all = append(all, m)
 		}

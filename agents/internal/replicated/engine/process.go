@@ -183,7 +183,7 @@ func (i *instance) terminate(ctx context.Context, grace time.Duration) error {
 // dial logs in with the first password that works. Each server takes a changed secret at its own next monitor.
 func (i *instance) dial(ctx context.Context, address string) (c Conn, password string, err error) {
 	p, s := i.process(), i.s
-	if s.Port, s.Socket = cmp.Or(p.Port, s.Port), p.Socket; p.PID != 0 {
+	if s.Port, s.Socket = cmp.Or(p.Port, s.Port), p.Socket; s.Login == nil {
 		s.Login = p.Login
 	}
 	for _, s.Password = range slices.Compact([]string{i.s.Password, p.Password, cmp.Or(p.Previous, p.Password)}) {

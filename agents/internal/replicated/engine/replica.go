@@ -69,7 +69,7 @@ func (w *watch) follow(ctx, remote context.Context, rec record, own State) error
 		trouble = fmt.Errorf("%s; to replace this node's data, %s", differs, w.HowToCopy())
 	}
 	return errors.Join(trouble, w.link.Tell(ctx, w.Instance, rec.Primary, follows, time.Now()),
-		w.Score(ctx, w.score(rec, own, ineligible == nil)), w.Serves(ctx, w.current && w.backlog.String() == ""))
+		w.Flag(ctx, hiddenFlag, own.Hidden), w.Score(ctx, w.score(rec, own, ineligible == nil)), w.Serves(ctx, w.current && w.backlog.String() == ""))
 }
 
 // unfit returns why a server must not acknowledge writes, or nil.

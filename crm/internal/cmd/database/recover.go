@@ -46,6 +46,9 @@ func (c *change) recoverBackup(ctx context.Context, name string) (dir string, er
 		return "", err
 	}
 	data := filepath.Clean(params["data"])
+	if tablespaces, _ := os.ReadDir(data + "/pg_tblspc"); len(tablespaces) > 0 {
+		return "", exit.Errorf(exit.Usage, "--time cannot recover tablespaces beside the running ones: stop %s, recover the backup in place with 'pgbackrest restore --delta', and omit --time", name)
+	}
 	version, _ := os.ReadFile(data + "/PG_VERSION") // the path has the version too, in Debian's layout
 	major := cmp.Or(strings.TrimSpace(string(version)), filepath.Base(filepath.Dir(data)))
 	if dir, err = os.MkdirTemp(filepath.Dir(data), filepath.Base(data)+".recovered-"); err != nil {

@@ -58,6 +58,7 @@ func TestSoftdog(t *testing.T) {
 	l := softdogLab{newLab(t), databaseLabs["PostgreSQL and MariaDB"][0], t}
 	l.setUp()
 	step := func(name string, f func(softdogLab)) { l.step(name, func(sub testLab) { f(softdogLab{sub, l.db, t}) }) }
+	step("late election", softdogLab.outlastsElection)
 	rounds, _ := strconv.Atoi(os.Getenv("HOLDFAST_ROUNDS"))
 	for range max(rounds, 1) {
 		step("network cut", func(l softdogLab) { l.failOver(0, "cut NODE", "heal") })
@@ -66,7 +67,6 @@ func TestSoftdog(t *testing.T) {
 		step("power cut", func(l softdogLab) { l.failOver(1, "kill NODE", "boot NODE") })
 		step("panic", func(l softdogLab) { l.failOver(1, "panic NODE", "kill NODE", "boot NODE") })
 	}
-	step("late election", softdogLab.outlastsElection)
 	step("idle node", softdogLab.sparesIdleNode)
 	step("pause", softdogLab.pause) // last, because it may corrupt the shared disk
 }
