@@ -16,6 +16,9 @@ import (
 // A standby site is a cluster without a primary. Each of its replicas streams from the primary of another cluster,
 // which it finds by asking that cluster's servers. Replication therefore does not depend on the other cluster's API.
 //
+// PostgreSQL resumes a broken stream by itself, and no setting binds a stream to the server that was compared. The agent
+// withdraws the source within two beats of the watch, which is sooner than a restored cluster can promote a server.
+//
 // Invariant: a replica at a standby site has no promotion score and refuses a promotion, whatever record is stored.
 
 // Upstream is the other site of a database. Site is "" if there is none.
