@@ -53,6 +53,7 @@ type access struct {
 	need     func(*http.Request) need // replaces role where it depends on the request
 	anybody  bool                     // a person needs no role
 	members  bool                     // members that run resources may ask each other
+	sites    bool                     // it is part of the exchange between two sites
 	rationed bool                     // it writes to a log, and is open to who may only look
 	dryRun   bool                     // with ?dry-run=1 it changes nothing
 	lasts    bool                     // like a stream, it ends when its caller loses the right
@@ -60,6 +61,8 @@ type access struct {
 }
 
 func (a access) orMember() access { a.members = true; return a }
+
+func (a access) orSite() access { a.sites = true; return a }
 
 func (a access) withDryRun() access { a.dryRun = true; return a }
 
@@ -150,7 +153,7 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 		return need{}, nil
 	}
 	has, n := s.rights(p), need{role: r.role}
-	if r.anybody {
+	if r.anybody || r.sites && grant.Sites(has) {
 		return n, nil
 	}
 	// No body is read from a stranger, and none twice from who may do everything.

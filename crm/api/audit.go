@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/audit"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 )
 
@@ -12,6 +13,9 @@ import (
 func (s *service) Refused(who, what, why string) {
 	s.refusals.Note(Refusal{At: time.Now(), Node: s.self, Who: who, What: what, Why: why})
 }
+
+// Audit returns the node's audit trail, for the servers of other protocols.
+func (s *Server) Audit() *audit.Trail { return s.ops.Trail }
 
 // noteFailure records a request that lacked a right, and a change that was not accepted.
 func (s *service) noteFailure(r *http.Request, e *Error) {

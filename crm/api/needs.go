@@ -50,6 +50,8 @@ func (n need) refusal(p Person, has Rights) *Error {
 	holds := "no role"
 	if has.Role != "" {
 		holds = "the role " + string(has.Role)
+	} else if has.Site {
+		holds = "the role site"
 	}
 	if has.Role == "" && p.User == "" && len(p.Roles) > 0 {
 		return apitypes.Errorf(Privilege, "%s; %s has the role %s, which grants nothing unless the configuration has enable-acl = true and an acl_role block of that name",

@@ -136,7 +136,9 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	}
 	o.try(409, "POST /v1/config", candidate(1, lab))
 	o.try(422, "POST /v1/config", candidate(2, "resource {"))
-	o.try(200, "POST /v1/cluster/restore", o.try(200, "GET /v1/cluster/backup", ""))
+	backup := o.try(200, "GET /v1/cluster/backup", "")
+	o.try(200, "POST /v1/nodes/n3/maintenance", "")
+	o.try(200, "POST /v1/cluster/restore", backup)
 	o.try(200, "POST /v1/access/certificates", certificateRequest(t))
 	o.try(200, "POST /v1/jobs/backup/runs", `{"now":true}`)
 	f.must(t, state.Command{OrderRuns: &jobstate.Orders{Seen: f.State().Index, Steps: []jobstate.Step{{Do: jobstate.Start, Job: "backup", Run: 1, Attempt: 1, Node: "n1", Boot: 1}}}})
@@ -157,6 +159,7 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	second := newOracle(t, serve(t, withReadings{withPostgres{database}}))
 	second.script(databaseRequests)
 	maps.Copy(o.succeeded, second.succeeded)
+	requireRecords(t, o, second)
 	for _, r := range Routes() {
 		if !o.succeeded[r.Pattern] {
 			t.Errorf("no request to %s has succeeded", r.Pattern)
@@ -203,6 +206,7 @@ const changeRequests = `
 200 POST /v1/attribute {"name":"site","value":null}
 200 POST /v1/virtual-servers/front/a/drain {"for":60}
 412 POST /v1/virtual-servers/front/b/drain
+200 POST /v1/cluster/maintenance {}
 200 POST /v1/cluster/maintenance {"off":true}
 200 POST /v1/cluster/token {"ttl":60}
 200 POST /v1/cluster/rekey
@@ -258,10 +262,11 @@ type oracle struct {
 	doc       object
 	routes    *http.ServeMux
 	succeeded map[string]bool
+	audited   map[string]bool // a request has left a record with its author
 }
 
 func newOracle(t *testing.T, c *Client) *oracle {
-	o := &oracle{t: t, client: c, routes: http.NewServeMux(), succeeded: map[string]bool{"GET /v1/openapi.json": true}}
+	o := &oracle{t: t, client: c, routes: http.NewServeMux(), audited: map[string]bool{}, succeeded: map[string]bool{"GET /v1/openapi.json": true}}
 	if err := json.NewDecoder(fetch(t, c, "GET", "/v1/openapi.json", "").Body).Decode(&o.doc); err != nil {
 		t.Fatal(err)
 	}
@@ -284,6 +289,7 @@ func (o *oracle) script(lines string) {
 func (o *oracle) try(status int, request, body string) string {
 	o.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
+	before := o.records(method)
 	res := fetch(o.t, o.client, method, path, body)
 	defer res.Body.Close()
 	var answer json.RawMessage
@@ -293,6 +299,7 @@ func (o *oracle) try(status int, request, body string) string {
 	}
 	_, pattern := o.routes.Handler(res.Request)
 	o.succeeded[pattern] = o.succeeded[pattern] || status == http.StatusOK
+	o.audited[pattern] = o.audited[pattern] || status == http.StatusOK && o.records(method) > before
 	op := dig(o.doc, "paths", strings.TrimPrefix(pattern, method+" "), strings.ToLower(method))
 	if body != "" {
 		o.fits(request, dig(op, "requestBody", "content", "application/json", "schema"), []byte(body))

@@ -272,6 +272,10 @@ var routeTexts = map[string]routeText{
 		id: "deleteZnode", summary: "Delete a znode, whatever its ACL", body: apitypes.ZnodeDeletion{}, answer: apitypes.ZnodesDeleted{}, errors: changeErrorsAnd(),
 		try: `POST /v1/store/znodes/delete {"path":"/a"}`,
 	},
+	"POST /v1/store/znodes/acl": {
+		id: "setZnodeACL", summary: "Replace the ACL of a znode", body: apitypes.ZnodeACL{}, answer: apitypes.ZnodesChanged{}, errors: changeErrorsAnd(NoSuch),
+		try: `POST /v1/store/znodes/acl {"path":"/","acl":["world:anyone:cdrwa"]}`,
+	},
 
 	"GET /v1/cluster":          {id: "getCluster", summary: "Get members, links and quorum", answer: Cluster{}},
 	"GET /v1/ailments":         {id: "getAilments", summary: "List this node's problems, such as bad links or a full disk", answer: []string{}},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
 // Sites describes both sites. With cached, the node returns its latest observation instead of asking the other site.
@@ -73,7 +74,12 @@ func (s *Server) getCachedSites(*http.Request) (any, error) {
 func (s *Server) getSiteServers(*http.Request) (any, error) { return s.sites().Servers(), nil }
 
 func (s *Server) postSiteReport(r *http.Request, q apitypes.SiteQuestion) (any, error) {
-	return s.sites().Answer(r.Context(), s.request(r).By, q)
+	req := s.request(r)
+	report, err := s.sites().Answer(r.Context(), req.By, q)
+	if store := backend.StoreOf(s.backend); err == nil && store != nil && store.Log.View().Format >= settings.AccessFormat {
+		report.CallerRole = s.RightsOf(req.Person).Role
+	}
+	return report, err
 }
 
 func (s *Server) postSwitchover(r *http.Request, req apitypes.SwitchoverRequest) (any, error) {

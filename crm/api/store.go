@@ -63,6 +63,11 @@ func (c *Client) DeleteZnode(ctx context.Context, d apitypes.ZnodeDeletion) (*ap
 	return call[apitypes.ZnodesDeleted](ctx, c, http.MethodPost, "store/znodes/delete", d)
 }
 
+// SetZnodeACL replaces the ACL of a znode.
+func (c *Client) SetZnodeACL(ctx context.Context, req apitypes.ZnodeACL) (*apitypes.ZnodesChanged, error) {
+	return call[apitypes.ZnodesChanged](ctx, c, http.MethodPost, "store/znodes/acl", req)
+}
+
 // etcdPath is where the daemon serves the JSON form of etcd's API.
 const etcdPath = "/v3/"
 

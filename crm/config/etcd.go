@@ -15,21 +15,11 @@ import (
 // etcd reads the ports for etcd clients on other machines. c has the other addresses of the coordination block.
 func (d *decoder) etcd(b *block, c *settings.Coordination) *settings.EtcdPorts {
 	has := func(name string) bool { return b.attr(name) != nil }
-	file := func(name string) string {
-		text := b.text(name)
-		switch {
-		case !has(name):
-		case !path.IsAbs(text):
-			d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong path", "%s must be the absolute path of a PEM file on each node", name)
-		case !has("tls-port"):
-			d.errorf(b.rangeOf(name), syntax.WrongValue, "No TLS port", "%s applies only to tls-port, which is not set", name)
-		}
-		return text
-	}
+	files := d.tlsFiles(b)
 	e := &settings.EtcdPorts{
 		Port: b.integer("port", 0, 1, 65535), TLSPort: b.integer("tls-port", 0, 1, 65535),
 		Allow: d.etcdNetworks(b), Addresses: d.etcdAddresses(b), Advertise: d.etcdAdvertise(b),
-		CertFile: file("cert-file"), KeyFile: file("key-file"), ClientCAFile: file("client-ca-file"),
+		CertFile: files.CertFile, KeyFile: files.KeyFile, ClientCAFile: files.ClientCAFile,
 	}
 	switch {
 	case !has("port") && !has("tls-port"):
@@ -39,13 +29,42 @@ func (d *decoder) etcd(b *block, c *settings.Coordination) *settings.EtcdPorts {
 	case e.Port != 0 && e.Port == e.TLSPort:
 		d.errorf(b.rangeOf("tls-port"), syntax.WrongValue, "Wrong port", "port and tls-port must differ")
 	}
-	if has("cert-file") != has("key-file") {
-		d.errorf(b.head(), syntax.WrongValue, "Incomplete certificate", "cert-file and key-file must be set together")
-	}
 	d.checkEtcdPort(b, "port", e.Port, c)
 	d.checkEtcdPort(b, "tls-port", e.TLSPort, c)
 	b.done()
 	return e
+}
+
+// tlsFiles reads the paths of the organization's own certificates.
+func (d *decoder) tlsFiles(b *block) settings.TLSFiles {
+	file := func(name string) string {
+		text := b.text(name)
+		if b.attr(name) != nil && !path.IsAbs(text) {
+			d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong path", "%s must be the absolute path of a PEM file on each node", name)
+		} else {
+			d.needsTLSPort(b, name)
+		}
+		return text
+	}
+	files := settings.TLSFiles{CertFile: file("cert-file"), KeyFile: file("key-file"), ClientCAFile: file("client-ca-file")}
+	if (b.attr("cert-file") == nil) != (b.attr("key-file") == nil) {
+		d.errorf(b.head(), syntax.WrongValue, "Incomplete certificate", "cert-file and key-file must be set together")
+	}
+	return files
+}
+
+func (d *decoder) needsTLSPort(b *block, name string) {
+	if b.attr(name) != nil && b.attr("tls-port") == nil {
+		d.errorf(b.rangeOf(name), syntax.WrongValue, "No TLS port", "%s applies only to tls-port, which is not set", name)
+	}
+}
+
+func tlsFileTexts(f settings.TLSFiles, quote func(string) string, put func(name, value string)) {
+	for _, arg := range [][2]string{{"cert-file", f.CertFile}, {"key-file", f.KeyFile}, {"client-ca-file", f.ClientCAFile}} {
+		if arg[1] != "" {
+			put(arg[0], quote(arg[1]))
+		}
+	}
 }
 
 // checkEtcdPort refuses a port that another protocol of the store uses.
@@ -121,7 +140,5 @@ func etcdTexts(e *settings.EtcdPorts, quote func(string) string, join func([]str
 	putIf(len(e.Allow) > 0, "allow", join(e.Allow))
 	putIf(len(e.Addresses) > 0, "addresses", join(e.Addresses))
 	putIf(len(e.Advertise) > 0, "advertise", join(e.Advertise))
-	putIf(e.CertFile != "", "cert-file", quote(e.CertFile))
-	putIf(e.KeyFile != "", "key-file", quote(e.KeyFile))
-	putIf(e.ClientCAFile != "", "client-ca-file", quote(e.ClientCAFile))
+	tlsFileTexts(e.Files(), quote, put)
 }

@@ -36,9 +36,27 @@ func (d *decoder) zooKeeper(b *block, c *settings.Coordination) *settings.ZooKee
 	} else if text != "" {
 		d.errorf(b.rangeOf("max-session-timeout"), syntax.WrongValue, "Wrong duration", "max-session-timeout must be between \"4s\" and \"1h\"")
 	}
-	z.FourLetterWords, z.SASL = d.fourLetterWords(b), d.zooKeeperSASL(b)
+	z.FourLetterWords, z.SASL, z.TLS = d.fourLetterWords(b), d.zooKeeperSASL(b), d.zooKeeperTLS(b)
 	b.done()
 	return z
+}
+
+// zooKeeperTLS returns nil if all settings have their defaults.
+func (d *decoder) zooKeeperTLS(b *block) *settings.ZooKeeperAccess {
+	t := &settings.ZooKeeperAccess{TLSFiles: d.tlsFiles(b), Clients: b.texts("clients"), Anonymous: b.isTrue("allow-anonymous")}
+	d.needsTLSPort(b, "clients")
+	d.needsTLSPort(b, "allow-anonymous")
+	switch {
+	case b.attr("clients") == nil:
+	case len(t.Clients) == 0 || slices.Contains(t.Clients, ""):
+		d.errorf(b.rangeOf("clients"), syntax.WrongValue, "No clients", "clients must list the names of certificates; to refuse all clients, remove tls-port")
+	case t.Anonymous:
+		d.errorf(b.rangeOf("clients"), syntax.WrongValue, "Ineffective list", "with allow-anonymous, a client that is not listed could connect without its certificate")
+	}
+	if t.TLSFiles == (settings.TLSFiles{}) && len(t.Clients) == 0 && !t.Anonymous {
+		return nil
+	}
+	return t
 }
 
 // fourLetterWords also accepts the commands that are always enabled, so that a list can be copied from zoo.cfg.
@@ -89,6 +107,9 @@ func (d *decoder) saslPassword(user *block) string {
 }
 
 func (w *writer) zooKeeperAccess(c *settings.Coordination) {
+	if clients := c.ZooKeeperTLS().Clients; len(clients) > 0 {
+		w.raw("clients", textList(clients))
+	}
 	if words := strings.Fields(c.ZooKeeper.FourLetterWords); len(words) > 0 {
 		w.raw("four-letter-words", textList(words))
 	}
@@ -102,6 +123,7 @@ func (w *writer) zooKeeperAccess(c *settings.Coordination) {
 }
 
 func listZooKeeperAccess(c *settings.Coordination, put func(name, value string)) {
+	put("zookeeper.clients", strings.Join(c.ZooKeeperTLS().Clients, ", "))
 	put("zookeeper.four-letter-words", strings.ReplaceAll(c.ZooKeeper.FourLetterWords, " ", ", "))
 	users := c.SASL().Users
 	for _, name := range mapkeys.Sorted(users) {
@@ -119,6 +141,11 @@ func zooKeeperTexts(z *settings.ZooKeeper, quote func(string) string, put func(n
 	}
 	if z.TLSPort != 0 {
 		put("tls-port", strconv.Itoa(z.TLSPort))
+	}
+	if z.TLS != nil {
+		if tlsFileTexts(z.TLS.TLSFiles, quote, put); z.TLS.Anonymous {
+			put("allow-anonymous", "true")
+		}
 	}
 	if z.SASL != nil && z.SASL.Required {
 		put("require-sasl", "true")

@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/ports"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 )
 
-// certificateCheckInterval is how often the files of the etcd block are checked for faults.
+// certificateCheckInterval is how often the TLS files of the store are checked for faults.
 const certificateCheckInterval = 5 * time.Second
 
 // listenForEtcd opens a port of the etcd block.
@@ -25,16 +26,16 @@ func (s *storeService) listenForEtcd(e settings.Endpoint) (serve func(context.Co
 	return func(ctx context.Context) { s.etcd.ServePort(ctx, l, e.Service) }, err
 }
 
-// checkCertificates reports unusable and expiring files of the etcd block, even if no client connects.
+// checkCertificates reports unusable and expiring TLS files of the store, even if no client connects.
 func (s *storeService) checkCertificates(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed := s.machine.changes.wait()
-		if found := s.etcd.CertificateFaults(time.Now()); !slices.Equal(found, s.certificates.list()) {
+		if found := slices.Concat(s.etcd.CertificateFaults(time.Now()), s.zk.CertificateFaults(time.Now())); !slices.Equal(found, s.certificates.list()) {
 			s.certificates.Store(&found)
 			s.publishFaults(ctx)
 		}
 		var again <-chan time.Time
-		if s.store.Settings().EtcdPorts().TLSPort != 0 {
+		if in := s.store.Settings(); in.EtcdPorts().TLSPort != 0 || in.ZooKeeperTLS().TLSFiles != (settings.TLSFiles{}) {
 			again = time.After(certificateCheckInterval)
 		}
 		select {
@@ -45,17 +46,14 @@ func (s *storeService) checkCertificates(ctx context.Context) {
 	}
 }
 
-// etcdAuthority gives the cluster's certificates the same permissions at tls-port as at the cluster's port.
-type etcdAuthority struct {
+// storeAuthority gives the cluster's certificates the same permissions at the store's ports as at the cluster's port.
+type storeAuthority struct {
 	*signin.Server
 	api *api.Server
 }
 
-// Caller implements [etcd.Authority].
-func (a etcdAuthority) Caller(ctx context.Context, cert *x509.Certificate) (etcd.Caller, error) {
+// Holder implements [tlsfiles.Authority].
+func (a storeAuthority) Holder(ctx context.Context, cert *x509.Certificate) (ports.Holder, error) {
 	person, name, err := a.PersonOf(ctx, cert)
-	if err == nil && a.api.RightsOf(person).Has(api.RoleAll) {
-		name = ""
-	}
-	return etcd.Caller{Client: name, Remote: true}, err
+	return grant.Holder(person, a.api.RightsOf(person), name), err
 }

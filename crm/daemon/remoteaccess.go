@@ -20,6 +20,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 	pages := dashboard.New(dashboard.Config{API: server, Store: d.store, Log: d.log.Named("dashboard")})
 	beside := d.coordination.withStore(server, pages)
 	server.Pages(beside)
+	d.coordination.etcd.Audit, d.coordination.zk.Audit = server.Audit(), server.Audit()
 	var err error
 	d.https, err = signin.New(signin.Config{
 		Identity: d.id, Cluster: httpsCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
@@ -31,7 +32,8 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		d.log.Warn("remote access over HTTPS is unavailable on this node", "reason", err)
 		return pages.Close
 	}
-	d.coordination.https, d.coordination.etcd.Authority = d.https, etcdAuthority{d.https, server}
+	authority := storeAuthority{d.https, server}
+	d.coordination.https, d.coordination.etcd.Authority, d.coordination.zk.Authority = d.https, authority, authority
 	d.telemetry.Expiries = d.https.Expiries
 	access := &httpsService{localNode: d.local(), https: d.https, id: d.id, net: d.net, awaitReplay: d.awaitReplay}
 	d.work.Go(func() { d.https.Run(ctx) })

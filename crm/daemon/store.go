@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
@@ -46,7 +47,7 @@ type storeService struct {
 	unserved foundFaults    // addresses that cannot be opened
 	diskFull foundFaults
 
-	certificates foundFaults // of the etcd block
+	certificates foundFaults // of the TLS ports
 }
 
 // newServers creates the protocol servers, which do not listen until run is called.
@@ -66,6 +67,7 @@ func (s *storeService) run(ctx context.Context) {
 	_ = s.store.CatchUp(ctx) // a broken copy says so to each client
 	servers.Go(func() { s.locks.Run(ctx) })
 	servers.Go(func() { s.etcd.SampleMembers(ctx) })
+	servers.Go(func() { s.etcd.RunTokens(ctx) })
 	endpoints := func() []settings.Endpoint {
 		return s.store.Settings().Endpoints(lists.Map(s.view().Named(s.name).Addresses, func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
@@ -80,16 +82,14 @@ func (s *storeService) run(ctx context.Context) {
 
 // listenAt opens an address of the coordination block.
 func (s *storeService) listenAt(e settings.Endpoint) (serve func(context.Context), err error) {
-	port := zookeeper.Port{Local: e.Service == settings.ZooKeeperLocal}
+	port := zookeeper.Port{Local: e.Service == settings.ZooKeeperLocal, TLS: e.Service == settings.ZooKeeperTLS}
 	switch {
 	case e.Service == settings.EtcdPlain || e.Service == settings.EtcdTLS:
 		return s.listenForEtcd(e)
 	case e.Service == settings.DNS:
 		return s.names.Listen(e.Address)
-	case e.Service == settings.ZooKeeperTLS && s.https == nil:
+	case port.TLS && s.https == nil && s.store.Settings().ZooKeeperTLS().CertFile == "":
 		return nil, errors.New("this node has no certificate for TLS")
-	case e.Service == settings.ZooKeeperTLS:
-		port.TLS = s.https
 	}
 	l, err := net.Listen("tcp", e.Address)
 	if e.Service == settings.Etcd {
@@ -126,9 +126,7 @@ func (s *storeService) faults() (out fault.List) {
 // Store is the applications' store, for the API.
 func (d *Daemon) Store() *replica.Service { return d.store }
 
-// withStore answers etcd's API beside the pages, on the control socket and the cluster's port. Keys
-// may hold secrets, so all of them are open only to the role all. Any other certificate gets the
-// spaces that name it.
+// withStore answers etcd's API beside the pages, on the control socket and the cluster's port.
 func (s *storeService) withStore(server *api.Server, pages http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !etcd.Wants(r) {
@@ -140,18 +138,21 @@ func (s *storeService) withStore(server *api.Server, pages http.Handler) http.Ha
 			return
 		}
 		source, _ := netip.ParseAddrPort(r.RemoteAddr) // the control socket has none
-		caller, credential := etcd.Caller{Remote: r.TLS != nil, Address: source.Addr()}, api.CredentialOf(r.Context())
-		switch p, known := api.PersonOf(r.Context()); {
-		case !known:
+		p, known := api.PersonOf(r.Context())
+		if !known {
 			etcd.Refuse(w, r, status.Error(codes.Unauthenticated, "present a client certificate created with 'crm access issue'"))
 			return
-		case server.RightsOf(p).Has(api.RoleAll):
-		case credential.Certificate != "":
-			caller.Client = credential.Who
-		default:
-			etcd.Refuse(w, r, status.Errorf(codes.PermissionDenied, "access to the store requires the role 'all', which %s does not have", p.Name))
+		}
+		holder := grant.Holder(p, server.RightsOf(p), "")
+		if c := api.CredentialOf(r.Context()); c.Certificate != "" {
+			holder.Certificate = c.Who
+		}
+		tenant, err := holder.Keys()
+		if err != nil {
+			server.Refused(p.Name, "etcd request "+r.URL.EscapedPath(), err.Error())
+			etcd.Refuse(w, r, status.Error(codes.PermissionDenied, err.Error()))
 			return
 		}
-		s.etcd.Answer(w, r, caller)
+		s.etcd.Answer(w, r, etcd.Caller{Name: p.Name, Client: tenant, Remote: r.TLS != nil, Address: source.Addr()})
 	})
 }

@@ -54,8 +54,7 @@ func pairSites(t *testing.T, version string, a, b *cluster) *sitePair {
 	p := &sitePair{t: t, primary: a, standby: b}
 	for i, c := range []*cluster{a, b} {
 		other := []*cluster{b, a}[i]
-		pem := mustExec(t, c.lab, other.nodes[0], "sh", "-c", "cd /root && crm access issue site --role operate >/dev/null 2>&1 && cat site.pem")
-		mustExec(t, c.lab, c.nodes[0], "sh", "-c", `printf %s "$0" | crm secret set other-site`, pem)
+		c.takeCertificateFrom(other, "site")
 		p.database = strings.ReplaceAll(postgresUnit(t, version), "10.77.0.10", fmt.Sprint("10.77.0.1", i)) + siteConstraint
 		p.site = fmt.Sprintf(siteUnit, other.name, c.lab.Address(other.nodes[0], 0), c.lab.Address(other.nodes[1], 0))
 		c.configure("", p.database, p.site)
@@ -63,6 +62,11 @@ func pairSites(t *testing.T, version string, a, b *cluster) *sitePair {
 	a.awaitSites("a server with data", func(s *apitypes.Sites) bool { return s.Error == "" && len(s.Local.Databases["db"].Servers) > 0 })
 	p.run(a, "site takeover")
 	return p
+}
+
+func (c *cluster) takeCertificateFrom(other *cluster, role string) {
+	pem := mustExec(c.t, c.lab, other.nodes[0], "sh", "-c", `cd /root && crm access issue "as-$0" --role "$0" >/dev/null 2>&1 && cat "as-$0.pem"`, role)
+	mustExec(c.t, c.lab, c.nodes[0], "sh", "-c", `printf %s "$0" | crm -y secret set other-site`, pem)
 }
 
 func (c *cluster) awaitSites(what string, ok func(*apitypes.Sites) bool) {
@@ -110,6 +114,8 @@ func TestSiteSwitchover(t *testing.T) {
 	p.refused(p.standby, "site takeover --confirm-off a", string(protocol.OtherActive))
 	p.refused(p.standby, "-F ticket grant main", "site-ticket")
 	p.refused(p.standby, "site switchover c", "no site")
+	p.standby.takeCertificateFrom(p.primary, "operate") // as in release 0.4
+	p.standby.awaitReport(protocol.BroadCertificate)
 	p.run(p.standby, "resource stop db_ip")
 	p.refused(p.primary, "site switchover", "db_ip would stop")
 	p.run(p.standby, "--no-wait resource start db_ip")

@@ -119,6 +119,7 @@ func (s *State) apply(e Entry, c *Command) (*State, Outcome) {
 	}
 	t.endRemoved()
 	t.endQuarantines()
+	t.countRevocation()
 	t.out.Version = trial.Config.Version
 	return &trial, t.out
 }

@@ -91,6 +91,7 @@ type Command struct {
 	AddCertificate     *Certificate        `json:"add-certificate,omitempty"`
 	RevokeCertificates *RevokeCertificates `json:"revoke-certificates,omitempty"`
 	EndSessions        *EndSessions        `json:"end-sessions,omitempty"`
+	RecordChange       *RecordChange       `json:"record-change,omitempty"`
 
 	ForgetFencings *ForgetFencings `json:"forget-fencings,omitempty"`
 
@@ -247,9 +248,12 @@ var commands = []kind{
 	row[SetShutdown]{since: 9, apply: (*transition).setShutdown},
 
 	// Credentials.
-	row[Certificate]{since: 8, apply: (*transition).addCertificate, backup: &certificatesBackup},
+	row[Certificate]{since: 8, apply: (*transition).addCertificate, backup: &certificatesBackup, added: []addition[Certificate]{
+		required(accessFormat, func(c *Certificate) bool { return c.Site }),
+	}},
 	row[RevokeCertificates]{since: 8, apply: (*transition).revokeCertificates},
 	row[EndSessions]{since: 8, apply: (*transition).endSessions},
+	row[RecordChange]{since: accessFormat, apply: (*transition).recordChange},
 
 	// Entries that a member cannot apply.
 	row[Unapplied]{since: RepairFormat, apply: (*transition).reportUnapplied},
@@ -265,6 +269,7 @@ var commands = []kind{
 		{format: func(r *RestoreBackup) uint64 { return r.Config.format() }},
 		required(8, func(r *RestoreBackup) bool { return r.Settings.needsFormat8() || len(r.Certificates) > 0 }),
 		required(9, func(r *RestoreBackup) bool { return len(r.Settings.Jobs) > 0 }),
+		required(accessFormat, (*RestoreBackup).hasSiteCertificate),
 		required(JobRulesFormat, func(r *RestoreBackup) bool { return r.Config.hasNewJobSyntax() }),
 	}},
 }

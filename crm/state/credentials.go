@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -28,6 +29,31 @@ type Certificate struct {
 	Author  string   `json:"author,omitempty"`
 	At      int64    `json:"at,omitempty"`
 	Revoked int64    `json:"revoked,omitempty"`
+
+	// Site marks a certificate for the exchange between two sites. It is not among Roles, because an acl_role may have any name.
+	Site bool `json:"site,omitempty"`
+}
+
+const accessFormat = settings.AccessFormat
+
+func (r *RestoreBackup) hasSiteCertificate() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.Certificates)), func(c Certificate) bool { return c.Site })
+}
+
+// countRevocation counts every command that can take access away, including the renewal of a certificate with other roles.
+func (t *transition) countRevocation() {
+	c := t.c
+	if c.Log >= accessFormat && (c.RevokeCertificates != nil || c.AddCertificate != nil || c.EndSessions != nil || c.SetConfig != nil || c.RestoreBackup != nil) {
+		t.s.Revocations++
+	}
+}
+
+// RoleNames returns the roles as people specify them.
+func (c Certificate) RoleNames() []string {
+	if c.Site {
+		return []string{"site"}
+	}
+	return c.Roles
 }
 
 // ID is the start of the key's hash, by which people tell certificates of one name apart.
@@ -83,7 +109,7 @@ func (t *transition) addCertificate(issued *Certificate) *Refusal {
 	c.Author, c.At, c.Revoked = t.c.By, t.c.clusterTime(), 0
 	all[c.Key] = c
 	t.s.Certificates = all
-	t.audit(AuditRecord{Action: AuditCredential}, "issued the certificate %s to %s, with the roles %s", c.ID(), c.Name, strings.Join(c.Roles, ", "))
+	t.audit(AuditRecord{Action: AuditCredential}, "issued the certificate %s to %s, with the roles %s", c.ID(), c.Name, strings.Join(c.RoleNames(), ", "))
 	return nil
 }
 

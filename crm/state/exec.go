@@ -14,16 +14,33 @@ type RecordExec struct {
 	Nodes string `json:"nodes,omitempty"` // a node set
 }
 
+// RecordChange notes an administrative change that no other command describes, such as one of the store's users.
+type RecordChange struct {
+	What string `json:"what,omitempty"`
+}
+
+// AuditAdministration is the kind of such a change.
+const AuditAdministration AuditAction = "administration"
+
 func (t *transition) recordExec(c *RecordExec) *Refusal {
-	var execs []int
+	t.auditWithinShare(AuditExec, c.What+" on "+c.Nodes)
+	return nil
+}
+
+func (t *transition) recordChange(c *RecordChange) *Refusal {
+	t.auditWithinShare(AuditAdministration, c.What)
+	return nil
+}
+
+func (t *transition) auditWithinShare(action AuditAction, what string) {
+	var same []int
 	for i, r := range t.s.Audit {
-		if r.Action == AuditExec {
-			execs = append(execs, i)
+		if r.Action == action {
+			same = append(same, i)
 		}
 	}
-	if len(execs) >= keepExecs {
-		t.s.Audit = slices.Concat(t.s.Audit[:execs[0]], t.s.Audit[execs[0]+1:])
+	if len(same) >= keepExecs {
+		t.s.Audit = slices.Concat(t.s.Audit[:same[0]], t.s.Audit[same[0]+1:])
 	}
-	t.audit(AuditRecord{Action: AuditExec}, "%s on %s", c.What, c.Nodes)
-	return nil
+	t.audit(AuditRecord{Action: action}, "%s", what)
 }

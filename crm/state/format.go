@@ -112,20 +112,22 @@ func (c *Command) Fit(inForce uint64) {
 
 // format returns the log format that the text of a configuration needs, whether it is applied or restored.
 func (c *SetConfig) format() uint64 {
-	if c.Policy != nil && slices.ContainsFunc(c.Policy.Nodes, func(n policy.Node) bool { return n.Kind != "" }) {
-		return 10
+	needed := max(c.Cluster.format(), agentsFormat(c.Policy))
+	switch {
+	case c.Policy != nil && slices.ContainsFunc(c.Policy.Nodes, func(n policy.Node) bool { return n.Kind != "" }):
+		return max(10, needed)
+	case c.needsRollouts() || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return f.Directory }):
+		return max(RolloutFormat, needed)
+	case len(c.Jobs)+len(c.Files) > 0:
+		return max(9, needed)
 	}
-	if c.needsRollouts() || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return f.Directory }) {
-		return RolloutFormat
-	}
-	if len(c.Jobs)+len(c.Files) > 0 {
-		return max(9, c.Cluster.format(), agentsFormat(c.Policy))
-	}
-	return max(c.Cluster.format(), agentsFormat(c.Policy))
+	return needed
 }
 
 func (c *Cluster) format() uint64 {
 	switch {
+	case c.Coordination != nil && c.Coordination.ZooKeeper != nil && c.Coordination.ZooKeeper.TLS != nil:
+		return accessFormat
 	case c.Site != nil:
 		return TicketFormat
 	case c.Coordination.NeedsExtendedFormat():

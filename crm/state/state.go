@@ -83,6 +83,8 @@ type State struct {
 	Certificates map[string]Certificate `json:"certificates,omitempty"`
 	// SignOuts are the sessions that were ended before their time, oldest first.
 	SignOuts []SignOut `json:"sign-outs,omitempty"`
+	// Revocations counts the commands that may have taken access away. The store refuses a write that was authorized before the last one.
+	Revocations uint64 `json:"revocations,omitempty"`
 
 	// Needs is the utilization of resources as agents have measured it, by resource.
 	Needs map[string]map[string]string `json:"needs,omitempty"`

@@ -36,6 +36,7 @@ type Person struct {
 	Groups []string `json:"groups,omitempty"`  // its groups, for acl_group blocks
 	Roles  []string `json:"roles,omitempty"`   // built-in roles and acl_role blocks that a credential grants
 	AtMost Role     `json:"at-most,omitempty"` // a link may be worth less than its maker's rights
+	Site   bool     `json:"site,omitempty"`    // the certificate of another site
 }
 
 // Rights lists the permissions of a user.
@@ -50,6 +51,9 @@ type Rights struct {
 
 	// Groups are those of a local user, as the daemon has found them.
 	Groups []string `json:"groups,omitempty"`
+
+	// Site allows the exchange between two sites, and includes no role.
+	Site bool `json:"site,omitempty"`
 }
 
 // Has says whether a role holds for everything.

@@ -29,6 +29,9 @@ type SiteReport struct {
 	Obstacle  string                  `json:"obstacle,omitempty"` // why it cannot do its part of a switchover
 	Databases map[string]SiteDatabase `json:"databases,omitempty"`
 
+	// CallerRole is set if the other site has asked with a certificate that allows more than the role site.
+	CallerRole Role `json:"caller-role,omitempty"`
+
 	// Only a standby site's answer to a precheck has these.
 	Stopped  []string `json:"stopped,omitempty"`  // the resources that would not run even with the ticket
 	Warnings []string `json:"warnings,omitempty"` // about degraded replicas

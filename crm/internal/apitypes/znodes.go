@@ -35,6 +35,19 @@ type ZnodesDeleted struct {
 	Deleted int   `json:"deleted"`
 }
 
+// ZnodeACL replaces the ACL of a znode. Each entry has the form SCHEME:ID:PERMISSIONS.
+type ZnodeACL struct {
+	Path      string   `json:"path"`
+	ACL       []string `json:"acl"`
+	Recursive bool     `json:"recursive,omitempty"`
+}
+
+// ZnodesChanged is the answer.
+type ZnodesChanged struct {
+	Zxid    int64 `json:"zxid"`
+	Changed int   `json:"changed"`
+}
+
 func (m *exposition) tree(t *StoreTree) {
 	if t == nil {
 		return

@@ -30,7 +30,7 @@ func (a *ACLs) RightsOf(st *state.State, p apitypes.Person) apitypes.Rights {
 // In is what a person may do by a table.
 func In(t rights.Table, p apitypes.Person) apitypes.Rights {
 	g := t.Of(rights.Holder{User: p.User, Groups: p.Groups, Roles: p.Roles, AtMost: string(p.AtMost)})
-	return apitypes.Rights{Name: p.Name, Role: apitypes.Role(g.Role), Resources: g.Resources, Verbs: g.Verbs, Groups: p.Groups}
+	return apitypes.Rights{Name: p.Name, Role: apitypes.Role(g.Role), Resources: g.Resources, Verbs: g.Verbs, Groups: p.Groups, Site: p.Site}
 }
 
 // ACLs are the acl blocks in force. The text is read once for each configuration.
@@ -95,7 +95,7 @@ func (a *ACLs) certificateHolders(st *state.State) []apitypes.Holder {
 	var out []apitypes.Holder
 	for _, c := range st.Certificates {
 		if CertificateInfo(c).State == "valid" {
-			out = append(out, apitypes.Holder{Kind: "certificate", Roles: c.Roles, Rights: a.RightsOf(st, apitypes.Person{Name: c.Name, Roles: c.Roles})})
+			out = append(out, apitypes.Holder{Kind: "certificate", Roles: c.RoleNames(), Rights: a.RightsOf(st, apitypes.Person{Name: c.Name, Roles: c.Roles, Site: c.Site})})
 		}
 	}
 	order := func(a, b apitypes.Holder) int {
@@ -127,7 +127,7 @@ func paired[T any](old, next []T, same func(a, b T) bool) bool {
 
 // CertificateInfo describes a certificate of the state.
 func CertificateInfo(c state.Certificate) apitypes.CertificateInfo {
-	info := apitypes.CertificateInfo{ID: c.ID(), Name: c.Name, Roles: c.Roles, State: "valid", Expires: time.UnixMilli(c.Expires).UTC(), Author: c.Author}
+	info := apitypes.CertificateInfo{ID: c.ID(), Name: c.Name, Roles: c.RoleNames(), State: "valid", Expires: time.UnixMilli(c.Expires).UTC(), Author: c.Author}
 	if c.Revoked != 0 {
 		info.State = "revoked"
 	} else if !time.Now().Before(info.Expires) {

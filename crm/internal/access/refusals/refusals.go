@@ -29,7 +29,7 @@ const (
 const (
 	others  = "others"
 	further = "further requests"
-	tooMany = "too many refused requests to list individually"
+	tooMany = "too many requests to list individually"
 )
 
 // Record is a try that was refused, Count times from At to Last.

@@ -94,14 +94,21 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
 	if len(roles) == 0 && !s.backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
-		return record, nil, apitypes.Errorf(apitypes.BadRequest, "the certificate would grant nothing: specify a role (look, operate, configure, all, an acl_role), add %q to a space's clients, or set ZooKeeper's tls-port", req.Name)
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "the certificate would grant nothing: give a role (look, operate, configure, all, site, acl_role), add %q to a space's clients, or set ZooKeeper's tls-port", req.Name)
 	}
 	if len(roles) > 16 {
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate can have at most 16 roles")
 	}
+	site := false
 	for _, role := range roles {
-		if !s.RightsOf(apitypes.Person{Roles: []string{role}}).Has(apitypes.RoleLook) {
-			return record, nil, apitypes.Errorf(apitypes.NoSuch, "role %.80q does not exist or grants no permissions: use look, operate, configure, all, or the name of an acl_role block", role)
+		switch {
+		case s.RightsOf(apitypes.Person{Roles: []string{role}}).Has(apitypes.RoleLook): // an acl_role may be named site
+		case role != "site":
+			return record, nil, apitypes.Errorf(apitypes.NoSuch, "role %.80q does not exist or grants no permissions: use look, operate, configure, all, site, or the name of an acl_role block", role)
+		case len(roles) > 1:
+			return record, nil, apitypes.Errorf(apitypes.BadRequest, "the role site cannot be combined with other roles")
+		default:
+			roles, site = nil, true
 		}
 	}
 	if key, err = requestedKey(req.Request); err != nil {
@@ -109,7 +116,7 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 	}
 	info, err := x509.MarshalPKIXPublicKey(key)
 	expires := time.Now().Add(cmp.Or(time.Duration(req.For)*time.Second, DefaultCertificate)).Truncate(time.Second)
-	return state.Certificate{Key: KeyHash(info), Name: req.Name, Roles: roles, Expires: expires.UnixMilli()}, key, err
+	return state.Certificate{Key: KeyHash(info), Name: req.Name, Roles: roles, Site: site, Expires: expires.UnixMilli()}, key, err
 }
 
 // requestedKey returns the key of a certificate request, if TLS 1.3 can use it safely.

@@ -109,7 +109,7 @@ func (r *Request) CompareFile(req apitypes.FileRequest) (*apitypes.FileDifferenc
 func (r *Request) RepairFile(req apitypes.FileRequest) (apitypes.Copy, error) {
 	d, err := r.askAbout(req, apitypes.DeliveryLook)
 	if err == nil {
-		r.log.Info("repaired a file", "author", r.By, "path", req.Path, "node", req.Node)
+		r.Trail.Record(r.Ctx, r.By, "requested the repair of "+req.Path+" on "+req.Node)
 	}
 	if err == nil && d.copyOf(req.Path).State != apitypes.CopyOK {
 		err = r.awaitRepair(req.Path)

@@ -38,16 +38,16 @@ func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.log.Info("a join token was created", "author", r.By, "expires", expires)
+	r.Trail.Record(r.Ctx, r.By, "created a join token, valid until "+expires.UTC().Format(lookup.TimeFormat))
 	return &apitypes.Token{Token: token, Expires: expires.UTC(), Command: "echo " + token + " | crm cluster join -"}, nil
 }
 
 // Rekey gives this node new keys.
 func (r *Request) Rekey() (*apitypes.Change, error) {
+	r.Trail.Record(r.Ctx, r.By, "requested new keys for node "+r.backend.Self()) // afterwards the members refuse this daemon until it has restarted
 	if err := r.backend.Rekey(r.Ctx); err != nil {
 		return nil, err
 	}
-	r.log.Info("this node has new keys", "author", r.By)
 	return &apitypes.Change{Changed: true, Text: "node " + r.backend.Self() + " has new keys", Object: r.backend.Self()}, nil
 }
 
@@ -77,6 +77,7 @@ func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 	if err := r.backend.RemoveMember(ctx, req.Node); err != nil {
 		return nil, err
 	}
+	r.Trail.Record(r.Ctx, r.By, "removed node "+req.Node+" from the cluster")
 	return &apitypes.Change{Changed: true, Text: "node " + req.Node + " is no longer a member", Object: req.Node, Notes: r.stillNamed(req.Node)}, nil
 }
 
@@ -160,6 +161,9 @@ func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
 			}
 			return nil, refusal
 		}
+	}
+	if r.backend.Cluster().Quorum { // afterwards the node cannot write to the log
+		r.Trail.Record(r.Ctx, r.By, "requested that node "+self+" leaves the cluster")
 	}
 	return leave(r.backend.Leave, r.stillNamed(self))
 }

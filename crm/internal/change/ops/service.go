@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/audit"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -28,10 +29,11 @@ const (
 type Service struct {
 	Catalog *backend.Catalog
 	ACLs    grant.ACLs
+	Trail   *audit.Trail
 
 	backend backend.Extended
 	log     hclog.Logger
-	audit   *refusals.Book
+	book    *refusals.Book
 	ended   <-chan struct{}
 
 	before   follow.Baselines
@@ -44,8 +46,9 @@ type Service struct {
 }
 
 // New makes the service of a node. Waits end when ended is closed.
-func New(b backend.Extended, log hclog.Logger, audit *refusals.Book, ended <-chan struct{}) *Service {
-	return &Service{Catalog: backend.NewCatalog(b.Agents()), backend: b, log: log, audit: audit, ended: ended, changing: make(chan struct{}, maxChanges), asking: make(chan struct{}, maxAsking)}
+func New(b backend.Extended, log hclog.Logger, book *refusals.Book, ended <-chan struct{}) *Service {
+	trail := &audit.Trail{Node: b.Self(), Book: book, Log: log, Propose: b.Propose}
+	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, backend: b, log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), asking: make(chan struct{}, maxAsking)}
 }
 
 // Close drops the changes of attributes whose delay is not over.

@@ -203,5 +203,5 @@ func (r *Request) noteSession(kind string, made *apitypes.SignIn, has apitypes.R
 	if len(has.Verbs) > 0 {
 		what += "; it may run " + strings.Join(mapkeys.Sorted(has.Verbs), ", ")
 	}
-	r.audit.Note(apitypes.Refusal{At: time.Now(), Node: r.backend.Self(), Who: r.By, What: what, Granted: true})
+	r.Trail.Note(r.By, what)
 }

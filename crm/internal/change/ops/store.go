@@ -1,9 +1,13 @@
 package ops
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
@@ -50,12 +54,36 @@ func (r *Request) LoadStore(piece kv.Load) (*kv.Loaded, error) {
 	if err := kv.CheckLoad(&piece, s.Settings()); err != nil {
 		return nil, apitypes.StoreError(err)
 	}
-	result := s.Do(r.Ctx, kv.Op{Load: &piece})
-	if result.Err != nil {
-		return nil, apitypes.StoreError(result.Err)
+	var result kv.Result
+	load := func() error {
+		result = s.Do(r.Ctx, kv.Op{Load: &piece})
+		return result.Err
 	}
-	if done := result.Loaded; piece.Finish != nil {
-		r.log.Info("keys were loaded into the store", "by", r.By, "mode", piece.Mode, "written", done.Written, "removed", done.Removed, "znodes", done.Znodes, "revision", done.Revision)
+	var err error
+	if piece.Finish == nil || piece.Cancel {
+		err = load()
+	} else {
+		err = r.Trail.Before(r.Ctx, r.By, loadText(piece, s.Store()), load)
+	}
+	if err != nil {
+		return nil, apitypes.StoreError(err)
 	}
 	return &result.Loaded, nil
+}
+
+// loadText describes the last piece of a load for the audit trail.
+func loadText(piece kv.Load, into *kv.Store) string {
+	verb := "imported into the store"
+	if piece.Mode == kv.Replace {
+		verb = "restored the store"
+	}
+	text := fmt.Sprintf("%s: %d keys and znodes as of %s", verb, piece.Before+len(piece.Keys), time.UnixMilli(piece.Finish.At).UTC().Format(lookup.TimeFormat))
+	if piece.Accounts == nil {
+		return text
+	}
+	changes := into.Auth().Revived(piece.Accounts, piece.Mode == kv.Replace)
+	if piece.Accounts.Enabled && !into.Auth().Enabled {
+		changes = slices.Insert(changes, 0, "enables authentication")
+	}
+	return strings.Join(append([]string{text + ", with etcd users and roles"}, changes...), "; ")
 }

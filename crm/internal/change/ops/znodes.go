@@ -1,12 +1,14 @@
 package ops
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 )
@@ -63,22 +65,64 @@ func (r *Request) Znode(path, below string, local bool) (*apitypes.Znode, error)
 
 // DeleteZnode deletes one, or a subtree in one step.
 func (r *Request) DeleteZnode(d apitypes.ZnodeDeletion) (*apitypes.ZnodesDeleted, error) {
-	s, err := r.treeFor(d.Path)
+	reply, err := r.changeTree(znode.Op{Kind: znode.Remove, Path: d.Path, Recursive: d.Recursive}, "deleted")
 	if err != nil {
 		return nil, err
 	}
-	result := s.Do(r.Ctx, kv.Op{Tree: znode.Ops{{Kind: znode.Remove, Path: d.Path, Recursive: d.Recursive}}})
-	if result.Err != nil {
-		return nil, apitypes.StoreError(result.Err)
+	return &apitypes.ZnodesDeleted{Zxid: reply.Zxid, Deleted: int(reply.Number)}, nil
+}
+
+// maxACLEntries keeps an ACL that is set on a large subtree from filling the store.
+const maxACLEntries = 100
+
+// SetZnodeACL replaces the ACL of a znode, or of a subtree in one step.
+func (r *Request) SetZnodeACL(req apitypes.ZnodeACL) (*apitypes.ZnodesChanged, error) {
+	if len(req.ACL) == 0 || len(req.ACL) > maxACLEntries {
+		return nil, apitypes.Errorf(apitypes.BadRequest, "an ACL must have 1 to %d entries", maxACLEntries)
 	}
-	switch reply := result.Step.Reply; reply.Err {
-	case zkwire.OK:
-		r.log.Info("znodes were deleted", "by", r.By, "path", d.Path, "znodes", reply.Number)
-		return &apitypes.ZnodesDeleted{Zxid: reply.Zxid, Deleted: int(reply.Number)}, nil
-	case zkwire.NoNode:
-		return nil, noZnode(d.Path)
-	case zkwire.NotEmpty:
-		return nil, apitypes.Errorf(apitypes.NotApplicable, "%.80q has children: delete them first, or use --recursive", d.Path)
+	var acl []zkwire.ACL
+	for i, text := range req.ACL {
+		entry, valid := znode.ParseACL(text)
+		if !valid { // the text may contain a password
+			return nil, apitypes.Errorf(apitypes.BadRequest, "entry %d of the ACL is not SCHEME:ID:PERMISSIONS, such as world:anyone:r, sasl:kafka:cdrwa or digest:USER:HASH:cdrwa", i+1)
+		}
+		acl = append(acl, entry)
 	}
-	return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is a built-in znode, and cannot be deleted", d.Path)
+	if s := backend.StoreOf(r.backend); s != nil && s.Log.View().Format < settings.AccessFormat {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "an ACL cannot be set while a member runs release 0.4 or older: upgrade all nodes first")
+	}
+	reply, err := r.changeTree(znode.Op{Kind: znode.Protect, Path: req.Path, Recursive: req.Recursive, ACL: acl}, fmt.Sprintf("set the ACL %q on", znode.Mask(acl)))
+	if err != nil {
+		return nil, err
+	}
+	return &apitypes.ZnodesChanged{Zxid: reply.Zxid, Changed: int(reply.Number)}, nil
+}
+
+// changeTree records and applies an operator's change of znodes.
+func (r *Request) changeTree(op znode.Op, verb string) (reply zkwire.Reply, err error) {
+	if _, err := r.Znode(op.Path, "", false); err != nil {
+		return reply, err
+	}
+	what := fmt.Sprintf("%s the znode %.200q", verb, op.Path)
+	if op.Recursive {
+		what += " and its descendants"
+	}
+	err = r.Trail.Before(r.Ctx, r.By, what, func() error {
+		result := backend.StoreOf(r.backend).Do(r.Ctx, kv.Op{Tree: znode.Ops{op}})
+		if result.Err != nil {
+			return apitypes.StoreError(result.Err)
+		}
+		switch reply = result.Step.Reply; reply.Err {
+		case zkwire.OK:
+			return nil
+		case zkwire.NoNode:
+			return noZnode(op.Path)
+		case zkwire.NotEmpty:
+			return apitypes.Errorf(apitypes.NotApplicable, "%.80q has children: delete them first, or use --recursive", op.Path)
+		case zkwire.SystemError:
+			return apitypes.Errorf(apitypes.NotApplicable, "the store is too full for the longer ACL: raise its quota")
+		}
+		return apitypes.Errorf(apitypes.NotApplicable, "%s is a built-in znode, and cannot be deleted or changed", op.Path)
+	})
+	return reply, err
 }

@@ -33,6 +33,7 @@ const (
 	Adoption         finding.Code = "adoption"
 	OverwritesDisk   finding.Code = "overwrites-disk"
 	OverwritesKeys   finding.Code = "overwrites-keys"
+	RevivesAccess    finding.Code = "revives-access"
 	DeletesKeys      finding.Code = "deletes-keys"
 )
 
@@ -63,5 +64,6 @@ var Codes = []finding.Explanation{
 	{Code: Adoption, Meaning: "Adopting a Pacemaker cluster puts it into maintenance and replaces Pacemaker and Corosync with Holdfast. The command is refused until all reported obstacles are resolved.", Remedy: "Run 'crm cluster adopt --dry-run' to list the obstacles, and to compare the actions that Pacemaker and Holdfast would take."},
 	{Code: OverwritesDisk, Meaning: "Creating SBD message slots overwrites the beginning of a disk and destroys the data there.", Remedy: "Check that you specified the correct disk. A disk that is in use requires -F."},
 	{Code: OverwritesKeys, Meaning: "An import would overwrite an existing key in the store, or replace its znodes. Applications may have changed them since an earlier import.", Remedy: "To keep the existing data, use --prefix to import only keys that do not conflict. To overwrite the existing data, use -F."},
+	{Code: RevivesAccess, Meaning: "The imported snapshot has etcd users, passwords or permissions that the store does not have. They may have been revoked since the snapshot was taken.", Remedy: "Use --no-users to import only the keys. To import the listed access too, confirm with -y."},
 	{Code: DeletesKeys, Meaning: "The command deletes all keys with a prefix, a subtree of znodes, or the znode of a running program. The data can only be restored from a backup.", Remedy: "List the affected data with 'crm kv get PREFIX --prefix --keys-only' or 'crm zk ls -R PATH'."},
 }

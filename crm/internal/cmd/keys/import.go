@@ -31,6 +31,7 @@ type imported struct {
 func newImport(app *console.App) *cobra.Command {
 	var from source
 	var prefix string
+	var noUsers bool
 	cmd := &cobra.Command{
 		Use:   "import ENDPOINT|FILE",
 		Short: "Import the keys from an etcd cluster or snapshot",
@@ -38,7 +39,8 @@ func newImport(app *console.App) *cobra.Command {
 writes are not copied. A FILE is the output of 'etcdctl snapshot save', from etcd or Holdfast,
 or member/snap/db of a stopped etcd. The import reports the data that it does not copy, such
 as v2 keys, past revisions and keys with a lease. Users, roles and enabled authentication are
-copied only from a FILE, and only without --prefix.
+copied only from a FILE, and only without --prefix. If the store has users, the import lists
+the access that it would add, and asks for confirmation.
 
 The import is atomic. The new revisions keep their order and are higher than those of both
 stores, so fencing tokens keep increasing. Watches on the store are canceled once, as after
@@ -57,6 +59,12 @@ a compaction. A key that exists here with another value is overwritten only with
 				return err
 			}
 			defer closeSource()
+			if noUsers {
+				keys.Accounts = nil
+			}
+			if err := confirmAccounts(ctx, app, keys); err != nil {
+				return err
+			}
 			done, err := loadKeys(ctx, app, keys, mode)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.Exists {
 				return exit.Refuse(exit.Exists, clicodes.OverwritesKeys, "%w; nothing was imported; use -F to overwrite", e)
@@ -74,6 +82,7 @@ a compaction. A key that exists here with another value is overwritten only with
 	}
 	f := cmd.Flags()
 	f.StringVar(&prefix, "prefix", "", "copy only the keys with this prefix")
+	f.BoolVar(&noUsers, "no-users", false, "do not copy users, roles and the authentication setting")
 	f.StringVar(&from.authority, "cacert", "", "verify etcd's certificate with the CA in this file")
 	f.StringVar(&from.certificate, "cert", "", "authenticate to etcd with the client certificate in this file")
 	f.StringVar(&from.key, "key", "", "the private key of the client certificate, if it is in a separate file")

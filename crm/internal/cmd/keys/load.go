@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
@@ -145,7 +146,36 @@ func RestoreText(ctx context.Context, a *console.App, keys *transfer.Stream) (st
 			text += "  the store's authentication: will be DISABLED\n"
 		}
 	}
+	revived, err := revivedText(ctx, a, keys)
+	return text + revived, err
+}
+
+// revivedText lists the access that a load would add to a store that has users or roles, one line for each change.
+func revivedText(ctx context.Context, a *console.App, keys *transfer.Stream) (text string, err error) {
+	if keys.Accounts == nil {
+		return "", nil
+	}
+	now, done, err := Backup(ctx, a) // only the head of the stream is read
+	if err != nil {
+		return "", err
+	}
+	if done(); now == nil || now.Accounts == nil {
+		return "", nil
+	}
+	for _, change := range now.Accounts.Revived(keys.Accounts, false) {
+		text += "    " + change + "\n"
+	}
 	return text, nil
+}
+
+// confirmAccounts asks before an import brings back access that may have been revoked.
+func confirmAccounts(ctx context.Context, a *console.App, keys *transfer.Stream) error {
+	text, err := revivedText(ctx, a, keys)
+	if err != nil || text == "" {
+		return err
+	}
+	a.Note("The import changes who can access the store:\n%s", text)
+	return a.Confirm(clicodes.RevivesAccess, "Import these users and roles? (--no-users imports only the keys)")
 }
 
 // Restore replaces the keys of the store by those of a backup.

@@ -20,7 +20,7 @@ import (
 
 // ZK is "crm zk".
 func ZK(app *console.App) *cobra.Command {
-	return console.Noun("zk", "Inspect or import the znodes of ZooKeeper clients", newZKList(app), newZKGet(app), newZKDelete(app), newZKImport(app))
+	return console.Noun("zk", "Inspect, repair or import the znodes of ZooKeeper clients", newZKList(app), newZKGet(app), newZKDelete(app), newZKSetACL(app), newZKImport(app))
 }
 
 const localHelp = "read this node's copy, which works without quorum but may be stale"
@@ -147,6 +147,31 @@ notice the deletion, so the command asks for confirmation.`,
 		},
 	}
 	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "also delete all descendant znodes")
+	return cmd
+}
+
+func newZKSetACL(app *console.App) *cobra.Command {
+	var recursive bool
+	cmd := &cobra.Command{
+		Use:   "setacl PATH ENTRY...",
+		Short: "Replace the ACL of a znode or a subtree",
+		Long: `Replace the ACL of a znode, regardless of its current ACL. Data, versions and sequence counters
+are kept. An ENTRY is SCHEME:ID:PERMISSIONS, and the permissions are letters from "cdrwa".
+The ID of a digest is USER:HASH, where HASH is the output of:
+
+  printf %s USER:PASSWORD | openssl sha1 -binary | base64`,
+		Example:           "  crm zk setacl /lost world:anyone:cdrwa\n  crm zk setacl /kafka sasl:kafka:cdrwa world:anyone:r --recursive",
+		Args:              console.Takes(2, -1, "a path and at least one ACL entry"),
+		ValidArgsFunction: completePath(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			done, err := app.API().SetZnodeACL(cmd.Context(), apitypes.ZnodeACL{Path: pathOf(args), ACL: args[1:], Recursive: recursive})
+			if err != nil {
+				return err
+			}
+			return app.Show(done, func() string { return fmt.Sprintf("set the ACL of %s\n", plain.Count(done.Changed, "znode")) })
+		},
+	}
+	cmd.Flags().BoolVarP(&recursive, "recursive", "R", false, "also set the ACL of all descendant znodes")
 	return cmd
 }
 

@@ -67,6 +67,9 @@ func whoamiText(r *api.Rights) string {
 	if len(r.Groups) > 0 {
 		text += " (groups: " + strings.Join(r.Groups, ", ") + ")"
 	}
+	if r.Site {
+		return text + ", with the role site.\nYou may exchange reports and request a switchover as the other site.\n"
+	}
 	if r.Role == "" {
 		return text + ", with no role.\nRoot, or anybody with the role all, can grant one: see 'crm access --help'.\n"
 	}
@@ -124,6 +127,8 @@ func accessText(list *api.AccessList) string {
 		may := beyondRole(&h.Rights)
 		if h.Role != "" {
 			may = slices.Insert(may, 0, string(h.Role))
+		} else if h.Site {
+			may = append(may, "act as the other site")
 		} else if h.Kind == "certificate" && len(h.Roles) == 0 {
 			may = append(may, "access its assigned keys in the store")
 		}

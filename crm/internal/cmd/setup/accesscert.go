@@ -80,8 +80,8 @@ func newAccessIssue(app *console.App) *cobra.Command {
 		Short: "Issue a client certificate",
 		Long: `Create a key and a client certificate, and write them to NAME.pem with the CA certificate and the
 nodes' addresses. Use that file with 'crm --certificate' or curl. A role is look, operate,
-configure, all, or the name of an acl_role block. A certificate without a role can access only
-the spaces of the coordination block that list NAME among their clients.
+configure, all, site, or the name of an acl_role block. A certificate without a role can access
+only the spaces that list NAME among their clients, and ZooKeeper's tls-port.
 
 --browser also writes a PKCS #12 file and prints its password. With --csr the key stays
 with its owner, who appends it to the file; name and roles are not taken from the request.`,
@@ -107,7 +107,7 @@ with its owner, who appends it to the file; name and roles are not taken from th
 	cmd.Flags().StringVar(&f.file, "file", "", "write to this file instead of NAME.pem")
 	cmd.Flags().StringVar(&f.request, "csr", "", "sign the key of this certificate request")
 	cmd.Flags().StringVar(&f.browser, "browser", "", "also write this PKCS #12 file, which browsers import")
-	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(roles, console.WordsOnly)) // the flag exists
+	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(append(slices.Clone(roles), "site"), console.WordsOnly)) // the flag exists
 	return cmd
 }
 

@@ -66,7 +66,7 @@ the file is not encrypted and may contain passwords, so only its owner can read 
 }
 
 func newClusterRestore(app *console.App) *cobra.Command {
-	var noStore, noSecrets bool
+	var noStore, noSecrets, noUsers bool
 	var passphraseFile string
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -99,6 +99,9 @@ Secrets in the backup require its passphrase, and are restored together with the
 				file.Secrets = nil
 			} else if err := file.decryptSecrets(app, passphraseFile); err != nil {
 				return err
+			}
+			if noUsers && file.keys != nil {
+				file.keys.Accounts = nil
 			}
 			file.noteOmitted(app)
 			b := file.Backup
@@ -156,6 +159,7 @@ Secrets in the backup require its passphrase, and are restored together with the
 		},
 	}
 	cmd.Flags().BoolVar(&noStore, "no-store", false, "do not restore the key-value store")
+	cmd.Flags().BoolVar(&noUsers, "no-users", false, "keep the store's current users, roles and authentication setting")
 	cmd.Flags().BoolVar(&noSecrets, "no-secrets", false, "do not restore the secrets; no passphrase is needed")
 	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", "read the passphrase of the secrets from `FILE`")
 	return cmd

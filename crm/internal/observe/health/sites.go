@@ -36,6 +36,9 @@ func (b *builder) sites() {
 		b.warn(protocol.Unreachable, "cannot query site %s: %s", other.Name, s.Error)
 		other = apitypes.SiteReport{Site: protocol.Site{Name: other.Name}}
 	}
+	if other.CallerRole != "" {
+		b.warn(protocol.BroadCertificate, "this site's certificate has the role %s at site %s, and can stop any service there: replace it with one from 'crm access issue NAME --role site'", other.CallerRole, other.Name)
+	}
 	drill := b.drillAt(me) || b.drillAt(other)
 	switch {
 	case !drill && (hasRival(me) || hasRival(other)), (me.Writable() || me.Serving) && (other.Writable() || other.Serving):

@@ -39,7 +39,7 @@ func (t Transition) tookOver() bool {
 func Of(events []history.Event) []Transition {
 	out, causes := []Transition{}, []history.Event{}
 	for _, e := range events {
-		if e = e.Typed(); e.Kind == history.Link || e.Action == state.AuditCredential || e.Action == state.AuditDraft || e.Action == state.AuditExec {
+		if e = e.Typed(); e.Kind == history.Link || e.Action == state.AuditCredential || e.Action == state.AuditDraft || e.Action == state.AuditExec || e.Action == state.AuditAdministration {
 			continue // no decision depends on it
 		}
 		if n := len(out); e.Kind == history.Quorum && n > 0 && len(causes) == 0 && out[n-1].tookOver() && e.At.Sub(out[n-1].Ended()) <= together {

@@ -14,6 +14,8 @@ const (
 	NewerData       finding.Code = "site-has-newer-data"
 	InDrill         finding.Code = "site-drill"
 	Followed        finding.Code = "followed-site"
+
+	BroadCertificate finding.Code = "site-certificate-too-broad"
 )
 
 // Codes explains them.
@@ -27,5 +29,6 @@ var Codes = []finding.Explanation{
 	{Code: NewerData, Meaning: "One site has WAL that no running server at the other site has, for example because that site was restored from a backup or has lost its primary. Promoting the older data would lose commits.", Remedy: "Start any missing server that has the data, or run 'crm site takeover' at the site with the newer data. To continue with the older data of an unconfirmed site, run 'crm -F site takeover' there."},
 	{Code: InDrill, Meaning: "The standby site has promoted its databases for a test. It receives no commits from the primary site, and its own writes will be discarded.", Remedy: "Run 'crm site drill end' at the standby site. If the servers are not rewound after that, see 'crm db status' there."},
 	{Code: Followed, Meaning: "The database was replicated from another site, but no longer depends on the site's ticket. It stays read-only, because the other site may have a primary.", Remedy: "Restore the site block and the ticket constraint. Only a switchover, a takeover or a drill makes the database writable."},
+	{Code: BroadCertificate, Meaning: "The certificate with which this site queries the other one has the role operate or higher. Anybody with root access here can stop services and read job output there.", Remedy: "At the other site, run 'crm access issue NAME --role site'. Store the file here with 'crm secret set', under the name in the site block. Then revoke the old certificate by its ID."},
 	{Code: NoPrimary, Meaning: "Neither site is known to be the primary site. This is normal for a few seconds during a switchover and after a full outage.", Remedy: "Restore the link between the sites, or run 'crm site takeover' at the site with the current data."},
 }

@@ -29,6 +29,7 @@ type Credentials struct {
 // Access is what a client may do. The zero value permits nothing.
 type Access struct {
 	Name   string   // of the user or certificate
+	Login  Login    // of a valid token, even if authentication is disabled
 	Roles  []string // of the user
 	Root   bool     // everything is permitted
 	Tenant bool     // the client uses spaces, and its leases are private
@@ -41,9 +42,12 @@ type Access struct {
 // Access authenticates a client.
 func (s *State) Access(c Credentials, spaces []settings.Space) (Access, error) {
 	a := Access{Name: c.Name, state: s, spaces: spaces}
+	if c.Token != "" && (c.Origin == Network || c.Origin == Loopback) {
+		a.Login, _ = s.Login(c.Token)
+	}
 	switch {
 	case c.Origin == Administrator, c.Origin == Loopback && !s.Enabled:
-		return Access{Root: true}, nil
+		return Access{Root: true, Login: a.Login}, nil
 	case c.Origin == SpaceCertificate:
 		a.Tenant = true
 		return a, nil
@@ -54,8 +58,7 @@ func (s *State) Access(c Credentials, spaces []settings.Space) (Access, error) {
 		a.guest = !a.Tenant
 		return a, nil
 	case c.Token != "":
-		var valid bool
-		if a.Name, valid = s.userOf(c.Token); !valid {
+		if a.Name = a.Login.User; a.Name == "" {
 			return Access{}, rpctypes.ErrGRPCInvalidAuthToken
 		}
 	case c.Name == "":

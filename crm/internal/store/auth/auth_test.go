@@ -50,7 +50,7 @@ func TestARevokedTokenStaysInvalid(t *testing.T) {
 	s := enabled(t)
 	token, deleted := s.Token("app", "nonce"), after(t, s, Change{Action: DeleteUser, User: "app"})
 	restored, err := deleted.Load(&s.Accounts, "second", true)
-	if _, valid := after(t, s, Change{Action: AddRole, Role: "r"}).userOf(token); !valid || err != nil {
+	if _, valid := after(t, s, Change{Action: AddRole, Role: "r"}).Login(token); !valid || err != nil {
 		t.Fatalf("valid after an unrelated change: %v; restore: %v", valid, err)
 	}
 	for name, later := range map[string]*State{
@@ -58,7 +58,7 @@ func TestARevokedTokenStaysInvalid(t *testing.T) {
 		"password set":  after(t, s, Change{Action: SetPassword, User: "app", Hash: addApp.Hash}),
 		"enabled again": after(t, s, Change{Action: Disable}, Change{Action: Enable, Secret: "second"}),
 	} {
-		if _, valid := later.userOf(token); valid || later.Epoch == s.Epoch {
+		if _, valid := later.Login(token); valid || later.Epoch == s.Epoch {
 			t.Errorf("%s: valid %v in epoch %d", name, valid, later.Epoch)
 		}
 	}

@@ -3,6 +3,7 @@ package auth
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -37,6 +38,19 @@ type Change struct {
 	Secret     string     `json:"secret,omitempty"` // random, for Enable
 }
 
+// String describes a change for the audit trail.
+func (c *Change) String() string {
+	user, role := fmt.Sprintf("the etcd user %.60q", c.User), fmt.Sprintf("the etcd role %.60q", c.Role)
+	return map[Action]string{
+		Enable: "enabled etcd authentication", Disable: "disabled etcd authentication",
+		AddUser: "added " + user, DeleteUser: "deleted " + user, SetPassword: "set the password of " + user,
+		AddRole: "added " + role, DeleteRole: "deleted " + role,
+		GrantRole: "granted " + role + " to " + user, RevokeRole: "revoked " + role + " from " + user,
+		GrantPermission:  "granted " + c.Permission.String() + " to " + role,
+		RevokePermission: "revoked access to " + c.Permission.keys() + " from " + role,
+	}[c.Action]
+}
+
 // Check refuses a change that no state would accept. The log holds only changes that have passed.
 func (c *Change) Check() error {
 	switch p := c.Permission; {
@@ -69,6 +83,9 @@ func (s *State) Apply(c *Change) (next *State, err error) {
 	default:
 		err = rpctypes.ErrGRPCInvalidAuthMgmt
 	}
+	if s.keepsTokens() {
+		next.Secret = s.Secret
+	}
 	if err = cmp.Or(err, next.Check()); err != nil {
 		return nil, err
 	}
@@ -93,7 +110,8 @@ func (s *State) changeUser(c *Change) error {
 		delete(s.Users, c.User)
 		return nil
 	case AddUser, SetPassword:
-		if u.NoPassword = u.NoPassword || c.NoPassword; !u.NoPassword {
+		unchanged := exists && s.keepsTokens() && bytes.Equal(u.Hash, c.Hash)
+		if u.NoPassword = u.NoPassword || c.NoPassword; !u.NoPassword && !unchanged {
 			u.Hash, u.Since = c.Hash, s.Revision
 		}
 	case GrantRole:

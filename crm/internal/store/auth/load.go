@@ -18,9 +18,8 @@ func (a *Accounts) Conflict(imported *Accounts) error {
 			return status.Errorf(codes.AlreadyExists, "the user %.60q exists with another password hash or other roles", name)
 		}
 	}
-	same := func(a, b Permission) bool { return a.Mode == b.Mode && a.sameRange(b) }
 	for _, name := range slices.Sorted(maps.Keys(imported.Roles)) {
-		if permissions, exists := a.Roles[name]; exists && !slices.EqualFunc(permissions, imported.Roles[name], same) {
+		if permissions, exists := a.Roles[name]; exists && !slices.EqualFunc(permissions, imported.Roles[name], Permission.equals) {
 			return status.Errorf(codes.AlreadyExists, "the role %.60q exists with other permissions", name)
 		}
 	}
@@ -42,7 +41,7 @@ func (s *State) Load(from *Accounts, secret string, replace bool) (*State, error
 		}
 		next.Users[name] = u
 	}
-	if next.Enabled, next.Secret = from.Enabled || s.Enabled && !replace, ""; next.Enabled {
+	if next.Enabled, next.Secret = from.Enabled || s.Enabled && !replace, ""; next.Enabled || s.keepsTokens() {
 		next.Secret = cmp.Or(s.Secret, secret)
 	}
 	return next, next.Check()

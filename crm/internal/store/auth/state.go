@@ -27,8 +27,11 @@ type State struct {
 	Revision uint64 `json:"revision,omitempty"`
 	// Epoch counts the changes that may have taken access away. A permission check is valid for one epoch.
 	Epoch uint64 `json:"epoch,omitempty"`
-	// Secret signs tokens. It is replaced whenever authentication is enabled.
+	// Secret signs tokens.
 	Secret string `json:"secret,omitempty"`
+	// Period is the clock by which tokens expire. Renewed has the last period of tokens that are in use, by their IDs.
+	Period  uint64            `json:"period,omitempty"`
+	Renewed map[string]uint64 `json:"renewed,omitempty"`
 }
 
 // User is an account.

@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 	"github.com/holdfast-ha/holdfast/internal/handover"
 )
 
@@ -39,11 +39,8 @@ type connection struct {
 	// These fields are constant after the handshake.
 	caller     Caller
 	serverName string
-	chain      []*x509.Certificate
-	issued     bool // the cluster issued the client's certificate
-	certified  bool // the cluster or the client CA did
-
-	clientCAs *x509.CertPool // which last verified chain
+	peer       *tlsfiles.Peer // nil without TLS
+	certified  bool           // the cluster or the client CA has issued the client's certificate
 }
 
 // connectionAddr carries a connection through TLS and gRPC, which expose only its addresses.

@@ -143,6 +143,7 @@ func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, permitted rule, do
 		return err
 	}
 	defer s.store.Watches(func(all *kv.Watches) { all.Remove(w) })
+	defer s.holdToken(ctx)()
 	leader, checkLeader := s.leaderChecks(ctx)
 	for {
 		var news kv.News

@@ -2,11 +2,13 @@ package etcd
 
 import (
 	"context"
+	"path"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/status"
 )
 
 // audience is the set of clients that may call a method.
@@ -46,7 +48,7 @@ func (s *Server) admit(ctx context.Context, fullMethod string, request any) erro
 	switch {
 	case !s.store.Log.View().Quorum && requiresLeader(ctx):
 		return rpctypes.ErrGRPCNoLeader
-	case who == anyone, callerOf(ctx).administers():
+	case who == anyone, callerOf(ctx).administers() && ctx.Value(recheckKey{}) == nil:
 		return nil
 	case who == authenticated:
 		_, err := s.authorize(ctx, isAuthenticated)
@@ -56,8 +58,11 @@ func (s *Server) admit(ctx context.Context, fullMethod string, request any) erro
 		return err
 	}
 	store, err := s.freshest(ctx)
-	if err == nil {
-		_, err = s.enforce(ctx, store, true, isRoot)
+	if err != nil {
+		return err
+	}
+	if _, err = s.enforce(ctx, store, true, isRoot); err != nil {
+		s.Audit.Refused(s.author(ctx), "etcd request "+path.Base(fullMethod), status.Convert(err).Message())
 	}
 	return err
 }
@@ -68,6 +73,7 @@ func (s *Server) admitStream(server any, stream grpc.ServerStream, info *grpc.St
 		if err := s.admit(stream.Context(), info.FullMethod, nil); err != nil {
 			return err
 		}
+		defer s.holdToken(stream.Context())()
 	}
 	return accountStream(server, stream, info, handle)
 }

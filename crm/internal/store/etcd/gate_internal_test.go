@@ -10,3 +10,13 @@ func ServedMethods() map[string][]string {
 	}
 	return all
 }
+
+// NeedsRoot reports whether a method needs the root role.
+func NeedsRoot(name string) bool {
+	for method := range audiences {
+		if strings.HasSuffix(method, "/"+name) {
+			return false
+		}
+	}
+	return true
+}

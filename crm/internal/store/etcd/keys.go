@@ -106,5 +106,6 @@ func (s *Server) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.Comp
 	if result.Err != nil {
 		return nil, result.Err
 	}
+	s.Audit.Note(s.author(ctx), "compacted the history of the store's keys") // too frequent for the cluster's history
 	return &pb.CompactionResponse{Header: s.header(result.Revision)}, nil
 }

@@ -15,8 +15,8 @@ import (
 // holder returns the tenant to which the caller's leases and requests are charged.
 func (a access) holder(ctx context.Context) share.Holder {
 	c := callerOf(ctx)
-	if a.Name != "" && a.Name != cmp.Or(c.Client, c.CommonName) {
-		return share.Holder{Kind: share.User, Name: a.Name}
+	if name := cmp.Or(a.Name, a.Login.User); name != "" && name != cmp.Or(c.Client, c.CommonName) {
+		return share.Holder{Kind: share.User, Name: name}
 	}
 	return c.holder()
 }

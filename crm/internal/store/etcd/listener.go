@@ -111,12 +111,13 @@ func (c peekedConn) Read(b []byte) (int, error) { return c.r.Read(b) }
 // admitGRPC attaches the connection's caller to a call of the native gRPC server.
 func (s *Server) admitGRPC(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	c := connectionOf(ctx)
-	return context.WithValue(ctx, callerKey{}, c.caller), s.admitRequest(c)
+	return context.WithValue(s.withCredential(ctx, c), callerKey{}, c.caller), s.admitRequest(c)
 }
 
 // admitHTTP refuses browsers, because any page that is open on an allowed machine could post here.
 func (s *Server) admitHTTP(w http.ResponseWriter, r *http.Request) {
 	c := connectionOf(r.Context())
+	r = r.WithContext(s.withCredential(r.Context(), c))
 	switch err := s.admitRequest(c); {
 	case r.Header.Get("Origin") != "":
 		Refuse(w, r, status.Error(codes.PermissionDenied, "this address does not accept requests from web pages"))

@@ -84,7 +84,13 @@ func (s *Server) changeAlarm(ctx context.Context, r *pb.AlarmRequest) error {
 	raise, extended := r.Action == pb.AlarmRequest_ACTIVATE, s.store.Log.View().Format >= settings.ExtendedFormat
 	switch {
 	case r.Alarm == pb.AlarmType_NOSPACE && extended:
-		return s.store.Do(ctx, kv.Op{Alarm: &kv.Alarm{Member: r.MemberID, Raise: raise}}).Err
+		what := "disarmed the store's NOSPACE alarm"
+		if raise {
+			what = "raised the store's NOSPACE alarm"
+		}
+		return s.audited(ctx, what, func() error {
+			return s.propose(ctx, kv.Op{Alarm: &kv.Alarm{Member: r.MemberID, Raise: raise}}, isRoot)(ctx).Err
+		})
 	case !raise || r.Alarm == pb.AlarmType_NONE:
 		return s.store.Err()
 	case !extended:
@@ -142,7 +148,8 @@ func (s *Server) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.M
 	}
 	ctx, cancel := context.WithTimeout(ctx, lane.Timeout)
 	defer cancel()
-	if err := log.TransferLeadershipTo(ctx, core.ID(r.TargetID)); err != nil {
+	move := func() error { return log.TransferLeadershipTo(ctx, core.ID(r.TargetID)) }
+	if err := s.audited(ctx, fmt.Sprintf("moved the leader to etcd member %x", r.TargetID), move); err != nil {
 		return nil, status.Errorf(codes.FailedPrecondition, "cannot move the leader: %v", err)
 	}
 	if uint64(s.store.Log.View().Leader) != r.TargetID {

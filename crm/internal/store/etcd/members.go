@@ -91,7 +91,7 @@ func (s *Server) networkURLs(c *connection, dialed url.URL, self core.MemberView
 	names := []string{cmp.Or(dialed.Hostname(), c.serverName, local.String())}
 	if c.port == settings.EtcdTLS {
 		dialed.Scheme = "https"
-		if pair := s.tlsFiles().pair; pair != nil && pair.Leaf.VerifyHostname(linkHost(self, link)) != nil {
+		if pair := s.tlsFiles().Pair; pair != nil && pair.Leaf.VerifyHostname(linkHost(self, link)) != nil {
 			names = append(names, pair.Leaf.DNSNames...)
 		}
 	}

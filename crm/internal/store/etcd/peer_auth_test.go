@@ -71,6 +71,10 @@ func (d *draw) record(request, theirs, ours proto.Message) {
 	revoke := func(name string) {
 		d.logins[name] = peerLogin{theirs: d.logins[name].theirs, ours: d.logins[name].ours}
 	}
+	// Holdfast's tokens outlast changes that keep the password, which the manual lists. Both stores then get etcd's invalid token.
+	forget := func(name string) {
+		d.logins[name] = peerLogin{theirs: d.logins[name].theirs, ours: d.logins[name].theirs}
+	}
 	switch r := request.(type) {
 	case *pb.AuthenticateRequest:
 		d.logins[r.Name] = peerLogin{theirs.(*pb.AuthenticateResponse).Token, ours.(*pb.AuthenticateResponse).Token, true}
@@ -79,7 +83,7 @@ func (d *draw) record(request, theirs, ours proto.Message) {
 	case *pb.AuthDisableRequest:
 		d.enabled = false
 		for name := range d.logins {
-			revoke(name)
+			forget(name)
 		}
 	case *pb.AuthUserAddRequest:
 		d.exists[r.Name] = true
@@ -87,7 +91,7 @@ func (d *draw) record(request, theirs, ours proto.Message) {
 		d.exists[r.Name] = false
 		revoke(r.Name)
 	case *pb.AuthUserChangePasswordRequest:
-		revoke(r.Name)
+		forget(r.Name)
 	case *v3electionpb.CampaignRequest:
 		d.leader = ours.(*v3electionpb.CampaignResponse).Leader
 	}

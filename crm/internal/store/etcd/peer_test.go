@@ -243,6 +243,9 @@ func TestRandomRequestsGetTheAnswersOfARealEtcd(t *testing.T) {
 		method, request, want := d.next()
 		got, sender := proto.Clone(want), d.sender(method, request)
 		wantErr, gotErr := theirs.Invoke(withToken(ctx, sender.theirs), method, request, want), ours.Invoke(withToken(ctx, sender.ours), method, request, got)
+		if _, login := request.(*pb.AuthenticateRequest); login && !d.enabled && gotErr == nil {
+			continue // a difference that the manual lists: a correct password gets a token before authentication is enabled
+		}
 		if !d.old {
 			dropLeases(request, want)
 			dropLeases(request, got)

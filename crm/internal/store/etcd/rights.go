@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -9,7 +10,9 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
@@ -19,6 +22,8 @@ import (
 
 // Caller is who has sent a request. The zero value may do everything.
 type Caller struct {
+	// Name identifies a caller with one of the cluster's own credentials in the audit trail.
+	Name string
 	// Client is the name of a certificate that may use only the spaces that list it, and only its own sessions.
 	Client string
 	// Remote says that it came through the cluster's port, where it also finds the other members.
@@ -40,6 +45,28 @@ func callerOf(ctx context.Context) Caller {
 	}
 	return c
 }
+
+// author names the caller in the audit trail. user is the name that the caller has logged in with, if any.
+func (c Caller) author(user string) string {
+	who := "etcd client"
+	if user = cmp.Or(user, c.CommonName); user != "" {
+		who = user + " (etcd user)"
+	}
+	if c.Address.IsValid() {
+		who += " at " + c.Address.String()
+	}
+	return cmp.Or(c.Name, who)
+}
+
+type recheckKey struct{}
+
+// WithRecheck attaches a function that reports whether the cluster still accepts the credential of a request.
+// The function is called for each read, write and event.
+func WithRecheck(ctx context.Context, valid func() bool) context.Context {
+	return context.WithValue(ctx, recheckKey{}, valid)
+}
+
+var errRevoked = status.Error(codes.Unauthenticated, "the client's certificate or token was revoked, has expired, or has other roles now")
 
 // administers reports whether the caller is a cluster administrator, whom the store's users and roles do not restrict.
 func (c Caller) administers() bool { return !c.Public && c.Client == "" }
@@ -71,8 +98,9 @@ func tokenOf(ctx context.Context) string {
 type access struct {
 	auth.Access
 	store      *kv.Store
-	current    bool // the store was read after a barrier
-	spacesOnly bool // the caller has a space certificate, and is not a user
+	epoch      uint64 // in which the check began
+	current    bool   // the store was read after a barrier
+	spacesOnly bool   // the caller has a space certificate, and is not a user
 }
 
 // rule reports whether a request is permitted.
@@ -129,14 +157,21 @@ func (a access) mayUseSession(mode auth.Mode, id int64) bool {
 // enforce authenticates the caller and checks a rule, in one version of the store.
 func (s *Server) enforce(ctx context.Context, store *kv.Store, current bool, permitted rule) (a access, err error) {
 	c := credentialsOf(ctx)
-	if store.Auth().Enabled {
-		c.Token = tokenOf(ctx)
-	} else if s.needsPassword(connectionOf(ctx)) { // authentication was disabled after the call began
-		return access{store: store}, errAnonymous
+	a = access{store: store, epoch: store.Auth().Epoch + s.store.Revocations(), current: current, spacesOnly: c.Origin == auth.SpaceCertificate}
+	if valid, revocable := ctx.Value(recheckKey{}).(func() bool); revocable && !valid() {
+		return a, errRevoked
 	}
-	a = access{store: store, current: current, spacesOnly: c.Origin == auth.SpaceCertificate}
+	if !store.Auth().Enabled && s.needsPassword(connectionOf(ctx)) { // authentication was disabled after the call began
+		return a, errAnonymous
+	}
+	if store.AuthState != nil {
+		c.Token = tokenOf(ctx)
+	}
 	if a.Access, err = store.Auth().Access(c, s.store.Settings().Spaces); err == nil && !permitted(a) {
 		err = rpctypes.ErrGRPCPermissionDenied
+	}
+	if a.Login.Renew != "" {
+		s.tokens.add(c.Token, 0)
 	}
 	return a, err
 }
@@ -178,8 +213,9 @@ func (s *Server) propose(ctx context.Context, op kv.Op, permitted rule) func(con
 	if err != nil {
 		return func(context.Context) kv.Result { return kv.Result{Revision: s.store.Store().Revision, Err: err} }
 	}
-	if callerOf(ctx).Public && (a.store.AuthState != nil || s.store.Log.View().Format >= settings.ExtendedFormat) {
-		op.Epoch = &a.store.Auth().Epoch
+	revocable := callerOf(ctx).Public || ctx.Value(recheckKey{}) != nil
+	if revocable && (a.store.AuthState != nil || s.store.Log.View().Format >= settings.ExtendedFormat) {
+		op.Epoch = new(a.epoch)
 	}
 	wait := s.store.BeginFor(a.holder(ctx), op)
 	return func(ctx context.Context) kv.Result {
@@ -189,4 +225,14 @@ func (s *Server) propose(ctx context.Context, op kv.Op, permitted rule) func(con
 		}
 		return result
 	}
+}
+
+// audited makes an administrative change, and records it with the caller's name.
+func (s *Server) audited(ctx context.Context, what string, change func() error) error {
+	return s.Audit.Before(ctx, s.author(ctx), what, change)
+}
+
+func (s *Server) author(ctx context.Context) string {
+	login, _ := s.store.Store().Auth().Login(tokenOf(ctx))
+	return callerOf(ctx).author(login.User)
 }

@@ -17,9 +17,11 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/audit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 )
 
 // Version is the release of etcd whose API is served. Clients choose features by it.
@@ -39,11 +41,13 @@ type Server struct {
 	// Names answers below /names/. Set it before the first request.
 	Names http.Handler
 	// These fields are optional. Set them before the first connection.
-	Authority     Authority
+	Authority     tlsfiles.Authority
+	Audit         *audit.Trail
 	DaemonMetrics prometheus.Gatherer // added to /metrics
 	Log           hclog.Logger
 
-	files                   tlsFileCache
+	files                   tlsfiles.Cache
+	tokens                  seenTokens
 	loopback, network       connectionSlots
 	refusalLog, leaderMoves cooldown
 	metrics                 func() *metrics
@@ -59,7 +63,7 @@ type Server struct {
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service) *Server {
 	s := &Server{store: store, Names: http.NotFoundHandler(), memory: &memory{turn: make(chan struct{}, 1), accounts: map[*account]bool{}}, scans: newScanSlots()}
-	s.logins = newLogins()
+	s.logins, s.tokens.open, s.Audit = newLogins(), map[string]int{}, audit.InMemory()
 	s.Log, s.DaemonMetrics = hclog.NewNullLogger(), prometheus.Gatherers{}
 	s.metrics, s.scraped = sync.OnceValue(newMetrics), make(chan uint64, 1)
 	s.shared = sync.OnceValue(func() *grpc.Server { return s.newGRPC() })

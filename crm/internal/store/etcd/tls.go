@@ -3,21 +3,20 @@ package etcd
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 )
 
-// Authority is the cluster's own CA.
-type Authority interface {
-	// ClientTLS returns a configuration that contains the cluster's server certificate for a handshake.
-	ClientTLS(*tls.ClientHelloInfo) (*tls.Config, error)
-	// Issued reports whether the cluster issued a client certificate, which may since have been revoked.
-	Issued(*x509.Certificate) bool
-	// Caller returns the holder of such a certificate, or an error if the certificate is no longer valid.
-	Caller(context.Context, *x509.Certificate) (Caller, error)
+func (s *Server) tlsFiles() tlsfiles.Content {
+	return s.files.Get(s.store.Settings().EtcdPorts().Files())
 }
+
+// CertificateFaults reports the files of the TLS port that are unusable or expire soon.
+func (s *Server) CertificateFaults(now time.Time) fault.List { return s.tlsFiles().Faults(now, "etcd") }
 
 // handshake secures a connection to the TLS port, and sets its caller.
 func (s *Server) handshake(ctx context.Context, c *connection) (conn *tls.Conn, offersHTTP1 bool, err error) {
@@ -25,12 +24,13 @@ func (s *Server) handshake(ctx context.Context, c *connection) (conn *tls.Conn, 
 		MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}, ClientAuth: tls.RequestClientCert, SessionTicketsDisabled: true,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			c.serverName, offersHTTP1 = strings.ToLower(hello.ServerName), slices.Contains(hello.SupportedProtos, "http/1.1")
-			return s.serverCertificate(hello)
+			return s.tlsFiles().ServerCertificate(hello, s.Authority)
 		},
 		VerifyConnection: func(state tls.ConnectionState) (err error) {
-			c.chain = state.PeerCertificates
-			c.issued = len(c.chain) > 0 && s.Authority != nil && s.Authority.Issued(c.chain[0])
-			c.caller, c.certified, err = s.identifyPeer(ctx, c)
+			c.peer = tlsfiles.NewPeer(state.PeerCertificates, s.Authority)
+			if c.caller, c.certified, err = s.identifyPeer(ctx, c); err != nil {
+				s.Audit.Refused(c.caller.author(""), "connection to etcd's tls-port", err.Error())
+			}
 			return err
 		},
 	}
@@ -39,48 +39,35 @@ func (s *Server) handshake(ctx context.Context, c *connection) (conn *tls.Conn, 
 	return conn, offersHTTP1, err
 }
 
-func (s *Server) serverCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	switch files := s.tlsFiles(); {
-	case files.pair != nil:
-		return files.pair, nil
-	case files.pairErr != nil:
-		return nil, files.pairErr
-	case s.Authority == nil:
-		return nil, errors.New("this node has no certificate for TLS")
-	}
-	config, err := s.Authority.ClientTLS(hello)
-	if err != nil {
-		return nil, err
-	}
-	return &config.Certificates[0], nil
-}
-
-// identifyPeer checks a connection's client certificate. The cluster's own certificates come first, so that their
-// revocation applies even if client-ca-file includes the cluster's CA. Without a client CA, other certificates are ignored.
+// identifyPeer checks a connection's client certificate. Without a client CA, only the cluster's own certificates count.
 func (s *Server) identifyPeer(ctx context.Context, c *connection) (caller Caller, certified bool, err error) {
-	if c.issued {
-		caller, err = s.Authority.Caller(ctx, c.chain[0])
-		caller.Address = c.caller.Address
+	if c.peer.Issued {
+		holder, err := s.Authority.Holder(ctx, c.peer.Chain[0])
+		caller = Caller{Name: holder.Name, Remote: true, Address: c.caller.Address}
+		if err == nil {
+			caller.Client, err = holder.Keys()
+		}
 		return caller, err == nil, err
 	}
 	caller = Caller{Public: true, Address: c.caller.Address}
-	switch files := s.tlsFiles(); {
-	case files.caFile == "":
+	files := s.tlsFiles()
+	if files.ClientCAFile == "" {
 		return caller, false, nil
-	case files.clientCAs == nil:
-		return caller, false, files.caErr
-	case len(c.chain) == 0:
-		return caller, false, errors.New("the client presented no certificate, but client-ca-file is set")
-	case files.clientCAs != c.clientCAs:
-		options := x509.VerifyOptions{Roots: files.clientCAs, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-		for _, intermediate := range c.chain[1:] {
-			options.Intermediates.AddCert(intermediate)
-		}
-		if _, err := c.chain[0].Verify(options); err != nil {
-			return caller, false, err
-		}
-		c.clientCAs = files.clientCAs
 	}
-	caller.CommonName = c.chain[0].Subject.CommonName
+	if err := c.peer.Verify(files); err != nil {
+		return caller, false, err
+	}
+	caller.CommonName = c.peer.Chain[0].Subject.CommonName
 	return caller, true, nil
+}
+
+// withCredential lets the requests of a connection notice the revocation of the cluster's certificate.
+func (s *Server) withCredential(ctx context.Context, c *connection) context.Context {
+	if c.peer == nil || !c.peer.Issued {
+		return ctx
+	}
+	return WithRecheck(ctx, func() bool {
+		caller, _, err := s.identifyPeer(ctx, c)
+		return err == nil && caller == c.caller
+	})
 }

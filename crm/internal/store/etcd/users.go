@@ -18,26 +18,42 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
-// Authenticate exchanges a password for a token. It writes nothing to the log.
+// Authenticate exchanges a password for a token.
+//
+// Unlike in etcd, the correct password gets a token while authentication is still disabled. The client's streams then
+// carry its identity, so enabling authentication can end the streams of other clients and keep these.
 func (s *Server) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	store, err := s.freshest(ctx)
 	if err != nil {
 		return nil, err
 	}
-	state, source := store.Auth(), loginSource{address: callerOf(ctx).Address}
+	state, view := store.Auth(), s.store.Log.View()
 	user, exists := state.Users[r.Name]
-	switch {
-	case !state.Enabled:
+	if !state.Enabled && (len(user.Hash) == 0 || view.Format < settings.AccessFormat) {
 		return nil, rpctypes.ErrGRPCAuthNotEnabled
-	case user.NoPassword:
-		return nil, status.Error(codes.Unknown, "auth: authentication failed, password was given for no password user")
-	case exists:
+	}
+	source := loginSource{address: callerOf(ctx).Address}
+	if exists { // an unknown name is not recorded, because it may be a misplaced password
 		source.user = r.Name
 	}
-	if err := s.logins.verify(ctx, source, user.Hash, r.Password); err != nil {
+	err = status.Error(codes.Unknown, "auth: authentication failed, password was given for no password user")
+	if !user.NoPassword {
+		err = s.logins.verify(ctx, source, user.Hash, r.Password)
+	}
+	if err != nil {
+		s.Audit.Refused(callerOf(ctx).author(source.user), "etcd login", status.Convert(err).Message())
+	} else if state.Period == 0 && view.Format >= settings.AccessFormat && view.Quorum {
+		if s.beginPeriod(ctx, state) == nil { // the first period fixes the secret
+			state = state.After(&auth.Report{Begin: 1, Secret: s.store.Store().Auth().Secret})
+		}
+	}
+	switch {
+	case !state.Enabled && (err != nil || state.Period == 0):
+		return nil, rpctypes.ErrGRPCAuthNotEnabled
+	case err != nil:
 		return nil, err
 	}
-	return &pb.AuthenticateResponse{Header: s.header(store.Revision), Token: state.Token(r.Name, rand.Text())}, nil
+	return &pb.AuthenticateResponse{Header: s.header(store.Revision), Token: state.Token(r.Name, rand.Text()[:12])}, nil
 }
 
 // AuthStatus reports whether authentication is enabled. It needs no token, but refuses an invalid token.
@@ -60,8 +76,20 @@ func (s *Server) changeAuth(ctx context.Context, c auth.Change) (*pb.ResponseHea
 	if err := c.Check(); err != nil {
 		return nil, err
 	}
-	result := s.propose(ctx, kv.Op{Auth: &c}, isRoot)(ctx)
-	return s.header(result.Revision), result.Err
+	a, err := s.latest(ctx, isRoot)
+	if err != nil {
+		return nil, err
+	}
+	revision := a.store.Revision
+	if next, err := a.store.Auth().Apply(&c); err != nil || next == a.store.Auth() { // nothing to record
+		return s.header(revision), err
+	}
+	err = s.audited(ctx, c.String(), func() error {
+		result := s.propose(ctx, kv.Op{Auth: &c}, isRoot)(ctx)
+		revision = result.Revision
+		return result.Err
+	})
+	return s.header(revision), err
 }
 
 // AuthEnable makes the client ports require credentials.
@@ -70,7 +98,7 @@ func (s *Server) AuthEnable(ctx context.Context, _ *pb.AuthEnableRequest) (*pb.A
 	return &pb.AuthEnableResponse{Header: header}, err
 }
 
-// AuthDisable turns authentication off and invalidates all tokens.
+// AuthDisable turns authentication off.
 func (s *Server) AuthDisable(ctx context.Context, _ *pb.AuthDisableRequest) (*pb.AuthDisableResponse, error) {
 	header, err := s.changeAuth(ctx, auth.Change{Action: auth.Disable})
 	return &pb.AuthDisableResponse{Header: header}, err
@@ -88,10 +116,12 @@ func (s *Server) UserAdd(ctx context.Context, r *pb.AuthUserAddRequest) (_ *pb.A
 	return &pb.AuthUserAddResponse{Header: header}, err
 }
 
-// UserChangePassword sets a password and invalidates the user's tokens. As in etcd, an empty password blocks logins.
+// UserChangePassword sets a password. A different one invalidates the user's tokens. As in etcd, an empty password blocks logins.
 func (s *Server) UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (_ *pb.AuthUserChangePasswordResponse, err error) {
 	var hash []byte
-	if r.Password != "" || r.HashedPassword != "" {
+	if old := s.store.Store().Auth().Users[r.Name].Hash; r.Password != "" && s.logins.compare(ctx, old, r.Password) == nil {
+		hash = old
+	} else if r.Password != "" || r.HashedPassword != "" {
 		if hash, err = s.logins.hash(ctx, r.Password, r.HashedPassword); err != nil {
 			return nil, err
 		}

@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
@@ -39,6 +40,7 @@ type watch struct {
 	kv.Watch
 	id, start          int64
 	progress, fragment bool
+	unchecked          bool // authentication was disabled at its last check
 }
 
 // Watch serves a stream of watches.
@@ -109,6 +111,7 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 	}
 	a, denied := ws.authorize(ws.stream.Context(), mayRead(w.Span))
 	revision, refusal := ws.store.Store().Revision, ws.refusal(w, denied)
+	w.unchecked = denied == nil && !a.store.Auth().Enabled
 	w.Holder = ws.holderAt(a.holder(ws.stream.Context()), w.Span.Key)
 	if refusal == "" {
 		w.From = ws.resume(w)
@@ -205,12 +208,17 @@ func (ws *watchStream) deliver() (revision int64, err error) {
 }
 
 func (ws *watchStream) send(w *watch, news kv.News) error {
-	switch _, denied := ws.enforce(ws.stream.Context(), ws.store.Store(), false, mayRead(w.Span)); {
+	store := ws.store.Store()
+	switch _, denied := ws.enforce(ws.stream.Context(), store, false, mayRead(w.Span)); {
+	case w.unchecked && (denied == rpctypes.ErrGRPCUserEmpty || denied == rpctypes.ErrGRPCInvalidAuthToken):
+		// The client may have a password but no token. Clients log in when they reopen the stream, and miss no event.
+		return status.Error(codes.Unavailable, "authentication was enabled: "+status.Convert(denied).Message())
 	case news.Compacted != 0:
 		return ws.end(w, &pb.WatchResponse{CompactRevision: news.Compacted})
 	case denied != nil: // the spaces, users or roles have changed
 		return ws.end(w, &pb.WatchResponse{CancelReason: denied.Error()})
 	}
+	w.unchecked = !store.Auth().Enabled
 	for events := news.Events; len(events) > 0; {
 		n := len(events)
 		if w.fragment {

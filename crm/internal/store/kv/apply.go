@@ -24,6 +24,8 @@ type Cluster interface {
 	Dead(node string, boot uint64) bool
 	// Off says the same, and takes an operator's word for a node that is removed.
 	Off(node string, boot uint64) bool
+	// Revocations counts the cluster's own changes that may have taken access away.
+	Revocations() uint64
 }
 
 // Result is the answer to an operation. Err is a status of gRPC, and then nothing has changed.
@@ -81,10 +83,12 @@ func (s *Store) begin(at int64, c Cluster) *Store {
 
 func (s *Store) apply(op Op, at int64, c Cluster, answers bool) (r Result) {
 	switch {
-	case op.Epoch != nil && *op.Epoch != s.Auth().Epoch:
+	case op.Epoch != nil && *op.Epoch != s.Epoch(c):
 		r.Err = rpctypes.ErrGRPCAuthOldRevision
 	case op.Auth != nil:
 		r.Err = s.changeAuth(op.Auth, c)
+	case op.Tokens != nil:
+		s.AuthState = s.Auth().After(op.Tokens)
 	case op.Txn != nil:
 		r.Txn, r.Err = s.write(op.Txn, at, answers)
 	case len(op.Tree) > 0:

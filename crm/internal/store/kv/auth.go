@@ -18,6 +18,9 @@ var noAuth auth.State
 // Auth returns the users and roles, and never nil.
 func (s *Store) Auth() *auth.State { return cmp.Or(s.AuthState, &noAuth) }
 
+// Epoch increases whenever a client may have lost access, through a change of the store or of the cluster.
+func (s *Store) Epoch(c Cluster) uint64 { return s.Auth().Epoch + c.Revocations() }
+
 func (s *Store) changeAuth(change *auth.Change, c Cluster) error {
 	if c.Format() < settings.ExtendedFormat {
 		return ErrAuthNeedsUpgrade

@@ -30,8 +30,9 @@ type Op struct {
 	Gone    int64    `json:"gone,omitempty"` // its node says that this guarded session has no process left
 	Load    *Load    `json:"load,omitempty"`
 
-	Auth *auth.Change `json:"auth,omitempty"`
-	// Epoch is the auth.State.Epoch in which the client's permissions were checked. In another epoch the operation is refused.
+	Auth   *auth.Change `json:"auth,omitempty"`
+	Tokens *auth.Report `json:"tokens,omitempty"`
+	// Epoch is the [Store.Epoch] in which the client's permissions were checked. In another epoch the operation is refused.
 	Epoch *uint64 `json:"epoch,omitempty"`
 }
 
@@ -47,7 +48,8 @@ const (
 	tagJSON = 2 // all others
 	tagTree = 3 // jute
 
-	tagCheckedTxn = 4 // the epoch as a varint, then protobuf
+	tagCheckedTxn  = 4 // the epoch as a varint, then protobuf
+	tagCheckedTree = 5 // the epoch as a varint, then jute
 )
 
 // Encode renders an operation for [EncodeBatch].
@@ -62,7 +64,11 @@ func (op Op) Encode() ([]byte, error) {
 		return proto.MarshalOptions{}.MarshalAppend(b, op.Txn)
 	}
 	if len(op.Tree) > 0 {
-		return protowire.AppendBytes([]byte{tagTree}, zkwire.Append(make([]byte, 0, 512*len(op.Tree)), &op.Tree)), nil
+		tag, body := byte(tagTree), make([]byte, 0, 512*len(op.Tree))
+		if op.Epoch != nil {
+			tag, body = tagCheckedTree, protowire.AppendVarint(body, *op.Epoch)
+		}
+		return protowire.AppendBytes([]byte{tag}, zkwire.Append(body, &op.Tree)), nil
 	}
 	text, err := json.Marshal(op)
 	return protowire.AppendBytes([]byte{tagJSON}, text), err
@@ -97,18 +103,18 @@ func DecodeBatch(b []byte) (Batch, error) {
 }
 
 func decodeOp(tag byte, body []byte) (op Op, err error) {
-	switch tag {
-	case tagCheckedTxn:
+	if tag == tagCheckedTxn || tag == tagCheckedTree {
 		epoch, n := protowire.ConsumeVarint(body)
 		if n < 0 {
 			return op, errCutShort
 		}
 		op.Epoch, body = &epoch, body[n:]
-		fallthrough
-	case tagTxn:
+	}
+	switch tag {
+	case tagTxn, tagCheckedTxn:
 		op.Txn = &pb.TxnRequest{}
 		return op, proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(body, op.Txn)
-	case tagTree:
+	case tagTree, tagCheckedTree:
 		err = zkwire.Decode(body, &op.Tree)
 		return op, err
 	case tagJSON:

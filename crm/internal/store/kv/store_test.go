@@ -38,6 +38,7 @@ func (around) Format() uint64                      { return settings.ExtendedFor
 func (a around) Era() int                          { return a.era }
 func (a around) Member(node string, _ uint64) bool { return !a.off[node] }
 func (a around) Off(node string, _ uint64) bool    { return a.off[node] }
+func (around) Revocations() uint64                 { return 0 }
 func (a around) Dead(node string, _ uint64) bool   { return a.off[node] }
 
 // try sends an operation through its encoding.

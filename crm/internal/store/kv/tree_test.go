@@ -26,6 +26,7 @@ type withTree struct {
 
 func (w *withTree) Settings() *settings.Coordination { return &w.in }
 func (*withTree) Format() uint64                     { return settings.ExtendedFormat }
+func (*withTree) Revocations() uint64                { return 0 }
 func (w *withTree) Era() int                         { return w.era }
 func (w *withTree) Member(string, uint64) bool       { return false } // clients come before their node has joined
 func (w *withTree) Dead(string, uint64) bool         { return w.n1Dead }

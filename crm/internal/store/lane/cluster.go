@@ -36,6 +36,9 @@ func (c Cluster) Era() int { return c.Recoveries }
 // Format implements [kv.Cluster].
 func (c Cluster) Format() uint64 { return c.LogFormat }
 
+// Revocations implements [kv.Cluster].
+func (c Cluster) Revocations() uint64 { return c.State.Revocations }
+
 // Member implements [kv.Cluster].
 func (c Cluster) Member(node string, boot uint64) bool {
 	n := c.State.Nodes[node]
@@ -65,7 +68,7 @@ func (c Cluster) Concerns(recoveries int) bool {
 // Matches reports whether another state gives the store the same answers.
 func (c Cluster) Matches(s *state.State) bool {
 	other := Cluster{State: s}
-	return reflect.DeepEqual(c.Settings(), other.Settings()) && maps.EqualFunc(c.State.Nodes, s.Nodes, func(a, b *state.Node) bool {
+	return c.Revocations() == other.Revocations() && reflect.DeepEqual(c.Settings(), other.Settings()) && maps.EqualFunc(c.State.Nodes, s.Nodes, func(a, b *state.Node) bool {
 		return a.Boot == b.Boot && a.Watchdog.Expired == b.Watchdog.Expired && c.Member(a.Name, a.Boot) == other.Member(a.Name, a.Boot) && c.Dead(a.Name, a.Boot) == other.Dead(a.Name, a.Boot)
 	})
 }

@@ -67,6 +67,9 @@ func NewService(c *Copy, log Log, state func() *state.State) *Service {
 // Settings are those in force.
 func (s *Service) Settings() *settings.Coordination { return lane.Cluster{State: s.state()}.Settings() }
 
+// Revocations counts the cluster's changes that may have taken access away. Read it before checking a credential.
+func (s *Service) Revocations() uint64 { return s.state().Revocations }
+
 // Run serves until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	defer close(s.ended)

@@ -27,6 +27,16 @@ func (c *Coordination) EtcdPorts() EtcdPorts {
 	return *c.Etcd
 }
 
+// TLSFiles are the paths of the organization's own certificates for a TLS port.
+type TLSFiles struct {
+	CertFile     string `json:"cert-file,omitempty"`
+	KeyFile      string `json:"key-file,omitempty"`
+	ClientCAFile string `json:"client-ca-file,omitempty"`
+}
+
+// Files returns the paths for tls-port.
+func (e EtcdPorts) Files() TLSFiles { return TLSFiles{e.CertFile, e.KeyFile, e.ClientCAFile} }
+
 // Allows reports whether a client's address is in one of the allowed networks.
 func (e EtcdPorts) Allows(client netip.Addr) bool {
 	return slices.ContainsFunc(e.Allow, func(text string) bool {

@@ -8,6 +8,9 @@ import (
 // ExtendedFormat is the log format from which the store has authentication, etcd's limits and per-space accounting.
 const ExtendedFormat = 10
 
+// AccessFormat is the log format from which tokens expire, and the store refuses the writes of revoked certificates.
+const AccessFormat = 11
+
 // NeedsExtendedFormat reports whether the block, which may be nil, has a setting that log format 9 lacks.
 func (c *Coordination) NeedsExtendedFormat() bool {
 	if c == nil {

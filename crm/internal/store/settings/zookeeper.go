@@ -15,6 +15,23 @@ type ZooKeeper struct {
 
 	FourLetterWords string `json:"four-letter-words,omitempty"` // separated by spaces; "*" enables all
 	SASL            *SASL  `json:"sasl,omitempty"`
+
+	TLS *ZooKeeperAccess `json:"tls,omitempty"` // nil if all its settings have their defaults
+}
+
+// ZooKeeperAccess says who may use ZooKeeper's TLS port.
+type ZooKeeperAccess struct {
+	TLSFiles
+	Clients   []string `json:"clients,omitempty"`   // names of certificates; if empty, all that have no role
+	Anonymous bool     `json:"anonymous,omitempty"` // clients need no certificate
+}
+
+// ZooKeeperTLS returns the settings of the TLS port, which are empty by default. c may be nil.
+func (c *Coordination) ZooKeeperTLS() ZooKeeperAccess {
+	if c == nil || c.ZooKeeper == nil || c.ZooKeeper.TLS == nil {
+		return ZooKeeperAccess{}
+	}
+	return *c.ZooKeeper.TLS
 }
 
 // SASL configures password logins of ZooKeeper clients.

@@ -27,6 +27,7 @@ func (*store) Format() uint64                     { return settings.ExtendedForm
 func (*store) Era() int                           { return 0 }
 func (*store) Member(string, uint64) bool         { return true }
 func (*store) Off(string, uint64) bool            { return false }
+func (*store) Revocations() uint64                { return 0 }
 func (*store) Dead(string, uint64) bool           { return false }
 
 func (s *store) do(op kv.Op) kv.Result {

@@ -105,9 +105,20 @@ func (s *Server) Accept(now time.Time, p Peer) *Conn {
 	return c
 }
 
-// Certify says which name the certificate of a connection has, before its first frame.
-func (c *Conn) Certify(name string) {
-	c.who = append(c.who, zkwire.ID{Scheme: znode.ByCertificate, Name: "CN=" + name})
+// Certify says which subject the certificate of a connection has, before its first frame.
+func (c *Conn) Certify(subject string) {
+	c.who = append(c.who, zkwire.ID{Scheme: znode.ByCertificate, Name: subject})
+}
+
+// Author names the client in the audit trail. Anybody can claim a digest user, so these names are omitted.
+func (c *Conn) Author() string {
+	who := "ZooKeeper client"
+	for _, id := range c.who {
+		if id.Scheme == znode.ByCertificate || id.Scheme == znode.BySASL {
+			who += " " + id.Name
+		}
+	}
+	return who + " at " + c.Address.Addr().Unmap().String()
 }
 
 // Close ends a connection and drops its queue. The session lives on. why is noted, unless it is empty.

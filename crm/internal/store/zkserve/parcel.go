@@ -55,6 +55,12 @@ func (s *Server) Settled(p *Parcel, applied bool) {
 	}
 }
 
+// DropClosed removes the operations of closed connections from a parcel that was certainly not applied, and reports whether any remain.
+func (s *Server) DropClosed(p *Parcel) bool {
+	p.Ops = slices.DeleteFunc(slices.Clone(p.Ops), func(op znode.Op) bool { return s.conns[op.Conn] == nil })
+	return len(p.Ops) > 0
+}
+
 // offer gives a connection a turn, if it has a write to send.
 func (s *Server) offer(c *Conn) {
 	if !c.ready && (c.opens() || c.nextWrite() >= 0) {

@@ -35,6 +35,8 @@ type Config struct {
 	Note func(c *Conn, why string, details ...any)
 	// Answered receives the latency of each request, unless it is nil.
 	Answered func(took time.Duration, failed bool)
+	// ChangedACL is called when a client has set the ACL of a znode, unless it is nil.
+	ChangedACL func(c *Conn, path string)
 }
 
 // Server is all connections of one node.
@@ -73,6 +75,7 @@ func (s *Server) Tick(now time.Time, quorum bool) {
 		s.noQuorum = now
 	}
 	s.stalled = now.Sub(s.noQuorum) >= stallLimit || s.keepalive != nil && now.Sub(s.keepalive.sent) >= stallLimit
+	s.CloseRemovedUsers()
 	s.keepalivesDue = s.keepalivesDue || now.Sub(s.lastKeepalives) >= keepaliveEvery
 	for _, c := range s.conns {
 		switch {
@@ -80,10 +83,17 @@ func (s *Server) Tick(now time.Time, quorum bool) {
 			s.Close(c, noMajority)
 		case c.phase == greeting && now.Sub(c.since) >= greetingTime:
 			s.Close(c, "the client sent no handshake")
-		case c.saslUser != "" && s.Settings().SASL().Users[c.saslUser] == "":
-			s.Close(c, "its SASL user was removed from the configuration")
 		case c.phase == ended && now.Sub(c.confirmed) >= greetingTime:
 			s.Close(c, "")
+		}
+	}
+}
+
+// CloseRemovedUsers closes the connections whose SASL user is no longer configured.
+func (s *Server) CloseRemovedUsers() {
+	for _, c := range s.conns {
+		if c.saslUser != "" && s.Settings().SASL().Users[c.saslUser] == "" {
+			s.Close(c, "its SASL user was removed from the configuration")
 		}
 	}
 }

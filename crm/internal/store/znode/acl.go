@@ -74,6 +74,27 @@ func ValidID(id zkwire.ID) bool {
 	return id == anyone
 }
 
+// ParseACL reads one entry in the form of ZooKeeper's shell. A digest must have a hash, so that neither a password
+// nor the mask of a listing is stored by mistake.
+func ParseACL(text string) (entry zkwire.ACL, valid bool) {
+	scheme, rest, _ := strings.Cut(text, ":")
+	last := strings.LastIndexByte(rest, ':')
+	if last <= 0 || len(text) > 1024 {
+		return entry, false
+	}
+	entry.ID = zkwire.ID{Scheme: scheme, Name: rest[:last]}
+	for _, letter := range rest[last+1:] {
+		i := strings.IndexRune("cdrwa", letter)
+		if i < 0 {
+			return entry, false
+		}
+		entry.Perms |= []zkwire.Perms{zkwire.MayCreate, zkwire.MayDelete, zkwire.MayRead, zkwire.MayWrite, zkwire.MayAdmin}[i]
+	}
+	_, encoded, _ := strings.Cut(entry.Name, ":")
+	hash, err := base64.StdEncoding.DecodeString(encoded)
+	return entry, entry.Perms != 0 && ValidID(entry.ID) && (scheme != ByPassword || err == nil && len(hash) == sha1.Size)
+}
+
 // maxACL bounds what "auth" can make of one request.
 const maxACL = 1 << 16
 

@@ -81,6 +81,8 @@ func (t *Tree) Apply(op *Op, env Env) Step {
 		c.unlinkAll(t.Ephemerals(0))
 	case Remove:
 		err = c.remove(op.Path, op.Recursive)
+	case Protect:
+		err = c.protect(op)
 	}
 	if err != zkwire.OK {
 		c.undo()
@@ -103,6 +105,38 @@ func (c *change) unlinkAll(paths []string) {
 	}
 }
 
+// subtree returns the paths of a znode and of its descendants, parents first.
+func (t *Tree) subtree(n *Node) []string {
+	paths := []string{n.Path}
+	for below := range t.Below(n) {
+		paths = append(paths, below.Path)
+	}
+	return paths
+}
+
+func (c *change) protect(op *Op) zkwire.Code {
+	n, paths := c.Tree.Get(op.Path), []string{op.Path}
+	if n == nil {
+		return zkwire.NoNode
+	} else if op.Recursive {
+		paths = c.Tree.subtree(n)
+	}
+	c.zxid()
+	for _, path := range paths {
+		if path == Root || !slices.Contains(builtIn[:], path) {
+			c.Tree.change(path, func(n *Node) { n.ACL, n.Aversion = op.ACL, n.Aversion+1 })
+			c.Reply.Number++
+		}
+	}
+	switch {
+	case c.Reply.Number == 0:
+		return zkwire.BadArguments
+	case c.Tree.bytes-c.before.bytes > max(0, c.env.Room):
+		return zkwire.SystemError
+	}
+	return zkwire.OK
+}
+
 func (c *change) remove(path string, recursive bool) zkwire.Code {
 	n := c.Tree.Get(path)
 	switch {
@@ -113,10 +147,7 @@ func (c *change) remove(path string, recursive bool) zkwire.Code {
 	case n.children > 0 && !recursive:
 		return zkwire.NotEmpty
 	}
-	paths := []string{n.Path}
-	for below := range c.Tree.Below(n) {
-		paths = append(paths, below.Path)
-	}
+	paths := c.Tree.subtree(n)
 	slices.Reverse(paths)
 	c.unlinkAll(paths)
 	c.Reply.Number = int32(len(paths))

@@ -7,13 +7,14 @@ type Kind int32
 
 // The kinds.
 const (
-	Open   Kind = iota + 1 // a connection begins a session
-	Attach                 // a connection takes one over
-	Renew                  // a keepalive
-	Write                  // a client's request
-	Expire                 // the leader has timed the session since Stamp
-	Sweep                  // the leader has the spent containers deleted
-	Remove                 // an operator deletes a znode, whatever its ACL
+	Open    Kind = iota + 1 // a connection begins a session
+	Attach                  // a connection takes one over
+	Renew                   // a keepalive
+	Write                   // a client's request
+	Expire                  // the leader has timed the session since Stamp
+	Sweep                   // the leader has the spent containers deleted
+	Remove                  // an operator deletes a znode, whatever its ACL
+	Protect                 // an operator sets the ACL of a znode, from log format 11
 )
 
 // Op is one operation in the log.
@@ -25,8 +26,9 @@ type Op struct {
 	Who   Who    // of a write
 	Frame []byte // its request, as it came
 
-	Path      string // of a removal
+	Path      string // of an operator's request
 	Recursive bool
+	ACL       []zkwire.ACL
 }
 
 // Code implements [zkwire.Message].
@@ -43,9 +45,11 @@ func (op *Op) Code(c *zkwire.Coder) {
 	case Expire:
 		zkwire.Long(c, &op.ID)
 		zkwire.Long(c, &op.Stamp)
-	case Remove:
+	case Remove, Protect:
 		zkwire.String(c, &op.Path)
-		zkwire.Bool(c, &op.Recursive)
+		if zkwire.Bool(c, &op.Recursive); op.Kind == Protect {
+			zkwire.Vector(c, &op.ACL, zkwire.Of[zkwire.ACL])
+		}
 	case Sweep:
 	default:
 		c.Fail()

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
 
@@ -21,6 +22,9 @@ type conn struct {
 	socket net.Conn
 	stream net.Conn // the socket, or TLS on it
 	nonce  string   // of the SASL challenge that awaits a response
+
+	peer    *tlsfiles.Peer // nil without TLS
+	subject string         // of its certificate, as ACLs name it
 
 	life           context.Context // ends when the core has closed it
 	output, resume chan struct{}   // one value: look again
@@ -69,7 +73,7 @@ func (c *conn) run(ctx context.Context) {
 		}
 		c.socket.Close()
 	})
-	if c.TLS != nil && !c.secure(&work) {
+	if c.TLS && !c.secure(&work) {
 		return
 	}
 	in := bufio.NewReader(c.stream)

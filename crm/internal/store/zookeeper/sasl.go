@@ -25,6 +25,11 @@ func (c *conn) authenticate(frame []byte) {
 	c.do(func(time.Time) {
 		if c.c.SASL = step; err != nil {
 			c.note(c.c, "a SASL login failed", "error", err)
+			why := "the user or the mechanism is unknown" // the name may be a misplaced password
+			if c.store.Settings().SASL().Users[step.User] != "" {
+				why = err.Error()
+			}
+			c.Audit.Refused(c.c.Author(), "ZooKeeper SASL login", why)
 		}
 	})
 }

@@ -2,14 +2,20 @@ package zookeeper
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/audit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
@@ -24,18 +30,25 @@ const (
 type Server struct {
 	// Secret reads the password of a SASL user from the named secret. Set it before the first connection.
 	Secret func(name string) (string, error)
+	// These fields are optional. Set them before the first connection.
+	Authority tlsfiles.Authority
+	Audit     *audit.Trail
 
 	store  *replica.Service
 	log    hclog.Logger
 	follow func() // the store's tree, from the first call on
 	begun  time.Time
 
+	files    tlsfiles.Cache
 	logins   loginLimiter
 	listings chan struct{} // one value for each restricted four-letter command in progress
 
 	mu    sync.Mutex
 	core  *zkserve.Server
 	noted map[string]*note
+
+	secured     map[*conn]bool // the connections of the TLS port
+	revocations uint64         // the cluster's count when these connections were last checked
 }
 
 // note is a reason that has been logged.
@@ -47,9 +60,12 @@ type note struct {
 // NewServer listens nowhere yet.
 func NewServer(store *replica.Service, node string, boot uint64, log hclog.Logger) *Server {
 	s := &Server{store: store, log: log, begun: time.Now(), noted: map[string]*note{}, listings: make(chan struct{}, maxListings)}
-	s.logins.expiry = map[loginSource]time.Time{}
+	s.logins.expiry, s.secured, s.Audit = map[loginSource]time.Time{}, map[*conn]bool{}, audit.InMemory()
 	s.core = zkserve.New(zkserve.Config{Node: node, Boot: boot, MaxConns: sockets.Share(4, zkserve.MaxConns), Settings: store.Settings, Note: s.note})
 	s.core.Answered = func(took time.Duration, failed bool) { store.ObserveRequest("zookeeper", took, failed) }
+	s.core.ChangedACL = func(c *zkserve.Conn, path string) {
+		s.Audit.Note(c.Author(), fmt.Sprintf("set the ACL of the znode %.200q", path))
+	}
 	s.follow = sync.OnceFunc(func() {
 		store.FollowTree(func(steps []znode.Step) { s.do(func(now time.Time) { s.core.Applied(now, steps) }) })
 	})
@@ -71,18 +87,43 @@ func (s *Server) note(c *zkserve.Conn, why string, details ...any) {
 }
 
 // do is the only way to the core. It sends the parcels that have become due.
+//
+// Invariant: a connection whose credential is revoked sees nothing that follows the revocation in the log.
 func (s *Server) do(f func(now time.Time)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if count := s.store.Revocations(); count != s.revocations {
+		s.revocations = count
+		s.core.CloseRemovedUsers()
+		for c := range s.secured {
+			c.recheck(s.files.Last())
+		}
+	}
 	now := time.Now()
 	f(now)
 	for _, p := range s.core.Parcels(now) {
-		result := s.store.Begin(kv.Op{Tree: p.Ops})
-		go func() {
-			applied := result(context.Background()).Err == nil // the store answers in time, and when it ends
-			s.do(func(time.Time) { s.core.Settled(p, applied) })
-		}()
+		s.send(p)
 	}
+}
+
+// send is called under the lock. If the log has a revocation before the parcel, the store refuses the parcel,
+// which is then sent again without the requests of the connections that the revocation has closed.
+func (s *Server) send(p *zkserve.Parcel) {
+	op := kv.Op{Tree: p.Ops}
+	if s.store.Log.View().Format >= settings.AccessFormat {
+		op.Epoch = new(s.store.Store().Auth().Epoch + s.revocations)
+	}
+	result := s.store.Begin(op)
+	go func() {
+		err := result(context.Background()).Err // the store answers in time, and when it ends
+		s.do(func(time.Time) {
+			if errors.Is(err, rpctypes.ErrGRPCAuthOldRevision) && s.core.DropClosed(p) {
+				s.send(p)
+			} else {
+				s.core.Settled(p, err == nil)
+			}
+		})
+	}()
 }
 
 // Stats are the figures of this node.
@@ -94,7 +135,7 @@ func (s *Server) Stats() (stats zkserve.Stats) {
 // Port says who comes to a listener.
 type Port struct {
 	Local bool // only programs of this machine
-	TLS   TLS  // nil: there is none
+	TLS   bool
 }
 
 // Serve answers until ctx ends, and then closes the listener and its connections.

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 )
 
 // catchUpLimit is how long a node tries to learn of a certificate that another one has just issued.
@@ -55,6 +57,21 @@ func (s *Server) authenticate(r *http.Request) (*caller, error) {
 		return s.byCertificate(r.Context(), r.TLS.PeerCertificates[0])
 	}
 	return nil, err
+}
+
+// authenticateFresh is like authenticate, but first learns of all revocations that another node has acknowledged.
+// The store needs no such round, because it orders each request against the revocations in the log.
+func (s *Server) authenticateFresh(r *http.Request) (*caller, error) {
+	c, err := s.authenticate(r)
+	if err != nil || etcd.Wants(r) && r.Method == http.MethodPost || !s.cfg.Cluster.Cluster().Quorum {
+		return c, err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), catchUpLimit)
+	defer cancel()
+	if _ = s.cfg.Cluster.Sync(ctx); !s.stillCounts(c) { // a node that has just lost quorum uses what it knows
+		return s.authenticate(r)
+	}
+	return c, nil
 }
 
 func bearer(r *http.Request) (string, bool) {
@@ -129,7 +146,7 @@ func (s *Server) byCertificate(ctx context.Context, cert *x509.Certificate) (*ca
 	}
 	c := s.cfg.Cluster.State().Certificates[key]
 	return &caller{
-		person:     api.Person{Name: c.Name + " (certificate)", Roles: c.Roles},
+		person:     api.Person{Name: c.Name + " (certificate)", Roles: c.Roles, Site: c.Site},
 		credential: api.Credential{Who: c.Name, Certificate: key, Expires: time.UnixMilli(c.Expires)},
 	}, nil
 }
@@ -158,7 +175,8 @@ func (s *Server) stillCounts(c *caller) bool {
 	if c.token != nil {
 		return s.checkToken(c.token, "session") == nil
 	}
-	return s.checkCertificate(c.credential.Certificate) == nil
+	now := s.cfg.Cluster.State().Certificates[c.credential.Certificate] // a renewal can change the roles
+	return s.checkCertificate(now.Key) == nil && slices.Equal(now.Roles, c.person.Roles) && now.Site == c.person.Site
 }
 
 func when(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -13,19 +13,12 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 )
 
-// ClientTLS configures a handshake at a port for applications, whose libraries may know only TLS 1.2.
-func (s *Server) ClientTLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-	cert, err := s.serverCertificate(hello)
-	return &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true}, err
+// ServerCertificate returns the node's certificate for a handshake at a port for applications.
+func (s *Server) ServerCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
+	return s.serverCertificate(hello)
 }
 
-// Holder is the name to which a certificate was issued, or says why it does not count now.
-func (s *Server) Holder(ctx context.Context, cert *x509.Certificate) (string, error) {
-	_, name, err := s.PersonOf(ctx, cert)
-	return name, err
-}
-
-// PersonOf is like [Server.Holder], and also returns the holder's roles.
+// PersonOf returns the holder of a certificate and the name to which it was issued, or an error if it is not valid now.
 func (s *Server) PersonOf(ctx context.Context, cert *x509.Certificate) (p api.Person, name string, err error) {
 	c, err := s.byCertificate(ctx, cert)
 	if err != nil {

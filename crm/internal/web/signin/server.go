@@ -160,7 +160,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // admit passes a request on in the name of its caller.
 func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
-	c, err := s.authenticate(r)
+	c, err := s.authenticateFresh(r)
 	switch {
 	case errors.Is(err, errNoCredential) && !wantsJSON(r):
 		s.cfg.Pages.ServeHTTP(w, r)
@@ -173,6 +173,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
 	default:
 		ctx, done := s.open.add(w, r, c)
 		defer done()
+		ctx = etcd.WithRecheck(ctx, func() bool { return s.stillCounts(c) })
 		r = r.WithContext(api.WithCredential(api.WithPerson(ctx, c.person), c.credential))
 		if isAPI(r) {
 			s.cfg.API.ServeHTTP(w, r)
