@@ -34,12 +34,14 @@ type watchStream struct {
 
 	notifier chan struct{} // one value: due is not empty
 	due      []*watch      // under the lock of the store's watches
+	spare    []*watch      // the array for the next value of due
 }
 
 type watch struct {
 	kv.Watch
 	id, start          int64
 	progress, fragment bool
+	removed            bool
 	unchecked          bool // authentication was disabled at its last check
 }
 
@@ -167,6 +169,7 @@ func (ws *watchStream) refusal(w *watch, denied error) string {
 func (ws *watchStream) remove(w *watch) {
 	ws.store.Watches(func(all *kv.Watches) { all.Remove(&w.Watch) })
 	delete(ws.watches, w.id)
+	w.removed = true
 }
 
 func (ws *watchStream) end(w *watch, last *pb.WatchResponse) error {
@@ -179,18 +182,27 @@ func (ws *watchStream) end(w *watch, last *pb.WatchResponse) error {
 // has now been sent all, or 0 if one is still behind.
 func (ws *watchStream) deliver() (revision int64, err error) {
 	var due []*watch
-	ws.store.Watches(func(*kv.Watches) { due, ws.due, revision = ws.due, nil, ws.store.Store().Revision })
-	for _, w := range due {
-		if ws.watches[w.id] != w {
+	var news kv.News
+	next := func(all *kv.Watches, w *watch) {
+		if news = all.Next(&w.Watch); news.More {
+			w.Wake()
+			revision = 0
+		}
+	}
+	ws.store.Watches(func(all *kv.Watches) {
+		due, ws.due, revision = ws.due, ws.spare[:0], ws.store.Store().Revision
+		if len(due) > 0 && !due[0].removed { // most streams have one watch, and all streams compete for the lock
+			next(all, due[0])
+		}
+	})
+	ws.spare = due
+	for i, w := range due {
+		if w.removed {
 			continue
 		}
-		var news kv.News
-		ws.store.Watches(func(all *kv.Watches) {
-			if news = all.Next(&w.Watch); news.More {
-				w.Wake()
-				revision = 0
-			}
-		})
+		if i > 0 {
+			ws.store.Watches(func(all *kv.Watches) { next(all, w) })
+		}
 		if news.Compacted != 0 {
 			if from := ws.resume(w); from > w.From {
 				ws.store.Watches(func(*kv.Watches) {
