@@ -398,7 +398,7 @@ func TestReferenceOfPorts(t *testing.T) {
 		}
 	}
 	audit := l.sh("crm access audit")
-	for _, want := range []string{`root@n1 +done +enabled etcd authentication`, `deleted the etcd user "app"`, `set the ACL .* on the znode "/app"`, `refused.* connection to ZooKeeper's tls-port: "look" is not among`} {
+	for _, want := range []string{`root@n1 +done +enabled etcd authentication`, `deleted the etcd user "app"`, `set the ACL .* on the znode "/app"`, `refused.* set the ACL of the znode "/app"`, `refused.* connection to ZooKeeper's tls-port: "look" is not among`} {
 		if !regexp.MustCompile(strings.Replace(want, "root", `\w+`, 1)).MatchString(audit) {
 			t.Errorf("the audit lacks %s:\n%s", want, audit)
 		}

@@ -110,9 +110,11 @@ func (b *Book) add(r Record) (Record, bool) {
 		}
 		return i >= 0
 	}
+	// Granted requests have limits of their own, so that they cannot hide a failed login.
+	alike := slices.DeleteFunc(slices.Clone(recent), func(o Record) bool { return o.Granted != r.Granted })
 	if countIn(r.Who, r.What, r.Why) ||
-		byCaller(recent)[r.Who] >= perCaller && countIn(r.Who, further, tooMany) ||
-		len(recent) >= perWindow && countIn(others, further, tooMany) {
+		byCaller(alike)[r.Who] >= perCaller && countIn(r.Who, further, tooMany) ||
+		len(alike) >= perWindow && countIn(others, further, tooMany) {
 		return r, false
 	}
 	r.Count, r.Last = 1, r.At

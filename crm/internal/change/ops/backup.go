@@ -20,6 +20,7 @@ import (
 func (r *Request) Backup() (*apitypes.Backup, error) { return r.backupOf(r.backend.State()) }
 
 func (r *Request) backupOf(st *state.State) (*apitypes.Backup, error) {
+	r.Trail.Note(r.By, "made a backup")
 	c := r.backend.Cluster()
 	content, err := st.Saved().Snapshot()
 	if err != nil {

@@ -18,10 +18,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-const progressEvery = 2 * time.Second
+const (
+	progressEvery = 2 * time.Second
+	listedACLs    = 10
+)
 
 // load brings keys and znodes into the store, and tells of its progress.
 func load(ctx context.Context, a *console.App, keys *transfer.Stream, mode kv.LoadMode) (*kv.Loaded, error) {
@@ -166,6 +170,37 @@ func revivedText(ctx context.Context, a *console.App, keys *transfer.Stream) (te
 		text += "    " + change + "\n"
 	}
 	return text, nil
+}
+
+// RevertedACLs lists the znodes whose ACL a restore would change. It consumes the backup's stream.
+func RevertedACLs(ctx context.Context, a *console.App, backup *transfer.Stream) (text string, err error) {
+	now, done, err := Backup(ctx, a)
+	if err != nil {
+		return "", err
+	}
+	defer done()
+	if now == nil || now.Znodes == 0 {
+		return "", nil
+	}
+	current, count := map[string][]zkwire.ACL{}, 0
+	err = now.Each(func(k kv.Saved) error {
+		if k.Znode != nil {
+			current[k.Znode.Path] = k.Znode.ACL
+		}
+		return nil
+	})
+	damaged := backup.Each(func(k kv.Saved) error {
+		if k.Znode != nil && current[k.Znode.Path] != nil && !slices.Equal(current[k.Znode.Path], k.Znode.ACL) {
+			if count++; count <= listedACLs {
+				text += fmt.Sprintf("    %.200q\n", k.Znode.Path)
+			}
+		}
+		return nil
+	})
+	if err != nil || damaged != nil || count == 0 { // the restore reports the damage
+		return "", err
+	}
+	return fmt.Sprintf("  the ACLs of %s: will be ROLLED BACK, which may bring back revoked access to\n%s", plain.Count(count, "znode"), text), nil
 }
 
 // confirmAccounts asks before an import brings back access that may have been revoked.

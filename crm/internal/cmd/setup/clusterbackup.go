@@ -1,7 +1,10 @@
 package setup
 
 import (
+	"context"
 	"fmt"
+	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -122,7 +125,11 @@ Secrets in the backup require its passphrase, and are restored together with the
 				return err
 			}
 			if file.keys != nil { // the plan says nothing of it
-				store += "Apart from the store:\n"
+				acls, err := revertedACLs(cmd.Context(), app, in, file)
+				if err != nil {
+					return err
+				}
+				store += acls + "Apart from the store:\n"
 			}
 			app.Note("From %s:\n%s%s%s", b, settingsText(saved, names.Nodes), store, submit.PlanText(dry.Plan))
 			for _, note := range dry.Notes {
@@ -203,4 +210,17 @@ func settingsText(saved *state.State, nodes []string) string {
 		}
 	}
 	return b.String()
+}
+
+// revertedACLs reads the backup a second time, which is impossible if it arrives through a pipe.
+func revertedACLs(ctx context.Context, app *console.App, in io.Reader, file *backupFile) (string, error) {
+	if file.keys.Znodes == 0 {
+		return "", nil
+	}
+	if at, is := in.(io.ReaderAt); is {
+		if again, _, err := readBackup(io.NewSectionReader(at, 0, math.MaxInt64), "", true); err == nil {
+			return keys.RevertedACLs(ctx, app, again.keys)
+		}
+	}
+	return "  the ACLs of all znodes: will be ROLLED BACK, which may bring back revoked access\n", nil
 }

@@ -34,7 +34,7 @@ type Access struct {
 	Root   bool     // everything is permitted
 	Tenant bool     // the client uses spaces, and its leases are private
 
-	guest  bool // all keys are permitted except those of tenants
+	guest  bool // all keys outside the tenants' spaces are permitted
 	state  *State
 	spaces []settings.Space
 }
@@ -55,8 +55,10 @@ func (s *State) Access(c Credentials, spaces []settings.Space) (Access, error) {
 		// As in etcd, everything is open, unless there are tenants. A client that could manage users could then read their keys.
 		a.Root = !slices.ContainsFunc(spaces, hasTenants)
 		a.Tenant = slices.ContainsFunc(spaces, a.listedIn)
-		a.guest = !a.Tenant
-		return a, nil
+		if a.guest = !a.Tenant; a.Root || a.Tenant || a.Login.User == "" {
+			return a, nil
+		}
+		a.Name = a.Login.User // a user keeps the access that it has while authentication is enabled
 	case c.Token != "":
 		if a.Name = a.Login.User; a.Name == "" {
 			return Access{}, rpctypes.ErrGRPCInvalidAuthToken
@@ -77,14 +79,9 @@ func (a Access) listedIn(s settings.Space) bool {
 
 // May reports whether the client may read or write all keys of a range, which is given as in a [Permission].
 func (a Access) May(mode Mode, key, end []byte) bool {
-	switch wanted := (Permission{mode, key, end}); {
-	case a.Root:
-		return true
-	case a.guest:
-		return !slices.ContainsFunc(a.spaces, func(s settings.Space) bool { return hasTenants(s) && prefixRange(s.Prefix).overlaps(wanted) })
-	default:
-		return wanted.coveredBy(a.grants)
-	}
+	wanted := Permission{mode, key, end}
+	reserved := func(s settings.Space) bool { return hasTenants(s) && prefixRange(s.Prefix).overlaps(wanted) }
+	return a.Root || a.guest && !slices.ContainsFunc(a.spaces, reserved) || wanted.coveredBy(a.grants)
 }
 
 // grants yields the client's spaces and the permissions of its roles.

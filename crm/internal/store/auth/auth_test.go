@@ -23,7 +23,7 @@ func after(t *testing.T, s *State, changes ...Change) *State {
 var addApp = Change{Action: AddUser, User: "app", Hash: []byte("hash")}
 
 func enabled(t *testing.T) *State {
-	return after(t, &State{}, addApp, Change{Action: AddUser, User: Root}, Change{Action: GrantRole, User: Root, Role: Root}, Change{Action: Enable, Secret: "first"})
+	return after(t, &State{}, addApp, Change{Action: AddUser, User: Root, Hash: addApp.Hash}, Change{Action: GrantRole, User: Root, Role: Root}, Change{Action: Enable, Secret: "first"})
 }
 
 func TestARangeIsCoveredIfEachKeyIs(t *testing.T) {
@@ -66,6 +66,7 @@ func TestARevokedTokenStaysInvalid(t *testing.T) {
 
 func TestAccessByOrigin(t *testing.T) {
 	off, on, spaces := &State{}, enabled(t), []settings.Space{{Prefix: "/a/", Clients: []string{"app"}}, {Prefix: "/b/"}}
+	disabled := after(t, on.After(&Report{Begin: 1}), Change{Action: Disable})
 	for name, c := range map[string]struct {
 		state *State
 		who   Credentials
@@ -76,6 +77,9 @@ func TestAccessByOrigin(t *testing.T) {
 		"unlisted name":                {off, Credentials{Name: Root}, [4]bool{2: true}},
 		"listed name":                  {off, Credentials{Name: "app"}, [4]bool{1: true}},
 		"space certificate":            {off, Credentials{Origin: SpaceCertificate, Name: "app"}, [4]bool{1: true}},
+		"tenant's token":               {disabled, Credentials{Token: on.Token("app", "")}, [4]bool{1: true, 2: true}},
+		"root's token":                 {disabled, Credentials{Token: on.Token(Root, "")}, [4]bool{true, true, true, true}},
+		"forged token":                 {disabled, Credentials{Token: on.Token(Root, "") + "x"}, [4]bool{2: true}},
 		"loopback without a token":     {on, Credentials{Origin: Loopback}, [4]bool{}},
 		"administrator":                {on, Credentials{Origin: Administrator}, [4]bool{true, true, true, true}},
 		"root's certificate":           {on, Credentials{Name: Root}, [4]bool{true, true, true, true}},

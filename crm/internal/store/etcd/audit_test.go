@@ -18,7 +18,7 @@ import (
 )
 
 // changesNothing lists the methods that need the root role, and only read.
-var changesNothing = strings.Fields("Defragment Hash HashKV Snapshot UserList RoleList")
+var changesNothing = strings.Fields("Defragment Hash HashKV UserList RoleList")
 
 // auditedServer is another port of a node, whose records are collected.
 type auditedServer struct {

@@ -49,6 +49,7 @@ func siteCertificate(name string, issuer *tls.Certificate) *tls.Certificate {
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), IsCA: issuer == nil, BasicConstraintsValid: true,
 	}
 	if issuer == nil {
+		template.NotAfter = time.Now().AddDate(1, 0, 0)
 		issuer = &tls.Certificate{Leaf: template, PrivateKey: key}
 	}
 	der := must(x509.CreateCertificate(rand.Reader, template, issuer.Leaf, key.Public(), issuer.PrivateKey))

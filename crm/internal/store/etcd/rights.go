@@ -169,6 +169,9 @@ func (s *Server) enforce(ctx context.Context, store *kv.Store, current bool, per
 	}
 	if a.Access, err = store.Auth().Access(c, s.store.Settings().Spaces); err == nil && !permitted(a) {
 		err = rpctypes.ErrGRPCPermissionDenied
+		if c.Token != "" && c.Origin == auth.Network && a.Login.User == "" { // authentication is disabled, but a new login may help
+			err = rpctypes.ErrGRPCInvalidAuthToken
+		}
 	}
 	if a.Login.Renew != "" {
 		s.tokens.add(c.Token, 0)

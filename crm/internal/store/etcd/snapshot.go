@@ -23,6 +23,7 @@ func (s *Server) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotS
 	if err != nil {
 		return err
 	}
+	s.Audit.Note(s.author(ctx), "saved a snapshot of the store")
 	size, write := transfer.Snapshot(store, time.Now())
 	sender := &snapshotSender{stream: stream, header: s.header(store.Revision), remaining: size}
 	buffer := bufio.NewWriterSize(sender, snapshotChunk)

@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,7 @@ type Content struct {
 
 	Pair           *tls.Certificate
 	clientCAs      *x509.CertPool
+	authorities    []*x509.Certificate // of clientCAs
 	pairErr, caErr error
 }
 
@@ -45,7 +47,7 @@ func (c *Cache) Get(paths settings.TLSFiles) Content {
 		return *f
 	}
 	if paths.ClientCAFile != f.ClientCAFile { // a CA that was removed from the configuration is no longer trusted
-		f.clientCAs = nil
+		f.clientCAs, f.authorities = nil, nil
 	}
 	f.TLSFiles, c.readAt = paths, time.Now()
 	f.pairErr, f.caErr = f.loadPair(), f.loadClientCAs()
@@ -95,7 +97,12 @@ func (f *Content) loadClientCAs() error {
 		return fmt.Errorf("%s contains no PEM certificate", f.ClientCAFile)
 	}
 	if !pool.Equal(f.clientCAs) { // a new pool has all open connections verified again
-		f.clientCAs = pool
+		f.clientCAs, f.authorities = pool, nil
+		for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+			if ca, err := x509.ParseCertificate(block.Bytes); err == nil {
+				f.authorities = append(f.authorities, ca)
+			}
+		}
 	}
 	return nil
 }
@@ -130,13 +137,34 @@ func (f Content) Faults(now time.Time, block string) (out fault.List) {
 	}
 	unusable("cert-file and key-file", f.CertFile, f.pairErr, f.Pair != nil)
 	unusable("client-ca-file", f.ClientCAFile, f.caErr, f.clientCAs != nil)
-	if f.Pair == nil {
-		return out
+	expiring := func(what, path string, all []*x509.Certificate) {
+		// ACME clients renew when a third of the lifetime is left, so the warning starts at a sixth.
+		if i := slices.IndexFunc(all, func(c *x509.Certificate) bool {
+			return c.NotAfter.Sub(now) < min(c.NotAfter.Sub(c.NotBefore)/6, 30*24*time.Hour)
+		}); i >= 0 {
+			text := fmt.Sprintf("the %s for %s clients is not valid after %s UTC: renew %s", what, block, all[i].NotAfter.UTC().Format(time.DateTime), path)
+			out = append(out, fault.Fault{Code: fault.CredentialExpiring, Object: path, Text: text})
+		}
 	}
-	// ACME clients renew when a third of the lifetime is left, so the warning starts at a sixth.
-	if leaf := f.Pair.Leaf; leaf.NotAfter.Sub(now) < min(leaf.NotAfter.Sub(leaf.NotBefore)/6, 30*24*time.Hour) {
-		text := fmt.Sprintf("the server certificate for %s clients is not valid after %s UTC: renew %s", block, leaf.NotAfter.UTC().Format(time.DateTime), f.CertFile)
-		out = append(out, fault.Fault{Code: fault.CredentialExpiring, Object: f.CertFile, Text: text})
-	}
+	expiring("server certificate", f.CertFile, f.serverChain())
+	expiring("client CA", f.ClientCAFile, f.neededAuthorities(now))
 	return out
+}
+
+func (f Content) serverChain() (chain []*x509.Certificate) {
+	for _, der := range cmp.Or(f.Pair, &tls.Certificate{}).Certificate {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			chain = append(chain, c)
+		}
+	}
+	return chain
+}
+
+// neededAuthorities omits the client CAs that have been renewed, and the expired ones that remain in a bundle with valid ones.
+func (f Content) neededAuthorities(now time.Time) []*x509.Certificate {
+	return slices.DeleteFunc(slices.Clone(f.authorities), func(ca *x509.Certificate) bool {
+		return slices.ContainsFunc(f.authorities, func(other *x509.Certificate) bool {
+			return other.NotAfter.After(ca.NotAfter) && (bytes.Equal(other.RawSubject, ca.RawSubject) || now.After(ca.NotAfter))
+		})
+	})
 }

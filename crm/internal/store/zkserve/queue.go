@@ -87,8 +87,10 @@ func (s *Server) written(now time.Time, c *Conn, step *znode.Step) {
 	if reply.Err == zkwire.SystemError || slices.ContainsFunc(reply.Steps, func(r zkwire.Reply) bool { return r.Err == zkwire.SystemError }) {
 		s.Note(c, "a write is refused, because the store is full: delete znodes or keys, or raise its quota")
 	}
-	if reply.Type == zkwire.SetACL && reply.Err == zkwire.OK && s.ChangedACL != nil {
-		s.ChangedACL(c, reply.Path)
+	if c.queue[0].Type == zkwire.SetACL && (reply.Err == zkwire.OK || reply.Err == zkwire.NoAuth) && s.SetACL != nil {
+		var r zkwire.Request
+		_ = zkwire.Decode(c.queue[0].frame, &r) // the tree has read the same frame
+		s.SetACL(c, r.Path, reply.Err == zkwire.OK)
 	}
 	if s.answer(now, c, &reply); len(step.Ended) > 0 {
 		s.end(now, c)

@@ -35,8 +35,8 @@ type Config struct {
 	Note func(c *Conn, why string, details ...any)
 	// Answered receives the latency of each request, unless it is nil.
 	Answered func(took time.Duration, failed bool)
-	// ChangedACL is called when a client has set the ACL of a znode, unless it is nil.
-	ChangedACL func(c *Conn, path string)
+	// SetACL is called when a client has set the ACL of a znode or was not permitted to, unless it is nil.
+	SetACL func(c *Conn, path string, permitted bool)
 }
 
 // Server is all connections of one node.

@@ -63,8 +63,12 @@ func NewServer(store *replica.Service, node string, boot uint64, log hclog.Logge
 	s.logins.expiry, s.secured, s.Audit = map[loginSource]time.Time{}, map[*conn]bool{}, audit.InMemory()
 	s.core = zkserve.New(zkserve.Config{Node: node, Boot: boot, MaxConns: sockets.Share(4, zkserve.MaxConns), Settings: store.Settings, Note: s.note})
 	s.core.Answered = func(took time.Duration, failed bool) { store.ObserveRequest("zookeeper", took, failed) }
-	s.core.ChangedACL = func(c *zkserve.Conn, path string) {
-		s.Audit.Note(c.Author(), fmt.Sprintf("set the ACL of the znode %.200q", path))
+	s.core.SetACL = func(c *zkserve.Conn, path string, permitted bool) {
+		if what := fmt.Sprintf("set the ACL of the znode %.200q", path); permitted {
+			s.Audit.Note(c.Author(), what)
+		} else {
+			s.Audit.Refused(c.Author(), what, "the znode's ACL does not permit this")
+		}
 	}
 	s.follow = sync.OnceFunc(func() {
 		store.FollowTree(func(steps []znode.Step) { s.do(func(now time.Time) { s.core.Applied(now, steps) }) })

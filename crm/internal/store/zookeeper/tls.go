@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -78,6 +79,9 @@ func (c *conn) identify(ctx context.Context, files tlsfiles.Content) (subject st
 	default:
 		if err = c.peer.Verify(files); err == nil {
 			holder.Certificate, subject = c.peer.Chain[0].Subject.CommonName, distinguishedName(c.peer.Chain[0])
+			if holder.Certificate == "" || slices.Contains(in.ZooKeeperTLS().Clients, subject) {
+				holder.Certificate = subject
+			}
 		}
 	}
 	if err == nil {
