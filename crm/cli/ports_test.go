@@ -86,7 +86,10 @@ cluster "lab" {
   health-port  = {health}
   metrics-port = {metrics}
 }
-resource "process" "shop" { command = "sleep 100000" }
+resource "process" "shop" {
+  command = "sleep 100000"
+  meta { target-role = "Stopped" }
+}
 acl_role "shop-team" { operate = [shop] }
 coordination {
   dns = ["{host}:{dns}"]
