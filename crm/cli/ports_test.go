@@ -326,7 +326,7 @@ var ports = []struct {
 		resolver := net.Resolver{PreferGo: true, Dial: func(_ context.Context, network, _ string) (net.Conn, error) {
 			return net.Dial(network, v.fill("{host}:{dns}"))
 		}}
-		_, err := resolver.LookupHost(v.t.Context(), "shop.holdfast.internal.")
+		_, err := resolver.LookupHost(v.t.Context(), "web.holdfast.internal.")
 		return [3]bool{err == nil}
 	}},
 	{"Metrics", func(v *visitor) [3]bool {
@@ -382,7 +382,7 @@ func TestReferenceOfPorts(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	l.sh("crm zk setacl /app world:anyone:rw; crm zk setacl /kafka sasl:kafka:rw; crm kv put /names/shop/a 192.0.2.1:80")
+	l.sh("crm zk setacl /app world:anyone:rw; crm zk setacl /kafka sasl:kafka:rw; " + `etcdctl put --lease $(etcdctl lease grant 3600 | cut -d' ' -f2) /names/web/a '{"address": "192.0.2.1"}'`)
 	table := "| Credential |"
 	for _, p := range ports {
 		table += " " + p.name + " |"
