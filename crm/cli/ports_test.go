@@ -18,6 +18,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,8 +29,13 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	access "github.com/holdfast-ha/holdfast/crm/internal/access/ports"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
+	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/transfer"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -74,6 +80,21 @@ func TestEveryListenerIsAccountedFor(t *testing.T) {
 	})
 	if err != nil || len(missing) > 0 {
 		t.Errorf("these files open no listener: %v (%v)", missing, err)
+	}
+}
+
+// A new kind of credential needs a field in one of the types through which the ports learn about a caller.
+func TestEveryKindOfCredentialIsAccountedFor(t *testing.T) {
+	for kind, want := range map[reflect.Type]string{
+		reflect.TypeFor[apitypes.Credential](): "Who Session Certificate Expires",
+		reflect.TypeFor[access.Holder]():       "Name Certificate Administrator HasRole Site",
+		reflect.TypeFor[auth.Credentials]():    "Origin Name Token",
+		reflect.TypeFor[settings.SASL]():       "Users Required",
+	} {
+		names := lists.Map(reflect.VisibleFields(kind), func(f reflect.StructField) string { return f.Name })
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("%s has the fields %s: give each new kind of credential a row in portsLab.visitors, and then list its field here", kind, got)
+		}
 	}
 }
 
