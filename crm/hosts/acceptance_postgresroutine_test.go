@@ -144,7 +144,10 @@ func (c *cluster) feedsConsumers(slotOption string) {
 		}
 		c.sql("CHECKPOINT") // a copy of a slot becomes usable at the next snapshot of running transactions
 		const usable = "cd /; runuser -u postgres -- psql -XAtc \"SELECT count(*) FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary\" || true"
-		return c.scriptOnAll(usable) == "222"
+		if c.scriptOnAll(usable) != "222" {
+			return false
+		}
+		return !strings.Contains(c.script("n1", "crm status || true"), "[resource-degraded]") // a move is refused until the next monitor
 	}
 	for range rounds() {
 		c.await("the replicas have the slots", 2*time.Minute, ready)
