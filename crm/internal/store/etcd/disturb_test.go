@@ -183,6 +183,9 @@ func (m *accounts) change(ctx context.Context, admin *clientv3.Client, random *r
 }
 
 func TestSecurityChangesDisturbOnlyThoseWhoLoseAccess(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts about a hundred client programs (-short)")
+	}
 	if _, err := exec.LookPath("etcdctl"); err != nil || exec.Command("/usr/bin/python3", "-c", "import etcd3").Run() != nil {
 		testenv.Missing(t, "needs etcdctl and python3-etcd3")
 	}
